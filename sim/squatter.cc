@@ -46,7 +46,7 @@ const std::vector<std::string>& SquatterAnswers() {
       "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n",
       "SSH-2.0-OpenSSH_9.2p1\r\n",
       std::string(wire::kGreeting),
-      std::string(wire::kGreeting) + std::string(200, '\xff'),
+      std::string(wire::kGreeting).append(200, '\xff'),
   };
   return answers;
 }

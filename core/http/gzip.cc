@@ -74,7 +74,7 @@ std::string Gzip(absl::string_view bytes) {
     const bool last = done + given == bytes.size();
     result = deflate(&stream, last ? Z_FINISH : Z_NO_FLUSH);
     done += given - stream.avail_in;
-    out.resize(out.size() - stream.avail_out);
+    out.erase(out.size() - stream.avail_out);
   }
   CHECK_EQ(result, Z_STREAM_END);
   deflateEnd(&stream);
@@ -96,7 +96,7 @@ absl::StatusOr<std::string> Gunzip(absl::string_view bytes, size_t max_bytes) {
     inflater.stream()->avail_out = static_cast<uInt>(room);
     const int result = inflater.Step();
     done += given - inflater.stream()->avail_in;
-    out.resize(out.size() - inflater.stream()->avail_out);
+    out.erase(out.size() - inflater.stream()->avail_out);
     if (out.size() > max_bytes) {
       return absl::ResourceExhaustedError("the unpacked body is too long");
     }
