@@ -86,7 +86,7 @@ void LogStorm::Work() {
     if (random_->Below(2) == 0) log_.Append(leader);
     log_.Read(leader);
     if (weather_.truncation && random_->Below(4) == 0) {
-      const uint64_t end = log_.status(leader).learned_upto;
+      const uint64_t end = log_.progress(leader).learned_upto;
       log_.Truncate(leader, end - std::min<uint64_t>(end, random_->Below(4)));
     }
     if (weather_.members && random_->Below(4) == 0)

@@ -344,6 +344,15 @@ log::LogStatus LogCluster::status(int i) {
   return status;
 }
 
+log::LogProgress LogCluster::progress(int i) {
+  log::LogNode* const running = node(i);
+  if (running == nullptr) return {};
+  const log::LogProgress progress = running->progress();
+  const absl::string_view id = progress.member_id;
+  if (!id.empty()) machines_[i].id.assign(id.data(), id.size());
+  return progress;
+}
+
 void LogCluster::Elect(int i) {
   if (!up(i) || process(i).paused() || options_.builtin_election) return;
   process(i).Run([this, i] {
@@ -368,7 +377,7 @@ void LogCluster::TransferLeadership(int i) {
 std::vector<int> LogCluster::Leaders() {
   std::vector<int> leaders;
   for (int i = 0; i < size(); ++i) {
-    if (status(i).state == log::LogStatus::State::kLeading) {
+    if (progress(i).state == log::LogStatus::State::kLeading) {
       leaders.push_back(i);
     }
   }
@@ -556,8 +565,8 @@ void LogCluster::NoteRepairs() {
 }
 
 bool LogCluster::Quarantined(int i) {
+  if (progress(i).state != log::LogStatus::State::kQuarantined) return false;
   const log::LogStatus view = status(i);
-  if (view.state != log::LogStatus::State::kQuarantined) return false;
   if (!foreign(i) && !DiskExplains(i, view.explanation)) {
     world_.Fail(absl::StrCat(host(i).name(), " has lost nothing, and ",
                              view.explanation));
@@ -584,11 +593,11 @@ bool LogCluster::Converged() {
   uint64_t highest = 0;
   for (int i = 0; i < size(); ++i) {
     if (machines_[i].foreign) continue;
-    highest = std::max(highest, status(i).learned_upto);
+    highest = std::max(highest, progress(i).learned_upto);
   }
   for (int i = 0; i < size(); ++i) {
     const bool counts = up(i) && !machines_[i].foreign && !Quarantined(i);
-    if (counts && status(i).learned_upto != highest) return false;
+    if (counts && progress(i).learned_upto != highest) return false;
   }
   return highest > 0;
 }
@@ -597,7 +606,7 @@ std::vector<int> LogCluster::Members(int i) {
   const std::vector<std::string> ids = status(i).members;
   std::vector<int> members;
   for (int j = 0; j < size(); ++j) {
-    status(j);
+    progress(j);
     if (std::count(ids.begin(), ids.end(), id(j)) != 0) members.push_back(j);
   }
   return members;

@@ -61,6 +61,8 @@ class LogCluster {
   // Null while it is down.
   log::LogNode* node(int i);
   log::LogStatus status(int i);
+  // For what is asked after each event.
+  log::LogProgress progress(int i);
   // Of its latest life; empty before it had one.
   const std::string& id(int i) { return machines_[i].id; }
   Network& network() { return network_; }

@@ -80,7 +80,8 @@ void Demand::GoesOn() {
         kConvergence, "all that run have everything");
   for (int i = 0; i < log_.size() && !world_.failure(); ++i) {
     if (!Counts(i)) continue;
-    log_.durability().EndsAt(log_.host(i).name(), log_.status(i).learned_upto);
+    log_.durability().EndsAt(log_.host(i).name(),
+                             log_.progress(i).learned_upto);
   }
   ReadAll();
   log_.NoteRepairs();
@@ -182,7 +183,7 @@ int AskForLeader(LogCluster& log) {
     return all;
   };
   for (int i = 0; i < log.size() && leaders().empty(); ++i) {
-    if (log.status(i).state == State::kFollowing) log.Elect(i);
+    if (log.progress(i).state == State::kFollowing) log.Elect(i);
   }
   const std::vector<int> found = leaders();
   return found.size() == 1 ? found[0] : -1;

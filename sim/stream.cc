@@ -206,7 +206,7 @@ void Stream::Land(int from) {
     }
     end.resends = Repeats(Link::kRepeatSegment);
     InFlight packet = std::move(end.in_flight.front());
-    end.in_flight.erase(end.in_flight.begin());
+    end.in_flight.pop_front();
     if (loses_first_bytes_ && packet.packet == Packet::kData) {
       loses_first_bytes_ = false;
       world.Took(Fault::kFirstBytesLost, end.process->name());
@@ -438,7 +438,7 @@ void Stream::DeliverNow(int to) {
   if (end.connection == nullptr) return;
   if (end.reads() && !end.received.empty()) {
     const std::string bytes = std::move(end.received.front());
-    end.received.erase(end.received.begin());
+    end.received.pop_front();
     if (!end.broken) NoteTaken(to, bytes.size());
     end.listener->OnData(bytes);
   } else if (end.reads() && end.has_input()) {

@@ -7,12 +7,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "absl/container/inlined_vector.h"
 #include "io/network.h"
 #include "sim/link.h"
 #include "sim/machine.h"
@@ -109,8 +109,8 @@ class Stream final : public Runner,
     bool write_closed = false;
     bool fin_sent = false;
     size_t on_the_way = 0;  // Bytes sent that the other end has not taken.
-    // Arrived, not delivered. Hardly ever more than one.
-    absl::InlinedVector<std::string, 1> received;
+    // Arrived, not delivered.
+    std::list<std::string> received;
     bool fin_received = false;
     bool end_told = false;
     bool paused = false;
@@ -128,9 +128,9 @@ class Stream final : public Runner,
     // not.
     std::optional<io::Instant> unacknowledged;
     bool answer_pending = false;
-    // What it has sent and the other end has not got, in order: few, as each
-    // is there soon.
-    absl::InlinedVector<InFlight, 1> in_flight;
+    // What it has sent and the other end has not got, in order: one as a rule,
+    // thousands behind a cut.
+    std::list<InFlight> in_flight;
     bool resend_pending = false;
     uint64_t outages = 0;  // Of its machine, before there was this stream.
     Repeats resends{Link::kRepeatSegment};  // of what does not get through

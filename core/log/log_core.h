@@ -42,6 +42,7 @@ class LogNode::Core final : public Peers::Listener,
   void Barrier(OnDone done);
   void ChangeMembers(const MemberChange& change, OnDone done);
   LogStatus status() const;
+  LogProgress progress() const;
   size_t queued_appends() const { return appends_.size(); }
   wire::Handshake MyHandshake() const;
   Peers& peers() { return peers_; }

@@ -40,6 +40,7 @@ void LogNode::ChangeMembers(const MemberChange& change, OnDone done) {
   core_->ChangeMembers(change, std::move(done));
 }
 LogStatus LogNode::status() const { return core_->status(); }
+LogProgress LogNode::progress() const { return core_->progress(); }
 size_t LogNode::queued_appends() const { return core_->queued_appends(); }
 
 }  // namespace quorate::log

@@ -172,6 +172,13 @@ struct LogStatus {
 };
 const char* ToString(LogStatus::State state);
 
+// The part of a LogStatus that costs nothing to ask for.
+struct LogProgress {
+  absl::string_view member_id;  // until the node runs again
+  LogStatus::State state = LogStatus::State::kOpening;
+  uint64_t learned_upto = 0;
+};
+
 // A change of the members. Ids are 16 bytes.
 struct MemberChange {
   std::vector<std::string> add;
@@ -285,6 +292,7 @@ class LogNode {
   void ChangeMembers(const MemberChange& change, OnDone done);
 
   LogStatus status() const;
+  LogProgress progress() const;
   size_t queued_appends() const;
   // The names in LogStatus::metrics, also while the disk is being opened.
   static std::vector<std::string> MetricNames();

@@ -226,6 +226,11 @@ std::map<std::string, double> LogNode::Core::Metrics() const {
   return metrics;
 }
 
+LogProgress LogNode::Core::progress() const {
+  if (!acceptor_) return {};
+  return {.member_id = me(), .state = State(), .learned_upto = applied_};
+}
+
 LogStatus LogNode::Core::status() const {
   LogStatus status;
   status.state = State();

@@ -55,6 +55,10 @@ void Marks::Add(std::string mark) {
   if (all_.insert(mark).second) new_.insert(std::move(mark));
 }
 
-std::set<std::string> Marks::TakeNew() { return std::exchange(new_, {}); }
+std::set<std::string> Marks::TakeNew() {
+  // Executors have other names in each run: it would grow for ever.
+  seen_.clear();
+  return std::exchange(new_, {});
+}
 
 }  // namespace quorate::sim
