@@ -1,5 +1,6 @@
 // What a cluster bears for long.
 
+#include <functional>
 #include <string>
 
 #include "scenarios/scenario.h"
@@ -11,6 +12,17 @@ namespace {
 using sim::Cluster;
 using sim::FrameworkNode;
 
+// So many times, and so far apart. The steps of the story are few, and out of
+// time with what is repeated.
+void Repeat(sim::World& world, int times, io::Duration interval,
+            const std::function<void(int)>& act) {
+  constexpr int kSteps = 11;
+  for (int i = 0; i < times; ++i) {
+    world.After(i * interval, "story repeats", [act, i] { act(i); });
+  }
+  for (int i = 0; i < kSteps; ++i) world.RunFor(times * interval / kSteps);
+}
+
 }  // namespace
 
 // Minutes of tasks that come and go, with a framework that reads slowly and
@@ -21,15 +33,14 @@ SCENARIO(Load, ForMinutesGrowsNoQueue) {
   auto random = world.NewRandom("story");
   c.AwaitRegistered(60s);
   FrameworkNode& slow = *c.frameworks()[1];
-  constexpr int kSteps = 400;
-  for (int step = 0; step < kSteps && !world.failure(); ++step) {
+  constexpr int kTasks = 400;
+  Repeat(world, kTasks, 2s, [&](int task) {
     const auto seconds = 1 + random->Below(8);
-    c.AnyFramework(*random).Launch(absl::StrCat("task", step),
+    c.AnyFramework(*random).Launch(absl::StrCat("task", task),
                                    absl::StrCat("sleep ", seconds));
-    if (step % 10 == 5) slow.ReadNothingFor(10s);
-    if (step == kSteps / 2) c.framework().Flood(10'000);
-    world.RunFor(2s);
-  }
+    if (task % 10 == 5) slow.ReadNothingFor(10s);
+    if (task == kTasks / 2) c.framework().Flood(10'000);
+  });
   EXPECT_NOW(c.framework().flood_accepted() == 10'000);
   EXPECT_NOW(c.checks().queue_bounds().Peak("completed tasks") > 100);
   c.AwaitService();
@@ -43,10 +54,11 @@ SCENARIO(Load, ThousandsOfTasksLeaveNoTrace) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 2});
   c.AwaitRegistered(60s);
   constexpr int kTasks = 3600;
-  for (int task = 0; task < kTasks && !world.failure(); ++task) {
-    c.framework().Launch(absl::StrCat("task", task), "sleep 1");
-    if (task % 10 == 9) world.RunFor(1s);
-  }
+  Repeat(world, kTasks / 10, 1s, [&](int burst) {
+    for (int i = 0; i < 10; ++i) {
+      c.framework().Launch(absl::StrCat("task", 10 * burst + i), "sleep 1");
+    }
+  });
   // One more, if the connection was broken meanwhile.
   EXPECT_NOW(c.framework().subscriptions() <= 2);
   c.AwaitTask(absl::StrCat("task", kTasks - 1), "TASK_FINISHED", 10s);

@@ -507,7 +507,7 @@ SCENARIO(Members, ALineOfThreeHasALeader) {
   log.Cut((middle + 1) % 3, (middle + 2) % 3);
   world.RunFor(10s);
   const uint64_t before = log.acknowledged();
-  Load(world, log, 2000);
+  LoadFor(world, log, 10s);
   EXPECT_NOW(log.acknowledged() > before + 500);
 }
 
@@ -522,7 +522,7 @@ SCENARIO(Members, ARingOfFiveHasALeader) {
   const int leader = Leader(log);
   const uint64_t epoch = log.status(leader).epoch;
   const uint64_t before = log.acknowledged();
-  Load(world, log, 2000);
+  LoadFor(world, log, 10s);
   EXPECT_NOW(log.acknowledged() > before + 500);
   EXPECT_NOW(Leader(log) == leader && log.status(leader).epoch == epoch);
 }
@@ -535,10 +535,10 @@ SCENARIO(Members, ADeafMemberDisturbsNobody) {
   const int leader = Leader(log);
   const int deaf = (leader + 1) % 3;
   log.CutOneWay(leader, deaf);
-  Load(world, log, 200);
+  LoadFor(world, log, 1s);
   const uint64_t epoch = log.status(leader).epoch;
   const uint64_t before = log.acknowledged();
-  Load(world, log, 4000);
+  LoadFor(world, log, 20s);
   EXPECT_NOW(log.acknowledged() > before + 2000);
   EXPECT_NOW(log.status(leader).epoch == epoch);
 }

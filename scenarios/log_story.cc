@@ -39,6 +39,16 @@ void Load(sim::World& world, sim::LogCluster& log, int appends) {
   }
 }
 
+void LoadFor(sim::World& world, sim::LogCluster& log,
+             std::chrono::seconds time) {
+  for (io::Duration at{}; at < time; at += 5ms) {
+    world.After(at, "story appends", [&log] {
+      for (int leader : log.Leaders()) log.Append(leader);
+    });
+  }
+  for (io::Duration at{}; at < time; at += 1s) world.RunFor(1s);
+}
+
 bool Changed(sim::LogCluster& log) { return log.change_outcome.has_value(); }
 
 bool ChangeMembers(sim::World& world, sim::LogCluster& log,
@@ -46,7 +56,7 @@ bool ChangeMembers(sim::World& world, sim::LogCluster& log,
                    const std::vector<int>& remove) {
   for (int i : add) {
     const auto joined = [&] {
-      return log.status(i).state == log::LogStatus::State::kJoining;
+      return log.progress(i).state == log::LogStatus::State::kJoining;
     };
     if (!world.RunUntil(joined, 30s)) return false;
   }

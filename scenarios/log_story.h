@@ -29,6 +29,9 @@ bool Acknowledges(sim::World& world, sim::LogCluster& log, io::Duration time);
 
 // So many appends at whoever leads, 5 ms apart, whatever becomes of them.
 void Load(sim::World& world, sim::LogCluster& log, int appends);
+// The same for so many seconds, each of which is one step of the story.
+void LoadFor(sim::World& world, sim::LogCluster& log,
+             std::chrono::seconds time);
 
 // Whether the latest change of the members was answered.
 bool Changed(sim::LogCluster& log);
