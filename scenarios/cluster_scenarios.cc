@@ -113,6 +113,31 @@ SCENARIO(AgentRecovery, ATaskSurvivesTheRestartOfItsAgent) {
   EXPECT_NOW(Undisturbed(c.framework().States("steady")));
 }
 
+// Executors wait for their agent for its --recovery_timeout, 15 minutes. Then
+// they end their tasks, and the agent tells of it when it is back.
+SCENARIO(AgentRecovery, TasksEndWhenTheirAgentStaysAway) {
+  Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
+  c.AwaitRegistered(60s);
+  c.framework().Launch("steady", "sleep 100000");
+  c.AwaitTask("steady", "TASK_RUNNING", 30s);
+  AgentNode& agent = *c.agents()[0];
+  const sim::TaskTruth& tasks = c.checks().task_truth();
+
+  agent.Kill();
+  world.RunFor(14min);
+  agent.Restart();
+  world.RunFor(3min);
+  EXPECT_NOW(c.framework().States("steady").back() == "TASK_RUNNING");
+
+  agent.Kill();
+  world.RunFor(15min - 5s);
+  EXPECT_NOW(tasks.running() == 1);
+  EXPECT_SOON(tasks.running() == 0, 30s);
+  agent.Restart();
+  EXPECT_SOON(c.framework().Ended("steady"), 3min);
+  c.AwaitSettled();
+}
+
 // What ended while its agent was down is told when the agent is back.
 SCENARIO(AgentRecovery, ATaskEndsWhileItsAgentIsDown) {
   Cluster c(

@@ -224,10 +224,14 @@ std::vector<Host*> Cluster::MakeZooKeepers(int count) {
   return servers;
 }
 
+void Cluster::MissMasterFor(io::Duration time) {
+  master_missed_until_ = std::max(master_missed_until_, {world_.now() + time});
+}
+
 // Another than this one, so lately that it may have been waited for since.
 bool Cluster::MasterWasDown(const Node& but) const {
-  if (last_master_end_ &&
-      world_.now() - *last_master_end_ < kLongestRegistryWait) {
+  if (master_missed_until_ &&
+      world_.now() - *master_missed_until_ < kLongestRegistryWait) {
     return true;
   }
   return std::any_of(
@@ -244,7 +248,7 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
                          // A story has told it to stop: none does by itself.
                          ended.code == io::kExitOk;
   if (is_master) {
-    last_master_end_ = world_.now();
+    MissMasterFor(io::Duration::zero());
     checks_.Ended(node);
   }
   if (explained) return;

@@ -147,6 +147,8 @@ class Cluster {
   void Supervise();
   // Ends all disturbances: links are whole, everything has power and runs.
   void EndDisturbances();
+  // One is away for that long: others may give up on the registry meanwhile.
+  void MissMasterFor(io::Duration time);
 
  private:
   std::vector<Host*> MakeZooKeepers(int count);
@@ -199,7 +201,7 @@ class Cluster {
   std::vector<FrameworkNode*> framework_list_;
   AgentNode* missing_ = nullptr;  // When Registered last looked, or null.
   int probes_ = 0;
-  std::optional<io::Instant> last_master_end_;
+  std::optional<io::Instant> master_missed_until_;
   World::Witness witness_;
 };
 

@@ -14,6 +14,10 @@
 namespace quorate::sim {
 namespace {
 
+// The default --recovery_timeout, less a storm before in which an agent may run
+// and serve nobody.
+constexpr io::Duration kAbandonedAfter = std::chrono::minutes(11);
+
 // Changes with everything that takes or frees resources.
 uint64_t Signature(const agent::Workload& workload) {
   uint64_t signature = 1;
@@ -78,7 +82,7 @@ void ClusterChecks::Watch(MasterNode& master) {
 
 void ClusterChecks::Watch(AgentNode& agent) {
   agent.on_turn = [this, i = agents_.size()] { moved_agents_.push_back(i); };
-  agents_.push_back({&agent, {}, ""});
+  agents_.push_back({&agent, {}, "", world_.now()});
   task_truth_.Watch(agent);
 }
 
@@ -126,6 +130,19 @@ void ClusterChecks::AfterEvent() {
   if (world_.now() < next_sample_ || world_.failure()) return;
   next_sample_ = world_.now() + SampleInterval();
   SampleQueues();
+  NoteAbsentAgents();
+}
+
+void ClusterChecks::NoteAbsentAgents() {
+  for (WatchedAgent& agent : agents_) {
+    const AgentNode& node = *agent.node;
+    // With their machine executors sleep as well.
+    if (node.asleep() || (node.running() && !node.paused())) {
+      agent.there = world_.now();
+    } else if (world_.now() - agent.there > kAbandonedAfter) {
+      task_truth_.Abandoned(node.name());
+    }
+  }
 }
 
 io::Duration ClusterChecks::SampleInterval() const {

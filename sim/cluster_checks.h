@@ -92,7 +92,8 @@ class ClusterChecks {
   struct WatchedAgent {
     AgentNode* node;
     Seen seen;
-    std::string id;  // The latest.
+    std::string id;     // The latest.
+    io::Instant there;  // When its executors could last reach it.
   };
 
   // Checks those of them that have run since the last event.
@@ -113,6 +114,7 @@ class ClusterChecks {
   bool Due(Seen* seen) const;
   void CountSlowReaders(const master::Cluster& cluster);
   void SampleQueues();
+  void NoteAbsentAgents();
   void OnWord(FrameworkNode& framework, const FrameworkNode::Word& word);
 
   World& world_;

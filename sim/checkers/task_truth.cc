@@ -139,6 +139,12 @@ void TaskTruth::AgentGone(const std::string& host) {
   }
 }
 
+void TaskTruth::Abandoned(const std::string& host) {
+  for (auto& [container_id, task] : running_) {
+    if (task->host == host) task->kill_wanted = true;
+  }
+}
+
 std::string TaskTruth::Unsettled() const {
   std::string unsettled;
   for (const auto& [framework_id, tasks] : tasks_) {

@@ -4,8 +4,8 @@
 // * A task's command starts once for each time that its framework has asked for
 //   it, whatever restarts in between: agents, executors, masters.
 // * It ends by itself, unless its framework wanted otherwise, its agent was
-//   marked gone or shut down, or its machine lost power or has had faults that
-//   end containers.
+//   marked gone, shut down or away for too long, or its machine lost power or
+//   has had faults that end containers.
 // * A framework hears TASK_RUNNING only of what was started, TASK_FINISHED
 //   only of what ended well, and no end at all of what still runs. (That an
 //   agent is out of reach is no end.)
@@ -51,6 +51,8 @@ class TaskTruth {
   // end. Until another one begins there.
   void AgentGone(const std::string& host);
   void AgentBegins(const std::string& host) { gone_hosts_.erase(host); }
+  // It has been away so long that executors may give up what runs there now.
+  void Abandoned(const std::string& host);
 
   // Of what Watch sees.
   void Started(const std::string& container_id, const std::string& framework_id,

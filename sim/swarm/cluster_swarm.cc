@@ -94,6 +94,9 @@ class ClusterSwarm {
     cluster_.network().SetOptions(Weather::NetworkOf(plan_));
     weather_.Begin();
     world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
+    const io::Duration absence = members_.BeginAbsence(plan_, MastersForget());
+    if (members_.AnyWasAbsent()) cluster_.MissMasterFor(absence);
+    weather_.AwaitAbsence();
     cluster_.network().SetOptions({});
     storming_ = false;
     EndMisbehaviour();
@@ -113,7 +116,8 @@ class ClusterSwarm {
   }
   // As in the swarm of the log it is one or the other.
   bool MembersChange() const {
-    return plan_.at("change-members") != 0 && !MastersForget();
+    return (plan_.at("change-members") != 0 || members_.may_be_replaced()) &&
+           !MastersForget();
   }
   void SetFlags();
   void SetFlags(MasterNode& master, io::Random& random);
@@ -143,7 +147,9 @@ class ClusterSwarm {
   void AddServices();
   void Recurring(const char* knob, std::function<void(io::Random&)> event) {
     Recur(world_, plan_.at(knob), world_.NewRandom(absl::StrCat("work ", knob)),
-          working_, std::move(event));
+          working_, [this, event = std::move(event)](io::Random& random) {
+            if (!weather_.lull()) event(random);
+          });
   }
   void HealAll();
   void KeepLeader();

@@ -129,6 +129,8 @@ class LogSwarm {
     WarmUp();
     weather_.Begin();
     world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
+    members_.BeginAbsence(plan_, DisksLie());
+    weather_.AwaitAbsence();
     log_.network().SetOptions({});
     if (plan_.at("heal-core") == 0) return HealAll();
     settled_ = true;
@@ -147,7 +149,8 @@ class LogSwarm {
   // Members that are removed leave a smaller majority, in which disks that lie
   // could be too many: it is one or the other.
   bool MembersChange() const {
-    return plan_.at("change-members") != 0 && !DisksLie();
+    return (plan_.at("change-members") != 0 || members_.may_be_replaced()) &&
+           !DisksLie();
   }
   bool MayLie(int i) const { return members_.MayForget(i); }
 
@@ -261,7 +264,9 @@ void LogSwarm::Stop(int i) {
 void LogSwarm::Recurring(const char* knob,
                          std::function<void(io::Random&)> event) {
   Recur(world_, plan_.at(knob), world_.NewRandom(absl::StrCat("work ", knob)),
-        working_, std::move(event));
+        working_, [this, event = std::move(event)](io::Random& random) {
+          if (!weather_.lull()) event(random);
+        });
 }
 
 void LogSwarm::AddWork() {
@@ -277,7 +282,7 @@ void LogSwarm::AddWork() {
   Recurring("truncate", [this](io::Random& random) {
     const uint64_t kept = random.Below(10);
     for (const int leader : log_.Leaders()) {
-      const uint64_t end = log_.status(leader).learned_upto;
+      const uint64_t end = log_.progress(leader).learned_upto;
       log_.Truncate(leader, end - std::min(end, kept));
     }
   });
@@ -403,11 +408,11 @@ bool LogSwarm::CoreLeads(const std::vector<int>& core) {
   using State = log::LogStatus::State;
   if (!Rivals()) return !log_.Leaders().empty();
   for (const int i : core) {
-    if (log_.status(i).state == State::kLeading) return true;
+    if (log_.progress(i).state == State::kLeading) return true;
   }
   // Nobody stands by himself.
   for (const int i : core) {
-    if (log_.status(i).state == State::kFollowing) log_.Elect(i);
+    if (log_.progress(i).state == State::kFollowing) log_.Elect(i);
   }
   return false;
 }
@@ -433,7 +438,7 @@ void LogSwarm::AwaitService(const std::vector<int>& core) {
   Await(
       [&] {
         return std::none_of(core.begin(), core.end(), [&](int i) {
-          return log_.status(i).state == log::LogStatus::State::kOpening;
+          return log_.progress(i).state == log::LogStatus::State::kOpening;
         });
       },
       180s, "every disk is opened");
@@ -462,11 +467,11 @@ void LogSwarm::AwaitAppend(const std::vector<int>& core, io::Duration at_most) {
 
 void LogSwarm::AwaitEverything(const std::vector<int>& core) {
   uint64_t end = 0;
-  for (const int i : core) end = std::max(end, log_.status(i).learned_upto);
+  for (const int i : core) end = std::max(end, log_.progress(i).learned_upto);
   Await(
       [&] {
         return std::all_of(core.begin(), core.end(), [&](int i) {
-          return log_.Quarantined(i) || log_.status(i).learned_upto >= end;
+          return log_.Quarantined(i) || log_.progress(i).learned_upto >= end;
         });
       },
       5s, "everybody of the majority has everything");

@@ -1,5 +1,6 @@
 #include "sim/swarm/member_faults.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -67,6 +68,22 @@ void MemberFaults::MistakeQuorum(int i, int quorum) {
   if (mistaken_.size() + 1 == static_cast<size_t>(log_.founders)) return;
   mistaken_.insert(i);
   log_.declare(i, quorum == right ? quorum + 1 : quorum);
+}
+
+io::Duration MemberFaults::BeginAbsence(const Plan& plan, bool disks_forget) {
+  // With the longest storm before it, less than LogOptions::member_gone_after.
+  constexpr io::Duration kBrief = std::chrono::minutes(5);
+  const bool replaceable = plan.at("spares") + plan.at("wrong-quorum") != 0;
+  io::Duration time = std::chrono::seconds(plan.at("absence-s"));
+  if (replaceable && disks_forget) time = std::min(time, kBrief);
+  weather_.BeginAbsence(time);
+  may_be_replaced_ = replaceable && time > kBrief && AnyWasAbsent();
+  return time;
+}
+
+bool MemberFaults::AnyWasAbsent() const {
+  const std::set<size_t>& absent = weather_.absentees();
+  return !absent.empty() && *absent.begin() < log_.disks->size();
 }
 
 }  // namespace quorate::sim

@@ -65,12 +65,22 @@ class MemberFaults {
   // another quorum together, be it a single one, would mean it: one is right.
   void MistakeQuorum(int i, int quorum);
 
+  // Begins the plan's absence, and returns how long it is. After ten minutes
+  // the log gives absent members up, for spares or for the quorum that all
+  // others declare. Disks that forget could be a majority then: with them it is
+  // cut to five minutes.
+  io::Duration BeginAbsence(const Plan& plan, bool disks_forget);
+  // Whether it has struck a replica; and whether others may vote since.
+  bool AnyWasAbsent() const;
+  bool may_be_replaced() const { return may_be_replaced_; }
+
  private:
   Weather& weather_;
   const Log log_;
   std::map<int, FileSystem::NodePtr> backups_;
   std::map<int, std::string> lost_;
   std::set<int> mistaken_;  // who declares a wrong quorum
+  bool may_be_replaced_ = false;
 };
 
 }  // namespace quorate::sim

@@ -73,6 +73,10 @@ TEST_F(SwarmTest, OfTheLog) {
            {"rack-power-loss", 1000, Fault::kRackPowerLoss, "quorum=3"},
            {"disk-death", 1000, Fault::kDiesAtDiskCall},
            {"pause", 1000, Fault::kPause},
+           {"absence-s", 60, Fault::kZombie},
+           {"absence-s", 60, Fault::kSegmentStalled},
+           {"absence-s", 60, Fault::kKill},
+           {"absence-s", 700, Fault::kReplacedReturns, "spares=1"},
            {"suspend", 1000, Fault::kSuspend},
            {"slow-loop", 1000, Fault::kSlowLoop},
            {"partition", 1000, Fault::kSegmentStalled},
@@ -251,6 +255,21 @@ class Listener final : public Spectator {
  private:
   const absl::string_view news_;
 };
+
+// No spell lasts as long as a master waits for an agent.
+TEST_F(SwarmTest, AnAbsenceOutlastsTheTimeouts) {
+  Plan calm = Calm(kCluster, 1);
+  ASSERT_TRUE(calm.Set("services", 2).ok());
+  ASSERT_TRUE(calm.Set("absence-s", 120).ok());
+  Listener listener("instance1 is TASK_UNREACHABLE");
+  for (uint64_t seed = 1; seed <= 40 && !listener.heard; ++seed) {
+    World world(seed);
+    world.spectator = &listener;
+    RunClusterSwarm(world, calm);
+    ASSERT_FALSE(world.failure()) << *world.failure();
+  }
+  EXPECT_TRUE(listener.heard);
+}
 
 // No fault, but work of its own.
 TEST_F(SwarmTest, OfServices) {

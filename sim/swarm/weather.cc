@@ -17,6 +17,8 @@ using std::chrono_literals::operator""h;
 constexpr io::Duration kTendEvery = 100ms;
 constexpr uint64_t kShortDiskStallMs = 500;
 constexpr io::Duration kLongestSpell = 60s;
+// More than the failover timeout of frameworks.
+constexpr uint64_t kLongestAbsenceSeconds = 3840;
 
 uint64_t Milliseconds(io::Duration time) {
   return static_cast<uint64_t>(
@@ -110,6 +112,11 @@ void DrawExtremes(io::Random& random, Plan& plan) {
   extreme("disk-stall-ms", kShortDiskStallMs, 30000);
   plan.Add({"late-link", Plan::Kind::kFault, DrawRate(random, 100, kOneIn), 0,
             10000});
+  // A minute to an hour; short and long ones alike.
+  const uint64_t shortest = uint64_t{60} << random.Below(6);
+  const uint64_t absence = shortest + random.Below(shortest);
+  plan.Add({"absence-s", Plan::Kind::kStrength,
+            random.Below(20) == 0 ? absence : 0, 0, kLongestAbsenceSeconds});
 }
 
 }  // namespace
@@ -626,6 +633,53 @@ void Weather::Flap(size_t a, size_t b, int times, io::Duration period) {
   world_.After(period, "flaps", [this, a, b, times, period, life = life_] {
     if (*life) Flap(a, b, times - 1, period);
   });
+}
+
+void Weather::BeginAbsence(io::Duration time) {
+  absence_ = time;
+  if (time == io::Duration::zero()) return;
+  // The end of an earlier spell would bring them back.
+  over_ = true;
+  UndoAll([](const Spell&) { return true; });
+  auto random = world_.NewRandom("weather absence");
+  const size_t one = random->Below(victims_.size());
+  for (size_t i = 0; i < victims_.size(); ++i) {
+    if (random->Below(4) == 0 || i == one) KeepAway(i, time, *random);
+  }
+}
+
+void Weather::AwaitAbsence() {
+  if (absentees_.empty()) return;
+  const io::Duration busy = std::min(absence_, kLongestSpell);
+  world_.RunFor(busy);
+  lull_ = true;
+  world_.RunFor(absence_ - busy);
+  lull_ = over_ = false;
+}
+
+void Weather::KeepAway(size_t victim, io::Duration time, io::Random& random) {
+  Host& host = *victims_[victim].host;
+  world_.Note(host.name(),
+              "is absent for seconds:", static_cast<uint64_t>(time / 1s));
+  absentees_.insert(victim);
+  dead_.insert(victim);
+  For(time, {victim}, [this, victim] { dead_.erase(victim); });
+  const uint64_t way = random.Below(5);
+  if (Down(victim)) return;
+  if (way == 0 && victims_[victim].process) {
+    Process* const process = victims_[victim].process();
+    process->Pause();
+    For(time, {victim}, [process] { process->Resume(); });
+  } else if (way == 1) {
+    host.Suspend();
+    For(time, {victim}, [&host] { host.Wake(); });
+  } else if (way == 2) {
+    for (size_t i = 0; i < victims_.size(); ++i) {
+      Cut({{victim, i}, {i, victim}}, time);
+    }
+  } else {
+    StrikeDown(victim, way == 3);
+  }
 }
 
 void Weather::Spare(const std::vector<size_t>& victims) {

@@ -70,6 +70,16 @@ class Weather {
   void KeepCompatible() { compatible_ = true; }
 
   void Begin();
+  // Some victims are paused, asleep, dead or cut off for that long: past
+  // timeouts that no other fault outlasts. The kinds of weather rest meanwhile.
+  void BeginAbsence(io::Duration time);
+  // Until it is over; the dead are started as always from then on.
+  void AwaitAbsence();
+  // The victims that it has struck.
+  const std::set<size_t>& absentees() const { return absentees_; }
+  // Whether work is to rest, as it does after the first minute of an absence:
+  // an hour of it would take long to simulate, and to catch up with.
+  bool lull() const { return lull_; }
   // From now on these victims, and the links among them, are left alone; what
   // was done to them is undone, and they run.
   void Spare(const std::vector<size_t>& victims);
@@ -123,6 +133,7 @@ class Weather {
                  const std::function<void(Host&)>& strike,
                  const std::function<void(Host&)>& undo);
   void Tend();
+  void KeepAway(size_t victim, io::Duration time, io::Random& random);
 
   // Any one, unless that is spared.
   std::optional<size_t> Any(io::Random& random);
@@ -146,12 +157,15 @@ class Weather {
   std::map<uint64_t, Spell> spells_;
   uint64_t next_spell_ = 0;
   std::set<size_t> doomed_;
-  std::set<size_t> dead_;      // Of these, for ever.
+  std::set<size_t> dead_;      // are not started again
   std::set<size_t> starting_;  // will be started
   std::set<size_t> too_new_;   // skipped a release
   bool compatible_ = false;    // None ever does.
   std::unique_ptr<io::Random> supervisor_;
   bool over_ = true;
+  io::Duration absence_{};
+  std::set<size_t> absentees_;
+  bool lull_ = false;
   // False once this is destroyed; for events that come too late.
   std::shared_ptr<bool> life_ = std::make_shared<bool>(true);
 };
