@@ -319,6 +319,28 @@ TEST(Proposer, GoesOnWhenItLearnsThatFewerPromisesAreNeeded) {
   EXPECT_EQ(proposer.phase(), Proposer::Phase::kWrite);
 }
 
+// To force a candidate that is only behind would lose what the other one knows.
+TEST(BlockedProposerTest, AdvisesForceOnlyWhenNobodyCanTell) {
+  for (const SlotProto::State third :
+       {SlotProto::NONE, SlotProto::LEARNED, SlotProto::TRUNCATED}) {
+    Proposer proposer("A", {"A", "B", "C"}, {1, "A"}, 1);
+    Proposer::Output out;
+    proposer.Start(&out);
+    for (const MemberId member : {"A", "B", "C"}) {
+      PromiseReply reply;
+      *reply.mutable_ballot() = ToProto(Ballot{1, "A"});
+      reply.set_result(OK);
+      reply.set_from_position(1);
+      reply.mutable_slot()->set_state(member == "C" ? third
+                                                    : SlotProto::UNKNOWN);
+      proposer.OnPromiseReply(member, reply, &out);
+    }
+    EXPECT_EQ(proposer.Blocked().find("force") != std::string::npos,
+              third == SlotProto::NONE)
+        << proposer.Blocked();
+  }
+}
+
 TEST(Quorums, Intersect) {
   for (size_t members = 1; members <= 9; ++members) {
     EXPECT_GT(WriteQuorum(members) + PromiseQuorum(members), members);

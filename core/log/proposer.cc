@@ -307,12 +307,20 @@ std::string Proposer::Blocked() const {
   }
   std::vector<std::string> waiting;
   for (const MemberId& member : members_) {
-    if (slots.count(member) == 0) waiting.push_back(ShortId(member));
+    const auto slot = slots.find(member);
+    if (slot == slots.end() || slot->second.state() == SlotProto::LEARNED ||
+        slot->second.state() == SlotProto::TRUNCATED) {
+      waiting.push_back(ShortId(member));
+    }
   }
+  const std::string hope =
+      waiting.empty()
+          ? "no member can tell, which leaves 'mesos-log force' on the one "
+            "with the highest positions, or a backup"
+          : absl::StrCat("waiting for ", absl::StrJoin(waiting, ", "),
+                         ", who may tell");
   return absl::StrCat("whether there is an entry at position ", position_,
-                      " is not known: a disk has lost votes; waiting for ",
-                      waiting.empty() ? "nobody" : absl::StrJoin(waiting, ", "),
-                      ", who may tell");
+                      " is not known: a disk has lost votes; ", hope);
 }
 
 void Proposer::WriteEntry(Entry entry, bool own, Output* out) {
