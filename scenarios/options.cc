@@ -45,9 +45,13 @@ void AddFilesFlags(Options& options, flags::FlagSet& flags) {
       .ValueName("FILE");
   flags
       .Add(&options.html, "html",
-           "The same as a page with a timeline, for a browser.")
+           "Writes the run of --seed, or the first that fails, as a page with "
+           "a timeline, for a browser.")
       .ValueName("FILE");
-  flags.Add(&options.events, "events", "The same as a line for each event.")
+  flags
+      .Add(&options.events, "events",
+           "Writes the run of --seed, or the first that fails, as a line for "
+           "each event.")
       .ValueName("FILE");
   flags
       .Add(&options.hashes, "hashes",

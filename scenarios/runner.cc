@@ -270,6 +270,9 @@ int Diff(const std::string& files) {
 
 // Better before hours of work than after.
 bool CanWrite(const std::string& path) {
+  if (std::FILE* fresh = std::fopen(path.c_str(), "wx")) {
+    return std::fclose(fresh) == 0 && std::remove(path.c_str()) == 0;
+  }
   std::FILE* file = std::fopen(path.c_str(), "a");
   if (file != nullptr) return std::fclose(file) == 0;
   std::fprintf(stderr, "cannot write %s: %s\n", path.c_str(),

@@ -199,6 +199,13 @@ class RunnerTest(unittest.TestCase):
         self.assertIn("as planned", page)
         self.assertIn('"verdict":"crash"', page)
 
+    def test_no_page_is_left_where_nothing_fails(self):
+        with tempfile.TemporaryDirectory() as folder:
+            result = run("--scenario=Broken.Passes", "--seeds=3",
+                         "--html=%s/run.html" % folder)
+            self.assertEqual(result.returncode, 0, result.stderr)
+            self.assertEqual(os.listdir(folder), [])
+
     def test_fresh_seeds_until_it_is_interrupted(self):
         leader, follower = pty.openpty()
         with subprocess.Popen(
