@@ -93,6 +93,11 @@ bool FairShares::Memory::MayHaveRefused(const Offered& offered,
       [&amounts](const auto& entry) { return Holds(entry.first, amounts); });
 }
 
+bool FairShares::Memory::CatchesUp(io::Instant now, uint64_t pauses) {
+  if (std::exchange(pauses_, pauses) != pauses) resumed_ = now;
+  return pauses > 0 && now - resumed_ <= kLongestRefusal;
+}
+
 void FairShares::Check(absl::string_view who, io::Instant now,
                        const Sharing& sharing) {
   Memory& memory = memories_[std::string(who)];
@@ -100,7 +105,7 @@ void FairShares::Check(absl::string_view who, io::Instant now,
   if (!sharing.reserved.empty()) return;
   // A master that was stopped makes up for what it has missed, in order: offers
   // before the ends of refusals that are long over.
-  if (world_.faults_of(who).of(Fault::kPause) > 0) return;
+  if (memory.CatchesUp(now, world_.faults_of(who).of(Fault::kPause))) return;
   const auto has_quota = [&sharing](const Sharing::Taker& taker) {
     return sharing.quotas.contains(TopLevelOf(taker.role));
   };

@@ -4,7 +4,7 @@
 //
 // Who may have refused as much of the agent lately is not compared with; nor is
 // who has a quota, which has a say as well, or anybody as long as there are
-// reservations.
+// reservations, or just after the master was paused.
 
 #ifndef QUORATE_SIM_CHECKERS_FAIR_SHARES_H_
 #define QUORATE_SIM_CHECKERS_FAIR_SHARES_H_
@@ -46,8 +46,12 @@ class FairShares {
     void NoteOffers(io::Instant now, const Sharing& sharing);
     bool MayHaveRefused(const Offered& offered,
                         const Sharing::Scalars& amounts) const;
+    // Whether the number of its pauses has risen lately.
+    bool CatchesUp(io::Instant now, uint64_t pauses);
 
    private:
+    uint64_t pauses_ = 0;
+    io::Instant resumed_;
     // What was on offer when it was last asked, and until when it was before.
     std::set<std::pair<Offered, Sharing::Scalars>> outstanding_;
     std::map<Offered, std::map<Sharing::Scalars, io::Instant>> past_;

@@ -179,5 +179,16 @@ TEST(OfferNumberTest, IsTheLastPartOfTheId) {
   EXPECT_EQ(OfferNumber(""), 0);
 }
 
+TEST_F(FairSharesTest, APauseIsNoExcuseForEver) {
+  FairShares shares(world_);
+  Hold({"a", "f"}, "1", 2);
+  Hold({"a", "f"}, "2", 2, 5);
+  world_.Took(Fault::kPause, "m");
+  shares.Check("m", world_.now(), sharing_);
+  EXPECT_EQ(Said(), "");
+  shares.Check("m", world_.now() + 2 * FairShares::kLongestRefusal, sharing_);
+  EXPECT_NE(Said(), "");
+}
+
 }  // namespace
 }  // namespace quorate::sim
