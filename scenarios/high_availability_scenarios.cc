@@ -245,7 +245,7 @@ SCENARIO(SplitBrain, AZombieLeaderStartsNothingTwice) {
   }
 }
 
-// S28, of a whole cluster: wall clocks are wrong by days and jump by hours.
+// S28, of a whole cluster: clocks are wrong by days, drift, and jump by hours.
 // Nobody is thought to be unreachable for that, and fail-over works.
 SCENARIO(Operations, WrongClocksDisturbNothing) {
   Cluster c(
@@ -257,6 +257,7 @@ SCENARIO(Operations, WrongClocksDisturbNothing) {
   hosts.push_back(&c.framework());
   for (sim::Host* host : hosts) {
     host->clock().SetWallOffset(random->Between(-24h, 24h));
+    host->clock().SetDrift(static_cast<int>(random->Below(100'001)) - 50'000);
   }
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "core/log/superblock.h"
+#include "scenarios/log_story.h"
 #include "scenarios/scenario.h"
 #include "sim/log_cluster.h"
 #include "sim/log_recovery.h"
@@ -28,6 +29,9 @@ sim::LogClusterOptions Electing() {
 
 void Flip(std::string& sector) { sector[sector.size() / 3] ^= 0x20; }
 void Zero(std::string& sector) { sector.assign(sector.size(), '\0'); }
+bool IsZero(const std::string& sector) {
+  return sector.find_first_not_of('\0') == std::string::npos;
+}
 
 // Changes sectors of files that hold something, on the disk of a replica that
 // is down; those that `chosen` names, by path and number.
@@ -38,8 +42,12 @@ void Damage(sim::LogCluster& log, int i, const Sectors& damage,
     for (size_t at = 0; at < node->content.size(); at += kSector) {
       if (!chosen(path, at / kSector)) continue;
       std::string sector = node->content.substr(at, kSector);
-      if (sector == std::string(sector.size(), '\0')) continue;
+      if (IsZero(sector)) continue;
       damage(sector);
+      if (node->content.compare(at, kSector, sector) == 0) continue;
+      log.host(i).world().Took(
+          IsZero(sector) ? sim::Fault::kSectorZeroed : sim::Fault::kBitFlipped,
+          log.host(i).name());
       node->content.replace(at, sector.size(), sector);
     }
     node->durable = node->content;
@@ -401,6 +409,33 @@ SCENARIO(Damage, OfAllCopiesStopsTheLog) {
     log.SetDiskState(i, sim::DiskState::kLost);
   }
   EXPECT_NOW(sim::AwaitRecovery(world, log) == sim::Recovery::kMustNot);
+}
+
+// Two of three disks have lost all their votes, which may have chosen what the
+// third has not heard of. No waiting helps, and the log says what does.
+SCENARIO(Damage, OfAMajorityAsksForTheOperator) {
+  sim::LogCluster log(world, 3);
+  EXPECT_SOON(log.Converged(), 30s);
+  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  // Who has never voted knows that by its superblock.
+  EXPECT_SOON(log.status(1).voting && log.status(2).voting, 10s);
+  LoadFor(world, log, 2s);
+  world.RunFor(2s);
+  for (int i = 0; i < 3; ++i) log.Kill(i);
+  for (int i : {1, 2}) log.LoseContents(i, /*zeros=*/true);
+  log.HealAll();
+  const auto advises = [&] {
+    log.Elect(0);
+    return absl::StrContains(log.status(0).explanation, "mesos-log force");
+  };
+  EXPECT_SOON(advises(), 30s);
+  EXPECT_NOW(!SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(log.disks().HasAll(0));
+  for (int i = 0; i < 3; ++i) log.Retire(i);
+  EXPECT_NOW(log.Force(0).ok());
+  log.Start(0);
+  EXPECT_SOON(log.Members(0).size() == 1, 30s);
+  EXPECT_NOW(sim::AwaitRecovery(world, log) == sim::Recovery::kMust);
 }
 
 // A sync that failed has lost what it should have written, whatever the next

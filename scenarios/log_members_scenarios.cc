@@ -8,6 +8,7 @@
 #include "scenarios/log_story.h"
 #include "scenarios/scenario.h"
 #include "sim/log_cluster.h"
+#include "sim/log_recovery.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -494,6 +495,37 @@ SCENARIO(Members, AMajorityOfDisksLostStopsTheLog) {
   for (const std::string& id : lost) {
     EXPECT_NOW(absl::StrContains(log.status(2).explanation, log::ShortId(id)));
   }
+}
+
+// S32. After the loss of a majority an operator forces two survivors by
+// mistake. When they meet, the lower generation stops; the other one goes on,
+// with everything that was acknowledged.
+SCENARIO(Members, OfTwoThatWereForcedOneGoesOn) {
+  sim::LogCluster log(world, Electing(5));
+  EXPECT_NOW(Acknowledges(world, log, 30s));
+  // What they have only just learned is not on their disks yet.
+  io::Instant behind = world.now();
+  const auto stored = [&] {
+    if (!log.disks().HasAll(0) || !log.disks().HasAll(1)) behind = world.now();
+    return world.now() - behind > 5s;
+  };
+  EXPECT_SOON(stored(), 60s);
+  for (int i = 0; i < 5; ++i) log.Retire(i);
+  const absl::StatusOr<uint32_t> first = log.Force(0);
+  const absl::StatusOr<uint32_t> second = log.Force(1);
+  EXPECT_NOW(first.ok() && second.ok());
+  const int lower = first.value_or(0) < second.value_or(0) ? 0 : 1;
+  log.SetForeign(lower);
+  log.Cut(0, 1);
+  log.Start(0);
+  log.Start(1);
+  EXPECT_SOON(log.Leaders().size() == 2, 30s);
+  log.network().MendAll();
+  EXPECT_SOON(Leader(log) == 1 - lower, 60s);
+  EXPECT_SOON(absl::StrContains(log.status(lower).explanation, "generation"),
+              60s);
+  EXPECT_NOW(sim::AwaitRecovery(world, log) == sim::Recovery::kMust);
+  EXPECT_NOW(!log.status(lower).voting);
 }
 
 // Elections without a coordination service.

@@ -146,6 +146,43 @@ SCENARIO(Quorum, MastersThatLostAllTheirDisksBeginNothingNew) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
+// S32. Three of five masters lose their disks, and the leader stands still:
+// nobody takes over until an operator forces the fifth. Its agent and its task
+// go on; when the old leader wakes, nobody obeys it.
+SCENARIO(Quorum, AForcedSurvivorTakesTheClusterOver) {
+  sim::ClusterOptions options = AnyElection(world);
+  options.masters = 5;
+  options.quorum = 3;
+  Cluster c(world, options);
+  c.AwaitRegistered(60s);
+  c.framework().Launch("long", "sleep 200");
+  c.AwaitTask("long", "TASK_RUNNING", 30s);
+  MasterNode& old = c.AwaitLeader(60s);
+  const int kept = c.masters()[0] == &old ? 1 : 0;
+  MasterNode& survivor = *c.masters()[kept];
+  EXPECT_SOON(c.master_disks().HasAll(kept), 30s);
+  old.Pause();
+  for (int i = 0; i < 5; ++i) {
+    if (i == kept || c.masters()[i] == &old) continue;
+    c.masters()[i]->LosePower();
+    c.master_disks().Wipe(i);
+  }
+  EXPECT_NOW(!world.RunUntil([&] { return survivor.leads(); }, 30s));
+  survivor.Kill();
+  survivor.files().EndFaults();
+  EXPECT_NOW(
+      c.master_disks().Force(kept, "/var/lib/mesos/replicated_log").ok());
+  survivor.Restart();
+  c.AwaitRegistered(survivor, Cluster::kLeaderBound + Cluster::kAgentsBound);
+  old.Resume();
+  c.AwaitExit(old, io::kExitLostLeadership, 30s);
+  for (MasterNode* master : c.masters()) master->Restart();
+  c.AwaitService();
+  c.AwaitTask("long", "TASK_FINISHED", 300s);
+  EXPECT_NOW(c.Registered(survivor));
+  EXPECT_NOW(Undisturbed(c.framework().States("long")));
+}
+
 // A limit that an operator has set holds under the next leader as under the one
 // that took it, until it is raised.
 SCENARIO(Quota, OutlivesTheLeaderThatTookIt) {

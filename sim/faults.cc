@@ -81,6 +81,7 @@ constexpr const char* kNames[] = {
     "wrong-path",
     "dead-host-added",
     "members-changed",
+    "forced",
     "framework-reconnects",
     "subscribed-twice",
     "stale-offer-accepted",

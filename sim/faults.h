@@ -95,6 +95,7 @@ enum class Fault {
   kWrongPath,  // two clusters meet
   kDeadHostAdded,
   kMembersChanged,  // of a log that is in use
+  kForced,          // a new generation of a log
   // Frameworks.
   kFrameworkReconnects,
   kSubscribedTwice,

@@ -22,7 +22,7 @@ class LogReplica final : public Program, public log::LogNode::Listener {
  public:
   LogReplica(io::Environment& environment, log::LogOptions options,
              const std::vector<io::Endpoint>& peers, World& world,
-             DurableAnswers& answers, const std::string& name,
+             const std::string& name,
              std::function<void(uint64_t epoch)> on_leading,
              std::function<void()> on_following)
       : leads_(world, name),
@@ -33,8 +33,8 @@ class LogReplica final : public Program, public log::LogNode::Listener {
         environment.clock(), environment.network(), options.address,
         {.on_http = [](std::unique_ptr<io::Connection>, std::string) {},
          .on_link =
-             [this, &answers](std::unique_ptr<wire::Link> link) {
-               node_.Accept(answers.ListenTo(std::move(link)));
+             [this](std::unique_ptr<wire::Link> link) {
+               node_.Accept(std::move(link));
              },
          .handshake =
              [this](const wire::Handshake&) -> absl::StatusOr<wire::Handshake> {
@@ -93,8 +93,7 @@ LogCluster::LogCluster(World& world, LogClusterOptions options)
       network_(world, {}),
       agreement_(world),
       disks_(world, agreement_),
-      durability_(world, agreement_),
-      answers_(world) {
+      durability_(world, agreement_) {
   for (int i = 0; i < options_.replicas; ++i) {
     AddMachine(options_.replicas / 2 + 1);
   }
@@ -117,6 +116,8 @@ void LogCluster::Recover() {
     SetProtocol(i, {});
     if (up(i)) Kill(i);
   }
+  // The oracle hears of a forced generation from its replica.
+  if (world_.faults().of(Fault::kForced) > 0) HealAll();
   world_.RunFor(ready - world_.elapsed());
   AwaitRecovery(world_, *this);
 }
@@ -155,7 +156,7 @@ int LogCluster::Add(int quorum) {
 
 int LogCluster::AddForeign(int quorum) {
   const int i = AddMachine(quorum);
-  machines_[i].foreign = true;
+  SetForeign(i);
   Start(i);
   return i;
 }
@@ -224,14 +225,12 @@ void LogCluster::Start(int i) {
   host.Boot();
   CountRestart(machine);
   log::LogOptions options = OptionsOf(i);
-  if (!machine.foreign) {
-    options.observer = answers_.Observe(disks_.Observe(i));
-  }
+  if (!machine.foreign) options.observer = disks_.Observe(i);
   const std::vector<io::Endpoint> peers = Addresses();
   machine.process =
       &host.Start(host.name(), [=, this, &host](io::Environment& environment) {
         return std::make_unique<LogReplica>(
-            environment, options, peers, world_, answers_, host.name(),
+            environment, options, peers, world_, host.name(),
             [this, i](uint64_t epoch) { OnLeads(i, epoch); },
             [this, i, quorum = options.quorum] {
               if (!foreign(i)) disks_.CountMistakes(i, quorum);
@@ -243,22 +242,23 @@ Process& LogCluster::StartSecond(int i) {
   log::LogOptions options = OptionsOf(i);
   options.address.port = kSecondPort;
   // It runs if the first one has died.
-  if (!machines_[i].foreign) {
-    options.observer = answers_.Observe(disks_.Observe(i));
-  }
+  if (!machines_[i].foreign) options.observer = disks_.Observe(i);
   host(i).Boot();
   const std::string name = absl::StrCat(host(i).name(), "-again");
   const std::vector<io::Endpoint> peers = Addresses();
   return host(i).Start(name, [=, this](io::Environment& environment) {
     return std::make_unique<LogReplica>(
-        environment, options, peers, world_, answers_, name, [](uint64_t) {},
-        [] {});
+        environment, options, peers, world_, name, [](uint64_t) {}, [] {});
   });
 }
 
 void LogCluster::Retire(int i) {
   machines_[i].retired = true;
   if (up(i)) Kill(i);
+}
+
+absl::StatusOr<uint32_t> LogCluster::Force(int i) {
+  return disks_.Force(i, kDirectory);
 }
 
 void LogCluster::LoseContents(int i, bool zeros) {
@@ -269,6 +269,8 @@ void LogCluster::LoseContents(int i, bool zeros) {
     }
     file->durable = file->content;
   }
+  world_.Took(zeros ? Fault::kSectorZeroed : Fault::kBitFlipped,
+              host(i).name());
   disks_.SetState(i, DiskState::kLost);
   machines_[i].promised = agreement_.Promised(disks_.NameOf(i));
 }
@@ -282,6 +284,7 @@ void LogCluster::DamageSectors(int i, uint64_t of, io::Random& random) {
       const size_t in_sector = random.Below(FileSystem::kSectorBytes);
       const size_t hit = std::min(at + in_sector, file->content.size() - 1);
       file->content[hit] = static_cast<char>(file->content[hit] ^ 0x20);
+      world_.Took(Fault::kBitFlipped, host(i).name());
     }
     file->durable = file->content;
   }
@@ -584,9 +587,7 @@ bool LogCluster::DiskExplains(int i, const std::string& quarantine) const {
   if (absl::StrContains(quarantine, "its disk fails")) {
     return had({Fault::kReadFailed, Fault::kWriteFailed, Fault::kSyncFailed});
   }
-  return disks_.state(i) != DiskState::kWhole ||
-         had({Fault::kWriteLost, Fault::kWriteMisdirected, Fault::kBitFlipped,
-              Fault::kSectorZeroed, Fault::kSectorStale});
+  return disks_.Known(i).state != DiskState::kWhole;
 }
 
 bool LogCluster::Converged() {

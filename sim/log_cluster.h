@@ -15,7 +15,6 @@
 
 #include "core/log/log_node.h"
 #include "sim/checkers/durability.h"
-#include "sim/checkers/durable_answers.h"
 #include "sim/checkers/log_agreement.h"
 #include "sim/checkers/recoverability.h"
 #include "sim/log_disks.h"
@@ -79,6 +78,7 @@ class LogCluster {
   int AddForeign(int quorum);
   bool foreign(int i) const { return machines_[i].foreign; }
   // From its next start on.
+  void SetForeign(int i) { machines_[i].foreign = true; }
   void SetQuorum(int i, int quorum) { machines_[i].quorum = quorum; }
   void SetJoinToken(int i, std::string token) {
     machines_[i].join_token = std::move(token);
@@ -102,6 +102,7 @@ class LogCluster {
   bool up(int i) const;
   // It does not come back by HealAll.
   void Retire(int i);
+  bool retired(int i) const { return machines_[i].retired; }
   // Whether it has fallen out: it does not vote any more, and nobody talks to
   // it. Fails the run if its disk has given it no reason to.
   bool Quarantined(int i);
@@ -113,6 +114,7 @@ class LogCluster {
     disks_.Restore(i, backup);
   }
   void Clone(int from, int to) { disks_.Clone(from, to); }
+  absl::StatusOr<uint32_t> Force(int i);
   // Nothing is left of its files but the superblock, which tells who it is and
   // what it has promised: other bytes are in their place, or zeros.
   void LoseContents(int i, bool zeros);
@@ -164,6 +166,8 @@ class LogCluster {
   // For the oracle: every replica that is not retired runs from now on, and
   // reaches the others; faults go on to hit the `disturbed` ones.
   std::vector<KnownReplica> KnownReplicas(const std::vector<int>& disturbed);
+  // Every change of the members that was asked for is decided or given up.
+  void NoteMembersSettled() { members_changed_ = false; }
   Prognosis Foresee(const std::vector<int>& disturbed = {});
   // Whether its disk may be restored from a backup without more harm than the
   // log has promised to withstand, while nobody runs.
@@ -217,7 +221,6 @@ class LogCluster {
   LogAgreement agreement_;
   LogDisks disks_;
   Durability durability_;
-  DurableAnswers answers_;
   uint64_t next_payload_ = 0;
   uint64_t reads_answered_ = 0;
   uint64_t read_back_ = 0;

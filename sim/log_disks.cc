@@ -3,11 +3,23 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/log_tool/offline.h"
+#include "sim/process_disk.h"
 
 namespace quorate::sim {
 
 std::string LogDisks::NameOf(int i) const {
   return absl::StrCat(disks_[i].host->name(), "/disk", disks_[i].wipes);
+}
+
+bool LogDisks::Votes(int i) const {
+  return std::ranges::count(agreement_.members(), MemberOn(i)) != 0;
+}
+
+bool LogDisks::HasAll(int i) const {
+  return std::ranges::all_of(agreement_.Chosen(), [&](uint64_t position) {
+    return position == 0 || agreement_.HasHeld(NameOf(i), position);
+  });
 }
 
 void LogDisks::Wipe(int i) {
@@ -49,6 +61,21 @@ void LogDisks::Clone(int from, int to) {
   copy.copy_of = NameOf(from);
 }
 
+absl::StatusOr<uint32_t> LogDisks::Force(int i, const std::string& directory) {
+  Host& host = *disks_[i].host;
+  ProcessDisk disk(
+      host.files(), [](io::Duration) { return absl::OkStatus(); },
+      [] { return io::WallTime(); });
+  const auto forced = log_tool::Force(disk, directory);
+  if (!forced.ok()) return forced.status();
+  if (agreement_.Chosen().contains(forced->end - 1)) {
+    return absl::DataLossError("the new generation lacks what was chosen");
+  }
+  agreement_.Forced(forced->vouched, forced->end);
+  world_.Took(Fault::kForced, host.name());
+  return forced->generation;
+}
+
 void LogDisks::Damage(int i, Fault kind) {
   Disk& disk = disks_[i];
   const bool damaged = disk.host->files().Damage(kind);
@@ -66,7 +93,12 @@ KnownReplica LogDisks::Known(int i) const {
   if (replica.member.empty()) {
     replica.member = agreement_.MemberOn(disk.copy_of);
   }
-  replica.state = disk.state;
+  const FaultCounts& faults = world_.faults_of(disk.host->name());
+  const bool lied = faults.of(Fault::kWriteLost) > 0 ||
+                    faults.of(Fault::kWriteMisdirected) > 0 ||
+                    faults.of(Fault::kSectorStale) > 0;
+  replica.state = lied && disk.state == DiskState::kWhole ? DiskState::kDoubtful
+                                                          : disk.state;
   return replica;
 }
 
@@ -76,7 +108,7 @@ void LogDisks::CountMistakes(int i, int declared_quorum) {
   if (static_cast<size_t>(declared_quorum) != members.size() / 2 + 1) {
     world_.Took(Fault::kWrongQuorum, name);
   }
-  if (std::count(members.begin(), members.end(), MemberOn(i)) == 0) {
+  if (!Votes(i)) {
     const bool has_voted =
         agreement_.Promised(NameOf(i)) != LogAgreement::BallotKey();
     world_.Took(has_voted ? Fault::kReplacedReturns : Fault::kExtraMaster,

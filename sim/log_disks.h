@@ -14,6 +14,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "sim/checkers/durable_answers.h"
 #include "sim/checkers/log_agreement.h"
 #include "sim/checkers/recoverability.h"
 #include "sim/file_system.h"
@@ -26,7 +28,7 @@ class LogDisks {
  public:
   // Both outlive the disks.
   LogDisks(World& world, LogAgreement& agreement)
-      : world_(world), agreement_(agreement) {}
+      : world_(world), agreement_(agreement), answers_(world) {}
 
   // That of a replica's machine, which outlives this too; they are numbered
   // from 0 on.
@@ -35,9 +37,15 @@ class LogDisks {
 
   // As the checker calls it: one that was wiped is another disk.
   std::string NameOf(int i) const;
-  log::LogObserver* Observe(int i) { return agreement_.Observe(NameOf(i)); }
+  log::LogObserver* Observe(int i) {
+    return answers_.Observe(agreement_.Observe(NameOf(i)));
+  }
   // Who lives on it; empty before it had a replica.
   std::string MemberOn(int i) const { return agreement_.MemberOn(NameOf(i)); }
+  // Whether that is a member, as far as anybody has learned.
+  bool Votes(int i) const;
+  // Whether it has held everything that is chosen by now.
+  bool HasAll(int i) const;
 
   // A wiped one comes back empty; a backup is a copy of how the disk is now,
   // restored over whatever is there; a clone puts one replica's disk into
@@ -46,6 +54,10 @@ class LogDisks {
   FileSystem::NodePtr Backup(int i);
   void Restore(int i, const FileSystem::NodePtr& backup);
   void Clone(int from, int to);
+  // `mesos-log force` on the log in that directory: the new generation.
+  // DataLoss if it ends before what was chosen does; it must not run then, as
+  // the checkers know of one history only.
+  absl::StatusOr<uint32_t> Force(int i, const std::string& directory);
   // Of a sector at rest, as FileSystem::Damage; the replica may run.
   void Damage(int i, Fault kind);
 
@@ -71,6 +83,7 @@ class LogDisks {
 
   World& world_;
   LogAgreement& agreement_;
+  DurableAnswers answers_;
   std::vector<Disk> disks_;
   // Whose disk was copied, by the copy.
   // tidy-allow(pointer-order): looked up only, and never walked

@@ -1,5 +1,6 @@
 #include "sim/log_recovery.h"
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -45,6 +46,7 @@ class Demand {
              const char* what);
   bool Counts(int i);
   void ReadAll();
+  bool SaysAnything();
   bool SaysWhy();
   bool Named(const std::string& explanation);
 
@@ -131,10 +133,7 @@ void Demand::GoesOnOrSaysWhy() {
   bool said = false;
   Tries([&] {
     // What somebody waited for at first may be there since.
-    said = false;
-    for (int i = 0; i < log_.size(); ++i) {
-      said = said || (log_.up(i) && !log_.status(i).explanation.empty());
-    }
+    said = SaysAnything();
     return log_.acknowledged() > before;
   });
   if (log_.acknowledged() == before && !said) {
@@ -144,12 +143,28 @@ void Demand::GoesOnOrSaysWhy() {
   }
 }
 
+// That a spare has no vote explains nothing. True, too, if only spares run.
+bool Demand::SaysAnything() {
+  bool anybody = false;
+  for (int i = 0; i < log_.size(); ++i) {
+    if (!log_.up(i) || log_.progress(i).state == State::kJoining) continue;
+    if (!log_.status(i).explanation.empty()) return true;
+    anybody = true;
+  }
+  return !anybody;
+}
+
 bool Demand::Named(const std::string& explanation) {
-  if (prognosis_.missing_position &&
-      absl::StrContains(
-          absl::StrCat(explanation, " "),
-          absl::StrCat("position ", *prognosis_.missing_position, " "))) {
-    return true;
+  if (prognosis_.missing_position) {
+    // It may stop earlier, at an entry that is left but of which nobody knows
+    // any more that it was chosen.
+    uint64_t end = 0;
+    for (int i = 0; i < log_.size(); ++i) {
+      end = std::max(end, log_.progress(i).learned_upto);
+    }
+    const uint64_t missing = std::min(end, *prognosis_.missing_position);
+    return absl::StrContains(absl::StrCat(explanation, " "),
+                             absl::StrCat("position ", missing, " "));
   }
   for (const std::string& member : prognosis_.missing_members) {
     const std::string id =

@@ -160,7 +160,7 @@ class LogNode::Core final : public Peers::Listener,
   void AnswerHello(const MemberId& to, bool refused);
   HelloReply WhatIsSeenOf(const MemberId& id) const;
   void TellEach(const MemberId& id, bool cloned);
-  void Stamp(LogMessage* message) const;
+  void Stamp(const MemberId& to, LogMessage* message) const;
   void Transmit(Outgoing outgoing);
   void Release();
   void Broadcast(LogMessage message);

@@ -18,8 +18,7 @@ void LogNode::Core::OnPeerUp(const MemberId& member) {
   // If its connection broke, it is about to take another leader; and what is
   // left of the old one may look whole from here.
   LogMessage heartbeat = LatestHeartbeat();
-  Stamp(&heartbeat);
-  heartbeat.set_to(member);
+  Stamp(member, &heartbeat);
   peers_.SendToEach(member, heartbeat.SerializeAsString());
 }
 
@@ -282,8 +281,7 @@ void LogNode::Core::TellEach(const MemberId& id, bool cloned) {
   HelloReply& reply = *answer.mutable_hello_reply();
   reply = WhatIsSeenOf(id);
   if (cloned) reply.set_cloned(true);
-  Stamp(&answer);
-  answer.set_to(id);
+  Stamp(id, &answer);
   peers_.SendToEach(id, answer.SerializeAsString());
 }
 
@@ -434,7 +432,9 @@ void LogNode::Core::OnTransfer(const Transfer& transfer) {
 
 // Sending.
 
-void LogNode::Core::Stamp(LogMessage* message) const {
+// Of each message, as it leaves. To nobody: to all.
+void LogNode::Core::Stamp(const MemberId& to, LogMessage* message) const {
+  message->set_to(to);
   message->set_cluster_id(cluster_id_);
   message->set_generation(identity().generation());
   message->set_from(me());
@@ -442,6 +442,7 @@ void LogNode::Core::Stamp(LogMessage* message) const {
   message->set_boot_nonce(boot_nonce_);
   message->set_learned_upto(applied_);
   message->set_config_position(active() ? config_position() : 0);
+  if (options_.observer != nullptr) options_.observer->OnSent(*message);
 }
 
 // Leaves at once, or when the write that it depends on is durable.
@@ -452,8 +453,7 @@ void LogNode::Core::Transmit(Outgoing outgoing) {
     return;
   }
   LogMessage& message = outgoing.message;
-  Stamp(&message);
-  message.set_to(outgoing.to);
+  Stamp(outgoing.to, &message);
   if (outgoing.to == me()) {
     local_.push_back(std::move(message));
   } else {
@@ -468,8 +468,7 @@ void LogNode::Core::Release() {
 }
 
 void LogNode::Core::Broadcast(LogMessage message) {
-  Stamp(&message);
-  message.set_to("");
+  Stamp("", &message);
   peers_.SendToAll(message.SerializeAsString());
 }
 

@@ -34,7 +34,9 @@
 
 namespace quorate::log {
 
-// Sees what a replica promises, votes for, proposes and learns: for the
+class LogMessage;
+
+// Sees what a replica promises, votes for, proposes, learns and says: for the
 // simulator's checkers. Ids and hashes are 16 bytes.
 class LogObserver {
  public:
@@ -58,6 +60,8 @@ class LogObserver {
   // These vote from that position on.
   virtual void OnConfig(uint64_t /*position*/,
                         const std::vector<std::string>& /*members*/) {}
+  // This message leaves now, be it for the replica itself.
+  virtual void OnSent(const LogMessage& /*message*/) {}
 };
 
 struct LogOptions {

@@ -1,4 +1,4 @@
-// Who belongs to the cluster is what the registry says, and nobody acts on
+// C10: who belongs to the cluster is what the registry says, and nobody acts on
 // what is not committed there.
 //
 // * Every agent that a leader counts as registered is admitted in the

@@ -57,44 +57,15 @@ class DurableAnswers::Observer final : public log::LogObserver {
                 const std::vector<std::string>& members) override {
     next_->OnConfig(position, members);
   }
+  void OnSent(const log::LogMessage& message) override {
+    checker_.Heard(*member_, message);
+    next_->OnSent(message);
+  }
 
  private:
   DurableAnswers& checker_;
   log::LogObserver* const next_;
   Member* member_ = nullptr;
-};
-
-// Hears what is said on a link, in both directions.
-class DurableAnswers::Overheard final : public wire::Link,
-                                        public wire::Link::Listener {
- public:
-  Overheard(DurableAnswers& checker, std::unique_ptr<wire::Link> link)
-      : checker_(checker), link_(std::move(link)) {}
-
-  void Start(wire::Link::Listener* listener) override {
-    listener_ = listener;
-    link_->Start(this);
-  }
-  bool Send(absl::string_view payload) override {
-    checker_.Heard(payload);
-    return link_->Send(payload);
-  }
-  const wire::Handshake& peer() const override { return link_->peer(); }
-  uint32_t version() const override { return link_->version(); }
-  io::Endpoint peer_address() const override { return link_->peer_address(); }
-
-  void OnMessage(absl::string_view payload) override {
-    checker_.Heard(payload);
-    listener_->OnMessage(payload);
-  }
-  void OnClosed(const absl::Status& reason) override {
-    listener_->OnClosed(reason);
-  }
-
- private:
-  DurableAnswers& checker_;
-  wire::Link::Listener* listener_ = nullptr;
-  std::unique_ptr<wire::Link> link_;
 };
 
 DurableAnswers::DurableAnswers(World& world) : world_(world) {}
@@ -105,22 +76,13 @@ log::LogObserver* DurableAnswers::Observe(log::LogObserver* next) {
   return observers_.back().get();
 }
 
-std::unique_ptr<wire::Link> DurableAnswers::ListenTo(
-    std::unique_ptr<wire::Link> link) {
-  return std::make_unique<Overheard>(*this, std::move(link));
-}
-
-void DurableAnswers::Heard(absl::string_view payload) {
-  log::LogMessage message;
-  if (!log::ParseMessage(payload, &message)) return;
-  auto member = members_.find(message.from());
-  if (member == members_.end()) return;
-  Life& life = member->second.lives[message.boot_nonce()];
+void DurableAnswers::Heard(Member& member, const log::LogMessage& message) {
+  Life& life = member.lives[message.boot_nonce()];
   if (message.has_hello() && !std::exchange(life.known, true)) {
     life.shown = KeyOf(message.hello().promised());
     life.end = message.hello().end();
   }
-  if (life.known) Check(member->second, life, message);
+  if (life.known) Check(member, life, message);
 }
 
 void DurableAnswers::Check(const Member& member, const Life& life,

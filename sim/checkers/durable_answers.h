@@ -3,10 +3,6 @@
 //
 //   DurableAnswers answers(world);
 //   options.observer = answers.Observe(agreement.Observe("replica0/disk0"));
-//   node.Accept(answers.ListenTo(std::move(link)));
-//
-// Of two replicas one has accepted the link between them: whoever listens to
-// all accepted links hears all that replicas say to each other.
 
 #ifndef QUORATE_SIM_CHECKERS_DURABLE_ANSWERS_H_
 #define QUORATE_SIM_CHECKERS_DURABLE_ANSWERS_H_
@@ -18,14 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "core/log/log_node.h"
-#include "core/wire/link.h"
 #include "sim/world.h"
-
-namespace quorate::log {
-class LogMessage;
-}  // namespace quorate::log
 
 namespace quorate::sim {
 
@@ -36,17 +26,10 @@ class DurableAnswers {
   ~DurableAnswers();
 
   // For one life of a replica: passes on to `next` what is durable there.
-  // Answers of replicas that are not observed are not checked.
   log::LogObserver* Observe(log::LogObserver* next);
-  // The same link. The checker outlives it.
-  std::unique_ptr<wire::Link> ListenTo(std::unique_ptr<wire::Link> link);
-
-  // A message between replicas, which need not be one.
-  void Heard(absl::string_view payload);
 
  private:
   class Observer;
-  class Overheard;
   using BallotKey = std::pair<uint64_t, std::string>;
   // Of a process. It says hello before it may promise anything, with what its
   // disk shows: who died before it could tell of a promise or a vote may repeat
@@ -62,6 +45,7 @@ class DurableAnswers {
     std::map<uint64_t, Life> lives;       // by boot nonce
   };
 
+  void Heard(Member& member, const log::LogMessage& message);
   void Check(const Member& member, const Life& life,
              const log::LogMessage& message);
 

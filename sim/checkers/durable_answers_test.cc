@@ -23,11 +23,11 @@ log::BallotProto Ballot(uint64_t round) {
   return ballot;
 }
 
-log::LogMessage From(const std::string& member, uint64_t life) {
+log::LogMessage From(uint64_t life) {
   log::LogMessage message;
   message.set_cluster_id("");
   message.set_generation(0);
-  message.set_from(member);
+  message.set_from(Me());
   message.set_to("");
   message.set_incarnation(1);
   message.set_boot_nonce(life);
@@ -36,34 +36,33 @@ log::LogMessage From(const std::string& member, uint64_t life) {
   return message;
 }
 
-std::string Hello(uint64_t life, uint64_t shown, uint64_t end = 0) {
-  log::LogMessage message = From(Me(), life);
+log::LogMessage Hello(uint64_t life, uint64_t shown, uint64_t end = 0) {
+  log::LogMessage message = From(life);
   message.mutable_hello()->set_status(log::FORMATTED);
   message.mutable_hello()->set_declared_quorum(2);
   *message.mutable_hello()->mutable_promised() = Ballot(shown);
   message.mutable_hello()->set_end(end);
-  return message.SerializeAsString();
+  return message;
 }
 
 // It refuses, because of what it has promised.
-std::string Promised(uint64_t life, uint64_t round,
-                     const std::string& who = Me()) {
-  log::LogMessage message = From(who, life);
+log::LogMessage Promised(uint64_t life, uint64_t round) {
+  log::LogMessage message = From(life);
   log::PromiseReply& reply = *message.mutable_promise_reply();
   *reply.mutable_ballot() = Ballot(1);
   *reply.mutable_promised() = Ballot(round);
   reply.set_result(log::REJECT);
-  return message.SerializeAsString();
+  return message;
 }
 
-std::string Voted(uint64_t life, uint64_t position, uint64_t round) {
-  log::LogMessage message = From(Me(), life);
+log::LogMessage Voted(uint64_t life, uint64_t position, uint64_t round) {
+  log::LogMessage message = From(life);
   log::WriteReply& reply = *message.mutable_write_reply();
   *reply.mutable_ballot() = Ballot(round);
   *reply.mutable_promised() = Ballot(1);
   reply.set_position(position);
   reply.set_result(log::OK);
-  return message.SerializeAsString();
+  return message;
 }
 
 class Deaf final : public log::LogObserver {
@@ -73,42 +72,41 @@ class Deaf final : public log::LogObserver {
 };
 
 // A replica runs for the first time, and says hello.
-using Story = std::function<void(DurableAnswers&, log::LogObserver& disk)>;
+using Story = std::function<void(log::LogObserver& replica)>;
 std::string Hears(const Story& story) {
   return Verdict<DurableAnswers>([&](DurableAnswers& answers) {
     Deaf deaf;
-    log::LogObserver& disk = *answers.Observe(&deaf);
-    disk.OnOpened(Me());
-    answers.Heard(Hello(1, 1));
-    story(answers, disk);
+    log::LogObserver& replica = *answers.Observe(&deaf);
+    replica.OnOpened(Me());
+    replica.OnSent(Hello(1, 1));
+    story(replica);
   });
 }
 
 TEST(DurableAnswersTest, WhatIsDurableMayBeTold) {
-  EXPECT_EQ(Hears([](DurableAnswers& answers, log::LogObserver& disk) {
-              disk.OnPromised(5, Candidate());
-              disk.OnVoted(7, 5, Candidate(), "");
-              answers.Heard(Promised(1, 5));
-              answers.Heard(Voted(1, 7, 5));
-              answers.Heard("no message");
+  EXPECT_EQ(Hears([](log::LogObserver& replica) {
+              replica.OnPromised(5, Candidate());
+              replica.OnVoted(7, 5, Candidate(), "");
+              replica.OnSent(Promised(1, 5));
+              replica.OnSent(Voted(1, 7, 5));
             }),
             "");
 }
 
 TEST(DurableAnswersTest, APromiseThatIsNotDurableIsFound) {
-  EXPECT_NE(Hears([](DurableAnswers& answers, log::LogObserver& disk) {
-              disk.OnPromised(4, Candidate());
-              answers.Heard(Promised(1, 5));
+  EXPECT_NE(Hears([](log::LogObserver& replica) {
+              replica.OnPromised(4, Candidate());
+              replica.OnSent(Promised(1, 5));
             }),
             "");
 }
 
 TEST(DurableAnswersTest, AVoteThatIsNotDurableIsFound) {
-  EXPECT_NE(Hears([](DurableAnswers& answers, log::LogObserver& disk) {
-              disk.OnPromised(5, Candidate());
-              disk.OnVoted(6, 5, Candidate(), "");
-              disk.OnVoted(7, 4, Candidate(), "");
-              answers.Heard(Voted(1, 7, 5));
+  EXPECT_NE(Hears([](log::LogObserver& replica) {
+              replica.OnPromised(5, Candidate());
+              replica.OnVoted(6, 5, Candidate(), "");
+              replica.OnVoted(7, 4, Candidate(), "");
+              replica.OnSent(Voted(1, 7, 5));
             }),
             "");
 }
@@ -116,13 +114,13 @@ TEST(DurableAnswersTest, AVoteThatIsNotDurableIsFound) {
 // It died when both were durable, and before it could tell.
 TEST(DurableAnswersTest, WhatTheNextLifeFindsMayBeTold) {
   const auto next = [](uint64_t promised) {
-    return Hears([=](DurableAnswers& answers, log::LogObserver& disk) {
-      disk.OnOpened(Me());
-      answers.Heard(Promised(2, 5));  // Nobody knows yet what the disk shows.
-      answers.Heard(Hello(2, 5, 8));
-      answers.Heard(Hello(2, 9, 10));
-      answers.Heard(Voted(2, 7, 5));
-      answers.Heard(Promised(2, promised));
+    return Hears([=](log::LogObserver& replica) {
+      replica.OnOpened(Me());
+      replica.OnSent(Promised(2, 5));  // Nobody knows yet what the disk shows.
+      replica.OnSent(Hello(2, 5, 8));
+      replica.OnSent(Hello(2, 9, 10));
+      replica.OnSent(Voted(2, 7, 5));
+      replica.OnSent(Promised(2, promised));
     });
   };
   EXPECT_EQ(next(5), "");
@@ -132,22 +130,15 @@ TEST(DurableAnswersTest, WhatTheNextLifeFindsMayBeTold) {
 // Its leader is the same as before.
 TEST(DurableAnswersTest, AVoteOfTheNextLifeHasToBeDurable) {
   const auto next = [](bool durable) {
-    return Hears([=](DurableAnswers& answers, log::LogObserver& disk) {
-      disk.OnOpened(Me());
-      answers.Heard(Hello(2, 5, 8));
-      if (durable) disk.OnVoted(8, 5, Candidate(), "");
-      answers.Heard(Voted(2, 8, 5));
+    return Hears([=](log::LogObserver& replica) {
+      replica.OnOpened(Me());
+      replica.OnSent(Hello(2, 5, 8));
+      if (durable) replica.OnVoted(8, 5, Candidate(), "");
+      replica.OnSent(Voted(2, 8, 5));
     });
   };
   EXPECT_EQ(next(true), "");
   EXPECT_NE(next(false), "");
-}
-
-TEST(DurableAnswersTest, OthersAreNotJudged) {
-  EXPECT_EQ(Hears([](DurableAnswers& answers, log::LogObserver&) {
-              answers.Heard(Promised(1, 5, Candidate()));
-            }),
-            "");
 }
 
 }  // namespace

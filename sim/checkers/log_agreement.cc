@@ -140,6 +140,10 @@ void LogAgreement::DiskCopied(const std::string& from, const std::string& to) {
   Observe(to)->OnOpened(original->second->member());
 }
 
+void LogAgreement::Forced(uint64_t from, uint64_t to) {
+  for (; from < to; ++from) positions_[from].forced = true;
+}
+
 void LogAgreement::Learned(const std::string& disk, uint64_t position,
                            const log::EntryProto& parsed,
                            const std::string& entry) {
@@ -152,8 +156,9 @@ void LogAgreement::Learned(const std::string& disk, uint64_t position,
   if (!parsed.IsInitialized()) {
     return world_.Fail(absl::StrCat("position ", position, " holds no entry"));
   }
+  Position& at = positions_[position];
+  if (at.forced && at.chosen.empty()) at.chosen = log::EntryHash(parsed);
   // The genesis is nobody's vote.
-  const Position& at = positions_[position];
   if (position > 0 && at.chosen != log::EntryHash(parsed)) {
     world_.Fail(absl::StrCat("at position ", position, " ", disk,
                              " learned what no quorum has voted for"));

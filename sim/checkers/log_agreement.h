@@ -59,6 +59,8 @@ class LogAgreement {
   void DiskRestored(const std::string& disk, const std::string& member);
   // Whoever runs from the copy is the same member, once it runs.
   void DiskCopied(const std::string& from, const std::string& to);
+  // An operator has decided the positions of [from, to), and no quorum.
+  void Forced(uint64_t from, uint64_t to);
 
   // Positions that anybody has learned.
   size_t learned() const { return learned_.size(); }
@@ -97,6 +99,7 @@ class LogAgreement {
     // Of the lowest ballot that was chosen; empty: none yet.
     BallotKey chosen_at;
     std::string chosen;
+    bool forced = false;
   };
 
   const Observer* Find(const std::string& disk) const;

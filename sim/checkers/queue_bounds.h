@@ -1,4 +1,4 @@
-// No queue grows without a limit.
+// C12: no queue grows without a limit.
 //
 // * Each queue and buffer stays within the limit that it names, whenever it is
 //   looked at.

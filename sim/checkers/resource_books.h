@@ -1,4 +1,4 @@
-// Nothing is given away twice.
+// C7: nothing is given away twice.
 //
 // * On each agent, what its master counts as used by tasks and executors and
 //   as held in offers fits into what the agent has, after every event; no two

@@ -1,5 +1,5 @@
-// What frameworks are told of their tasks is what happens on the machines, and
-// what runs there is left alone.
+// C6: what frameworks are told of their tasks is what happens on the machines,
+// and what runs there is left alone.
 //
 // * A task's command starts once for each time that its framework has asked for
 //   it, whatever restarts in between: agents, executors, masters.

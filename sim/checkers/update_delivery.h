@@ -1,4 +1,4 @@
-// What agents have taken of their tasks' states, frameworks hear.
+// C9: what agents have taken of their tasks' states, frameworks hear.
 //
 // * In order: what a framework hears of a task for the first time is what the
 //   agent has taken next, with nothing left out but what a crash may lose.

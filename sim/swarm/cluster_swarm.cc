@@ -155,6 +155,7 @@ class ClusterSwarm {
   void KeepLeader();
   void HealCore();
   std::vector<size_t> CoreOfMasters(io::Random& random);
+  void DoomMinority(io::Random& random);
   void AwaitAnyTask(absl::string_view prefix);
 
   World& world_;
@@ -659,6 +660,11 @@ void ClusterSwarm::HealAll() {
 void ClusterSwarm::KeepLeader() {
   // Whose disk has lied may have to leave yet, and so may a removed member.
   if (MastersForget() || MembersChange() || world_.failure()) return;
+  // A session that ZooKeeper has forgotten is missed when it times out.
+  if (world_.faults().of(Fault::kEnsembleRolledBack) > 0) {
+    world_.RunFor(master::MasterOptions().zk_session_timeout);
+    cluster_.AwaitLeader(Cluster::kLeaderBound);
+  }
   const auto latest = [this] {
     MasterNode* leader = cluster_.Leader();
     return leader == nullptr ? 0 : leader->epoch();
@@ -728,12 +734,27 @@ void ClusterSwarm::HealCore() {
   // nothing is promised.
   if (services_) services_->AwaitInstances(kServing);
   // Whatever becomes of the others, for ever.
+  if (MembersChange()) DoomMinority(*random);
   for (size_t i = 0; i < masters + servers + agents; ++i) {
     if (!weather_.Spared(i) && random->Below(4) > 0) weather_.Doom(i, *random);
   }
   for (int i = 0; i < 3 && !world_.failure(); ++i) {
     world_.RunFor(random->Between(5s, 40s));
     AwaitAnyTask(absl::StrCat("later", i, "-"));
+  }
+}
+
+// Of the masters that vote in the end.
+void ClusterSwarm::DoomMinority(io::Random& random) {
+  world_.RunFor(kLongestChange);
+  std::vector<size_t> voters;
+  for (size_t i = 0; i < cluster_.masters().size(); ++i) {
+    if (cluster_.master_disks().Votes(static_cast<int>(i))) voters.push_back(i);
+  }
+  for (const size_t quorum = voters.size() / 2 + 1; voters.size() > quorum;) {
+    const size_t doomed = voters[random.Below(voters.size())];
+    std::erase(voters, doomed);
+    weather_.Doom(doomed, random);
   }
 }
 

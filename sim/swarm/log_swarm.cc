@@ -132,7 +132,10 @@ class LogSwarm {
     members_.BeginAbsence(plan_, DisksLie());
     weather_.AwaitAbsence();
     log_.network().SetOptions({});
-    if (plan_.at("heal-core") == 0) return HealAll();
+    if (plan_.at("heal-core") == 0) {
+      HealAll();
+      return AskOracle();
+    }
     settled_ = true;
     const std::vector<int> core = HealCore();
     if (!world_.failure()) SufferOn(core);
@@ -163,6 +166,8 @@ class LogSwarm {
   void Recurring(const char* knob, std::function<void(io::Random&)> event);
   void ReplaceWiped(int leader);
   void HealAll();
+  void AskOracle();
+  void Ruin();
   // Who is well, and serves.
   std::vector<int> HealCore();
   void SufferOn(const std::vector<int>& core);
@@ -208,7 +213,7 @@ void LogSwarm::AddVictim(int i) {
       .process = [this, i] { return &log_.process(i); },
       .start =
           [this, i] {
-            if (!log_.up(i)) log_.Start(i);
+            if (!log_.up(i) && !log_.retired(i)) log_.Start(i);
           },
       .other_flags =
           [this, i](io::Random& random) {
@@ -355,6 +360,41 @@ void LogSwarm::KeepLeader() {
   }
 }
 
+// On disks as the storm has left them, of which any number is lost now: the log
+// goes on if it can, and otherwise halts and says why.
+void LogSwarm::AskOracle() {
+  if (plan_.at("ruin") == 0 || world_.failure()) return;
+  *working_ = false;
+  world_.RunFor(plan_.at("change-members") != 0 ? kLongestChange : 10s);
+  log_.NoteMembersSettled();
+  Ruin();
+  AwaitRecovery(world_, log_);
+}
+
+// None is wiped: enough empty disks would form a new log.
+void LogSwarm::Ruin() {
+  auto random = world_.NewRandom("ruin");
+  std::vector<int> members;
+  for (int i = 0; i < log_.size(); ++i) {
+    if (log_.disks().Votes(i)) members.push_back(i);
+  }
+  for (uint64_t n = 0; n < plan_.at("ruin") && !members.empty(); ++n) {
+    const int i = members[random->Below(members.size())];
+    std::erase(members, i);
+    log_.LosePower(i);
+    switch (random->Below(3)) {
+      case 0:
+        log_.Retire(i);
+        break;
+      case 1:
+        log_.LoseContents(i, /*zeros=*/random->Below(2) == 0);
+        break;
+      default:
+        log_.DamageSectors(i, /*of=*/1 + random->Below(100), *random);
+    }
+  }
+}
+
 // A majority of the founders, of disks that never lied; or of those that are
 // members by then.
 std::vector<int> LogSwarm::HealCore() {
@@ -362,8 +402,7 @@ std::vector<int> LogSwarm::HealCore() {
   std::vector<int> core;
   if (MembersChange()) {
     HealAll();
-    // A change that was asked for in the storm may take as long.
-    world_.RunFor(120s);
+    world_.RunFor(kLongestChange);
     core = log_.Members(0);
   } else {
     for (int i = 0; i < founders_; ++i) {
@@ -445,7 +484,8 @@ void LogSwarm::AwaitService(const std::vector<int>& core) {
   Await([&] { return CoreLeads(core); }, 7s + Elections(),
         "a majority has a leader");
   // A replica looks every 5 s whether its disk has space again.
-  AwaitAppend(core, 10s);
+  const bool was_full = world_.faults().of(Fault::kDiskFull) > 0;
+  AwaitAppend(core, was_full ? 10s : 5s);
   AwaitEverything(core);
   ReadBack(core);
 }
@@ -512,6 +552,8 @@ Plan DrawLogPlan(uint64_t seed) {
     plan.Add({lie, strikes ? Kind::kFault : Kind::kStrength, on ? drawn : 0, 0,
               1000});
   }
+  const uint64_t ruined = 1 + random->Below(FoundersOf(plan));
+  plan.Add({"ruin", Kind::kStrength, ruined, 0, 9});
   return plan;
 }
 

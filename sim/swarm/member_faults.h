@@ -11,6 +11,7 @@
 #ifndef QUORATE_SIM_SWARM_MEMBER_FAULTS_H_
 #define QUORATE_SIM_SWARM_MEMBER_FAULTS_H_
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <set>
@@ -21,6 +22,9 @@
 #include "sim/swarm/weather.h"
 
 namespace quorate::sim {
+
+// Until a change of the members that was asked for is decided, or given up.
+inline constexpr io::Duration kLongestChange = std::chrono::seconds(120);
 
 class MemberFaults {
  public:

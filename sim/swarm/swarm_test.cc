@@ -186,7 +186,7 @@ TEST_F(SwarmTest, FindsAMasterThatHasForgottenAPromise) {
   for (const char* knob : {"power-loss", "disk-death", "session-expiry"}) {
     ASSERT_TRUE(calm.Set(knob, 1500).ok());
   }
-  Plant(Bug::kPromiseBeforeDurable);
+  Plant(Bug::kAcceptKeepsPromise);
   bool found = false;
   for (uint64_t seed = 1; seed <= 100 && !found; ++seed) {
     World world(seed);
@@ -198,12 +198,39 @@ TEST_F(SwarmTest, FindsAMasterThatHasForgottenAPromise) {
   EXPECT_TRUE(found);
 }
 
+TEST_F(SwarmTest, FindsAMasterThatAnswersTooEarly) {
+  Plant(Bug::kPromiseBeforeDurable);
+  World world(1);
+  kCluster.run(world, Calm(kCluster, 1));
+  Plant(Bug::kNone);
+  EXPECT_TRUE(absl::StrContains(world.failure().value_or(""),
+                                "before that is durable"));
+}
+
 // Keeps what was noted of anybody.
 class Notebook final : public Spectator {
  public:
   void OnNote(const Note& note) override { noted.insert(note.what); }
   std::set<std::string> noted;
 };
+
+// There is one agent and one ZooKeeper, so the dead can only be masters.
+TEST_F(SwarmTest, MastersSufferThoughTheMembersChange) {
+  Plan calm = Calm(kCluster, 1);
+  for (const char* knob :
+       {"agents", "zookeepers", "heal-core", "change-members"}) {
+    ASSERT_TRUE(calm.Set(knob, 1).ok());
+  }
+  Notebook notebook;
+  for (uint64_t seed = 1; !notebook.noted.contains("is dead for ever");
+       ++seed) {
+    ASSERT_LE(seed, 40);
+    World world(seed);
+    world.spectator = &notebook;
+    RunClusterSwarm(world, calm);
+    ASSERT_FALSE(world.failure()) << *world.failure();
+  }
+}
 
 // A majority serves whatever has become of the others.
 TEST_F(SwarmTest, SomeSufferForEver) {
@@ -222,6 +249,22 @@ TEST_F(SwarmTest, SomeSufferForEver) {
                              "is mute for ever", "comes and goes for ever"}) {
       EXPECT_EQ(notebook.noted.count(fate), 1) << fate;
     }
+  }
+}
+
+TEST_F(SwarmTest, HoldsTheLogToEachWordOfTheOracle) {
+  Plan calm = Calm(kLog, 1);
+  ASSERT_TRUE(calm.Set("append", 1000).ok());
+  Notebook notebook;
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    ASSERT_TRUE(calm.Set("ruin", 1 + seed % 3).ok());
+    World world(seed);
+    world.spectator = &notebook;
+    RunLogSwarm(world, calm);
+    ASSERT_FALSE(world.failure()) << *world.failure();
+  }
+  for (const char* word : {"must go on", "may go on", "must halt"}) {
+    EXPECT_EQ(notebook.noted.count(word), 1) << word;
   }
 }
 
