@@ -8,6 +8,10 @@ namespace {
 
 // As prod/tcp_connection.cc has it.
 constexpr io::Duration kUrgentSilence = std::chrono::seconds(3);
+// Segments are read one by one, which tries parsers most; but who is further
+// behind than this gets many with one read, as from a kernel.
+constexpr size_t kBacklogSegments = 32;
+constexpr size_t kReadBytes = 64 << 10;
 
 }  // namespace
 
@@ -437,8 +441,14 @@ void Stream::DeliverNow(int to) {
   end.delivering = false;
   if (end.connection == nullptr) return;
   if (end.reads() && !end.received.empty()) {
-    const std::string bytes = std::move(end.received.front());
+    std::string bytes = std::move(end.received.front());
     end.received.pop_front();
+    const bool behind = end.received.size() > kBacklogSegments;
+    while (behind && !end.received.empty() &&
+           bytes.size() + end.received.front().size() <= kReadBytes) {
+      bytes += end.received.front();
+      end.received.pop_front();
+    }
     if (!end.broken) NoteTaken(to, bytes.size());
     end.listener->OnData(bytes);
   } else if (end.reads() && end.has_input()) {
