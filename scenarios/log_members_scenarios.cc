@@ -392,6 +392,7 @@ SCENARIO(Members, AMemberThatMissedTheSameDoesNotVouchForABackup) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0 && log.Converged(), 30s);
   world.RunFor(1s);
+  EXPECT_SOON(Leader(log) >= 0, 30s);
   const int victim = Leader(log);
   const int behind = (victim + 1) % 3;
   const int other = (victim + 2) % 3;
@@ -473,6 +474,36 @@ SCENARIO(Members, ACopyOfAnEarlierLifeIsQuarantined) {
   EXPECT_SOON(log.status(copy).state == State::kQuarantined, 60s);
   EXPECT_NOW(Acknowledges(world, log, 30s));
   EXPECT_NOW(log.status(original).voting);
+}
+
+// A member has moved to another machine with a copy of its disk, and the old
+// machine is switched on again: what is meant for the member still reaches it.
+SCENARIO(Members, OneThatHasMovedIsNotSilencedByItsOldMachine) {
+  sim::LogCluster log(world, Electing(3));
+  EXPECT_SOON(Leader(log) >= 0, 30s);
+  const int old = (Leader(log) + 1) % 3;
+  const int moved = log.Add(2);
+  log.Kill(old);
+  log.Kill(moved);
+  log.Clone(old, moved);
+  // With as many starts as the old one it would be a clone, and neither vote.
+  for (int life = 0; life < 2; ++life) {
+    log.Start(moved);
+    EXPECT_SOON(log.status(moved).voting, 60s);
+    if (life == 0) log.Kill(moved);
+  }
+  world.RunFor(5s);
+  log.Start(old);
+  EXPECT_SOON(log.status(old).state == State::kQuarantined, 60s);
+  world.RunFor(5s);  // Everybody has a link to both.
+  log.Kill((old + 1) % 3);
+  EXPECT_NOW(Acknowledges(world, log, 30s));
+  // Nor is the operator sent to empty the good disk.
+  world.RunFor(2s);
+  for (const auto& peer : log.status((old + 2) % 3).peers) {
+    EXPECT_NOW(peer.state != "quarantined" ||
+               peer.address == log.address(old).ToString());
+  }
 }
 
 // With a majority of the disks gone the log stops, and the member that is left

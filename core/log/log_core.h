@@ -80,6 +80,8 @@ class LogNode::Core final : public Peers::Listener,
     bool admitted = false;  // a Hello of it was good enough
   };
 
+  // A replica that was not heard for longer is shown as silent.
+  static constexpr io::Duration kSilent = std::chrono::seconds(3);
   // The largest bytes of entries in one answer to Fetch, or in one Read.
   static constexpr size_t kFetchBytes = 4 << 20;
   static constexpr size_t kMaxFetches = 64;

@@ -248,6 +248,9 @@ void LogNode::Core::OnHello(const LogMessage& message) {
   const bool admitted = Admit(message);
   // Of one whose directory is not what it was, it is told at least.
   if (auto facts = facts_.find(from); facts != facts_.end()) {
+    const bool lives_elsewhere = facts->second.address != hello.address() &&
+                                 Now() - facts->second.heard <= kSilent;
+    if (!admitted && lives_elsewhere) return;
     facts->second.said_hello = Now();
     facts->second.status = hello.status();
     facts->second.address = hello.address();
@@ -370,6 +373,7 @@ void LogNode::Core::OnHeartbeatReply(const LogMessage& message) {
     facts->second.declared_quorum = reply.declared_quorum();
     facts->second.address = reply.address();
     facts->second.silent = reply.silent();
+    if (!reply.silent()) facts->second.status = ACTIVE;
     facts->second.disk_full = reply.disk_full();
     facts->second.damaged = reply.damaged();
     if (!facts->second.admitted && !Votes(from)) return;

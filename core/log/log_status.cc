@@ -12,8 +12,6 @@
 namespace quorate::log {
 namespace {
 
-// A replica that was not heard for that long is called silent.
-constexpr io::Duration kSilent = std::chrono::seconds(3);
 // As many positions may be under way without anybody being behind.
 constexpr uint64_t kBehind = 10;
 

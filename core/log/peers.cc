@@ -2,7 +2,9 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "core/base/planted.h"
@@ -20,6 +22,7 @@ class Peers::Dialed final : public wire::Dialer::Listener {
 
   void OnUp(const wire::Handshake& peer) override {
     member_ = peer.node_id;
+    address_ = peer.address;
     peers_->listener_->OnPeerUp(member_);
   }
   void OnMessage(absl::string_view payload) override {
@@ -35,6 +38,7 @@ class Peers::Dialed final : public wire::Dialer::Listener {
   }
 
   const MemberId& member() const { return member_; }
+  const io::Endpoint& address() const { return address_; }
   const std::string& refusal() const { return refusal_; }
   uint32_t version() const { return dialer_->version(); }
   bool up() const { return dialer_->up(); }
@@ -43,7 +47,8 @@ class Peers::Dialed final : public wire::Dialer::Listener {
  private:
   Peers* const peers_;
   MemberId member_;
-  std::string refusal_;  // Empty: none.
+  io::Endpoint address_;  // as the other side names itself
+  std::string refusal_;   // Empty: none.
   std::unique_ptr<wire::Dialer> dialer_;
 };
 
@@ -68,6 +73,7 @@ class Peers::Accepted final : public wire::Link::Listener {
   }
 
   const MemberId& member() const { return member_; }
+  const io::Endpoint& address() const { return link_->peer().address; }
   uint32_t version() const { return closed_ ? 0 : link_->version(); }
   bool Send(absl::string_view payload) {
     return !closed_ && link_->Send(payload);
@@ -119,17 +125,27 @@ void Peers::Accept(std::unique_ptr<wire::Link> link) {
   listener_->OnPeerUp(member);
 }
 
-bool Peers::Send(const MemberId& to, absl::string_view payload) {
-  for (auto& [address, dialed] : dialed_) {
-    if (dialed->member() == to && dialed->Send(payload)) return true;
-  }
+bool Peers::SendToProcesses(const MemberId* to, absl::string_view payload) {
+  using Process = std::tuple<const MemberId&, const io::Endpoint&>;
+  std::vector<Process> reached;
+  const auto send = [&](auto& link, bool again) {
+    if (to != nullptr && link.member() != *to) return;
+    if (Planted(Bug::kOneCopyTold) && to != nullptr && !reached.empty()) return;
+    const Process process(link.member(), link.address());
+    if (!again && std::ranges::count(reached, process) != 0) return;
+    if (link.Send(payload)) reached.push_back(process);
+  };
+  // A copy may have the flags of the original, too, and name its address.
+  for (auto& [address, dialed] : dialed_) send(*dialed, /*again=*/true);
   // The newest first: an older one may be half dead.
   for (auto link = accepted_.rbegin(); link != accepted_.rend(); ++link) {
-    if (link->second->member() == to && link->second->Send(payload)) {
-      return true;
-    }
+    send(*link->second, /*again=*/false);
   }
-  return false;
+  return !reached.empty();
+}
+
+bool Peers::Send(const MemberId& to, absl::string_view payload) {
+  return SendToProcesses(&to, payload);
 }
 
 void Peers::SendToEach(const MemberId& to, absl::string_view payload) {
@@ -143,15 +159,7 @@ void Peers::SendToEach(const MemberId& to, absl::string_view payload) {
 }
 
 void Peers::SendToAll(absl::string_view payload) {
-  std::set<MemberId> reached;
-  for (auto& [address, dialed] : dialed_) {
-    if (dialed->up() && dialed->Send(payload)) reached.insert(dialed->member());
-  }
-  for (auto link = accepted_.rbegin(); link != accepted_.rend(); ++link) {
-    if (reached.insert(link->second->member()).second) {
-      link->second->Send(payload);
-    }
-  }
+  SendToProcesses(nullptr, payload);
 }
 
 uint32_t Peers::VersionOf(const MemberId& member) const {

@@ -41,12 +41,13 @@ class Peers {
   void SetAddresses(const std::vector<io::Endpoint>& addresses);
   void Accept(std::unique_ptr<wire::Link> link);
 
-  // Over whichever link leads to that member; false when none does.
+  // Once to each process that has that id, told apart by their addresses: one
+  // that runs on an old copy of the disk must not swallow what is meant for the
+  // member. False when no link leads there.
   bool Send(const MemberId& to, absl::string_view payload);
-  // Over every link that does: several processes may use that id.
+  // Over every link that does: the usual one may be half dead.
   void SendToEach(const MemberId& to, absl::string_view payload);
-  // Over every link, once for each member; a member whose id is not known yet
-  // is reached, too.
+  // Once to each process; also to one whose id is not known yet.
   void SendToAll(absl::string_view payload);
 
   // Of a link to that member; 0 when there is none.
@@ -57,6 +58,9 @@ class Peers {
  private:
   class Dialed;
   class Accepted;
+
+  // `to` is null for all.
+  bool SendToProcesses(const MemberId* to, absl::string_view payload);
 
   io::Environment& environment_;
   const std::function<wire::Handshake()> mine_;
