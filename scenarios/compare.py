@@ -6,6 +6,8 @@ usage: compare.py [--seeds=N] [--scenario=X] [--first_seed=N] NAME=PROGRAM...
 Runs are the same when their trace hashes are. Where two differ, both are run
 again with all events, and the first that differs is printed, with what came
 before and after in both.
+
+Exits with 6 when runs differ; else as the first build in which a run failed.
 """
 
 import argparse
@@ -14,23 +16,26 @@ import subprocess
 import sys
 import tempfile
 
+EXIT_DIFFERENT = 6
+
 
 def run(program, *arguments):
-    """Failing scenarios are compared as well: any exit code is good."""
+    """Its exit code. What fails it tells on stderr."""
     return subprocess.run([program, *arguments], check=False,
-                          stdout=subprocess.DEVNULL)
+                          stdout=subprocess.DEVNULL).returncode
 
 
 def hashes_of(program, folder, arguments):
-    """(scenario, seed) -> hash and number of events."""
+    """The exit code, and (scenario, seed) -> hash and number of events."""
     path = folder / "hashes"
-    path.unlink(missing_ok=True)
-    run(program, "--keep_going", "--hashes=%s" % path, *arguments)
+    path.write_bytes(b"")
+    code = run(program, "--keep_going", "--shrink_seconds=0",
+               "--hashes=%s" % path, *arguments)
     hashes = {}
     for line in path.read_text(encoding="utf-8").splitlines():
         scenario, seed, trace, events = line.split("\t")
         hashes[scenario, int(seed)] = trace, int(events)
-    return hashes
+    return code, hashes
 
 
 def explain(folder, builds, scenario, seed):
@@ -46,15 +51,16 @@ def explain(folder, builds, scenario, seed):
 
 
 def compare(builds, folder, arguments):
-    """Prints what differs; true if nothing does."""
+    """Prints what differs; the exit code."""
     reference = builds[0]
-    expected = hashes_of(reference[1], folder, arguments)
+    failure, expected = hashes_of(reference[1], folder, arguments)
     print("%s: %d runs" % (reference[0], len(expected)), flush=True)
     if not expected:
-        return False
+        return failure or EXIT_DIFFERENT
     agree = True
     for other in builds[1:]:
-        found = hashes_of(other[1], folder, arguments)
+        code, found = hashes_of(other[1], folder, arguments)
+        failure = failure or code
         different = sorted(key for key in expected.keys() | found.keys()
                            if expected.get(key) != found.get(key))
         print("%s: %d runs, %d differ from %s" % (
@@ -68,7 +74,7 @@ def compare(builds, folder, arguments):
             print("%s with seed %d differs: one is %s, the other %s\n%s" % (
                 scenario, seed, reference[0], other[0],
                 explain(folder, (reference, other), scenario, seed)))
-    return agree
+    return failure if agree else EXIT_DIFFERENT
 
 
 def main():
@@ -80,11 +86,10 @@ def main():
     options = parser.parse_args()
     builds = [tuple(build.split("=", 1)) for build in options.builds]
     with tempfile.TemporaryDirectory() as folder:
-        agree = compare(builds, pathlib.Path(folder), [
+        return compare(builds, pathlib.Path(folder), [
             "--seeds=%d" % options.seeds,
             "--first_seed=%d" % options.first_seed,
             "--scenario=" + options.scenario])
-    return 0 if agree else 6
 
 
 if __name__ == "__main__":

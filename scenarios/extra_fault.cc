@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "scenarios/kept_seeds.h"
+#include "sim/checkers/log_agreement.h"
 #include "sim/machine.h"
 #include "sim/network.h"
 #include "sim/node.h"
@@ -309,12 +310,9 @@ class Injector {
   bool recovered_ = true;
 };
 
-// A replica whose disk was rolled back, or copied, has forgotten votes that
-// count; the story leaves somebody who knows of them, who may miss them now.
 bool IsExcused(const Outcome& outcome, const Injector& injector) {
   if (outcome.failure_kind == sim::FailureKind::kViolation) {
-    return outcome.faults.of(Fault::kDiskRolledBack) > 0 ||
-           outcome.faults.of(Fault::kDiskCloned) > 0;
+    return absl::EndsWith(outcome.cause, sim::LogAgreement::kVoteForgotten);
   }
   return injector.injected()->fault_class == FaultClass::kBlow &&
          injector.recovered();

@@ -12,6 +12,10 @@
 // disk fails or is full. Then what the story expects is excused, and whether it
 // ends, if its cluster recovers once all is well again; what checkers see is
 // not.
+//
+// But for one thing, with either class. A story that restores a replica's disk
+// leaves somebody who knows of the votes that are gone. If the fault silences
+// him, what was chosen with them is lost (docs/replicated-log.md, "Limits").
 
 #ifndef QUORATE_SCENARIOS_EXTRA_FAULT_H_
 #define QUORATE_SCENARIOS_EXTRA_FAULT_H_

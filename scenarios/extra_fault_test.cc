@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "scenarios/kept_seeds.h"
 #include "scenarios/scenario.h"
+#include "sim/checkers/log_agreement.h"
 #include "sim/log_cluster.h"
 
 namespace quorate::scenarios {
@@ -126,18 +127,17 @@ TEST(ExtraFault, AClusterThatDoesNotRecoverFromABlowIsNotExcused) {
             "it hangs for ever");
 }
 
-TEST(ExtraFault, OnlyAReplicaThatMayHaveForgottenExcusesAViolation) {
-  const Scenario agent = Fragile([](sim::World& w) {
-    w.Took(sim::Fault::kAgentDiskRolledBack, "agent0");
-    w.Fail("broken");
+TEST(ExtraFault, OnlyAForgottenVoteExcusesAViolation) {
+  const Scenario forgotten = Fragile([](sim::World& w) {
+    w.Fail(std::string("broken") + sim::LogAgreement::kVoteForgotten);
   });
-  const Scenario replica = Fragile([](sim::World& w) {
+  const Scenario other = Fragile([](sim::World& w) {
     w.Took(sim::Fault::kDiskRolledBack, "replica0");
     w.Fail("broken");
   });
   const ExtraFault blow = Parsed("1:kill:replica0");
-  EXPECT_TRUE(RunWithExtraFault(agent, 1, blow).outcome.failure);
-  EXPECT_FALSE(RunWithExtraFault(replica, 1, blow).outcome.failure);
+  EXPECT_TRUE(RunWithExtraFault(other, 1, blow).outcome.failure);
+  EXPECT_FALSE(RunWithExtraFault(forgotten, 1, blow).outcome.failure);
 }
 
 TEST(ExtraFault, WordsThatAreNoFaultAreRefused) {

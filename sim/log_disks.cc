@@ -35,14 +35,14 @@ void LogDisks::Wipe(int i) {
 FileSystem::NodePtr LogDisks::Backup(int i) {
   FileSystem::NodePtr backup =
       FileSystem::Copy(*disks_[i].host->files().root());
-  members_of_backups_[backup.get()] = MemberOn(i);
+  backups_[backup.get()] = agreement_.DiskBackedUp(NameOf(i));
   return backup;
 }
 
 void LogDisks::Restore(int i, const FileSystem::NodePtr& backup) {
   Disk& disk = disks_[i];
   agreement_.DiskRolledBack(NameOf(i));
-  agreement_.DiskRestored(NameOf(i), members_of_backups_.at(backup.get()));
+  agreement_.DiskRestored(NameOf(i), backups_.at(backup.get()));
   disk.state = DiskState::kDoubtful;
   disk.host->files().Replace(FileSystem::Copy(*backup));
   world_.Took(Fault::kDiskRolledBack, disk.host->name());

@@ -85,9 +85,9 @@ class LogDisks {
   LogAgreement& agreement_;
   DurableAnswers answers_;
   std::vector<Disk> disks_;
-  // Whose disk was copied, by the copy.
+  // Whose disk was copied and when, by the copy.
   // tidy-allow(pointer-order): looked up only, and never walked
-  std::map<const void*, std::string> members_of_backups_;
+  std::map<const void*, LogAgreement::Backup> backups_;
 };
 
 }  // namespace quorate::sim

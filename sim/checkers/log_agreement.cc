@@ -126,10 +126,30 @@ void LogAgreement::DiskRolledBack(const std::string& disk) {
   if (observer != observers_.end()) observer->second->RolledBack();
 }
 
-void LogAgreement::DiskRestored(const std::string& disk,
-                                const std::string& member) {
-  dead_.erase(member);
-  Observe(disk)->OnOpened(member);
+LogAgreement::Backup LogAgreement::DiskBackedUp(const std::string& disk) const {
+  return {MemberOn(disk), votes_};
+}
+
+void LogAgreement::DiskRestored(const std::string& disk, const Backup& backup) {
+  dead_.erase(backup.member);
+  Observe(disk)->OnOpened(backup.member);
+  for (auto& [position, at] : positions_) {
+    for (auto& [ballot, proposal] : at.proposals) {
+      const auto vote = proposal.votes.find(backup.member);
+      if (vote != proposal.votes.end() && vote->second >= backup.votes) {
+        proposal.forgotten.insert(backup.member);
+      }
+    }
+  }
+}
+
+// In no ballot is a quorum of the votes for that entry left.
+bool LogAgreement::IsForgotten(const Position& at, const std::string& entry) {
+  return !at.forced && std::ranges::none_of(at.proposals, [&](const auto& one) {
+    const auto& [hash, members, votes, forgotten] = one.second;
+    return hash == entry &&
+           votes.size() - forgotten.size() > members.size() / 2;
+  });
 }
 
 void LogAgreement::DiskCopied(const std::string& from, const std::string& to) {
@@ -186,16 +206,16 @@ void LogAgreement::Proposed(uint64_t position, const BallotKey& ballot,
                             const std::vector<std::string>& members) {
   Position& at = positions_[position];
   auto [proposal, is_new] =
-      at.proposals.emplace(ballot, Proposal{hash, members, {}});
+      at.proposals.emplace(ballot, Proposal{hash, members, {}, {}});
   if (!is_new && proposal->second.hash != hash) {
     world_.Fail(absl::StrCat("round ", ballot.first,
                              " proposed two entries at position ", position));
   }
   if (!at.chosen.empty() && at.chosen_at < ballot && at.chosen != hash) {
-    world_.Fail(absl::StrCat("round ", ballot.first,
-                             " proposed another entry at position ", position,
-                             " than the one that round ", at.chosen_at.first,
-                             " has chosen"));
+    world_.Fail(absl::StrCat(
+        "round ", ballot.first, " proposed another entry at position ",
+        position, " than the one that round ", at.chosen_at.first,
+        " has chosen", IsForgotten(at, at.chosen) ? kVoteForgotten : ""));
   }
 }
 
@@ -210,16 +230,19 @@ void LogAgreement::Voted(const std::string& member, uint64_t position,
   }
   const std::vector<std::string>& members = proposal->second.members;
   if (std::count(members.begin(), members.end(), member) == 0) return;
-  std::set<std::string>& votes = proposal->second.votes;
-  votes.insert(member);
+  auto& votes = proposal->second.votes;
+  votes.emplace(member, votes_++);
+  proposal->second.forgotten.erase(member);
   if (votes.size() < members.size() / 2 + 1) return;
   if (at.chosen.empty()) {
     at.chosen = hash;
     at.chosen_at = ballot;
   } else if (at.chosen != hash) {
+    const std::string& earlier = ballot < at.chosen_at ? hash : at.chosen;
     world_.Fail(absl::StrCat("two entries were chosen at position ", position,
                              ", in rounds ", at.chosen_at.first, " and ",
-                             ballot.first));
+                             ballot.first,
+                             IsForgotten(at, earlier) ? kVoteForgotten : ""));
   }
   at.chosen_at = std::min(at.chosen_at, ballot);
 }

@@ -37,6 +37,11 @@ namespace quorate::sim {
 
 class LogAgreement {
  public:
+  // Ends the cause of the one violation that no protocol rules out: an entry
+  // was chosen only with votes that a restored disk does not have any more.
+  static constexpr char kVoteForgotten[] =
+      ", with a vote that a restored disk has forgotten";
+
   // `world` outlives the checker; a violation fails its run.
   explicit LogAgreement(World& world);
   ~LogAgreement();
@@ -55,8 +60,13 @@ class LogAgreement {
   // votes that it has given by now are not held against it, later ones are.
   void DiskLost(const std::string& disk);
   void DiskRolledBack(const std::string& disk);
-  // A backup of that member's disk is put back, which may have been lost since.
-  void DiskRestored(const std::string& disk, const std::string& member);
+  // A backup is put back, of a disk that may have been lost since.
+  struct Backup {
+    std::string member;
+    uint64_t votes = 0;  // that all replicas had given by then
+  };
+  Backup DiskBackedUp(const std::string& disk) const;
+  void DiskRestored(const std::string& disk, const Backup& backup);
   // Whoever runs from the copy is the same member, once it runs.
   void DiskCopied(const std::string& from, const std::string& to);
   // An operator has decided the positions of [from, to), and no quorum.
@@ -92,7 +102,8 @@ class LogAgreement {
   struct Proposal {
     std::string hash;
     std::vector<std::string> members;
-    std::set<std::string> votes;  // of members
+    std::map<std::string, uint64_t> votes;  // of members: `votes_` before each
+    std::set<std::string> forgotten;        // of these members
   };
   struct Position {
     std::map<BallotKey, Proposal> proposals;
@@ -102,6 +113,7 @@ class LogAgreement {
     bool forced = false;
   };
 
+  static bool IsForgotten(const Position& at, const std::string& entry);
   const Observer* Find(const std::string& disk) const;
   void Learned(const std::string& disk, uint64_t position,
                const log::EntryProto& parsed, const std::string& entry);
@@ -119,6 +131,7 @@ class LogAgreement {
   std::set<std::string> payloads_;  // each is appended once
   std::map<uint64_t, std::vector<std::string>> configs_;
   std::map<uint64_t, Position> positions_;
+  uint64_t votes_ = 0;
   std::set<std::string> lost_;  // disks
   std::set<std::string> dead_;  // members without a disk
 };

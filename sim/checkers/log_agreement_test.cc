@@ -82,13 +82,32 @@ TEST(LogAgreementTest, ALostDiskVotesNoMore) {
   // It has a backup, whoever has run from that disk before.
   EXPECT_EQ(Agrees([](LogAgreement& c) {
               Choose(c, 1, AppendOf("x"));
+              const auto backup = c.DiskBackedUp("a");
               c.DiskLost("a");
               c.Observe("a2")->OnOpened("d");
-              c.DiskRestored("a2", "a");
+              c.DiskRestored("a2", backup);
               EXPECT_EQ(c.MemberOn("a2"), "a");
               c.Observe("a2")->OnPromised(3, "m");
             }),
             "");
+}
+
+TEST(LogAgreementTest, BlamesARestoredDiskOnlyForAVoteThatWasNeeded) {
+  const auto blames = [](const std::vector<std::string>& voters, bool recent) {
+    const std::string cause = Agrees([&](LogAgreement& c) {
+      c.Observe("a")->OnOpened("a");
+      const auto old = c.DiskBackedUp("a");
+      Vote(c, 1, AppendOf("x"), voters, {"a", "b", "c"});
+      c.DiskRestored("a", recent ? c.DiskBackedUp("a") : old);
+      c.Observe("c")->OnProposed(1, 99, "c", "another", {"a", "b", "c"});
+    });
+    EXPECT_NE(cause, "");
+    return cause.ends_with(LogAgreement::kVoteForgotten);
+  };
+  EXPECT_TRUE(blames({"a", "b"}, /*recent=*/false));
+  EXPECT_FALSE(blames({"a", "b"}, /*recent=*/true));
+  EXPECT_FALSE(blames({"b", "c"}, /*recent=*/false));
+  EXPECT_FALSE(blames({"a", "b", "c"}, /*recent=*/false));
 }
 
 }  // namespace
