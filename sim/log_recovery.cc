@@ -48,6 +48,7 @@ class Demand {
   void ReadAll();
   bool SaysAnything();
   bool SaysWhy();
+  std::vector<std::string> MissingForMajority();
   bool Named(const std::string& explanation);
 
   World& world_;
@@ -154,7 +155,20 @@ bool Demand::SaysAnything() {
   return !anybody;
 }
 
+// The members that are gone or quarantined, if the others are no majority.
+std::vector<std::string> Demand::MissingForMajority() {
+  std::vector<std::string> missing = log_.agreement().members();
+  const size_t members = missing.size();
+  for (int i = 0; i < log_.size(); ++i) {
+    if (log_.retired(i) || log_.Quarantined(i)) continue;
+    std::erase(missing, log_.disks().MemberOn(i));
+  }
+  if (members - missing.size() > members / 2) missing.clear();
+  return missing;
+}
+
 bool Demand::Named(const std::string& explanation) {
+  std::vector<std::string> members = prognosis_.missing_members;
   if (prognosis_.missing_position) {
     // It may stop earlier, at an entry that is left but of which nobody knows
     // any more that it was chosen.
@@ -163,10 +177,14 @@ bool Demand::Named(const std::string& explanation) {
       end = std::max(end, log_.progress(i).learned_upto);
     }
     const uint64_t missing = std::min(end, *prognosis_.missing_position);
-    return absl::StrContains(absl::StrCat(explanation, " "),
-                             absl::StrCat("position ", missing, " "));
+    if (absl::StrContains(absl::StrCat(explanation, " "),
+                          absl::StrCat("position ", missing, " "))) {
+      return true;
+    }
+    // Without a majority nobody gets as far as to miss it.
+    members = MissingForMajority();
   }
-  for (const std::string& member : prognosis_.missing_members) {
+  for (const std::string& member : members) {
     const std::string id =
         absl::BytesToHexString(absl::string_view(member).substr(0, 4));
     if (absl::StrContains(explanation, id)) return true;
