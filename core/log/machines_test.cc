@@ -341,6 +341,23 @@ TEST(BlockedProposerTest, AdvisesForceOnlyWhenNobodyCanTell) {
   }
 }
 
+TEST(BlockedProposerTest, NamesThePositionWhoseOnlyCopyIsDamaged) {
+  Proposer proposer("A", {"A", "B", "C"}, {2, "A"}, 1);
+  Proposer::Output out;
+  proposer.Start(&out);
+  PromiseReply reply;
+  *reply.mutable_ballot() = ToProto(Ballot{2, "A"});
+  reply.set_result(OK);
+  reply.set_from_position(1);
+  reply.mutable_slot()->set_state(SlotProto::NONE);
+  proposer.OnPromiseReply("A", reply, &out);
+  reply.mutable_slot()->set_state(SlotProto::FAULTY);
+  *reply.mutable_slot()->mutable_ballot() = ToProto(Ballot{1, "C"});
+  proposer.OnPromiseReply("B", reply, &out);
+  EXPECT_EQ(proposer.Blocked(),
+            "every copy of position 1 that is reachable is damaged");
+}
+
 TEST(Quorums, Intersect) {
   for (size_t members = 1; members <= 9; ++members) {
     EXPECT_GT(WriteQuorum(members) + PromiseQuorum(members), members);
