@@ -86,7 +86,7 @@ SCENARIO(AgentDisk, AnOlderCopyForgetsWhatWasLaunchedSince) {
   EXPECT_SOON(c.framework().Ended("later"), 120s);
   c.AwaitService();
   c.AwaitSettled();
-  EXPECT_NOW(agent.id() == id);
+  EXPECT_SAFE(agent.id() == id);
   EXPECT_NOW(c.framework().Ended("kept") == power);
   EXPECT_NOW(c.framework().Ended("ended"));
 }

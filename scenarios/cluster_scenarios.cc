@@ -35,9 +35,9 @@ SCENARIO(FailOver, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   old.Kill();
   MasterNode& next = c.AwaitLeaderOtherThan(old, 60s);
   c.AwaitRegistered(next, 90s);
-  EXPECT_NOW(c.AgentIds() == ids);
+  EXPECT_SAFE(c.AgentIds() == ids);
   c.AwaitTask("long", "TASK_FINISHED", 120s);
-  EXPECT_NOW(c.framework().id() == framework);
+  EXPECT_SAFE(c.framework().id() == framework);
   EXPECT_NOW(c.framework().subscriptions() >= 2);
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
@@ -62,7 +62,7 @@ SCENARIO(FailOver, AFrameworkThatComesBackHearsOfItsTask) {
   world.RunFor(random->Between(0s, 60s));
   c.framework().Restart();
   c.AwaitTask("long", "TASK_FINISHED", 120s);
-  EXPECT_NOW(c.framework().id() == framework);
+  EXPECT_SAFE(c.framework().id() == framework);
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
@@ -108,7 +108,7 @@ SCENARIO(AgentRecovery, ATaskSurvivesTheRestartOfItsAgent) {
   world.RunFor(random->Between(0s, 10s));
   agent->Restart();
   c.AwaitRegistered(90s);
-  EXPECT_NOW(agent->id() == id);
+  EXPECT_SAFE(agent->id() == id);
   c.AwaitTask("steady", "TASK_FINISHED", 120s);
   EXPECT_NOW(Undisturbed(c.framework().States("steady")));
 }

@@ -100,7 +100,7 @@ SCENARIO(Builtin, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   old.Kill();
   MasterNode& next = c.AwaitLeaderOtherThan(old, 5s);
   c.AwaitRegistered(next, 90s);
-  EXPECT_NOW(c.AgentIds() == ids);
+  EXPECT_SAFE(c.AgentIds() == ids);
   AwaitUndisturbedTask(world, c);
 }
 

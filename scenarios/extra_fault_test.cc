@@ -114,6 +114,15 @@ TEST(ExtraFault, ABlowExcusesWhatTheStoryExpectsAndNothingElse) {
       << *failure;
 }
 
+TEST(ExtraFault, NothingExcusesWhatHasToBeSafe) {
+  const Scenario unsafe =
+      Fragile([](sim::World& world) { EXPECT_SAFE(world.seed() == 0); });
+  const Outcome outcome =
+      RunWithExtraFault(unsafe, 1, Parsed("1:kill:replica0")).outcome;
+  ASSERT_TRUE(outcome.failure);
+  EXPECT_TRUE(absl::EndsWith(outcome.cause, "world.seed() == 0"));
+}
+
 // All that was wrong is undone, and the cluster asked whether it serves.
 TEST(ExtraFault, AClusterThatDoesNotRecoverFromABlowIsNotExcused) {
   const Scenario hangs = Fragile([](sim::World& w) {

@@ -42,7 +42,7 @@ SCENARIO(Frameworks, AReconnectStormCostsNoTask) {
   }
   EXPECT_NOW(world.faults().of(Fault::kFrameworkReconnects) > 0);
   c.AwaitTask("long", "TASK_FINISHED", 60s);
-  EXPECT_NOW(framework.id() == id);
+  EXPECT_SAFE(framework.id() == id);
   c.AwaitService();
   c.AwaitSettled();
 }
@@ -104,7 +104,7 @@ SCENARIO(Frameworks, AnOfferThatIsGoneLaunchesNothing) {
   EXPECT_NOW(framework.States("stale0-framework") ==
              std::vector<std::string>{"TASK_DROPPED"});
   EXPECT_NOW(world.faults().of(Fault::kStaleOfferAccepted) == 1);
-  EXPECT_NOW(c.checks().task_truth().started() == 1);
+  EXPECT_SAFE(c.checks().task_truth().started() == 1);
   c.AwaitService();
 }
 

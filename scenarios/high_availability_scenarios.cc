@@ -104,7 +104,7 @@ SCENARIO(Partition, AnAgentIsBackBefore75Seconds) {
   world.RunFor(random->Between(1s, 65s));
   c.Heal();
   c.AwaitRegistered(90s);
-  EXPECT_NOW(agent->id() == id);
+  EXPECT_SAFE(agent->id() == id);
   c.AwaitTask("long", "TASK_FINISHED", 240s);
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
@@ -130,7 +130,7 @@ SCENARIO(Partition, AFrameworkIsCutOffFromTheLeader) {
   EXPECT_NOW(!c.framework().Ended("brief"));
   c.Heal();
   c.AwaitTask("brief", "TASK_FINISHED", 120s);
-  EXPECT_NOW(c.framework().id() == framework);
+  EXPECT_SAFE(c.framework().id() == framework);
   c.framework().Launch("next", "sleep 1");
   c.AwaitTask("next", "TASK_FINISHED", 60s);
 }
@@ -185,7 +185,7 @@ SCENARIO(Operations, ARollingRestartDisturbsNoTask) {
   c.framework().Kill();
   c.framework().Restart();
   c.AwaitTask("long", "TASK_FINISHED", 400s);
-  EXPECT_NOW(c.AgentIds() == ids);
+  EXPECT_SAFE(c.AgentIds() == ids);
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
@@ -208,7 +208,7 @@ SCENARIO(Operations, TheWholeRoomLosesItsPower) {
   world.RunFor(random->Between(0s, 60s));
   c.EndDisturbances();
   c.AwaitRegistered(180s);
-  EXPECT_NOW(c.AgentIds() == ids);
+  EXPECT_SAFE(c.AgentIds() == ids);
   EXPECT_SOON(c.framework().Ended("long"), 120s);
   c.framework().Launch("next", "sleep 1");
   c.AwaitTask("next", "TASK_FINISHED", 60s);

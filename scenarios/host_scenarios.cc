@@ -136,7 +136,7 @@ SCENARIO(OtherFlags, AreNoOtherNode) {
     node->Restart();
   }
   c.AwaitRegistered(120s);
-  EXPECT_NOW(agent.id() == id);
+  EXPECT_SAFE(agent.id() == id);
   EXPECT_NOW(!c.framework().Ended("service"));
   EXPECT_NOW(world.faults().of(Fault::kOtherFlags) == 2);
 }

@@ -429,7 +429,7 @@ SCENARIO(Damage, OfAMajorityAsksForTheOperator) {
     return absl::StrContains(log.status(0).explanation, "mesos-log force");
   };
   EXPECT_SOON(advises(), 30s);
-  EXPECT_NOW(!SomebodyLeads(world, log, 0, 10s));
+  EXPECT_SAFE(!SomebodyLeads(world, log, 0, 10s));
   EXPECT_NOW(log.disks().HasAll(0));
   for (int i = 0; i < 3; ++i) log.Retire(i);
   EXPECT_NOW(log.Force(0).ok());

@@ -70,7 +70,7 @@ SCENARIO(Members, AReplacedMasterThatReturnsHasNoVote) {
   log.Retire((old + 2) % 3);
   world.RunFor(5s);
   EXPECT_NOW(log.Leaders().empty());
-  EXPECT_NOW(!log.status(old).voting);
+  EXPECT_SAFE(!log.status(old).voting);
 }
 
 // S7. A disk is wiped, and before its successor has a vote another master dies:
@@ -90,7 +90,7 @@ SCENARIO(Members, AWipedDiskAndThenAnotherDeath) {
   world.RunFor(5s);
   const uint64_t before = log.acknowledged();
   Load(world, log, 400);
-  EXPECT_NOW(log.acknowledged() == before);
+  EXPECT_SAFE(log.acknowledged() == before);
   EXPECT_NOW(log.Leaders().empty());
   log.Start(dies);
   EXPECT_NOW(Acknowledges(world, log, 30s));
@@ -293,7 +293,7 @@ SCENARIO(Members, AFirstStartWaitsForAll) {
   const int late = static_cast<int>(random->Below(3));
   log.Kill(late);
   world.RunFor(random->Between(1s, 60s));
-  EXPECT_NOW(log.Leaders().empty() && log.acknowledged() == 0);
+  EXPECT_SAFE(log.Leaders().empty() && log.acknowledged() == 0);
   log.Start(late);
   EXPECT_SOON(Leader(log) >= 0, 60s);
   EXPECT_NOW(Acknowledges(world, log, 10s));

@@ -328,7 +328,7 @@ SCENARIO(Members, AWipedDiskIsANewMember) {
     Load(world, log, 20);
     log.network().MendAll();
     EXPECT_SOON(log.status(wiped).state == State::kJoining, 30s);
-    EXPECT_NOW(log.id(wiped) != old_id);
+    EXPECT_SAFE(log.id(wiped) != old_id);
     EXPECT_SOON(Leader(log) >= 0, 30s);
     log.ReplaceId(Leader(log), old_id, wiped);
     EXPECT_SOON(Changed(log), 90s);
@@ -476,23 +476,36 @@ SCENARIO(Members, ACopyOfAnEarlierLifeIsQuarantined) {
   EXPECT_NOW(log.status(original).voting);
 }
 
+namespace {
+
+// The member on `old` moves to a new machine with a copy of its disk, and is
+// started twice there: with as many starts as the old machine it would be a
+// clone, and neither vote. Returns the new machine.
+int Move(sim::World& world, sim::LogCluster& log, int old) {
+  const int moved = log.Add(2);
+  log.Kill(old);
+  log.Kill(moved);
+  log.Clone(old, moved);
+  for (int life = 0; life < 2; ++life) {
+    log.Start(moved);
+    if (!world.RunUntil([&] { return log.status(moved).voting; }, 60s)) {
+      world.FailStuck("the member does not vote where it has moved");
+    }
+    if (life == 0) log.Kill(moved);
+  }
+  world.RunFor(5s);
+  return moved;
+}
+
+}  // namespace
+
 // A member has moved to another machine with a copy of its disk, and the old
 // machine is switched on again: what is meant for the member still reaches it.
 SCENARIO(Members, OneThatHasMovedIsNotSilencedByItsOldMachine) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int old = (Leader(log) + 1) % 3;
-  const int moved = log.Add(2);
-  log.Kill(old);
-  log.Kill(moved);
-  log.Clone(old, moved);
-  // With as many starts as the old one it would be a clone, and neither vote.
-  for (int life = 0; life < 2; ++life) {
-    log.Start(moved);
-    EXPECT_SOON(log.status(moved).voting, 60s);
-    if (life == 0) log.Kill(moved);
-  }
-  world.RunFor(5s);
+  Move(world, log, old);
   log.Start(old);
   EXPECT_SOON(log.status(old).state == State::kQuarantined, 60s);
   world.RunFor(5s);  // Everybody has a link to both.
@@ -504,6 +517,52 @@ SCENARIO(Members, OneThatHasMovedIsNotSilencedByItsOldMachine) {
     EXPECT_NOW(peer.state != "quarantined" ||
                peer.address == log.address(old).ToString());
   }
+}
+
+// Nor does it lose its vote when the old machine is started again and again,
+// more often in the end than the member ever was.
+SCENARIO(Members, AQuarantinedCopyThatRestartsCostsNoVote) {
+  sim::LogCluster log(world, Electing(3));
+  EXPECT_SOON(Leader(log) >= 0, 30s);
+  const int old = (Leader(log) + 1) % 3;
+  const int moved = Move(world, log, old);
+  for (int life = 0; life < 4; ++life) {
+    log.Start(old);
+    EXPECT_SOON(log.status(old).state == State::kQuarantined, 60s);
+    world.RunFor(5s);
+    EXPECT_SAFE(log.status(moved).state != State::kQuarantined);
+    log.Kill(old);
+  }
+  log.Kill((old + 1) % 3);
+  EXPECT_NOW(Acknowledges(world, log, 30s));
+}
+
+// The member that has moved leads, and an operator stops the old machine, as he
+// was told to: nobody takes that for the end of the leader.
+SCENARIO(Members, StoppingACopyOfTheLeaderStartsNoElection) {
+  sim::LogCluster log(world, Electing(3));
+  EXPECT_SOON(Leader(log) >= 0, 30s);
+  const int old = (Leader(log) + 1) % 3;
+  const int moved = Move(world, log, old);
+  const int leader = Leader(log);
+  EXPECT_NOW(leader >= 0);
+  if (leader != moved) {
+    log.Kill(3 - old - leader);  // Nobody else is left to take over.
+    world.RunFor(1s);
+    log.TransferLeadership(leader);
+  }
+  EXPECT_SOON(Leader(log) == moved, 10s);
+  for (int i = 0; i < 3; ++i) {
+    if (i != old && !log.up(i)) log.Start(i);
+  }
+  const uint64_t epoch = log.status(moved).epoch;
+  for (int life = 0; life < 5; ++life) {
+    log.Start(old);
+    world.RunFor(10s);
+    log.Kill(old);
+    world.RunFor(1s);
+  }
+  EXPECT_NOW(Leader(log) == moved && log.status(moved).epoch == epoch);
 }
 
 // With a majority of the disks gone the log stops, and the member that is left
@@ -521,7 +580,7 @@ SCENARIO(Members, AMajorityOfDisksLostStopsTheLog) {
   }
   const uint64_t before = log.acknowledged();
   Load(world, log, 1000);
-  EXPECT_NOW(log.acknowledged() <= before + 1);
+  EXPECT_SAFE(log.acknowledged() <= before + 1);
   EXPECT_NOW(log.Leaders().empty());
   for (const std::string& id : lost) {
     EXPECT_NOW(absl::StrContains(log.status(2).explanation, log::ShortId(id)));

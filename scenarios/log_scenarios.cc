@@ -215,7 +215,7 @@ SCENARIO(Log, AMinorityDoesNotAcknowledge) {
   const uint64_t before = log.acknowledged();
   log.Append(0);
   world.RunFor(10s);
-  EXPECT_NOW(log.acknowledged() == before);
+  EXPECT_SAFE(log.acknowledged() == before);
   EXPECT_NOW(log.Leaders().empty());
   log.Start(1);
   log.Elect(0);

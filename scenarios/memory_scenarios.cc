@@ -168,7 +168,7 @@ SCENARIO(FailOver, AnAgentThatIsGoneStaysGone) {
   world.RunFor(random->Between(0s, 20s));
   c.Heal();
   c.AwaitRegistered(180s);
-  EXPECT_NOW(agent.id() != id);
+  EXPECT_SAFE(agent.id() != id);
   EXPECT_SOON(c.checks().task_truth().running() == 0, 60s);
   c.AwaitService();
   c.AwaitSettled();

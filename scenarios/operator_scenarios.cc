@@ -137,7 +137,7 @@ SCENARIO(Quorum, MastersThatLostAllTheirDisksBeginNothingNew) {
   Quorum quorum(world, c);
   for (int i = 0; i < 5; ++i) {
     world.RunFor(random->Between(1s, 60s));
-    for (MasterNode* master : c.masters()) EXPECT_NOW(!master->leads());
+    for (MasterNode* master : c.masters()) EXPECT_SAFE(!master->leads());
   }
   EXPECT_NOW(quorum.Becomes(*c.masters()[0], "503 unavailable", 30s));
   EXPECT_NOW(

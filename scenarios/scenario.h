@@ -95,7 +95,17 @@ void SetReplayProgram(const std::string& program);
   static void Scenario_##suite##_##name(                                       \
       [[maybe_unused]] quorate::sim::World& world)
 
-// Both end the scenario when they do not hold.
+// All three end the scenario when they do not hold. The first is for what has
+// to hold whatever else goes wrong: no extra fault excuses it.
+#define EXPECT_SAFE(condition)                                         \
+  do {                                                                 \
+    if (world.failure()) return;                                       \
+    if (!(condition)) {                                                \
+      return world.Fail(absl::StrCat(__FILE__, ":", __LINE__,          \
+                                     ": does not hold: " #condition)); \
+    }                                                                  \
+  } while (false)
+
 #define EXPECT_NOW(condition)                                        \
   do {                                                               \
     if (world.failure()) return;                                     \

@@ -133,7 +133,7 @@ SCENARIO(Upgrade, AReleaseIsSkipped) {
                                 "upgrade this program to a release"),
               30s);
   EXPECT_NOW(VersionBetween(log, hasty, (hasty + 1) % 3) == 0);
-  EXPECT_NOW(!log.status(hasty).voting);
+  EXPECT_SAFE(!log.status(hasty).voting);
   for (int i = 0; i < 3; ++i) {
     if (i == hasty) continue;
     Restart(log, i, kNext);
@@ -155,7 +155,7 @@ SCENARIO(Upgrade, WithNothingInCommonTheLogStops) {
   world.RunFor(5s);
   const uint64_t before = log.acknowledged();
   EXPECT_NOW(!Acknowledges(world, log, 30s));
-  EXPECT_NOW(log.acknowledged() == before);
+  EXPECT_SAFE(log.acknowledged() == before);
   Restart(log, 1, {kNow, kNow + 8});
   EXPECT_NOW(Acknowledges(world, log, 60s));
   Restart(log, 0, {kNow, kNow + 5});

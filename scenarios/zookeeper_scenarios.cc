@@ -220,7 +220,7 @@ SCENARIO(ZooKeeper, AMasterWithoutAVoteIsPassedOver) {
   EXPECT_NOW(old.leads());
   old.Kill();
   MasterNode& next = c.AwaitLeaderOtherThan(old, kSession + kFailOver);
-  EXPECT_NOW(&next != &extra);
+  EXPECT_SAFE(&next != &extra);
   EXPECT_NOW(extra.running());
   c.AwaitRegistered(next, 90s);
   c.AwaitService();

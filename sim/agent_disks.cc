@@ -9,6 +9,7 @@ void Replace(Cluster& cluster, AgentNode& agent, FileSystem::NodePtr disk,
              Fault how) {
   agent.files().Replace(std::move(disk));
   agent.world().Took(how, agent.name());
+  cluster.checks().task_truth().DiskReplaced(agent.name());
   cluster.checks().update_delivery().Forgotten(agent.name());
 }
 

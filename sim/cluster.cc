@@ -60,7 +60,7 @@ Cluster::Cluster(World& world, ClusterOptions options)
       log_agreement_(world),
       master_disks_(world, log_agreement_),
       registry_witness_(world),
-      checks_(world, log_agreement_),
+      checks_(world, log_agreement_, master_disks_.steady_leader()),
       ensemble_(world, MakeZooKeepers(options_.zookeepers)),
       console_(world, network_, [this] { return Leader(); }) {
   log_agreement_.appends_differ = false;
@@ -249,7 +249,7 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
                          ended.code == io::kExitOk;
   if (is_master) {
     MissMasterFor(io::Duration::zero());
-    checks_.Ended(node);
+    checks_.Ended(node, ended);
   }
   if (explained) return;
   // As an operator wants it.
@@ -263,9 +263,10 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
 }
 
 // A program ends by itself only where the guides say that it does: a master
-// that does not lead any more, for which something has to have gone wrong; and
-// one that did not reach the others, or of which the others were down, or
-// waited for a disk, after its --registry_fetch_timeout or
+// that does not lead any more, for which something has to have gone wrong
+// (when, and what, SteadyLeader asks); and one that did not reach the others,
+// or of which the others were down, or waited for a disk, after its
+// --registry_fetch_timeout or
 // --registry_store_timeout. Whoever was stopped for long wakes when that is
 // over.
 bool Cluster::ReignExplains(const Node& node,
@@ -279,9 +280,12 @@ bool Cluster::ReignExplains(const Node& node,
   const std::optional<io::Instant> stall = network_.LastStall(node.ip());
   const bool was_cut_off =
       stall && world_.now() - *stall < kLongestRegistryWait;
+  const bool was_stopped =
+      world_.faults_of(node.name()).of(Fault::kZombie) > 0 &&
+      world_.now() - node.last_trouble() < kLongestRegistryWait;
   return absl::StrContains(ended.message, " the registry:") &&
-         (was_cut_off || world_.faults_of(node.name()).of(Fault::kZombie) > 0 ||
-          MasterWasDown(node) || AnyDiskHeldUp(world_, master_list_));
+         (was_cut_off || was_stopped || MasterWasDown(node) ||
+          AnyDiskHeldUp(world_, master_list_));
 }
 
 // Its own disk failed, or was full: a log waits for space, an agent does not.

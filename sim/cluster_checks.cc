@@ -60,8 +60,10 @@ void CheckSandboxes(AgentNode& node, World& world) {
 
 }  // namespace
 
-ClusterChecks::ClusterChecks(World& world, const LogAgreement& agreement)
+ClusterChecks::ClusterChecks(World& world, const LogAgreement& agreement,
+                             SteadyLeader& steady_leader)
     : world_(world),
+      steady_leader_(steady_leader),
       one_leader_(world),
       obedience_(world),
       chosen_epochs_(world, agreement),
@@ -107,10 +109,23 @@ void ClusterChecks::OnWord(FrameworkNode& framework,
   }
 }
 
-void ClusterChecks::Ended(const Node& master) {
+void ClusterChecks::Ended(const Node& master, const Process::Ended& ended) {
   for (const WatchedMaster& watched : masters_) {
-    if (watched.node == &master) watched.reign->End();
+    if (watched.node != &master || !watched.reign->open()) continue;
+    watched.reign->End();
+    if (ended.code == io::kExitLostLeadership) {
+      GaveUp(*watched.node, ended.message);
+    }
   }
+}
+
+void ClusterChecks::GaveUp(MasterNode& master, absl::string_view reason) {
+  // Masters that elect in different ways take the lead from each other.
+  for (const WatchedMaster& other : masters_) {
+    if (other.node->zookeeper_elects() != master.zookeeper_elects()) return;
+  }
+  steady_leader_.GaveUp(master, reason,
+                        master.zookeeper_elects() ? master.ensemble : nullptr);
 }
 
 template <typename Watched>
@@ -160,7 +175,10 @@ bool ClusterChecks::Due(Seen* seen) const {
 void ClusterChecks::Check(WatchedMaster& watched) {
   MasterNode& node = *watched.node;
   const master::Master& master = *node.role();
-  if (!master.leads()) return watched.reign->End();
+  if (!master.leads()) {
+    if (watched.reign->open()) GaveUp(node, "it stands by");
+    return watched.reign->End();
+  }
   if (!watched.reign->open() || watched.seen.epoch != master.epoch()) {
     watched.reign->Begin(absl::StrCat("leads in epoch ", master.epoch()));
     one_leader_.Acts(master.id(), master.epoch());

@@ -21,6 +21,7 @@
 #include "sim/checkers/queue_bounds.h"
 #include "sim/checkers/quota.h"
 #include "sim/checkers/resource_books.h"
+#include "sim/checkers/steady_leader.h"
 #include "sim/checkers/task_truth.h"
 #include "sim/checkers/update_delivery.h"
 #include "sim/framework.h"
@@ -37,8 +38,9 @@ class ClusterChecks {
   // has is done as often, and not after each of its turns.
   static constexpr size_t kSmallCluster = 16;
 
-  // Both outlive the checks.
-  ClusterChecks(World& world, const LogAgreement& agreement);
+  // All outlive the checks; the last two watch the masters' log.
+  ClusterChecks(World& world, const LogAgreement& agreement,
+                SteadyLeader& steady_leader);
 
   // Nodes that outlive the checks; before they run.
   void Watch(MasterNode& master);
@@ -47,7 +49,7 @@ class ClusterChecks {
 
   void AfterEvent();
   // A master's program is over.
-  void Ended(const Node& master);
+  void Ended(const Node& master, const Process::Ended& ended);
 
   // An operator was told that this is done.
   void MarkedGone(const std::string& agent_id);
@@ -100,6 +102,7 @@ class ClusterChecks {
   template <typename Watched>
   void CheckMoved(std::vector<Watched>& watched, std::vector<size_t>* moved);
   void Check(WatchedMaster& master);
+  void GaveUp(MasterNode& master, absl::string_view reason);
   // When something has changed in it.
   void CheckBooks(WatchedMaster& master);
   // After offers, and each second.
@@ -118,6 +121,7 @@ class ClusterChecks {
   void OnWord(FrameworkNode& framework, const FrameworkNode::Word& word);
 
   World& world_;
+  SteadyLeader& steady_leader_;
   OneLeader one_leader_;
   Obedience obedience_;
   ChosenEpochs chosen_epochs_;

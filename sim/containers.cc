@@ -37,6 +37,10 @@ int ExitStatus(int code) { return (code & 0xff) << 8; }
 
 }  // namespace
 
+std::string ContainerName(absl::string_view host, absl::string_view id) {
+  return absl::StrCat(host, "/", id.substr(0, 12));
+}
+
 // A shell command, a step at a time.
 class HostContainers::Script {
  public:
@@ -288,8 +292,7 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
           auto found = running_.find(id);
           if (found == running_.end() || found->second->wait_status) return;
           Process& process =
-              host_.Start(absl::StrCat(host_.name(), "/", id.substr(0, 12)),
-                          std::move(factory));
+              host_.Start(ContainerName(host_.name(), id), std::move(factory));
           found->second->process = &process;
           process.on_ended = [this, id](const Process::Ended& ended) {
             OnEnded(id, ended.killed ? SIGKILL : ExitStatus(ended.code));
@@ -315,8 +318,9 @@ bool HostContainers::KillAny(int signal) {
     if (!container->wait_status) alive.push_back(id);
   }
   if (alive.empty()) return false;
-  host_.world().Took(Fault::kContainerKilled, host_.name());
-  Take(alive[random_->Below(alive.size())], signal);
+  const std::string& id = alive[random_->Below(alive.size())];
+  host_.world().Took(Fault::kContainerKilled, ContainerName(host_.name(), id));
+  Take(id, signal);
   return true;
 }
 

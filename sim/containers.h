@@ -45,6 +45,11 @@ struct ContainerFaults {
   double pid_reused = 0;
 };
 
+// What the process of a container is called, and under which name the world
+// counts its faults. What is nested in it, and its threads, have ids that begin
+// with its own, and so the same name.
+std::string ContainerName(absl::string_view host, absl::string_view id);
+
 class HostContainers {
  public:
   // Makes the program of a container; called when it is launched.

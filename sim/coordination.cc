@@ -125,7 +125,19 @@ void Ensemble::Expire(int64_t id) {
   world_.Note(kName, "expires session", static_cast<uint64_t>(id));
   ProcessSession* client = session->second.client;
   Close(id);
-  if (client != nullptr) client->OnExpiredAtServer();
+  if (client == nullptr) return;
+  NoteTrouble(client->host());
+  client->OnExpiredAtServer();
+}
+
+void Ensemble::NoteTrouble(const Host& host) {
+  last_troubles_[host.name()] = world_.now();
+}
+
+io::Instant Ensemble::LastTrouble(const Host& host) const {
+  const auto own = last_troubles_.find(host.name());
+  if (own == last_troubles_.end()) return last_trouble_;
+  return std::max(last_trouble_, own->second);
 }
 
 int Ensemble::ExpireSessionsOf(const Host& host) {
@@ -247,6 +259,7 @@ Ensemble::Backup Ensemble::BackUp() const {
 
 void Ensemble::RollBack(const Backup& backup) {
   world_.Took(Fault::kEnsembleRolledBack, kName);
+  last_trouble_ = world_.now();
   ++incarnation_;
   committed_ = backup.tree_;
   for (Server& server : state_) server = Server{backup.tree_, {}, {}};
@@ -292,7 +305,10 @@ absl::StatusOr<std::string> Ensemble::Create(
   std::string created = path;
   if (options.sequential) {
     absl::StrAppendFormat(&created, "%010d", parent->creations);
-    if (parent->creations < 0) world_.Took(Fault::kSequenceOverflow, kName);
+    if (parent->creations < 0) {
+      world_.Took(Fault::kSequenceOverflow, kName);
+      last_trouble_ = world_.now();
+    }
   }
   const std::string name = ZnodeTree::NameOf(created);
   if (name.empty() || parent->children.count(name) != 0) {

@@ -79,6 +79,10 @@ class Ensemble {
   // The number that the next sequential node below `path` gets.
   void SetSequence(const std::string& path, int32_t next);
 
+  // When a session of that host last had no connection, or expired; or when the
+  // servers last lost data, or ran out of sequence numbers.
+  io::Instant LastTrouble(const Host& host) const;
+
   // All servers' data as it is now; and all servers begin anew with such data,
   // that of earlier times. Sessions that had ended by then are over; those
   // that ended since live again, with their nodes, until they time out.
@@ -133,6 +137,7 @@ class Ensemble {
   bool Valid(int64_t session) const { return sessions_.count(session) != 0; }
   void Heard(int64_t session);
   void Close(int64_t session);
+  void NoteTrouble(const Host& host);
   void CheckSessions();
   void ExpireSessions();
   bool Reach(const Host& one, const Host& other) const;
@@ -159,6 +164,8 @@ class Ensemble {
   Host* leader_ = nullptr;
   bool halted_ = false;  // No server can lead.
   uint64_t expired_ = 0;
+  io::Instant last_trouble_;                          // for everybody
+  std::map<std::string, io::Instant> last_troubles_;  // by host
 };
 
 // The coordination service of a process: its host's ensemble.

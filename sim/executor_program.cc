@@ -224,9 +224,7 @@ class ExecutorProgram final : public Program {
   bool Draw(double chance) {
     return chance > 0 && random_->Fraction() < chance;
   }
-  void Took(Fault fault) {
-    process_.world().Took(fault, process_.host().name());
-  }
+  void Took(Fault fault) { process_.world().Took(fault, process_.name()); }
 
   void Begin(executor::ExecutorOptions options) {
     io::Environment* environment = &process_;

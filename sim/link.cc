@@ -45,6 +45,7 @@ void Link::SetCut(bool cut) {
 }
 
 void Link::Assign(bool cut) {
+  if (cut_) NoteTrouble(world_.now());
   cuts_ += static_cast<int>(cut) - static_cast<int>(cut_);
   cut_ = cut;
 }

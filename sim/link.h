@@ -81,6 +81,16 @@ class Link {
   void LoseFirstBytes() { loses_first_bytes_ = !loopback_; }
   bool TakeLosesFirstBytes();
 
+  // Something has just waited here, or a connection has broken by a fault; or
+  // what was sent is late until then.
+  void NoteTrouble(io::Instant until) {
+    last_trouble_ = std::max(last_trouble_, until);
+  }
+  // The end of that, or of the latest cut; the beginning of time for none.
+  io::Instant LastTrouble() const {
+    return cut_ ? world_.now() : last_trouble_;
+  }
+
   // How much later than over a link without options what is sent now arrives.
   io::Duration Delay(size_t bytes, io::Duration repeat) {
     return plain_ ? io::Duration::zero() : DrawDelay(bytes, repeat);
@@ -114,6 +124,7 @@ class Link {
   LinkOptions options_;
   io::Instant busy_until_;
   io::Instant clogged_until_;
+  io::Instant last_trouble_;
   std::unique_ptr<io::Random> random_;  // Null before it is needed.
 };
 

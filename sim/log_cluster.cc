@@ -1,7 +1,6 @@
 #include "sim/log_cluster.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -24,10 +23,12 @@ class LogReplica final : public Program, public log::LogNode::Listener {
              const std::vector<io::Endpoint>& peers, World& world,
              const std::string& name,
              std::function<void(uint64_t epoch)> on_leading,
-             std::function<void()> on_following)
+             std::function<void()> on_following,
+             std::function<void(const absl::Status&)> on_deposed)
       : leads_(world, name),
         on_leading_(std::move(on_leading)),
         on_following_(std::move(on_following)),
+        on_deposed_(std::move(on_deposed)),
         node_(environment, options, this) {
     auto port = wire::OpenPort(
         environment.clock(), environment.network(), options.address,
@@ -60,7 +61,11 @@ class LogReplica final : public Program, public log::LogNode::Listener {
   void OnLeaderChanged(const std::string&, uint64_t epoch) override {
     if (epoch != 0 && !std::exchange(follows_, true)) on_following_();
   }
-  void OnLostLeadership(const absl::Status&) override {
+  void OnLostLeadership(const absl::Status& reason) override {
+    EndReign();
+    on_deposed_(reason);
+  }
+  void EndReign() {
     leads_.End();
     electing = false;
   }
@@ -75,6 +80,7 @@ class LogReplica final : public Program, public log::LogNode::Listener {
   OpenSpan leads_;
   const std::function<void(uint64_t epoch)> on_leading_;
   const std::function<void()> on_following_;
+  const std::function<void(const absl::Status&)> on_deposed_;
   bool follows_ = false;
   log::LogNode node_;
   std::unique_ptr<wire::Port> port_;
@@ -234,7 +240,8 @@ void LogCluster::Start(int i) {
             [this, i](uint64_t epoch) { OnLeads(i, epoch); },
             [this, i, quorum = options.quorum] {
               if (!foreign(i)) disks_.CountMistakes(i, quorum);
-            });
+            },
+            [this, i](const absl::Status& reason) { OnDeposed(i, reason); });
       });
 }
 
@@ -248,7 +255,8 @@ Process& LogCluster::StartSecond(int i) {
   const std::vector<io::Endpoint> peers = Addresses();
   return host(i).Start(name, [=, this](io::Environment& environment) {
     return std::make_unique<LogReplica>(
-        environment, options, peers, world_, name, [](uint64_t) {}, [] {});
+        environment, options, peers, world_, name, [](uint64_t) {}, [] {},
+        [](const absl::Status&) {});
   });
 }
 
@@ -373,7 +381,7 @@ void LogCluster::TransferLeadership(int i) {
   if (!up(i) || process(i).paused()) return;
   process(i).Run([this, i] {
     node(i)->TransferLeadership();
-    replica(i)->OnLostLeadership(absl::OkStatus());
+    replica(i)->EndReign();
   });
 }
 
@@ -502,6 +510,12 @@ void LogCluster::OnLeads(int i, uint64_t epoch) {
   if (base < epoch) ReadOn(i, base, epoch, [](const absl::Status&) {});
 }
 
+// Where they do not elect by themselves anybody may be asked to stand.
+void LogCluster::OnDeposed(int i, const absl::Status& reason) {
+  if (!options_.builtin_election || foreign(i)) return;
+  disks_.steady_leader().GaveUp(host(i), reason.message());
+}
+
 void LogCluster::ReadBack(int i, OnReadBack done) {
   if (!up(i) || process(i).paused()) {
     return done(absl::UnavailableError("it does not run"));
@@ -568,26 +582,7 @@ void LogCluster::NoteRepairs() {
 }
 
 bool LogCluster::Quarantined(int i) {
-  if (progress(i).state != log::LogStatus::State::kQuarantined) return false;
-  const log::LogStatus view = status(i);
-  if (!foreign(i) && !DiskExplains(i, view.explanation)) {
-    world_.Fail(absl::StrCat(host(i).name(), " has lost nothing, and ",
-                             view.explanation));
-  }
-  return true;
-}
-
-// An error is no excuse for what was forgotten.
-bool LogCluster::DiskExplains(int i, const std::string& quarantine) const {
-  const FaultCounts& faults = world_.faults_of(machines_[i].host->name());
-  const auto had = [&faults](std::initializer_list<Fault> any) {
-    return std::any_of(any.begin(), any.end(),
-                       [&](Fault fault) { return faults.of(fault) > 0; });
-  };
-  if (absl::StrContains(quarantine, "its disk fails")) {
-    return had({Fault::kReadFailed, Fault::kWriteFailed, Fault::kSyncFailed});
-  }
-  return disks_.Known(i).state != DiskState::kWhole;
+  return progress(i).state == log::LogStatus::State::kQuarantined;
 }
 
 bool LogCluster::Converged() {

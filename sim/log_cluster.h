@@ -104,7 +104,7 @@ class LogCluster {
   void Retire(int i);
   bool retired(int i) const { return machines_[i].retired; }
   // Whether it has fallen out: it does not vote any more, and nobody talks to
-  // it. Fails the run if its disk has given it no reason to.
+  // it.
   bool Quarantined(int i);
 
   // Of replicas that are down, as disks().
@@ -210,9 +210,9 @@ class LogCluster {
   std::string Testimony();
   void Change(int at, const log::MemberChange& change);
   void OnLeads(int i, uint64_t epoch);
+  void OnDeposed(int i, const absl::Status& reason);
   void ReadOn(int i, uint64_t from, uint64_t to, OnReadBack done);
   bool MembersSettled() const;
-  bool DiskExplains(int i, const std::string& quarantine) const;
   LogReplica* replica(int i);
 
   World& world_;

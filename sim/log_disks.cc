@@ -2,11 +2,90 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/log_tool/offline.h"
 #include "sim/process_disk.h"
 
 namespace quorate::sim {
+
+// Tells each checker what it has to know.
+class LogDisks::Observer final : public log::LogObserver {
+ public:
+  Observer(LogDisks& disks, int i)
+      : disks_(disks),
+        i_(i),
+        answers_(*disks.answers_.Observe()),
+        agreement_(*disks.agreement_.Observe(disks.NameOf(i))) {}
+
+  void OnOpened(const std::string& member_id) override {
+    answers_.OnOpened(member_id);
+    agreement_.OnOpened(member_id);
+  }
+  void OnQuarantined(const std::string& reason) override {
+    disks_.Quarantined(i_, reason);
+  }
+  void OnPromised(uint64_t round, const std::string& member) override {
+    answers_.OnPromised(round, member);
+    agreement_.OnPromised(round, member);
+  }
+  void OnVoted(uint64_t position, uint64_t round, const std::string& member,
+               const std::string& hash) override {
+    answers_.OnVoted(position, round, member, hash);
+    agreement_.OnVoted(position, round, member, hash);
+  }
+  void OnProposed(uint64_t position, uint64_t round, const std::string& member,
+                  const std::string& hash,
+                  const std::vector<std::string>& members) override {
+    agreement_.OnProposed(position, round, member, hash, members);
+  }
+  void OnLearned(uint64_t position, const std::string& entry) override {
+    agreement_.OnLearned(position, entry);
+  }
+  void OnConfig(uint64_t position,
+                const std::vector<std::string>& members) override {
+    agreement_.OnConfig(position, members);
+    disks_.steady_leader_.Configured(position, members);
+  }
+  void OnSent(const log::LogMessage& message) override {
+    answers_.OnSent(message);
+    disks_.steady_leader_.Sent(*disks_.disks_[i_].host, message);
+  }
+
+ private:
+  LogDisks& disks_;
+  const int i_;
+  log::LogObserver& answers_;
+  log::LogObserver& agreement_;
+};
+
+LogDisks::LogDisks(World& world, LogAgreement& agreement)
+    : world_(world),
+      agreement_(agreement),
+      answers_(world),
+      steady_leader_(world) {}
+
+LogDisks::~LogDisks() = default;
+
+log::LogObserver* LogDisks::Observe(int i) {
+  observers_.push_back(std::make_unique<Observer>(*this, i));
+  return observers_.back().get();
+}
+
+// An error is no excuse for what was forgotten.
+void LogDisks::Quarantined(int i, const std::string& reason) {
+  Host& host = *disks_[i].host;
+  disks_[i].was_quarantined = true;
+  steady_leader_.Quarantined(host);
+  const FaultCounts& faults = world_.faults_of(host.name());
+  const bool fails = faults.of(Fault::kReadFailed) > 0 ||
+                     faults.of(Fault::kWriteFailed) > 0 ||
+                     faults.of(Fault::kSyncFailed) > 0;
+  if (fails && absl::StrContains(reason, "its disk fails")) return;
+  if (Known(i).state != DiskState::kWhole) return;
+  world_.Fail(absl::StrCat(host.name(),
+                           " has lost nothing, and is quarantined: ", reason));
+}
 
 std::string LogDisks::NameOf(int i) const {
   return absl::StrCat(disks_[i].host->name(), "/disk", disks_[i].wipes);

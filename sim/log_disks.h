@@ -11,6 +11,7 @@
 #define QUORATE_SIM_LOG_DISKS_H_
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "sim/checkers/durable_answers.h"
 #include "sim/checkers/log_agreement.h"
 #include "sim/checkers/recoverability.h"
+#include "sim/checkers/steady_leader.h"
 #include "sim/file_system.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -27,8 +29,8 @@ namespace quorate::sim {
 class LogDisks {
  public:
   // Both outlive the disks.
-  LogDisks(World& world, LogAgreement& agreement)
-      : world_(world), agreement_(agreement), answers_(world) {}
+  LogDisks(World& world, LogAgreement& agreement);
+  ~LogDisks();
 
   // That of a replica's machine, which outlives this too; they are numbered
   // from 0 on.
@@ -37,9 +39,12 @@ class LogDisks {
 
   // As the checker calls it: one that was wiped is another disk.
   std::string NameOf(int i) const;
-  log::LogObserver* Observe(int i) {
-    return answers_.Observe(agreement_.Observe(NameOf(i)));
-  }
+  // For one life of its replica, which all checkers of the log watch. It may
+  // lose its vote only for what has become of its disk.
+  log::LogObserver* Observe(int i);
+  SteadyLeader& steady_leader() { return steady_leader_; }
+  // Whether a replica on that machine ever was.
+  bool WasQuarantined(int i) const { return disks_[i].was_quarantined; }
   // Who lives on it; empty before it had a replica.
   std::string MemberOn(int i) const { return agreement_.MemberOn(NameOf(i)); }
   // Whether that is a member, as far as anybody has learned.
@@ -73,17 +78,23 @@ class LogDisks {
   void CountMistakes(int i, int declared_quorum);
 
  private:
+  class Observer;
   struct Disk {
     Host* host;
     int wipes = 0;
     DiskState state = DiskState::kWhole;
     // The disk that this one is a copy of, until it has an id of its own.
     std::string copy_of;
+    bool was_quarantined = false;
   };
+
+  void Quarantined(int i, const std::string& reason);
 
   World& world_;
   LogAgreement& agreement_;
   DurableAnswers answers_;
+  SteadyLeader steady_leader_;
+  std::vector<std::unique_ptr<Observer>> observers_;
   std::vector<Disk> disks_;
   // Whose disk was copied and when, by the copy.
   // tidy-allow(pointer-order): looked up only, and never walked

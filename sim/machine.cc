@@ -54,6 +54,7 @@ void Host::TurnOff() {
 
 Process& Host::Start(const std::string& name, ProgramFactory factory) {
   CHECK(up_) << name_ << " has no power";
+  NoteTrouble(world_.now());
   processes_.push_back(std::make_unique<Process>(*this, name, ++started_));
   Process& process = *processes_.back();
   process.Begin(std::move(factory));
@@ -86,6 +87,10 @@ std::optional<io::Duration> Host::LastSlowCall() const {
     if (process->alive()) last = std::max(last, process->last_slow_call_);
   }
   return last;
+}
+
+void Host::NoteTrouble(io::Instant until) {
+  last_trouble_ = std::max(last_trouble_, until);
 }
 
 void Host::Suspend() {
@@ -343,6 +348,7 @@ void Process::RunLate(std::function<void()> callback) {
   const io::Duration late =
       slow_random_->Between(io::Duration::zero(), slow_loop_);
   last_late_ = std::max(last_late_, world().now() + late);
+  if (last_late_ - world().now() > kLate) host_.NoteTrouble(last_late_);
   late_.push_back(std::move(callback));
   world().After(last_late_ - world().now(), "late", [this, life = life_] {
     // They may have run when the loop became fast again.
@@ -390,6 +396,7 @@ void Process::Resume() {
 
 void Process::Continue() {
   if (!alive_) return;
+  host_.NoteTrouble(world().now());
   if (world().now() - stopped_at_ >= kZombieAfter) {
     world().Took(Fault::kZombie, name_);
   }
@@ -468,6 +475,7 @@ absl::Status Process::OnDiskCall(io::Duration cost) {
     cost += host_.disk_stall_;
   }
   disk_cost_ += cost;
+  if (disk_cost_ > kLate) host_.NoteTrouble(world().now() + disk_cost_);
   if (cost >= kSlowCall) {
     // Another lane may be busy for longer.
     last_slow_call_ = std::max(last_slow_call_.value_or(io::Duration::zero()),

@@ -83,6 +83,10 @@ class Host {
   // by World::elapsed().
   std::optional<io::Duration> LastSlowCall() const;
 
+  // When something here last began, was resumed, ran late or waited long for
+  // the disk; or when it will have. Whether anything runs is not asked.
+  io::Instant last_trouble() const { return last_trouble_; }
+
   // Starts a program under a name that is unique among the running processes
   // of this host. The host keeps the process, also after its end.
   Process& Start(const std::string& name, ProgramFactory factory);
@@ -104,6 +108,8 @@ class Host {
  private:
   friend class Process;
 
+  void NoteTrouble(io::Instant until);
+
   World& world_;
   Network& network_;
   const std::string name_;
@@ -116,6 +122,7 @@ class Host {
   uint64_t outages_ = 0;
   io::Duration disk_stall_{};
   io::Duration disk_stall_until_ = io::Duration::max();
+  io::Instant last_trouble_;
   uint64_t started_ = 0;
   std::vector<std::unique_ptr<Process>> processes_;
   std::unique_ptr<HostContainers> containers_;

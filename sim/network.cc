@@ -320,7 +320,13 @@ io::Duration Network::DrawLatency(Link& link, size_t bytes,
     latency += random_->Between(io::Duration::zero(), options_.spike);
     world_.Took(Fault::kLatencySpike, link.from());
   }
-  return latency + link.Delay(bytes, repeat);
+  latency += link.Delay(bytes, repeat);
+  if (latency > kLate) link.NoteTrouble(world_.now() + latency);
+  return latency;
+}
+
+io::Instant Network::LastTrouble(const std::string& a, const std::string& b) {
+  return std::max(link(a, b).LastTrouble(), link(b, a).LastTrouble());
 }
 
 std::optional<io::Instant> Network::LastStall(const std::string& ip) const {

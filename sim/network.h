@@ -106,6 +106,9 @@ class Network {
   // host without power; nothing before.
   std::optional<io::Instant> LastStall(const std::string& ip) const;
 
+  // As Link::LastTrouble, of both directions.
+  io::Instant LastTrouble(const std::string& a, const std::string& b);
+
   // Of one segment, one way, drawn anew.
   io::Duration DrawLatency(const std::string& from, const std::string& to) {
     return DrawLatency(link(from, to), 0, Link::kRepeatSegment);

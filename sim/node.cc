@@ -158,6 +158,7 @@ master::MasterOptions MasterNode::NextOptions() const {
 ProgramFactory MasterNode::MakeFactory() {
   master::MasterOptions options = NextOptions();
   options.protocol = protocol();
+  zookeeper_elects_ = options.zk && options.masters.empty();
   return FactoryOf<master::Master>(std::move(options));
 }
 

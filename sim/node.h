@@ -107,6 +107,8 @@ class MasterNode final : public Node {
   const io::Endpoint& address() const { return options_.advertise; }
   // As its flags say.
   int quorum() const { return options_.quorum; }
+  // Whether ZooKeeper says who leads, by the flags of its latest start.
+  bool zookeeper_elects() const { return zookeeper_elects_; }
   // Asked at each start: who watches what its log does on the disk that it has
   // then. Not set: nobody does.
   std::function<log::LogObserver*()> observe_log;
@@ -127,6 +129,7 @@ class MasterNode final : public Node {
   master::MasterOptions NextOptions() const;
 
   master::MasterOptions options_;
+  bool zookeeper_elects_ = false;
 };
 
 class AgentNode final : public Node {

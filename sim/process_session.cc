@@ -149,6 +149,7 @@ io::Duration ProcessSession::NextArrival(io::Instant* last) {
 }
 
 void ProcessSession::TryNextServer() {
+  ensemble_.NoteTrouble(host());
   next_ = (next_ + 1) % known_.size();
   server_ = known_[next_];
   Later(kNextServer, "zk connects", [this] { TryServer(); });

@@ -221,12 +221,19 @@ void Stream::Land(int from) {
   }
 }
 
+void Stream::NoteStall() {
+  network_.NoteStall(forth_.from(), forth_.to());
+  NoteTrouble();
+}
+
+void Stream::NoteTrouble() { forth_.NoteTrouble(network_.world_.now()); }
+
 // What is due is sent again until it gets through, or for too long.
 void Stream::Stall(int from) {
   World& world = network_.world_;
   End& end = ends_[from];
   if (IsForgotten(from)) return Drop(from);
-  network_.NoteStall(forth_.from(), forth_.to());
+  NoteStall();
   if (LinkFrom(from).cut() && !std::exchange(end.stalled, true)) {
     world.Took(Fault::kSegmentStalled, end.process->name());
     if (!LinkFrom(1 - from).cut()) {
@@ -238,7 +245,7 @@ void Stream::Stall(int from) {
         [this, from] {
           End& end = ends_[from];
           end.resend_pending = false;
-          network_.NoteStall(forth_.from(), forth_.to());
+          NoteStall();
           if (end.in_flight.empty()) return;
           if (IsForgotten(from)) return Drop(from);
           if (IsOver(end.in_flight.front().sent)) return GiveUp(from);
@@ -332,7 +339,7 @@ void Stream::AwaitAnswer(int from) {
     End& end = ends_[from];
     end.answer_pending = false;
     if (!Alive()) return;
-    network_.NoteStall(forth_.from(), forth_.to());
+    NoteStall();
     if (end.unacknowledged && IsOver(*end.unacknowledged)) {
       return GiveUp(from);
     }
@@ -343,6 +350,7 @@ void Stream::AwaitAnswer(int from) {
 
 // Whoever is still there is told at once.
 void Stream::TearDown() {
+  NoteTrouble();
   for (int end : {0, 1}) {
     ends_[end].in_flight.clear();
     Break(end, absl::UnavailableError("connection reset by peer"));
@@ -358,7 +366,9 @@ void Stream::GiveUp(int from) {
 
 // The other end is no more and could not say so: TCP's keep-alive finds out.
 void Stream::BreakWhenNoticed(int which) {
+  NoteTrouble();
   After(patience_, "keep-alive", [this, which] {
+    if (!ends_[which].broken && !ends_[which].gone) NoteTrouble();
     Break(which, absl::UnavailableError("the peer is unreachable"));
   });
 }

@@ -162,6 +162,8 @@ class Stream final : public Runner,
   const Link& LinkFrom(int from) const { return from == 0 ? forth_ : back_; }
   bool Reaches(int from) const;
   bool Answered(int from) const;
+  void NoteStall();
+  void NoteTrouble();
   void Stall(int from);
   bool IsForgotten(int from) const;
   void Drop(int from);

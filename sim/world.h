@@ -33,6 +33,9 @@ namespace quorate::sim {
 class EventQueue;
 class Network;
 
+// A message, a callback or a disk that is later than this is in trouble.
+inline constexpr io::Duration kLate = std::chrono::milliseconds(10);
+
 // What a run failed by.
 enum class FailureKind {
   kViolation,    // a checker saw a property broken

@@ -73,6 +73,10 @@ enum class Bug {
   kHaltUnexplained,
   // Of two copies of a disk one is told that it is one.
   kOneCopyTold,
+  // A quarantined replica tells of each of its starts as of a new life.
+  kQuarantinedLivesOn,
+  // The end of a process on a copy of the leader's disk is that of the leader.
+  kCopyIsLeader,
   // The epoch of a leader is how often it has stood for election.
   kEpochCounted,
   // The registry. A change is answered by the state at the time when it was

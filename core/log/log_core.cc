@@ -269,7 +269,7 @@ io::Duration LogNode::Core::TickInterval() const {
 }
 
 bool LogNode::Core::IsDue(io::Instant latest, io::Duration interval) const {
-  return Now() - latest >= interval - TickInterval() / 2;
+  return Now() + TickInterval() > latest + interval;
 }
 
 void LogNode::Core::Tick() {
@@ -534,6 +534,7 @@ void LogNode::Core::ObserveOpened() {
   LogObserver* const observer = options_.observer;
   if (observer == nullptr) return;
   observer->OnOpened(me());
+  if (quarantined()) observer->OnQuarantined(identity().reason());
   const Ballot& promised = acceptor_->promised();
   if (promised.round > 0) {
     observer->OnPromised(promised.round, promised.member);

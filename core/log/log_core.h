@@ -50,7 +50,7 @@ class LogNode::Core final : public Peers::Listener,
   void SetPeers(const std::vector<io::Endpoint>& addresses);
 
   void OnPeerUp(const MemberId& member) override;
-  void OnPeerDown(const MemberId& member) override;
+  void OnPeerDown(const MemberId& member, const io::Endpoint& address) override;
   void OnMessage(absl::string_view payload, MemberId* from) override;
 
   void OnDurable(const DurableWrite& write) override;
@@ -134,8 +134,7 @@ class LogNode::Core final : public Peers::Listener,
   void Fail(int code, const absl::Status& status);
   void Tick();
   io::Duration TickInterval() const;
-  // Whether what was done at `latest` is to be done again now, or is nearer to
-  // it than at the next tick.
+  // Whether what was done at `latest` is to be done again before the next tick.
   bool IsDue(io::Instant latest, io::Duration interval) const;
   void NoteSight();
   void WatchForLeader();

@@ -22,8 +22,13 @@ void LogNode::Core::OnPeerUp(const MemberId& member) {
   peers_.SendToEach(member, heartbeat.SerializeAsString());
 }
 
-void LogNode::Core::OnPeerDown(const MemberId& member) {
+void LogNode::Core::OnPeerDown(const MemberId& member,
+                               const io::Endpoint& address) {
   if (!election_ || member.empty() || member != leader_) return;
+  // Elsewhere it is a process on a copy of the leader's disk.
+  if (address.ToString() != leader_address_ && !Planted(Bug::kCopyIsLeader)) {
+    return;
+  }
   election_->OnLeaderGone(Now());
   if (!ready_ || failed_) return;
   WatchForLeader();
@@ -304,11 +309,14 @@ void LogNode::Core::Quarantine(const std::string& reason) {
              << ". Move " << options_.directory
              << " away and start it empty: it joins as a new member, and takes "
                 "the place of this one (mesos-log members replace)";
+  if (options_.observer != nullptr) options_.observer->OnQuarantined(reason);
   acceptor_->set_voting(false);
   if (proposer_) OnDeposed(absl::FailedPreconditionError(reason));
   SuperblockProto identity = this->identity();
   identity.set_status(QUARANTINED);
   identity.set_reason(reason);
+  identity.mutable_last_life()->set_incarnation(identity.incarnation());
+  identity.mutable_last_life()->set_boot_nonce(boot_nonce_);
   // A request to lead is refused then.
   SaveIdentity(identity, [] {});
 }
@@ -442,8 +450,13 @@ void LogNode::Core::Stamp(const MemberId& to, LogMessage* message) const {
   message->set_cluster_id(cluster_id_);
   message->set_generation(identity().generation());
   message->set_from(me());
-  message->set_incarnation(identity().incarnation());
-  message->set_boot_nonce(boot_nonce_);
+  if (identity().has_last_life() && !Planted(Bug::kQuarantinedLivesOn)) {
+    message->set_incarnation(identity().last_life().incarnation());
+    message->set_boot_nonce(identity().last_life().boot_nonce());
+  } else {
+    message->set_incarnation(identity().incarnation());
+    message->set_boot_nonce(boot_nonce_);
+  }
   message->set_learned_upto(applied_);
   message->set_config_position(active() ? config_position() : 0);
   if (options_.observer != nullptr) options_.observer->OnSent(*message);

@@ -43,8 +43,10 @@ class LogObserver {
   virtual ~LogObserver() = default;
   // The replica's disk is open: who it is.
   virtual void OnOpened(const std::string& /*member_id*/) {}
+  // It never votes again: found out now, or known when the disk was opened.
+  virtual void OnQuarantined(const std::string& /*reason*/) {}
   // This promise is durable.
-  virtual void OnPromised(uint64_t round, const std::string& member) = 0;
+  virtual void OnPromised(uint64_t /*round*/, const std::string& /*member*/) {}
   // This vote is durable, or was found on the disk when it was opened.
   virtual void OnVoted(uint64_t /*position*/, uint64_t /*round*/,
                        const std::string& /*member*/,
@@ -56,7 +58,7 @@ class LogObserver {
                           const std::vector<std::string>& /*members*/) {}
   // This entry is learned, in order of positions; from the first on in each
   // life of the process.
-  virtual void OnLearned(uint64_t position, const std::string& entry) = 0;
+  virtual void OnLearned(uint64_t /*position*/, const std::string& /*entry*/) {}
   // These vote from that position on.
   virtual void OnConfig(uint64_t /*position*/,
                         const std::vector<std::string>& /*members*/) {}

@@ -30,7 +30,7 @@ class Peers::Dialed final : public wire::Dialer::Listener {
   }
   void OnDown(const absl::Status& reason) override {
     VLOG(1) << "link to a replica lost: " << reason;
-    peers_->listener_->OnPeerDown(std::exchange(member_, MemberId()));
+    peers_->listener_->OnPeerDown(std::exchange(member_, MemberId()), address_);
   }
 
   void OnRefused(const absl::Status& reason) override {

@@ -23,8 +23,10 @@ class Peers {
     virtual ~Listener() = default;
     // A new link leads there.
     virtual void OnPeerUp(const MemberId& member) = 0;
-    // The link that was dialed to that member broke.
-    virtual void OnPeerDown(const MemberId& member) = 0;
+    // The link broke that was dialed to a process with that id, which names
+    // that address as its own.
+    virtual void OnPeerDown(const MemberId& member,
+                            const io::Endpoint& address) = 0;
     // Sets `*from` to who sent it, before anything else: the link then leads
     // to that member, whatever its handshake said. Leaves it alone when that
     // cannot be told.

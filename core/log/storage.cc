@@ -339,6 +339,10 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
   content.set_generation(identity.generation());
   *content.mutable_members() = identity.members();
   content.set_reason(identity.reason());
+  content.clear_last_life();
+  if (identity.has_last_life()) {
+    *content.mutable_last_life() = identity.last_life();
+  }
   content.set_blind_below(
       std::min(content.blind_below(), identity.blind_below()));
   // Nothing is stored before there is a cluster, so that nobody looks.

@@ -18,6 +18,7 @@
 #include "sim/checkers/resource_books.h"
 #include "sim/checkers/task_truth.h"
 #include "sim/checkers/update_delivery.h"
+#include "sim/containers.h"
 #include "sim/world.h"
 
 namespace quorate::sim {
@@ -232,18 +233,50 @@ TEST(TaskTruthTest, KilledByNobodysWish) {
             "");
 }
 
-TEST(TaskTruthTest, AFaultExcusesWhatItsOwnMachineKills) {
-  const auto killed = [](const char* host) {
+TEST(TaskTruthTest, AFaultExcusesTheEndOfWhatItHasStruck) {
+  const auto killed = [](const char* host, const char* container) {
     World world(1);
     TaskTruth c(world);
-    world.Took(Fault::kContainerKilled, "agent0");
     c.Asked("f", "t");
-    c.Started("c1", "f", "t", host);
-    c.Ended("c1", kKilled);
+    c.Started(container, "f", "t", host);
+    world.Took(Fault::kContainerKilled, ContainerName("agent0", "c1"));
+    c.Ended(container, kKilled);
     return world.failure().value_or("");
   };
-  EXPECT_EQ(killed("agent0"), "");
-  EXPECT_NE(killed("agent1"), "");
+  EXPECT_EQ(killed("agent0", "c1"), "");
+  EXPECT_NE(killed("agent0", "c2"), "");
+  EXPECT_NE(killed("agent1", "c1"), "");
+}
+
+TEST(TaskTruthTest, ALostDiskExcusesTheEndOfWhatRanThen) {
+  const auto killed = [](const char* before, const char* after) {
+    return Verdict<TaskTruth>([=](TaskTruth& c) {
+      c.DiskReplaced(before);
+      c.Asked("f", "t");
+      c.Started("c1", "f", "t", "agent0");
+      c.DiskReplaced(after);
+      c.Ended("c1", kKilled);
+    });
+  };
+  EXPECT_EQ(killed("agent1", "agent0"), "");
+  EXPECT_NE(killed("agent0", "agent1"), "");
+}
+
+TEST(TaskTruthTest, OnlyADiskThatKnewAnIdMayTellOfItsFormerTask) {
+  const auto told = [](bool replaced_later) {
+    World world(1);
+    TaskTruth c(world);
+    c.DiskReplaced("agent0");
+    world.RunFor(std::chrono::seconds(1));
+    c.Asked("f", "t");
+    if (replaced_later) c.DiskReplaced("agent0");
+    c.Asked("f", "t");
+    c.Started("c1", "f", "t", "agent1");
+    c.Told("f", "t", "TASK_FAILED");
+    return world.failure().value_or("");
+  };
+  EXPECT_EQ(told(true), "");
+  EXPECT_NE(told(false), "");
 }
 
 TEST(TaskTruthTest, ToldWhatIsNotSo) {

@@ -28,51 +28,33 @@ const log::BallotProto* PromiseIn(const log::LogMessage& message) {
 
 class DurableAnswers::Observer final : public log::LogObserver {
  public:
-  Observer(DurableAnswers& checker, log::LogObserver* next)
-      : checker_(checker), next_(next) {}
+  explicit Observer(DurableAnswers& checker) : checker_(checker) {}
 
   void OnOpened(const std::string& member_id) override {
     member_ = &checker_.members_[member_id];
-    next_->OnOpened(member_id);
   }
   void OnPromised(uint64_t round, const std::string& member) override {
     member_->promised = std::max(member_->promised, {round, member});
-    next_->OnPromised(round, member);
   }
   void OnVoted(uint64_t position, uint64_t round, const std::string& member,
-               const std::string& hash) override {
+               const std::string&) override {
     BallotKey& vote = member_->votes[position];
     vote = std::max(vote, {round, member});
-    next_->OnVoted(position, round, member, hash);
-  }
-  void OnProposed(uint64_t position, uint64_t round, const std::string& member,
-                  const std::string& hash,
-                  const std::vector<std::string>& members) override {
-    next_->OnProposed(position, round, member, hash, members);
-  }
-  void OnLearned(uint64_t position, const std::string& entry) override {
-    next_->OnLearned(position, entry);
-  }
-  void OnConfig(uint64_t position,
-                const std::vector<std::string>& members) override {
-    next_->OnConfig(position, members);
   }
   void OnSent(const log::LogMessage& message) override {
     checker_.Heard(*member_, message);
-    next_->OnSent(message);
   }
 
  private:
   DurableAnswers& checker_;
-  log::LogObserver* const next_;
   Member* member_ = nullptr;
 };
 
 DurableAnswers::DurableAnswers(World& world) : world_(world) {}
 DurableAnswers::~DurableAnswers() = default;
 
-log::LogObserver* DurableAnswers::Observe(log::LogObserver* next) {
-  observers_.push_back(std::make_unique<Observer>(*this, next));
+log::LogObserver* DurableAnswers::Observe() {
+  observers_.push_back(std::make_unique<Observer>(*this));
   return observers_.back().get();
 }
 

@@ -2,7 +2,7 @@
 // durable at its replica before anybody hears it.
 //
 //   DurableAnswers answers(world);
-//   options.observer = answers.Observe(agreement.Observe("replica0/disk0"));
+//   options.observer = answers.Observe();
 
 #ifndef QUORATE_SIM_CHECKERS_DURABLE_ANSWERS_H_
 #define QUORATE_SIM_CHECKERS_DURABLE_ANSWERS_H_
@@ -25,8 +25,8 @@ class DurableAnswers {
   explicit DurableAnswers(World& world);
   ~DurableAnswers();
 
-  // For one life of a replica: passes on to `next` what is durable there.
-  log::LogObserver* Observe(log::LogObserver* next);
+  // For one life of a replica.
+  log::LogObserver* Observe();
 
  private:
   class Observer;

@@ -65,18 +65,11 @@ log::LogMessage Voted(uint64_t life, uint64_t position, uint64_t round) {
   return message;
 }
 
-class Deaf final : public log::LogObserver {
- public:
-  void OnPromised(uint64_t, const std::string&) override {}
-  void OnLearned(uint64_t, const std::string&) override {}
-};
-
 // A replica runs for the first time, and says hello.
 using Story = std::function<void(log::LogObserver& replica)>;
 std::string Hears(const Story& story) {
   return Verdict<DurableAnswers>([&](DurableAnswers& answers) {
-    Deaf deaf;
-    log::LogObserver& replica = *answers.Observe(&deaf);
+    log::LogObserver& replica = *answers.Observe();
     replica.OnOpened(Me());
     replica.OnSent(Hello(1, 1));
     story(replica);

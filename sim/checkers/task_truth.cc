@@ -40,15 +40,8 @@ bool IsNoAnswer(const std::string& state) {
   return state.empty() || state == "TASK_STAGING" || state == "TASK_STARTING";
 }
 
-// The agent there may know nothing of what it runs, and end it.
-bool AgentForgot(const FaultCounts& faults) {
-  return faults.of(Fault::kDiskWiped) + faults.of(Fault::kAgentDiskRolledBack) +
-             faults.of(Fault::kAgentDiskCloned) !=
-         0;
-}
-
 // An executor that is killed or makes no sense takes its command with it.
-bool ContainersSuffer(const FaultCounts& faults) {
+bool Suffers(const FaultCounts& faults) {
   return faults.of(Fault::kContainerKilled) + faults.of(Fault::kExecutorSlow) +
              faults.of(Fault::kExecutorGarbage) !=
          0;
@@ -81,6 +74,7 @@ void TaskTruth::Started(const std::string& container_id,
   Task& task = tasks_[framework_id][task_id];
   task.name = task_id;
   task.host = host;
+  task.forgotten = false;
   task.gone = gone_hosts_.count(host) > 0;
   if (task.gone) task.kill_wanted = true;
   if (++task.started > task.asked) {
@@ -106,9 +100,9 @@ void TaskTruth::Ended(const std::string& container_id,
   running_.erase(running);
   task.runs = false;
   task.ended_well = wait_status == 0;
-  const FaultCounts& faults = world_.faults_of(task.host);
   if (wait_status && WIFSIGNALED(*wait_status) && !task.kill_wanted &&
-      !ContainersSuffer(faults) && !AgentForgot(faults)) {
+      !Suffers(world_.faults_of(ContainerName(task.host, container_id))) &&
+      !task.forgotten) {
     world_.Fail(absl::StrCat(task.name, " was killed by signal ",
                              WTERMSIG(*wait_status),
                              ", and its framework did not want that"));
@@ -118,7 +112,7 @@ void TaskTruth::Ended(const std::string& container_id,
 void TaskTruth::Asked(const std::string& framework_id,
                       const std::string& task_id) {
   Task& task = tasks_[framework_id][task_id];
-  ++task.asked;
+  if (task.asked++ == 0) task.first_asked = world_.now();
   task.told.clear();
   // It may have yet to read that it was removed.
   task.given_up = removed_frameworks_.count(framework_id) > 0;
@@ -136,6 +130,13 @@ void TaskTruth::AgentGone(const std::string& host) {
   gone_hosts_.insert(host);
   for (auto& [container_id, task] : running_) {
     if (task->host == host) task->gone = task->kill_wanted = true;
+  }
+}
+
+void TaskTruth::DiskReplaced(const std::string& host) {
+  last_replaced_ = world_.now();
+  for (auto& [container_id, task] : running_) {
+    if (task->host == host) task->forgotten = true;
   }
 }
 
@@ -187,12 +188,12 @@ void TaskTruth::Told(const std::string& framework_id,
   // nobody does any more. An agent whose disk was restored may take a task for
   // lost that its executor has had since, and ends both.
   const FaultCounts& faults = world_.faults_of(task.host);
-  const bool outlives = IsUnknown(state) && AgentForgot(faults) &&
+  const bool outlives = IsUnknown(state) && task.forgotten &&
                         faults.of(Fault::kContainerStuck) +
                                 faults.of(Fault::kAgentDiskRolledBack) >
                             0;
   // Of an id that is used again, what an agent has lost may be told late.
-  const bool is_former = task.asked > 1 && AgentForgot(world_.faults());
+  const bool is_former = task.asked > 1 && task.first_asked <= last_replaced_;
   if (IsEnd(state) && state != kGoneByOperator && task.runs && !task.gone &&
       !outlives && !is_former) {
     world_.Fail(

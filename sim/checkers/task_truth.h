@@ -4,8 +4,8 @@
 // * A task's command starts once for each time that its framework has asked for
 //   it, whatever restarts in between: agents, executors, masters.
 // * It ends by itself, unless its framework wanted otherwise, its agent was
-//   marked gone, shut down or away for too long, or its machine lost power or
-//   has had faults that end containers.
+//   marked gone, shut down or away for too long, its machine lost power or its
+//   disk meanwhile, or a fault has struck its own container or executor.
 // * A framework hears TASK_RUNNING only of what was started, TASK_FINISHED
 //   only of what ended well, and no end at all of what still runs. (That an
 //   agent is out of reach is no end.)
@@ -51,6 +51,9 @@ class TaskTruth {
   // end. Until another one begins there.
   void AgentGone(const std::string& host);
   void AgentBegins(const std::string& host) { gone_hosts_.erase(host); }
+  // Its disk was emptied, restored or copied over: the agent may know nothing
+  // of what runs there now, and end it.
+  void DiskReplaced(const std::string& host);
   // It has been away so long that executors may give up what runs there now.
   void Abandoned(const std::string& host);
 
@@ -75,11 +78,13 @@ class TaskTruth {
     bool runs = false;
     bool ended_well = false;
     bool kill_wanted = false;
-    bool given_up = false;  // with its framework
-    bool gone = false;      // with its agent
-    std::string name;       // Since it was started.
-    std::string host;       // Where it was last started.
-    std::string told;       // Last.
+    bool given_up = false;   // with its framework
+    bool gone = false;       // with its agent
+    bool forgotten = false;  // by its agent
+    io::Instant first_asked;
+    std::string name;  // Since it was started.
+    std::string host;  // Where it was last started.
+    std::string told;  // Last.
   };
 
   World& world_;
@@ -88,6 +93,7 @@ class TaskTruth {
   std::map<std::string, Task*> running_;  // by container
   std::set<std::string> removed_frameworks_;
   std::set<std::string> gone_hosts_;
+  std::optional<io::Instant> last_replaced_;  // A disk of any agent.
   int started_ = 0;
 };
 

@@ -592,13 +592,13 @@ void ClusterSwarm::BeginAnew(const log::LogStatusProto& seen) {
   }
 }
 
-// A master that does not vote any more has a disk that explains it.
+// No operator is sent to empty a disk that is good.
 void ClusterSwarm::CheckVotes() {
   const auto look = [this](const log::LogStatusProto& seen, auto*) {
     for (const int i : Quarantined(seen)) {
-      const std::string& name = cluster_.masters()[i]->name();
-      if (members_.DiskExplains(i, world_.faults_of(name))) continue;
-      world_.Fail(absl::StrCat(name, " has lost nothing, and is quarantined"));
+      if (cluster_.master_disks().WasQuarantined(i)) continue;
+      world_.Fail(absl::StrCat(cluster_.masters()[i]->name(),
+                               " is shown as quarantined, and never was"));
     }
   };
   cluster_.console().ChangeMembers(cluster_.master_endpoints(), look);

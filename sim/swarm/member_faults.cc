@@ -54,13 +54,6 @@ void MemberFaults::Wipe(int i) {
   log_.disks->Wipe(i);
 }
 
-bool MemberFaults::DiskExplains(int i, const FaultCounts& faults) const {
-  return log_.disks->state(i) != DiskState::kWhole ||
-         faults.of(Fault::kReadFailed) + faults.of(Fault::kWriteFailed) +
-                 faults.of(Fault::kSyncFailed) !=
-             0;
-}
-
 void MemberFaults::MistakeQuorum(int i, int quorum) {
   if (weather_.Spared(static_cast<size_t>(i))) return;
   const int right = right_quorum();

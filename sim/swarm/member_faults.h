@@ -59,9 +59,6 @@ class MemberFaults {
   bool MayForget(int i) const { return i < forgetful(); }
 
   void Wipe(int i);
-  // Whether what became of that disk, on a host that has had these faults, is a
-  // reason for its replica not to vote any more.
-  bool DiskExplains(int i, const FaultCounts& faults) const;
   // Who lived on the disks that were wiped, the latest of each.
   const std::map<int, std::string>& lost() const { return lost_; }
 
