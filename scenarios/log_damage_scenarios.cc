@@ -321,6 +321,21 @@ SCENARIO(FullDisk, IsWaitedFor) {
   EXPECT_NOW(AppendAt0(world, log));
 }
 
+// The leader's disk is full and it leads on, by the votes of others. A member
+// that could not vote needs an entry that the leader cannot read: they have it.
+SCENARIO(FullDisk, OfTheLeaderKeepsNobodyBehind) {
+  sim::LogCluster log(world, 5);
+  EXPECT_SOON(log.Converged(), 30s);
+  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  for (int i : {0, 4}) log.host(i).files().SetFull(true);
+  EXPECT_NOW(AppendAt0(world, log));
+  world.RunFor(5s);  // Both have found out, and followers not met for long.
+  EXPECT_NOW(AppendAt0(world, log));
+  const uint64_t end = log.status(0).learned_upto;
+  log.host(4).files().SetFull(false);
+  EXPECT_SOON(log.status(4).learned_upto >= end, 10s);
+}
+
 // What waits for space on the leader's disk cannot be had from it. Whoever
 // misses it asks now and then, also if the leader has answered several
 // questions at once.

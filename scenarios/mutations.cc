@@ -98,6 +98,8 @@ const Mutation kMutations[] = {
     {Bug::kCopyIsLeader, "the end of the leader's copy is the leader's",
      "Members.StoppingACopyOfTheLeaderStartsNoElection",
      "although it and a majority were well"},
+    {Bug::kOnlyLeaderAsked, "a follower asks nobody but its leader",
+     "FullDisk.OfTheLeaderKeepsNobodyBehind", "learned_upto >= end"},
     {Bug::kEpochCounted, "each master counts its epochs itself",
      "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster", " both act in epoch "},
     {Bug::kEpochAhead, "a master commands in the epoch after its own",

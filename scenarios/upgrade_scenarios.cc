@@ -155,7 +155,7 @@ SCENARIO(Upgrade, WithNothingInCommonTheLogStops) {
   world.RunFor(5s);
   const uint64_t before = log.acknowledged();
   EXPECT_NOW(!Acknowledges(world, log, 30s));
-  EXPECT_SAFE(log.acknowledged() == before);
+  EXPECT_SAFE(log.acknowledged() <= before + 1);  // One may be under way.
   Restart(log, 1, {kNow, kNow + 8});
   EXPECT_NOW(Acknowledges(world, log, 60s));
   Restart(log, 0, {kNow, kNow + 5});

@@ -107,6 +107,7 @@ void LogDisks::Wipe(int i) {
   ++disk.wipes;
   disk.state = DiskState::kWhole;
   disk.copy_of.clear();
+  disk.was_quarantined = false;
   disk.host->files().Replace(FileSystem().root());
   world_.Took(Fault::kDiskWiped, disk.host->name());
 }

@@ -43,7 +43,7 @@ class LogDisks {
   // lose its vote only for what has become of its disk.
   log::LogObserver* Observe(int i);
   SteadyLeader& steady_leader() { return steady_leader_; }
-  // Whether a replica on that machine ever was.
+  // Whether its replica was, since the disk was last wiped.
   bool WasQuarantined(int i) const { return disks_[i].was_quarantined; }
   // Who lives on it; empty before it had a replica.
   std::string MemberOn(int i) const { return agreement_.MemberOn(NameOf(i)); }

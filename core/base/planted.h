@@ -77,6 +77,8 @@ enum class Bug {
   kQuarantinedLivesOn,
   // The end of a process on a copy of the leader's disk is that of the leader.
   kCopyIsLeader,
+  // A follower looks for nobody else when its leader cannot give what it lacks.
+  kOnlyLeaderAsked,
   // The epoch of a leader is how often it has stood for election.
   kEpochCounted,
   // The registry. A change is answered by the state at the time when it was

@@ -200,7 +200,7 @@ Result Acceptor::Accept(const Ballot& ballot, uint64_t position,
   if (!voting_) return NOT_READY;
   if (ballot < promised_) return REJECT;
   if (position < base_ || OnDisk(position)) return KNOWN;
-  if (position >= frontier() + kMaxAhead) return NOT_READY;
+  if (position >= frontier() + max_votes_ahead_) return NOT_READY;
   if (disk_full_ && request->entry().type() != TRUNCATE) return NOT_READY;
   // Of what was learned here and is damaged only the learned value will do.
   if (InHole(position)) return NOT_READY;

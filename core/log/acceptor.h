@@ -10,6 +10,7 @@
 #ifndef QUORATE_CORE_LOG_ACCEPTOR_H_
 #define QUORATE_CORE_LOG_ACCEPTOR_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -43,6 +44,10 @@ class Acceptor {
   // Of the entries in one write. What would be more is answered NOT_READY, but
   // for a first entry.
   void set_max_pending_bytes(uint64_t bytes) { max_pending_bytes_ = bytes; }
+  // For a disk that keeps fewer votes than kMaxAhead.
+  void set_max_votes_ahead(uint64_t positions) {
+    max_votes_ahead_ = std::min(positions, kMaxAhead);
+  }
 
   // Each answers through `out`. `request` came from `from`; its entry is moved
   // out.
@@ -145,6 +150,7 @@ class Acceptor {
   DurableWrite pending_;
   uint64_t pending_bytes_ = 0;
   uint64_t max_pending_bytes_ = UINT64_MAX;
+  uint64_t max_votes_ahead_ = kMaxAhead;
   std::vector<LearnedEntry> learned_;
 };
 

@@ -42,6 +42,8 @@ void LogNode::Core::CatchUp() {
 // The next one, in the order of ids, that was heard of and has more: in the end
 // everybody has been asked, also if some are heard and do not hear.
 void LogNode::Core::AskAnother() {
+  // Followers hear nothing of each other unless they ask.
+  if (!Planted(Bug::kOnlyLeaderAsked)) SendHelloIfDue();
   const auto has_more = [this](const std::pair<const MemberId, PeerFacts>& it) {
     return it.second.learned_upto > WholeUpto() &&
            Now() - it.second.heard < kRecently;

@@ -13,15 +13,15 @@
 namespace quorate::log {
 namespace {
 
-constexpr io::Duration kHelloInterval = std::chrono::milliseconds(500);
 // How long a start waits for members that may remember more than a quorum.
 constexpr io::Duration kHandshakeTime = std::chrono::milliseconds(500);
 
 Storage::Options StorageOptions(const LogOptions& options,
-                                const MemberId& fresh_id) {
+                                const MemberId& fresh_id, uint64_t boot_nonce) {
   Storage::Options storage;
   storage.directory = options.directory;
   storage.fresh_id = fresh_id;
+  storage.boot_nonce = boot_nonce;
   storage.segment_bytes = options.segment_bytes;
   storage.reserve_bytes = options.reserve_bytes;
   return storage;
@@ -38,7 +38,8 @@ LogNode::Core::Core(io::Environment& environment, LogOptions options,
       boot_nonce_(random_->Next()),
       peers_(
           environment, [this] { return MyHandshake(); }, this),
-      persistence_(environment, StorageOptions(options_, FreshId()), this) {}
+      persistence_(environment,
+                   StorageOptions(options_, FreshId(), boot_nonce_), this) {}
 
 MemberId LogNode::Core::FreshId() {
   MemberId id = random_->UuidBytes();
@@ -85,6 +86,7 @@ void LogNode::Core::OnOpened(ReplicaState state) {
   acquaintances_.emplace(me(), state.seen);
   acceptor_.emplace(me(), std::move(state));
   acceptor_->set_max_pending_bytes(max_entry_bytes());
+  acceptor_->set_max_votes_ahead(max_votes_ahead());
   applied_ = acceptor_->base();
   ObserveOpened();
   damaged_found_ = acceptor_->damaged();
@@ -278,7 +280,7 @@ void LogNode::Core::Tick() {
   const io::Instant now = Now();
   if (formation_ || !handshake_->Missing().empty() || !Votes(me()) ||
       !acceptor_->voting()) {
-    if (now - last_hello_ >= kHelloInterval) SendHello();
+    SendHelloIfDue();
   }
   if (formation_) {
     Formation::Output output;

@@ -100,6 +100,9 @@ class LogNode::Core final : public Peers::Listener,
   size_t max_entry_bytes() const {
     return std::min<uint64_t>(kMaxEntryBytes, options_.segment_bytes / 2);
   }
+  // Their identifiers, twice 56 bytes each, have to fit into the eighth of a
+  // segment that is kept for them, or the journal could not take turns.
+  uint64_t max_votes_ahead() const { return options_.segment_bytes / 2048; }
   static constexpr size_t kMaxPeerFacts = 200;
 
   const SuperblockProto& identity() const { return persistence_.identity(); }
@@ -158,6 +161,7 @@ class LogNode::Core final : public Peers::Listener,
                  std::vector<Outgoing>* answers);
   void OnTransfer(const Transfer& transfer);
   void SendHello();
+  void SendHelloIfDue();
   void AnswerHello(const MemberId& to, bool refused);
   HelloReply WhatIsSeenOf(const MemberId& id) const;
   void TellEach(const MemberId& id, bool cloned);

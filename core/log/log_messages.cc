@@ -11,6 +11,11 @@
 #include "core/log/messages.h"
 
 namespace quorate::log {
+namespace {
+
+constexpr io::Duration kHelloInterval = std::chrono::milliseconds(500);
+
+}  // namespace
 
 void LogNode::Core::OnPeerUp(const MemberId& member) {
   if (ready_) SendHello();
@@ -223,6 +228,10 @@ void LogNode::Core::SendHello() {
   Broadcast(std::move(message));
 }
 
+void LogNode::Core::SendHelloIfDue() {
+  if (Now() - last_hello_ >= kHelloInterval) SendHello();
+}
+
 void LogNode::Core::OnHello(const LogMessage& message) {
   const Hello& hello = message.hello();
   const MemberId& from = message.from();
@@ -315,8 +324,6 @@ void LogNode::Core::Quarantine(const std::string& reason) {
   SuperblockProto identity = this->identity();
   identity.set_status(QUARANTINED);
   identity.set_reason(reason);
-  identity.mutable_last_life()->set_incarnation(identity.incarnation());
-  identity.mutable_last_life()->set_boot_nonce(boot_nonce_);
   // A request to lead is refused then.
   SaveIdentity(identity, [] {});
 }

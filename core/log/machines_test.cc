@@ -275,6 +275,15 @@ TEST(Acceptor, OfWhatItHasLearnedItVotesForNothingElse) {
   EXPECT_EQ(acceptor.TakeWrite().accepted.count(3), 1u);
 }
 
+TEST(Acceptor, FarBehindItCatchesUpBeforeItVotes) {
+  Acceptor acceptor("A", {});
+  acceptor.set_max_votes_ahead(2);
+  EXPECT_EQ(Vote(acceptor, {1, "B"}, 1, "x"), OK);
+  EXPECT_EQ(Vote(acceptor, {1, "B"}, 2, "y"), NOT_READY);
+  ASSERT_TRUE(Learn(acceptor, 0, "w").ok());
+  EXPECT_EQ(Vote(acceptor, {1, "B"}, 2, "y"), OK);
+}
+
 TEST(Acceptor, WhatIsChosenIsLearnedOnce) {
   const Ballot ballot{1, "B"};
   const std::string x = EntryHash(*Text("x"));

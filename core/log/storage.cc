@@ -89,9 +89,7 @@ class DiskStorage final : public Storage {
   absl::Status OpenRecords(Records::Contents* contents);
   void Combine(Journal::Contents journal, Records::Contents records);
   absl::Status Begin(bool blind);
-  absl::Status Update(const SuperblockProto& content) {
-    return Outcome(superblock_->Update(content));
-  }
+  absl::Status Update(SuperblockProto content);
   absl::Status Outcome(const absl::Status& status) const {
     return failing_ && absl::IsUnavailable(status) ? absl::OkStatus() : status;
   }
@@ -110,6 +108,16 @@ class DiskStorage final : public Storage {
   // not vote: nobody counts on what it stores, and what fails is dropped.
   bool failing_ = false;
 };
+
+absl::Status DiskStorage::Update(SuperblockProto content) {
+  if (content.status() != QUARANTINED) {
+    content.clear_last_life();
+  } else if (!content.has_last_life()) {
+    content.mutable_last_life()->set_incarnation(content.incarnation());
+    content.mutable_last_life()->set_boot_nonce(options_.boot_nonce);
+  }
+  return Outcome(superblock_->Update(content));
+}
 
 absl::Status DiskStorage::Open() {
   if (options_.inspect &&
@@ -339,10 +347,6 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
   content.set_generation(identity.generation());
   *content.mutable_members() = identity.members();
   content.set_reason(identity.reason());
-  content.clear_last_life();
-  if (identity.has_last_life()) {
-    *content.mutable_last_life() = identity.last_life();
-  }
   content.set_blind_below(
       std::min(content.blind_below(), identity.blind_below()));
   // Nothing is stored before there is a cluster, so that nobody looks.

@@ -37,6 +37,7 @@ class Storage {
     std::string directory;
     // Of a directory that has to be formatted: missing or empty.
     MemberId fresh_id;
+    uint64_t boot_nonce = 0;  // of this process, for last_life
     uint64_t segment_bytes = uint64_t{32} << 20;
     uint64_t reserve_bytes = uint64_t{64} << 20;
     // For tools: a directory that is not there is not created, and the

@@ -503,7 +503,6 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory) {
   identity.set_status(log::QUARANTINED);
   identity.set_reason(absl::StrCat(kForcing, forced.vouched));
   identity.set_blind_below(0);
-  identity.clear_last_life();
   // Before the entry that makes it the only member: in the old generation that
   // would be a second log.
   absl::Status status = (*storage)->SetIdentity(identity);

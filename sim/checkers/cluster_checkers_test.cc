@@ -248,15 +248,17 @@ TEST(TaskTruthTest, AFaultExcusesTheEndOfWhatItHasStruck) {
   EXPECT_NE(killed("agent1", "c1"), "");
 }
 
-TEST(TaskTruthTest, ALostDiskExcusesTheEndOfWhatRanThen) {
+TEST(TaskTruthTest, ALostDiskExcusesTheEndOfOlderTasks) {
   const auto killed = [](const char* before, const char* after) {
-    return Verdict<TaskTruth>([=](TaskTruth& c) {
-      c.DiskReplaced(before);
-      c.Asked("f", "t");
-      c.Started("c1", "f", "t", "agent0");
-      c.DiskReplaced(after);
-      c.Ended("c1", kKilled);
-    });
+    World world(1);
+    TaskTruth c(world);
+    c.DiskReplaced(before);
+    world.RunFor(std::chrono::seconds(1));
+    c.Asked("f", "t");
+    c.DiskReplaced(after);
+    c.Started("c1", "f", "t", "agent0");
+    c.Ended("c1", kKilled);
+    return world.failure().value_or("");
   };
   EXPECT_EQ(killed("agent1", "agent0"), "");
   EXPECT_NE(killed("agent0", "agent1"), "");

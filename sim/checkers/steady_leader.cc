@@ -33,7 +33,9 @@ const SteadyLeader::Backing* SteadyLeader::Replica::Find(
 }
 
 io::Instant SteadyLeader::Replica::LastTrouble() const {
-  return std::max(host->last_trouble(), quarantined);
+  // A vote that waits for space holds up all answers.
+  const io::Instant full(host->files().last_full().value_or(io::Duration()));
+  return std::max({host->last_trouble(), quarantined, full});
 }
 
 SteadyLeader::Replica& SteadyLeader::On(Host& host) {
@@ -47,8 +49,13 @@ void SteadyLeader::Sent(Host& host, const log::LogMessage& message) {
   Replica& replica = On(host);
   replica.generation = message.generation();
   generation_ = std::max(generation_, replica.generation);
-  if (message.has_promise()) {
-    replica.stood = Order(message.promise().ballot());
+  if (message.has_pre_vote()) {
+    replica.asked = message.pre_vote().round();
+  } else if (message.pre_vote_reply().granted()) {
+    replica.grants[{message.pre_vote_reply().round(), message.to()}] =
+        world_.now();
+  } else if (message.has_promise()) {
+    Stands(replica, Order(message.promise().ballot()));
   } else if (message.has_heartbeat()) {
     Backs(replica, message.heartbeat().ballot(), message.from());
   } else if (message.has_heartbeat_reply()) {
@@ -57,6 +64,17 @@ void SteadyLeader::Sent(Host& host, const log::LogMessage& message) {
       return;
     }
     Backs(replica, reply.ballot(), message.from());
+  }
+}
+
+void SteadyLeader::Stands(Replica& replica, const BallotKey& ballot) {
+  if (std::exchange(replica.stood, ballot) == ballot) return;
+  replica.challenged = world_.now();
+  const BallotKey question = {std::exchange(replica.asked, 0), ballot.second};
+  for (const Replica& other : replicas_) {
+    const auto grant = other.grants.find(question);
+    if (grant == other.grants.end()) continue;
+    replica.challenged = std::min(replica.challenged, grant->second);
   }
 }
 
@@ -92,6 +110,20 @@ void SteadyLeader::Quarantined(Host& host) {
   On(host).quarantined = world_.now();
 }
 
+// Whether ZooKeeper may have changed its mind, or it may not know of that.
+bool SteadyLeader::IsMisled(const Replica& replica,
+                            const Ensemble* elector) const {
+  if (elector == nullptr) return false;
+  const Host& host = *replica.host;
+  io::Instant trouble =
+      std::max(host.last_trouble(), elector->LastTrouble(host));
+  for (const Host* server : elector->servers()) {
+    trouble =
+        std::max(trouble, world_.network->LastTrouble(host.ip(), server->ip()));
+  }
+  return world_.now() - trouble <= kZooKeeperPatience;
+}
+
 // Of members that have backed it since then, and have had no reason not to.
 bool SteadyLeader::HasMajority(const Replica& leader, io::Instant since) const {
   std::set<std::string> backers;
@@ -114,20 +146,12 @@ bool SteadyLeader::HasMajority(const Replica& leader, io::Instant since) const {
 void SteadyLeader::GaveUp(Host& host, absl::string_view reason,
                           const Ensemble* elector) {
   const Replica& leader = On(host);
-  const auto misled = [&](const Replica& replica) {
-    return elector != nullptr &&
-           world_.now() - elector->LastTrouble(*replica.host) <=
-               kZooKeeperPatience;
-  };
-  if (leader.generation < generation_ || misled(leader)) return;
-  // A rival may have had its reason at any time after it last backed the reign,
-  // and have been held up since.
+  if (leader.generation < generation_ || IsMisled(leader, elector)) return;
   io::Instant challenged = world_.now();
   for (const Replica& rival : replicas_) {
     if (rival.stood <= leader.stood) continue;
-    const Backing* backing = rival.Find(leader.stood);
-    if (backing == nullptr || misled(rival)) return;
-    challenged = std::min(challenged, backing->last);
+    if (IsMisled(rival, elector)) return;
+    challenged = std::min(challenged, rival.challenged);
   }
   const io::Instant since = challenged - kPatience;
   if (configured_ > since || !HasMajority(leader, since)) return;

@@ -2,7 +2,9 @@
 // that gives up has a reason of the last seconds: trouble on its machine, with
 // ZooKeeper if that elects, or with so many members or links to them that no
 // majority is left; or its reign, or the list of the members, is new. What
-// happens to a minority, and what is long over, is none.
+// happens to a minority, and what is long over, is none. Once a rival has stood
+// with a higher ballot, what counts is the time at which it was encouraged to:
+// it may have been held up since, for any time.
 //
 // Trouble is what the world has done (Host::last_trouble, Link::LastTrouble,
 // Ensemble::LastTrouble), not what a program believes. A member counts from
@@ -14,6 +16,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -62,7 +65,12 @@ class SteadyLeader {
   struct Replica {
     Host* host = nullptr;
     uint32_t generation = 0;
-    BallotKey stood;  // with which it last asked for promises
+    uint64_t asked = 0;  // the round of its latest pre-vote
+    BallotKey stood;     // with which it last asked for promises
+    // When it stood; or when the first of those said yes whom it had asked.
+    io::Instant challenged;
+    // When it last said yes, by round and candidate.
+    std::map<BallotKey, io::Instant> grants;
     std::vector<Backing> backings;
     io::Instant quarantined;
 
@@ -71,8 +79,10 @@ class SteadyLeader {
   };
 
   Replica& On(Host& host);
+  void Stands(Replica& replica, const BallotKey& ballot);
   void Backs(Replica& replica, const log::BallotProto& reign,
              const std::string& member);
+  bool IsMisled(const Replica& replica, const Ensemble* elector) const;
   bool HasMajority(const Replica& leader, io::Instant since) const;
 
   World& world_;

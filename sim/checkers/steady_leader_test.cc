@@ -47,6 +47,17 @@ class Reign {
     Send(i, message);
   }
 
+  // It asks for round 2, and the other one says yes.
+  void Encourage(int i, int other) {
+    log::LogMessage message;
+    message.mutable_pre_vote()->set_round(2);
+    Send(i, message);
+    message.set_to(Id(i));
+    message.mutable_pre_vote_reply()->set_round(2);
+    message.mutable_pre_vote_reply()->set_granted(true);
+    Send(other, message);
+  }
+
   // Heartbeats for so long, which these answer.
   void Beat(io::Duration time, const std::vector<int>& answer,
             bool silent = false) {
@@ -101,6 +112,11 @@ TEST(SteadyLeaderTest, OnlyTheTroubleOfAMajorityIsAReason) {
       [](Reign& r, int i) { r.process(i).Pause(); },
       [](Reign& r, int i) { r.host(i).Suspend(); },
       [](Reign& r, int i) { r.Cut(i); },
+      [](Reign& r, int i) {
+        FileSystem::Node file;
+        r.host(i).files().SetFull(true);
+        EXPECT_FALSE(r.host(i).files().Write(file, 0, "vote").ok());
+      },
       [](Reign& r, int i) { r.checker.Quarantined(r.host(i)); },
   };
   for (const auto& trouble : troubles) {
@@ -137,14 +153,16 @@ TEST(SteadyLeaderTest, WhoHasNotVotedSinceItsTroubleDoesNotCount) {
   EXPECT_FALSE(restarted(false));
 }
 
-TEST(SteadyLeaderTest, ARivalNeedsAReasonSinceItLastBackedTheReign) {
-  const auto challenged = [](bool majority_suffered) {
+TEST(SteadyLeaderTest, ARivalNeedsAReasonWhenItIsEncouraged) {
+  const auto challenged = [](bool in_trouble) {
     return Excuses([=](Reign& r) {
       r.Cut(1);
-      if (majority_suffered) r.Cut(2);
-      r.Beat(100ms, {});
+      r.Cut(2);
+      r.Beat(1s, {});
+      if (in_trouble) r.Encourage(1, 2);
       r.network.Mend(r.host(0).ip(), r.host(2).ip());
       r.Beat(20s, {2});
+      if (!in_trouble) r.Encourage(1, 2);
       r.Stand(1, 2);
     });
   };

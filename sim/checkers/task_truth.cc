@@ -74,7 +74,6 @@ void TaskTruth::Started(const std::string& container_id,
   Task& task = tasks_[framework_id][task_id];
   task.name = task_id;
   task.host = host;
-  task.forgotten = false;
   task.gone = gone_hosts_.count(host) > 0;
   if (task.gone) task.kill_wanted = true;
   if (++task.started > task.asked) {
@@ -102,7 +101,7 @@ void TaskTruth::Ended(const std::string& container_id,
   task.ended_well = wait_status == 0;
   if (wait_status && WIFSIGNALED(*wait_status) && !task.kill_wanted &&
       !Suffers(world_.faults_of(ContainerName(task.host, container_id))) &&
-      !task.forgotten) {
+      !IsForgotten(task)) {
     world_.Fail(absl::StrCat(task.name, " was killed by signal ",
                              WTERMSIG(*wait_status),
                              ", and its framework did not want that"));
@@ -134,10 +133,14 @@ void TaskTruth::AgentGone(const std::string& host) {
 }
 
 void TaskTruth::DiskReplaced(const std::string& host) {
+  replaced_[host] = world_.now();
   last_replaced_ = world_.now();
-  for (auto& [container_id, task] : running_) {
-    if (task->host == host) task->forgotten = true;
-  }
+}
+
+// Its launch may have been on its way to the executor then.
+bool TaskTruth::IsForgotten(const Task& task) const {
+  const auto replaced = replaced_.find(task.host);
+  return replaced != replaced_.end() && task.first_asked <= replaced->second;
 }
 
 void TaskTruth::Abandoned(const std::string& host) {
@@ -188,7 +191,7 @@ void TaskTruth::Told(const std::string& framework_id,
   // nobody does any more. An agent whose disk was restored may take a task for
   // lost that its executor has had since, and ends both.
   const FaultCounts& faults = world_.faults_of(task.host);
-  const bool outlives = IsUnknown(state) && task.forgotten &&
+  const bool outlives = IsUnknown(state) && IsForgotten(task) &&
                         faults.of(Fault::kContainerStuck) +
                                 faults.of(Fault::kAgentDiskRolledBack) >
                             0;

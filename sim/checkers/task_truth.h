@@ -52,7 +52,7 @@ class TaskTruth {
   void AgentGone(const std::string& host);
   void AgentBegins(const std::string& host) { gone_hosts_.erase(host); }
   // Its disk was emptied, restored or copied over: the agent may know nothing
-  // of what runs there now, and end it.
+  // of what was asked for by now, and end it.
   void DiskReplaced(const std::string& host);
   // It has been away so long that executors may give up what runs there now.
   void Abandoned(const std::string& host);
@@ -78,14 +78,15 @@ class TaskTruth {
     bool runs = false;
     bool ended_well = false;
     bool kill_wanted = false;
-    bool given_up = false;   // with its framework
-    bool gone = false;       // with its agent
-    bool forgotten = false;  // by its agent
+    bool given_up = false;  // with its framework
+    bool gone = false;      // with its agent
     io::Instant first_asked;
     std::string name;  // Since it was started.
     std::string host;  // Where it was last started.
     std::string told;  // Last.
   };
+
+  bool IsForgotten(const Task& task) const;
 
   World& world_;
   // By framework and task id.
@@ -93,7 +94,8 @@ class TaskTruth {
   std::map<std::string, Task*> running_;  // by container
   std::set<std::string> removed_frameworks_;
   std::set<std::string> gone_hosts_;
-  std::optional<io::Instant> last_replaced_;  // A disk of any agent.
+  std::map<std::string, io::Instant> replaced_;  // The disk of that host.
+  std::optional<io::Instant> last_replaced_;     // That of any.
   int started_ = 0;
 };
 

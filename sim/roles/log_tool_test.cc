@@ -231,6 +231,25 @@ TEST(Force, TwoSurvivorsAreTwoGenerations) {
   EXPECT_EQ(generations.size(), 2u);
 }
 
+// Others would not notice that it is started again, or copied.
+TEST(Force, AQuarantinedReplicaCountsItsLivesAgain) {
+  std::unique_ptr<FileSystem> files = Stopped();
+  WatchedDisk disk(*files);
+  const auto start = [&](bool quarantine) {
+    Memory memory;
+    Replica replica(disk.disk(), log::SmallOptions(), &memory);
+    EXPECT_TRUE(replica.Open().ok());
+    log::SuperblockProto identity = replica.storage().identity();
+    identity.set_status(log::QUARANTINED);
+    EXPECT_TRUE(!quarantine || replica.storage().SetIdentity(identity).ok());
+    return replica.storage().identity();
+  };
+  const uint64_t found_out = start(true).incarnation();
+  EXPECT_EQ(start(false).last_life().incarnation(), found_out);
+  ASSERT_TRUE(ForceIt(disk.disk()).ok());
+  EXPECT_FALSE(start(false).has_last_life());
+}
+
 TEST(Force, ForgetsWhatWasLost) {
   std::unique_ptr<FileSystem> files = Stopped();
   WatchedDisk disk(*files);
