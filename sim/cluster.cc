@@ -266,9 +266,8 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
 // that does not lead any more, for which something has to have gone wrong
 // (when, and what, SteadyLeader asks); and one that did not reach the others,
 // or of which the others were down, or waited for a disk, after its
-// --registry_fetch_timeout or
-// --registry_store_timeout. Whoever was stopped for long wakes when that is
-// over.
+// --registry_fetch_timeout or --registry_store_timeout. Whoever was stopped for
+// long wakes when that is over.
 bool Cluster::ReignExplains(const Node& node,
                             const Process::Ended& ended) const {
   if (ended.code == io::kExitLostLeadership) {
