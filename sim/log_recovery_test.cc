@@ -101,7 +101,7 @@ TEST(LogRecoveryTest, AMemberThatHasForgottenSomething) {
     log.Restore(0, backup);
     log.SetDiskState(0, known);
     EXPECT_EQ(AwaitRecovery(world, log), Recovery::kMust);
-    EXPECT_EQ(log.status(0).state, log::LogStatus::State::kQuarantined);
+    EXPECT_TRUE(log.disks().WasQuarantined(0));
     return world.failure().value_or("");
   };
   EXPECT_EQ(recover(DiskState::kDoubtful), "");

@@ -713,6 +713,7 @@ TEST_F(SelfElectingTest, WhoIsQuarantinedAtItsStartNeverVotesAgain) {
   Connect(copied);
   ASSERT_TRUE(world_.RunUntil(votes, std::chrono::milliseconds(300)));
   log_.host(copied).SetDiskStall(seconds(1));
+  log_.SetDiskState(copied, sim::DiskState::kDoubtful);  // As it is told now.
   process_->Run([&] { stranger().Send(Cloned().SerializeAsString()); });
   ASSERT_TRUE(world_.RunUntil([&] { return !votes(); },
                               std::chrono::milliseconds(100)));
