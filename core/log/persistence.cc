@@ -204,7 +204,11 @@ void Persistence::StoreGathered() {
       [this, status, bytes] {
         backlog_bytes_ -= bytes;
         OnRecordsStatus(*status);
-        if (absorbed_bytes_ >= kCheckpointBytes) Checkpoint();
+        // A journal with more votes than it can carry over has room again only
+        // when they are learned, and takes no write that would ask for it.
+        const bool makes_room =
+            room_.wants_checkpoint && listener_->SettledUpto() > stored_upto_;
+        if (makes_room || absorbed_bytes_ >= kCheckpointBytes) Checkpoint();
       });
 }
 
@@ -278,8 +282,10 @@ void Persistence::OnCheckpoint(uint64_t settled,
         // Whoever waited for room is told as for a write.
         listener_->OnDurable({});
         // Votes that came meanwhile kept the full segment. If they have filled
-        // the other one, no write will ask for the next checkpoint.
-        const bool outdated = writes_begun_ != begun;
+        // the other one, no write will ask for the next checkpoint. Nor
+        // will what was learned and stored meanwhile.
+        const bool outdated =
+            writes_begun_ != begun || listener_->SettledUpto() > settled;
         if (room_.wants_checkpoint && outdated && !busy_) Checkpoint();
       });
 }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/log/log_node.h"
@@ -340,6 +341,86 @@ TEST(LogNodeDisk, NoVoteIsStoredBeforeItsPromise) {
     EXPECT_TRUE(call != 0 || state.slots.count(Hasty::kPosition) == 1);
   }
   EXPECT_GT(calls, 50u);
+}
+
+// Holds more votes than its journal can carry over, as a replica does that has
+// lost with the power what it had learned of them.
+class Overloaded final : public sim::Program, public Persistence::Listener {
+ public:
+  explicit Overloaded(io::Environment& environment)
+      : persistence_(environment, SmallOptions(), this) {
+    persistence_.Open([this](const absl::StatusOr<ReplicaState>& state) {
+      ASSERT_TRUE(state.ok()) << state.status();
+      persistence_.SetIdentity(ActiveIdentity(persistence_.identity()), [] {});
+    });
+  }
+
+  // False: there is no room.
+  bool Vote() {
+    DurableWrite write;
+    for (uint64_t i = 0; i < kVotesInAWrite; ++i) {
+      write.accepted[settled_ + votes_.size() + i] =
+          VoteOf({1, kOther}, EntryOf("v"));
+    }
+    if (!persistence_.CanWrite(write, kVotesInAWrite * 128)) return false;
+    votes_.insert(write.accepted.begin(), write.accepted.end());
+    persistence_.Write(std::move(write));
+    return true;
+  }
+  void Learn(size_t count) {
+    std::vector<LearnedEntry> entries;
+    for (size_t i = 0; i < count; ++i) {
+      const Slot vote = votes_.extract(settled_).mapped();
+      entries.push_back({settled_++, vote.ballot, vote.entry});
+    }
+    persistence_.Absorb(std::move(entries));
+  }
+  size_t votes() const { return votes_.size(); }
+  uint64_t checkpoints() const { return persistence_.checkpoints(); }
+
+  void OnDurable(const DurableWrite&) override {}
+  void OnDiskFailed(const absl::Status& status) override { FAIL() << status; }
+  void OnDiskFull(bool) override {}
+  std::map<uint64_t, Slot> Unsettled() override { return votes_; }
+  uint64_t SettledUpto() override { return settled_; }
+
+ private:
+  static constexpr uint64_t kVotesInAWrite = 20;
+
+  std::map<uint64_t, Slot> votes_;
+  uint64_t settled_ = 0;
+  Persistence persistence_;
+};
+
+// No write can ask for the checkpoint that makes room for it. The last votes
+// are learned with the first ones, or in the midst of the checkpoint that those
+// begin, or after it.
+TEST(LogNodeDisk, AFullJournalHasRoomAgainWhenItsVotesAreLearned) {
+  using std::chrono::microseconds;
+  for (microseconds pause(0); pause < seconds(1);
+       pause = pause * 2 + microseconds(50)) {
+    sim::World world(1);
+    sim::Network network(world, sim::NetworkOptions{});
+    sim::Host host(world, network, "replica", "10.0.0.1");
+    sim::Process& process = host.Start("replica", [](io::Environment& its) {
+      return std::make_unique<Overloaded>(its);
+    });
+    world.RunFor(seconds(1));
+    auto& replica = *static_cast<Overloaded*>(process.program());
+    while (replica.Vote()) {
+      world.RunFor(seconds(1));
+      ASSERT_LT(replica.votes(), 100'000u) << "the journal never fills";
+    }
+    host.SetDiskStall(std::chrono::milliseconds(20));
+    replica.Learn(1);
+    world.RunFor(pause);
+    replica.Learn(replica.votes());
+    world.RunFor(seconds(10));
+    const uint64_t checkpoints = replica.checkpoints();
+    world.RunFor(seconds(10));
+    EXPECT_EQ(replica.checkpoints(), checkpoints) << "it does not rest";
+    EXPECT_TRUE(replica.Vote()) << "a pause of " << pause.count() << " us";
+  }
 }
 
 // There is space for everything but the reserve.
