@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "io/random.h"
-#include "sim/checkers/linearizability.h"
+#include "sim/checkers/linearizability/linearizability.h"
 #include "sim/checkers/testing/histories.h"
 
 namespace quorate::sim {

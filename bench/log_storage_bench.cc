@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "core/log/storage.h"
-#include "prod/disk.h"
+#include "core/log/storage/storage.h"
+#include "prod/disk/disk.h"
 
 namespace quorate::log {
 namespace {

@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <string>
 
-#include "core/log/storage.h"
-#include "sim/file_system.h"
-#include "sim/process_disk.h"
+#include "core/log/storage/storage.h"
+#include "sim/disk/file_system.h"
+#include "sim/disk/process_disk.h"
 
 namespace quorate::fuzz {
 namespace {

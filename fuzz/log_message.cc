@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "core/log/acceptor.h"
-#include "core/log/formation.h"
-#include "core/log/handshake.h"
-#include "core/log/messages.h"
-#include "core/log/proposer.h"
+#include "core/log/paxos/acceptor.h"
+#include "core/log/paxos/formation.h"
+#include "core/log/paxos/handshake.h"
+#include "core/log/paxos/messages.h"
+#include "core/log/paxos/proposer.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::fuzz {

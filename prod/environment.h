@@ -14,12 +14,12 @@
 #include <string>
 
 #include "io/environment.h"
-#include "prod/containers.h"
-#include "prod/coordination.h"
-#include "prod/disk.h"
+#include "prod/containers/containers.h"
+#include "prod/disk/disk.h"
 #include "prod/event_loop.h"
-#include "prod/network.h"
-#include "prod/random.h"
+#include "prod/network/network.h"
+#include "prod/runtime/random.h"
+#include "prod/zookeeper/coordination.h"
 
 namespace quorate::prod {
 

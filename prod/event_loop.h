@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "io/clock.h"
-#include "prod/posix.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 

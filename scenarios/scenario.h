@@ -22,7 +22,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/swarm/plan.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::scenarios {
 

@@ -20,16 +20,16 @@
 #include <string>
 #include <vector>
 
-#include "sim/checkers/log_agreement.h"
-#include "sim/checkers/registry_witness.h"
-#include "sim/cluster_checks.h"
-#include "sim/console.h"
-#include "sim/coordination.h"
-#include "sim/framework.h"
-#include "sim/log_disks.h"
-#include "sim/network.h"
-#include "sim/node.h"
-#include "sim/world.h"
+#include "sim/checkers/cluster/registry_witness.h"
+#include "sim/checkers/log/log_agreement.h"
+#include "sim/cluster/cluster_checks.h"
+#include "sim/cluster/log_disks.h"
+#include "sim/cluster/node.h"
+#include "sim/network/network.h"
+#include "sim/workloads/console.h"
+#include "sim/workloads/framework.h"
+#include "sim/world/world.h"
+#include "sim/zookeeper/coordination.h"
 
 namespace quorate::sim {
 

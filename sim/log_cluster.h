@@ -14,13 +14,13 @@
 #include <vector>
 
 #include "core/log/log_node.h"
-#include "sim/checkers/durability.h"
-#include "sim/checkers/log_agreement.h"
-#include "sim/checkers/recoverability.h"
-#include "sim/log_disks.h"
-#include "sim/machine.h"
-#include "sim/network.h"
-#include "sim/world.h"
+#include "sim/checkers/log/durability.h"
+#include "sim/checkers/log/log_agreement.h"
+#include "sim/checkers/log/recoverability.h"
+#include "sim/cluster/log_disks.h"
+#include "sim/network/network.h"
+#include "sim/world/machine.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "prod/options/agent_options.h"
+#include "prod/cmd/agent/agent_options.h"
+#include "prod/cmd/master/master_options.h"
 #include "prod/options/common.h"
-#include "prod/options/master_options.h"
 
 namespace quorate::options {
 namespace {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

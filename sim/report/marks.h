@@ -16,7 +16,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/string_view.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

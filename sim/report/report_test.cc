@@ -13,7 +13,7 @@
 #include "sim/report/recording.h"
 #include "sim/report/timeline_page.h"
 #include "sim/testing/talk.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 namespace {

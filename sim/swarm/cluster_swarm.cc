@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/log/log.pb.h"
-#include "sim/agent_disks.h"
+#include "core/log/paxos/log.pb.h"
 #include "sim/cluster.h"
-#include "sim/containers.h"
+#include "sim/cluster/agent_disks.h"
+#include "sim/containers/containers.h"
 #include "sim/log_cluster.h"
-#include "sim/service_framework.h"
 #include "sim/swarm/member_faults.h"
 #include "sim/swarm/weather.h"
+#include "sim/workloads/service_framework.h"
 
 namespace quorate::sim {
 namespace {

@@ -8,7 +8,7 @@
 #define QUORATE_SIM_SWARM_CLUSTER_SWARM_H_
 
 #include "sim/swarm/plan.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/cluster/log_recovery.h"
 #include "sim/log_cluster.h"
-#include "sim/log_recovery.h"
 #include "sim/swarm/member_faults.h"
 #include "sim/swarm/weather.h"
 

@@ -7,7 +7,7 @@
 #define QUORATE_SIM_SWARM_LOG_SWARM_H_
 
 #include "sim/swarm/plan.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

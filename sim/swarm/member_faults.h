@@ -17,8 +17,8 @@
 #include <set>
 #include <string>
 
-#include "sim/file_system.h"
-#include "sim/log_disks.h"
+#include "sim/cluster/log_disks.h"
+#include "sim/disk/file_system.h"
 #include "sim/swarm/weather.h"
 
 namespace quorate::sim {

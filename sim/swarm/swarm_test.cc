@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "core/base/planted_bugs.h"
-#include "sim/faults.h"
 #include "sim/swarm/cluster_swarm.h"
 #include "sim/swarm/log_swarm.h"
 #include "sim/swarm/plan.h"
-#include "sim/world.h"
+#include "sim/world/faults.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sim/squatter.h"
+#include "sim/workloads/squatter.h"
 
 namespace quorate::sim {
 namespace {

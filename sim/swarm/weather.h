@@ -26,10 +26,10 @@
 
 #include "core/wire/link.h"
 #include "io/network.h"
-#include "sim/machine.h"
-#include "sim/network.h"
+#include "sim/network/network.h"
 #include "sim/swarm/plan.h"
-#include "sim/world.h"
+#include "sim/world/machine.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

@@ -9,9 +9,9 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "sim/machine.h"
-#include "sim/network.h"
-#include "sim/world.h"
+#include "sim/network/network.h"
+#include "sim/world/machine.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/log/acceptor.h"
-#include "core/log/proposer.h"
+#include "core/log/paxos/acceptor.h"
+#include "core/log/paxos/proposer.h"
 #include "core/log/testing/explore.h"
 
 namespace quorate::log::testing {

@@ -41,8 +41,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/log/acceptor.h"
-#include "core/log/proposer.h"
+#include "core/log/paxos/acceptor.h"
+#include "core/log/paxos/proposer.h"
 
 namespace quorate::log::testing {
 

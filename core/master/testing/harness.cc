@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
 #include "core/http/recordio.h"
-#include "core/master/master_metrics.h"
+#include "core/master/http/master_metrics.h"
 
 namespace quorate::master::testing {
 namespace {

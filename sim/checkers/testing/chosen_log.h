@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "core/log/log.pb.h"
-#include "core/log/types.h"
-#include "sim/checkers/log_agreement.h"
+#include "core/log/paxos/log.pb.h"
+#include "core/log/paxos/types.h"
+#include "sim/checkers/log/log_agreement.h"
 
 namespace quorate::sim {
 

@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "io/random.h"
-#include "sim/checkers/linearizability.h"
+#include "sim/checkers/linearizability/linearizability.h"
 
 namespace quorate::sim {
 

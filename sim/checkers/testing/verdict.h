@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 namespace quorate::sim {
 

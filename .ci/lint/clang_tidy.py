@@ -1,0 +1,220 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy over all C++ of the repository, on all processors.
+
+usage: clang_tidy.py [FILE...]
+
+A file that was clean is skipped until it, a header of ours that it includes,
+the configuration, a library or the tool changes. Run from the repository's
+root.
+"""
+
+import collections
+import concurrent.futures
+import hashlib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import time
+
+# Unlike older ones, it does not search the headers of the system.
+TOOL = "clang-tidy-22"
+COMPILER = "clang++-22"
+CLEAN = pathlib.Path.home() / ".cache/quorate/clang-tidy"
+# Written by ./dev: a line with a hash of the package versions.
+PACKAGES = pathlib.Path(".bazelrc.local")
+CONFIG = pathlib.Path(".clang-tidy")
+
+_INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
+# Only gcc knows these, or they only concern the output.
+_DROPPED = {"-fno-canonical-system-headers", "-fpch-deps", "-MD", "-Werror"}
+# Without its precompiled header a file has to include what it uses.
+_DROPPED_WITH_VALUE = {"-MF", "-o", "-include", "-c"}
+# Most of the time would go into these. They are precompiled, but only for
+# files that include them anyway.
+_HEAVY = ("core/api/mesos.pb.h", "core/log/paxos/log.pb.h", "gtest/gtest.h")
+
+
+def output_of(*command):
+    return subprocess.run(command, check=True, text=True,
+                          capture_output=True).stdout
+
+
+def bazel(*arguments):
+    return output_of("bazel", *arguments)
+
+
+def build_generated_sources():
+    targets = bazel("query", "kind(genrule, //...)").split()
+    if targets:
+        bazel("build", *targets)
+
+
+def kept(arguments):
+    """The flags that clang understands.
+
+    They name no absolute path, so that a clean file is clean in each checkout.
+    """
+    words = iter(arguments[1:])
+    for word in words:
+        if word in _DROPPED_WITH_VALUE:
+            next(words)
+        elif word == "-iquote":
+            folder = next(words)
+            # What protoc writes is not ours to check.
+            yield "-isystem" if folder.startswith("bazel-out/") else word
+            yield folder
+        elif word not in _DROPPED and not word.startswith("-frandom-seed"):
+            yield word
+
+
+def compiler_flags():
+    """Each .cc file of ours -> its flags."""
+    actions = json.loads(bazel(
+        "aquery", "--output=jsonproto", "--include_artifacts=false",
+        "mnemonic('CppCompile', //...)"))
+    flags = {}
+    for action in actions.get("actions", []):
+        arguments = action["arguments"]
+        name = arguments[arguments.index("-c") + 1]
+        if name.startswith(("external/", "bazel-out/")):
+            continue
+        # A BUILD file may name what is not there yet; the build says so.
+        if not os.path.exists(name):
+            continue
+        flags[name] = tuple(kept(arguments))
+    return flags
+
+
+class Sources:
+    """Our files, written or generated, and what they include."""
+
+    def __init__(self, generated, tool_version):
+        self._generated = pathlib.Path(generated)
+        self._includes = {}
+        self._base = hashlib.sha256(
+            CONFIG.read_bytes() + PACKAGES.read_bytes() +
+            pathlib.Path(__file__).read_bytes() +
+            tool_version.encode()).digest()
+
+    def _read(self, name):
+        """(hash, names included) of one file; nothing if it is not ours."""
+        if name not in self._includes:
+            content = b""
+            for root in (pathlib.Path(), self._generated):
+                if (root / name).is_file():
+                    content = (root / name).read_bytes()
+                    break
+            self._includes[name] = (
+                hashlib.sha256(content).digest(),
+                [os.fsdecode(i) for i in _INCLUDE.findall(content)])
+        return self._includes[name]
+
+    def closure(self, name):
+        """The file and all that it includes through files of ours."""
+        seen, todo = set(), [name]
+        while todo:
+            name = todo.pop()
+            if name not in seen:
+                seen.add(name)
+                todo += self._read(name)[1]
+        return seen
+
+    def fingerprint(self, name, flags):
+        total = hashlib.sha256(self._base)
+        total.update("\0".join(flags).encode())
+        for part in sorted(self.closure(name)):
+            total.update(part.encode() + b"\0" + self._read(part)[0])
+        return total.hexdigest()
+
+
+def precompile(headers, flags, path):
+    """Returns the flags with which a file begins with these headers."""
+    path.write_text("".join('#include "%s"\n' % name for name in headers),
+                    encoding="utf-8")
+    compiled = str(path) + ".pch"
+    output_of(COMPILER, "-x", "c++-header", "-fpch-instantiate-templates",
+              *flags, str(path), "-o", compiled)
+    return flags + ("-include-pch", compiled)
+
+
+def with_precompiled_headers(flags, sources, folder, pool):
+    """`flags`, where files that have much in common share a header."""
+    groups = collections.defaultdict(list)
+    for name in flags:
+        closure = sources.closure(name)
+        headers = tuple(header for header in _HEAVY if header in closure)
+        groups[headers, flags[name]].append(name)
+    shared = {}
+    for number, (key, names) in enumerate(groups.items()):
+        # For fewer files it costs more than it saves.
+        if key[0] and len(names) >= 3:
+            job = pool.submit(precompile, *key, folder / ("%d.h" % number))
+            shared.update(dict.fromkeys(names, job))
+    return flags | {name: job.result() for name, job in shared.items()}
+
+
+def check(name, flags):
+    """(name, what clang-tidy says or "", seconds)."""
+    start = time.monotonic()
+    result = subprocess.run(
+        [TOOL, "--quiet", "--use-color=false", name, "--", *flags],
+        check=False, text=True, stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE)
+    said = ""
+    if result.returncode:
+        said = (result.stdout.strip() or result.stderr.strip() or
+                "%s ended with %d" % (TOOL, result.returncode))
+    return name, said, time.monotonic() - start
+
+
+def run(flags, read_sources):
+    """Checks what is not known to be clean. Returns how many files are not."""
+    sources = read_sources()
+    marks = {name: CLEAN / sources.fingerprint(name, flags[name])
+             for name in flags}
+    names = [name for name, mark in marks.items() if not mark.exists()]
+    # The most work first, so that no processor is idle at the end.
+    names.sort(key=lambda name: -pathlib.Path(name).stat().st_size)
+    CLEAN.mkdir(parents=True, exist_ok=True)
+    print("clang-tidy: %d files, %d of them to check" %
+          (len(marks), len(names)), flush=True)
+    bad = 0
+    with tempfile.TemporaryDirectory() as folder, \
+            concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        todo = with_precompiled_headers({name: flags[name] for name in names},
+                                        sources, pathlib.Path(folder), pool)
+        results = pool.map(check, todo.keys(), todo.values())
+        for number, (name, said, seconds) in enumerate(results, 1):
+            print("[%d/%d] %s %.1f s" % (number, len(todo), name, seconds),
+                  flush=True)
+            if said:
+                bad += 1
+                print(said, flush=True)
+            else:
+                # If it was edited meanwhile, another text was found clean.
+                now = read_sources().fingerprint(name, flags[name])
+                if now == marks[name].name:
+                    marks[name].touch()
+    return bad
+
+
+def main(argv):
+    build_generated_sources()
+    flags = compiler_flags()
+    if argv:
+        flags = {name: flags[name] for name in flags if name in argv}
+    generated = bazel("info", "bazel-genfiles").strip()
+    version = output_of("dpkg-query", "-W", TOOL)
+    return 1 if run(flags, lambda: Sources(generated, version)) else 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main(sys.argv[1:]))
+    except subprocess.CalledProcessError as error:
+        print(error.stderr, file=sys.stderr)
+        sys.exit(1)

@@ -1,0 +1,254 @@
+#include "core/agent/checkpoint/checkpoint.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/records.h"
+
+namespace quorate::agent {
+namespace {
+
+constexpr size_t kMaxIdBytes = 255;
+// Of the cache: without it an entry is synced once more.
+constexpr size_t kMaxDurablePaths = 4096;
+constexpr size_t kMaxDurableBytes = 8 << 20;
+// From here on it is worth to look for what may go.
+constexpr uint64_t kLongLog = 1 << 20;
+
+std::string ParentOf(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+}  // namespace
+
+absl::Status ValidateId(absl::string_view id) {
+  if (id.empty()) return absl::InvalidArgumentError("ID must not be empty");
+  if (id.size() > kMaxIdBytes) {
+    return absl::InvalidArgumentError("ID must not be longer than 255 bytes");
+  }
+  if (id == "." || id == "..") {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", id, "' is disallowed as an ID"));
+  }
+  for (const char c : id) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte < 0x20 || byte == 0x7f || c == '/' || c == '\\') {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", id, "' contains invalid characters"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::string Paths::MetaAgent(absl::string_view agent_id) const {
+  return absl::StrCat(MetaAgents(), "/", agent_id);
+}
+
+std::string Paths::MetaFrameworks(absl::string_view agent_id) const {
+  return MetaAgent(agent_id) + "/frameworks";
+}
+
+std::string Paths::MetaRuns(absl::string_view agent_id) const {
+  return MetaAgent(agent_id) + "/runs";
+}
+
+std::string Paths::MetaRun(const Run& run) const {
+  return absl::StrCat(work_dir_, "/meta/slaves/", run.agent_id, "/runs/",
+                      run.container_id);
+}
+
+std::string Paths::Runs(const Run& run) const {
+  return absl::StrCat(work_dir_, "/slaves/", run.agent_id, "/frameworks/",
+                      run.framework_id, "/executors/", run.executor_id,
+                      "/runs");
+}
+
+std::string Paths::Sandbox(const Run& run) const {
+  return absl::StrCat(Runs(run), "/", run.container_id);
+}
+
+Checkpoints::Checkpoints(io::Disk& disk, std::string work_dir)
+    : disk_(disk), paths_(std::move(work_dir)) {}
+
+absl::Status Checkpoints::MakeDirectories(const std::string& path) {
+  if (path == "/" || durable_.count(path)) return absl::OkStatus();
+  const std::string parent = ParentOf(path);
+  absl::Status status = MakeDirectories(parent);
+  if (!status.ok()) return status;
+  status = disk_.MakeDirectories(path);
+  if (!status.ok()) return status;
+  // Also when it was there: a previous process may have made it and died
+  // before this. Above the working directory we may not be allowed to.
+  status = disk_.SyncDirectory(parent);
+  const bool ours = path.size() > paths_.work_dir().size();
+  if (!status.ok() && (ours || !absl::IsPermissionDenied(status))) {
+    return status;
+  }
+  Remember(path, "");
+  return absl::OkStatus();
+}
+
+void Checkpoints::Remember(const std::string& path, std::string content) {
+  size_t bytes = content.size();
+  for (const auto& [known, record] : durable_) bytes += record.size();
+  if (durable_.size() >= kMaxDurablePaths || bytes > kMaxDurableBytes) {
+    durable_.clear();
+  }
+  durable_[path] = std::move(content);
+}
+
+absl::Status Checkpoints::WriteFile(const std::string& directory,
+                                    absl::string_view name,
+                                    absl::string_view content) {
+  const absl::Status made = MakeDirectories(directory);
+  if (!made.ok()) return made;
+  return disk_.WriteFileDurably(absl::StrCat(directory, "/", name), content);
+}
+
+absl::Status Checkpoints::WriteLink(const std::string& directory,
+                                    absl::string_view target) {
+  const absl::Status linked =
+      disk_.Symlink(std::string(target), directory + "/latest");
+  if (!linked.ok()) return linked;
+  return disk_.SyncDirectory(directory);
+}
+
+absl::Status Checkpoints::Lock() {
+  const absl::Status made = MakeDirectories(paths_.Meta());
+  if (!made.ok()) return made;
+  auto lock = disk_.Lock(paths_.Meta() + "/lock");
+  if (absl::IsFailedPrecondition(lock.status())) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("another agent runs with --work_dir=", paths_.work_dir()));
+  }
+  if (!lock.ok()) return lock.status();
+  lock_ = *std::move(lock);
+  return absl::OkStatus();
+}
+
+absl::Status Checkpoints::WriteBootId(absl::string_view boot_id) {
+  return WriteFile(paths_.Meta(), "boot_id", boot_id);
+}
+
+absl::Status Checkpoints::WriteAgent(const AgentRecord& record) {
+  const std::string& id = record.info().id().value();
+  const absl::Status written =
+      WriteFile(paths_.MetaAgent(id), "slave.info", EncodeRecord(record));
+  if (!written.ok()) return written;
+  return WriteLink(paths_.MetaAgents(), id);
+}
+
+absl::Status Checkpoints::WriteReign(absl::string_view agent_id,
+                                     const wire::Reign& reign) {
+  return WriteFile(paths_.MetaAgent(agent_id), "reign", EncodeRecord(reign));
+}
+
+absl::Status Checkpoints::WriteFramework(const Run& run,
+                                         const std::string& record) {
+  const std::string directory =
+      absl::StrCat(paths_.MetaFrameworks(run.agent_id), "/", run.framework_id);
+  const std::string path = directory + "/framework.info";
+  const auto written = durable_.find(path);
+  if (written != durable_.end() && written->second == record) {
+    return absl::OkStatus();
+  }
+  const absl::Status status = WriteFile(directory, "framework.info", record);
+  if (status.ok()) Remember(path, record);
+  return status;
+}
+
+absl::Status Checkpoints::BeginRun(const Run& run, absl::string_view record) {
+  return WriteFile(paths_.MetaRuns(run.agent_id), run.container_id, record);
+}
+
+absl::Status Checkpoints::Append(const Run& run, absl::string_view record) {
+  if (log_.container_id != run.container_id) {
+    std::string path = paths_.MetaRun(run);
+    auto opened = disk_.Open(path, io::Disk::Mode::kReadWrite);
+    if (!opened.ok()) return opened.status();
+    log_ = {run.container_id, std::move(path), *std::move(opened)};
+  }
+  absl::Status status = log_.file->Append(record);
+  // One record per sync: a crash can only tear the last one.
+  if (status.ok()) status = log_.file->Sync();
+  return status.ok() ? ShortenLog() : status;
+}
+
+absl::Status Checkpoints::ShortenLog() {
+  const auto size = log_.file->Size();
+  if (!size.ok()) return size.status();
+  if (*size < kLongLog) return absl::OkStatus();
+  uint64_t& shortened = shortened_[log_.path];
+  if (*size < 2 * shortened) return absl::OkStatus();
+  std::string content;
+  const absl::Status status = log_.file->ReadAt(0, *size, &content);
+  if (!status.ok()) return status;
+  auto shorter = ShortRunLog(content);
+  if (!shorter.ok()) {
+    return absl::DataLossError(
+        absl::StrCat(log_.path, ": ", shorter.status().message()));
+  }
+  shortened = shorter->size();
+  const std::string path = std::move(log_.path);
+  log_ = {};  // Replaced by another file.
+  const absl::Status written = disk_.WriteFileDurably(path, *shorter);
+  if (!absl::IsResourceExhausted(written)) return written;
+  // The long one says the same. The next attempt is when it has doubled.
+  shortened = *size;
+  const absl::Status removed = disk_.Remove(path + ".tmp");
+  if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+  return disk_.SyncDirectory(ParentOf(path));
+}
+
+absl::Status Checkpoints::EndRun(const Run& run) {
+  const std::string path = paths_.MetaRun(run);
+  shortened_.erase(path);
+  if (log_.container_id == run.container_id) log_ = {};
+  const absl::Status removed = disk_.Remove(path);
+  if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+  return disk_.SyncDirectory(paths_.MetaRuns(run.agent_id));
+}
+
+absl::Status Checkpoints::ForgetFramework(absl::string_view agent_id,
+                                          absl::string_view framework_id) {
+  const std::string directory =
+      absl::StrCat(paths_.MetaFrameworks(agent_id), "/", framework_id);
+  durable_.erase(directory);
+  durable_.erase(directory + "/framework.info");
+  return disk_.RemoveTree(directory);
+}
+
+absl::Status Checkpoints::Forget() {
+  const absl::Status removed = disk_.Remove(paths_.MetaAgents() + "/latest");
+  if (absl::IsNotFound(removed)) return absl::OkStatus();
+  if (!removed.ok()) return removed;
+  return disk_.SyncDirectory(paths_.MetaAgents());
+}
+
+absl::Status Checkpoints::MakeSandbox(const Run& run) {
+  const absl::Status made = disk_.MakeDirectories(paths_.Sandbox(run));
+  if (!made.ok()) return made;
+  return disk_.Symlink(run.container_id, paths_.Runs(run) + "/latest");
+}
+
+void Checkpoints::TidyExecutor(const std::string& sandbox) {
+  if (!absl::IsNotFound(disk_.Stat(sandbox).status())) return;
+  const std::string runs = ParentOf(sandbox);
+  const std::string latest = runs + "/latest";
+  const auto target = disk_.ReadLink(latest);
+  if (target.ok() && absl::StrCat(runs, "/", *target) == sandbox) {
+    disk_.Remove(latest).IgnoreError();
+  }
+  RemoveIfEmpty(ParentOf(runs), "runs");
+}
+
+void Checkpoints::RemoveIfEmpty(const std::string& directory,
+                                absl::string_view below) {
+  const auto names = disk_.List(absl::StrCat(directory, "/", below));
+  const bool empty =
+      names.ok() ? names->empty() : absl::IsNotFound(names.status());
+  if (empty) disk_.RemoveTree(directory).IgnoreError();
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,113 @@
+#include "core/agent/checkpoint/records.h"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/message.h>
+
+#include <cstdint>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/crc32c.h"
+
+namespace quorate::agent {
+namespace {
+
+constexpr size_t kHeaderBytes = 8;
+// How much may be summed to tell damage from a torn record: about a second.
+constexpr size_t kMaxSummedBytes = size_t{8} << 30;
+
+uint32_t ReadU32(absl::string_view bytes) {
+  uint32_t value = 0;
+  for (int i = 3; i >= 0; --i) {
+    value = value << 8 | static_cast<unsigned char>(bytes[i]);
+  }
+  return value;
+}
+
+void WriteU32(uint32_t value, char* out) {
+  for (int i = 0; i < 4; ++i) out[i] = static_cast<char>(value >> 8 * i);
+}
+
+// The length that the record at the front states, if it is there as a whole.
+// None is empty: zeros, which a crash may leave, are no record.
+std::optional<size_t> LengthOf(absl::string_view bytes) {
+  if (bytes.size() < kHeaderBytes) return std::nullopt;
+  const size_t length = ReadU32(bytes);
+  if (length == 0 || length > kMaxRecordBytes ||
+      length > bytes.size() - kHeaderBytes) {
+    return std::nullopt;
+  }
+  return length;
+}
+
+bool IsIntact(absl::string_view bytes) {
+  const std::optional<size_t> length = LengthOf(bytes);
+  return length.has_value() && Crc32c(bytes.substr(kHeaderBytes, *length)) ==
+                                   ReadU32(bytes.substr(4));
+}
+
+// Whether there is an intact record behind the damaged one at the front, whose
+// length may be wrong. True also if it costs too much to say.
+bool HidesRecord(absl::string_view bytes) {
+  size_t summed = 0;
+  while (!bytes.empty()) {
+    bytes.remove_prefix(1);
+    const std::optional<size_t> length = LengthOf(bytes);
+    if (!length.has_value()) continue;
+    summed += *length;
+    if (summed > kMaxSummedBytes || IsIntact(bytes)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string EncodeRecord(const google::protobuf::Message& message) {
+  const size_t size = message.ByteSizeLong();
+  std::string record(kHeaderBytes + size, '\0');
+  char* const payload = record.data() + kHeaderBytes;
+  {
+    google::protobuf::io::ArrayOutputStream stream(payload,
+                                                   static_cast<int>(size));
+    google::protobuf::io::CodedOutputStream output(&stream);
+    output.SetSerializationDeterministic(true);
+    message.SerializeWithCachedSizes(&output);
+  }
+  WriteU32(static_cast<uint32_t>(size), record.data());
+  WriteU32(Crc32c({payload, size}), record.data() + 4);
+  return record;
+}
+
+absl::Status DecodeRecord(absl::string_view file,
+                          google::protobuf::Message* message) {
+  if (!IsIntact(file) || kHeaderBytes + *LengthOf(file) != file.size()) {
+    return absl::DataLossError("its length or checksum is wrong");
+  }
+  const absl::string_view payload = file.substr(kHeaderBytes);
+  if (!message->ParseFromArray(payload.data(),
+                               static_cast<int>(payload.size()))) {
+    return absl::DataLossError(
+        absl::StrCat("it is not a ", message->GetTypeName()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SplitRecords(absl::string_view file, RecordLog* log) {
+  absl::string_view rest = file;
+  while (IsIntact(rest)) {
+    const size_t length = *LengthOf(rest);
+    log->payloads.push_back(rest.substr(kHeaderBytes, length));
+    rest.remove_prefix(kHeaderBytes + length);
+  }
+  log->valid_bytes = file.size() - rest.size();
+  // Nothing is appended before the record in front is durable. So an intact
+  // record behind one that is not tells of damage, not of a crash.
+  if (HidesRecord(rest)) {
+    return absl::DataLossError(
+        absl::StrCat("the record at offset ", log->valid_bytes, " is damaged"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,233 @@
+// Reads what a previous process of the agent left behind.
+
+#include <glog/logging.h>
+
+#include <map>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/checkpoint.h"
+#include "core/agent/checkpoint/records.h"
+
+namespace quorate::agent {
+namespace {
+
+// Ends the names of files that io::Disk::WriteFileDurably has not finished.
+constexpr char kTemporary[] = ".tmp";
+
+class Reader {
+ public:
+  Reader(io::Disk& disk, const Paths& paths, bool strict,
+         RecoveredAgent* recovered)
+      : disk_(disk), paths_(paths), strict_(strict), recovered_(*recovered) {}
+
+  // False when there is nothing.
+  absl::StatusOr<bool> ReadAgent();
+  absl::Status ReadRuns();
+
+ private:
+  // Whoever does not know what was written would take it for nothing, and end
+  // the tasks.
+  absl::Status CheckLayout();
+  absl::Status ReadRun(const std::string& path, const std::string& name);
+  absl::Status ReadFramework(const std::string& id,
+                             std::vector<RecoveredExecutor> executors);
+  // Of a framework that is given up: they must not return at the next start.
+  absl::Status RemoveRuns(const std::vector<RecoveredExecutor>& executors);
+  absl::Status Secure(const std::string& path, absl::string_view content);
+
+  // A file of one record, which is there unless it was damaged. False when that
+  // is given up.
+  absl::StatusOr<bool> ReadRecord(const std::string& path,
+                                  google::protobuf::Message* message);
+  // Removes what is left of frameworks without runs.
+  absl::Status ForgetFrameworks();
+  // OK when the damage is given up.
+  absl::Status GiveUp(const std::string& path, const absl::Status& damage);
+
+  io::Disk& disk_;
+  const Paths& paths_;
+  const bool strict_;
+  RecoveredAgent& recovered_;
+  std::map<std::string, std::vector<RecoveredExecutor>> runs_;  // by framework
+};
+
+absl::Status Reader::GiveUp(const std::string& path,
+                            const absl::Status& damage) {
+  const std::string error =
+      absl::StrCat(path, " is damaged: ", damage.message());
+  if (strict_) {
+    return absl::DataLossError(absl::StrCat(
+        error, ". Start with --no-strict to give up what it describes"));
+  }
+  LOG(ERROR) << error;
+  recovered_.errors.push_back(error);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Reader::ReadRecord(const std::string& path,
+                                        google::protobuf::Message* message) {
+  const auto content = disk_.ReadFile(path);
+  const absl::Status decoded =
+      content.ok() ? DecodeRecord(*content, message) : content.status();
+  if (!content.ok() && !absl::IsNotFound(decoded)) return decoded;
+  if (decoded.ok()) return true;
+  const absl::Status given_up = GiveUp(path, decoded);
+  if (!given_up.ok()) return given_up;
+  return false;
+}
+
+absl::StatusOr<bool> Reader::ReadAgent() {
+  auto boot_id = disk_.ReadFile(paths_.Meta() + "/boot_id");
+  if (boot_id.ok()) {
+    recovered_.boot_id = *std::move(boot_id);
+  } else if (!absl::IsNotFound(boot_id.status())) {
+    // Without it the machine would seem to have restarted, which ends all
+    // tasks.
+    return boot_id.status();
+  }
+  const auto latest = disk_.ReadLink(paths_.MetaAgents() + "/latest");
+  if (absl::IsNotFound(latest.status())) return false;
+  if (!latest.ok()) return latest.status();
+  // Both are written before the link.
+  const std::string directory = paths_.MetaAgent(*latest);
+  auto found = ReadRecord(directory + "/slave.info", &recovered_.record);
+  if (!found.ok() || !*found) return found;
+  wire::Reign reign;
+  found = ReadRecord(directory + "/reign", &reign);
+  if (!found.ok()) return found;
+  if (*found) recovered_.reign = std::move(reign);
+  return true;
+}
+
+absl::Status Reader::CheckLayout() {
+  const std::string frameworks =
+      paths_.MetaFrameworks(recovered_.record.info().id().value());
+  const auto ids = disk_.List(frameworks);
+  if (absl::IsNotFound(ids.status())) return absl::OkStatus();
+  if (!ids.ok()) return ids.status();
+  for (const std::string& id : *ids) {
+    const std::string path = absl::StrCat(frameworks, "/", id, "/executors");
+    const auto found = disk_.Stat(path);
+    if (absl::IsNotFound(found.status())) continue;
+    if (!found.ok()) return found.status();
+    return absl::FailedPreconditionError(absl::StrCat(
+        path,
+        " was written by an earlier version, whose tasks this one cannot take "
+        "over. Let that version finish them, or give them up and the agent's "
+        "id: rm -f ",
+        paths_.MetaAgents(), "/latest"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Reader::ReadRuns() {
+  const absl::Status known = CheckLayout();
+  if (!known.ok()) return known;
+  const std::string& agent_id = recovered_.record.info().id().value();
+  const std::string directory = paths_.MetaRuns(agent_id);
+  const auto names = disk_.List(directory);
+  if (absl::IsNotFound(names.status())) return absl::OkStatus();
+  if (!names.ok()) return names.status();
+  for (const std::string& name : *names) {
+    const std::string path = absl::StrCat(directory, "/", name);
+    // What was not renamed yet was not told to anybody.
+    const absl::Status read = absl::EndsWith(name, kTemporary)
+                                  ? disk_.Remove(path)
+                                  : ReadRun(path, name);
+    if (!read.ok()) return read;
+  }
+  for (auto& [id, executors] : runs_) {
+    const absl::Status read = ReadFramework(id, std::move(executors));
+    if (!read.ok()) return read;
+  }
+  // As for Secure: which runs there are, and which are over.
+  const absl::Status synced = disk_.SyncDirectory(directory);
+  return synced.ok() ? ForgetFrameworks() : synced;
+}
+
+absl::Status Reader::ForgetFrameworks() {
+  const std::string directory =
+      paths_.MetaFrameworks(recovered_.record.info().id().value());
+  const auto ids = disk_.List(directory);
+  if (!ids.ok()) return ids.status();
+  for (const std::string& id : *ids) {
+    if (runs_.count(id) > 0) continue;
+    const absl::Status removed =
+        disk_.RemoveTree(absl::StrCat(directory, "/", id));
+    if (!removed.ok()) return removed;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Reader::ReadRun(const std::string& path, const std::string& name) {
+  const auto content = disk_.ReadFile(path);
+  if (!content.ok()) return content.status();
+  RecoveredExecutor run;
+  run.container_id = name;
+  size_t valid_bytes = 0;
+  const absl::Status intact = ReadRunLog(*content, &run, &valid_bytes);
+  if (!intact.ok()) {
+    const absl::Status given_up = GiveUp(path, intact);
+    if (!given_up.ok()) return given_up;
+    if (valid_bytes == 0) return disk_.Remove(path);
+  }
+  runs_[run.record.info().framework_id().value()].push_back(std::move(run));
+  return Secure(path, absl::string_view(*content).substr(0, valid_bytes));
+}
+
+absl::Status Reader::ReadFramework(const std::string& id,
+                                   std::vector<RecoveredExecutor> executors) {
+  const std::string& agent_id = recovered_.record.info().id().value();
+  const std::string path =
+      absl::StrCat(paths_.MetaFrameworks(agent_id), "/", id, "/framework.info");
+  RecoveredFramework framework;
+  // It is written before the first run.
+  const auto found = ReadRecord(path, &framework.info);
+  if (!found.ok()) return found.status();
+  if (!*found) return RemoveRuns(executors);
+  framework.executors = std::move(executors);
+  recovered_.frameworks.push_back(std::move(framework));
+  return absl::OkStatus();
+}
+
+absl::Status Reader::RemoveRuns(
+    const std::vector<RecoveredExecutor>& executors) {
+  const std::string directory =
+      paths_.MetaRuns(recovered_.record.info().id().value());
+  for (const RecoveredExecutor& run : executors) {
+    const absl::Status removed =
+        disk_.Remove(absl::StrCat(directory, "/", run.container_id));
+    if (!removed.ok()) return removed;
+  }
+  return absl::OkStatus();
+}
+
+// The process before may have died between writing the last record and syncing
+// it, or of a sync that failed: what the page cache shows is not durable then,
+// and a later sync alone would not make it so.
+absl::Status Reader::Secure(const std::string& path,
+                            absl::string_view content) {
+  auto file = disk_.Open(path, io::Disk::Mode::kReadWrite);
+  if (!file.ok()) return file.status();
+  absl::Status status = (*file)->Truncate(content.size());
+  if (status.ok()) status = (*file)->WriteAt(0, content);
+  return status.ok() ? (*file)->Sync() : status;
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<RecoveredAgent>> Checkpoints::Recover(
+    bool strict) {
+  RecoveredAgent recovered;
+  Reader reader(disk_, paths_, strict, &recovered);
+  const auto found = reader.ReadAgent();
+  if (!found.ok()) return found.status();
+  if (!*found) return std::optional<RecoveredAgent>();
+  const absl::Status read = reader.ReadRuns();
+  if (!read.ok()) return read;
+  return std::optional<RecoveredAgent>(std::move(recovered));
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,172 @@
+#include "core/agent/checkpoint/run_log.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/outline.pb.h"
+#include "core/agent/checkpoint/records.h"
+#include "core/agent/updates/status_updates.h"
+
+namespace quorate::agent {
+namespace {
+
+void Apply(RunRecord record, RecoveredExecutor* run) {
+  if (record.has_executor())
+    run->record = std::move(*record.mutable_executor());
+  if (record.has_task()) {
+    // One of that id may have been there before: its updates are not this
+    // one's.
+    const std::string id = record.task().task_id().value();
+    run->tasks[id] = {std::move(*record.mutable_task()), record.launch(), {}};
+  }
+  if (!record.has_update()) return;
+  const auto task = run->tasks.find(record.task_id());
+  // The executor may have named it, after the agent had given it up.
+  if (task == run->tasks.end()) return;
+  RecoveredUpdate update = {.acknowledged_uuid =
+                                record.update().acknowledged_uuid()};
+  if (record.update().has_update()) {
+    update.status = std::make_shared<mesos::v1::TaskStatus>(std::move(
+        *record.mutable_update()->mutable_update()->mutable_status()));
+  }
+  task->second.updates.push_back(std::move(update));
+}
+
+// The records of a task whose end has not been acknowledged.
+struct OpenTask {
+  struct Update {
+    absl::string_view payload;
+    bool acknowledgement = false;
+  };
+  absl::string_view begin;
+  std::vector<Update> updates;  // In order, with their acknowledgements.
+  std::optional<std::string> last_uuid;  // Of the terminal update.
+};
+using OpenTasks = std::map<std::string, OpenTask>;
+
+void Follow(const RunOutline& record, absl::string_view payload,
+            OpenTasks* tasks) {
+  if (record.has_task()) {
+    (*tasks)[record.task().task_id().value()] = {.begin = payload};
+  }
+  if (!record.has_update()) return;
+  const auto it = tasks->find(record.task_id());
+  if (it == tasks->end()) return;
+  OpenTask& task = it->second;
+  const RunOutline::Update& update = record.update();
+  const RunOutline::Status& status = update.update().status();
+  if (update.has_acknowledged_uuid() &&
+      update.acknowledged_uuid() == task.last_uuid) {
+    tasks->erase(it);
+    return;
+  }
+  if (!task.last_uuid.has_value() && IsTerminal(status.state())) {
+    task.last_uuid = status.uuid();
+  }
+  task.updates.push_back({payload, update.has_acknowledged_uuid()});
+}
+
+// That of the task, and of its updates those that its stream would still know.
+std::vector<absl::string_view> PayloadsToKeep(const OpenTask& task) {
+  std::vector<absl::string_view> payloads = {task.begin};
+  size_t acknowledged = 0;
+  for (const OpenTask::Update& update : task.updates) {
+    if (update.acknowledgement) ++acknowledged;
+  }
+  // They are acknowledged in order: the first acknowledgements are those of the
+  // first updates.
+  size_t acknowledgements =
+      acknowledged - std::min(acknowledged, StatusUpdates::kMaxRemembered);
+  size_t updates = acknowledgements;
+  for (const OpenTask::Update& update : task.updates) {
+    size_t& forgotten = update.acknowledgement ? acknowledgements : updates;
+    if (forgotten > 0) {
+      --forgotten;
+    } else {
+      payloads.push_back(update.payload);
+    }
+  }
+  return payloads;
+}
+
+absl::Status Parse(absl::string_view payload,
+                   google::protobuf::MessageLite* record) {
+  if (record->ParseFromArray(payload.data(),
+                             static_cast<int>(payload.size()))) {
+    return absl::OkStatus();
+  }
+  return absl::DataLossError("a record is not one of a run");
+}
+
+}  // namespace
+
+bool IsTerminal(mesos::v1::TaskState state) {
+  switch (state) {
+    case mesos::v1::TASK_FINISHED:
+    case mesos::v1::TASK_FAILED:
+    case mesos::v1::TASK_KILLED:
+    case mesos::v1::TASK_ERROR:
+    case mesos::v1::TASK_LOST:
+    case mesos::v1::TASK_DROPPED:
+    case mesos::v1::TASK_GONE:
+    case mesos::v1::TASK_GONE_BY_OPERATOR:
+      return true;
+    default:
+      return false;
+  }
+}
+
+absl::Status ReadRunLog(absl::string_view file, RecoveredExecutor* run,
+                        size_t* valid_bytes) {
+  RecordLog log;
+  absl::Status status = SplitRecords(file, &log);
+  *valid_bytes = 0;
+  for (const absl::string_view payload : log.payloads) {
+    RunRecord record;
+    const absl::Status parsed = Parse(payload, &record);
+    if (!parsed.ok()) return parsed;
+    Apply(std::move(record), run);
+    *valid_bytes =
+        static_cast<size_t>(payload.data() + payload.size() - file.data());
+  }
+  if (status.ok() && log.payloads.empty()) {
+    return absl::DataLossError("its first record is damaged");
+  }
+  return status;
+}
+
+absl::StatusOr<std::string> ShortRunLog(absl::string_view file) {
+  RecordLog log;
+  absl::Status status = SplitRecords(file, &log);
+  if (!status.ok()) return status;
+  // All of it was synced: what is not valid is damaged, not torn.
+  if (log.payloads.empty() || log.valid_bytes != file.size()) {
+    return absl::DataLossError(
+        absl::StrCat("the record at offset ", log.valid_bytes, " is damaged"));
+  }
+  OpenTasks tasks;
+  RunOutline outline;  // One for all: its memory is used again.
+  for (const absl::string_view payload : log.payloads) {
+    status = Parse(payload, &outline);
+    if (!status.ok()) return status;
+    Follow(outline, payload, &tasks);
+  }
+  RunRecord record;
+  status = Parse(log.payloads.front(), &record);
+  record.clear_task();
+  std::string shorter = EncodeRecord(record);
+  for (const auto& [id, task] : tasks) {
+    for (const absl::string_view payload : PayloadsToKeep(task)) {
+      status.Update(Parse(payload, &record));
+      record.clear_executor();  // With which the first task came.
+      shorter += EncodeRecord(record);
+    }
+  }
+  if (!status.ok()) return status;
+  return shorter;
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,59 @@
+#include "core/agent/checkpoint/run_log.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/records.h"
+
+namespace quorate::agent {
+namespace {
+
+// As the first one of a log is, with the executor.
+std::string TaskRecord(const std::string& id) {
+  RunRecord record;
+  record.mutable_executor()->mutable_info()->mutable_executor_id()->set_value(
+      "e");
+  record.mutable_executor()->set_generated(true);
+  record.mutable_task()->set_name(id);
+  record.mutable_task()->mutable_task_id()->set_value(id);
+  record.mutable_task()->mutable_agent_id()->set_value("S0");
+  return EncodeRecord(record);
+}
+
+// The executor may have named it, after the agent had given it up.
+TEST(ShortRunLogTest, LeavesOutWhatIsSaidOfNoTask) {
+  RunRecord stray;
+  stray.set_task_id("gone");
+  stray.mutable_update()->set_acknowledged_uuid("u");
+  const auto shorter =
+      ShortRunLog(absl::StrCat(TaskRecord("t"), EncodeRecord(stray)));
+  ASSERT_TRUE(shorter.ok()) << shorter.status();
+  EXPECT_EQ(*shorter, *ShortRunLog(TaskRecord("t")));
+  RecoveredExecutor run;
+  size_t valid_bytes = 0;
+  ASSERT_TRUE(ReadRunLog(*shorter, &run, &valid_bytes).ok());
+  EXPECT_EQ(run.tasks.size(), 1u);
+  EXPECT_EQ(run.tasks.count("t"), 1u);
+}
+
+// What it cannot read it does not throw away.
+TEST(ShortRunLogTest, RefusesWhatIsNoRunLog) {
+  std::string damaged = absl::StrCat(TaskRecord("t"), TaskRecord("u"));
+  damaged[damaged.size() / 4] ^= 1;
+  // Intact records of another kind: the first has no task where one should be,
+  // the second no executor.
+  mesos::v1::Label no_task, no_executor;
+  no_task.set_key("");
+  no_task.set_value("\x0f");
+  no_executor.set_key("\x0f");
+  for (const std::string& log :
+       {damaged, EncodeRecord(no_task), EncodeRecord(no_executor)}) {
+    const auto shorter = ShortRunLog(log);
+    EXPECT_TRUE(absl::IsDataLoss(shorter.status())) << shorter.status();
+  }
+}
+
+}  // namespace
+}  // namespace quorate::agent

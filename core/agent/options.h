@@ -1,0 +1,64 @@
+// The configuration of an agent.
+
+#ifndef QUORATE_CORE_AGENT_OPTIONS_H_
+#define QUORATE_CORE_AGENT_OPTIONS_H_
+
+#include <map>
+#include <string>
+
+#include "core/election/election.h"
+#include "core/wire/link.h"
+#include "io/environment.h"
+
+namespace quorate::agent {
+
+// Sees what an agent does with status updates: for the simulator's checkers.
+// Ids are those of frameworks and tasks, uuids have 16 bytes.
+class UpdateObserver {
+ public:
+  virtual ~UpdateObserver() = default;
+  // The update is taken, after all that were taken of the task before; those
+  // that a checkpoint held when the agent started are taken again. `durable`:
+  // no crash loses it.
+  virtual void OnTaken(const std::string& framework_id,
+                       const std::string& task_id, const std::string& uuid,
+                       bool durable) = 0;
+};
+
+struct AgentOptions {
+  io::Endpoint bind;       // --ip, --port
+  io::Endpoint advertise;  // default bind
+  std::string hostname;    // default the advertised ip
+  election::MasterLocation master;
+  std::string work_dir;
+  std::string runtime_dir;
+  std::string launcher_dir;  // holds mesos-executor
+  // Text form, complete (main adds what it detects): "cpus:2;mem:1024;...".
+  std::string resources;
+  std::string attributes;
+  std::string default_role = "*";
+
+  io::Duration registration_backoff_factor = std::chrono::seconds(1);
+  io::Duration executor_registration_timeout = std::chrono::minutes(1);
+  io::Duration executor_reregistration_timeout = std::chrono::seconds(2);
+  io::Duration executor_shutdown_grace_period = std::chrono::seconds(5);
+  io::Duration recovery_timeout = std::chrono::minutes(15);
+  io::Duration gc_delay = std::chrono::hours(24 * 7);
+  double gc_disk_headroom = 0.1;
+  io::Duration disk_watch_interval = std::chrono::minutes(1);
+  bool strict = true;     // --strict
+  bool reconnect = true;  // --recover=reconnect, or cleanup
+  bool switch_user = true;
+  std::string boot_id;  // of the machine; another one: tasks are gone
+
+  // Name -> value in Mesos' text forms, for /flags.
+  std::map<std::string, std::string> flags;
+  std::string log_file;  // served as /slave/log; empty: none
+
+  // Outlives the agent; may be null.
+  UpdateObserver* update_observer = nullptr;
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_OPTIONS_H_

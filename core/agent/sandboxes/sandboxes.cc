@@ -1,0 +1,218 @@
+#include "core/agent/sandboxes/sandboxes.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::agent {
+namespace {
+
+// Of one piece of work.
+constexpr size_t kMaxLooks = 1000;
+constexpr size_t kMaxDeletions = 100;
+
+// A sandbox is <work_dir>/slaves/<agent>/frameworks/<framework>/executors/
+// <executor>/runs/<container>: what is between the ids.
+constexpr const char* kBelow[] = {"/frameworks", "/executors", "/runs"};
+
+// Of a sandbox: work_dir/slaves/<agent>/frameworks/<framework>.
+std::string FrameworkOf(std::string path) {
+  for (int i = 0; i < 4; ++i) path.resize(path.rfind('/'));
+  return path;
+}
+
+std::string ContainerOf(const std::string& path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+// 0 if the disk does not say.
+double ShareUsed(io::Disk& disk, const std::string& path) {
+  const auto total = disk.TotalBytes(path);
+  const auto free = disk.FreeBytes(path);
+  if (!total.ok() || !free.ok() || *total == 0) return 0;
+  return 1 - static_cast<double>(*free) / static_cast<double>(*total);
+}
+
+}  // namespace
+
+// -----------------------------------------------------------------------------
+// Finding
+
+SandboxWalk::SandboxWalk(io::Disk& disk, const std::string& work_dir)
+    : disk_(disk), root_(work_dir + "/slaves") {}
+
+void SandboxWalk::Begin() {
+  begun_ = true;
+  auto real = disk_.RealPath(root_);
+  if (!real.ok()) return;
+  real_root_ = *std::move(real);
+  Enter(root_);
+}
+
+std::vector<SandboxWalk::Entry> SandboxWalk::Next() {
+  if (!begun_) Begin();
+  std::vector<Entry> entries;
+  for (size_t i = 0; i < kMaxLooks && !levels_.empty(); ++i) {
+    Level& level = levels_.back();
+    if (level.names.empty()) {
+      levels_.pop_back();
+      continue;
+    }
+    const std::string path = absl::StrCat(level.path, "/", level.names.back());
+    level.names.pop_back();
+    const size_t depth = levels_.size() - 1;
+    if (depth < std::size(kBelow)) {
+      Enter(path + kBelow[depth]);
+    } else {
+      Look(path, &entries);
+    }
+  }
+  return entries;
+}
+
+// What cannot be read is looked for at the next start.
+void SandboxWalk::Enter(const std::string& path) {
+  const auto real = disk_.RealPath(path);
+  if (!real.ok() || *real != real_root_ + path.substr(root_.size())) return;
+  auto names = disk_.List(path);
+  if (names.ok()) levels_.push_back({path, *std::move(names)});
+}
+
+void SandboxWalk::Look(const std::string& sandbox,
+                       std::vector<Entry>* entries) {
+  const auto found = disk_.Stat(sandbox);
+  // Also runs/latest is there.
+  if (!found.ok() || found->type != io::FileInfo::Type::kDirectory) return;
+  io::WallTime modified = found->modified;
+  for (const char* output : {"/stdout", "/stderr"}) {
+    const auto printed = disk_.Stat(sandbox + output);
+    if (printed.ok()) modified = std::max(modified, printed->modified);
+  }
+  entries->push_back({sandbox, modified});
+}
+
+// -----------------------------------------------------------------------------
+// Deleting
+
+Sandboxes::Sandboxes(io::Environment& environment, const AgentOptions& options,
+                     Store& store, metrics::Metrics& metrics)
+    : environment_(environment),
+      clock_(environment.clock()),
+      options_(options),
+      store_(store),
+      succeeded_(metrics.AddCounter("gc/path_removals_succeeded")),
+      failed_(metrics.AddCounter("gc/path_removals_failed")),
+      walk_(environment.disk(), options.work_dir),
+      lane_(environment.NewLane("sandboxes")) {
+  metrics.AddGauge("gc/path_removals_pending",
+                   [this] { return static_cast<double>(kept_.size()); });
+}
+
+void Sandboxes::Start(Known known) {
+  known_ = std::move(known);
+  Survey();
+}
+
+void Sandboxes::Add(const std::string& sandbox) { Keep(clock_.Now(), sandbox); }
+
+void Sandboxes::Keep(io::Instant since, const std::string& sandbox) {
+  kept_.emplace(since, sandbox);
+  ++frameworks_[FrameworkOf(sandbox)];
+}
+
+void Sandboxes::Survey() {
+  struct Result {
+    std::vector<SandboxWalk::Entry> found;
+    double used = 0;
+  };
+  auto result = std::make_shared<Result>();
+  const bool has_room = kept_.size() < kMaxKept;
+  lane_->Run(
+      [this, result, has_room] {
+        if (has_room && !walk_.over()) result->found = walk_.Next();
+        result->used = ShareUsed(environment_.disk(), options_.work_dir);
+      },
+      [this, result] {
+        AddFound(result->found);
+        DeleteSome(KeepFor(result->used));
+      });
+}
+
+void Sandboxes::AddFound(const std::vector<SandboxWalk::Entry>& found) {
+  if (found.empty()) return;
+  const std::set<std::string> known = known_();
+  const io::WallTime now = clock_.WallNow();
+  for (const SandboxWalk::Entry& entry : found) {
+    if (known.count(ContainerOf(entry.path)) > 0) continue;
+    // Tasks may give their files any time.
+    const io::WallTime since = std::clamp(entry.modified, io::WallTime(), now);
+    Keep(clock_.Now() - (now - since), entry.path);
+  }
+}
+
+io::Duration Sandboxes::KeepFor(double used) const {
+  const double share = std::max(0.0, 1 - options_.gc_disk_headroom - used);
+  return std::chrono::duration_cast<io::Duration>(share * options_.gc_delay);
+}
+
+void Sandboxes::DeleteSome(io::Duration keep_for) {
+  const io::Instant since = clock_.Now() - keep_for;
+  std::vector<std::string> due;
+  while (!kept_.empty() && due.size() < kMaxDeletions &&
+         (kept_.begin()->first <= since || kept_.size() >= kMaxKept)) {
+    due.push_back(std::move(kept_.begin()->second));
+    kept_.erase(kept_.begin());
+  }
+  if (due.empty()) return walk_.over() ? Rest() : Survey();
+  auto outcomes = std::make_shared<std::vector<absl::Status>>();
+  lane_->Run(
+      [this, due, outcomes] {
+        for (const std::string& path : due) {
+          outcomes->push_back(environment_.disk().RemoveTree(path));
+        }
+      },
+      [this, due, outcomes] {
+        for (const absl::Status& outcome : *outcomes) {
+          const bool gone = outcome.ok() || absl::IsNotFound(outcome);
+          ++(gone ? succeeded_ : failed_);
+          LOG_IF(WARNING, !gone) << "cannot delete a sandbox: " << outcome;
+        }
+        TidyUp(due);
+      });
+}
+
+// Where sandboxes are made, so that none is made in what is removed.
+void Sandboxes::TidyUp(const std::vector<std::string>& deleted) {
+  std::vector<std::string> frameworks;
+  for (const std::string& sandbox : deleted) {
+    const auto framework = frameworks_.find(FrameworkOf(sandbox));
+    if (--framework->second > 0) continue;
+    frameworks.push_back(framework->first);
+    frameworks_.erase(framework);
+  }
+  store_.Try(
+      [deleted, frameworks](Checkpoints& checkpoints) {
+        for (const std::string& sandbox : deleted) {
+          checkpoints.TidyExecutor(sandbox);
+        }
+        for (const std::string& framework : frameworks) {
+          checkpoints.RemoveIfEmpty(framework, "executors");
+        }
+        return absl::OkStatus();
+      },
+      // There may be more to do, if the disk is still as full.
+      [this](const absl::Status&) { Survey(); });
+}
+
+void Sandboxes::Rest() {
+  timer_ = clock_.RunAfter(options_.disk_watch_interval, [this] {
+    if (kept_.empty()) return Rest();
+    Survey();
+  });
+}
+
+}  // namespace quorate::agent

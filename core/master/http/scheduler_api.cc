@@ -1,0 +1,239 @@
+#include "core/master/http/scheduler_api.h"
+
+#include <glog/logging.h>
+
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/api/media.h"
+#include "core/master/http/calls.h"
+#include "core/master/state/limits.h"
+#include "core/master/state/subscriber.h"
+#include "core/master/tasks/accept.h"
+#include "core/master/tasks/reconciliation.h"
+#include "core/master/tasks/validation.h"
+#include "core/wire/reign.h"
+
+namespace quorate::master {
+namespace {
+
+using http::Response;
+
+constexpr char kStreamId[] = "Mesos-Stream-Id";
+
+std::vector<std::string> ToVector(
+    const google::protobuf::RepeatedPtrField<std::string>& roles) {
+  return {roles.begin(), roles.end()};
+}
+
+}  // namespace
+
+SchedulerApi::SchedulerApi(Context& context, Offers& offers, Tasks& tasks,
+                           Frameworks& frameworks)
+    : context_(context),
+      offers_(offers),
+      tasks_(tasks),
+      frameworks_(frameworks) {}
+
+void SchedulerApi::Handle(const http::Request& request,
+                          http::Responder responder) {
+  Call& call = call_.Next(request.body.size());
+  if (auto refusal = ParseCall(request, &call)) {
+    return responder.Send(*std::move(refusal));
+  }
+  const absl::Status valid = ValidateCall(call);
+  if (!valid.ok()) {
+    return responder.Send(Response::Text(
+        400,
+        absl::StrCat("Failed to validate scheduler::Call: ", valid.message())));
+  }
+  if (call.type() == Call::SUBSCRIBE) {
+    return Subscribe(request, call, std::move(responder));
+  }
+  Framework* const known =
+      context_.cluster.FindFramework(call.framework_id().value());
+  if (auto refusal = Refusal(request, call, known)) {
+    return responder.Send(*std::move(refusal));
+  }
+  Framework& framework = *known;
+  CountCall(call.type());
+  if (call.type() == Call::TEARDOWN) {
+    return TearDown(framework, std::move(responder));
+  }
+  if (call.type() == Call::UPDATE_FRAMEWORK) {
+    return Update(framework, call.update_framework(), std::move(responder));
+  }
+  Perform(framework, call);
+  responder.Send({.status = 202});
+}
+
+void SchedulerApi::TearDown(Framework& framework, http::Responder responder) {
+  auto answer = std::make_shared<http::Responder>(std::move(responder));
+  frameworks_.Remove(framework, [answer](const absl::Status& removed) {
+    answer->Send(removed.ok() ? Response{.status = 202}
+                              : Response::Text(503, removed.message()));
+  });
+}
+
+void SchedulerApi::Update(Framework& framework,
+                          const Call::UpdateFramework& call,
+                          http::Responder responder) {
+  auto answer = std::make_shared<http::Responder>(std::move(responder));
+  frameworks_.Update(framework, call, [answer](const absl::Status& updated) {
+    if (updated.ok()) return answer->Send(Response{});
+    int status = 400;
+    if (absl::IsFailedPrecondition(updated)) status = 409;
+    if (absl::IsUnavailable(updated)) status = 503;
+    answer->Send(Response::Text(status, updated.message()));
+  });
+}
+
+void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
+                             http::Responder responder) {
+  const api::Negotiation accept =
+      api::NegotiateAccept(request.headers.GetJoined("Accept"));
+  if (!accept.type) {
+    return responder.Send(Response::Text(accept.http_status, accept.error));
+  }
+  if (request.headers.Has(kStreamId)) {
+    return responder.Send(Response::Text(
+        400,
+        "Subscribe calls should not include the 'Mesos-Stream-Id' header"));
+  }
+  ++context_.metrics.AddCounter(call.framework_id().value().empty()
+                                    ? "master/messages_register_framework"
+                                    : "master/messages_reregister_framework");
+  Frameworks::Subscription subscription;
+  subscription.type = *accept.type;
+  subscription.stream_id = context_.environment.random().Uuid();
+  subscription.stream = responder.StartStream(
+      200, {{kStreamId, subscription.stream_id},
+            {std::string(wire::kReignHeader), wire::ReignText(context_.reign)},
+            {"Content-Type", std::string(api::MediaTypeName(*accept.type))}});
+  frameworks_.Subscribe(call.subscribe(), std::move(subscription));
+}
+
+std::optional<Response> SchedulerApi::Refusal(const http::Request& request,
+                                              const Call& call,
+                                              const Framework* framework) {
+  if (call.type() == Call::UNKNOWN) {
+    return Response::Text(501, "Calls of type UNKNOWN are not supported");
+  }
+  if (framework == nullptr) {
+    return Response::Text(400, "Framework cannot be found");
+  }
+  if (!framework->connected()) {
+    return Response::Text(403, "Framework is not subscribed");
+  }
+  const auto stream_id = request.headers.Get(kStreamId);
+  if (!stream_id) {
+    return Response::Text(
+        400,
+        "All non-subscribe calls should include the 'Mesos-Stream-Id' header");
+  }
+  if (*stream_id != framework->subscriber->stream_id()) {
+    return Response::Text(
+        400,
+        absl::StrCat("The stream ID '",
+                     absl::string_view(*stream_id).substr(0, kMaxStreamIdBytes),
+                     "' included in this request didn't match the stream "
+                     "ID currently associated with framework ID ",
+                     framework->id));
+  }
+  return std::nullopt;
+}
+
+void SchedulerApi::Perform(Framework& framework, Call& call) {
+  switch (call.type()) {
+    case Call::ACCEPT:
+      return Accept(context_, offers_, tasks_, framework,
+                    *call.mutable_accept());
+    case Call::DECLINE:
+      return offers_.Decline(framework, call.decline());
+    case Call::REVIVE:
+      return offers_.Revive(framework, ToVector(call.revive().roles()));
+    case Call::SUPPRESS:
+      return offers_.Suppress(framework, ToVector(call.suppress().roles()));
+    case Call::KILL:
+      return tasks_.Kill(framework, call.kill());
+    case Call::SHUTDOWN:
+      return ShutDownExecutor(framework, call.shutdown());
+    case Call::ACKNOWLEDGE:
+      return tasks_.Acknowledge(framework, call.acknowledge());
+    case Call::RECONCILE:
+      return Reconcile(context_, framework, call.reconcile());
+    case Call::RECONCILE_OPERATIONS:
+      return ReconcileOperations(context_, framework,
+                                 call.reconcile_operations());
+    case Call::MESSAGE:
+      return SendToExecutor(framework, call.message());
+    // Nothing here asks for an answer: there are no inverse offers and no
+    // operations, and requests are hints.
+    case Call::ACCEPT_INVERSE_OFFERS:
+    case Call::DECLINE_INVERSE_OFFERS:
+    case Call::ACKNOWLEDGE_OPERATION_STATUS:
+    case Call::REQUEST:
+    case Call::UNKNOWN:
+    // Elsewhere.
+    case Call::SUBSCRIBE:
+    case Call::TEARDOWN:
+    case Call::UPDATE_FRAMEWORK:
+      return;
+  }
+}
+
+void SchedulerApi::SendToExecutor(Framework& framework,
+                                  const Call::Message& call) {
+  Agent* agent = context_.cluster.FindAgent(call.agent_id().value());
+  if (agent == nullptr || !agent->connected()) {
+    ++context_.metrics.AddCounter(
+        "master/invalid_framework_to_executor_messages");
+    return;
+  }
+  ++context_.metrics.AddCounter("master/valid_framework_to_executor_messages");
+  wire::AgentMessage message;
+  wire::FrameworkMessage& to = *message.mutable_framework_message();
+  *to.mutable_reign() = context_.reign;
+  to.mutable_framework_id()->set_value(framework.id);
+  *to.mutable_executor_id() = call.executor_id();
+  to.set_data(call.data());
+  agent->peer->Send(message);
+}
+
+void SchedulerApi::ShutDownExecutor(Framework& framework,
+                                    const Call::Shutdown& call) {
+  Agent* agent = context_.cluster.FindAgent(call.agent_id().value());
+  if (agent == nullptr || !agent->connected()) return;
+  wire::AgentMessage message;
+  wire::ShutdownExecutor& shutdown = *message.mutable_shutdown_executor();
+  *shutdown.mutable_reign() = context_.reign;
+  shutdown.mutable_framework_id()->set_value(framework.id);
+  *shutdown.mutable_executor_id() = call.executor_id();
+  agent->peer->Send(message);
+}
+
+void SchedulerApi::CountCall(Call::Type type) {
+  static constexpr struct {
+    Call::Type type;
+    const char* name;
+  } kNames[] = {
+      {Call::TEARDOWN, "master/messages_unregister_framework"},
+      {Call::ACCEPT, "master/messages_launch_tasks"},
+      {Call::DECLINE, "master/messages_decline_offers"},
+      {Call::REVIVE, "master/messages_revive_offers"},
+      {Call::SUPPRESS, "master/messages_suppress_offers"},
+      {Call::KILL, "master/messages_kill_task"},
+      {Call::ACKNOWLEDGE, "master/messages_status_update_acknowledgement"},
+      {Call::RECONCILE, "master/messages_reconcile_tasks"},
+      {Call::RECONCILE_OPERATIONS, "master/messages_reconcile_operations"},
+      {Call::MESSAGE, "master/messages_framework_to_executor"},
+      {Call::REQUEST, "master/messages_resource_request"},
+  };
+  for (const auto& [counted, name] : kNames) {
+    if (counted != type) continue;
+    ++context_.metrics.AddCounter(name);
+  }
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,220 @@
+#include "core/master/roles/role_validation.h"
+
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/master/state/limits.h"
+#include "core/resources/resources.h"
+#include "core/resources/roles.h"
+
+namespace quorate::master {
+namespace {
+
+using registry::Registry;
+using Quantities = google::protobuf::RepeatedPtrField<Registry::Quantity>;
+using Scalars = google::protobuf::Map<std::string, mesos::v1::Value::Scalar>;
+
+absl::Status Invalid(absl::string_view message) {
+  return absl::InvalidArgumentError(message);
+}
+
+absl::Status CheckRole(const std::string& role) {
+  if (role.size() > kMaxIdBytes) {
+    return Invalid(absl::StrCat("The name of a role with a weight or a quota ",
+                                "has at most ", kMaxIdBytes, " bytes"));
+  }
+  return ValidateRole(role);
+}
+
+// NaN is not between anything.
+absl::Status CheckWeight(const std::string& role, double weight) {
+  const absl::Status valid = CheckRole(role);
+  if (!valid.ok()) return valid;
+  if (weight >= kMinWeight && weight <= kMaxWeight) return absl::OkStatus();
+  return Invalid(absl::StrCat("The weight of role '", role, "' is ", weight,
+                              "; it must be between ", kMinWeight, " and ",
+                              kMaxWeight));
+}
+
+absl::Status CheckQuotaRole(const std::string& role) {
+  const absl::Status valid = CheckRole(role);
+  if (!valid.ok()) return valid;
+  if (role == kDefaultRole) {
+    return Invalid("The default role '*' cannot have a quota");
+  }
+  if (!absl::StrContains(role, '/')) return absl::OkStatus();
+  return Invalid(absl::StrCat(
+      "Role '", role, "' cannot have a quota of its own: set that of '",
+      role.substr(0, role.find('/')), "', which counts for all below it"));
+}
+
+absl::Status Add(const std::string& role, const std::string& resource,
+                 double value, Quantities* quantities) {
+  const std::string what = absl::StrCat("The quota of role '", role, "' ");
+  if (resource.empty() || resource.size() > kMaxQuotaResourceBytes) {
+    return Invalid(absl::StrCat(what, "names a resource of ", resource.size(),
+                                " bytes; there must be 1 to ",
+                                kMaxQuotaResourceBytes));
+  }
+  if (!(value >= 0 && value <= Resources::kMaxScalar)) {
+    return Invalid(absl::StrCat(what, "has ", value, " of '", resource,
+                                "'; it must be between 0 and ",
+                                Resources::kMaxScalar));
+  }
+  if (quantities->size() == kMaxQuotaResources) {
+    return Invalid(absl::StrCat(what, "names more than ", kMaxQuotaResources,
+                                " resources"));
+  }
+  Registry::Quantity& quantity = *quantities->Add();
+  quantity.set_resource(resource);
+  quantity.set_thousandths(ToMillis(value));
+  return absl::OkStatus();
+}
+
+// In the order of their names, which is not that of the map.
+absl::Status AddAll(const std::string& role, const Scalars& scalars,
+                    Quantities* quantities) {
+  std::map<std::string, double> sorted;
+  // tidy-allow(iteration-order): it is sorted by this
+  for (const auto& [name, scalar] : scalars) sorted[name] = scalar.value();
+  for (const auto& [name, value] : sorted) {
+    const absl::Status added = Add(role, name, value, quantities);
+    if (!added.ok()) return added;
+  }
+  return absl::OkStatus();
+}
+
+// Nothing is guaranteed by 0; a limit of 0 means none of it.
+void DropZeros(Quantities* guarantees) {
+  for (int i = guarantees->size() - 1; i >= 0; --i) {
+    if (guarantees->Get(i).thousandths() == 0) guarantees->DeleteSubrange(i, 1);
+  }
+}
+
+absl::Status CheckAgainstLimits(const Registry::Quota& quota) {
+  for (const Registry::Quantity& limit : quota.limits()) {
+    for (const Registry::Quantity& guarantee : quota.guarantees()) {
+      if (guarantee.resource() != limit.resource() ||
+          guarantee.thousandths() <= limit.thousandths()) {
+        continue;
+      }
+      return Invalid(absl::StrCat(
+          "Role '", quota.role(), "' would be guaranteed more '",
+          limit.resource(), "' than its limit allows: raise the limit, or ",
+          "lower the guarantee"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Registry::Quota> ToQuota(
+    const mesos::v1::quota::QuotaConfig& config) {
+  Registry::Quota quota;
+  quota.set_role(config.role());
+  absl::Status valid = CheckQuotaRole(config.role());
+  if (valid.ok()) {
+    valid =
+        AddAll(config.role(), config.guarantees(), quota.mutable_guarantees());
+  }
+  if (valid.ok()) {
+    valid = AddAll(config.role(), config.limits(), quota.mutable_limits());
+  }
+  if (valid.ok()) valid = CheckAgainstLimits(quota);
+  if (!valid.ok()) return valid;
+  DropZeros(quota.mutable_guarantees());
+  return quota;
+}
+
+absl::Status Twice(const std::string& role) {
+  return Invalid(absl::StrCat("Role '", role, "' is named twice"));
+}
+
+absl::Status TooMany(absl::string_view what, size_t count, size_t most) {
+  return Invalid(absl::StrCat("The call has ", count, " ", what,
+                              ": set at most ", most, " at a time"));
+}
+
+}  // namespace
+
+absl::StatusOr<std::map<std::string, double>> ParseWeights(
+    absl::string_view text) {
+  std::map<std::string, double> weights;
+  for (absl::string_view part : absl::StrSplit(text, ',')) {
+    const std::vector<std::string> pair = absl::StrSplit(part, '=');
+    double weight = 0;
+    if (pair.size() != 2 || !absl::SimpleAtod(pair[1], &weight)) {
+      return Invalid(absl::StrCat("'", part,
+                                  "' is not a role with its weight, as in "
+                                  "eng=2,ops=0.5"));
+    }
+    const absl::Status valid = CheckWeight(pair[0], weight);
+    if (!valid.ok()) return valid;
+    if (!weights.emplace(pair[0], weight).second) return Twice(pair[0]);
+  }
+  return weights;
+}
+
+absl::StatusOr<registry::UpdateWeights> ToUpdate(const WeightInfos& infos) {
+  if (static_cast<size_t>(infos.size()) > kMaxWeights) {
+    return TooMany("weights", infos.size(), kMaxWeights);
+  }
+  registry::UpdateWeights update;
+  std::set<std::string> roles;
+  for (const mesos::v1::WeightInfo& info : infos) {
+    const absl::Status valid = CheckWeight(info.role(), info.weight());
+    if (!valid.ok()) return valid;
+    if (!roles.insert(info.role()).second) return Twice(info.role());
+    Registry::Weight& weight = *update.add_weights();
+    weight.set_role(info.role());
+    weight.set_weight(info.weight());
+  }
+  return update;
+}
+
+absl::StatusOr<registry::UpdateQuotas> ToUpdate(const QuotaConfigs& configs) {
+  if (static_cast<size_t>(configs.size()) > kMaxQuotas) {
+    return TooMany("quotas", configs.size(), kMaxQuotas);
+  }
+  registry::UpdateQuotas update;
+  std::set<std::string> roles;
+  for (const mesos::v1::quota::QuotaConfig& config : configs) {
+    absl::StatusOr<Registry::Quota> quota = ToQuota(config);
+    if (!quota.ok()) return quota.status();
+    if (!roles.insert(config.role()).second) return Twice(config.role());
+    *update.add_quotas() = *std::move(quota);
+  }
+  return update;
+}
+
+absl::StatusOr<registry::UpdateQuotas> ToUpdate(
+    const mesos::v1::quota::QuotaRequest& request) {
+  mesos::v1::quota::QuotaConfig config;
+  config.set_role(request.role());
+  for (const mesos::v1::Resource& resource : request.guarantee()) {
+    if (resource.type() != mesos::v1::Value::SCALAR || !resource.has_scalar() ||
+        resource.reservations_size() > 0 || resource.has_disk()) {
+      return Invalid(absl::StrCat("The quota of role '", request.role(),
+                                  "' must consist of plain scalars, without ",
+                                  "reservations and disks"));
+    }
+    if (config.guarantees().count(resource.name()) > 0) {
+      return Invalid(absl::StrCat("The quota of role '", request.role(),
+                                  "' names '", resource.name(), "' twice"));
+    }
+    (*config.mutable_guarantees())[resource.name()] = resource.scalar();
+  }
+  if (config.guarantees().empty()) {
+    return Invalid("Expecting 'guarantee' to name resources");
+  }
+  *config.mutable_limits() = config.guarantees();
+  QuotaConfigs configs;
+  *configs.Add() = std::move(config);
+  return ToUpdate(configs);
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,35 @@
+// What operators may say of roles, and how the registry is told. Pure.
+//
+// All errors are InvalidArgument, for whoever asked.
+
+#ifndef QUORATE_CORE_MASTER_ROLES_ROLE_VALIDATION_H_
+#define QUORATE_CORE_MASTER_ROLES_ROLE_VALIDATION_H_
+
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/api/mesos.pb.h"
+#include "core/api/quota.pb.h"
+#include "core/registry/registry.pb.h"
+
+namespace quorate::master {
+
+using WeightInfos = google::protobuf::RepeatedPtrField<mesos::v1::WeightInfo>;
+using QuotaConfigs =
+    google::protobuf::RepeatedPtrField<mesos::v1::quota::QuotaConfig>;
+
+// The form of --weights: "eng=2,ops=0.5".
+absl::StatusOr<std::map<std::string, double>> ParseWeights(
+    absl::string_view text);
+
+absl::StatusOr<registry::UpdateWeights> ToUpdate(const WeightInfos& infos);
+absl::StatusOr<registry::UpdateQuotas> ToUpdate(const QuotaConfigs& configs);
+// The older form: what is guaranteed is the limit as well.
+absl::StatusOr<registry::UpdateQuotas> ToUpdate(
+    const mesos::v1::quota::QuotaRequest& request);
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_ROLES_ROLE_VALIDATION_H_

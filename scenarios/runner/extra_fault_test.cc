@@ -1,0 +1,212 @@
+#include "scenarios/runner/extra_fault.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "scenarios/runner/kept_seeds.h"
+#include "scenarios/scenario.h"
+#include "sim/checkers/log/log_agreement.h"
+#include "sim/log_cluster.h"
+
+namespace quorate::scenarios {
+namespace {
+
+// Three steps, of a log that leads by itself.
+void Quiet(sim::World& world) {
+  sim::LogClusterOptions options;
+  options.builtin_election = true;
+  sim::LogCluster log(world, options);
+  EXPECT_SOON(log.Leaders().size() == 1, 30s);
+  log.Append(log.Leaders()[0]);
+  world.RunFor(3s);
+  EXPECT_SOON(log.Converged(), 60s);
+}
+
+const Scenario& Story() {
+  static const auto& story =
+      *new Scenario{"Test.Quiet", Quiet, nullptr, nullptr};
+  return story;
+}
+
+ExtraFault Parsed(const std::string& text) {
+  const absl::StatusOr<ExtraFault> fault = ParseExtraFault(text);
+  EXPECT_TRUE(fault.ok()) << fault.status();
+  return fault.value_or(ExtraFault{});
+}
+
+TEST(ExtraFault, EveryKindTakesEffect) {
+  for (const char* kind :
+       {"doze", "disk-stall", "slow-loop", "kill", "power-loss", "sleep",
+        "isolate", "sync-fails", "disk-full"}) {
+    const ExtraOutcome extra = RunWithExtraFault(
+        Story(), 1, Parsed(absl::StrCat("1:", kind, ":replica0")));
+    EXPECT_TRUE(extra.injected.has_value()) << kind;
+    EXPECT_TRUE(extra.took_effect) << kind;
+    EXPECT_FALSE(extra.outcome.failure) << *extra.outcome.failure;
+  }
+  // A clog may be too short to meet anything.
+  for (const char* kind : {"clog", "reset"}) {
+    int took_effect = 0;
+    for (uint64_t seed = 1; seed <= 10; ++seed) {
+      const ExtraOutcome extra = RunWithExtraFault(
+          Story(), seed,
+          Parsed(absl::StrCat("1:", kind, ":replica0>replica1")));
+      took_effect += extra.took_effect ? 1 : 0;
+      EXPECT_FALSE(extra.outcome.failure) << *extra.outcome.failure;
+    }
+    EXPECT_GE(took_effect, 5) << kind;
+  }
+}
+
+TEST(ExtraFault, WhatWasDrawnIsReplayedExactly) {
+  const uint64_t plain = scenarios::Run(Story(), 1).trace_hash;
+  for (FaultClass fault_class : {FaultClass::kHiccup, FaultClass::kBlow}) {
+    std::set<std::string> kinds;
+    for (uint64_t seed = 1; seed <= 30; ++seed) {
+      const ExtraFault some = {.step = 1, .fault_class = fault_class};
+      const ExtraOutcome drawn =
+          RunWithExtraFault(Story(), seed, Parsed(ToString(some)));
+      ASSERT_TRUE(drawn.injected.has_value());
+      kinds.insert(drawn.injected->kind);
+      const ExtraOutcome again =
+          RunWithExtraFault(Story(), seed, Parsed(ToString(*drawn.injected)));
+      EXPECT_EQ(again.outcome.trace_hash, drawn.outcome.trace_hash)
+          << ToString(*drawn.injected);
+      EXPECT_EQ(again.injected->fault_class, fault_class);
+    }
+    EXPECT_GE(kinds.size(), 4u);
+  }
+  // A step that never comes is no fault.
+  const ExtraOutcome never = RunWithExtraFault(Story(), 1, {.step = 99});
+  EXPECT_FALSE(never.injected.has_value());
+  EXPECT_EQ(never.outcome.trace_hash, plain);
+}
+
+// Fails in one of three ways as soon as a fault is there.
+Scenario Fragile(void (*fail)(sim::World&)) {
+  return {"Test.Fragile",
+          [fail](sim::World& world) {
+            sim::LogCluster log(world, 3);
+            world.RunFor(1s);
+            world.RunFor(5s);
+            if (world.faults().total() > 0) fail(world);
+          },
+          nullptr, nullptr};
+}
+
+TEST(ExtraFault, ABlowExcusesWhatTheStoryExpectsAndNothingElse) {
+  const Scenario expects = Fragile([](auto& w) { w.FailExpectation("hoped"); });
+  const Scenario stuck = Fragile([](auto& w) { w.FailStuck("stuck"); });
+  const Scenario broken = Fragile([](auto& w) { w.Fail("broken"); });
+  const ExtraFault blow = Parsed("1:kill:replica0");
+  const ExtraFault hiccup = Parsed("1:doze:replica0");
+  for (const Scenario* story : {&expects, &stuck}) {
+    EXPECT_FALSE(RunWithExtraFault(*story, 1, blow).outcome.failure);
+    EXPECT_TRUE(RunWithExtraFault(*story, 1, hiccup).outcome.failure);
+  }
+  EXPECT_TRUE(RunWithExtraFault(broken, 1, hiccup).outcome.failure);
+  const auto failure = RunWithExtraFault(broken, 1, blow).outcome.failure;
+  ASSERT_TRUE(failure);
+  EXPECT_TRUE(absl::StrContains(*failure, "--extra_fault='1:kill:replica0'"))
+      << *failure;
+}
+
+TEST(ExtraFault, NothingExcusesWhatHasToBeSafe) {
+  const Scenario unsafe =
+      Fragile([](sim::World& world) { EXPECT_SAFE(world.seed() == 0); });
+  const Outcome outcome =
+      RunWithExtraFault(unsafe, 1, Parsed("1:kill:replica0")).outcome;
+  ASSERT_TRUE(outcome.failure);
+  EXPECT_TRUE(absl::EndsWith(outcome.cause, "world.seed() == 0"));
+}
+
+// All that was wrong is undone, and the cluster asked whether it serves.
+TEST(ExtraFault, AClusterThatDoesNotRecoverFromABlowIsNotExcused) {
+  const Scenario hangs = Fragile([](sim::World& w) {
+    w.demand_recovery = [&w] { w.FailStuck("it hangs for ever"); };
+    w.FailStuck("it hangs");
+  });
+  const Outcome outcome =
+      RunWithExtraFault(hangs, 1, Parsed("1:kill:replica0")).outcome;
+  ASSERT_TRUE(outcome.failure);
+  EXPECT_EQ(outcome.cause.substr(0, outcome.cause.find('\n')),
+            "it hangs for ever");
+}
+
+TEST(ExtraFault, OnlyAForgottenVoteExcusesAViolation) {
+  const Scenario forgotten = Fragile([](sim::World& w) {
+    w.Fail(std::string("broken") + sim::LogAgreement::kVoteForgotten);
+  });
+  const Scenario other = Fragile([](sim::World& w) {
+    w.Took(sim::Fault::kDiskRolledBack, "replica0");
+    w.Fail("broken");
+  });
+  const ExtraFault blow = Parsed("1:kill:replica0");
+  EXPECT_TRUE(RunWithExtraFault(other, 1, blow).outcome.failure);
+  EXPECT_FALSE(RunWithExtraFault(forgotten, 1, blow).outcome.failure);
+}
+
+TEST(ExtraFault, WordsThatAreNoFaultAreRefused) {
+  for (const char* text :
+       {"", "1", "blow", "x:blow", "1:doze", "x:doze:master0", "1:nap:master0",
+        "1:doze:a>b", "1:clog:master0"}) {
+    EXPECT_FALSE(ParseExtraFault(text).ok()) << text;
+  }
+}
+
+// Draws two faults, and fails when it has them.
+Scenario Drawn() {
+  return {"Test.Drawn", nullptr,
+          [](uint64_t seed) {
+            sim::Plan plan;
+            plan.Add({"kill", sim::Plan::Kind::kFault, seed, 0, 100});
+            plan.Add({"pause", sim::Plan::Kind::kFault, 5, 0, 100});
+            return plan;
+          },
+          [](sim::World& world, const sim::Plan& plan) {
+            world.Fail(plan.ToString());
+          }};
+}
+
+const Registration kept_story({"Test.Kept", Quiet, nullptr, nullptr});
+const Registration kept_swarm(Drawn());
+
+TEST(KeptSeeds, AreReadLineByLine) {
+  const auto kept = ParseKeptSeeds(
+      "# comment\n\nTest.Kept 7  # it failed once\n"
+      "Test.Kept 8/1:clog:replica0>replica1 # slow links\n");
+  ASSERT_TRUE(kept.ok()) << kept.status();
+  ASSERT_EQ(kept->size(), 2u);
+  EXPECT_EQ((*kept)[0].why, "it failed once");
+  EXPECT_EQ((*kept)[1].extra_fault->target, "replica0>replica1");
+  EXPECT_FALSE(RunKeptSeed((*kept)[1]).failure);
+  for (const char* line :
+       {"Test.Kept 7", "Test.Kept x # why", "Nothing 7 # why",
+        "Test.Kept 7/1:nap:a # why", "Test.Kept 7/1:blow # why",
+        "Test.Kept 7 kill=1 # why", "Test.Drawn 7 # why",
+        "Test.Drawn 7 kill=x # why", "Test.Drawn 7 kill=101 # why",
+        "Test.Drawn 7 nap=1 # why"}) {
+    EXPECT_FALSE(ParseKeptSeeds(line).ok()) << line;
+  }
+}
+
+// Whatever the seed would draw today.
+TEST(KeptSeeds, ARunOfTheSwarmKeepsItsPlan) {
+  const Scenario scenario = Drawn();
+  sim::Plan plan = scenario.draw(7);
+  ASSERT_TRUE(plan.Set("kill", 9).ok() && plan.Set("pause", 0).ok());
+  const std::string line = HowToKeep(scenario, 7, "", &plan);
+  EXPECT_TRUE(absl::StrContains(line, "\n  Test.Drawn 7 kill=9  # WHY\n"))
+      << line;
+  const auto kept = ParseKeptSeeds(line.substr(line.find('\n')));
+  ASSERT_TRUE(kept.ok()) << kept.status();
+  const std::optional<std::string> failure = RunKeptSeed(kept->front()).failure;
+  ASSERT_TRUE(failure);
+  EXPECT_TRUE(absl::StrContains(*failure, "--set=kill=9,pause=0")) << *failure;
+}
+
+}  // namespace
+}  // namespace quorate::scenarios

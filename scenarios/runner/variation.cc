@@ -1,0 +1,107 @@
+#include "scenarios/runner/variation.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "scenarios/runner/extra_fault.h"
+#include "scenarios/runner/kept_seeds.h"
+
+namespace quorate::scenarios {
+namespace {
+
+Outcome RunWithFault(const Job& job, const Options& options,
+                     sim::Spectator* spectator) {
+  const Scenario& story = All()[job.scenario];
+  const auto fault = ParseExtraFault(job.extra_fault);
+  CHECK(fault.ok()) << fault.status();
+  ExtraOutcome extra = RunWithExtraFault(story, job.seed, *fault, spectator);
+  Outcome outcome = std::move(extra.outcome);
+  // Of all steps, some have nobody whom it could strike.
+  if (extra.injected || outcome.failure || options.at_each_step()) {
+    return outcome;
+  }
+  outcome.cause =
+      "the extra fault has struck nobody: the story has fewer steps, or nobody "
+      "of that name then who could suffer it";
+  outcome.failure =
+      Report(story.name, job.seed, outcome.cause, {}, FlagsOf(job, options));
+  outcome.failure_kind = sim::FailureKind::kExpectation;
+  return outcome;
+}
+
+}  // namespace
+
+absl::StatusOr<sim::Plan> PlanOf(const Scenario& scenario, uint64_t seed,
+                                 const Options& options) {
+  sim::Plan plan = scenario.draw(seed);
+  auto settings = sim::ParseSettings(options.set);
+  if (!settings.ok()) return settings.status();
+  for (const sim::Setting& setting : *settings) {
+    absl::Status set = plan.Set(setting.name, setting.value);
+    if (!set.ok()) return set;
+  }
+  return plan;
+}
+
+absl::Status CheckVariation(const Options& options,
+                            const std::vector<size_t>& scenarios) {
+  if (!options.extra_fault.empty() && !options.at_each_step()) {
+    auto fault = ParseExtraFault(options.extra_fault);
+    if (!fault.ok()) return fault.status();
+  }
+  if (options.set.empty()) return absl::OkStatus();
+  for (const size_t i : scenarios) {
+    const Scenario& scenario = All()[i];
+    if (!scenario.draw) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(scenario.name, " is a story: --set is for the swarm"));
+    }
+    auto plan = PlanOf(scenario, 1, options);
+    if (!plan.ok()) return plan.status();
+  }
+  return absl::OkStatus();
+}
+
+Varied RunVaried(const Job& job, const Options& options,
+                 sim::Spectator* spectator) {
+  const Scenario& scenario = All()[job.scenario];
+  if (!job.extra_fault.empty()) return {RunWithFault(job, options, spectator)};
+  absl::StatusOr<sim::Plan> drawn;
+  if (scenario.draw) {
+    drawn = PlanOf(scenario, job.seed, options);
+    CHECK(drawn.ok()) << drawn.status();
+  }
+  const sim::Plan* plan = drawn.ok() ? &*drawn : nullptr;
+  Varied varied;
+  const auto count = [&varied](uint64_t step) { varied.steps = step + 1; };
+  varied.outcome = Run(
+      scenario, job.seed,
+      {.spectator = spectator, .plan = plan, .prepare = [&](sim::World& world) {
+         world.on_step = count;
+       }});
+  SayHowToKeep(scenario, job.seed, "", plan, &varied.outcome);
+  return varied;
+}
+
+std::string FlagsOf(const Job& job, const Options& options) {
+  std::string flags;
+  if (!options.set.empty()) absl::StrAppend(&flags, " --set=", options.set);
+  if (!job.extra_fault.empty()) {
+    absl::StrAppend(&flags, " --extra_fault='", job.extra_fault, "'");
+  }
+  return flags;
+}
+
+std::string HowToKeep(const Job& job, const Options& options) {
+  const auto fault = ParseExtraFault(job.extra_fault);
+  if (fault.ok() && fault->kind.empty()) return "";
+  const Scenario& scenario = All()[job.scenario];
+  absl::StatusOr<sim::Plan> plan;
+  if (scenario.draw) plan = PlanOf(scenario, job.seed, options);
+  return HowToKeep(scenario, job.seed, job.extra_fault,
+                   plan.ok() ? &*plan : nullptr);
+}
+
+}  // namespace quorate::scenarios

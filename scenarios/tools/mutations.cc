@@ -1,0 +1,188 @@
+#include "scenarios/tools/mutations.h"
+
+#include <iterator>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/planted_bugs.h"
+#include "scenarios/scenario.h"
+
+namespace quorate::scenarios {
+namespace {
+
+const Scenario* Story(const std::string& name) {
+  for (const Scenario& scenario : All()) {
+    if (scenario.name == name) return &scenario;
+  }
+  return nullptr;
+}
+
+std::string FirstLine(const std::string& text) {
+  return text.substr(0, text.find('\n'));
+}
+
+// kIteratorStatusIgnored needs one damaged sector of many: the sweep of
+// //sim/tests/log:log_damage_test finds it.
+const Mutation kMutations[] = {
+    {Bug::kAcceptKeepsPromise, "accepting does not raise the promise",
+     "Storm.OfRivals", "voted at position"},
+    {Bug::kPromiseBeforeDurable, "a promise is answered before it is durable",
+     "Log.TheOnlyWitnessLosesItsPower", "answers that it has promised"},
+    {Bug::kWriteAckBeforeDurable, "a vote is answered before it is durable",
+     "Log.TheOnlyWitnessLosesItsPower", "answers that it has voted"},
+    {Bug::kAckBeforeIdentifier,
+     "a large vote is answered before its identifier is durable",
+     "Damage.OfTheLatestLargeVote", "proposed another entry"},
+    {Bug::kConfigOnAccept, "a configuration counts when it is accepted",
+     "Storm.OfRivals", "proposed another entry"},
+    {Bug::kForeignVotes, "votes of others than the members count",
+     "Storm.OfRivals", "proposed another entry"},
+    {Bug::kDuplicateVotes, "a vote that arrives twice counts twice",
+     "Storm.OfRivals", "learned what no quorum has voted for"},
+    {Bug::kQuorumOfFlag, "the quorum is what --quorum says",
+     "Members.AQuorumOfOneDecidesNothing",
+     "learned what no quorum has voted for"},
+    {Bug::kEpochIgnored, "an agent obeys an older epoch",
+     "SplitBrain.AnAgentMeetsAMasterOfThePast", "obeys a master of epoch"},
+    {Bug::kReadWithoutQuorum, "a read is answered without asking a quorum",
+     "Members.ReadsAreLinearizable", "answered a read without position"},
+    {Bug::kLearnedWithoutHash, "what is accepted is learned without its hash",
+     "Storm.OfRivals", "learned another entry than others did"},
+    {Bug::kTruncationForgetsConfig, "truncation forgets the members",
+     "Storm.WithChangingMembers", "counts other members than others do"},
+    {Bug::kHandshakeSkipped, "votes are given before the start handshake",
+     "Damage.ARestoredBackupHelpsNobodyForget", "proposed another entry"},
+    {Bug::kNotReadyCounts, "a refusal counts as a vote", "Storm.OfRivals",
+     "learned what no quorum has voted for"},
+    {Bug::kTruncatedIsNone, "a truncated position counts as empty",
+     "Storm.OfRivals", "proposed another entry"},
+    {Bug::kNoPromiseAfterConfig,
+     "new members are written to without their promises", "Storm.OfRivals",
+     "proposed another entry"},
+    {Bug::kConfigUnprepared, "members are changed that do not answer",
+     "Members.AChangeToMembersThatDoNotAnswerIsRefused",
+     "Acknowledges(world, log, 10s)"},
+    {Bug::kBallotReused, "a ballot is used again after a restart",
+     "Log.ThreeReplicasInAStorm", "proposed two entries at position"},
+    {Bug::kSyncRetried, "a failed sync is tried again",
+     "Damage.ASyncThatFailed", "proposed another entry"},
+    {Bug::kSingleSuperblock, "the superblock has one copy",
+     "Damage.OfASuperblock", "log.status(i).voting"},
+    {Bug::kWipedKeepsId, "a wiped disk keeps its member's id",
+     "Storm.OfEverything", "as a member whose disk was lost"},
+    {Bug::kDamagedIsNone, "a damaged record is an empty one",
+     "Damage.OfTheLatestVotes", "proposed another entry"},
+    {Bug::kNackTestSkipped,
+     "a damaged record is passed over although others may hold it",
+     "Damage.OfTheLatestLargeVote", "proposed another entry"},
+    {Bug::kHeartbeatsIgnored, "a follower does not notice its leader",
+     "Swarm.Log", "ended without need"},
+    {Bug::kNoPreVote, "a candidate does not ask first",
+     "Members.ADeafMemberDisturbsNobody", "epoch == epoch"},
+    {Bug::kAckBeforeChosen, "an append is answered when it is proposed",
+     "Log.AMinorityDoesNotAcknowledge",
+     "was acknowledged and holds something else"},
+    {Bug::kBatchReadInPart, "of appends that share a position one can be read",
+     "Storm.OfThree",
+     "something else than the append that was acknowledged there"},
+    {Bug::kTruncatesMore, "truncation takes more than it was asked to",
+     "Storm.WithTruncation", " was given up"},
+    {Bug::kStartAwaitsAll, "a start waits for all members, not for a majority",
+     "Storm.OfEverything", "the log must go on"},
+    {Bug::kHaltUnexplained, "nobody says what the log waits for",
+     "Storm.OfEverything", "and no member says"},
+    {Bug::kOneCopyTold, "one of two copies hears that it is one",
+     "Members.AClonedDiskIsQuarantined", "Quarantined"},
+    {Bug::kQuarantinedLivesOn, "a quarantined copy counts its starts",
+     "Members.AQuarantinedCopyThatRestartsCostsNoVote", "(moved).state"},
+    {Bug::kCopyIsLeader, "the end of the leader's copy is the leader's",
+     "Members.StoppingACopyOfTheLeaderStartsNoElection",
+     "although it and a majority were well"},
+    {Bug::kOnlyLeaderAsked, "a follower asks nobody but its leader",
+     "FullDisk.OfTheLeaderKeepsNobodyBehind", "learned_upto >= end"},
+    {Bug::kEpochCounted, "each master counts its epochs itself",
+     "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster", " both act in epoch "},
+    {Bug::kEpochAhead, "a master commands in the epoch after its own",
+     "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster",
+     ", which the log has not chosen"},
+    {Bug::kRegistryStale, "a change is answered by the state that it found",
+     "Registry.ChangesThatMeetAreAnsweredInOrder", "; in order it is"},
+    {Bug::kUpdateBeforeDurable, "an update is told before it is durable",
+     "AgentRecovery.AnAgentDiesWhileItLaunchesATask",
+     "has not made durable before it told anybody"},
+    {Bug::kForwardAcknowledges, "an update that was sent needs no answer",
+     "Storm.OfFrameworksComesToRest", " updates of "},
+    {Bug::kStreamsKept, "streams of updates are kept for ever",
+     "Load.ForMinutesGrowsNoQueue", "checkpointed streams; the limit is"},
+    {Bug::kExecutorsForgotten, "an agent takes its executors for dead",
+     "AgentRecovery.ATaskSurvivesTheRestartOfItsAgent", "was killed by signal"},
+    {Bug::kFirstLeaderForEver, "an agent stays with its first leader",
+     "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster",
+     "all agents are registered"},
+    {Bug::kOfferedIsAvailable, "what is in an offer is offered again",
+     "Storm.OfFrameworksComesToRest", "gives away more than agent"},
+    {Bug::kUnreachableUncommitted,
+     "tasks are unreachable before the registry says so",
+     "Tasks.AreUnreachableAndComeBack",
+     ", and its registry has it as admitted"},
+    {Bug::kLaunchLossUntold, "a launch that is lost is not told",
+     "Tasks.ALaunchIsLostOnItsWay", "nothing was told of"},
+    {Bug::kSlowReaderKept, "a framework that does not read is not cut off",
+     "Frameworks.ASlowReaderIsCutOff", "->connected()"},
+    {Bug::kSubscribedUncommitted,
+     "a framework is subscribed before the registry says so",
+     "FailOver.AnEndedFrameworkStaysEnded", "whose registry does not know it"},
+    {Bug::kEndedRecovered,
+     "what an agent still runs brings back a framework that has ended",
+     "FailOver.AnEndedFrameworkStaysEnded", "has ended, and is back with"},
+    {Bug::kGoneReadmitted, "an agent that was marked gone may register again",
+     "FailOver.AnAgentThatIsGoneStaysGone", "was gone, and is registered with"},
+    {Bug::kSilentAgentKept, "an agent that does not answer is waited for",
+     "Services.KeepTheirCountWhileAgentsAreLostInTurn",
+     " of 5 instances serve"},
+    {Bug::kReturnedUnserved,
+     "a framework that subscribes again is offered nothing",
+     "Services.NoJobIsSkippedWhenTheLeaderDies", " s was skipped: no run"},
+    {Bug::kSharesIgnored, "offers go in turn, whatever somebody has",
+     "Sharing.FollowsTheWeights", " has less"},
+    {Bug::kLimitExceeded, "a role may have more than its limit",
+     "Quota.IsHeldBackForItsRoleAndNotExceeded", "its limit is"},
+    {Bug::kHeadroomGranted, "what a role is guaranteed is given to others",
+     "Quota.IsHeldBackForItsRoleAndNotExceeded", "that others are guaranteed"},
+    {Bug::kHeadroomForNobody, "what is held back for a role is not offered",
+     "Quota.IsHeldBackForItsRoleAndNotExceeded",
+     "lacks of its guarantees for a while"},
+};
+
+}  // namespace
+
+const std::vector<Mutation>& Mutations() {
+  static const auto& mutations =
+      *new std::vector<Mutation>(std::begin(kMutations), std::end(kMutations));
+  return mutations;
+}
+
+Verdict Hunt(const Mutation& mutation, uint64_t max_seeds) {
+  const Scenario* story = Story(mutation.story);
+  if (story == nullptr) return {std::nullopt, "its story is not there"};
+  std::string other;
+  for (uint64_t seed = 1; seed <= max_seeds; ++seed) {
+    Plant(mutation.bug);
+    const Outcome outcome = Run(*story, seed);
+    Plant(Bug::kNone);
+    if (!outcome.failure) continue;
+    if (!absl::StrContains(outcome.cause, mutation.sees)) {
+      other = absl::StrCat(", and seed ", seed,
+                           " fails otherwise: ", FirstLine(outcome.cause));
+      continue;
+    }
+    if (Run(*story, seed).failure) {
+      return {std::nullopt,
+              absl::StrCat("seed ", seed, " fails without the bug, too")};
+    }
+    return {seed, FirstLine(outcome.cause)};
+  }
+  return {std::nullopt, absl::StrCat("survived ", max_seeds, " seeds", other)};
+}
+
+}  // namespace quorate::scenarios

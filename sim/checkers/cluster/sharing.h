@@ -1,0 +1,80 @@
+// Who has what of a cluster, and who wants more: what a leading master knows at
+// a moment at which it has made offers. Taken from its tasks, executors and
+// offers themselves, and not from what its allocator thinks.
+
+#ifndef QUORATE_SIM_CHECKERS_CLUSTER_SHARING_H_
+#define QUORATE_SIM_CHECKERS_CLUSTER_SHARING_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "core/allocator/quota.h"
+
+namespace quorate::master {
+class Cluster;
+}
+namespace quorate::registry {
+class RegistryState;
+}
+
+namespace quorate::sim {
+
+struct Sharing {
+  using Scalars = allocator::Scalars;
+
+  // A framework in one of its roles.
+  struct Taker {
+    std::string role;
+    std::string framework;
+    auto operator<=>(const Taker&) const = default;
+  };
+  struct Holding {
+    Taker taker;
+    std::string agent;
+    Scalars all;
+    Scalars unreserved;
+    uint64_t offer = 0;  // Its number, from 1; 0: a task or an executor.
+  };
+
+  Scalars total;
+  // Unreserved, on agents that are connected; and of that, what is on agents
+  // with enough for an offer.
+  Scalars free;
+  Scalars offerable;
+  std::map<std::string, Scalars> reserved;  // By top-level role.
+  // In this order: what was there before, and the new offers as they were made.
+  std::vector<Holding> holdings;
+  uint64_t first_new_offer = 0;
+  std::set<Taker> line;  // Who wants offers.
+  std::map<std::string, double> weights;
+  std::map<std::string, allocator::Quota> quotas;
+
+  bool IsNew(const Holding& holding) const {
+    return holding.offer != 0 && holding.offer >= first_new_offer;
+  }
+  // Whether some framework of a top-level role, or below it, wants offers.
+  bool Wants(const std::string& role) const;
+  // What counts against the quota of a top-level role.
+  int64_t Consumption(const std::string& role, const std::string& name) const;
+  // What it lacks of a guarantee.
+  int64_t Lacks(const std::string& role, const std::string& name) const;
+};
+
+// "eng" of "eng/ci".
+std::string TopLevelOf(const std::string& role);
+
+// "…-O41" is the 42nd offer of its master.
+uint64_t OfferNumber(const std::string& offer_id);
+
+// The offers from `first_new_offer` on are new.
+Sharing SharingOf(const master::Cluster& cluster,
+                  const registry::RegistryState& registry,
+                  uint64_t first_new_offer);
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_CHECKERS_CLUSTER_SHARING_H_

@@ -1,0 +1,55 @@
+// What a cluster sees by itself in every run.
+
+#include "sim/cluster.h"
+
+#include <chrono>
+#include <functional>
+#include <string>
+
+#include "gtest/gtest.h"
+#include "io/environment.h"
+#include "sim/disk/file_system.h"
+
+namespace quorate::sim {
+namespace {
+
+using std::chrono_literals::operator""s;
+
+// What a cluster with a running task says after `mishap`, in which no fault has
+// a part.
+std::string After(const std::function<void(Cluster&)>& mishap) {
+  World world(1);
+  Cluster cluster(world, {.masters = 3, .quorum = 2, .agents = 1});
+  cluster.AwaitRegistered(60s);
+  cluster.framework().Launch("t", "sleep 1000");
+  cluster.AwaitTask("t", "TASK_RUNNING", 60s);
+  mishap(cluster);
+  world.RunFor(60s);
+  return world.failure().value_or("");
+}
+
+TEST(ClusterTest, WhatIsRight) {
+  EXPECT_EQ(After([](Cluster&) {}), "");
+}
+
+TEST(ClusterTest, AProgramThatEndsWithoutAReason) {
+  EXPECT_EQ(After([](Cluster& cluster) {
+              cluster.agents()[0]->process()->Exit(1, "tired");
+            }),
+            "agent0 exits with 1: tired");
+  EXPECT_EQ(After([](Cluster& cluster) {
+              cluster.Leader()->process()->Exit(io::kExitLostLeadership,
+                                                "bored");
+            }),
+            "master0 exits with 3: bored");
+}
+
+TEST(ClusterTest, ASandboxThatIsGone) {
+  EXPECT_EQ(After([](Cluster& cluster) {
+              cluster.agents()[0]->files().Replace(FileSystem().root());
+            }),
+            "agent0 runs executor t, whose sandbox is gone");
+}
+
+}  // namespace
+}  // namespace quorate::sim

@@ -1,0 +1,321 @@
+#include "sim/disk/process_disk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::sim {
+namespace {
+
+using Node = FileSystem::Node;
+using NodePtr = FileSystem::NodePtr;
+using Type = io::FileInfo::Type;
+
+constexpr io::Duration kCallCost = std::chrono::microseconds(2);
+constexpr io::Duration kSyncCost = std::chrono::microseconds(100);
+constexpr uint64_t kTotalBytes = uint64_t{100} << 30;
+
+absl::Status WrongKind(absl::string_view path, absl::string_view wanted) {
+  return absl::FailedPreconditionError(absl::StrCat(path, " is not ", wanted));
+}
+
+absl::Status Missing(absl::string_view path) {
+  return absl::NotFoundError(absl::StrCat(path, " does not exist"));
+}
+
+}  // namespace
+
+class ProcessDisk::OpenFile final : public io::File {
+ public:
+  OpenFile(std::string path, NodePtr node, bool writable,
+           std::shared_ptr<const Calls> calls)
+      : files_(calls->files),
+        path_(std::move(path)),
+        node_(std::move(node)),
+        writable_(writable),
+        calls_(std::move(calls)) {}
+
+  absl::Status ReadAt(uint64_t offset, size_t size,
+                      std::string* out) const override {
+    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+    return Named(files_.Read(*node_, offset, size, out));
+  }
+
+  absl::Status WriteAt(uint64_t offset, absl::string_view bytes) override {
+    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+    if (absl::Status s = CheckWritable(); !s.ok()) return s;
+    if (absl::Status s = files_.Write(*node_, offset, bytes); !s.ok()) {
+      return Named(s);
+    }
+    node_->modified = calls_->now();
+    return absl::OkStatus();
+  }
+
+  absl::Status Append(absl::string_view bytes) override {
+    return WriteAt(node_->content.size(), bytes);
+  }
+
+  absl::Status Sync() override {
+    if (absl::Status s = calls_->Begin(kSyncCost); !s.ok()) return s;
+    return Named(files_.Sync(*node_));
+  }
+
+  absl::Status Truncate(uint64_t size) override {
+    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+    if (absl::Status s = CheckWritable(); !s.ok()) return s;
+    if (absl::Status s = files_.Truncate(*node_, size); !s.ok()) {
+      return Named(s);
+    }
+    node_->modified = calls_->now();
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<uint64_t> Size() const override {
+    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+    return node_->content.size();
+  }
+
+ private:
+  absl::Status Named(const absl::Status& status) const {
+    return status.ok()
+               ? status
+               : absl::Status(status.code(),
+                              absl::StrCat(path_, ": ", status.message()));
+  }
+  absl::Status CheckWritable() const {
+    return writable_ ? absl::OkStatus()
+                     : absl::FailedPreconditionError("opened for reading");
+  }
+
+  FileSystem& files_;
+  const std::string path_;
+  const NodePtr node_;
+  const bool writable_;
+  const std::shared_ptr<const Calls> calls_;
+};
+
+class ProcessDisk::HeldLock final : public io::FileLock {
+ public:
+  explicit HeldLock(NodePtr node) : node_(std::move(node)) {
+    node_->locked = true;
+  }
+  ~HeldLock() override { node_->locked = false; }
+
+ private:
+  const NodePtr node_;
+};
+
+ProcessDisk::ProcessDisk(FileSystem& files, OnCall on_call,
+                         std::function<io::WallTime()> now)
+    : files_(files),
+      calls_(std::make_shared<const Calls>(
+          Calls{files, std::move(on_call), std::move(now)})) {}
+
+absl::StatusOr<NodePtr> ProcessDisk::FindOrCreate(const std::string& path) {
+  auto place = files_.Locate(path);
+  if (!place.ok()) return place.status();
+  if (place->node != nullptr) {
+    if (place->node->type != Type::kSymlink) return std::move(place->node);
+    auto target = files_.Find(path, true);
+    if (!absl::IsNotFound(target.status())) return target;
+  }
+  absl::Status begun = files_.BeginChange(*place->directory);
+  if (!begun.ok()) return begun;
+  auto file = std::make_shared<Node>();
+  file->modified = calls_->now();
+  files_.Link(*place->directory, std::move(place->name), file);
+  return file;
+}
+
+absl::StatusOr<std::unique_ptr<io::File>> ProcessDisk::Open(
+    const std::string& path, Mode mode) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  const bool create = mode == Mode::kCreate || mode == Mode::kCreateEmpty;
+  auto node = create ? FindOrCreate(path) : files_.Find(path, true);
+  if (!node.ok()) return node.status();
+  if ((*node)->type != Type::kFile) return WrongKind(path, "a file");
+  files_.Expose(path, **node);
+  if (mode == Mode::kCreateEmpty && !(*node)->content.empty()) {
+    if (absl::Status s = files_.Truncate(**node, 0); !s.ok()) return s;
+  }
+  return std::make_unique<OpenFile>(path, *std::move(node), mode != Mode::kRead,
+                                    calls_);
+}
+
+absl::Status ProcessDisk::SyncDirectory(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kSyncCost); !s.ok()) return s;
+  auto node = files_.Find(path, true);
+  if (!node.ok()) return node.status();
+  if ((*node)->type != Type::kDirectory) return WrongKind(path, "a directory");
+  return files_.SyncDirectory(**node);
+}
+
+absl::Status ProcessDisk::Rename(const std::string& from,
+                                 const std::string& to) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  auto source = files_.Locate(from);
+  if (!source.ok()) return source.status();
+  if (source->node == nullptr) return Missing(from);
+  auto target = files_.Locate(to, *source);
+  if (!target.ok()) return target.status();
+  if (target->node != nullptr) {
+    const bool directory = source->node->type == Type::kDirectory;
+    if ((target->node->type == Type::kDirectory) != directory) {
+      return WrongKind(to, "of the same kind");
+    }
+    if (!target->node->children.empty()) {
+      return WrongKind(to, "an empty directory");
+    }
+  }
+  for (const auto* place : {&*source, &*target}) {
+    absl::Status begun = files_.BeginChange(*place->directory);
+    if (!begun.ok()) return begun;
+  }
+  if (source->directory == target->directory) {
+    files_.Rename(*source->directory, source->name, target->name);
+    return absl::OkStatus();
+  }
+  files_.Link(*target->directory, std::move(target->name), source->node);
+  files_.Link(*source->directory, std::move(source->name), nullptr);
+  return absl::OkStatus();
+}
+
+absl::Status ProcessDisk::Remove(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  return RemoveName(path, false);
+}
+
+absl::Status ProcessDisk::RemoveTree(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  return RemoveName(path, true);
+}
+
+absl::Status ProcessDisk::RemoveName(const std::string& path,
+                                     bool directories) {
+  auto place = files_.Locate(path);
+  if (!place.ok()) return place.status();
+  if (place->node == nullptr) return Missing(path);
+  if (place->node->type == Type::kDirectory && !directories) {
+    return WrongKind(path, "a file");
+  }
+  absl::Status begun = files_.BeginChange(*place->directory);
+  if (!begun.ok()) return begun;
+  files_.Link(*place->directory, std::move(place->name), nullptr);
+  return absl::OkStatus();
+}
+
+absl::Status ProcessDisk::MakeDirectories(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  return files_.MakeDirectories(path, calls_->now());
+}
+
+absl::Status ProcessDisk::Symlink(const std::string& target,
+                                  const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  auto place = files_.Locate(path);
+  if (!place.ok()) return place.status();
+  if (place->node != nullptr && place->node->type != Type::kSymlink) {
+    return absl::AlreadyExistsError(absl::StrCat(path, " exists"));
+  }
+  absl::Status begun = files_.BeginChange(*place->directory);
+  if (!begun.ok()) return begun;
+  auto link = std::make_shared<Node>();
+  link->type = Type::kSymlink;
+  link->target = target;
+  link->modified = calls_->now();
+  files_.Link(*place->directory, std::move(place->name), std::move(link));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> ProcessDisk::ReadLink(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  auto node = files_.Find(path, false);
+  if (!node.ok()) return node.status();
+  if ((*node)->type != Type::kSymlink) return WrongKind(path, "a symlink");
+  return (*node)->target;
+}
+
+absl::StatusOr<io::FileInfo> ProcessDisk::Stat(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  auto node = files_.Find(path, false);
+  if (!node.ok()) return node.status();
+  io::FileInfo info;
+  info.type = (*node)->type;
+  info.size = (*node)->content.size();
+  info.mode = info.type == Type::kDirectory ? 0755 : 0644;
+  info.user = info.group = "root";
+  info.modified = (*node)->modified;
+  return info;
+}
+
+absl::StatusOr<std::string> ProcessDisk::RealPath(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  return files_.RealPath(path);
+}
+
+absl::StatusOr<std::vector<std::string>> ProcessDisk::List(
+    const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  auto node = files_.Find(path, true);
+  if (!node.ok()) return node.status();
+  if ((*node)->type != Type::kDirectory) return WrongKind(path, "a directory");
+  std::vector<std::string> names;
+  for (const auto& [name, child] : (*node)->children) names.push_back(name);
+  return names;
+}
+
+absl::Status ProcessDisk::CheckReal(const std::string& path) const {
+  auto real = files_.RealPath(path);
+  if (!real.ok()) return real.status();
+  return *real == path ? absl::OkStatus() : WrongKind(path, "a real path");
+}
+
+absl::StatusOr<std::unique_ptr<io::File>> ProcessDisk::OpenReal(
+    const std::string& path) {
+  if (absl::Status s = CheckReal(path); !s.ok()) return s;
+  return Open(path, Mode::kRead);
+}
+
+absl::StatusOr<std::vector<io::DirectoryEntry>> ProcessDisk::ListReal(
+    const std::string& path) {
+  if (absl::Status s = CheckReal(path); !s.ok()) return s;
+  auto names = List(path);
+  if (!names.ok()) return names.status();
+  std::vector<io::DirectoryEntry> entries;
+  for (std::string& name : *names) {
+    auto info = Stat(absl::StrCat(path, "/", name));
+    if (!info.ok()) return info.status();
+    entries.push_back({std::move(name), *std::move(info)});
+  }
+  return entries;
+}
+
+absl::StatusOr<std::unique_ptr<io::FileLock>> ProcessDisk::Lock(
+    const std::string& path) {
+  auto file = Open(path, Mode::kCreate);
+  if (!file.ok()) return file.status();
+  auto node = files_.Find(path, true);
+  if (!node.ok()) return node.status();
+  if ((*node)->locked) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path, " is locked: another process uses this directory"));
+  }
+  return std::make_unique<HeldLock>(*node);
+}
+
+absl::StatusOr<uint64_t> ProcessDisk::FreeBytes(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  if (auto node = files_.Find(path, true); !node.ok()) return node.status();
+  if (files_.full()) return 0;
+  if (files_.capacity == 0) return kTotalBytes / 2;
+  return files_.capacity - std::min(files_.capacity, files_.used());
+}
+
+absl::StatusOr<uint64_t> ProcessDisk::TotalBytes(const std::string& path) {
+  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  if (auto node = files_.Find(path, true); !node.ok()) return node.status();
+  return files_.capacity == 0 ? kTotalBytes : files_.capacity;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,68 @@
+// An executor as frameworks bring one along: it runs any number of tasks, each
+// a thread of its process, and stays until it is told to shut down.
+//
+// The data of a task says what it does, in the words of
+// sim/containers/containers.h, of which "sleep SECONDS", "exit N" and "trap ''
+// TERM" are understood: the last takes its time when it is killed.
+
+#ifndef QUORATE_SIM_WORKLOADS_THREAD_EXECUTOR_H_
+#define QUORATE_SIM_WORKLOADS_THREAD_EXECUTOR_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/executor/agent_client.h"
+#include "sim/containers/containers.h"
+
+namespace quorate::sim {
+
+// What the command of its ExecutorInfo is called.
+inline constexpr char kThreadExecutor[] = "thread-executor";
+
+class ThreadExecutor final : private executor::AgentClient::Listener {
+ public:
+  // Begins at once. `environment` is that of a process on `host`; both outlive
+  // the executor.
+  ThreadExecutor(io::Environment& environment, Host& host,
+                 executor::ExecutorOptions options);
+  // Its threads end with it.
+  ~ThreadExecutor() override;
+
+ private:
+  using Event = mesos::v1::executor::Event;
+
+  struct Thread {
+    std::string id;  // For those who watch what runs on the host: containers.h.
+    int exit_code = 0;
+    bool stubborn = false;
+    io::Timer end;
+    io::Timer kill;
+  };
+  using Threads = std::map<std::string, Thread>;  // By task.
+
+  void OnEvent(const Event& event) override;
+  void OnAbandoned(const absl::Status& why) override;
+  void Launch(const mesos::v1::TaskInfo& task);
+  void Kill(const std::string& task_id);
+  void End(const std::string& task_id, mesos::v1::TaskState state);
+  void Shutdown();
+  void ShowBegin(const Thread& thread, const std::string& task_id);
+  void ShowEnd(const Thread& thread, std::optional<int> wait_status);
+  void Send(const std::string& task_id, mesos::v1::TaskState state);
+  void ExitIfDone();
+
+  io::Environment& environment_;
+  Host& host_;
+  const executor::ExecutorOptions options_;
+  std::string container_id_;
+  uint64_t next_thread_ = 0;
+  Threads threads_;
+  bool shutdown_ = false;
+  executor::AgentClient client_;
+};
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_WORKLOADS_THREAD_EXECUTOR_H_
