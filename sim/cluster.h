@@ -18,6 +18,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/checkers/cluster/registry_witness.h"
@@ -88,6 +89,31 @@ class Cluster {
   // disk. It follows the log without a vote. The others learn its address from
   // it, and have it in their --masters from their next start on.
   MasterNode& AddMaster(int quorum);
+  // Adds a node of any kind on a new host and starts its program. From then on
+  // it takes part in Others, Supervise, EndDisturbances, AwaitSettled and extra
+  // faults like every other node; see the hooks of Node. `Kind` derives from
+  // Node, and its constructor takes Node's parameters followed by `arguments`:
+  //
+  //   auto& node = cluster.Add<MyNode>("mine0", cluster.master_location());
+  template <typename Kind, typename... Arguments>
+  Kind& Add(std::string name, Arguments&&... arguments) {
+    auto node = std::make_unique<Kind>(world_, network_, ensemble_,
+                                       std::move(name), UpcomingIp(0),
+                                       std::forward<Arguments>(arguments)...);
+    Kind& added = *node;
+    Adopt(std::move(node));
+    return added;
+  }
+  // The address that Add will give to the next node (0), the one after it (1),
+  // and so on, for nodes that are configured with each other's addresses.
+  std::string UpcomingIp(int index) const;
+  // The nodes that Add has made, in order.
+  const std::vector<Node*>& added_nodes() const { return added_list_; }
+  // The --master of an agent or a framework.
+  election::MasterLocation master_location() const {
+    return LocationOf(options_.masters + options_.spares);
+  }
+
   // Whether the log must keep its promises even if that master's disk forgets
   // everything.
   bool MayForget(int master) const;
@@ -154,12 +180,10 @@ class Cluster {
   std::vector<Host*> MakeZooKeepers(int count);
   // As a program knows it that has heard of so many masters.
   election::MasterLocation LocationOf(int masters) const;
-  election::MasterLocation LocationForClients() const {
-    return LocationOf(options_.masters + options_.spares);
-  }
   void MakeMaster(int quorum);
   void AddAgents();
   void AddFrameworks();
+  void Adopt(std::unique_ptr<Node> node);
   void Begin(Node& node);
   // What operators did wrong has an effect when the log goes on meanwhile.
   void CountMistakes();
@@ -199,6 +223,7 @@ class Cluster {
   std::vector<const Process*> looked_at_;
   std::vector<AgentNode*> agent_list_;
   std::vector<FrameworkNode*> framework_list_;
+  std::vector<Node*> added_list_;
   AgentNode* missing_ = nullptr;  // When Registered last looked, or null.
   int probes_ = 0;
   std::optional<io::Instant> master_missed_until_;

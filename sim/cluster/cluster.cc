@@ -25,6 +25,7 @@ constexpr io::Duration kExecutorPatience = std::chrono::minutes(1);
 // With half of the disk free sandboxes go after less than half a minute.
 constexpr io::Duration kSandboxDelay = std::chrono::minutes(1);
 constexpr io::Duration kDiskWatchInterval = std::chrono::seconds(10);
+constexpr int kAddedNodesNet = 20;
 constexpr char kAgentResources[] =
     "cpus:4;mem:4096;disk:4096;ports:[31000-32000]";
 
@@ -101,6 +102,17 @@ void Cluster::Begin(Node& node) {
     OnEnded(ending, ended);
   };
   node.Restart();
+}
+
+std::string Cluster::UpcomingIp(int index) const {
+  return Ip(kAddedNodesNet, static_cast<int>(added_list_.size()) + index + 1);
+}
+
+void Cluster::Adopt(std::unique_ptr<Node> node) {
+  added_list_.push_back(node.get());
+  nodes_.push_back(std::move(node));
+  checks_.WatchAdded(*added_list_.back());
+  Begin(*added_list_.back());
 }
 
 election::MasterLocation Cluster::LocationOf(int masters) const {
@@ -180,7 +192,7 @@ void Cluster::AddAgents() {
   for (int i = 0; i < options_.agents; ++i) {
     const std::string name = absl::StrCat("agent", i);
     agent::AgentOptions flags;
-    flags.master = LocationForClients();
+    flags.master = master_location();
     flags.resources = kAgentResources;
     flags.executor_reregistration_timeout = kExecutorPatience;
     flags.gc_delay = kSandboxDelay;
@@ -202,7 +214,7 @@ void Cluster::AddFrameworks() {
       own.role = options_.roles[i % options_.roles.size()];
     }
     framework_list_.push_back(new FrameworkNode(
-        world_, network_, ensemble_, name, Ip(4, i + 1), LocationForClients(),
+        world_, network_, ensemble_, name, Ip(4, i + 1), master_location(),
         std::move(own), checks_.task_truth()));
     nodes_.emplace_back(framework_list_.back());
     checks_.Watch(*framework_list_.back());
@@ -241,12 +253,12 @@ bool Cluster::MasterWasDown(const Node& but) const {
 
 void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
   const bool is_master = dynamic_cast<MasterNode*>(&node) != nullptr;
-  const bool explained = ended.killed || DiskExplains(node, ended) ||
-                         SquatterExplains(node, ended) ||
-                         SecondExplains(node, ended) ||
-                         (is_master && ReignExplains(node, ended)) ||
-                         // A story has told it to stop: none does by itself.
-                         ended.code == io::kExitOk;
+  const bool explained =
+      ended.killed || DiskExplains(node, ended) ||
+      SquatterExplains(node, ended) || SecondExplains(node, ended) ||
+      (is_master && ReignExplains(node, ended)) || node.MayExit(ended) ||
+      // A story has told it to stop: none does by itself.
+      ended.code == io::kExitOk;
   if (is_master) {
     MissMasterFor(io::Duration::zero());
     checks_.Ended(node, ended);
@@ -548,6 +560,10 @@ std::string Cluster::Testimony() {
                                          : "not subscribed",
                     " as ", node->id(), ", ", node->Waiting(),
                     " tasks wait for an offer\n");
+  }
+  for (Node* node : added_list_) {
+    absl::StrAppend(&said, node->name(), ": ",
+                    node->running() ? node->Describe() : "does not run", "\n");
   }
   return said;
 }

@@ -95,6 +95,11 @@ void ClusterChecks::Watch(FrameworkNode& framework) {
   };
 }
 
+void ClusterChecks::WatchAdded(Node& node) {
+  added_.push_back(&node);
+  task_truth_.AllowOtherFrameworks();
+}
+
 void ClusterChecks::OnWord(FrameworkNode& framework,
                            const FrameworkNode::Word& word) {
   if (!word.uuid.empty()) {
@@ -142,6 +147,9 @@ void ClusterChecks::CheckMoved(std::vector<Watched>& watched,
 void ClusterChecks::AfterEvent() {
   CheckMoved(masters_, &moved_masters_);
   CheckMoved(agents_, &moved_agents_);
+  for (Node* node : added_) {
+    if (node->HasMoved() && !world_.failure()) node->Check();
+  }
   if (world_.now() < next_sample_ || world_.failure()) return;
   next_sample_ = world_.now() + SampleInterval();
   SampleQueues();
@@ -359,7 +367,10 @@ void ClusterChecks::SampleQueues() {
 
 std::string ClusterChecks::Unsettled(MasterNode& leader) {
   std::string unsettled =
-      absl::StrCat(task_truth_.Unsettled(), update_delivery_.Unheard());
+      absl::StrCat(task_truth_.Unsettled(),
+                   update_delivery_.Unheard([this](const std::string& id) {
+                     return task_truth_.Judges(id);
+                   }));
   const master::Cluster& cluster = leader.role()->cluster();
   for (const WatchedAgent& watched : agents_) {
     AgentNode* node = watched.node;
@@ -374,6 +385,11 @@ std::string ClusterChecks::Unsettled(MasterNode& leader) {
                                     BooksOf(cluster, *known),
                                     BooksOf(agent->id(), agent->total(),
                                             agent->workload())));
+  }
+  for (Node* node : added_) {
+    const std::string pending = node->Unsettled();
+    if (pending.empty()) continue;
+    absl::StrAppend(&unsettled, node->name(), ": ", pending, "; ");
   }
   return unsettled;
 }

@@ -46,6 +46,8 @@ class ClusterChecks {
   void Watch(MasterNode& master);
   void Watch(AgentNode& agent);
   void Watch(FrameworkNode& framework);
+  // A node that brings its own checkers; see Node::Check.
+  void WatchAdded(Node& node);
 
   void AfterEvent();
   // A master's program is over.
@@ -141,6 +143,7 @@ class ClusterChecks {
   std::vector<size_t> moved_masters_;
   std::vector<size_t> moved_agents_;
   std::vector<FrameworkNode*> frameworks_;
+  std::vector<Node*> added_;
   std::map<std::string, std::string> agent_names_;  // By id.
   std::set<std::string> removed_frameworks_;
   std::set<std::string> noted_gone_;

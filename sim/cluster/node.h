@@ -72,6 +72,20 @@ class Node : public Host {
   // program died just then. Whoever restarts the program stops it.
   bool second_runs() const { return second_ != nullptr && second_->alive(); }
 
+  // The cluster's hooks for kinds of nodes that it does not know.
+  //
+  // Whether the program may end in this way by itself. The cluster already
+  // accepts a kill, exit code 0, and an exit after an injected disk error; any
+  // other exit fails the run.
+  virtual bool MayExit(const Process::Ended&) { return false; }
+  // Runs this node's checkers. Called after each event in which its program
+  // ran; a violation is reported with World::Fail.
+  virtual void Check() {}
+  // What Cluster::AwaitSettled still has to wait for; empty if nothing.
+  virtual std::string Unsettled() { return ""; }
+  // One line about the running program, for the report of a stuck run.
+  virtual std::string Describe() { return "runs"; }
+
   // Told of each end of the program.
   std::function<void(Node& node, const Process::Ended& ended)> on_ended;
 

@@ -71,6 +71,7 @@ void TaskTruth::Watch(Host& host) {
 void TaskTruth::Started(const std::string& container_id,
                         const std::string& framework_id,
                         const std::string& task_id, const std::string& host) {
+  if (!Judges(framework_id)) return;
   Task& task = tasks_[framework_id][task_id];
   task.name = task_id;
   task.host = host;
@@ -110,6 +111,7 @@ void TaskTruth::Ended(const std::string& container_id,
 
 void TaskTruth::Asked(const std::string& framework_id,
                       const std::string& task_id) {
+  reporting_.insert(framework_id);
   Task& task = tasks_[framework_id][task_id];
   if (task.asked++ == 0) task.first_asked = world_.now();
   task.told.clear();

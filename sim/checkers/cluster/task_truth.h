@@ -71,6 +71,13 @@ class TaskTruth {
   // or their agent is gone, in words; empty for none.
   std::string Unsettled() const;
 
+  // From now on a framework that has never called Asked is not judged: it is
+  // not a test framework, and has checkers of its own.
+  void AllowOtherFrameworks() { allows_others_ = true; }
+  bool Judges(const std::string& framework_id) const {
+    return !allows_others_ || reporting_.count(framework_id) > 0;
+  }
+
  private:
   struct Task {
     int asked = 0;
@@ -89,6 +96,8 @@ class TaskTruth {
   bool IsForgotten(const Task& task) const;
 
   World& world_;
+  bool allows_others_ = false;
+  std::set<std::string> reporting_;  // The frameworks that called Asked.
   // By framework and task id.
   std::map<std::string, std::map<std::string, Task>> tasks_;
   std::map<std::string, Task*> running_;  // by container

@@ -86,10 +86,12 @@ void UpdateDelivery::FrameworkRemoved(const std::string& framework_id) {
   for (auto& [agent, frameworks] : streams_) Excuse(&frameworks[framework_id]);
 }
 
-std::string UpdateDelivery::Unheard() const {
+std::string UpdateDelivery::Unheard(
+    const std::function<bool(const std::string&)>& judged) const {
   std::string unheard;
   for (const auto& [agent, frameworks] : streams_) {
     for (const auto& [framework_id, streams] : frameworks) {
+      if (judged && !judged(framework_id)) continue;
       for (const auto& [task_id, stream] : streams) {
         if (stream.excused) continue;
         // What is not durable may have been lost with everything after it.

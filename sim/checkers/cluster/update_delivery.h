@@ -13,6 +13,7 @@
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_UPDATE_DELIVERY_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_UPDATE_DELIVERY_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -47,7 +48,9 @@ class UpdateDelivery {
   void FrameworkRemoved(const std::string& framework_id);
 
   // What was durable and has not been heard, in words; empty for nothing.
-  std::string Unheard() const;
+  // With `judged`, only the frameworks for whose id it returns true count.
+  std::string Unheard(
+      const std::function<bool(const std::string&)>& judged = nullptr) const;
   uint64_t taken() const { return taken_; }
   uint64_t heard() const { return heard_; }
 
