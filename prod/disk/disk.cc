@@ -175,8 +175,8 @@ UniqueFd OpenPartByPart(const std::string& path, int flags) {
   size_t begin = 1;
   while (fd && begin <= path.size()) {
     const size_t end = std::min(path.find('/', begin), path.size());
-    std::string part = path.substr(begin, end - begin);
-    if (part.empty()) part = ".";
+    const std::string part =
+        end == begin ? std::string(".") : path.substr(begin, end - begin);
     const int how = end == path.size() ? flags : O_PATH | O_DIRECTORY;
     fd = UniqueFd(openat(fd.get(), part.c_str(), how | O_NOFOLLOW | O_CLOEXEC));
     begin = end + 1;
