@@ -1,7 +1,7 @@
 #!/bin/bash
 # The checks of `./dev lint`, and `./dev fmt`. Run from the repository's root.
 #
-# usage: lint.sh [format|build|shell|tidy|clang-tidy]...   (all by default)
+# usage: lint.sh [format|build|shell|python|tidy|clang-tidy]...   (all by default)
 #        lint.sh fix
 set -euo pipefail
 
@@ -20,6 +20,8 @@ ours() {
 cpp() { ours '*.cc' '*.h'; }
 build_files() { ours WORKSPACE '*BUILD.bazel' '*.bzl'; }
 scripts() { ours dev .ci/run '*.sh'; }
+# The Python files that predate the checks are exempt.
+python_files() { ours '*.py' | grep -vxFf .ci/lint/python_exempt.txt || true; }
 
 # Prints the path of buildifier, after fetching it if it is not there yet.
 # Fails when it cannot be fetched: without a network, say.
@@ -67,19 +69,31 @@ check_build() {
 }
 
 check_shell() { scripts | xargs -r shellcheck; }
+
+# Debian's interpreter: another python3 on the PATH may lack these modules.
+check_python() {
+  local status=0
+  python_files | xargs -r /usr/bin/python3 -m flake8 --max-line-length=80 ||
+    status=1
+  python_files | sed '/_test\.py$/d' |
+    xargs -r /usr/bin/python3 -m mypy --config-file=.ci/lint/mypy.ini \
+      --cache-dir=.cache/mypy --strict || status=1
+  return "$status"
+}
+
 check_tidy() { .ci/lint/tidy.py; }
 check_clang_tidy() { .ci/lint/clang_tidy.py; }
 
 main() {
   local name bad=() names=("$@")
-  [ $# -gt 0 ] || names=(format build shell tidy clang-tidy)
+  [ $# -gt 0 ] || names=(format build shell python tidy clang-tidy)
   for name in "${names[@]}"; do
     case $name in
       fix)
         fix
         return
         ;;
-      format | build | shell | tidy | clang-tidy) ;;
+      format | build | shell | python | tidy | clang-tidy) ;;
       *)
         echo "lint: no check named $name" >&2
         exit 2

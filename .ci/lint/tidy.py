@@ -219,6 +219,18 @@ def check_layers(path, text, lines):
                 folder_of(path), match.group(1))
 
 
+def check_former_paths(text, lines):
+    """Former paths are generated for outside programs, and not in the tree."""
+    for match in _INCLUDE.finditer(text):
+        name = match.group(1)
+        source_name = re.sub(r"\.pb\.h$", ".proto", name)
+        if (folder_of(name) in _UNSEEN and name.endswith(".h") and
+                not pathlib.Path(source_name).exists()):
+            yield lines.of(match.start(1)), "former-path", (
+                "%s is not in the tree: include the header by its current "
+                "path" % name)
+
+
 def check_include_guard(path, text, lines):
     if not path.endswith(".h"):
         return
@@ -356,8 +368,12 @@ def our_files():
 
 def header_of(path):
     header = pathlib.Path(re.sub(r"(_test)?\.cc$", ".h", path))
-    if header.suffix == ".h" and str(header) != path and header.exists():
-        return header.read_text(encoding="utf-8")
+    if header.suffix != ".h" or str(header) == path:
+        return ""
+    # A public header lies one directory above its implementation.
+    for candidate in (header, header.parent.parent / header.name):
+        if candidate.exists():
+            return candidate.read_text(encoding="utf-8")
     return ""
 
 
@@ -375,6 +391,8 @@ def main(argv):
             findings.append((path, *finding))
         if path.endswith((".cc", ".h")):
             functions += long_functions(path, text)
+            findings += [(path, *finding) for finding in
+                         check_former_paths(text, source.Lines(text))]
     if update:
         BASELINE.write_text(updated_baseline(functions, baseline),
                             encoding="utf-8")
