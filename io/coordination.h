@@ -10,11 +10,13 @@
 #ifndef QUORATE_IO_COORDINATION_H_
 #define QUORATE_IO_COORDINATION_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -68,6 +70,25 @@ class CoordinationSession {
     // Without: open.
   };
 
+  // One step of Multi.
+  struct Operation {
+    enum class Kind {
+      kCreate,  // A persistent node, with the ACL that Create would give it.
+      kSet,
+      kDelete,
+      kCheck,  // Changes nothing; the node must exist at `version`.
+    };
+    Kind kind = Kind::kCheck;
+    std::string path = {};
+    std::string data = {};  // For kCreate and kSet.
+    int32_t version = -1;   // -1 matches any version. Ignored by kCreate.
+  };
+  // Limits the sum of the operations' paths and data, counting
+  // kOperationOverhead for each. ZooKeeper drops the connection of a client
+  // whose request exceeds about a megabyte.
+  static constexpr size_t kMaxMultiBytes = 1'000'000;
+  static constexpr size_t kOperationOverhead = 100;
+
   virtual ~CoordinationSession() = default;
 
   // The path that was created (with the counter). The parent must exist.
@@ -84,6 +105,26 @@ class CoordinationSession {
                    int32_t version, OnStatus done) = 0;
   virtual void Delete(const std::string& path, int32_t version,
                       OnStatus done) = 0;
+
+  // Applies all operations atomically, in order, or none of them. Each sees the
+  // effects of those before it. The error is that of the first one that fails;
+  // InvalidArgument also for an empty list or above kMaxMultiBytes.
+  // Implementations that predate this method answer Unimplemented at once.
+  virtual void Multi(const std::vector<Operation>& /*operations*/,
+                     OnStatus done) {
+    std::exchange(done, nullptr)(
+        absl::UnimplementedError("multi-operations are not supported"));
+  }
+
+  // The session timeout that the servers granted, which may differ from the
+  // requested one. Known from the first OnConnected on.
+  virtual std::optional<Duration> negotiated_timeout() const {
+    return std::nullopt;
+  }
+
+ protected:
+  // InvalidArgument if Multi must refuse `operations` without sending them.
+  static absl::Status CheckMulti(const std::vector<Operation>& operations);
 };
 
 class Coordination {

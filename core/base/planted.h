@@ -122,6 +122,22 @@ enum class Bug {
   kHeadroomGranted,
   // What is held back for a role is held back from it, too.
   kHeadroomForNobody,
+  // Marathon. A change is acknowledged before it is durable.
+  kMarathonAckBeforeDurable,
+  // Tasks that belong to no instance are left running.
+  kMarathonOrphansKept,
+  // An upgrade kills old instances regardless of minimumHealthCapacity.
+  kMarathonIgnoresMinimumHealth,
+  // An upgrade launches new instances regardless of maximumOverCapacity.
+  kMarathonIgnoresOverCapacity,
+  // Placement ignores constraints.
+  kMarathonIgnoresConstraints,
+  // A new leader does not resume the stored deployments.
+  kMarathonDeploymentNotResumed,
+  // The framework store. Writes to ZooKeeper are not fenced.
+  kStoreUnfenced,
+  // The journal is truncated at the end of a snapshot, not at its beginning.
+  kStoreTruncatesSnapshot,
 };
 
 // Whether `bug` is planted in this process.
