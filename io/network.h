@@ -21,6 +21,7 @@
 #include <memory>
 #include <string>
 #include <tuple>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -30,7 +31,8 @@
 namespace quorate::io {
 
 // An IPv4 address in dotted form and a TCP port. Names are resolved before
-// they come here (by the program's main, or by the coordination client).
+// they come here (by the program's main, by Network::Resolve, or by the
+// coordination client).
 struct Endpoint {
   std::string ip;
   uint16_t port = 0;
@@ -121,6 +123,8 @@ class Network {
   using OnAccepted = std::function<void(std::unique_ptr<Connection>)>;
   using OnConnected =
       std::function<void(absl::StatusOr<std::unique_ptr<Connection>>)>;
+  using OnResolved =
+      std::function<void(const absl::StatusOr<std::vector<std::string>>& ips)>;
 
   virtual ~Network() = default;
 
@@ -133,6 +137,14 @@ class Network {
   // DeadlineExceeded after `timeout`.
   [[nodiscard]] virtual std::unique_ptr<Connector> Connect(
       const Endpoint& to, Duration timeout, OnConnected on_connected) = 0;
+
+  // Looks up the IPv4 addresses of a host name. Calls back once, with at least
+  // one address or with NotFound; destroying the result cancels that. A network
+  // without a name service returns null and never calls back.
+  [[nodiscard]] virtual std::unique_ptr<Connector> Resolve(
+      const std::string& /*host*/, const OnResolved& /*on_resolved*/) {
+    return nullptr;
+  }
 };
 
 }  // namespace quorate::io

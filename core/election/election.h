@@ -38,6 +38,9 @@ struct MasterLocation {
   std::vector<io::Endpoint> masters;
   // Of links to them.
   wire::Versions protocol;
+  // All masters, if any was given by name. `masters` then holds those that
+  // resolved at the start, and a detector keeps the addresses up to date.
+  std::vector<NamedMaster> names;
 };
 
 // Watches while it lives.

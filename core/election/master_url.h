@@ -33,6 +33,14 @@ struct HostAndPort {
 
   friend bool operator==(const HostAndPort&, const HostAndPort&) = default;
 };
+
+// A master as it was given, with the address that its host last resolved to.
+struct NamedMaster {
+  std::string host;
+  uint16_t port = 0;
+  std::string ip;  // Empty if unknown; equal to `host` if that is an address.
+};
+
 // --masters of a master: "host1:port1,host2:port2", each once.
 absl::StatusOr<std::vector<HostAndPort>> ParseMasters(absl::string_view text);
 

@@ -115,6 +115,8 @@ struct LogOptions {
 
   // Outlives the node; may be null.
   LogObserver* observer = nullptr;
+  // Holds `directory` and outlives the node; null: the environment's disk.
+  io::Disk* disk = nullptr;
 };
 
 // And at most half of a segment of the journal.

@@ -83,6 +83,15 @@ struct MasterOptions {
   // What the log sets aside on disk, as in log::LogOptions; 0: its default.
   uint64_t log_segment_bytes = 0;
   uint64_t log_reserve_bytes = 0;
+
+  // As election::MasterLocation::names, for `masters`.
+  std::vector<election::NamedMaster> master_names;
+  // A file of host names, one on each line, which is read again periodically.
+  // Only those agents are offered. Empty: all agents are.
+  std::string whitelist;
+  // --registry=in_memory: the disk, empty at the start, that holds a log with
+  // this master as its only member. Outlives the master; null otherwise.
+  io::Disk* in_memory_disk = nullptr;
 };
 
 }  // namespace quorate::master

@@ -156,4 +156,12 @@ absl::StatusOr<std::vector<Range>> Coalesce(std::vector<Range> ranges) {
   return Joined(ranges);
 }
 
+absl::StatusOr<std::vector<Range>> MergeRanges(std::vector<Range> ranges) {
+  for (const Range& range : ranges) {
+    if (range.first > range.second) return Coalesce({range});
+  }
+  std::sort(ranges.begin(), ranges.end());
+  return Joined(ranges);
+}
+
 }  // namespace quorate

@@ -53,6 +53,9 @@ absl::StatusOr<std::vector<Range>> ParseRanges(absl::string_view text);
 // is backwards or overlaps another.
 absl::StatusOr<std::vector<Range>> Coalesce(std::vector<Range> ranges);
 
+// As Coalesce, but ranges may overlap.
+absl::StatusOr<std::vector<Range>> MergeRanges(std::vector<Range> ranges);
+
 }  // namespace quorate
 
 #endif  // QUORATE_CORE_RESOURCES_AMOUNT_H_

@@ -29,8 +29,22 @@ class ProcessNetwork final : public io::Network {
   std::unique_ptr<io::Connector> Connect(const io::Endpoint& to,
                                          io::Duration timeout,
                                          OnConnected on_connected) override;
+  std::unique_ptr<io::Connector> Resolve(const std::string& host,
+                                         const OnResolved& done) override {
+    auto lookup = std::make_unique<Lookup>();
+    lookup->answer = process_.clock().RunAfter(
+        network_.options().latency, [this, host, done] {
+          const std::string ip = network_.names_[host];
+          if (ip.empty()) return done(absl::NotFoundError(host));
+          done(std::vector<std::string>{ip});
+        });
+    return lookup;
+  }
 
  private:
+  struct Lookup final : io::Connector {
+    io::Timer answer;
+  };
   class Bound;
   class Attempt;
 

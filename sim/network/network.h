@@ -71,6 +71,11 @@ class Network {
   // By ip.
   const std::map<std::string, Host*>& hosts() const { return hosts_; }
 
+  // The name service of io::Network::Resolve. An empty `ip` deletes the record.
+  void SetName(const std::string& name, const std::string& ip) {
+    names_[name] = ip;
+  }
+
   // Nothing goes from `from` to `to`.
   void Cut(const std::string& from, const std::string& to);
   // The same again and again, each for 50 ms to 10 s.
@@ -149,7 +154,8 @@ class Network {
   NetworkOptions options_;
   std::unique_ptr<io::Random> random_;
   std::map<std::string, Host*> hosts_;
-  int cuts_ = 0;  // Links that are cut.
+  std::map<std::string, std::string> names_;  // Host name to ip.
+  int cuts_ = 0;                              // Links that are cut.
   std::deque<Link> links_;
   // By where they lead from and to, in their own words.
   std::unordered_map<Ends, Link*, HashOfEnds> links_by_ends_;

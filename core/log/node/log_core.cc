@@ -24,6 +24,7 @@ Storage::Options StorageOptions(const LogOptions& options,
   storage.boot_nonce = boot_nonce;
   storage.segment_bytes = options.segment_bytes;
   storage.reserve_bytes = options.reserve_bytes;
+  storage.disk = options.disk;
   return storage;
 }
 

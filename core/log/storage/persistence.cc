@@ -52,7 +52,8 @@ void Persistence::Open(OnOpened done) {
   auto opened = std::make_shared<Opened>();
   journal_->Run(
       [this, opened] {
-        auto storage = Storage::Open(environment_.disk(), options_);
+        io::Disk& disk = options_.disk ? *options_.disk : environment_.disk();
+        auto storage = Storage::Open(disk, options_);
         opened->status = storage.status();
         if (!storage.ok()) return;
         storage_ = *std::move(storage);

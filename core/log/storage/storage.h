@@ -43,6 +43,7 @@ class Storage {
     // For tools: a directory that is not there is not created, and the
     // incarnation is not counted up.
     bool inspect = false;
+    io::Disk* disk = nullptr;  // For Persistence; as in LogOptions.
   };
 
   // Counts the incarnation up, durably.
