@@ -1,55 +1,17 @@
 #include "core/flags/flags.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/flags/flag_table.h"
+#include "core/flags/settings.h"
 
 namespace quorate::flags {
 namespace {
 
 constexpr absl::string_view kFilePrefix = "file://";
-constexpr size_t kMaxFileBytes = 1 << 20;
-
-// The edits (insert, remove, replace a letter) from one word to the other.
-size_t EditDistance(absl::string_view a, absl::string_view b) {
-  std::vector<size_t> row(b.size() + 1);  // From a prefix of a to each of b.
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({replaced, row[j] + 1, row[j - 1] + 1});
-    }
-  }
-  return row[b.size()];
-}
-
-absl::StatusOr<std::string> Resolve(const std::string& text,
-                                    const Sources& sources) {
-  if (sources.read_file == nullptr || !absl::StartsWith(text, kFilePrefix)) {
-    return text;
-  }
-  const std::string path = text.substr(kFilePrefix.size());
-  absl::StatusOr<std::string> content = sources.read_file(path);
-  if (!content.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("cannot read ", path, ": ", content.status().message()));
-  }
-  if (content->size() > kMaxFileBytes) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, " is larger than ", kMaxFileBytes, " bytes"));
-  }
-  while (absl::EndsWith(*content, "\n")) content->pop_back();
-  return content;
-}
 
 // A mistake of the operator, blamed on what they wrote.
 absl::Status Blame(absl::string_view origin, const absl::Status& status) {
@@ -57,119 +19,241 @@ absl::Status Blame(absl::string_view origin, const absl::Status& status) {
       absl::StrCat(origin, ": ", status.message()));
 }
 
+absl::StatusOr<std::string> AbsolutePath(absl::string_view path,
+                                         absl::string_view base) {
+  if (absl::StrContains(path, '\n')) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("expected one path, not several lines: '", path, "'"));
+  }
+  if (path.empty() || base.empty() || path.front() == '/') {
+    return std::string(path);
+  }
+  // Unexpanded shell syntax must not become the name of a directory.
+  if (absl::StrContains("~$\"'`#", path.front())) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "'", path, "' begins with ", path.substr(0, 1),
+        ", which only a shell interprets; write the absolute path"));
+  }
+  while (absl::ConsumePrefix(&path, "./")) continue;
+  if (path.empty() || path == ".") return std::string(base);
+  return absl::StrCat(absl::StripSuffix(base, "/"), "/", path);
+}
+
+// The text that the flag's parser gets for what the operator wrote.
+absl::StatusOr<std::string> ValueOf(const Flag& flag, const std::string& given,
+                                    const Sources& sources) {
+  absl::StatusOr<std::string> text = given;
+  absl::string_view file = Trim(given);
+  if (absl::ConsumePrefix(&file, kFilePrefix)) {
+    if (flag.form == Flag::Form::kFileName) {
+      text = std::string(file);
+    } else if (sources.read_file != nullptr) {
+      text = ReadValueFile(std::string(file), sources);
+    }
+  }
+  if (!text.ok() || flag.form == Flag::Form::kVerbatim) return text;
+  text = CleanValue(*text);
+  if (!text.ok()) return text;
+  if (flag.is_boolean && text->empty()) return std::string("true");
+  if (flag.form == Flag::Form::kText) return text;
+  return AbsolutePath(*text, sources.working_directory);
+}
+
+bool IsHarmless(const Unsupported& flag, absl::string_view text) {
+  std::string value(Trim(text));
+  if (value.empty() && !flag.is_boolean) return true;
+  bool enabled = true;
+  if (flag.is_boolean && (value.empty() || ParseValue(value, &enabled).ok())) {
+    value = ValueToText(enabled);
+  }
+  return std::count(flag.harmless.begin(), flag.harmless.end(), value) > 0;
+}
+
+// Messages do not quote the value: it may be a secret.
+absl::Status JudgeUnsupported(const Unsupported& flag, const Setting& setting,
+                              std::vector<std::string>* warnings) {
+  if (flag.action == Unsupported::kOtherProgram &&
+      setting.source != Setting::Source::kVariable) {
+    return Blame(setting.origin, absl::InvalidArgumentError(flag.reason));
+  }
+  if (IsHarmless(flag, setting.text)) return absl::OkStatus();
+  if (flag.action == Unsupported::kRefuse) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        setting.origin,
+        " asks for something that is not in this release: ", flag.reason));
+  }
+  warnings->push_back(
+      absl::StrCat(setting.origin, " is ignored: ", flag.reason));
+  return absl::OkStatus();
+}
+
+absl::Status JudgeVariables(const std::vector<Unsupported>& unsupported,
+                            const FlagTable& table,
+                            std::map<std::string, std::string> environment,
+                            std::vector<std::string>* warnings) {
+  for (const Flag* flag : table.Implemented()) {
+    environment.erase(flag->fallback_variable);
+  }
+  for (const auto& [variable, text] : environment) {
+    for (const Unsupported& entry : unsupported) {
+      absl::string_view name = entry.name;
+      if (absl::ConsumeSuffix(&name, "*")
+              ? !absl::StartsWithIgnoreCase(variable, name)
+              : !absl::EqualsIgnoreCase(variable, name)) {
+        continue;
+      }
+      const absl::Status judged = JudgeUnsupported(
+          entry, {text, variable, Setting::Source::kVariable}, warnings);
+      if (!judged.ok()) return judged;
+      break;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Adds the settings of a source with lower precedence. An operator sees the
+// command line, but easily overlooks that one file overrides another file or a
+// variable, so that gives a warning.
+void AddBelow(const Settings& lower, Settings* settings,
+              std::vector<std::string>* warnings) {
+  for (const auto& [name, setting] : lower) {
+    const auto [entry, is_new] = settings->try_emplace(name, setting);
+    const Setting& winner = entry->second;
+    if (is_new || winner.source == Setting::Source::kArgument ||
+        Trim(winner.text) == Trim(setting.text)) {
+      continue;
+    }
+    warnings->push_back(absl::StrCat(
+        setting.origin, " is ignored: ", winner.origin, " takes precedence"));
+  }
+}
+
+Settings ReadFallbacks(const FlagTable& table,
+                       const std::map<std::string, std::string>& environment) {
+  Settings settings;
+  for (const Flag* flag : table.Implemented()) {
+    const auto found = environment.find(flag->fallback_variable);
+    if (found == environment.end() || Trim(found->second).empty()) continue;
+    settings[flag->name] = {found->second, found->first,
+                            Setting::Source::kVariable};
+  }
+  return settings;
+}
+
+std::string DescribeOrigin(const Setting& setting) {
+  const absl::string_view text = Trim(setting.text);
+  return absl::StrCat(
+      setting.source == Setting::Source::kArgument ? "command line"
+                                                   : setting.origin,
+      absl::StartsWith(text, kFilePrefix) ? absl::StrCat(", ", text) : "");
+}
+
 }  // namespace
 
-FlagSet::FlagSet(Program program) : program_(std::move(program)) {
-  Add(&help_, "help", "Prints this text and exits.");
-  Add(&version_, "version", "Prints the version and exits.");
+FlagSet::FlagSet(Program program)
+    : program_(std::move(program)),
+      table_(std::make_unique<FlagTable>(program_.name)),
+      settings_(std::make_unique<Settings>()) {
+  // Container images often set MESOS_VERSION to a release number.
+  Add(&help_, "help", "Prints this text and exits.").CommandLineOnly();
+  Add(&version_, "version", "Prints the version and exits.").CommandLineOnly();
 }
+
+FlagSet::~FlagSet() = default;
 
 Flag* FlagSet::AddFlag(std::string name, std::string help) {
-  auto& flag = flags_[name];
-  CHECK(flag == nullptr) << "flag " << name << " is added twice";
-  flag = std::make_unique<Flag>();
-  flag->name = std::move(name);
+  Flag* flag = table_->Add(std::move(name));
   flag->help = std::move(help);
-  return flag.get();
+  return flag;
 }
 
-Flag* FlagSet::Find(absl::string_view name) {
-  for (const auto& [key, flag] : flags_) {
-    if (key == name) return flag.get();
-    for (const std::string& alias : flag->aliases) {
-      if (alias == name) return flag.get();
-    }
+void FlagSet::AddConfigFlags() {
+  reads_config_dir_ = true;
+  Add(&config_dir_, "config_dir",
+      "Directories with one file for each flag, separated by colons. The "
+      "file's name is the flag and its content the value; ?name and ?no-name "
+      "set a boolean. An element may also be one such file, and with a "
+      "leading '-' it need not exist. Later elements override earlier ones. "
+      "The files override the environment, but not the command line.")
+      .ValueName("PATH[:PATH...]");
+  Add(&check_config_, "check_config",
+      "Checks the configuration, prints each value with its origin, and exits "
+      "with 0 or 1 without starting.")
+      .CommandLineOnly();
+}
+
+void FlagSet::AddUnsupported(Unsupported flag) {
+  unsupported_.push_back(std::move(flag));
+}
+
+void FlagSet::AddUnsupportedVariable(Unsupported variable) {
+  unsupported_variables_.push_back(std::move(variable));
+}
+
+absl::Status FlagSet::Gather(const Sources& sources) {
+  auto arguments = ReadArguments(*table_, sources.arguments, &warnings_);
+  if (!arguments.ok()) return arguments.status();
+  const auto variables = ReadVariables(*table_, program_.environment_prefix,
+                                       sources.environment, &warnings_);
+  if (!variables.ok()) return variables.status();
+  *settings_ = *std::move(arguments);
+
+  const Settings& giver =
+      settings_->contains("config_dir") ? *settings_ : *variables;
+  std::vector<std::string> paths;
+  if (reads_config_dir_ && giver.contains("config_dir")) {
+    paths = SplitList(giver.at("config_dir").text, ":,");
   }
-  return nullptr;
-}
-
-absl::Status FlagSet::UnknownFlag(absl::string_view name) const {
-  const std::string* nearest = nullptr;
-  size_t best = std::max<size_t>(3, name.size() / 2);
-  for (const auto& [key, flag] : flags_) {
-    const size_t distance = EditDistance(name, key);
-    if (distance < best) {
-      best = distance;
-      nearest = &key;
-    }
+  for (auto path = paths.rbegin(); path != paths.rend(); ++path) {
+    const auto files =
+        ReadConfigPath(*table_, *path, sources, &warnings_, &skipped_files_);
+    if (!files.ok()) return files.status();
+    AddBelow(*files, settings_.get(), &warnings_);
   }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "unknown flag --", name,
-      nearest != nullptr
-          ? absl::StrCat("; did you mean --", *nearest, "?")
-          : absl::StrCat("; ", program_.name, " --help lists the flags")));
+  AddBelow(*variables, settings_.get(), &warnings_);
+  AddBelow(ReadFallbacks(*table_, sources.environment), settings_.get(),
+           &warnings_);
+  return JudgeVariables(unsupported_variables_, *table_, sources.environment,
+                        &warnings_);
 }
 
-absl::StatusOr<FlagSet::GivenByName> FlagSet::FromArguments(
-    const Sources& sources) {
-  GivenByName given;
-  for (const std::string& argument : sources.arguments) {
-    absl::string_view name = argument;
-    if (!absl::ConsumePrefix(&name, "--") || name.empty()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("unexpected argument '", argument,
-                       "': flags are written --name=value"));
-    }
-    std::optional<std::string> text;
-    if (const size_t equals = name.find('='); equals != name.npos) {
-      text = std::string(name.substr(equals + 1));
-      name = name.substr(0, equals);
-    }
-    Flag* flag = Find(name);
-    if (flag == nullptr && absl::ConsumePrefix(&name, "no-")) {
-      flag = Find(name);
-      if (flag == nullptr) return UnknownFlag(name);
-      if (!flag->is_boolean || text) {
-        return absl::InvalidArgumentError(absl::StrCat(
-            argument, ": --no- is for boolean flags, without a value"));
+absl::Status FlagSet::ApplyAll(const Sources& sources) {
+  for (const auto& [name, setting] : *settings_) {
+    const Flag& flag = *table_->Find(name);
+    if (flag.unsupported) {
+      Setting resolved = setting;
+      // The file matters only if its content may be a harmless value.
+      if (!flag.unsupported->harmless.empty()) {
+        const auto text = ValueOf(flag, setting.text, sources);
+        if (!text.ok()) return Blame(setting.origin, text.status());
+        resolved.text = *text;
       }
-      text = "false";
+      const absl::Status judged =
+          JudgeUnsupported(*flag.unsupported, resolved, &warnings_);
+      if (!judged.ok()) return judged;
+      continue;
     }
-    if (flag == nullptr) return UnknownFlag(name);
-    if (!text && flag->is_boolean) text = "true";
-    const std::string origin = absl::StrCat("--", name);
-    if (!text) {
+    const auto text = ValueOf(flag, setting.text, sources);
+    const absl::Status parsed = text.ok() ? flag.parse(*text) : text.status();
+    if (!parsed.ok()) return Blame(setting.origin, parsed);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FlagSet::CheckAll() const {
+  for (const Flag* flag : table_->Implemented()) {
+    const std::string origin = OriginOf(flag->name);
+    if (flag->required && origin.empty()) {
       return absl::InvalidArgumentError(absl::StrCat(
-          origin, " needs a value: ", origin, "=", flag->value_name));
+          "--", flag->name, "=", flag->value_name, " is required"));
     }
-    if (flag->name != name) {
-      warnings_.push_back(
-          absl::StrCat(origin, " is deprecated: use --", flag->name));
-    }
-    if (!given.try_emplace(flag->name, Given{*text, origin}).second) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("--", flag->name, " is given more than once"));
-    }
+    if (flag->check == nullptr) continue;
+    const absl::Status status = flag->check();
+    if (status.ok()) continue;
+    return Blame(origin.empty() ? absl::StrCat("--", flag->name) : origin,
+                 status);
   }
-  return given;
-}
-
-absl::StatusOr<FlagSet::GivenByName> FlagSet::FromEnvironment(
-    const Sources& sources) {
-  GivenByName given;
-  for (const auto& [name, flag] : flags_) {
-    std::vector<std::string> names = {name};
-    names.insert(names.end(), flag->aliases.begin(), flag->aliases.end());
-    for (const std::string& alias : names) {
-      const std::string variable = absl::StrCat(program_.environment_prefix,
-                                                absl::AsciiStrToUpper(alias));
-      const auto found = sources.environment.find(variable);
-      if (found == sources.environment.end()) continue;
-      const auto [other, is_first] =
-          given.try_emplace(name, Given{found->second, variable});
-      if (!is_first) {
-        return absl::InvalidArgumentError(
-            absl::StrCat(other->second.origin, " and ", variable,
-                         " are the same flag: set only one"));
-      }
-      if (alias != name) {
-        warnings_.push_back(absl::StrCat(variable, " is deprecated: use ",
-                                         program_.environment_prefix,
-                                         absl::AsciiStrToUpper(name)));
-      }
-    }
-  }
-  return given;
+  return absl::OkStatus();
 }
 
 absl::Status FlagSet::Load(const Sources& sources) {
@@ -179,41 +263,57 @@ absl::Status FlagSet::Load(const Sources& sources) {
   }
   if (help_ || version_) return absl::OkStatus();
 
-  absl::StatusOr<GivenByName> given = FromArguments(sources);
-  if (!given.ok()) return given.status();
-  absl::StatusOr<GivenByName> environment = FromEnvironment(sources);
-  if (!environment.ok()) return environment.status();
-  given->insert(environment->begin(), environment->end());
+  for (const Unsupported& entry : unsupported_) {
+    if (table_->Find(entry.name) != nullptr) continue;
+    Flag* flag = table_->Add(entry.name);
+    flag->value_name = "VALUE";
+    flag->is_boolean = entry.is_boolean;
+    flag->unsupported = entry;
+  }
+  absl::Status status = Gather(sources);
+  if (status.ok()) status = ApplyAll(sources);
+  if (status.ok()) status = CheckAll();
+  for (std::string& warning : warnings_) warning = Printable(warning);
+  if (status.ok()) return status;
+  return absl::InvalidArgumentError(Printable(status.message()));
+}
 
-  for (const auto& [name, source] : *given) {
-    const absl::StatusOr<std::string> text = Resolve(source.text, sources);
-    if (!text.ok()) return Blame(source.origin, text.status());
-    const absl::Status status = Find(name)->parse(*text);
-    if (!status.ok()) return Blame(source.origin, status);
-  }
-  for (const auto& [name, flag] : flags_) {
-    const auto source = given->find(name);
-    if (flag->required && source == given->end()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("--", name, "=", flag->value_name, " is required"));
-    }
-    if (flag->check == nullptr) continue;
-    const absl::Status status = flag->check();
-    if (status.ok()) continue;
-    return Blame(source != given->end() ? source->second.origin
-                                        : absl::StrCat("--", name),
-                 status);
-  }
-  return absl::OkStatus();
+std::string FlagSet::OriginOf(const std::string& name) const {
+  const auto setting = settings_->find(name);
+  return setting == settings_->end() ? "" : setting->second.origin;
+}
+
+bool FlagSet::Implements(absl::string_view name) const {
+  const Flag* flag = table_->Find(name);
+  return flag != nullptr && !flag->unsupported;
 }
 
 std::map<std::string, std::string> FlagSet::Effective() const {
   std::map<std::string, std::string> texts;
-  for (const auto& [name, flag] : flags_) {
-    std::optional<std::string> text = flag->to_text();
-    if (text) texts[name] = *std::move(text);
+  for (const Flag* flag : table_->Implemented()) {
+    const std::optional<std::string> text = flag->to_text();
+    if (!text) continue;
+    texts[flag->name] =
+        flag->redact != nullptr && !text->empty() ? flag->redact(*text) : *text;
   }
   return texts;
+}
+
+std::string FlagSet::Report() const {
+  std::string report;
+  for (const auto& [name, text] : Effective()) {
+    if (name == "help" || name == "version" || name == "check_config") continue;
+    const auto setting = settings_->find(name);
+    const std::string origin = setting == settings_->end()
+                                   ? "default"
+                                   : DescribeOrigin(setting->second);
+    absl::StrAppend(&report, "--", name, "=", Printable(text), "  (",
+                    Printable(origin), ")\n");
+  }
+  for (const std::string& path : skipped_files_) {
+    absl::StrAppend(&report, "skipped ", Printable(path), "\n");
+  }
+  return report;
 }
 
 }  // namespace quorate::flags

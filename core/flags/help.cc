@@ -1,6 +1,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/flags/flag_table.h"
 #include "core/flags/flags.h"
 
 namespace quorate::flags {
@@ -42,7 +43,8 @@ void AppendProse(absl::string_view text, size_t indent, std::string& out) {
 }
 
 void AppendFlag(const Flag& flag, std::string& out) {
-  const bool asks_for_text = flag.name == "help" || flag.name == "version";
+  const bool asks_for_text = flag.name == "help" || flag.name == "version" ||
+                             flag.name == "check_config";
   out.append(kIndent, ' ');
   absl::StrAppend(&out, flag.is_boolean && !asks_for_text ? "--[no-]" : "--",
                   flag.name);
@@ -73,14 +75,15 @@ std::string FlagSet::HelpText() const {
 
   absl::StrAppend(&out, "\nFLAGS\n");
   bool first = true;
-  for (const auto& [name, flag] : flags_) {
+  const std::vector<const Flag*> flags = table_->Implemented();
+  for (const Flag* flag : flags) {
     if (!first) out += '\n';
     first = false;
     AppendFlag(*flag, out);
   }
 
   if (program_.environment_prefix.empty()) return out;
-  const std::string& name = flags_.begin()->first;
+  const std::string& name = flags.front()->name;
   absl::StrAppend(&out, "\nENVIRONMENT AND FILES\n");
   AppendProse(
       absl::StrCat("Each flag may also be given as a variable, for instance ",

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <limits>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
@@ -91,10 +92,11 @@ absl::Status ParseValue(absl::string_view text, std::string* value) {
 }
 
 absl::Status ParseValue(absl::string_view text, bool* value) {
-  if (text != "true" && text != "1" && text != "false" && text != "0") {
+  const bool is_true = text == "1" || absl::EqualsIgnoreCase(text, "true");
+  if (!is_true && text != "0" && !absl::EqualsIgnoreCase(text, "false")) {
     return Expected("true or false", text);
   }
-  *value = text == "true" || text == "1";
+  *value = is_true;
   return absl::OkStatus();
 }
 
