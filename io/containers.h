@@ -1,12 +1,13 @@
 // Processes that the agent and the executor run for others.
 //
 // A container outlives the process that launched it: an agent that restarts
-// finds its containers by List and waits for them again. In production process
-// groups, in the simulator scripted processes.
+// finds its containers by List and waits for them again. In production they
+// are cgroups or process trees, in the simulator scripted processes.
 
 #ifndef QUORATE_IO_CONTAINERS_H_
 #define QUORATE_IO_CONTAINERS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -17,8 +18,22 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 
 namespace quorate::io {
+
+// Defined in io/isolation.h.
+struct ContainerLimits;
+struct ContainerUsage;
+struct Isolation;
+struct IsolationSupport;
+
+class StdioProvider;
+
+inline constexpr size_t kMaxContainerIdBytes = 242;
+
+// Whether `id` has the form that ContainerSpec::id requires.
+bool IsContainerId(absl::string_view id);
 
 struct ContainerSpec {
   // Unique on this machine for ever; [A-Za-z0-9._-], at most 242 characters.
@@ -27,7 +42,7 @@ struct ContainerSpec {
   std::vector<std::string> arguments;  // Including argv[0].
   std::map<std::string, std::string> environment;  // Whole; nothing inherited.
   std::string directory;  // Working directory; must exist.
-  // Appended to; created when missing. Standard input is empty.
+  // Appended to; created when missing.
   std::string stdout_path;
   std::string stderr_path;
   // Empty: as this process. Otherwise `directory` is given to that user.
@@ -35,17 +50,28 @@ struct ContainerSpec {
   // Part of the container that this process itself runs in: it ends at the
   // latest when that one does, whoever ends it. An executor's tasks are.
   bool nested = false;
+  // If not empty, the id of a running container of this process. The new
+  // container counts against that one's limits and ends when it does.
+  std::string parent;
+  // Opened with the caller's rights. Empty: the standard input is empty.
+  std::string stdin_path;
+  std::shared_ptr<const Isolation> isolation;  // Null: none.
 };
 
 struct ContainerInfo {
   std::string id;
   int64_t pid = 0;
+  std::string parent;  // As in ContainerSpec.
 };
 
 // How a container ended. `wait_status` is the raw wait(2) status, absent when
 // it was lost (the container ended while nobody who could reap it was alive).
 struct ContainerExit {
   std::optional<int> wait_status;
+  // The kernel killed one of its processes for lack of memory, which ends the
+  // whole container. The peak is then set as well, if the kernel records it.
+  bool out_of_memory = false;
+  uint64_t memory_peak_bytes = 0;
 };
 
 class Containers {
@@ -54,6 +80,7 @@ class Containers {
   using OnExited = std::function<void(const ContainerExit&)>;
   using OnListed =
       std::function<void(absl::StatusOr<std::vector<ContainerInfo>>)>;
+  using OnMeasured = std::function<void(absl::StatusOr<uint64_t>)>;
 
   // Destroying leaves the containers running and drops callbacks.
   virtual ~Containers() = default;
@@ -64,6 +91,8 @@ class Containers {
 
   // Calls back once, when the container has ended; at once if it has ended
   // already or is unknown (without a status). One waiter per container.
+  // The exit of a container with a parent stays available, also to a restarted
+  // process, until Destroy is called after its end or the parent ends.
   virtual void Wait(const std::string& id, OnExited done) = 0;
 
   // To every process of the container. NotFound when it is not running.
@@ -75,6 +104,28 @@ class Containers {
   // All containers that are running under this root, sorted by id: the truth
   // after a restart.
   virtual void List(OnListed done) = 0;
+
+  // Sends SIGTERM to every process. The end of the first process then no longer
+  // kills the others: the container lasts until all have ended, or until
+  // Destroy. NotFound when it is not running.
+  virtual absl::Status Terminate(const std::string& id);
+
+  // What Launch and Update can enforce. They refuse anything else.
+  virtual IsolationSupport Support();
+
+  // Replaces the limits, except that the hard memory limit is never lowered.
+  // NotFound when the container is not running.
+  virtual absl::Status Update(const std::string& id,
+                              const ContainerLimits& limits);
+
+  // NotFound when the container is not running.
+  virtual absl::StatusOr<ContainerUsage> Usage(const std::string& id);
+
+  // The bytes that the files below `path` occupy on its file system.
+  virtual void MeasureDirectory(const std::string& path, OnMeasured done);
+
+  // Pipes and terminals for Isolation::stdio. Null if there are none.
+  virtual StdioProvider* stdio() { return nullptr; }
 };
 
 }  // namespace quorate::io

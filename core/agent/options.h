@@ -4,8 +4,11 @@
 #define QUORATE_CORE_AGENT_OPTIONS_H_
 
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "core/agent/containerizer/isolation_options.h"
 #include "core/election/election.h"
 #include "core/wire/link.h"
 #include "io/environment.h"
@@ -57,6 +60,15 @@ struct AgentOptions {
 
   // Outlives the agent; may be null.
   UpdateObserver* update_observer = nullptr;
+
+  IsolationOptions isolation;
+  // What prepares containers: the fetcher, images, networks and so on. A task
+  // that needs a step which is not here fails.
+  std::vector<LaunchStepFactory> launch_steps;
+  // Added to the environment of every executor, at the lowest precedence.
+  std::optional<std::map<std::string, std::string>>
+      executor_environment_variables;
+  bool additive_reconfiguration = false;  // --reconfiguration_policy
 };
 
 }  // namespace quorate::agent

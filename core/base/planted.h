@@ -138,6 +138,12 @@ enum class Bug {
   kStoreUnfenced,
   // The journal is truncated at the end of a snapshot, not at its beginning.
   kStoreTruncatesSnapshot,
+  // Containers. A restarted agent leaves orphaned containers running.
+  kOrphanedContainersKept,
+  // The launch steps are not undone after a failed launch.
+  kFailedLaunchNotUndone,
+  // A restarted agent does not let the launch steps release what they hold.
+  kLaunchStepsNotRecovered,
 };
 
 // Whether `bug` is planted in this process.

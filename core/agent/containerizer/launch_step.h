@@ -1,0 +1,129 @@
+// The steps that prepare a container before its process starts.
+//
+// The containerizer (containerizer.h) runs the steps in the order of Stage,
+// starts the process, and cleans up in reverse order after the container has
+// ended or a step has failed.
+
+#ifndef QUORATE_CORE_AGENT_CONTAINERIZER_LAUNCH_STEP_H_
+#define QUORATE_CORE_AGENT_CONTAINERIZER_LAUNCH_STEP_H_
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/api/mesos.pb.h"
+#include "io/containers.h"
+#include "io/isolation.h"
+
+namespace quorate::agent {
+
+// What a framework or an operator asks of one container.
+struct ContainerConfig {
+  enum class Kind {
+    kBuiltInExecutor,  // Stays on the host's file system and network.
+    kCustomExecutor,
+    kNested,  // A task of a pod, or a command task with a ContainerInfo.
+    kDebug,   // A check or `mesos exec`, inside its parent's namespaces.
+  };
+
+  Kind kind = Kind::kCustomExecutor;
+  // A nested container's id is "<parent's id>.<ContainerID.value>".
+  std::string id;
+  std::string sandbox;  // On the host. Created before the first step.
+  std::string user;     // Empty: the agent's own.
+  mesos::v1::CommandInfo command;
+  mesos::v1::ContainerInfo container;  // Without a type if there is none.
+  // Variables from the agent. Those of `command` take precedence.
+  std::map<std::string, std::string> environment;
+  std::vector<mesos::v1::Resource> resources;
+  std::map<std::string, double> limits;  // "cpus", "mem"; may be infinite.
+  // For kDebug: the command is a program of the host, such as a TCP probe, and
+  // joins only the parent's network namespace.
+  bool network_only = false;
+};
+
+// A container on its way through the steps, and afterwards until its cleanup.
+struct Launch {
+  ContainerConfig config;
+  // Null for an executor. The parent outlives its children.
+  const Launch* parent = nullptr;
+  // What will be started. Both are derived from `config` before the first step,
+  // and steps edit them. After an agent restart they are derived again, without
+  // the steps' edits, which LaunchStep::Recover may restore.
+  io::ContainerSpec spec;
+  io::Isolation isolation;
+  // Reported in status updates and by GET_CONTAINERS. The network step adds
+  // the addresses.
+  mesos::v1::ContainerStatus status;
+};
+
+// Requests that only a step can fulfil. A container that uses a feature which
+// no step provides is refused.
+enum class Feature {
+  kUris,
+  kImage,       // ContainerInfo.mesos.image
+  kDockerType,  // ContainerInfo.type == DOCKER
+  kVolumes,
+  kNetworks,  // A NetworkInfo with a name, an address or port mappings.
+  kSeccompProfile,
+  kSecrets,  // Environment variables of type SECRET.
+  kTerminal,
+};
+
+class LaunchStep {
+ public:
+  enum class Stage {
+    kSecrets,
+    kFetch,
+    kImage,
+    kVolumes,
+    kNetwork,
+    kStdio,
+    kRuntime,  // Last, so that it sees the final spec and isolation.
+  };
+  using Done = std::function<void(absl::Status)>;
+
+  // Destroying a step drops its callbacks.
+  virtual ~LaunchStep() = default;
+
+  virtual Stage stage() const = 0;
+  virtual std::set<Feature> features() const { return {}; }
+
+  // Refuses a request that can never succeed on this agent. Has no effects.
+  // The message reaches the framework.
+  virtual absl::Status Check(const ContainerConfig&) const {
+    return absl::OkStatus();
+  }
+
+  // Called for every container. Calls `done` exactly once, and may do so before
+  // it returns. `launch` stays valid until Cleanup has called back.
+  virtual void Prepare(Launch& launch, Done done) = 0;
+
+  // The container was destroyed while Prepare was pending. The step should
+  // call that `done` soon, with any status.
+  virtual void Cancel(const Launch&) {}
+
+  // The process has started, or a restarted agent has found it running.
+  virtual void OnStarted(const Launch&) {}
+
+  // Called once if Prepare was called, even if it failed, and for recovered
+  // containers. No process of the container or of its children is left. An
+  // error is logged; the next Recover has to remove what remains.
+  virtual void Cleanup(const Launch&, Done done) { done(absl::OkStatus()); }
+
+  // Called once at start, before any Prepare, in reverse order of Stage. `live`
+  // are the containers that survived, parents first; all other containers have
+  // been destroyed. The step releases whatever it holds for any other id: the
+  // previous agent may have crashed at any point. An error is logged.
+  virtual void Recover(const std::vector<Launch*>& /*live*/, Done done) {
+    done(absl::OkStatus());
+  }
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_CONTAINERIZER_LAUNCH_STEP_H_
