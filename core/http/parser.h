@@ -104,6 +104,9 @@ class Parser {
   // The next response answers a HEAD request.
   void ExpectNoBody() { expect_no_body_ = true; }
 
+  // After kHead: this and all later bodies may have any length.
+  void LiftBodyLimit() { limits_.max_body_bytes = UINT64_MAX; }
+
   // With kHead.
   const Head& head() const { return head_; }
   Head TakeHead() { return std::move(head_); }
@@ -149,7 +152,7 @@ class Parser {
   Event ReadTrailers(absl::string_view* input);
 
   const Kind kind_;
-  const ParserLimits limits_;
+  ParserLimits limits_;
   State state_ = State::kHead;
   bool expect_no_body_ = false;
   LineScanner scanner_;

@@ -59,6 +59,12 @@ void Server::Adopt(std::unique_ptr<io::Connection> connection,
   session->Start(first_bytes);
 }
 
+void Server::StreamBodies(std::function<bool(const Request&)> wanted,
+                          StreamingHandler handler) {
+  state_->wants_streamed_body = std::move(wanted);
+  state_->streaming_handler = std::move(handler);
+}
+
 size_t Server::connections() const { return state_->sessions.size(); }
 
 }  // namespace quorate::http

@@ -112,6 +112,28 @@ class Responder {
 
 using Handler = std::function<void(Request, Responder)>;
 
+// The body of a request that is handled while it still arrives. It has no limit
+// of size or time. No callback runs after the request is answered or this
+// object is destroyed; a callback may do either.
+class RequestBody {
+ public:
+  struct Callbacks {
+    std::function<void(absl::string_view bytes)> on_data;
+    // The last callback: OK when the body ended properly.
+    std::function<void(const absl::Status&)> on_end;
+  };
+
+  virtual ~RequestBody() = default;
+
+  // Call this before the handler returns: earlier bytes are dropped.
+  virtual void Read(Callbacks callbacks) = 0;
+  // Back-pressure. Bytes that have already arrived are still delivered.
+  virtual void SetPaused(bool paused) = 0;
+};
+
+using StreamingHandler =
+    std::function<void(Request, std::unique_ptr<RequestBody>, Responder)>;
+
 struct ServerState;
 
 class Server {
@@ -124,6 +146,11 @@ class Server {
   // run from inside. Drops it when there are max_connections already.
   void Adopt(std::unique_ptr<io::Connection> connection,
              absl::string_view first_bytes);
+
+  // Requests for which `wanted` returns true go to `handler` as soon as their
+  // headers have arrived. The connection is closed after the response.
+  void StreamBodies(std::function<bool(const Request&)> wanted,
+                    StreamingHandler handler);
 
   size_t connections() const;
 

@@ -62,6 +62,23 @@ std::shared_ptr<Exchange> NewExchange(Session* session, const Head& head) {
   return exchange;
 }
 
+class ExchangeBody final : public RequestBody {
+ public:
+  explicit ExchangeBody(std::shared_ptr<Exchange> exchange)
+      : exchange_(std::move(exchange)) {}
+  ~ExchangeBody() override { exchange_->body = {}; }
+
+  void Read(Callbacks callbacks) override {
+    exchange_->body = std::move(callbacks);
+  }
+  void SetPaused(bool paused) override {
+    if (exchange_->session != nullptr) exchange_->session->PauseBody(paused);
+  }
+
+ private:
+  const std::shared_ptr<Exchange> exchange_;
+};
+
 }  // namespace
 
 Session::Session(std::shared_ptr<ServerState> state, uint64_t id,
@@ -82,6 +99,7 @@ void Session::Stop() {
   timer_.Cancel();
   read_timer_.Cancel();
   incoming_ = nullptr;
+  streamed_ = nullptr;
   for (const std::shared_ptr<Exchange>& exchange : exchanges_) {
     exchange->session = nullptr;
     exchange->on_closed = nullptr;
@@ -166,9 +184,11 @@ void Session::OnEvent(Parser::Event event) {
       return OnHead(parser_.TakeHead());
     case Parser::Event::kBody:
       continue_due_ = false;
+      if (streamed_ != nullptr) return OnStreamedBody(parser_.body());
       request_.body.append(parser_.body().data(), parser_.body().size());
       return;
     case Parser::Event::kEnd:
+      if (streamed_ != nullptr) return EndStreamedBody(absl::OkStatus());
       return OnRequest();
     case Parser::Event::kError:
       return Fail(parser_.error_status(), parser_.error());
@@ -230,9 +250,46 @@ void Session::OnHead(Head head) {
   if (!target.ok()) return Fail(400, target.status().message());
   request_.path = std::move(target->path);
   request_.query = std::move(target->query);
+  ContinueIfDue();
+  if (!is_gzip_ && state_->wants_streamed_body != nullptr &&
+      state_->wants_streamed_body(request_)) {
+    return StartStreamedBody();
+  }
   request_.body.reserve(
       std::min<uint64_t>(head.content_length, kMaxReservedBytes));
-  ContinueIfDue();
+}
+
+void Session::StartStreamedBody() {
+  parser_.LiftBodyLimit();
+  request_.peer = connection_->peer();
+  streamed_ = std::exchange(incoming_, nullptr);
+  streamed_->keep_alive = false;
+  exchanges_.push_back(streamed_);
+  state_->streaming_handler(std::move(request_),
+                            std::make_unique<ExchangeBody>(streamed_),
+                            NewResponder(streamed_, state_));
+}
+
+void Session::OnStreamedBody(absl::string_view bytes) {
+  if (streamed_->state != Exchange::State::kWaiting) return;
+  // A copy: the callback may destroy the original.
+  const auto on_data = streamed_->body.on_data;
+  if (on_data) on_data(bytes);
+}
+
+void Session::EndStreamedBody(const absl::Status& status) {
+  ignore_input_ = true;
+  const std::shared_ptr<Exchange> exchange = std::exchange(streamed_, nullptr);
+  const RequestBody::Callbacks body = std::exchange(exchange->body, {});
+  if (body.on_end && exchange->state == Exchange::State::kWaiting) {
+    body.on_end(status);
+  }
+}
+
+void Session::PauseBody(bool paused) {
+  if (connection_ == nullptr || closing_ || body_paused_ == paused) return;
+  body_paused_ = paused;
+  paused ? connection_->PauseReading() : connection_->ResumeReading();
 }
 
 void Session::OnRequest() {
@@ -256,6 +313,9 @@ void Session::OnRequest() {
 }
 
 void Session::Fail(int status, absl::string_view error) {
+  if (streamed_ != nullptr) {
+    return EndStreamedBody(absl::InvalidArgumentError(error));
+  }
   ignore_input_ = true;
   continue_due_ = false;
   incoming_ = nullptr;
@@ -277,6 +337,7 @@ void Session::ContinueIfDue() {
 
 void Session::CloseGently() {
   if (closing_) return;
+  PauseBody(false);
   closing_ = true;
   ignore_input_ = true;
   std::string().swap(unread_);
@@ -298,6 +359,9 @@ void Session::Finish() {
   state_->sessions.erase(id_);
   const auto exchanges = std::exchange(exchanges_, {});
   for (const auto& exchange : exchanges) exchange->session = nullptr;
+  if (streamed_ != nullptr) {
+    EndStreamedBody(absl::UnavailableError("the connection broke"));
+  }
   for (const auto& exchange : exchanges) {
     if (state_->stopped) return;
     exchange->on_writable = nullptr;
@@ -308,7 +372,7 @@ void Session::Finish() {
 
 Session::Phase Session::CurrentPhase() const {
   if (closing_) return Phase::kLinger;
-  if (!ignore_input_ && !paused_) {
+  if (!ignore_input_ && !paused_ && streamed_ == nullptr) {
     if (parser_.in_head()) return Phase::kHead;
     if (!parser_.between_messages() && !continue_due_) return Phase::kBody;
   }

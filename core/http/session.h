@@ -31,6 +31,8 @@ struct ServerState {
   std::map<uint64_t, std::shared_ptr<Session>> sessions;
   uint64_t next_id = 0;
   bool stopped = false;  // The server is gone.
+  std::function<bool(const Request&)> wants_streamed_body;
+  StreamingHandler streaming_handler;
 };
 
 // One request and its answer. Shared with the responder or stream, which may
@@ -50,7 +52,8 @@ struct Exchange {
   std::string output;            // While other exchanges are in front.
   std::function<void()> on_closed;
   std::function<void()> on_writable;
-  io::Timer writable;  // Calls it.
+  io::Timer writable;           // Calls it.
+  RequestBody::Callbacks body;  // Of a request whose body is streamed.
 };
 
 class Session final : public io::Connection::Listener,
@@ -71,6 +74,7 @@ class Session final : public io::Connection::Listener,
   void CloseStream(Exchange& exchange);
   void AbortStream(Exchange& exchange);
   size_t QueuedBytes(const Exchange& exchange) const;
+  void PauseBody(bool paused);
 
   void OnData(absl::string_view bytes) override;
   void OnEnd() override;
@@ -91,6 +95,9 @@ class Session final : public io::Connection::Listener,
   void OnInputEnd();
   void OnHead(Head head);
   void OnRequest();
+  void StartStreamedBody();
+  void OnStreamedBody(absl::string_view bytes);
+  void EndStreamedBody(const absl::Status& status);
   void Fail(int status, absl::string_view error);
   void ContinueIfDue();
 
@@ -126,6 +133,8 @@ class Session final : public io::Connection::Listener,
   std::shared_ptr<Exchange> incoming_;
   bool continue_due_ = false;  // Its sender waits for 100 Continue.
   bool is_gzip_ = false;
+  std::shared_ptr<Exchange> streamed_;  // Its body is being streamed.
+  bool body_paused_ = false;
 
   std::string unread_;  // Input that waits for room, when paused.
   bool paused_ = false;
