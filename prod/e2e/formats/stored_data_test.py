@@ -1,0 +1,112 @@
+"""Data that earlier releases stored opens whole in this one."""
+
+import json
+import pathlib
+import re
+import subprocess
+import tempfile
+import unittest
+
+from prod.e2e.formats.write_fixture import BASE_PORT, ZK_PORT, agent_ids, send
+from prod.e2e.harness.framework import Framework
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true
+from prod.local import cluster as local
+
+
+class Format1Test(unittest.TestCase):
+    """A later format is a subclass with its own fixture."""
+
+    FIXTURE = "format1.tar.xz"
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        subprocess.run(
+            ["tar", "-C", self.folder, "--no-same-owner", "-xf",
+             RUNFILES / "prod/e2e/formats" / self.FIXTURE], check=True)
+        self.stored = json.loads((self.folder / "contents.json").read_text())
+
+    def start_masters(self, folder, masters=3, zookeeper=False):
+        """Returns the cluster, without agents, and its leader's port."""
+        layout = local.Layout(masters=masters, agents=1, zookeeper=zookeeper,
+                              base_port=BASE_PORT, zk_port=ZK_PORT)
+        cluster = local.LocalCluster(folder, None, layout, report=print)
+        cluster.bin = RUNFILES / "prod"
+        self.addCleanup(cluster.down)
+        if zookeeper:
+            cluster.start_zookeeper()
+        for index in range(masters):
+            cluster.start_master(index)
+        return cluster, layout.master_port(cluster.await_leader())
+
+    def expect_registry(self, port):
+        def get(call):
+            return send(port, "POST", "/api/v1", {"type": call})[call.lower()]
+
+        self.assertEqual(
+            [a["id"]["value"] for a in get("GET_AGENTS")["recovered_agents"]],
+            [self.stored["agent"]])
+        frameworks = get("GET_FRAMEWORKS")["frameworks"]
+        self.assertEqual(
+            [(f["framework_info"]["id"]["value"], f["framework_info"]["name"])
+             for f in frameworks],
+            [(self.stored["framework"], "kept")])
+        self.assertEqual(
+            {w["role"]: w["weight"]
+             for w in get("GET_WEIGHTS")["weight_infos"]},
+            self.stored["weights"])
+        self.assertEqual(get("GET_QUOTA")["status"]["configs"],
+                         [self.stored["quota"]])
+        removed = Framework([(HOST, port)], "removed")
+        removed.id = self.stored["removed_framework"]
+        with self.assertRaisesRegex(AssertionError, "has been removed"):
+            removed.subscribe(timeout=0.5)
+
+    def subscribe(self, port):
+        framework = Framework([(HOST, port)], "kept", failover_timeout=1e8)
+        framework.id = self.stored["framework"]
+        framework.subscribe()
+        self.addCleanup(framework.close)
+        return framework
+
+    def expect_gone_agent(self, framework):
+        framework.call({"type": "RECONCILE", "reconcile": {"tasks": [{
+            "task_id": {"value": "elsewhere"},
+            "agent_id": {"value": self.stored["gone_agent"]}}]}})
+        framework.await_state("elsewhere", "TASK_GONE_BY_OPERATOR")
+
+    def test_masters_zookeeper_and_agent(self):
+        cluster, port = self.start_masters(self.folder, zookeeper=True)
+        self.expect_registry(port)
+        framework = self.subscribe(port)
+        self.expect_gone_agent(framework)
+
+        # An upgrade restarts the agent without a reboot of its machine.
+        boot_id = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text()
+        (self.folder / "agent1/work/meta/boot_id").write_text(boot_id.strip())
+        cluster.start_agent(0)
+        await_true("the agent registers", lambda: agent_ids(port))
+        self.assertEqual(list(agent_ids(port).values()),
+                         [self.stored["agent"]])
+        # The unacknowledged update is delivered. The running task's process
+        # is gone, and the agent reports that.
+        framework.await_state("finished", "TASK_FINISHED")
+        await_true("the end of the running task is reported",
+                   lambda: {"TASK_GONE", "TASK_FAILED", "TASK_LOST"}
+                   & set(framework.states("running")))
+
+    def test_backup(self):
+        restored = self.folder / "restored"
+        restore = [RUNFILES / "prod/mesos-log", "restore",
+                   "--from=%s/backup" % self.folder,
+                   "--path=%s/master1/work/replicated_log" % restored]
+        (restored / "master1/work").mkdir(parents=True)
+        refusal = subprocess.run(restore, capture_output=True, text=True)
+        confirm = re.search(r"--confirm=[\w-]+", refusal.stderr)
+        self.assertIsNotNone(confirm, refusal.stderr)
+        subprocess.run([*restore, confirm.group()], check=True)
+
+        _, port = self.start_masters(restored, masters=1)
+        self.expect_registry(port)
+        self.expect_gone_agent(self.subscribe(port))

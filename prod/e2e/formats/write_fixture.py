@@ -1,0 +1,113 @@
+"""Writes a fixture of stored data with the programs of one release.
+
+    python3 -m prod.e2e.formats.write_fixture BINARIES OUTPUT.tar.xz
+
+The archive holds the work directories of three masters and an agent, the data
+of ZooKeeper, a backup of the log, and contents.json, which lists what a later
+release has to find in them.
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import tarfile
+import tempfile
+import time
+import urllib.request
+from typing import Any
+
+from prod.e2e.harness.framework import Framework
+from prod.e2e.harness.harness import HOST
+from prod.local import cluster as local
+
+# An agent's port is part of its identity, so the test uses the same ports.
+BASE_PORT = 19050
+ZK_PORT = 19081
+WEIGHTS = {"eng": 2.5, "ops": 0.5}
+QUOTA = {
+    "role": "eng",
+    "guarantees": {"cpus": {"value": 0.5}},
+    "limits": {"cpus": {"value": 1.5}, "mem": {"value": 512.0}},
+}
+ARCHIVED = ("master1/work", "master2/work", "master3/work", "agent1/work",
+            "zookeeper/data", "backup", "contents.json")
+
+
+def send(port: int, method: str, path: str, body: object) -> Any:
+    """Sends a JSON request; returns the decoded reply, or None if empty."""
+    request = urllib.request.Request(
+        "http://%s:%d%s" % (HOST, port, path), json.dumps(body).encode(),
+        {"Content-Type": "application/json", "Accept": "application/json"},
+        method=method)
+    with urllib.request.urlopen(request, timeout=30) as reply:
+        return json.loads(reply.read() or "null")
+
+
+def agent_ids(port: int) -> dict[int, str]:
+    """The id of each registered agent, by the agent's port."""
+    agents = local.get_json(port, "/slaves")["slaves"]
+    return {agent["port"]: agent["id"] for agent in agents}
+
+
+def run_tasks(port: int, gate: pathlib.Path) -> str:
+    """Leaves a running task, and one whose last update is unacknowledged."""
+    framework = Framework([(HOST, port)], "kept", failover_timeout=1e8)
+    framework.subscribe()
+    framework.launch("running", "sleep 1000")
+    framework.launch("finished",
+                     "until [ -e %s ]; do sleep 0.1; done" % gate)
+    framework.await_state("running", "TASK_RUNNING")
+    framework.await_state("finished", "TASK_RUNNING")
+    time.sleep(1)  # The acknowledgements reach the agent's disk.
+    framework.close()
+    gate.touch()
+    time.sleep(2)
+    return str(framework.id)
+
+
+def populate(cluster: Any) -> dict[str, object]:
+    """Gives the cluster one of everything that it stores."""
+    layout = cluster.layout
+    port = layout.master_port(cluster.up())
+    ids = agent_ids(port)
+    kept, gone = ids[layout.agent_port(0)], ids[layout.agent_port(1)]
+    send(port, "POST", "/api/v1", {
+        "type": "MARK_AGENT_GONE",
+        "mark_agent_gone": {"agent_id": {"value": gone}}})
+    removed = Framework([(HOST, port)], "removed")
+    removed.subscribe()
+    removed.call({"type": "TEARDOWN"})
+    framework_id = run_tasks(port, cluster.folder / "gate")
+    send(port, "PUT", "/weights",
+         [{"role": role, "weight": value} for role, value in WEIGHTS.items()])
+    send(port, "POST", "/api/v1", {
+        "type": "UPDATE_QUOTA", "update_quota": {"quota_configs": [QUOTA]}})
+    time.sleep(1)  # The followers learn the last entry.
+    return {"agent": kept, "gone_agent": gone, "framework": framework_id,
+            "removed_framework": removed.id, "weights": WEIGHTS,
+            "quota": QUOTA}
+
+
+def main(binaries: str, output: str) -> None:
+    layout = local.Layout(zookeeper=True, base_port=BASE_PORT, zk_port=ZK_PORT)
+    with tempfile.TemporaryDirectory(prefix="fixture") as name:
+        folder = pathlib.Path(name)
+        cluster = local.LocalCluster(folder, binaries, layout)
+        try:
+            contents = populate(cluster)
+        finally:
+            cluster.down()
+        (folder / "contents.json").write_text(json.dumps(contents, indent=2))
+        subprocess.run(
+            [cluster.bin / "mesos-log", "backup", "--to=%s/backup" % folder,
+             "--path=%s/master1/work/replicated_log" % folder], check=True)
+        with tarfile.open(output, "w:xz") as archive:
+            for path in ARCHIVED:
+                archive.add(folder / path, path)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    main(sys.argv[1], sys.argv[2])
