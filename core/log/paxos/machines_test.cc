@@ -32,7 +32,7 @@ TEST_P(Transcripts, AreAsWritten) {
   ASSERT_FALSE(script.empty());
   const std::string outcome = Transcript().Run(script);
   // To see in a diff what a change of the machines does:
-  // QUORATE_REWRITE=1 bazel run //core/log:machines_test
+  // QUORATE_REWRITE=1 bazel run //core/log/paxos:machines_test
   // tidy-allow(environment): how bazel run tells where the sources are
   const char* sources = std::getenv("BUILD_WORKSPACE_DIRECTORY");
   // tidy-allow(environment): how bazel run tells where the sources are
