@@ -41,6 +41,7 @@ system_libraries(
         "gtest_main": "gtest_main",
         "openssl": "openssl",
         "protobuf": "protobuf",
+        "re2": "re2",
         "tcmalloc": "libtcmalloc_minimal",
         "xxhash": "libxxhash",
         "zlib": "zlib",

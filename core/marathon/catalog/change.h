@@ -1,0 +1,61 @@
+// The difference between two states of the catalog. Its size depends only on
+// what changed.
+
+#ifndef QUORATE_CORE_MARATHON_CATALOG_CHANGE_H_
+#define QUORATE_CORE_MARATHON_CATALOG_CHANGE_H_
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/marathon/spec/run_spec.h"
+#include "core/marathon/spec/version.h"
+
+namespace quorate::marathon {
+
+// A group's own fields. Its members are the ids below it in the catalog.
+struct GroupSpec {
+  std::string id;
+  // Canonical ids of apps, pods or groups, which need not exist.
+  std::vector<std::string> dependencies;
+  bool enforce_role = false;
+  // The last change to the group or to anything below it.
+  Version version;
+  bool operator==(const GroupSpec&) const = default;
+};
+
+struct SpecChange {
+  RunSpecPtr before;  // Null if the app or pod is created.
+  RunSpecPtr after;   // Null if it is removed.
+
+  // True if running instances must be replaced. If this is false and both
+  // sides are present, the change only scales.
+  bool Restarts() const {
+    return before && after &&
+           before->last_config_change_at != after->last_config_change_at;
+  }
+};
+
+struct GroupChange {
+  std::optional<GroupSpec> before;
+  std::optional<GroupSpec> after;
+};
+
+struct Change {
+  Version version;
+  // By id. An edit that alters nothing leaves both maps empty. Otherwise
+  // `groups` includes every ancestor of what changed, with its new version.
+  std::map<std::string, SpecChange> specs;
+  std::map<std::string, GroupChange> groups;
+};
+
+// Extends `change` with the `later` change that was made to its result.
+void Append(const Change& later, Change& change);
+
+// `change` with both sides swapped.
+Change Inverse(Change change);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CATALOG_CHANGE_H_

@@ -1,0 +1,93 @@
+#include "core/marathon/catalog/edits.h"
+
+#include <ranges>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/catalog/draft.h"
+
+namespace quorate::marathon {
+namespace {
+
+absl::Status Missing(const std::string& id) {
+  return absl::NotFoundError(absl::StrCat("App '", id, "' does not exist"));
+}
+
+void RemoveCreated(const Change& done, Draft& draft) {
+  for (const auto& [id, entry] : done.specs) {
+    if (!entry.before) draft.RemoveSpec(id);
+  }
+  // Children sort after their parents.
+  for (const auto& [id, entry] : std::views::reverse(done.groups)) {
+    if (!entry.before && draft.view().FindGroup(id) != nullptr &&
+        draft.view().SpecsBelow(id).empty() &&
+        draft.view().GroupsBelow(id).empty()) {
+      draft.RemoveGroup(id);
+    }
+  }
+}
+
+// A group that `done` only gave a new version may have been edited since.
+bool ChangedSettings(const GroupChange& entry) {
+  return !entry.after ||
+         entry.before->dependencies != entry.after->dependencies ||
+         entry.before->enforce_role != entry.after->enforce_role;
+}
+
+}  // namespace
+
+absl::StatusOr<Change> Scale(const Catalog& catalog,
+                             const std::map<std::string, int>& instances,
+                             Version version) {
+  Draft draft(catalog, version);
+  for (const auto& [id, count] : instances) {
+    const RunSpecPtr stored = catalog.FindSpec(id);
+    if (!stored) return Missing(id);
+    RunSpec spec = *stored;
+    spec.instances = count;
+    if (absl::Status status = draft.Restore(std::move(spec)); !status.ok()) {
+      return status;
+    }
+  }
+  return std::move(draft).Finish();
+}
+
+absl::StatusOr<Change> Restart(const Catalog& catalog, const std::string& id,
+                               Version version) {
+  const RunSpecPtr stored = catalog.FindSpec(id);
+  if (!stored) return Missing(id);
+  RunSpec spec = *stored;
+  spec.last_config_change_at = version;
+  Draft draft(catalog, version);
+  if (absl::Status status = draft.Restore(std::move(spec)); !status.ok()) {
+    return status;
+  }
+  return std::move(draft).Finish();
+}
+
+absl::StatusOr<Change> Remove(const Catalog& catalog, const std::string& id,
+                              Version version) {
+  if (!catalog.FindSpec(id)) return Missing(id);
+  Draft draft(catalog, version);
+  draft.RemoveSpec(id);
+  return std::move(draft).Finish();
+}
+
+absl::StatusOr<Change> Revert(const Catalog& catalog, const Change& done,
+                              Version version) {
+  Draft draft(catalog, version);
+  RemoveCreated(done, draft);
+  absl::Status status;
+  for (const auto& [id, entry] : done.groups) {
+    if (entry.before && ChangedSettings(entry) && status.ok()) {
+      status = draft.PutGroup(*entry.before);
+    }
+  }
+  for (const auto& [id, entry] : done.specs) {
+    if (entry.before && status.ok()) status = draft.Restore(*entry.before);
+  }
+  if (!status.ok()) return status;
+  return std::move(draft).Finish();
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,31 @@
+// Reads and normalizes definitions in the API's JSON form.
+//
+// The readers report wrong types, unknown enum names and deprecated fields that
+// contradict each other. They do not validate values. They leave the versions
+// unset, and also the defaults that depend on flags: an absent `role` and an
+// absent network name stay empty.
+
+#ifndef QUORATE_CORE_MARATHON_JSON_READ_H_
+#define QUORATE_CORE_MARATHON_JSON_READ_H_
+
+#include "absl/strings/string_view.h"
+#include "core/marathon/json/field.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::marathon {
+
+struct ReadOptions {
+  // The groups against which a relative id and relative dependencies resolve.
+  absl::string_view id_base = kRootId;
+  absl::string_view dependency_base = kRootId;
+  // False for the stored form, in which an absent `portIndex` stays absent.
+  bool default_port_index = true;
+};
+
+RunSpec ReadApp(const Field& field, const ReadOptions& options = {});
+RunSpec ReadPod(const Field& field, const ReadOptions& options = {});
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_JSON_READ_H_

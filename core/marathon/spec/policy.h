@@ -1,0 +1,40 @@
+// Quorate's extensions to a definition. They are labels, because strict
+// clients reject unknown fields.
+
+#ifndef QUORATE_CORE_MARATHON_SPEC_POLICY_H_
+#define QUORATE_CORE_MARATHON_SPEC_POLICY_H_
+
+#include <optional>
+
+#include "absl/strings/string_view.h"
+#include "core/marathon/spec/problem.h"
+#include "core/marathon/spec/run_spec.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+inline constexpr char kDeployDeadlineLabel[] =
+    "QUORATE_DEPLOY_DEADLINE_SECONDS";
+inline constexpr char kDeployOnFailureLabel[] = "QUORATE_DEPLOY_ON_FAILURE";
+inline constexpr char kMaxFailuresLabel[] = "QUORATE_MAX_FAILURES";
+inline constexpr char kSingleInstanceLabel[] = "MARATHON_SINGLE_INSTANCE_APP";
+
+struct FailurePolicy {
+  enum class OnFailure { kRollback, kStop };
+  // A deployment that has not finished this long after its start has failed.
+  std::optional<io::Duration> deploy_deadline;
+  OnFailure on_failure = OnFailure::kRollback;
+  // The definition is suspended after this many consecutive task failures.
+  std::optional<int> max_failures;
+};
+
+// Reads the labels of a validated definition.
+FailurePolicy FailurePolicyOf(const RunSpec& spec);
+
+// Reports malformed values and misspelled names among the policy labels.
+void ValidatePolicyLabels(const Labels& labels, absl::string_view path,
+                          Problems& problems);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_SPEC_POLICY_H_
