@@ -164,6 +164,11 @@ TEST(JsonReaderTest, RefusesWhatIsNotJson) {
   EXPECT_EQ(ErrorOf("\"\\u0000\""), "ok");
 }
 
+TEST(JsonReaderTest, SkipsALeadingByteOrderMark) {
+  EXPECT_EQ(ErrorOf("\xEF\xBB\xBF{}"), "ok");
+  EXPECT_NE(ErrorOf("{}\xEF\xBB\xBF"), "ok");
+}
+
 TEST(JsonReaderTest, BoundsDepth) {
   const auto nested = [](int depth) {
     return absl::StrCat(Repeat("[", depth), Repeat("]", depth));

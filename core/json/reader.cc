@@ -132,6 +132,8 @@ absl::Status Read(absl::string_view text, Handler& handler) {
   constexpr unsigned kFlags = rapidjson::kParseNumbersAsStringsFlag;
   constexpr unsigned kValidating =
       kFlags | rapidjson::kParseValidateEncodingFlag;
+  // Windows editors begin a file with a byte-order mark (RFC 8259, 8.1).
+  if (text.substr(0, 3) == "\xEF\xBB\xBF") text.remove_prefix(3);
   Events events(handler);
   rapidjson::MemoryStream stream(text.data(), text.size());
   rapidjson::Reader reader;
