@@ -14,6 +14,7 @@
 #include "core/api/mesos.pb.h"
 #include "core/json/writer.h"
 #include "core/resources/amount.h"
+#include "core/resources/resource_codec.h"
 
 namespace quorate {
 namespace {
@@ -31,7 +32,7 @@ absl::Status SetValue(absl::string_view text, Attribute& attribute) {
   double number;
   if (absl::StartsWith(text, "[")) {
     absl::StatusOr<std::vector<Range>> ranges = ParseRanges(text);
-    if (ranges.ok()) ranges = Coalesce(*std::move(ranges));
+    if (ranges.ok()) ranges = MergeRanges(*std::move(ranges));
     if (!ranges.ok()) return ranges.status();
     attribute.set_type(Value::RANGES);
     for (const auto& [begin, end] : *ranges) {
@@ -72,8 +73,7 @@ std::string ValueText(const Attribute& attribute) {
 }  // namespace
 
 absl::Status ParseAttributes(absl::string_view text, Attributes* attributes) {
-  for (absl::string_view item :
-       absl::StrSplit(text, ';', absl::SkipWhitespace())) {
+  for (absl::string_view item : SplitItems(text)) {
     const std::pair<absl::string_view, absl::string_view> parts =
         absl::StrSplit(item, absl::MaxSplits(':', 1));
     const absl::string_view name = absl::StripAsciiWhitespace(parts.first);

@@ -170,7 +170,8 @@ absl::Status ParseOne(absl::string_view text, Resource& resource) {
       return Invalid(
           absl::StrCat("expected ':' after the role in '", text, "'"));
     }
-    resource.set_role(std::string(text.substr(open + 1, close - open - 1)));
+    resource.set_role(std::string(
+        absl::StripAsciiWhitespace(text.substr(open + 1, close - open - 1))));
     absl::Status status = ValidateRole(resource.role());
     if (!status.ok()) return status;
   }
@@ -182,6 +183,24 @@ absl::Status ParseOne(absl::string_view text, Resource& resource) {
 }
 
 }  // namespace
+
+std::vector<absl::string_view> SplitItems(absl::string_view text) {
+  std::vector<absl::string_view> items;
+  size_t begin = 0;
+  bool in_brackets = false;
+  for (size_t i = 0; i <= text.size(); ++i) {
+    const char c = i < text.size() ? text[i] : ';';
+    const absl::string_view item = text.substr(begin, i - begin);
+    if (c == '[' || c == '{') {
+      in_brackets |= absl::EndsWith(absl::StripAsciiWhitespace(item), ":");
+    }
+    if (c == ']' || c == '}' || c == ';') in_brackets = false;
+    if (c != ';' && (c != '\n' || in_brackets)) continue;
+    if (!absl::StripAsciiWhitespace(item).empty()) items.push_back(item);
+    begin = i + 1;
+  }
+  return items;
+}
 
 absl::StatusOr<Amount> AmountOf(const Resource& resource) {
   const int values =
@@ -293,8 +312,7 @@ absl::Status ParseResourceList(
     resources->MergeFrom(list.resources());
     return absl::OkStatus();
   }
-  for (absl::string_view item :
-       absl::StrSplit(text, ';', absl::SkipWhitespace())) {
+  for (absl::string_view item : SplitItems(text)) {
     Resource resource;
     absl::Status status = ParseOne(absl::StripAsciiWhitespace(item), resource);
     if (!status.ok()) return status;

@@ -1,10 +1,11 @@
 // Between v1 Resources and what Resources keeps of them: an identity and an
-// amount. For resources.cc only.
+// amount. For this directory only.
 
 #ifndef QUORATE_CORE_RESOURCES_RESOURCE_CODEC_H_
 #define QUORATE_CORE_RESOURCES_RESOURCE_CODEC_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -36,6 +37,10 @@ bool ToClassicForm(mesos::v1::Resource& identity);
 
 // Completes an identity.
 void SetAmount(const Amount& amount, mesos::v1::Resource& resource);
+
+// Splits "name:value;name:value" at semicolons, and at line ends that are not
+// inside a value in brackets. Blank items are dropped.
+std::vector<absl::string_view> SplitItems(absl::string_view text);
 
 // Appends the resources of a text as Resources::ParseText takes it; a role in
 // parentheses becomes `role`. InvalidArgument for bad syntax.
