@@ -6,6 +6,7 @@
 
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
+#include "core/election/master_names.h"
 #include "core/election/news_detector.h"
 
 namespace quorate::election {
@@ -14,6 +15,8 @@ namespace {
 using mesos::v1::MasterInfo;
 
 constexpr char kLabel[] = "json.info";
+// A detector has no connection to an only master, so it cannot see one fail.
+constexpr io::Duration kOnlyMasterRefresh = std::chrono::seconds(10);
 
 struct Leader {
   int32_t sequence;
@@ -92,6 +95,59 @@ class StaticDetector final : public Detector {
 
  private:
   io::Timer timer_;
+};
+
+// Runs one of the other detectors on the current addresses of named masters.
+class NamedDetector final : public Detector {
+ public:
+  NamedDetector(io::Environment& environment, const MasterLocation& location,
+                std::string cluster_id, OnLeader on_leader)
+      : environment_(environment),
+        location_(location),
+        cluster_id_(std::move(cluster_id)),
+        on_leader_(std::move(on_leader)),
+        names_(environment, location.names, [this] { OnAddresses(); }) {
+    if (names_.Endpoints().empty()) {
+      no_leader_ = environment.clock().RunAfter(
+          io::Duration::zero(), [this] { on_leader_(std::nullopt); });
+    } else {
+      OnAddresses();
+    }
+    if (location.names.size() == 1) RefreshLater();
+  }
+
+ private:
+  void OnAddresses() {
+    no_leader_.Cancel();
+    location_.masters = names_.Endpoints();
+    if (location_.names.size() == 1) {
+      only_ = std::make_unique<StaticDetector>(
+          environment_, location_.masters.front(), on_leader_);
+    } else if (several_ != nullptr) {
+      several_->SetMasters(location_.masters);
+    } else {
+      several_ = std::make_unique<NewsDetector>(environment_, location_,
+                                                cluster_id_, on_leader_,
+                                                [this] { names_.Refresh(); });
+    }
+  }
+
+  void RefreshLater() {
+    refresh_ = environment_.clock().RunAfter(kOnlyMasterRefresh, [this] {
+      names_.Refresh();
+      RefreshLater();
+    });
+  }
+
+  io::Environment& environment_;
+  MasterLocation location_;
+  const std::string cluster_id_;
+  const OnLeader on_leader_;
+  MasterNames names_;
+  std::unique_ptr<StaticDetector> only_;
+  std::unique_ptr<NewsDetector> several_;
+  io::Timer no_leader_;
+  io::Timer refresh_;
 };
 
 class ZooKeeperContender final : public Contender, public Group::Listener {
@@ -207,6 +263,10 @@ std::unique_ptr<Detector> NewDetector(io::Environment& environment,
         environment,
         GroupOptions{*location.zookeeper, location.zk_session_timeout},
         std::move(on_leader));
+  }
+  if (!location.names.empty()) {
+    return std::make_unique<NamedDetector>(
+        environment, location, std::move(cluster_id), std::move(on_leader));
   }
   CHECK(!location.masters.empty());
   if (location.masters.size() == 1) {

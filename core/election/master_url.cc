@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/flags/text.h"
 
 namespace quorate::election {
 namespace {
@@ -18,8 +20,8 @@ constexpr size_t kMaxServers = 64;
 
 absl::Status Bad(absl::string_view text, absl::string_view why) {
   return absl::InvalidArgumentError(
-      absl::StrCat("'", WithoutPassword(text), "' ", why,
-                   "; expected something like ", kExample));
+      flags::Printable(absl::StrCat("'", WithoutPassword(text), "' ", why,
+                                    "; expected something like ", kExample)));
 }
 
 bool ParsePort(absl::string_view text, uint16_t* port) {
@@ -36,10 +38,53 @@ absl::Status CheckPath(absl::string_view url, absl::string_view path) {
     return Bad(url, "has no path: masters of several clusters would meet");
   }
   for (absl::string_view part : absl::StrSplit(path.substr(1), '/')) {
-    if (part.empty() || part == "." || part == "..") {
+    if (part.empty() || part == "." || part == ".." ||
+        part != flags::Trim(part) || part != flags::Printable(part)) {
       return Bad(url, absl::StrCat("has a bad path '", path, "'"));
     }
   }
+  return absl::OkStatus();
+}
+
+// Whether the text can be a host name or an address, perhaps one of IPv6.
+bool IsHost(absl::string_view host) {
+  return !host.empty() && std::all_of(host.begin(), host.end(), [](char c) {
+    return absl::ascii_isalnum(c) || absl::StrContains("-._:[]%", c);
+  });
+}
+
+absl::string_view WithoutTrailingSlashes(absl::string_view path) {
+  while (path.size() > 1 && absl::EndsWith(path, "/")) path.remove_suffix(1);
+  return path;
+}
+
+// `item` is host[:port][/path]; guides print the path after every server, and
+// some repeat the scheme as well.
+absl::Status AddServer(absl::string_view text, absl::string_view item,
+                       ZooKeeperUrl* url) {
+  absl::ConsumePrefix(&item, kScheme);
+  const absl::string_view server = flags::Trim(item.substr(0, item.find('/')));
+  if (const size_t slash = item.find('/'); slash != item.npos) {
+    const absl::string_view path = WithoutTrailingSlashes(item.substr(slash));
+    if (absl::Status status = CheckPath(text, path); !status.ok())
+      return status;
+    if (!url->path.empty() && url->path != path) {
+      return Bad(text, absl::StrCat("has two different paths, '", url->path,
+                                    "' and '", path, "'"));
+    }
+    url->path = std::string(path);
+    if (server.empty()) return absl::OkStatus();  // "host:port,/path"
+  }
+  const auto colon = server.rfind(':');
+  const absl::string_view host = server.substr(0, colon);
+  uint16_t port = 2181;
+  if (!IsHost(host) || (colon != absl::string_view::npos &&
+                        !ParsePort(server.substr(colon + 1), &port))) {
+    // The item may hold a password that is in the wrong place.
+    return Bad(
+        text, absl::StrCat("has a bad server '", WithoutPassword(server), "'"));
+  }
+  url->servers.push_back(absl::StrCat(host, ":", port));
   return absl::OkStatus();
 }
 
@@ -55,7 +100,7 @@ std::string WithoutPassword(absl::string_view url) {
 }
 
 absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
-  absl::string_view rest = text;
+  absl::string_view rest = flags::Trim(text);
   if (!absl::ConsumePrefix(&rest, kScheme)) {
     return Bad(text, "does not begin with zk://");
   }
@@ -64,15 +109,10 @@ absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
   if (slash == absl::string_view::npos) {
     return Bad(text, "has no path: masters of several clusters would meet");
   }
-  absl::string_view path = rest.substr(slash);
-  while (path.size() > 1 && absl::EndsWith(path, "/")) path.remove_suffix(1);
-  if (absl::Status status = CheckPath(text, path); !status.ok()) return status;
-  url.path = std::string(path);
-
-  absl::string_view authority = rest.substr(0, slash);
-  if (const auto at = authority.rfind('@'); at != absl::string_view::npos) {
-    url.credentials = std::string(authority.substr(0, at));
-    authority.remove_prefix(at + 1);
+  if (const auto at = rest.substr(0, slash).rfind('@');
+      at != absl::string_view::npos) {
+    url.credentials = std::string(rest.substr(0, at));
+    rest.remove_prefix(at + 1);
     const auto colon = url.credentials.find(':');
     if (colon == std::string::npos || colon == 0) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -80,15 +120,19 @@ absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
           "zk://user:password@10.0.0.1:2181/mesos"));
     }
   }
-  for (absl::string_view server : absl::StrSplit(authority, ',')) {
-    const auto colon = server.rfind(':');
-    const absl::string_view host = server.substr(0, colon);
-    uint16_t port = 2181;
-    if (host.empty() || (colon != absl::string_view::npos &&
-                         !ParsePort(server.substr(colon + 1), &port))) {
-      return Bad(text, absl::StrCat("has a bad server '", server, "'"));
-    }
-    url.servers.push_back(absl::StrCat(host, ":", port));
+  const std::vector<std::string> items = flags::SplitList(rest, ",");
+  for (const std::string& item : items) {
+    const absl::Status added = AddServer(text, item, &url);
+    if (!added.ok()) return added;
+  }
+  if (url.servers.empty()) return Bad(text, "names no server");
+  // "zk://host/a,b" is either the path "/a,b" or the servers "host" and "b".
+  const absl::string_view last = items.back();
+  if (!absl::StrContains(last, '/') && !absl::StrContains(last, ':')) {
+    return Bad(text, "has a comma after its path");
+  }
+  if (url.path.empty()) {
+    return Bad(text, "has no path: masters of several clusters would meet");
   }
   if (url.servers.size() > kMaxServers) {
     return Bad(text, absl::StrCat("names more than ", kMaxServers, " servers"));
@@ -98,14 +142,18 @@ absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
 
 absl::StatusOr<std::vector<HostAndPort>> ParseMasters(absl::string_view text) {
   std::vector<HostAndPort> masters;
-  for (absl::string_view part : absl::StrSplit(text, ',')) {
+  std::vector<std::string> items = flags::SplitList(text);
+  if (items.empty()) items.emplace_back();
+  for (absl::string_view part : items) {
+    // The `pid` that /state shows.
+    absl::ConsumePrefix(&part, "master@");
     HostAndPort master;
     const auto colon = part.rfind(':');
-    if (colon == absl::string_view::npos || colon == 0 ||
-        absl::StrContains(part, "/") ||
+    if (colon == absl::string_view::npos || !IsHost(part.substr(0, colon)) ||
+        part.find(':') != colon ||
         !ParsePort(part.substr(colon + 1), &master.port)) {
       return absl::InvalidArgumentError(
-          absl::StrCat("'", WithoutPassword(part),
+          absl::StrCat("'", flags::Printable(WithoutPassword(part)),
                        "' is not host:port; expected something like ",
                        "10.0.0.1:5050,10.0.0.2:5050,10.0.0.3:5050"));
     }
@@ -125,7 +173,7 @@ absl::StatusOr<std::vector<HostAndPort>> ParseMasters(absl::string_view text) {
 
 absl::StatusOr<MasterUrl> ParseMasterUrl(absl::string_view text) {
   MasterUrl url;
-  if (absl::StartsWith(text, kScheme)) {
+  if (absl::StartsWith(flags::Trim(text), kScheme)) {
     auto zookeeper = ParseZooKeeperUrl(text);
     if (!zookeeper.ok()) return zookeeper.status();
     url.zookeeper = *std::move(zookeeper);

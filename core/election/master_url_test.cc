@@ -13,11 +13,34 @@ TEST(ZooKeeperUrl, Parts) {
   EXPECT_EQ(url->path, "/a/b");
 }
 
+TEST(ZooKeeperUrl, AcceptsTheFormsThatGuidesPrint) {
+  for (const char* text :
+       {"zk://a:1,b:2/c \r\n", "zk://a:1, b:2/c", "zk://a:1,b:2,/c",
+        "zk://a:1/c,b:2/c", "zk://a:1/c/, b:2/c,", "zk://a:1/c,zk://b:2/c",
+        "zk://a:1/c,b:2", "zk://a:1,\n  b:2/c"}) {
+    auto url = ParseZooKeeperUrl(text);
+    ASSERT_TRUE(url.ok()) << url.status();
+    EXPECT_EQ(url->servers, (std::vector<std::string>{"a:1", "b:2"})) << text;
+    EXPECT_EQ(url->path, "/c") << text;
+  }
+  EXPECT_EQ(ParseZooKeeperUrl("zk://u:p,q@a:1/c,b:2/c")->credentials, "u:p,q");
+}
+
+TEST(MasterUrl, AcceptsBlanksTrailingCommasAndPids) {
+  for (const char* text :
+       {"a:1, b:2", "a:1,b:2,", "a:1\nb:2\n", "master@a:1,master@b:2"}) {
+    auto url = ParseMasterUrl(text);
+    ASSERT_TRUE(url.ok()) << url.status();
+    EXPECT_EQ(url->masters, (std::vector<HostAndPort>{{"a", 1}, {"b", 2}}));
+  }
+}
+
 TEST(ZooKeeperUrl, RefusesWithWords) {
   for (const char* bad :
        {"", "http://h:1/x", "zk://h:2181", "zk://h:2181/", "zk:///mesos",
-        "zk://h:0/m", "zk://h:99999/m", "zk://user@h:1/m", "zk://h:1,/m",
-        "zk://h:1/a//b", "zk://h:1/a/../b"}) {
+        "zk://h:0/m", "zk://h:99999/m", "zk://user@h:1/m", "zk://h:1/a//b",
+        "zk://h:1/a/../b", "zk://h:1/a,i:1/b", "zk://h:1/a,b", "zk://h:1/a\nb",
+        "zk://h:1 i:1/a", "zk://h:1;i:1/a", "zk://,/a"}) {
     auto url = ParseZooKeeperUrl(bad);
     ASSERT_FALSE(url.ok()) << bad;
     EXPECT_NE(url.status().message().find("zk://"), std::string::npos) << bad;
@@ -56,7 +79,7 @@ TEST(MasterUrl, EitherForm) {
 
 TEST(MasterUrl, RefusesWithWords) {
   for (const char* bad : {"", "host", ":5050", "host:port", "http://h:5050",
-                          "a:1,", "a:1,,b:2", "a:0", "a:1,b:70000"}) {
+                          ",", "a:1 b:2", "a:1;b:2", "a:0", "a:1,b:70000"}) {
     auto url = ParseMasterUrl(bad);
     ASSERT_FALSE(url.ok()) << bad;
     EXPECT_NE(url.status().message().find("10.0.0.1:5050"), std::string::npos)

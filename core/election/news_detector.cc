@@ -27,17 +27,28 @@ constexpr io::Duration kMaxStay = std::chrono::seconds(30);
 
 NewsDetector::NewsDetector(io::Environment& environment,
                            const MasterLocation& location,
-                           std::string cluster_id, OnLeader on_leader)
+                           std::string cluster_id, OnLeader on_leader,
+                           std::function<void()> on_failure)
     : environment_(environment),
       location_(location),
       cluster_id_(std::move(cluster_id)),
       on_leader_(std::move(on_leader)),
+      on_failure_(std::move(on_failure)),
       random_(environment.random().Split("detector")),
       asked_(random_->Below(location.masters.size())) {
   Ask();
 }
 
+void NewsDetector::SetMasters(std::vector<io::Endpoint> masters) {
+  next_masters_ = std::move(masters);
+}
+
 void NewsDetector::Ask() {
+  if (!next_masters_.empty()) {
+    location_.masters = std::exchange(next_masters_, {});
+    asked_ %= location_.masters.size();
+    left_.reset();
+  }
   asking_ = true;
   dialer_ = wire::NewDialer(
       environment_.clock(), environment_.network(), location_.masters[asked_],
@@ -64,6 +75,7 @@ void NewsDetector::WaitFor(io::Duration patience, const char* what) {
 
 void NewsDetector::AskNext(const std::string& why) {
   VLOG(1) << why << "; asking the next one who leads";
+  if (on_failure_ != nullptr) on_failure_();
   asked_ = (asked_ + 1) % location_.masters.size();
   asking_ = tells_ = leaving_ = false;
   leave_.Cancel();

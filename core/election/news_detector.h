@@ -7,10 +7,12 @@
 #define QUORATE_CORE_ELECTION_NEWS_DETECTOR_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/election/election.h"
 #include "core/wire/link.h"
@@ -22,8 +24,13 @@ class LeaderNews;
 
 class NewsDetector final : public Detector, public wire::Dialer::Listener {
  public:
+  // `on_failure`, if given, runs whenever a master was asked in vain.
   NewsDetector(io::Environment& environment, const MasterLocation& location,
-               std::string cluster_id, OnLeader on_leader);
+               std::string cluster_id, OnLeader on_leader,
+               std::function<void()> on_failure = nullptr);
+
+  // Replaces the masters, from the next connection on. Not empty.
+  void SetMasters(std::vector<io::Endpoint> masters);
 
  private:
   void OnUp(const wire::Handshake& peer) override;
@@ -38,9 +45,11 @@ class NewsDetector final : public Detector, public wire::Dialer::Listener {
   void OnNews(const LeaderNews& news);
 
   io::Environment& environment_;
-  const MasterLocation location_;
+  MasterLocation location_;
+  std::vector<io::Endpoint> next_masters_;  // Empty: no change is pending.
   const std::string cluster_id_;
   const OnLeader on_leader_;
+  const std::function<void()> on_failure_;
   const std::unique_ptr<io::Random> random_;
 
   size_t asked_;  // of location_.masters
