@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/flags/flags.h"
 #include "prod/options/common.h"
@@ -14,8 +15,16 @@ namespace quorate::prod {
 
 // Loads the flags from the command line, the environment and files. Shows
 // --help and --version and ends with 0; ends with 1 and a message that says
-// what to do for flags that cannot be used.
+// what to do for flags that cannot be used. Prints the warnings about flags,
+// which InitLogging repeats in the log file. Raises the limit on open files.
 void LoadFlags(int argc, char** argv, flags::FlagSet* flags);
+
+// With --check_config: prints each value with its origin, then `notes`, prints
+// `warnings` to standard error, and ends the process with 0. Call it when the
+// options have been validated and before anything is changed on the machine.
+void ExitIfCheckingConfig(const flags::FlagSet& flags,
+                          const std::vector<std::string>& notes = {},
+                          const std::vector<std::string>& warnings = {});
 
 // Ends the process with 1 and "<program>: <message>" on standard error.
 [[noreturn]] void FailUsage(const std::string& program,

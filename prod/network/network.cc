@@ -10,7 +10,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "prod/network/resolver.h"
 #include "prod/network/tcp_connection.h"
+#include "prod/runtime/descriptors.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -92,6 +94,10 @@ class TcpAcceptor final : public io::Acceptor {
     // Callbacks may destroy this.
     const std::weak_ptr<io::Network::OnAccepted> alive = on_accepted_;
     for (int i = 0; i < kAcceptsPerTurn && !alive.expired(); ++i) {
+      if (DescriptorsRunLow(fd_.get())) {
+        PauseIfExhausted(EMFILE);
+        return;
+      }
       sockaddr_in address = {};
       socklen_t size = sizeof(address);
       UniqueFd fd(accept4(fd_.get(), reinterpret_cast<sockaddr*>(&address),
@@ -117,8 +123,10 @@ class TcpAcceptor final : public io::Acceptor {
       return false;
     }
     LOG_EVERY_N(WARNING, 100)
-        << "port " << local_.port
-        << " takes no connections for a moment: " << strerror(error);
+        << ErrnoStatus(error,
+                       absl::StrCat("port ", local_.port,
+                                    " takes no connections for a moment"))
+               .message();
     watch_.SetEvents(0);
     resume_ =
         loop_->RunAfter(kAcceptPause, [this] { watch_.SetEvents(EPOLLIN); });
@@ -207,7 +215,35 @@ class TcpConnector final : public io::Connector {
   io::Timer timer_;
 };
 
+struct NameLookup final : io::Connector {
+  Resolver::Lookup lookup;
+};
+
+// Of the resolver's answers, "address:0", the IPv4 addresses.
+absl::StatusOr<std::vector<std::string>> Ipv4Addresses(
+    const std::string& host, const std::vector<std::string>& answers) {
+  std::vector<std::string> ips;
+  for (const std::string& answer : answers) {
+    const absl::StatusOr<io::Endpoint> endpoint = io::ParseEndpoint(answer);
+    if (endpoint.ok()) ips.push_back(endpoint->ip);
+  }
+  if (!ips.empty()) return ips;
+  return absl::NotFoundError(absl::StrCat("cannot resolve '", host, "'"));
+}
+
 }  // namespace
+
+std::unique_ptr<io::Connector> TcpNetwork::Resolve(
+    const std::string& host, const OnResolved& on_resolved) {
+  if (resolver_ == nullptr) resolver_ = std::make_shared<Resolver>(loop_);
+  const Resolver::Servers servers = {absl::StrCat(host, ":0")};
+  auto pending = std::make_unique<NameLookup>();
+  pending->lookup =
+      resolver_->LookUp(servers, [this, host, servers, on_resolved] {
+        on_resolved(Ipv4Addresses(host, resolver_->Known(servers)));
+      });
+  return pending;
+}
 
 absl::StatusOr<std::unique_ptr<io::Acceptor>> TcpNetwork::Listen(
     const io::Endpoint& at, OnAccepted on_accepted) {

@@ -10,6 +10,8 @@
 
 namespace quorate::prod {
 
+class Resolver;
+
 // `loop` must outlive the network, and the network all that it gives out.
 //
 // A peer that is silent although data waits for it, or although it is asked
@@ -24,9 +26,12 @@ class TcpNetwork final : public io::Network {
   std::unique_ptr<io::Connector> Connect(const io::Endpoint& to,
                                          io::Duration timeout,
                                          OnConnected on_connected) override;
+  std::unique_ptr<io::Connector> Resolve(
+      const std::string& host, const OnResolved& on_resolved) override;
 
  private:
   EventLoop* const loop_;
+  std::shared_ptr<Resolver> resolver_;  // Null until a name is looked up.
 };
 
 }  // namespace quorate::prod

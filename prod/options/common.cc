@@ -1,14 +1,19 @@
 #include "prod/options/common.h"
 
 #include <arpa/inet.h>
+#include <glog/logging.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <memory>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/election/master_names.h"
+#include "prod/options/ip_discovery.h"
 
 namespace quorate::options {
 namespace {
@@ -16,10 +21,29 @@ namespace {
 constexpr char kAnyIp[] = "0.0.0.0";
 
 absl::Status CheckIp(const std::string& ip) {
-  auto endpoint = io::ParseEndpoint(absl::StrCat(ip, ":0"));
-  if (endpoint.ok()) return absl::OkStatus();
+  in_addr address;
+  if (inet_pton(AF_INET, ip.c_str(), &address) == 1) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("'", ip, "' is not an IPv4 address such as 10.0.0.1"));
+}
+
+absl::Status CheckHostname(const std::string& name) {
+  if (name.find_first_of(" \t\n\"'/,;#$") == name.npos) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "'", name, "' is not a host name such as master1.example.com"));
+}
+
+bool IsLoopback(absl::string_view ip) { return absl::StartsWith(ip, "127."); }
+
+absl::StatusOr<std::string> BindIp(const AddressFlags& flags) {
+  if (flags.ip_discovery_command.value_or("").empty()) {
+    return flags.ip.value_or(kAnyIp);
+  }
+  absl::StatusOr<std::string> ip = DiscoverIp(*flags.ip_discovery_command);
+  const absl::Status status = ip.ok() ? CheckIp(*ip) : ip.status();
+  if (status.ok()) return ip;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--ip_discovery_command: ", flags::Printable(status.message())));
 }
 
 absl::Status CheckLevel(const std::string& level) {
@@ -59,9 +83,10 @@ bool AsksForProtection(absl::string_view variable) {
 
 absl::Status CheckProtection(
     const std::map<std::string, std::string>& environment) {
-  for (const auto& [variable, value] : environment) {
-    if (!AsksForProtection(variable) || value.empty() || value == "0" ||
-        absl::EqualsIgnoreCase(value, "false")) {
+  for (const auto& [variable, text] : environment) {
+    const absl::string_view value = flags::Trim(text);
+    if (!AsksForProtection(absl::AsciiStrToUpper(variable)) || value.empty() ||
+        value == "0" || absl::EqualsIgnoreCase(value, "false")) {
       continue;
     }
     return absl::FailedPreconditionError(absl::StrCat(
@@ -79,19 +104,38 @@ void AddressFlags::AddTo(flags::FlagSet* flags, uint16_t default_port) {
             "IPv4 address to listen on. Without it the program listens on all "
             "addresses and advertises the one that this machine's name "
             "resolves to.")
+      .FallbackVariable("LIBPROCESS_IP")
       .Check(CheckIp);
-  flags->Add(&port, "port", "Port to listen on.");
+  flags
+      ->Add(&ip_discovery_command, "ip_discovery_command",
+            "Shell command that prints the IPv4 address to listen on, in place "
+            "of --ip.")
+      .ValueName("COMMAND")
+      .Check([flags](const std::string& command) {
+        const std::string other = flags->OriginOf("ip");
+        if (command.empty() || other.empty() || other == "LIBPROCESS_IP")
+          return absl::OkStatus();
+        return absl::InvalidArgumentError(
+            absl::StrCat(other, " gives the address too: set only one"));
+      });
+  flags->Add(&port, "port", "Port to listen on.")
+      .FallbackVariable("LIBPROCESS_PORT");
   flags
       ->Add(&advertise_ip, "advertise_ip",
             "Address under which others reach this process, when that is not "
             "the one it listens on.")
+      .FallbackVariable("LIBPROCESS_ADVERTISE_IP")
       .Check(CheckIp);
-  flags->Add(&advertise_port, "advertise_port",
-             "Port under which others reach this process, when that is not the "
-             "one it listens on.");
-  flags->Add(&hostname, "hostname",
-             "Name under which this machine is shown and redirected to. "
-             "Without it, what the advertised address resolves to.");
+  flags
+      ->Add(&advertise_port, "advertise_port",
+            "Port under which others reach this process, when that is not the "
+            "one it listens on.")
+      .FallbackVariable("LIBPROCESS_ADVERTISE_PORT");
+  flags
+      ->Add(&hostname, "hostname",
+            "Name under which this machine is shown and redirected to. "
+            "Without it, what the advertised address resolves to.")
+      .Check(CheckHostname);
   flags->Add(&hostname_lookup, "hostname_lookup",
              "Whether to look up --hostname when it is not given; otherwise "
              "the advertised address is used.");
@@ -102,6 +146,7 @@ void LoggingFlags::AddTo(flags::FlagSet* flags) {
       ->Add(&log_dir, "log_dir",
             "Directory for log files; created when missing. Without it, only "
             "standard error is logged to.")
+      .Path()
       .Check(CheckAbsolutePath);
   flags
       ->Add(&logging_level, "logging_level",
@@ -128,8 +173,10 @@ absl::StatusOr<std::string> ResolveIp(const std::string& host) {
 }
 
 absl::StatusOr<Addresses> ResolveAddresses(const AddressFlags& flags) {
+  const absl::StatusOr<std::string> bind_ip = BindIp(flags);
+  if (!bind_ip.ok()) return bind_ip.status();
   Addresses addresses;
-  addresses.bind = {flags.ip.value_or(kAnyIp), flags.port};
+  addresses.bind = {*bind_ip, flags.port};
   addresses.advertise = addresses.bind;
   if (flags.advertise_ip.has_value()) {
     addresses.advertise.ip = *flags.advertise_ip;
@@ -145,13 +192,41 @@ absl::StatusOr<Addresses> ResolveAddresses(const AddressFlags& flags) {
   if (flags.advertise_port.has_value()) {
     addresses.advertise.port = *flags.advertise_port;
   }
-  if (flags.hostname.has_value()) {
+  if (!flags.hostname.value_or("").empty()) {
     addresses.hostname = *flags.hostname;
   } else {
     addresses.hostname = flags.hostname_lookup ? NameOf(addresses.advertise.ip)
                                                : addresses.advertise.ip;
   }
   return addresses;
+}
+
+std::vector<std::string> AddressWarnings(const Addresses& addresses,
+                                         absl::string_view exposure) {
+  if (IsLoopback(addresses.bind.ip)) return {};
+  std::vector<std::string> warnings = {
+      absl::StrCat("listening on ", addresses.bind.ToString(),
+                   " without authentication: anyone who can reach it can ",
+                   exposure, "; restrict access to the port with a firewall")};
+  if (IsLoopback(addresses.advertise.ip)) {
+    warnings.push_back(absl::StrCat(
+        "advertising the loopback address ", addresses.advertise.ip,
+        " while listening on ", addresses.bind.ip,
+        ": other machines cannot connect to it; set --ip or --advertise_ip"));
+  }
+  return warnings;
+}
+
+void WarnAboutExposure(const Addresses& addresses, absl::string_view exposure) {
+  for (const std::string& warning : AddressWarnings(addresses, exposure)) {
+    LOG(WARNING) << warning;
+  }
+}
+
+std::string DescribeAddresses(const Addresses& addresses) {
+  return absl::StrCat("listens on ", addresses.bind.ToString(), ", advertises ",
+                      addresses.advertise.ToString(), " as '",
+                      addresses.hostname, "'");
 }
 
 absl::StatusOr<std::vector<io::Endpoint>> ResolveAll(
@@ -165,17 +240,45 @@ absl::StatusOr<std::vector<io::Endpoint>> ResolveAll(
   return endpoints;
 }
 
-absl::StatusOr<election::MasterLocation> ResolveMasters(
+std::vector<election::NamedMaster> ResolveEach(
+    const std::vector<election::HostAndPort>& hosts) {
+  std::vector<election::NamedMaster> masters;
+  masters.reserve(hosts.size());
+  for (const election::HostAndPort& host : hosts) {
+    masters.push_back(
+        {host.host, host.port, ResolveIp(host.host).value_or("")});
+  }
+  return masters;
+}
+
+bool HasNames(const std::vector<election::NamedMaster>& masters) {
+  return std::any_of(masters.begin(), masters.end(), [](const auto& master) {
+    return master.host != master.ip;
+  });
+}
+
+absl::StatusOr<election::MasterLocation> LocateMasters(
     absl::string_view master, io::Duration zk_session_timeout) {
   auto url = election::ParseMasterUrl(master);
   if (!url.ok()) return url.status();
-  auto masters = ResolveAll(url->masters);
-  if (!masters.ok()) return masters.status();
+  std::vector<election::NamedMaster> masters = ResolveEach(url->masters);
   election::MasterLocation location;
   location.zookeeper = std::move(url->zookeeper);
   location.zk_session_timeout = zk_session_timeout;
-  location.masters = *std::move(masters);
+  location.masters = election::EndpointsOf(masters);
+  if (HasNames(masters)) location.names = std::move(masters);
   return location;
+}
+
+absl::StatusOr<election::MasterLocation> ResolveMasters(
+    absl::string_view master, io::Duration zk_session_timeout) {
+  auto location = LocateMasters(master, zk_session_timeout);
+  if (!location.ok() || location->zookeeper || !location->masters.empty()) {
+    return location;
+  }
+  return absl::NotFoundError(absl::StrCat(
+      "cannot resolve '", location->names.front().host, "'",
+      location->names.size() > 1 ? " or any of the other masters" : ""));
 }
 
 absl::Status CheckAbsolutePath(const std::string& path) {

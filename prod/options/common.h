@@ -24,6 +24,7 @@ struct AddressFlags {
   std::optional<uint16_t> advertise_port;
   std::optional<std::string> hostname;
   bool hostname_lookup = true;
+  std::optional<std::string> ip_discovery_command;
 
   void AddTo(flags::FlagSet* flags, uint16_t default_port);
 };
@@ -36,8 +37,21 @@ struct Addresses {
 };
 
 // Without --ip listens everywhere and advertises the address that this
-// machine's name resolves to. Errors tell which flag helps.
+// machine's name resolves to. Runs --ip_discovery_command. Errors tell which
+// flag helps.
 absl::StatusOr<Addresses> ResolveAddresses(const AddressFlags& flags);
+
+// Warns of a port without authentication that other machines can reach, and of
+// an advertised address that they cannot. `exposure` continues "anyone who can
+// reach it can".
+std::vector<std::string> AddressWarnings(const Addresses& addresses,
+                                         absl::string_view exposure);
+
+// Logs the AddressWarnings.
+void WarnAboutExposure(const Addresses& addresses, absl::string_view exposure);
+
+// For --check_config: the addresses and the host name in effect.
+std::string DescribeAddresses(const Addresses& addresses);
 
 struct LoggingFlags {
   std::optional<std::string> log_dir;
@@ -54,7 +68,19 @@ absl::StatusOr<std::string> ResolveIp(const std::string& host);
 absl::StatusOr<std::vector<io::Endpoint>> ResolveAll(
     const std::vector<election::HostAndPort>& hosts);
 
-// What --master says.
+// Each host with its address, or without one if its name does not resolve.
+std::vector<election::NamedMaster> ResolveEach(
+    const std::vector<election::HostAndPort>& hosts);
+
+// Whether any of them was given by name.
+bool HasNames(const std::vector<election::NamedMaster>& masters);
+
+// What --master says. Names that do not resolve are left to the detector, which
+// keeps trying them; a daemon can therefore start before its name service.
+absl::StatusOr<election::MasterLocation> LocateMasters(
+    absl::string_view master, io::Duration zk_session_timeout);
+
+// The same for a command that a user waits for: NotFound if no name resolves.
 absl::StatusOr<election::MasterLocation> ResolveMasters(
     absl::string_view master, io::Duration zk_session_timeout);
 

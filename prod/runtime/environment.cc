@@ -3,6 +3,8 @@
 #include <glog/logging.h>
 #include <unistd.h>
 
+#include "prod/runtime/descriptors.h"
+
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/lsan_interface.h>
 #endif
@@ -17,6 +19,10 @@ Environment::Environment(EventLoop* loop, const EnvironmentOptions& options)
 
 void Environment::Exit(int code, absl::string_view message) {
   if (exit_code_.has_value()) return;
+  // The operator answers kExitDiskFailure by replacing the disk.
+  if (code == io::kExitDiskFailure && MentionsDescriptorShortage(message)) {
+    code = io::kExitFailure;
+  }
   exit_code_ = code;
   if (code == io::kExitOk) {
     LOG(INFO) << message;

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "prod/runtime/descriptors.h"
 
 namespace quorate::prod {
 namespace {
@@ -61,7 +62,11 @@ void UniqueFd::reset(int fd) {
 }
 
 absl::Status ErrnoStatus(int error, absl::string_view what) {
-  return absl::Status(CodeOf(error), absl::StrCat(what, ": ", strerror(error)));
+  std::string message = absl::StrCat(what, ": ", strerror(error));
+  if (error == EMFILE || error == ENFILE) {
+    absl::StrAppend(&message, ": ", DescribeDescriptorShortage(error));
+  }
+  return absl::Status(CodeOf(error), message);
 }
 
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {

@@ -1,17 +1,20 @@
 #include "prod/program.h"
 
+#include <fcntl.h>
 #include <glog/logging.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "io/environment.h"
+#include "prod/runtime/descriptors.h"
+#include "prod/runtime/posix.h"
 
 extern char** environ;
 
@@ -21,14 +24,47 @@ namespace {
 // More than any flag's value needs.
 constexpr size_t kMaxFlagFileBytes = 1 << 20;
 
+// Stops a little after the limit; the flag set refuses what exceeds it.
 absl::StatusOr<std::string> ReadFlagFile(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return absl::NotFoundError(absl::StrCat("cannot read ", path));
-  std::string content((std::istreambuf_iterator<char>(in)), {});
-  if (content.size() > kMaxFlagFileBytes) {
-    return absl::InvalidArgumentError(absl::StrCat(path, " is too large"));
+  const UniqueFd fd(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!fd) return absl::NotFoundError(std::strerror(errno));
+  std::string content;
+  char buffer[4096];
+  while (content.size() <= kMaxFlagFileBytes) {
+    const ssize_t count =
+        Retry([&] { return read(fd.get(), buffer, sizeof(buffer)); });
+    if (count < 0) return absl::UnavailableError(std::strerror(errno));
+    if (count == 0) break;
+    content.append(buffer, count);
   }
   return content;
+}
+
+absl::StatusOr<std::vector<std::string>> ListDirectory(
+    const std::string& path) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(path, error), end;
+       !error && entry != end; entry.increment(error)) {
+    names.push_back(entry->path().filename().string());
+  }
+  if (!error) return names;
+  return absl::Status(ErrnoStatus(error.value(), path).code(), error.message());
+}
+
+// The warnings of LoadFlags, which runs before there is a log file.
+std::vector<std::string>& FlagWarnings() {
+  static auto& warnings = *new std::vector<std::string>;
+  return warnings;
+}
+
+// Standard error has had them already.
+void CopyFlagWarningsToLogFile() {
+  const bool to_stderr = std::exchange(FLAGS_alsologtostderr, false);
+  const int threshold = std::exchange(FLAGS_stderrthreshold, google::FATAL);
+  for (const std::string& warning : FlagWarnings()) LOG(WARNING) << warning;
+  FLAGS_alsologtostderr = to_stderr;
+  FLAGS_stderrthreshold = threshold;
 }
 
 // The last component of argv[0].
@@ -59,10 +95,16 @@ void FailUsage(const std::string& program, absl::string_view message) {
 void LoadFlags(int argc, char** argv, flags::FlagSet* flags) {
   const std::string program = NameOf(argv[0]);
   const auto environment = EnvironmentVariables();
+  RaiseDescriptorLimit();
+  // Without a working directory, relative paths are refused.
+  std::error_code no_directory;
   absl::Status status =
       flags->Load({.arguments = std::vector<std::string>(argv + 1, argv + argc),
                    .environment = environment,
-                   .read_file = ReadFlagFile});
+                   .read_file = ReadFlagFile,
+                   .list_directory = ListDirectory,
+                   .working_directory =
+                       std::filesystem::current_path(no_directory).string()});
   if (!status.ok()) FailUsage(program, status.message());
   if (flags->help_requested() || flags->version_requested()) {
     std::fputs(
@@ -76,6 +118,20 @@ void LoadFlags(int argc, char** argv, flags::FlagSet* flags) {
   for (const std::string& warning : flags->warnings()) {
     std::fprintf(stderr, "%s: %s\n", program.c_str(), warning.c_str());
   }
+  FlagWarnings() = flags->warnings();
+}
+
+void ExitIfCheckingConfig(const flags::FlagSet& flags,
+                          const std::vector<std::string>& notes,
+                          const std::vector<std::string>& warnings) {
+  if (!flags.check_requested()) return;
+  for (const std::string& warning : warnings) {
+    std::fprintf(stderr, "%s: %s\n", program_invocation_short_name,
+                 warning.c_str());
+  }
+  std::fputs(flags.Report().c_str(), stdout);
+  for (const std::string& note : notes) std::puts(note.c_str());
+  std::exit(io::kExitOk);
 }
 
 std::string InitLogging(const std::string& program,
@@ -102,7 +158,9 @@ std::string InitLogging(const std::string& program,
   // glog keeps the pointer.
   static std::string& name = *new std::string(program);
   google::InitGoogleLogging(name.c_str());
-  if (!flags.log_dir.has_value()) {
+  if (flags.log_dir.has_value()) {
+    CopyFlagWarningsToLogFile();
+  } else {
     for (auto severity : {google::INFO, google::WARNING, google::ERROR}) {
       google::SetLogDestination(severity, "");
     }

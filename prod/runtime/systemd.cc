@@ -5,6 +5,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
@@ -16,6 +17,7 @@ namespace {
 
 // Of the time that systemd waits: one that is late is no hang.
 constexpr int kFeedsPerTimeout = 3;
+constexpr io::Duration kRetryDelay = std::chrono::milliseconds(100);
 
 std::string Lookup(const std::map<std::string, std::string>& environment,
                    const std::string& name) {
@@ -49,19 +51,23 @@ SystemdNotifier::SystemdNotifier(
 }
 
 void SystemdNotifier::Ready() {
-  Send("READY=1");
-  if (interval_ > io::Duration::zero()) Feed();
+  if (!Send("READY=1")) {
+    timer_ = loop_->RunAfter(kRetryDelay, [this] { Ready(); });
+  } else if (interval_ > io::Duration::zero()) {
+    Feed();
+  }
 }
 
 void SystemdNotifier::Stopping() { Send("STOPPING=1"); }
 
 void SystemdNotifier::Feed() {
-  Send("WATCHDOG=1");
-  timer_ = loop_->RunAfter(interval_, [this] { Feed(); });
+  const bool sent = Send("WATCHDOG=1");
+  timer_ = loop_->RunAfter(sent ? interval_ : std::min(interval_, kRetryDelay),
+                           [this] { Feed(); });
 }
 
-void SystemdNotifier::Send(absl::string_view message) {
-  if (address_.empty()) return;
+bool SystemdNotifier::Send(absl::string_view message) {
+  if (address_.empty()) return true;
   sockaddr_un to{};
   to.sun_family = AF_UNIX;
   std::memcpy(to.sun_path, address_.data(), address_.size());
@@ -69,12 +75,18 @@ void SystemdNotifier::Send(absl::string_view message) {
   if (to.sun_path[0] == '@') to.sun_path[0] = '\0';
   const auto size =
       static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + address_.size());
-  // Never waits: a systemd that is busy will hear the next one.
   if (sendto(socket_.get(), message.data(), message.size(),
              MSG_DONTWAIT | MSG_NOSIGNAL, reinterpret_cast<sockaddr*>(&to),
-             size) < 0) {
-    PLOG(WARNING) << "cannot tell systemd " << message;
+             size) >= 0) {
+    return true;
   }
+  if (errno == EAGAIN || errno == ENOBUFS || errno == EINTR) {
+    LOG_EVERY_N(WARNING, 100)
+        << "the socket of systemd is full; " << message << " is delayed";
+    return false;
+  }
+  PLOG(WARNING) << "cannot tell systemd " << message;
+  return true;
 }
 
 }  // namespace quorate::prod

@@ -28,14 +28,16 @@ class SystemdNotifier {
   SystemdNotifier(EventLoop* loop,
                   const std::map<std::string, std::string>& environment);
 
-  // It serves. From now on the watchdog is fed.
+  // It serves. The message is repeated until systemd has taken it; from then on
+  // the watchdog is fed.
   void Ready();
   // It ends, as it was told to.
   void Stopping();
 
  private:
   void Feed();
-  void Send(absl::string_view message);
+  // False if the socket is full, so that a later attempt may succeed.
+  bool Send(absl::string_view message);
 
   EventLoop* const loop_;
   std::string address_;      // empty: nobody listens

@@ -1,0 +1,330 @@
+#include "prod/options/mesos_flags.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+
+namespace quorate::options {
+namespace {
+
+using flags::Unsupported;
+
+constexpr unsigned kMaster = 1;
+constexpr unsigned kAgent = 2;
+constexpr unsigned kExecute = 4;
+constexpr unsigned kDaemons = kMaster | kAgent;
+
+constexpr Unsupported::Action kWarn = Unsupported::kWarn;
+constexpr Unsupported::Action kRefuse = Unsupported::kRefuse;
+
+// Flags that share a fate. `flags` is a blank-separated list of `name`, of
+// `name=value|value` with the values that ask for what this release does
+// anyway, and of `?name` or `?name=value` for booleans.
+struct Row {
+  unsigned programs;
+  Unsupported::Action action;
+  const char* flags;
+  const char* reason;
+};
+
+struct ImplementedRow {
+  unsigned programs;
+  const char* flags;
+};
+
+constexpr ImplementedRow kImplemented[] = {
+    {kDaemons,
+     "advertise_ip advertise_port hostname hostname_lookup ip "
+     "ip_discovery_command log_dir logging_level port quiet work_dir "
+     "zk_session_timeout"},
+    {kMaster,
+     "agent_ping_timeout agent_removal_rate_limit agent_reregister_timeout "
+     "allocation_interval cluster log_auto_initialize max_agent_ping_timeouts "
+     "max_completed_frameworks max_completed_tasks_per_framework offer_timeout "
+     "quorum recovery_agent_removal_limit registry registry_fetch_timeout "
+     "registry_gc_interval registry_max_agent_age registry_max_agent_count "
+     "registry_store_timeout root_submissions weights whitelist zk"},
+    {kAgent,
+     "attributes default_role disk_watch_interval "
+     "executor_environment_variables executor_registration_timeout "
+     "executor_reregistration_timeout executor_shutdown_grace_period gc_delay "
+     "gc_disk_headroom launcher_dir master reconfiguration_policy recover "
+     "recovery_timeout registration_backoff_factor resources runtime_dir "
+     "strict switch_user"},
+    {kExecute,
+     "checkpoint command content_type env framework_capabilities kill_after "
+     "master name resources role shell"},
+};
+
+constexpr char kNoSecurity[] =
+    "there is no authentication, authorization or TLS; protect the ports by "
+    "other means, then remove the setting";
+constexpr char kNoModules[] =
+    "Mesos modules and hooks cannot be loaded; remove the setting";
+
+constexpr Row kUnsupported[] = {
+    // Security.
+    {kDaemons, kRefuse,
+     "acls firewall_rules ?authenticate_http_readonly=false "
+     "?authenticate_http_readwrite=false http_authenticators=basic",
+     kNoSecurity},
+    {kMaster, kRefuse,
+     "?authenticate=false ?authenticate_agents=false "
+     "?authenticate_frameworks=false ?authenticate_http=false "
+     "?authenticate_http_frameworks=false ?authenticate_slaves=false "
+     "authenticators=crammd5 authorizers=local credentials "
+     "http_framework_authenticators=basic",
+     kNoSecurity},
+    {kAgent, kRefuse,
+     "?authenticate_http_executors=false authenticatee=crammd5 "
+     "authorizer=local credential executor_secret_key http_credentials "
+     "jwt_secret_key",
+     kNoSecurity},
+    {kExecute, kRefuse, "principal secret", kNoSecurity},
+    {kMaster, kWarn, "authentication_v0_timeout", "there is no authentication"},
+    {kAgent, kWarn,
+     "authentication_backoff_factor authentication_timeout_max "
+     "authentication_timeout_min",
+     "there is no authentication"},
+
+    // Modules.
+    {kDaemons, kRefuse, "hooks master_detector modules modules_dir",
+     kNoModules},
+    {kMaster, kRefuse, "allocator=HierarchicalDRF master_contender",
+     kNoModules},
+    {kAgent, kRefuse,
+     "container_logger disk_profile_adaptor qos_controller resource_estimator "
+     "secret_resolver",
+     kNoModules},
+
+    // Logging and diagnostics.
+    {kDaemons, kWarn, "external_log_file",
+     "only the log file in --log_dir is served over HTTP"},
+    {kDaemons, kWarn, "logbufsecs=0", "log messages are never buffered"},
+    {kDaemons, kWarn, "?initialize_driver_logging",
+     "it applies only to the scheduler and executor drivers of Mesos"},
+    {kDaemons, kWarn, "?memory_profiling=false", "there is no memory profiler"},
+    {kMaster, kWarn, "webui_dir", "there is no web UI"},
+    {kMaster, kWarn, "?publish_per_framework_metrics=false",
+     "there are no per-framework metrics"},
+    {kMaster, kWarn, "max_operator_event_stream_subscribers",
+     "there is no operator event stream"},
+    {kMaster, kWarn, "max_unreachable_tasks_per_framework=1000",
+     "the limit is fixed at 1000"},
+    {kAgent, kWarn, "max_completed_executors_per_framework=150",
+     "the limit is fixed at 150"},
+
+    // Registry and allocation.
+    {kMaster, kRefuse, "?registry_strict=false",
+     "as in Mesos since 1.1, an agent that the registry does not know may "
+     "register again; remove the setting"},
+    {kMaster, kRefuse, "roles",
+     "frameworks may use any role, so the list would not be enforced; remove "
+     "the setting"},
+    {kMaster, kRefuse, "framework_sorter=drf role_sorter=drf user_sorter=drf",
+     "the only sorter is drf"},
+    {kMaster, kRefuse, "fair_sharing_excluded_resource_names",
+     "all scalar resources count towards fair shares; remove the setting"},
+    {kMaster, kRefuse, "?filter_gpu_resources=true",
+     "agents with GPUs are offered only to frameworks with the GPU_RESOURCES "
+     "capability; remove the setting"},
+    {kMaster, kRefuse, "max_executors_per_agent",
+     "the number of executors is not limited; remove the setting"},
+    {kMaster, kWarn, "min_allocatable_resources",
+     "the smallest offer has 0.01 cpus or 32 MB of memory"},
+    {kMaster, kWarn,
+     "allocator_agent_recovery_factor allocator_recovery_timeout",
+     "how long a new leader delays offers is not configurable"},
+    {kMaster, kWarn, "rate_limits",
+     "Mesos applies it only to the v0 scheduler driver, which is not served"},
+    {kMaster, kWarn,
+     "offer_constraints_re2_max_mem offer_constraints_re2_max_program_size",
+     "there are no offer constraints"},
+    {kDaemons, kRefuse, "domain",
+     "there are no fault domains, so tasks could be placed in remote regions; "
+     "describe regions and zones with --attributes"},
+    {kMaster, kRefuse, "?require_agent_domain=false",
+     "there are no fault domains; remove the setting"},
+
+    // The agent and its executors.
+    {kAgent, kWarn, "agent_features", "the agent's capabilities are fixed"},
+    {kAgent, kWarn,
+     "executor_reregistration_retry_interval ?http_command_executor=true",
+     "executors always use the HTTP API"},
+    {kAgent, kWarn, "http_heartbeat_interval",
+     "the heartbeat interval is fixed"},
+    {kAgent, kWarn,
+     "domain_socket_location ?http_executor_domain_sockets=false",
+     "executors connect to the agent over TCP"},
+    {kAgent, kWarn, "ip6 ip6_discovery_command",
+     "containers are not given an IPv6 address"},
+    {kAgent, kWarn, "?systemd_enable_support systemd_runtime_directory",
+     "the service unit keeps tasks alive when the agent restarts"},
+    {kAgent, kWarn, "agent_subsystems slave_subsystems",
+     "the agent stays in the cgroup that it is started in"},
+    {kAgent, kWarn, "?gc_non_executor_container_sandboxes=false",
+     "nested sandboxes are deleted with the sandbox of their executor"},
+    {kAgent, kWarn,
+     "oversubscribed_resources_interval qos_correction_interval_min "
+     "?revocable_cpu_low_priority",
+     "there are no revocable resources"},
+    {kAgent, kRefuse, "csi_plugin_config_dir resource_provider_config_dir",
+     "there are no resource providers or CSI volumes; remove the setting"},
+
+    // Isolation.
+    {kAgent, kRefuse,
+     "containerizers=mesos launcher=posix "
+     "isolation=posix/cpu,posix/mem|posix/mem,posix/cpu|posix/cpu|posix/mem",
+     "tasks run as plain process groups"},
+    {kAgent, kRefuse,
+     "allowed_capabilities bounding_capabilities effective_capabilities "
+     "?cgroups_enable_cfs=false ?cgroups_limit_swap=false "
+     "?disallow_sharing_agent_ipc_namespace=false "
+     "?disallow_sharing_agent_pid_namespace=false "
+     "?enforce_container_disk_quota=false",
+     "containers would run without this restriction; remove the setting"},
+    {kAgent, kRefuse,
+     "allowed_devices cgroups_net_cls_primary_handle "
+     "cgroups_net_cls_secondary_handles egress_rate_limit_per_container "
+     "?enforce_container_ports=false nvidia_gpu_devices seccomp_config_dir "
+     "seccomp_profile_name ?xfs_kill_containers=false",
+     "the isolator that it configures does not exist; remove the setting"},
+    {kAgent, kWarn,
+     "?cgroups_cpu_enable_pids_and_tids_count=false "
+     "?check_agent_port_range_only container_disk_watch_interval "
+     "container_ports_isolated_range container_ports_watch_interval "
+     "egress_flow_classifier_parent ?egress_unique_flow_per_container=false "
+     "ephemeral_ports_per_container eth0_name lo_name "
+     "?network_enable_snmp_statistics=false "
+     "?network_enable_socket_statistics_details=false "
+     "?network_enable_socket_statistics_summary=false perf_duration "
+     "perf_events perf_interval volume_gid_range xfs_project_range",
+     "it tunes an isolator or a statistic that does not exist"},
+    {kAgent, kWarn, "cgroups_destroy_timeout cgroups_hierarchy cgroups_root",
+     "it does not apply to the way containers are run"},
+
+    // Images, volumes, networks and the fetcher.
+    {kAgent, kRefuse,
+     "default_container_dns default_container_info default_container_shm_size "
+     "docker_config ?docker_ignore_runtime=false docker_registry "
+     "host_path_volume_force_creation image_gc_config image_providers "
+     "network_cni_config_dir network_cni_plugins_dir",
+     "containers would not be set up as it says; remove the setting"},
+    {kAgent, kWarn,
+     "docker_store_dir fetcher_cache_dir fetcher_cache_size "
+     "fetcher_stall_timeout frameworks_home image_provisioner_backend "
+     "?network_cni_metrics=false ?network_cni_root_dir_persist=false "
+     "sandbox_directory=/mnt/mesos/sandbox",
+     "it does not apply to the way containers are run"},
+    {kAgent, kWarn,
+     "docker ?docker_kill_orphans docker_mesos_image docker_remove_delay "
+     "docker_socket docker_stop_timeout",
+     "the agent does not use a Docker daemon"},
+    {kAgent, kWarn, "docker_volume_checkpoint_dir ?docker_volume_chown=false",
+     "there are no Docker volume drivers"},
+    {kAgent, kWarn, "appc_simple_discovery_uri_prefix appc_store_dir",
+     "there are no AppC images"},
+    {kAgent, kWarn, "hadoop_home", "the fetcher does not use Hadoop"},
+
+    // mesos-execute.
+    {kExecute, kWarn, "?partition_aware=true",
+     "mesos-execute is always partition-aware"},
+    {kExecute, kRefuse,
+     "appc_image bounding_capabilities containerizer=mesos docker_image "
+     "effective_capabilities ?force_pull_image=false networks package_uris "
+     "?revocable_resources=false rlimits task task_group ?tty=false volumes",
+     "the task would run without it; remove the setting"},
+    {kExecute, kRefuse, "hadoop hdfs ?overwrite=false package",
+     "nothing is uploaded to HDFS; remove the setting"},
+};
+
+// Variables that are not flags; the first match counts. LIBPROCESS_IP, _PORT,
+// _ADVERTISE_IP and _ADVERTISE_PORT are implemented in AddressFlags.
+constexpr Row kVariables[] = {
+    {kDaemons, kRefuse,
+     "?LIBPROCESS_SSL_ENABLED=false ?SSL_ENABLED=false "
+     "?LIBPROCESS_REQUIRE_PEER_ADDRESS_IP_MATCH=false",
+     kNoSecurity},
+    {kDaemons, kWarn, "LIBPROCESS_SSL_*", "there is no TLS"},
+    {kDaemons, kWarn, "LIBPROCESS_IP6", "only IPv4 is served"},
+    {kDaemons, kWarn, "LIBPROCESS_*",
+     "it tunes libprocess, which this program does not use"},
+};
+
+unsigned BitOf(MesosProgram program) {
+  return program == MesosProgram::kMaster  ? kMaster
+         : program == MesosProgram::kAgent ? kAgent
+                                           : kExecute;
+}
+
+void AppendRow(const Row& row, std::vector<Unsupported>* entries) {
+  for (absl::string_view item : absl::StrSplit(row.flags, ' ')) {
+    Unsupported entry{.action = row.action, .reason = row.reason};
+    entry.is_boolean = absl::ConsumePrefix(&item, "?");
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(item, absl::MaxSplits('=', 1));
+    entry.name = parts.first;
+    entry.harmless = absl::StrSplit(parts.second, '|', absl::SkipEmpty());
+    entries->push_back(std::move(entry));
+  }
+}
+
+// The master and the agent often share /etc/default/mesos.
+void AddFlagsOfOtherDaemon(MesosProgram other, flags::FlagSet* flags) {
+  std::vector<std::string> names = ImplementedMesosFlags(other);
+  for (const Unsupported& entry : UnsupportedMesosFlags(other)) {
+    names.push_back(entry.name);
+  }
+  for (const std::string& name : names) {
+    std::string reason =
+        absl::StrCat("it is a flag of mesos-",
+                     other == MesosProgram::kMaster ? "master" : "agent");
+    if (name == "zk") reason += "; an agent takes the URL as --master";
+    if (name == "master") reason += "; did you mean --masters or --zk?";
+    flags->AddUnsupported({.name = name,
+                           .action = Unsupported::kOtherProgram,
+                           .reason = std::move(reason),
+                           .is_boolean = true});
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> ImplementedMesosFlags(MesosProgram program) {
+  std::vector<std::string> names;
+  for (const ImplementedRow& row : kImplemented) {
+    if ((row.programs & BitOf(program)) == 0) continue;
+    for (absl::string_view name : absl::StrSplit(row.flags, ' ')) {
+      names.emplace_back(name);
+    }
+  }
+  return names;
+}
+
+std::vector<Unsupported> UnsupportedMesosFlags(MesosProgram program) {
+  std::vector<Unsupported> entries;
+  for (const Row& row : kUnsupported) {
+    if ((row.programs & BitOf(program)) != 0) AppendRow(row, &entries);
+  }
+  return entries;
+}
+
+void AddMesosFlags(MesosProgram program, flags::FlagSet* flags) {
+  for (Unsupported& entry : UnsupportedMesosFlags(program)) {
+    flags->AddUnsupported(std::move(entry));
+  }
+  if (program == MesosProgram::kExecute) return;
+  AddFlagsOfOtherDaemon(program == MesosProgram::kMaster
+                            ? MesosProgram::kAgent
+                            : MesosProgram::kMaster,
+                        flags);
+  std::vector<Unsupported> variables;
+  for (const Row& row : kVariables) AppendRow(row, &variables);
+  for (Unsupported& variable : variables) {
+    flags->AddUnsupportedVariable(std::move(variable));
+  }
+}
+
+}  // namespace quorate::options
