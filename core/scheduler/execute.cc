@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/json/value.h"
+#include "core/resources/match.h"
 #include "core/resources/resources.h"
 #include "core/scheduler/scheduler.h"
 
@@ -26,6 +27,10 @@ using std::chrono::seconds;
 constexpr io::Duration kReconcileInterval = seconds(30);
 // For the master to take note of the framework's end.
 constexpr io::Duration kTeardownTimeout = seconds(5);
+// How long the user waits for an explanation: without any offer, and after the
+// first offer that is too small, when others may still follow.
+constexpr io::Duration kNoOfferPatience = seconds(10);
+constexpr io::Duration kSmallOfferPatience = seconds(1);
 
 absl::Status ParseEnvironment(const std::string& text,
                               mesos::v1::Environment* environment) {
@@ -136,7 +141,8 @@ class Execute::Core final : public Scheduler {
  private:
   absl::Status MakeTask();
   void OnOffer(const Offer& offer);
-  void Launch(const Offer& offer);
+  void ExplainWaitAfter(io::Duration delay, std::string explanation);
+  void Launch(const Offer& offer, Resources allocated);
   void Decline(const mesos::v1::OfferID& offer);
   void OnUpdate(const TaskStatus& status);
   // Whether the status says that the task has never reached an agent.
@@ -162,6 +168,8 @@ class Execute::Core final : public Scheduler {
   std::set<std::string> printed_;   // UUIDs of updates.
   io::Timer reconcile_;
   io::Timer kill_after_;
+  bool saw_small_offer_ = false;
+  io::Timer explain_wait_;
 
   std::optional<std::string> outcome_;  // Set when the task has ended.
   int exit_code_ = io::kExitFailure;
@@ -213,7 +221,11 @@ void Execute::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   output_(absl::StrCat(
       announced_ ? "Subscribed again with ID " : "Subscribed with ID ",
       id.value()));
-  announced_ = true;
+  if (!std::exchange(announced_, true)) {
+    ExplainWaitAfter(kNoOfferPatience,
+                     absl::StrCat("no agent has offered resources to role '",
+                                  options_.role, "' yet"));
+  }
   if (accepted_.has_value()) Reconcile();
   if (kill_requested_) Kill();
 }
@@ -245,13 +257,27 @@ void Execute::Core::OnOffer(const Offer& offer) {
   auto offered = Resources::FromProto(offer.resources());
   if (!offered.ok() || accepted_.has_value()) return Decline(offer.id());
   offered->Unallocate();
-  if (!offered->Contains(resources_)) return Decline(offer.id());
-  Launch(offer);
+  ResourceMatch match = MatchResources(*offered, resources_);
+  if (match.missing.empty()) return Launch(offer, std::move(match.taken));
+  Decline(offer.id());
+  if (std::exchange(saw_small_offer_, true)) return;
+  ExplainWaitAfter(
+      kSmallOfferPatience,
+      absl::StrCat("the offer from '", offer.hostname(), "' lacks ",
+                   match.missing.ToText(), "; it has ", offered->ToText()));
 }
 
-void Execute::Core::Launch(const Offer& offer) {
+void Execute::Core::ExplainWaitAfter(io::Duration delay,
+                                     std::string explanation) {
+  explain_wait_ = environment_.clock().RunAfter(
+      delay, [this, explanation = std::move(explanation)] {
+        output_(absl::StrCat("Waiting for a suitable offer: ", explanation));
+      });
+}
+
+void Execute::Core::Launch(const Offer& offer, Resources allocated) {
+  explain_wait_.Cancel();
   *task_.mutable_agent_id() = offer.agent_id();
-  Resources allocated = resources_;
   allocated.Allocate(options_.role);
   task_.clear_resources();
   allocated.ToProto(task_.mutable_resources());
@@ -343,6 +369,7 @@ void Execute::Core::End(std::string outcome) {
   outcome_ = std::move(outcome);
   reconcile_.Cancel();
   kill_after_.Cancel();
+  explain_wait_.Cancel();
   Call call;
   call.set_type(Call::TEARDOWN);
   Send(std::move(call));

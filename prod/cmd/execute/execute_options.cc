@@ -5,8 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/resources/resources.h"
+#include "core/resources/resource_flag.h"
 #include "prod/options/common.h"
+#include "prod/options/mesos_flags.h"
 
 namespace quorate::options {
 namespace {
@@ -51,15 +52,21 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
       });
   flags->Add(&name, "name", "Name of the task.").Required();
   flags->Add(&task_id, "task_id", "Id of the task. Without it, the name.");
-  flags->Add(&command, "command", "What to run.").Required();
+  flags->Add(&command, "command", "What to run.").Verbatim().Required();
   flags->Add(&shell, "shell",
              "Whether the command is given to /bin/sh. Otherwise it is a "
              "program with its arguments, separated by blanks.");
   flags->Add(&env, "env",
              "Environment variables of the command, as a JSON object.");
-  flags->Add(&resources, "resources", "What the task takes of an offer.")
+  // MESOS_RESOURCES describes the agent that this may run beside.
+  flags
+      ->Add(&resources, "resources",
+            "What the task takes of an offer: first from resources that are "
+            "reserved for --role, then from unreserved ones. Not read from the "
+            "environment.")
+      .CommandLineOnly()
       .Check([](const std::string& text) {
-        return Resources::ParseText(text).status();
+        return NormalizeResourceFlag(text).status();
       });
   flags->Add(&role, "role", "Role to receive offers for.");
   flags->Add(&user, "user",
@@ -79,6 +86,7 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
              "How long the master keeps the task without this program.");
   flags->Add(&zk_session_timeout, "zk_session_timeout",
              "After how long without ZooKeeper the leader counts as unknown.");
+  AddMesosFlags(MesosProgram::kExecute, flags);
 }
 
 absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
@@ -99,13 +107,15 @@ absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
     options.command = options.arguments.front();
   }
   options.environment = values.env;
-  options.resources = values.resources;
+  auto resources = NormalizeResourceFlag(values.resources);
+  if (!resources.ok()) return resources.status();
+  options.resources = *std::move(resources);
   options.role = values.role;
   options.user = values.user.value_or(CurrentUser());
   options.checkpoint = values.checkpoint;
   options.kill_after = values.kill_after;
   options.framework_capabilities =
-      absl::StrSplit(values.framework_capabilities, ',', absl::SkipEmpty());
+      flags::SplitList(values.framework_capabilities);
   options.content_type = values.content_type == "protobuf"
                              ? api::MediaType::kProtobuf
                              : api::MediaType::kJson;

@@ -534,6 +534,28 @@ TEST_F(ExecuteTest, RunsACommandOnTheFirstOfferThatSuffices) {
       lines_[3], "Received status update TASK_FINISHED for task 'hello'"));
 }
 
+TEST_F(ExecuteTest, SaysOnceWhatTheOffersLack) {
+  SchedulerMaster& master = StartMaster(first_, &script_);
+  StartExecute();
+  ASSERT_TRUE(AwaitCall(Call::SUBSCRIBE));
+  for (const char* id : {"a", "b", "c"}) {
+    master.SendOffer(id, 0.25);
+    world_.RunFor(seconds(5));
+  }
+  ASSERT_EQ(lines_.size(), 2u);
+  EXPECT_EQ(lines_[1],
+            "Waiting for a suitable offer: the offer from 'host' lacks "
+            "cpus:0.75; it has cpus:0.25;mem:1000");
+}
+
+TEST_F(ExecuteTest, SaysThatNoOfferHasCome) {
+  StartMaster(first_, &script_);
+  StartExecute();
+  world_.RunFor(seconds(20));
+  ASSERT_EQ(lines_.size(), 2u);
+  EXPECT_TRUE(absl::StrContains(lines_[1], "no agent has offered"));
+}
+
 TEST_F(ExecuteTest, FailsWithItsTask) {
   SchedulerMaster& master = StartMaster(first_, &script_);
   Process& execute = StartExecute();
