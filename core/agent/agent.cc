@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/store.h"
+#include "core/agent/containerizer/containerizer.h"
+#include "core/agent/containerizer/requirements.h"
 #include "core/agent/executors/executors.h"
 #include "core/agent/http/endpoints.h"
 #include "core/agent/http/executor_api.h"
@@ -83,6 +85,7 @@ class Agent::Core final : private Registration::Listener,
   metrics::Metrics metrics_;
   Registration registration_;
   Sandboxes sandboxes_;
+  Containerizer containerizer_;
   Executors executors_;
   Recovery recovery_;
   bool recovering_ = true;
@@ -105,9 +108,12 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
       files_(environment),
       registration_(environment, options_, store_, this),
       sandboxes_(environment, options_, store_, metrics_),
+      containerizer_(environment, options_.isolation,
+                     store_.paths().Meta() + "/nested", options_.launch_steps),
       executors_({.environment = environment,
                   .options = options_,
                   .store = store_,
+                  .containerizer = containerizer_,
                   .sandboxes = sandboxes_,
                   .files = files_,
                   .metrics = metrics_,
@@ -118,11 +124,14 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
                   .agent_info = info_}),
       recovery_(environment, options_, info_, store_, executors_, this),
       executor_api_(executors_),
-      endpoints_({.clock = environment.clock(),
-                  .files = files_,
-                  .metrics = metrics_,
-                  .snapshot = [this] { return MakeSnapshot(); },
-                  .recovering = [this] { return recovering_; }}),
+      endpoints_(
+          {.clock = environment.clock(),
+           .containerizer = containerizer_,
+           .files = files_,
+           .metrics = metrics_,
+           .snapshot = [this] { return MakeSnapshot(); },
+           .recovering =
+               [this] { return recovering_ || containerizer_.recovering(); }}),
       router_("slave(1)"),
       server_(environment.clock(), {},
               [this](http::Request request, http::Responder responder) {
@@ -131,6 +140,10 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
 
 absl::Status Agent::Core::Start() {
   absl::Status status = ParseOptions();
+  if (status.ok()) {
+    status =
+        CheckSupported(options_.isolation, environment_.containers().Support());
+  }
   if (status.ok()) status = OpenPort();
   if (!status.ok()) return status;
   executors_.SetSelf(self_);

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_AGENT_OPTIONS_H_
 #define QUORATE_CORE_AGENT_OPTIONS_H_
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -69,6 +70,10 @@ struct AgentOptions {
   std::optional<std::map<std::string, std::string>>
       executor_environment_variables;
   bool additive_reconfiguration = false;  // --reconfiguration_policy
+  std::string secrets_dir;  // Empty: references to secrets are refused.
+  // A task's stdout and stderr are rotated at this size; 0: never.
+  uint64_t container_log_max_bytes = 0;
+  int container_log_max_files = 5;
 };
 
 }  // namespace quorate::agent

@@ -2,38 +2,29 @@
 
 #include <algorithm>
 #include <csignal>
-#include <deque>
 #include <optional>
-#include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
+#include "sim/containers/script.h"
 #include "sim/network/network.h"
 
 namespace quorate::sim {
 namespace {
 
 constexpr char kShell[] = "/bin/sh";
-constexpr io::Duration kForkCost = std::chrono::milliseconds(2);
-constexpr int kNotFoundStatus = 127;
+// How long after an OOM kill the rest of the container is destroyed, at most.
+constexpr io::Duration kMaxOomDelay = std::chrono::milliseconds(20);
 
-constexpr size_t kMaxIdBytes = 242;
-
-bool IsId(absl::string_view text) {
-  return !text.empty() && text.size() <= kMaxIdBytes && text != "." &&
-         text != ".." &&
-         std::all_of(text.begin(), text.end(), [](unsigned char c) {
-           return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
-         });
+uint64_t BytesBelow(const FileSystem::Node& node) {
+  uint64_t bytes = node.content.size();
+  for (const auto& [name, child] : node.children) bytes += BytesBelow(*child);
+  return bytes;
 }
 
-int ExitStatus(int code) { return (code & 0xff) << 8; }
+absl::Status NotRunning(const std::string& id) {
+  return absl::NotFoundError(absl::StrCat("container ", id, " is not running"));
+}
 
 }  // namespace
 
@@ -41,106 +32,15 @@ std::string ContainerName(absl::string_view host, absl::string_view id) {
   return absl::StrCat(host, "/", id.substr(0, 12));
 }
 
-// A shell command, a step at a time.
-class HostContainers::Script {
- public:
-  Script(HostContainers& owner, std::string id, const io::ContainerSpec& spec,
-         absl::string_view text)
-      : owner_(owner), id_(std::move(id)), stdout_path_(spec.stdout_path) {
-    const std::string marked = absl::StrReplaceAll(text, {{"&&", ";&"}});
-    for (absl::string_view part : absl::StrSplit(marked, ';')) {
-      steps_.emplace_back(absl::StripAsciiWhitespace(part));
-    }
-    Wait(kForkCost);
-  }
-  ~Script() { Stop(); }
-
-  // Nothing more of it runs. It is reaped later, perhaps after its host.
-  void Stop() {
-    if (event_ != 0) owner_.host_.world().Cancel(event_);
-    event_ = 0;
-  }
-
-  // Goes on waiting, by the clock of the host: not while that sleeps.
-  void Arm() {
-    Stop();
-    Host& host = owner_.host_;
-    if (host.asleep()) return;
-    const io::Instant when = host.clock().WhenItIs(due_);
-    event_ = host.world().After(when - host.world().now(), "script",
-                                [this] { Fire(); });
-  }
-
-  bool ignores(int signal) const { return ignored_.count(signal) != 0; }
-
- private:
-  void Wait(io::Duration time) {
-    due_ = owner_.host_.clock().Now() + time;
-    Arm();
-  }
-
-  void Fire() {
-    event_ = 0;
-    Host& host = owner_.host_;
-    if (host.asleep() || host.clock().Now() < due_) return Arm();
-    Next();
-  }
-
-  // Runs until it has to wait, or is over.
-  void Next() {
-    while (!steps_.empty()) {
-      std::string step = std::move(steps_.front());
-      steps_.pop_front();
-      absl::string_view words = step;
-      const bool conditional = absl::ConsumePrefix(&words, "&");
-      words = absl::StripAsciiWhitespace(words);
-      if (words.empty() || (conditional && status_ != 0)) continue;
-      if (!Run(words)) return;
-    }
-    owner_.OnEnded(id_, ExitStatus(status_));
-  }
-
-  // False when the script waits, or has ended and is gone.
-  bool Run(absl::string_view words) {
-    if (absl::ConsumePrefix(&words, "sleep ")) {
-      double seconds = 0;
-      status_ = absl::SimpleAtod(words, &seconds) ? 0 : 1;
-      Wait(io::Duration(static_cast<io::Duration::rep>(seconds * 1e9)));
-      return false;
-    }
-    if (absl::ConsumePrefix(&words, "exit")) {
-      int code = status_;
-      absl::string_view number = absl::StripAsciiWhitespace(words);
-      if (!number.empty() && !absl::SimpleAtoi(number, &code)) code = 2;
-      owner_.OnEnded(id_, ExitStatus(code));
-      return false;
-    }
-    status_ = 0;
-    if (absl::ConsumePrefix(&words, "echo ")) {
-      owner_.Append(stdout_path_, absl::StrCat(words, "\n"));
-    } else if (words == "trap '' TERM") {
-      ignored_.insert(SIGTERM);
-    } else if (words == "false") {
-      status_ = 1;
-    } else if (words != "true") {
-      status_ = kNotFoundStatus;
-    }
-    return true;
-  }
-
-  HostContainers& owner_;
-  const std::string id_;
-  const std::string stdout_path_;
-  std::deque<std::string> steps_;
-  std::set<int> ignored_;
-  int status_ = 0;
-  io::Instant due_;  // by the host's clock
-  uint64_t event_ = 0;
-};
-
 struct HostContainers::Container {
   io::ContainerInfo info;
-  std::string parent;  // Of a nested container: that of its launcher.
+  // ContainerSpec::parent, or for a nested container that of its launcher.
+  std::string parent;
+  bool nested = false;
+  io::ContainerLimits limits;
+  uint64_t memory_bytes = 0;  // Its own.
+  // Set after an OOM kill, to the memory that was in use then.
+  std::optional<uint64_t> out_of_memory;
   // One of the two.
   std::unique_ptr<Script> script;
   Process* process = nullptr;
@@ -180,16 +80,18 @@ class HostContainers::View final : public io::Containers {
       exit.wait_status = ended->second;
       ended_.erase(ended);
     }
+    for (const auto& [parent, exits] : owner_.kept_exits_) {
+      if (const auto kept = exits.find(id); kept != exits.end()) {
+        exit = kept->second;
+      }
+    }
     process_.Later(io::Duration::zero(), "exited",
                    [exit, done = std::move(done)] { done(exit); });
   }
 
   absl::Status Signal(const std::string& id, int signal) override {
     auto found = owner_.running_.find(id);
-    if (found == owner_.running_.end()) {
-      return absl::NotFoundError(
-          absl::StrCat("container ", id, " is not running"));
-    }
+    if (found == owner_.running_.end()) return NotRunning(id);
     // Not from inside the caller: it may be what the signal ends.
     owner_.host_.world().After(
         io::Duration::zero(), "signal",
@@ -199,6 +101,7 @@ class HostContainers::View final : public io::Containers {
 
   void Destroy(const std::string& id) override {
     Signal(id, SIGKILL).IgnoreError();  // Gone already is as good.
+    for (auto& [parent, exits] : owner_.kept_exits_) exits.erase(id);
   }
 
   void List(OnListed done) override {
@@ -209,6 +112,49 @@ class HostContainers::View final : public io::Containers {
     process_.Later(
         io::Duration::zero(), "listed",
         [all = std::move(all), done = std::move(done)] { done(all); });
+  }
+
+  io::IsolationSupport Support() override {
+    return {.cpu = true,
+            .memory = true,
+            .pids = true,
+            .namespaces = true,
+            .nesting = true};
+  }
+
+  absl::Status Update(const std::string& id,
+                      const io::ContainerLimits& limits) override {
+    Container* const container = owner_.FindRunning(id);
+    if (container == nullptr) return NotRunning(id);
+    const std::optional<uint64_t> before = container->limits.memory_bytes;
+    container->limits = limits;
+    if (limits.memory_bytes.has_value()) {
+      container->limits.memory_bytes =
+          before ? std::max(before, limits.memory_bytes) : std::nullopt;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<io::ContainerUsage> Usage(const std::string& id) override {
+    const Container* const container = owner_.FindRunning(id);
+    if (container == nullptr) return NotRunning(id);
+    return owner_.UsageOf(*container);
+  }
+
+  void MeasureDirectory(const std::string& path, OnMeasured done) override {
+    const auto node = owner_.host_.files().Find(path, true);
+    absl::StatusOr<uint64_t> bytes = uint64_t{0};
+    if (node.ok()) {
+      bytes = BytesBelow(**node);
+    } else {
+      bytes = node.status();
+    }
+    process_.Later(kForkCost, "measured",
+                   [bytes, done = std::move(done)] { done(bytes); });
+  }
+
+  io::StdioProvider* stdio() override {
+    return owner_.stdio_of ? owner_.stdio_of(process_) : nullptr;
   }
 
   // A child of this process that nobody waited for yet.
@@ -261,7 +207,7 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Fork(const std::string& id) {
 
 absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
     Process& launcher, const io::ContainerSpec& spec) {
-  if (!IsId(spec.id)) {
+  if (!io::IsContainerId(spec.id)) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", spec.id, "' is not the id of a container"));
   }
@@ -269,35 +215,29 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
     return absl::AlreadyExistsError(
         absl::StrCat("container ", spec.id, " is running"));
   }
+  if (!spec.parent.empty() && FindRunning(spec.parent) == nullptr) {
+    return NotRunning(spec.parent);
+  }
   auto directory = host_.files().Find(spec.directory, true);
   if (!directory.ok()) return directory.status();
   auto info = Fork(spec.id);
   if (!info.ok()) return info;
+  info->parent = spec.parent;
   auto container = std::make_unique<Container>();
   container->info = *info;
   container->launcher = &launcher;
-  if (spec.nested) container->parent = IdOf(launcher);
+  container->nested = spec.nested;
+  container->parent = spec.nested ? IdOf(launcher) : spec.parent;
+  if (spec.isolation != nullptr) container->limits = spec.isolation->limits;
   const std::string name = spec.program.substr(spec.program.rfind('/') + 1);
   auto program = programs_.find(name);
   host_.world().Note(host_.name(), "launches", spec.id);
   const FileSystem::Place inside{spec.directory, *std::move(directory)};
-  Append(spec.stdout_path, "", inside);
-  Append(spec.stderr_path, "", inside);
+  AppendToFile(host_.files(), spec.stdout_path, "", inside);
+  AppendToFile(host_.files(), spec.stderr_path, "", inside);
   if (program != programs_.end()) {
     running_[spec.id] = std::move(container);
-    // After this event: a process does not begin inside another's callback.
-    host_.world().After(
-        kForkCost, "fork",
-        [this, id = spec.id, factory = program->second(spec)]() mutable {
-          auto found = running_.find(id);
-          if (found == running_.end() || found->second->wait_status) return;
-          Process& process =
-              host_.Start(ContainerName(host_.name(), id), std::move(factory));
-          found->second->process = &process;
-          process.on_ended = [this, id](const Process::Ended& ended) {
-            OnEnded(id, ended.killed ? SIGKILL : ExitStatus(ended.code));
-          };
-        });
+    StartProgram(spec.id, program->second(spec));
     return info;
   }
   if (spec.program != kShell || spec.arguments.size() != 3 ||
@@ -306,10 +246,102 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
         absl::StrCat("launching ", spec.program, ": no such program"));
   }
   if (on_command) on_command(spec);
-  container->script =
-      std::make_unique<Script>(*this, spec.id, spec, spec.arguments[2]);
+  container->script = std::make_unique<Script>(
+      host_, spec,
+      Script::Callbacks{
+          [this, id = spec.id](int status) { OnEnded(id, status); },
+          [this, id = spec.id](uint64_t bytes) { Allocate(id, bytes); }});
   running_[spec.id] = std::move(container);
   return info;
+}
+
+// After this event: a process does not begin inside another's callback.
+void HostContainers::StartProgram(const std::string& id,
+                                  ProgramFactory factory) {
+  host_.world().After(
+      kForkCost, "fork", [this, id, factory = std::move(factory)]() mutable {
+        Container* const container = FindRunning(id);
+        if (container == nullptr) return;
+        Process& process =
+            host_.Start(ContainerName(host_.name(), id), std::move(factory));
+        container->process = &process;
+        process.on_ended = [this, id](const Process::Ended& ended) {
+          OnEnded(id, ended.killed ? SIGKILL : ExitStatus(ended.code));
+        };
+      });
+}
+
+HostContainers::Container* HostContainers::FindRunning(
+    const std::string& id) const {
+  const auto found = running_.find(id);
+  if (found == running_.end() || found->second->wait_status) return nullptr;
+  return found->second.get();
+}
+
+std::vector<io::ContainerInfo> HostContainers::Running() const {
+  std::vector<io::ContainerInfo> infos;
+  for (const auto& [id, container] : running_) {
+    if (!container->wait_status) infos.push_back(container->info);
+  }
+  return infos;
+}
+
+absl::StatusOr<io::ContainerLimits> HostContainers::LimitsOf(
+    const std::string& id) const {
+  const Container* const container = FindRunning(id);
+  if (container == nullptr) return NotRunning(id);
+  return container->limits;
+}
+
+io::ContainerUsage HostContainers::UsageOf(const Container& container) const {
+  io::ContainerUsage usage;
+  usage.memory_bytes = container.memory_bytes;
+  usage.processes = 1;
+  for (const auto& [id, other] : running_) {
+    if (other->parent != container.info.id || other->wait_status) continue;
+    const io::ContainerUsage inside = UsageOf(*other);
+    usage.memory_bytes += inside.memory_bytes;
+    usage.processes += inside.processes;
+  }
+  usage.threads = usage.processes;
+  usage.memory_rss_bytes = usage.memory_bytes;
+  usage.out_of_memory = container.out_of_memory.has_value();
+  usage.memory_peak_bytes = container.out_of_memory.value_or(0);
+  return usage;
+}
+
+// The kernel kills the process that exceeds a limit. The container around it
+// ends a little later, so that an executor may see its task die first.
+void HostContainers::Allocate(const std::string& id, uint64_t bytes) {
+  Container* const victim = FindRunning(id);
+  victim->memory_bytes += bytes;
+  const Container* limited = victim;
+  while (limited != nullptr &&
+         UsageOf(*limited).memory_bytes <=
+             limited->limits.memory_bytes.value_or(UINT64_MAX)) {
+    limited = FindRunning(limited->parent);
+  }
+  if (limited == nullptr) return;
+  Container* owner = victim;
+  while (owner != limited && owner->nested) owner = FindRunning(owner->parent);
+  owner->out_of_memory = limited->limits.memory_bytes;
+  host_.world().Note(host_.name(), "out of memory", id);
+  host_.world().After(
+      random_->Between(io::Duration::zero(), kMaxOomDelay), "signal",
+      [this, owner_id = owner->info.id] { Take(owner_id, SIGKILL); });
+  OnEnded(id, SIGKILL);
+}
+
+void HostContainers::Hold(const std::string& id, const std::string& resource) {
+  held_[id].insert(resource);
+}
+
+void HostContainers::Release(const std::string& id,
+                             const std::string& resource) {
+  const auto found = held_.find(id);
+  if (found == held_.end()) return;
+  found->second.erase(resource);
+  if (found->second.empty()) held_.erase(found);
 }
 
 bool HostContainers::KillAny(int signal) {
@@ -376,6 +408,7 @@ void HostContainers::OnEnded(const std::string& id, int wait_status) {
   }
   host_.world().Note(host_.name(), "container ends",
                      static_cast<uint64_t>(wait_status));
+  kept_exits_.erase(id);
   // What is nested in it ends with it.
   std::vector<std::string> nested;
   for (const auto& [other, candidate] : running_) {
@@ -409,36 +442,27 @@ void HostContainers::Remove(const std::string& id) {
 }
 
 void HostContainers::Tell(Container& container) {
-  io::ContainerExit exit{container.wait_status};
+  io::ContainerExit exit{container.wait_status,
+                         container.out_of_memory.has_value(),
+                         container.out_of_memory.value_or(0)};
+  const std::string& parent = container.info.parent;
   Process* const waiter = container.waiter;
   const bool waits = waiter != nullptr && waiter->alive();
-  const bool stranger = waits && waiter != container.launcher;
+  const bool stranger = waits && waiter != container.launcher && parent.empty();
   if (stranger || Draw(faults.status_lost)) {
     host_.world().Took(Fault::kExitStatusLost, host_.name());
     exit.wait_status.reset();
+  }
+  if (FindRunning(parent) != nullptr) {
+    kept_exits_[parent][container.info.id] = exit;
   }
   if (waits) {
     waiter->Later(
         io::Duration::zero(), "exited",
         [exit, done = std::move(container.on_exited)] { done(exit); });
-  } else if (container.launcher->alive()) {
+  } else if (parent.empty() && container.launcher->alive()) {
     static_cast<View&>(container.launcher->containers())
         .KeepStatus(container.info.id, exit.wait_status);
-  }
-}
-
-void HostContainers::Append(const std::string& path, absl::string_view text,
-                            const FileSystem::Place& near) {
-  auto place = host_.files().Locate(path, near);
-  if (!place.ok()) return;
-  if (place->node == nullptr) {
-    place->node = std::make_shared<FileSystem::Node>();
-    host_.files().Link(*place->directory, place->name, place->node);
-  }
-  if (!text.empty()) {
-    // As a shell's echo: what does not fit is lost.
-    FileSystem::Node& file = *place->node;
-    host_.files().Write(file, file.content.size(), text).IgnoreError();
   }
 }
 
@@ -451,6 +475,8 @@ void HostContainers::LosePower() {
   }
   running_.clear();
   free_pids_.clear();
+  kept_exits_.clear();
+  held_.clear();
 }
 
 void HostContainers::Wake() {

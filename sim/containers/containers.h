@@ -1,15 +1,8 @@
 // Containers of a simulated host.
 //
 // A program that is registered by name runs as a simulated process of its own.
-// Everything else has to be `/bin/sh -c SCRIPT`, of which this much is
-// understood, separated by ';' or '&&':
-//
-//   echo TEXT          to standard output
-//   sleep SECONDS
-//   exit N, true, false
-//   trap '' TERM       ignores that signal
-//
-// Any other word fails as a shell would: status 127.
+// Everything else has to be `/bin/sh -c SCRIPT`; script.h has the language.
+// Of io::Isolation, only the memory limit has an effect.
 
 #ifndef QUORATE_SIM_CONTAINERS_CONTAINERS_H_
 #define QUORATE_SIM_CONTAINERS_CONTAINERS_H_
@@ -19,10 +12,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "io/containers.h"
+#include "io/isolation.h"
 #include "sim/world/machine.h"
 
 namespace quorate::sim {
@@ -81,14 +76,32 @@ class HostContainers {
   std::function<void(const std::string& id, std::optional<int> wait_status)>
       on_command_ended;
 
+  // Null: the processes have no pipes or terminals.
+  std::function<io::StdioProvider*(Process&)> stdio_of;
+
+  // Simulated backends register here what they create for a container, such as
+  // a mount or a network, so that a checker can find leaks. Both are
+  // idempotent. A loss of power releases everything.
+  void Hold(const std::string& id, const std::string& resource);
+  void Release(const std::string& id, const std::string& resource);
+  // By container id.
+  const std::map<std::string, std::set<std::string>>& held() const {
+    return held_;
+  }
+
+  // The containers that have not ended, sorted by id.
+  std::vector<io::ContainerInfo> Running() const;
+  // NotFound when the container is not running.
+  absl::StatusOr<io::ContainerLimits> LimitsOf(const std::string& id) const;
+
  private:
   class View;
   struct Container;
-  class Script;
 
   absl::StatusOr<io::ContainerInfo> Launch(Process& launcher,
                                            const io::ContainerSpec& spec);
   absl::StatusOr<io::ContainerInfo> Fork(const std::string& id);
+  void StartProgram(const std::string& id, ProgramFactory factory);
   bool Draw(double chance) {
     return chance > 0 && random_->Fraction() < chance;
   }
@@ -97,8 +110,10 @@ class HostContainers {
   void OnEnded(const std::string& id, int wait_status);
   void Remove(const std::string& id);
   void Tell(Container& container);
-  void Append(const std::string& path, absl::string_view text,
-              const FileSystem::Place& near = {});
+  Container* FindRunning(const std::string& id) const;
+  // Of the container and all that is inside it.
+  io::ContainerUsage UsageOf(const Container& container) const;
+  void Allocate(const std::string& id, uint64_t bytes);
   std::string IdOf(const Process& process) const;
 
   Host& host_;
@@ -107,6 +122,9 @@ class HostContainers {
   std::map<std::string, Registered> programs_;
   int64_t next_pid_ = 1000;
   std::map<std::string, std::unique_ptr<Container>> running_;
+  // Exits of containers with a parent, by parent and id.
+  std::map<std::string, std::map<std::string, io::ContainerExit>> kept_exits_;
+  std::map<std::string, std::set<std::string>> held_;
 };
 
 }  // namespace quorate::sim

@@ -160,16 +160,8 @@ absl::Status Executors::Update(Executor& executor, TaskStatus status) {
   if (!status.has_timestamp()) {
     status.set_timestamp(io::ToUnixSeconds(clock_.WallNow()));
   }
-  mesos::v1::ContainerStatus& container = *status.mutable_container_status();
-  container.mutable_container_id()->set_value(executor.run->container_id);
-  if (executor.pid > 0) {
-    container.set_executor_pid(static_cast<uint32_t>(executor.pid));
-  }
-  if (container.network_infos_size() == 0) {
-    auto& address = *container.add_network_infos()->add_ip_addresses();
-    address.set_protocol(mesos::v1::NetworkInfo::IPv4);
-    address.set_ip_address(self_.ip);
-  }
+  AddContainerStatus(executor, &status);
+  if (!known) AddLimitation(executor, &status);
   const mesos::v1::TaskState state = status.state();
   const auto shared = std::make_shared<const TaskStatus>(std::move(status));
   // First the task: without a checkpoint to wait for, the update is forwarded
@@ -182,8 +174,53 @@ absl::Status Executors::Update(Executor& executor, TaskStatus status) {
   LOG_IF(INFO, LogsInfo()) << "task '" << stream.task_id << "' is "
                            << TaskState_Name(state);
   ++valid_updates_;
-  if (IsTerminal(state)) CountEnd(state);
+  if (!IsTerminal(state)) return absl::OkStatus();
+  CountEnd(state);
+  Resize(executor);
   return absl::OkStatus();
+}
+
+void Executors::AddContainerStatus(const Executor& executor,
+                                   TaskStatus* status) const {
+  const std::string& own_id = executor.run->container_id;
+  mesos::v1::ContainerStatus& container = *status->mutable_container_status();
+  // An executor names the nested container in which the task runs.
+  const agent::Launch* launch = nullptr;
+  if (container.container_id().parent().value() == own_id) {
+    launch = context_.containerizer.Find(
+        absl::StrCat(own_id, ".", container.container_id().value()));
+  } else {
+    container.clear_container_id();
+    container.mutable_container_id()->set_value(own_id);
+  }
+  if (launch == nullptr) launch = context_.containerizer.Find(own_id);
+  if (executor.pid > 0) {
+    container.set_executor_pid(static_cast<uint32_t>(executor.pid));
+  }
+  for (; launch != nullptr && container.network_infos_size() == 0;
+       launch = launch->parent) {
+    *container.mutable_network_infos() = launch->status.network_infos();
+  }
+  if (container.network_infos_size() > 0) return;
+  auto& address = *container.add_network_infos()->add_ip_addresses();
+  address.set_protocol(mesos::v1::NetworkInfo::IPv4);
+  address.set_ip_address(self_.ip);
+}
+
+// An executor that outlives its task sees only a signal, or even a success if a
+// shell ignored the death of its child.
+void Executors::AddLimitation(const Executor& executor, TaskStatus* status) {
+  if (status->state() != mesos::v1::TASK_FAILED &&
+      status->state() != mesos::v1::TASK_FINISHED) {
+    return;
+  }
+  const std::optional<Termination> exceeded =
+      context_.containerizer.Limitation(executor.run->container_id);
+  if (!exceeded.has_value()) return;
+  status->set_state(mesos::v1::TASK_FAILED);
+  status->set_reason(*exceeded->reason);
+  status->set_message(exceeded->message);
+  *status->mutable_limitation() = *exceeded->limitation;
 }
 
 void Executors::ForwardMessage(const Executor& executor,

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/executors/executors.h"
+#include "core/agent/executors/launching.h"
 #include "core/base/logging.h"
 #include "core/base/planted.h"
 
@@ -55,15 +55,20 @@ void Executors::Terminate(Executor& executor,
   executor.state = Executor::State::kTerminating;
   if (cause.has_value()) executor.cause = std::move(cause);
   if (!executor.launched) return End(executor, {});
-  runner_.Destroy(executor.run->container_id);
+  context_.containerizer.Destroy(executor.run->container_id);
 }
 
-void Executors::OnExited(const Run& run, const io::ContainerExit& exit) {
+void Executors::OnExited(const Run& run, const Termination& termination) {
   Executor* executor = workload_.FindRun(run);
-  if (executor != nullptr) End(*executor, exit);
+  if (executor == nullptr) return;
+  if (termination.reason.has_value()) {
+    executor->cause = Executor::Cause{*termination.reason, termination.message,
+                                      termination.limitation};
+  }
+  End(*executor, termination.wait_status);
 }
 
-void Executors::End(Executor& executor, const io::ContainerExit& exit) {
+void Executors::End(Executor& executor, std::optional<int> wait_status) {
   LOG_IF(INFO, LogsInfo()) << "executor '" << executor.id() << "' has ended";
   executor.state = Executor::State::kTerminated;
   executor.deadline.Cancel();
@@ -75,7 +80,7 @@ void Executors::End(Executor& executor, const io::ContainerExit& exit) {
   if (executor.launched) context_.sandboxes.Add(executor.sandbox);
   if (!executor.generated) {
     wire::ExecutorExited exited;
-    if (exit.wait_status) exited.set_wait_status(*exit.wait_status);
+    if (wait_status) exited.set_wait_status(*wait_status);
     TellExited(executor.run->framework_id, executor.id(), std::move(exited));
   }
   EndTasks(executor);
@@ -96,7 +101,8 @@ void Executors::EndTasks(Executor& executor) {
     if (!unwanted) {
       if (live) {
         Report(executor, task,
-               {mesos::v1::TASK_FAILED, cause.reason, cause.message});
+               {mesos::v1::TASK_FAILED, cause.reason, cause.message,
+                cause.limitation});
       }
       continue;
     }
@@ -163,6 +169,8 @@ void Executors::Restore(std::vector<RecoveredFramework> frameworks,
     pids[container.id] = container.pid;
   }
   std::vector<std::shared_ptr<const Run>> missing;
+  std::vector<std::shared_ptr<const Run>> found;
+  std::vector<ContainerConfig> configs;
   for (RecoveredFramework& entry : frameworks) {
     Framework& framework = workload_.AddFramework(entry.info);
     for (RecoveredExecutor& executor : entry.executors) {
@@ -175,10 +183,15 @@ void Executors::Restore(std::vector<RecoveredFramework> frameworks,
         continue;
       }
       executor->pid = pid->second;
-      runner_.Watch(executor->run);
-      pids.erase(pid);
+      found.push_back(executor->run);
+      configs.push_back(
+          MakeContainerConfig(context_.options, self_, *executor));
     }
   }
+  // It destroys the rest: the containers of frameworks without checkpoints, and
+  // of executors that are over.
+  context_.containerizer.Recover(std::move(configs), running);
+  for (const auto& run : found) runner_.Watch(run);
   for (const auto& run : missing) {
     Executor& executor = *workload_.FindRun(*run);
     executor.cause = Executor::Cause{
@@ -186,14 +199,6 @@ void Executors::Restore(std::vector<RecoveredFramework> frameworks,
         rebooted ? "The machine of the agent restarted"
                  : "Executor terminated while the agent was not running"};
     End(executor, {});
-  }
-  // What is left belongs to nobody: to frameworks without checkpoints, or to
-  // executors that are over. A nested one (they have a dot in their ids) ends
-  // with the container around it.
-  for (const auto& [id, pid] : pids) {
-    if (absl::StrContains(id, '.')) continue;
-    LOG(INFO) << "destroying container " << id << ", which nobody owns";
-    runner_.Destroy(id);
   }
 }
 
@@ -214,7 +219,10 @@ void Executors::RestoreExecutor(Framework& framework,
   executor.generated = recovered.record.generated();
   executor.checkpointed = executor.recorded = true;
   executor.launched = true;
-  executor.user = framework.info.user();
+  executor.user = UserOf(framework.info, executor.info,
+                         executor.generated && !recovered.tasks.empty()
+                             ? recovered.tasks.begin()->second.info
+                             : mesos::v1::TaskInfo::default_instance());
   executor.sandbox = context_.store.paths().Sandbox(*executor.run);
   Attach(executor);
   for (auto& [task_id, task] : recovered.tasks) {

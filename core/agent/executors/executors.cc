@@ -50,7 +50,7 @@ Executors::Executors(Context context)
           context_.metrics.AddCounter("slave/container_launch_errors")),
       updates_(context_.environment, context_.store, this,
                context_.options.update_observer),
-      runner_(context_.environment, context_.store, this) {}
+      runner_(context_.containerizer, context_.store, this) {}
 
 Executors::~Executors() = default;
 
@@ -127,7 +127,8 @@ Executor* Executors::ExecutorFor(Framework& framework,
     }
     if (executor.state == Executor::State::kRegistering ||
         executor.state == Executor::State::kRunning) {
-      return &executor;
+      return CanLaunch(framework, message, executor.info, false) ? &executor
+                                                                 : nullptr;
     }
     return drop("Executor is being shut down");
   }
@@ -139,15 +140,22 @@ Executor* Executors::ExecutorFor(Framework& framework,
   ExecutorInfo info = generated ? CommandExecutorInfo(context_.options,
                                                       framework.info.id(), task)
                                 : task.executor();
-  const absl::Status launchable =
-      CheckLaunchable(context_.options, framework.info, task, info);
-  if (!launchable.ok()) {
-    ++launch_errors_;
-    return refuse({mesos::v1::TASK_FAILED,
-                   TaskStatus::REASON_CONTAINER_LAUNCH_FAILED,
-                   std::string(launchable.message())});
-  }
+  if (!CanLaunch(framework, message, info, true)) return nullptr;
   return &AddExecutor(framework, std::move(info), generated, task);
+}
+
+bool Executors::CanLaunch(const Framework& framework,
+                          const wire::RunTask& message,
+                          const ExecutorInfo& executor, bool is_new) {
+  const absl::Status checked =
+      CheckLaunchable(context_.options, context_.containerizer, framework.info,
+                      message.task(), executor, is_new);
+  if (checked.ok()) return true;
+  ++launch_errors_;
+  Refuse(framework, message,
+         {mesos::v1::TASK_FAILED, TaskStatus::REASON_CONTAINER_LAUNCH_FAILED,
+          std::string(checked.message())});
+  return false;
 }
 
 void Executors::Refuse(const Framework& framework, const wire::RunTask& message,
@@ -184,6 +192,7 @@ void Executors::Queue(Executor& executor, wire::RunTask message) {
   task.info = std::move(*message.mutable_task());
   task.launch = message.launch();
   executor.queue.push_back(task_id);
+  Resize(executor);
   if (!executor.checkpointed) return OnTaskDurable(*executor.run, task_id);
   Record(executor, task);
 }
@@ -232,14 +241,28 @@ void Executors::Launch(Executor& executor) {
   executor.launched = true;
   LOG_IF(INFO, LogsInfo()) << "launching executor '" << executor.id()
                            << "' in container " << executor.run->container_id;
-  runner_.Launch(executor.run,
-                 MakeContainerSpec(context_.options, self_, executor));
+  runner_.Launch(executor.run);
+}
+
+void Executors::Resize(const Executor& executor) {
+  if (!executor.launched || executor.generated) return;
+  context_.containerizer.Update(executor.run->container_id,
+                                ContainerResources(executor),
+                                ContainerLimits(executor));
+}
+
+absl::StatusOr<ContainerConfig> Executors::ConfigOf(const Run& run) {
+  const Executor* executor = workload_.FindRun(run);
+  if (executor == nullptr || executor->state == Executor::State::kTerminating) {
+    return absl::CancelledError("the executor was shut down during its launch");
+  }
+  return MakeContainerConfig(context_.options, self_, *executor);
 }
 
 void Executors::OnLaunched(const Run& run, int64_t pid) {
   Executor* executor = workload_.FindRun(run);
   if (executor == nullptr || executor->state == Executor::State::kTerminating) {
-    return runner_.Destroy(run.container_id);
+    return context_.containerizer.Destroy(run.container_id);
   }
   executor->pid = pid;
   // It may be quicker than the answer that its process has started.
@@ -252,6 +275,10 @@ void Executors::OnLaunched(const Run& run, int64_t pid) {
 void Executors::OnLaunchFailed(const Run& run, const absl::Status& why) {
   Executor* executor = workload_.FindRun(run);
   if (executor == nullptr) return;
+  if (absl::IsCancelled(why) &&
+      executor->state == Executor::State::kTerminating) {
+    return End(*executor, {});
+  }
   ++launch_errors_;
   LOG(ERROR) << "executor '" << run.executor_id << "' cannot start: " << why;
   if (!executor->cause.has_value()) {
@@ -400,6 +427,7 @@ std::shared_ptr<TaskStatus> Executors::MakeStatus(const std::string& task_id,
   status->set_state(verdict.state);
   status->set_message(verdict.message);
   status->set_source(TaskStatus::SOURCE_AGENT);
+  if (verdict.limitation) *status->mutable_limitation() = *verdict.limitation;
   status->set_reason(verdict.reason);
   status->mutable_agent_id()->set_value(agent_id_);
   status->set_timestamp(io::ToUnixSeconds(clock_.WallNow()));

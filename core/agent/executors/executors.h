@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "core/agent/checkpoint/store.h"
+#include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/runner.h"
 #include "core/agent/options.h"
 #include "core/agent/sandboxes/sandboxes.h"
@@ -35,6 +36,7 @@ class Executors final : private Updates::Listener, private Runner::Listener {
     io::Environment& environment;
     const AgentOptions& options;
     Store& store;
+    Containerizer& containerizer;
     Sandboxes& sandboxes;
     files::Files& files;
     metrics::Metrics& metrics;
@@ -103,6 +105,7 @@ class Executors final : private Updates::Listener, private Runner::Listener {
     mesos::v1::TaskState state;
     mesos::v1::TaskStatus::Reason reason;
     std::string message;
+    std::optional<mesos::v1::TaskResourceLimitation> limitation;
   };
 
   // Updates::Listener
@@ -111,12 +114,16 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   void OnFinished(const StatusUpdates::Update& update) override;
 
   // Runner::Listener
+  absl::StatusOr<ContainerConfig> ConfigOf(const Run& run) override;
   void OnLaunched(const Run& run, int64_t pid) override;
   void OnLaunchFailed(const Run& run, const absl::Status& why) override;
-  void OnExited(const Run& run, const io::ContainerExit& exit) override;
+  void OnExited(const Run& run, const Termination& termination) override;
 
   // Launching.
   Executor* ExecutorFor(Framework& framework, const wire::RunTask& message);
+  // Refuses the task if the agent cannot provide what it asks for.
+  bool CanLaunch(const Framework& framework, const wire::RunTask& message,
+                 const mesos::v1::ExecutorInfo& executor, bool is_new);
   void Refuse(const Framework& framework, const wire::RunTask& message,
               const Verdict& verdict);
   Executor& AddExecutor(Framework& framework, mesos::v1::ExecutorInfo info,
@@ -125,6 +132,8 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   void Record(Executor& executor, const Task& task);
   void OnTaskDurable(const Run& run, const std::string& task_id);
   void Launch(Executor& executor);
+  // Fits the container's limits to the tasks that are live now.
+  void Resize(const Executor& executor);
 
   // Talking to executors.
   void Send(Executor& executor, const Event& event);
@@ -152,6 +161,10 @@ class Executors final : private Updates::Listener, private Runner::Listener {
                      const std::string& task_id, const Verdict& verdict);
   // Without a task when the update is not of one that is held.
   Workload::Place PlaceOf(const StatusUpdates::Update& update) const;
+  // Adds what only the agent knows to an update from an executor.
+  void AddContainerStatus(const Executor& executor,
+                          mesos::v1::TaskStatus* status) const;
+  void AddLimitation(const Executor& executor, mesos::v1::TaskStatus* status);
   void CountEnd(mesos::v1::TaskState state);
   void TellExited(const std::string& framework_id,
                   const std::string& executor_id, wire::ExecutorExited exited);
@@ -159,7 +172,7 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   // Endings.
   void ShutDown(Executor& executor);
   void Terminate(Executor& executor, std::optional<Executor::Cause> cause);
-  void End(Executor& executor, const io::ContainerExit& exit);
+  void End(Executor& executor, std::optional<int> wait_status);
   void EndTasks(Executor& executor);
   void CompleteIfOver(Executor& executor);
   void CompleteIfOver(Framework& framework);

@@ -2,13 +2,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/agent/containerizer/requirements.h"
 #include "core/flags/values.h"
 
 namespace quorate::agent {
 namespace {
 
 using mesos::v1::CommandInfo;
-using mesos::v1::ContainerInfo;
 using mesos::v1::ExecutorInfo;
 using mesos::v1::TaskInfo;
 
@@ -51,8 +51,8 @@ using Variables = std::map<std::string, std::string>;
 
 Variables MakeEnvironment(const AgentOptions& options, const io::Endpoint& self,
                           const Executor& executor) {
-  Variables env;
-  env["PATH"] = kPath;
+  Variables env = options.executor_environment_variables.value_or(Variables());
+  env.emplace("PATH", kPath);
   env["LIBPROCESS_PORT"] = "0";
   if (options.bind.ip != kAnyIp) env["LIBPROCESS_IP"] = options.bind.ip;
   env["MESOS_AGENT_ENDPOINT"] = self.ToString();
@@ -72,27 +72,47 @@ Variables MakeEnvironment(const AgentOptions& options, const io::Endpoint& self,
     env["MESOS_SUBSCRIPTION_BACKOFF_MAX"] =
         flags::ValueToText(options.executor_reregistration_timeout);
   }
-  for (const auto& variable :
-       executor.info.command().environment().variables()) {
-    env[variable.name()] = variable.value();
-  }
   return env;
 }
 
-absl::Status CheckCommand(const CommandInfo& command) {
-  if (command.uris_size() == 0) return absl::OkStatus();
-  return absl::UnimplementedError("this agent cannot fetch URIs");
+ContainerConfig ConfigOf(const ExecutorInfo& info, bool generated) {
+  ContainerConfig config;
+  config.kind = generated || info.type() == ExecutorInfo::DEFAULT
+                    ? ContainerConfig::Kind::kBuiltInExecutor
+                    : ContainerConfig::Kind::kCustomExecutor;
+  config.command = info.command();
+  config.container = info.container();
+  config.resources = {info.resources().begin(), info.resources().end()};
+  return config;
 }
 
-absl::Status CheckContainer(const ContainerInfo& container) {
-  if (container.has_type() && container.type() == ContainerInfo::DOCKER) {
-    return absl::UnimplementedError(
-        "this agent cannot run containers of type DOCKER");
+// What the agent must provide for the task. A custom executor interprets its
+// tasks' other fields itself.
+ContainerConfig ConfigOf(const TaskInfo& task, const ExecutorInfo& executor) {
+  ContainerConfig config;
+  config.kind = ContainerConfig::Kind::kBuiltInExecutor;
+  if (task.has_command()) {
+    config.command = task.command();
+    config.container = task.container();
+    if (NeedsOwnContainer(task)) config.kind = ContainerConfig::Kind::kNested;
+  } else {
+    // Stands for the executor's command, which is checked separately.
+    config.command.set_value(executor.executor_id().value());
   }
-  if (container.mesos().has_image()) {
-    return absl::UnimplementedError("this agent cannot run images");
+  config.resources = {task.resources().begin(), task.resources().end()};
+  // tidy-allow(iteration-order): the destination is sorted
+  for (const auto& [name, limit] : task.limits()) {
+    config.limits[name] = limit.value();
   }
-  return absl::OkStatus();
+  return config;
+}
+
+double Request(const Resources::Protos& resources, const std::string& name) {
+  double sum = 0;
+  for (const mesos::v1::Resource& resource : resources) {
+    if (resource.name() == name) sum += resource.scalar().value();
+  }
+  return sum;
 }
 
 }  // namespace
@@ -122,28 +142,19 @@ ExecutorInfo CommandExecutorInfo(const AgentOptions& options,
 }
 
 absl::Status CheckLaunchable(const AgentOptions& options,
+                             const Containerizer& containerizer,
                              const mesos::v1::FrameworkInfo& framework,
-                             const TaskInfo& task,
-                             const ExecutorInfo& executor) {
+                             const TaskInfo& task, const ExecutorInfo& executor,
+                             bool is_new) {
   // It would run as the agent itself.
-  if (options.switch_user && UserOf(framework, executor, task).empty()) {
+  if (is_new && options.switch_user &&
+      UserOf(framework, executor, task).empty()) {
     return absl::InvalidArgumentError(
         "Neither task nor framework names a user");
   }
-  for (const CommandInfo* command : {&task.command(), &executor.command()}) {
-    const absl::Status checked = CheckCommand(*command);
-    if (!checked.ok()) return checked;
-  }
-  for (const ContainerInfo* container :
-       {&task.container(), &executor.container()}) {
-    const absl::Status checked = CheckContainer(*container);
-    if (!checked.ok()) return checked;
-  }
-  if (executor.command().value().empty()) {
-    return absl::UnimplementedError(
-        "this agent can only run executors with a command");
-  }
-  return absl::OkStatus();
+  const absl::Status checked = containerizer.Check(ConfigOf(task, executor));
+  if (!checked.ok() || !is_new || !task.has_executor()) return checked;
+  return containerizer.Check(ConfigOf(executor, /*generated=*/false));
 }
 
 std::string UserOf(const mesos::v1::FrameworkInfo& framework,
@@ -154,26 +165,50 @@ std::string UserOf(const mesos::v1::FrameworkInfo& framework,
   return framework.user();
 }
 
-io::ContainerSpec MakeContainerSpec(const AgentOptions& options,
+ContainerConfig MakeContainerConfig(const AgentOptions& options,
                                     const io::Endpoint& self,
                                     const Executor& executor) {
-  io::ContainerSpec spec;
-  spec.id = executor.run->container_id;
-  const CommandInfo& command = executor.info.command();
-  if (command.shell()) {
-    spec.program = "/bin/sh";
-    spec.arguments = {"sh", "-c", command.value()};
-  } else {
-    spec.program = command.value();
-    spec.arguments = {command.arguments().begin(), command.arguments().end()};
-    if (spec.arguments.empty()) spec.arguments = {command.value()};
+  ContainerConfig config = ConfigOf(executor.info, executor.generated);
+  config.id = executor.run->container_id;
+  config.sandbox = executor.sandbox;
+  if (options.switch_user) config.user = executor.user;
+  config.environment = MakeEnvironment(options, self, executor);
+  config.resources = ContainerResources(executor);
+  config.limits = ContainerLimits(executor);
+  if (executor.generated && !executor.tasks.empty()) {
+    const TaskInfo& task = executor.tasks.begin()->second.info;
+    *config.command.mutable_uris() = task.command().uris();
   }
-  spec.environment = MakeEnvironment(options, self, executor);
-  spec.directory = executor.sandbox;
-  spec.stdout_path = executor.sandbox + "/stdout";
-  spec.stderr_path = executor.sandbox + "/stderr";
-  if (options.switch_user) spec.user = executor.user;
-  return spec;
+  return config;
+}
+
+std::vector<mesos::v1::Resource> ContainerResources(const Executor& executor) {
+  const auto& own = executor.info.resources();
+  std::vector<mesos::v1::Resource> resources(own.begin(), own.end());
+  for (const auto& [id, task] : executor.tasks) {
+    if (task.phase == Task::Phase::kTerminated) continue;
+    resources.insert(resources.end(), task.info.resources().begin(),
+                     task.info.resources().end());
+  }
+  return resources;
+}
+
+std::map<std::string, double> ContainerLimits(const Executor& executor) {
+  std::map<std::string, double> limits;
+  for (const std::string name : {"cpus", "mem"}) {
+    double sum = Request(executor.info.resources(), name);
+    bool limited = false;
+    for (const auto& [id, task] : executor.tasks) {
+      if (task.phase == Task::Phase::kTerminated) continue;
+      const auto limit = task.info.limits().find(name);
+      const bool has_limit = limit != task.info.limits().end();
+      sum += has_limit ? limit->second.value()
+                       : Request(task.info.resources(), name);
+      limited |= has_limit;
+    }
+    if (limited) limits[name] = sum;
+  }
+  return limits;
 }
 
 }  // namespace quorate::agent

@@ -1,45 +1,42 @@
 #include "core/agent/executors/runner.h"
 
+#include <glog/logging.h>
+
 #include <utility>
 
 namespace quorate::agent {
 
-Runner::Runner(io::Environment& environment, Store& store, Listener* listener)
-    : environment_(environment), store_(store), listener_(listener) {}
+Runner::Runner(Containerizer& containerizer, Store& store, Listener* listener)
+    : containerizer_(containerizer), store_(store), listener_(listener) {}
 
-void Runner::Launch(std::shared_ptr<const Run> run, io::ContainerSpec spec) {
+void Runner::Launch(std::shared_ptr<const Run> run) {
   store_.Try(
       [run](Checkpoints& checkpoints) { return checkpoints.MakeSandbox(*run); },
-      [this, run, spec = std::move(spec)](const absl::Status& made) {
+      [this, run](const absl::Status& made) {
         if (!made.ok()) return listener_->OnLaunchFailed(*run, made);
-        Start(run, spec);
+        Start(run);
       });
 }
 
-void Runner::Start(const std::shared_ptr<const Run>& run,
-                   const io::ContainerSpec& spec) {
-  environment_.containers().Launch(
-      spec, [this, run, alive = std::weak_ptr<bool>(alive_)](
-                const absl::StatusOr<io::ContainerInfo>& info) {
-        if (alive.expired()) return;
-        if (!info.ok()) return listener_->OnLaunchFailed(*run, info.status());
-        Watch(run);
-        listener_->OnLaunched(*run, info->pid);
-      });
+void Runner::Start(const std::shared_ptr<const Run>& run) {
+  auto config = listener_->ConfigOf(*run);
+  if (!config.ok()) return listener_->OnLaunchFailed(*run, config.status());
+  containerizer_.Launch(*std::move(config), [this,
+                                             run](const absl::Status& status) {
+    if (!status.ok()) return listener_->OnLaunchFailed(*run, status);
+    Watch(run);
+    listener_->OnLaunched(
+        *run, containerizer_.Find(run->container_id)->status.executor_pid());
+  });
 }
 
 void Runner::Watch(std::shared_ptr<const Run> run) {
   const std::string& id = run->container_id;
-  environment_.containers().Wait(
-      id, [this, run = std::move(run),
-           alive = std::weak_ptr<bool>(alive_)](const io::ContainerExit& exit) {
-        if (alive.expired()) return;
-        listener_->OnExited(*run, exit);
+  const bool known = containerizer_.Wait(
+      id, [this, run = std::move(run)](const Termination& termination) {
+        listener_->OnExited(*run, termination);
       });
-}
-
-void Runner::Destroy(const std::string& container_id) {
-  environment_.containers().Destroy(container_id);
+  CHECK(known) << id;
 }
 
 }  // namespace quorate::agent

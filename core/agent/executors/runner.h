@@ -1,15 +1,16 @@
-// Containers of executors: launched, watched, destroyed.
+// Creates the sandboxes of executors and hands them to the containerizer.
 
 #ifndef QUORATE_CORE_AGENT_EXECUTORS_RUNNER_H_
 #define QUORATE_CORE_AGENT_EXECUTORS_RUNNER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "absl/status/status.h"
 #include "core/agent/checkpoint/store.h"
-#include "io/environment.h"
+#include "core/agent/containerizer/containerizer.h"
 
 namespace quorate::agent {
 
@@ -18,31 +19,28 @@ class Runner {
   class Listener {
    public:
     virtual ~Listener() = default;
+    // Asked once the sandbox exists. Cancelled if the run is no longer wanted.
+    virtual absl::StatusOr<ContainerConfig> ConfigOf(const Run& run) = 0;
     virtual void OnLaunched(const Run& run, int64_t pid) = 0;
     virtual void OnLaunchFailed(const Run& run, const absl::Status& why) = 0;
     // After OnLaunched or Watch, once.
-    virtual void OnExited(const Run& run, const io::ContainerExit& exit) = 0;
+    virtual void OnExited(const Run& run, const Termination& termination) = 0;
   };
 
   // All arguments outlive the runner.
-  Runner(io::Environment& environment, Store& store, Listener* listener);
+  Runner(Containerizer& containerizer, Store& store, Listener* listener);
 
   // Makes the sandbox, then starts the container.
-  void Launch(std::shared_ptr<const Run> run, io::ContainerSpec spec);
-  // A container that a previous process has launched.
+  void Launch(std::shared_ptr<const Run> run);
+  // A container that the containerizer has recovered.
   void Watch(std::shared_ptr<const Run> run);
-  // Nothing happens when it is not running.
-  void Destroy(const std::string& container_id);
 
  private:
-  void Start(const std::shared_ptr<const Run>& run,
-             const io::ContainerSpec& spec);
+  void Start(const std::shared_ptr<const Run>& run);
 
-  io::Environment& environment_;
+  Containerizer& containerizer_;
   Store& store_;
   Listener* const listener_;
-  // The containers may outlive the runner: their callbacks check it.
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace quorate::agent

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/http/container_views.h"
 #include "core/base/version.h"
 
 namespace quorate::agent {
@@ -73,10 +74,19 @@ void Endpoints::AddRoutes(http::Router& router) {
       [this] { return FlagsJson(context_.snapshot().options.flags); });
   Add(router, "/metrics/snapshot",
       [this] { return context_.metrics.ToJson(); });
-  Add(router, "/containers", [this] {
-    return ContainersJson(context_.snapshot().workload,
-                          context_.clock.WallNow());
-  });
+  router.Add("GET", "/containers",
+             [this](const Request& request, Responder responder) {
+               const auto id = request.query.find("container_id");
+               responder.Send(http::Response::Json(ContainersJson(
+                   context_.snapshot().workload, context_.containerizer,
+                   id == request.query.end() ? "" : id->second)));
+             });
+  for (const char* path : {"/monitor/statistics", "/monitor/statistics.json"}) {
+    Add(router, path, [this] {
+      return StatisticsJson(context_.snapshot().workload,
+                            context_.containerizer);
+    });
+  }
   // Old tools know it by the second name.
   for (const char* path : {"/state", "/state.json"}) {
     router.Add("GET", path, [this](const Request&, Responder responder) {
@@ -173,7 +183,9 @@ bool Endpoints::Answer(const Call& call, Response* response) const {
       FillFrameworks(snapshot.workload, response->mutable_get_frameworks());
       return true;
     case Call::GET_CONTAINERS:
-      FillContainers(snapshot.workload, response->mutable_get_containers());
+      FillContainers(snapshot.workload, context_.containerizer,
+                     call.get_containers().show_nested(),
+                     response->mutable_get_containers());
       return true;
     case Call::GET_STATE: {
       auto& state = *response->mutable_get_state();

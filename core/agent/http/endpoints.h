@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "core/agent/containerizer/containerizer.h"
 #include "core/agent/http/views.h"
 #include "core/api/media.h"
 #include "core/files/files.h"
@@ -19,6 +20,7 @@ class Endpoints {
   // All of it outlives the endpoints.
   struct Context {
     io::Clock& clock;
+    Containerizer& containerizer;
     files::Files& files;
     metrics::Metrics& metrics;
     std::function<Snapshot()> snapshot;

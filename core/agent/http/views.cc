@@ -241,17 +241,6 @@ void ForEachCompleted(const Workload& workload, const OnExecutor& visit) {
   }
 }
 
-bool HasContainer(const Executor& executor) {
-  return executor.pid > 0 && executor.state != Executor::State::kTerminated;
-}
-
-mesos::v1::ContainerStatus ContainerStatusOf(const Executor& executor) {
-  mesos::v1::ContainerStatus status;
-  status.mutable_container_id()->set_value(executor.run->container_id);
-  status.set_executor_pid(static_cast<uint32_t>(executor.pid));
-  return status;
-}
-
 void WriteVersion(JsonWriter& writer) {
   writer.Key("version").String(kVersion);
   writer.Key("build_date").String(kBuildDate);
@@ -325,33 +314,6 @@ std::string VersionJson() {
   return text;
 }
 
-std::string ContainersJson(const Workload& workload, io::WallTime now) {
-  std::string text;
-  JsonWriter writer(&text);
-  writer.StartArray();
-  ForEachLive(workload, [&](const Framework& framework, const Executor& e) {
-    if (!HasContainer(e)) return;
-    writer.StartObject();
-    writer.Key("container_id").String(e.run->container_id);
-    writer.Key("executor_id").String(e.id());
-    writer.Key("executor_name").String(e.info.name());
-    writer.Key("framework_id").String(framework.id());
-    writer.Key("source").String(e.info.source());
-    const Resources used = e.Used();
-    writer.Key("statistics").StartObject();
-    writer.Key("cpus_soft_limit").Double(used.Scalar("cpus"));
-    writer.Key("mem_soft_limit_bytes")
-        .Uint(static_cast<uint64_t>(used.Scalar("mem")) << 20);
-    writer.Key("timestamp").Double(io::ToUnixSeconds(now));
-    writer.EndObject();
-    writer.Key("status");
-    api::WriteMessage(ContainerStatusOf(e), writer);
-    writer.EndObject();
-  });
-  writer.EndArray();
-  return text;
-}
-
 // -----------------------------------------------------------------------------
 // Operator API
 
@@ -393,19 +355,6 @@ void FillFrameworks(const Workload& workload, Response::GetFrameworks* answer) {
     *answer->add_completed_frameworks()->mutable_framework_info() =
         framework->info;
   }
-}
-
-void FillContainers(const Workload& workload, Response::GetContainers* answer) {
-  ForEachLive(
-      workload, [answer](const Framework& framework, const Executor& executor) {
-        if (!HasContainer(executor)) return;
-        auto& container = *answer->add_containers();
-        *container.mutable_framework_id() = framework.info.id();
-        *container.mutable_executor_id() = executor.info.executor_id();
-        container.set_executor_name(executor.info.name());
-        container.mutable_container_id()->set_value(executor.run->container_id);
-        *container.mutable_container_status() = ContainerStatusOf(executor);
-      });
 }
 
 // -----------------------------------------------------------------------------

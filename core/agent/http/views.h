@@ -38,8 +38,6 @@ std::string StateJson(const Snapshot& snapshot);
 std::string FlagsJson(const std::map<std::string, std::string>& flags);
 // GET /version
 std::string VersionJson();
-// GET /containers
-std::string ContainersJson(const Workload& workload, io::WallTime now);
 
 // Answers of POST /api/v1.
 void FillTasks(const Workload& workload,
@@ -48,8 +46,6 @@ void FillExecutors(const Workload& workload,
                    mesos::v1::agent::Response::GetExecutors* answer);
 void FillFrameworks(const Workload& workload,
                     mesos::v1::agent::Response::GetFrameworks* answer);
-void FillContainers(const Workload& workload,
-                    mesos::v1::agent::Response::GetContainers* answer);
 
 // Gauges over the workload and the agent's resources. All arguments outlive
 // `metrics`' last snapshot.

@@ -73,6 +73,7 @@ struct Executor {
   struct Cause {
     mesos::v1::TaskStatus::Reason reason;
     std::string message;
+    std::optional<mesos::v1::TaskResourceLimitation> limitation;
   };
 
   std::shared_ptr<const Run> run;  // Never null.

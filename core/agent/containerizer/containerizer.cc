@@ -1,0 +1,525 @@
+#include "core/agent/containerizer/containerizer.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <csignal>
+#include <set>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/containerizer/initial_launch.h"
+#include "core/agent/containerizer/limits.h"
+#include "core/agent/containerizer/orphans.h"
+#include "core/agent/containerizer/requirements.h"
+#include "core/base/planted.h"
+
+namespace quorate::agent {
+namespace {
+
+using mesos::v1::TaskStatus;
+using Kind = ContainerConfig::Kind;
+
+std::vector<std::unique_ptr<LaunchStep>> MakeSteps(
+    io::Environment& environment,
+    const std::vector<LaunchStepFactory>& factories) {
+  std::vector<std::unique_ptr<LaunchStep>> steps;
+  steps.reserve(factories.size());
+  for (const auto& factory : factories) steps.push_back(factory(environment));
+  return steps;
+}
+
+absl::Status NotRunning(const std::string& id) {
+  return absl::NotFoundError(absl::StrCat("container ", id, " is not running"));
+}
+
+}  // namespace
+
+struct Containerizer::Container {
+  const std::string& id() const { return launch.config.id; }
+
+  agent::Launch launch;
+  // Encoded before the steps run, because they add secrets to the config.
+  std::string record;
+  Phase phase = Phase::kQueued;
+  StepSequence::Progress progress;
+  bool destroyed = false;
+  absl::Status launch_error;
+  OnLaunched on_launched;  // Null once the launch has succeeded.
+  Termination termination;
+  std::vector<OnEnded> waiters;
+  uint64_t end_order = 0;
+};
+
+Containerizer::Containerizer(io::Environment& environment,
+                             IsolationOptions options,
+                             const std::string& record_directory,
+                             const std::vector<LaunchStepFactory>& steps)
+    : environment_(environment),
+      options_(options),
+      orphans_(std::make_unique<Orphans>(environment)),
+      steps_(MakeSteps(environment, steps)),
+      files_(environment, record_directory),
+      disk_(environment, options_.disk_watch_interval,
+            [this](const std::string& id, uint64_t bytes) {
+              OnDiskMeasured(id, bytes);
+            }) {}
+
+Containerizer::~Containerizer() = default;
+
+Containerizer::Container* Containerizer::Lookup(const std::string& id) const {
+  const auto it = containers_.find(id);
+  return it == containers_.end() ? nullptr : it->second.get();
+}
+
+std::vector<std::string> Containerizer::ChildrenOf(
+    const std::string& id) const {
+  const std::string prefix = id + ".";
+  std::vector<std::string> children;
+  for (auto it = containers_.lower_bound(prefix);
+       it != containers_.end() && absl::StartsWith(it->first, prefix); ++it) {
+    if (ParentId(it->first) == id) children.push_back(it->first);
+  }
+  return children;
+}
+
+Containerizer::Container& Containerizer::Add(ContainerConfig config) {
+  const agent::Launch* parent = Find(ParentId(config.id));
+  auto& container = containers_[config.id] = std::make_unique<Container>();
+  container->launch = InitialLaunch(std::move(config), parent, options_);
+  return *container;
+}
+
+// -----------------------------------------------------------------------------
+// Recovery
+
+void Containerizer::Recover(std::vector<ContainerConfig> executors,
+                            const std::vector<io::ContainerInfo>& running) {
+  std::set<std::string> ids;
+  for (ContainerConfig& config : executors) {
+    const auto info =
+        std::find_if(running.begin(), running.end(),
+                     [&](const auto& each) { return each.id == config.id; });
+    CHECK(info != running.end()) << config.id;
+    ids.insert(config.id);
+    Adopt(std::move(config), info->pid);
+  }
+  files_.Load(std::move(ids),
+              [this, running](std::vector<ContainerConfig> nested) {
+                OnRecordsLoaded(std::move(nested), running);
+              });
+}
+
+void Containerizer::Adopt(ContainerConfig config, int64_t pid) {
+  Container& container = Add(std::move(config));
+  container.progress.entered = steps_.size();
+  container.launch.status.set_executor_pid(static_cast<uint32_t>(pid));
+  Watch(container);
+}
+
+void Containerizer::OnRecordsLoaded(
+    std::vector<ContainerConfig> nested,
+    const std::vector<io::ContainerInfo>& running) {
+  std::map<std::string, int64_t> pids;
+  for (const io::ContainerInfo& info : running) pids[info.id] = info.pid;
+  for (ContainerConfig& config : nested) {
+    if (Lookup(ParentId(config.id)) == nullptr) {
+      files_.Remove(config.id);
+      continue;
+    }
+    // One that is not running has ended unseen; Wait reports its status.
+    const int64_t pid = pids[config.id];
+    Adopt(std::move(config), pid);
+  }
+  std::set<std::string> known;
+  for (const auto& [id, container] : containers_) known.insert(id);
+  orphans_->Destroy(running, known, [this] { RecoverSteps(); });
+  // Without steps, there is nothing to release after the orphans have ended.
+  if (steps_.size() == 0) OnRecovered();
+}
+
+void Containerizer::RecoverSteps() {
+  if (Planted(Bug::kLaunchStepsNotRecovered)) return OnRecovered();
+  std::vector<agent::Launch*> live;
+  for (const auto& [id, container] : containers_) {
+    if (container->phase != Phase::kQueued) live.push_back(&container->launch);
+  }
+  steps_.Recover(std::move(live), [this] { OnRecovered(); });
+}
+
+void Containerizer::OnRecovered() {
+  if (!std::exchange(recovering_, false)) return;
+  std::vector<std::string> ids;
+  for (const auto& [id, container] : containers_) ids.push_back(id);
+  for (const std::string& id : ids) {
+    Container* const container = Lookup(id);
+    if (container == nullptr) continue;
+    if (container->phase == Phase::kRunning) {
+      steps_.OnStarted(container->launch);
+    } else if (container->phase == Phase::kQueued) {
+      MakeSandbox(*container);
+    } else {
+      CleanUpIfDrained(id);
+    }
+  }
+}
+
+// -----------------------------------------------------------------------------
+// Launch
+
+absl::Status Containerizer::Check(const ContainerConfig& config) const {
+  const absl::Status checked = steps_.Check(config);
+  if (!checked.ok()) return checked;
+  return CheckIsolation(config, options_, environment_.containers().Support());
+}
+
+absl::Status Containerizer::CheckPlace(const ContainerConfig& config) const {
+  if (Lookup(config.id) != nullptr) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("container ", config.id, " exists"));
+  }
+  const std::string parent_id = ParentId(config.id);
+  if (!io::IsContainerId(config.id) || parent_id.empty() == IsChild(config)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "'", config.id, "' is not a container id: use letters, digits, '_' ",
+        "and '-', at most ", io::kMaxContainerIdBytes, " with its parents'"));
+  }
+  if (parent_id.empty()) return absl::OkStatus();
+  if (recovering_) return absl::UnavailableError("the agent is recovering");
+  // An executor can be quicker than the report that its process has started.
+  const Container* const parent = Lookup(parent_id);
+  if (parent == nullptr || parent->destroyed ||
+      (parent->phase != Phase::kRunning && parent->phase != Phase::kStarting)) {
+    return NotRunning(parent_id);
+  }
+  size_t live = 0;
+  for (const std::string& child : ChildrenOf(parent_id)) {
+    live += Lookup(child)->phase != Phase::kEnded;
+  }
+  if (live < kMaxLiveChildren) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "container ", parent_id, " has ", live, " nested containers already"));
+}
+
+void Containerizer::Launch(ContainerConfig config, OnLaunched done) {
+  absl::Status status = CheckPlace(config);
+  if (status.ok()) status = Check(config);
+  if (!status.ok()) return done(status);
+  Container& container = Add(std::move(config));
+  container.on_launched = std::move(done);
+  if (container.launch.config.kind == Kind::kNested) {
+    container.record = NestedFiles::Encode(container.launch.config);
+  }
+  if (!recovering_) MakeSandbox(container);
+}
+
+void Containerizer::MakeSandbox(Container& container) {
+  container.phase = Phase::kPreparing;
+  const agent::Launch& launch = container.launch;
+  if (launch.parent == nullptr ||
+      launch.parent->config.sandbox == launch.config.sandbox) {
+    return Prepare(container, absl::OkStatus());
+  }
+  files_.MakeSandbox(launch.parent->config.sandbox, launch.config.sandbox,
+                     [this, &container](const absl::Status& status) {
+                       Prepare(container, status);
+                     });
+}
+
+void Containerizer::Prepare(Container& container, const absl::Status& status) {
+  if (Fail(container, status)) return;
+  steps_.Prepare(container.launch, container.progress,
+                 [this, &container](const absl::Status& prepared) {
+                   Record(container, prepared);
+                 });
+}
+
+// The record follows the steps, so that after a crash during a long pull the
+// container is unknown and its executor can launch it again.
+void Containerizer::Record(Container& container, const absl::Status& status) {
+  if (Fail(container, status)) return;
+  if (container.launch.config.kind != Kind::kNested) {
+    return Start(container, absl::OkStatus());
+  }
+  files_.Write(container.id(), std::move(container.record),
+               [this, &container](const absl::Status& written) {
+                 Start(container, written);
+               });
+}
+
+void Containerizer::Start(Container& container, const absl::Status& status) {
+  if (Fail(container, status)) return;
+  container.phase = Phase::kStarting;
+  agent::Launch& launch = container.launch;
+  launch.spec.isolation = std::make_shared<io::Isolation>(launch.isolation);
+  environment_.containers().Launch(
+      launch.spec, [this, &container, alive = std::weak_ptr<bool>(alive_)](
+                       const absl::StatusOr<io::ContainerInfo>& info) {
+        if (!alive.expired()) OnStarted(container, info);
+      });
+}
+
+void Containerizer::OnStarted(Container& container,
+                              const absl::StatusOr<io::ContainerInfo>& info) {
+  if (!info.ok()) {
+    Fail(container, info.status());
+    return;
+  }
+  agent::Launch& launch = container.launch;
+  launch.status.set_executor_pid(static_cast<uint32_t>(info->pid));
+  Watch(container);
+  steps_.OnStarted(launch);
+  const OnLaunched done = std::exchange(container.on_launched, nullptr);
+  if (container.destroyed) {
+    environment_.containers().Destroy(container.id());
+  } else if (launch.isolation.limits != launch.spec.isolation->limits) {
+    Update(container.id(), launch.config.resources, launch.config.limits);
+  }
+  done(absl::OkStatus());
+}
+
+bool Containerizer::Fail(Container& container, const absl::Status& status) {
+  if (status.ok() && !container.destroyed) return false;
+  if (container.destroyed) {
+    container.launch_error =
+        absl::CancelledError("the container was destroyed during its launch");
+    container.termination.wait_status = SIGKILL;
+  } else {
+    container.launch_error = status;
+    container.termination.reason = TaskStatus::REASON_CONTAINER_LAUNCH_FAILED;
+  }
+  container.termination.message = std::string(container.launch_error.message());
+  if (Planted(Bug::kFailedLaunchNotUndone)) container.progress.entered = 0;
+  container.phase = Phase::kDraining;
+  const std::string id = container.id();
+  Destroy(id);
+  CleanUpIfDrained(id);
+  return true;
+}
+
+// -----------------------------------------------------------------------------
+// The end
+
+void Containerizer::Watch(Container& container) {
+  container.phase = Phase::kRunning;
+  if (options_.disk && container.launch.parent == nullptr) {
+    disk_.Add(container.id(), container.launch.config.sandbox);
+  }
+  environment_.containers().Wait(
+      container.id(), [this, &container, alive = std::weak_ptr<bool>(alive_)](
+                          const io::ContainerExit& exit) {
+        if (!alive.expired()) OnExited(container, exit);
+      });
+}
+
+void Containerizer::OnExited(Container& container,
+                             const io::ContainerExit& exit) {
+  if (exit.out_of_memory && !container.termination.reason.has_value()) {
+    container.termination =
+        OutOfMemory(container.launch, exit.memory_peak_bytes);
+  }
+  container.termination.wait_status = exit.wait_status;
+  container.phase = Phase::kDraining;
+  const std::string id = container.id();
+  disk_.Remove(id);
+  Destroy(id);
+  CleanUpIfDrained(id);
+}
+
+void Containerizer::CleanUpIfDrained(const std::string& id) {
+  Container* const container = Lookup(id);
+  if (container == nullptr || container->phase != Phase::kDraining) return;
+  // The steps must have recovered before they can clean up.
+  if (recovering_ && container->on_launched == nullptr) return;
+  for (const std::string& child : ChildrenOf(id)) {
+    if (Lookup(child)->phase != Phase::kEnded) return;
+  }
+  container->phase = Phase::kCleaning;
+  steps_.Cleanup(container->launch, container->progress,
+                 [this, container] { Finish(*container); });
+}
+
+void Containerizer::Finish(Container& container) {
+  const std::string id = container.id();
+  const Termination termination = container.termination;
+  const absl::Status launch_error = container.launch_error;
+  const OnLaunched on_launched = std::exchange(container.on_launched, nullptr);
+  const std::vector<OnEnded> waiters = std::exchange(container.waiters, {});
+  container.phase = Phase::kEnded;
+  container.end_order = ++ends_;
+  for (const std::string& child : ChildrenOf(id)) Forget(child);
+
+  const std::string parent_id = ParentId(id);
+  if (parent_id.empty() || on_launched != nullptr) {
+    Forget(id);
+  } else {
+    std::map<uint64_t, std::string> ended;
+    for (const std::string& sibling : ChildrenOf(parent_id)) {
+      const uint64_t order = Lookup(sibling)->end_order;
+      if (order > 0) ended[order] = sibling;
+    }
+    if (ended.size() > kMaxEndedChildren) Forget(ended.begin()->second);
+  }
+  if (on_launched != nullptr) on_launched(launch_error);
+  for (const OnEnded& waiter : waiters) waiter(termination);
+  CleanUpIfDrained(parent_id);
+}
+
+void Containerizer::Forget(const std::string& id) {
+  const auto node = containers_.extract(id);
+  const ContainerConfig& config = node.mapped()->launch.config;
+  if (config.kind == Kind::kNested) files_.Remove(config.id);
+  // Drops the exit status that is kept for a container with a parent.
+  if (IsChild(config)) environment_.containers().Destroy(config.id);
+}
+
+bool Containerizer::Wait(const std::string& id, OnEnded done) {
+  Container* const container = Lookup(id);
+  if (container == nullptr) return false;
+  if (container->phase == Phase::kEnded) {
+    done(Termination(container->termination));
+  } else {
+    container->waiters.push_back(std::move(done));
+  }
+  return true;
+}
+
+absl::Status Containerizer::Kill(const std::string& id, int signal) {
+  const Container* const container = Lookup(id);
+  if (container == nullptr) return NotRunning(id);
+  if (container->phase > Phase::kRunning) return absl::OkStatus();
+  const bool running = container->phase == Phase::kRunning;
+  if (signal == SIGKILL || (signal == SIGTERM && !running)) {
+    Destroy(id);
+    return absl::OkStatus();
+  }
+  if (!running) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("container ", id, " has not started yet"));
+  }
+  io::Containers& backend = environment_.containers();
+  const absl::Status sent =
+      signal == SIGTERM ? backend.Terminate(id) : backend.Signal(id, signal);
+  // NotFound: it has just ended by itself.
+  return absl::IsNotFound(sent) ? absl::OkStatus() : sent;
+}
+
+void Containerizer::Destroy(const std::string& id_argument) {
+  const std::string id = id_argument;  // It may belong to the container.
+  Container* container = Lookup(id);
+  if (container == nullptr) return;
+  container->destroyed = true;
+  for (const std::string& child : ChildrenOf(id)) Destroy(child);
+  container = Lookup(id);
+  if (container == nullptr) return;
+  if (container->phase == Phase::kQueued) {
+    Fail(*container, absl::OkStatus());
+  } else if (container->phase == Phase::kPreparing) {
+    steps_.Cancel(container->launch, container->progress);
+  } else if (container->phase <= Phase::kRunning) {
+    environment_.containers().Destroy(id);
+  }
+}
+
+absl::Status Containerizer::Remove(const std::string& id) {
+  const Container* const container = Lookup(id);
+  if (container == nullptr) return absl::OkStatus();
+  if (container->phase != Phase::kEnded) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("container ", id, " has not ended"));
+  }
+  Forget(id);
+  return absl::OkStatus();
+}
+
+// -----------------------------------------------------------------------------
+// Limits and usage
+
+void Containerizer::DestroyFor(Container& container, Termination cause) {
+  if (container.termination.reason.has_value()) return;
+  LOG(INFO) << "destroying container " << container.id() << ": "
+            << cause.message;
+  container.termination = std::move(cause);
+  Destroy(container.id());
+}
+
+void Containerizer::Update(const std::string& id,
+                           std::vector<mesos::v1::Resource> resources,
+                           std::map<std::string, double> limits) {
+  Container* const container = Lookup(id);
+  if (container == nullptr || container->phase > Phase::kRunning) return;
+  agent::Launch& launch = container->launch;
+  launch.config.resources = std::move(resources);
+  launch.config.limits = std::move(limits);
+  const std::optional<uint64_t> before = launch.isolation.limits.memory_bytes;
+  io::ContainerLimits& now = launch.isolation.limits;
+  now = LimitsOf(launch.config, options_);
+  if (before.has_value() && now.memory_bytes.has_value()) {
+    now.memory_bytes = std::max(before, now.memory_bytes);
+  }
+  if (container->phase != Phase::kRunning || now == io::ContainerLimits()) {
+    return;
+  }
+  const absl::Status updated = environment_.containers().Update(id, now);
+  if (updated.ok() || absl::IsNotFound(updated)) return;
+  DestroyFor(*container,
+             {.reason = TaskStatus::REASON_CONTAINER_UPDATE_FAILED,
+              .message = absl::StrCat("Failed to update the container's "
+                                      "limits: ",
+                                      updated.message())});
+}
+
+std::optional<Termination> Containerizer::Limitation(const std::string& id) {
+  Container* const container = Lookup(id);
+  if (container == nullptr) return std::nullopt;
+  if (options_.memory && container->phase == Phase::kRunning) {
+    const auto usage = environment_.containers().Usage(id);
+    if (usage.ok() && usage->out_of_memory) {
+      DestroyFor(*container,
+                 OutOfMemory(container->launch, usage->memory_peak_bytes));
+    }
+  }
+  if (!container->termination.limitation.has_value()) return std::nullopt;
+  return container->termination;
+}
+
+void Containerizer::OnDiskMeasured(const std::string& id, uint64_t bytes) {
+  Container& container = *Lookup(id);
+  const std::optional<uint64_t> quota = DiskQuota(container.launch.config);
+  if (options_.enforce_disk_quota && quota.has_value() && bytes > *quota) {
+    DestroyFor(container, OverDiskQuota(container.launch.config, bytes));
+  }
+}
+
+const Launch* Containerizer::Find(const std::string& id) const {
+  const Container* const container = Lookup(id);
+  return container == nullptr ? nullptr : &container->launch;
+}
+
+bool Containerizer::IsLive(const std::string& id) const {
+  const Container* const container = Lookup(id);
+  return container != nullptr && container->phase != Phase::kEnded;
+}
+
+std::vector<std::string> Containerizer::Running() const {
+  std::vector<std::string> ids;
+  for (const auto& [id, container] : containers_) {
+    if (container->phase == Phase::kRunning) ids.push_back(id);
+  }
+  return ids;
+}
+
+absl::StatusOr<mesos::v1::ResourceStatistics> Containerizer::Statistics(
+    const std::string& id) const {
+  const Container* const container = Lookup(id);
+  if (container == nullptr || container->phase != Phase::kRunning) {
+    return NotRunning(id);
+  }
+  const auto usage = environment_.containers().Usage(id);
+  if (!usage.ok()) return usage.status();
+  return ToStatistics(container->launch.config, *usage, disk_.Used(id),
+                      environment_.clock().WallNow());
+}
+
+}  // namespace quorate::agent

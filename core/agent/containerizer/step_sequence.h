@@ -1,0 +1,53 @@
+// Runs the launch steps in order, one at a time for each container.
+
+#ifndef QUORATE_CORE_AGENT_CONTAINERIZER_STEP_SEQUENCE_H_
+#define QUORATE_CORE_AGENT_CONTAINERIZER_STEP_SEQUENCE_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/agent/containerizer/launch_step.h"
+
+namespace quorate::agent {
+
+// Callbacks may run before the call returns. Destruction drops them.
+class StepSequence {
+ public:
+  // How far one container has come. It must stay in place, like its Launch,
+  // until the pending call has called back.
+  struct Progress {
+    size_t entered = 0;  // Steps that need a Cleanup.
+    bool preparing = false;
+    bool cancelled = false;
+  };
+
+  explicit StepSequence(std::vector<std::unique_ptr<LaunchStep>> steps);
+
+  size_t size() const { return steps_.size(); }
+
+  absl::Status Check(const ContainerConfig& config) const;
+
+  // Stops at the first error, or after Cancel.
+  void Prepare(Launch& launch, Progress& progress, LaunchStep::Done done);
+  void Cancel(const Launch& launch, Progress& progress);
+  void OnStarted(const Launch& launch);
+  // Undoes the entered steps, last first.
+  void Cleanup(const Launch& launch, Progress& progress,
+               std::function<void()> done);
+  void Recover(std::vector<Launch*> live, std::function<void()> done);
+
+ private:
+  void RecoverBefore(size_t end, std::shared_ptr<std::vector<Launch*>> live,
+                     std::function<void()> done);
+
+  std::vector<std::unique_ptr<LaunchStep>> steps_;
+  std::set<Feature> features_;
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_CONTAINERIZER_STEP_SEQUENCE_H_
