@@ -1,0 +1,56 @@
+#include "core/marathon/json/diff.h"
+
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/json/value.h"
+#include "core/marathon/json/text.h"
+#include "core/marathon/json/write.h"
+#include "core/marathon/spec/problem.h"
+
+namespace quorate::marathon {
+namespace {
+
+using json::Value;
+
+std::string TextOrEmpty(const Value& value) {
+  return value.is_null() ? "" : ToText(value);
+}
+
+void Compare(const Value& before, const Value& after, const std::string& path,
+             std::vector<FieldChange>& changes) {
+  if (path == "/version") return;
+  std::set<std::string> keys;
+  for (const Value* side : {&before, &after}) {
+    for (const auto& [key, member] : side->members()) keys.insert(key);
+  }
+  const auto has_members_only = [](const Value& value) {
+    return value.is_object() || value.is_null();
+  };
+  if (!keys.empty() && has_members_only(before) && has_members_only(after)) {
+    for (const std::string& key : keys) {
+      Compare(before[key], after[key], absl::StrCat(path, "/", key), changes);
+    }
+  } else if (before.is_array() && after.is_array() &&
+             before.items().size() == after.items().size()) {
+    for (size_t i = 0; i < before.items().size(); ++i) {
+      Compare(before[i], after[i], ItemPath(path, i), changes);
+    }
+  } else {
+    FieldChange change{path, TextOrEmpty(before), TextOrEmpty(after)};
+    if (change.before != change.after) changes.push_back(std::move(change));
+  }
+}
+
+}  // namespace
+
+std::vector<FieldChange> ChangedFields(const RunSpec& before,
+                                       const RunSpec& after) {
+  std::vector<FieldChange> changes;
+  Compare(json::Parse(SpecToJson(before)).value(),
+          json::Parse(SpecToJson(after)).value(), "", changes);
+  return changes;
+}
+
+}  // namespace quorate::marathon

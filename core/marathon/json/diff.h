@@ -1,0 +1,27 @@
+// The fields in which two definitions differ, in terms of the API's JSON.
+
+#ifndef QUORATE_CORE_MARATHON_JSON_DIFF_H_
+#define QUORATE_CORE_MARATHON_JSON_DIFF_H_
+
+#include <string>
+#include <vector>
+
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::marathon {
+
+struct FieldChange {
+  std::string path;  // "/container/portMappings(0)/containerPort"
+  // JSON texts. Empty if the field is absent on that side.
+  std::string before;
+  std::string after;
+  bool operator==(const FieldChange&) const = default;
+};
+
+// Ignores the version. An array whose length differs counts as one field.
+std::vector<FieldChange> ChangedFields(const RunSpec& before,
+                                       const RunSpec& after);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_JSON_DIFF_H_

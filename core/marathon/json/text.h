@@ -1,0 +1,23 @@
+// Conversions between the text of a request and a JSON tree.
+
+#ifndef QUORATE_CORE_MARATHON_JSON_TEXT_H_
+#define QUORATE_CORE_MARATHON_JSON_TEXT_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/json/value.h"
+
+namespace quorate::marathon {
+
+// Like json::Parse, but skips the byte order mark that Windows editors write,
+// and names the cause if the text is empty or in UTF-16.
+absl::StatusOr<json::Value> ParseDocument(absl::string_view text);
+
+// One line, with sorted keys. A whole number has no fraction.
+std::string ToText(const json::Value& value);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_JSON_TEXT_H_

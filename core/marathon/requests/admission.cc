@@ -1,0 +1,71 @@
+#include "core/marathon/requests/admission.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/json/write.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/validation/validate.h"
+
+namespace quorate::marathon {
+
+void Admission::SetRole(RunSpec& spec, const std::string& path) {
+  const RunSpecPtr stored = context_.catalog.FindSpec(spec.id);
+  if (stored && (spec.role.empty() || spec.role == stored->role)) {
+    spec.role = stored->role;
+    return;
+  }
+  const absl::string_view top = TopLevelGroup(spec.id);
+  const std::string group_role(top.empty() ? top : top.substr(1));
+  const GroupSpec* group = draft_.view().FindGroup(top);
+  const bool enforced = group != nullptr && group->enforce_role;
+  const std::string& usual = enforced ? group_role : context_.rules.mesos_role;
+  if (spec.role.empty()) spec.role = usual;
+  if (spec.role == usual || spec.role == group_role) return;
+  invalid_.Add(
+      absl::StrCat(path, "/role"),
+      enforced ? absl::StrCat("must be '", usual, "', because the group ", top,
+                              " has enforceRole")
+               : absl::StrCat("must be '", usual,
+                              "' (--mesos_role) or the name of the top-level "
+                              "group that holds the definition"));
+}
+
+void Admission::Admit(RunSpec& spec, const std::string& path) {
+  if (malformed()) return;
+  if (!admitted_.insert(spec.id).second) {
+    invalid_.Add(absl::StrCat(path, "/id"),
+                 absl::StrCat("'", spec.id, "' occurs twice in the request"));
+  }
+  SetRole(spec, path);
+  for (NetworkSpec& network : spec.networks) {
+    if (network.mode == NetworkSpec::Mode::kContainer && network.name.empty()) {
+      network.name = context_.rules.default_network_name;
+    }
+  }
+  const RunSpecPtr stored = context_.catalog.FindSpec(spec.id);
+  if (stored && !ConfigDiffers(spec, *stored)) {
+    ValidateInstances(spec, path, invalid_);
+  } else if (SpecToJson(spec).size() > kMaxDefinitionBytes) {
+    invalid_.Add(path,
+                 "a definition may have at most 2 MiB; use 'fetch' for large "
+                 "files");
+  } else {
+    Validate(spec, context_.rules, path, invalid_);
+  }
+  if (invalid_.empty()) Report(draft_.Put(spec), path);
+}
+
+void Admission::Report(const absl::Status& status, const std::string& path) {
+  for (const Problem& problem : ProblemsOf(status)) {
+    invalid_.Add(absl::StrCat(path, problem.path), problem.error);
+  }
+}
+
+absl::StatusOr<Change> Admission::Finish() && {
+  if (malformed()) return malformed_.ToStatus("Invalid JSON");
+  if (!invalid_.empty()) return invalid_.ToStatus();
+  return std::move(draft_).Finish(context_.rules);
+}
+
+}  // namespace quorate::marathon

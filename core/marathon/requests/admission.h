@@ -1,0 +1,62 @@
+// Takes the definitions of one request into a draft of the catalog, and
+// collects the problems of all of them.
+
+#ifndef QUORATE_CORE_MARATHON_REQUESTS_ADMISSION_H_
+#define QUORATE_CORE_MARATHON_REQUESTS_ADMISSION_H_
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/json/value.h"
+#include "core/marathon/catalog/draft.h"
+#include "core/marathon/json/field.h"
+#include "core/marathon/requests/context.h"
+#include "core/marathon/spec/problem.h"
+
+namespace quorate::marathon {
+
+// Measured on the normalized JSON. It keeps a stored definition within the
+// limits of the JSON reader.
+inline constexpr size_t kMaxDefinitionBytes = 2 << 20;
+
+class Admission {
+ public:
+  // `context` must outlive this object.
+  explicit Admission(const EditContext& context)
+      : context_(context), draft_(context.catalog, context.version) {}
+
+  // A field whose problems Finish reports. `value` must outlive it.
+  Field Open(const json::Value& value, std::string path = "") {
+    return Field(value, malformed_, std::move(path));
+  }
+
+  // Fills in the role and the network names of `spec`, validates it, and puts
+  // it into the draft. `path` is its position in the request.
+  void Admit(RunSpec& spec, const std::string& path);
+
+  // Reports the problems of a Draft method's `status`, relative to `path`.
+  void Report(const absl::Status& status, const std::string& path);
+
+  Draft& draft() { return draft_; }
+  Problems& invalid() { return invalid_; }
+  // True once a field could not be read. Nothing is validated after that.
+  bool malformed() const { return !malformed_.empty(); }
+
+  absl::StatusOr<Change> Finish() &&;
+
+ private:
+  void SetRole(RunSpec& spec, const std::string& path);
+
+  const EditContext& context_;
+  Draft draft_;
+  Problems malformed_;
+  Problems invalid_;
+  std::set<std::string> admitted_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_REQUESTS_ADMISSION_H_

@@ -1,0 +1,33 @@
+// What the edits of the API's requests work with. Each such edit is a pure
+// function from a context and a request body to a Change.
+//
+// Errors: InvalidArgument with the problems of the body (spec/problem.h),
+// NotFound, and AlreadyExists.
+
+#ifndef QUORATE_CORE_MARATHON_REQUESTS_CONTEXT_H_
+#define QUORATE_CORE_MARATHON_REQUESTS_CONTEXT_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "core/marathon/catalog/catalog.h"
+#include "core/marathon/catalog/change.h"
+#include "core/marathon/spec/rules.h"
+
+namespace quorate::marathon {
+
+struct EditContext {
+  const Catalog& catalog;
+  const SpecRules& rules;
+  Version version;  // Of the change that is being made.
+
+  // An earlier definition of an app or pod. Null if it is not kept.
+  std::function<RunSpecPtr(const std::string& id, Version)> find_version;
+  // All changes after a version as one change. Empty if they are not kept.
+  std::function<std::optional<Change>(Version)> changes_since;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_REQUESTS_CONTEXT_H_

@@ -1,0 +1,206 @@
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/marathon/validation/parts.h"
+
+namespace quorate::marathon {
+namespace {
+
+using Protocol = HealthCheckSpec::Protocol;
+
+constexpr size_t kMaxHealthChecks = 32;
+
+void ValidateCommand(const App& app, const Scope& scope) {
+  const bool has_image = app.container && app.container->image;
+  scope.Check(app.cmd.empty() || app.args.empty(),
+              "AppDefinition must contain only one of 'cmd' and 'args'.");
+  scope.Check(!app.cmd.empty() || !app.args.empty() || has_image,
+              "AppDefinition must either contain one of 'cmd' or 'args', "
+              "and/or a 'container'.");
+  scope["cmd"].Check(app.cmd.size() != 1, "must have at least 2 characters");
+  scope["executor"].Check(
+      app.executor == "//cmd" || (!absl::StrContains(app.executor, "//") &&
+                                  !absl::EndsWith(app.executor, "/")),
+      "must be '//cmd' or the path of a program");
+}
+
+void ValidatePortDefinitions(const App& app, const Scope& scope) {
+  std::set<int> numbers;
+  std::set<std::string> names;
+  scope.Each(app.port_definitions,
+             [&](const PortDefinition& port, const Scope& item) {
+               item["port"].InRange(port.port, 0, kMaxPort);
+               scope.Check(port.port == 0 || numbers.insert(port.port).second,
+                           "Ports must be unique.");
+               if (!port.name.empty()) {
+                 ValidateUniqueName(port.name, names, item["name"]);
+               }
+             });
+}
+
+void ValidatePortMappings(const AppContainer& container, const Scope& scope) {
+  std::set<std::string> names;
+  scope.Each(container.port_mappings, [&](const PortMapping& mapping,
+                                          const Scope& item) {
+    item["containerPort"].InRange(mapping.container_port, 0, kMaxPort);
+    item["hostPort"].InRange(mapping.host_port.value_or(0), 0, kMaxPort);
+    item["servicePort"].InRange(mapping.service_port, 0, kMaxPort);
+    if (!mapping.name.empty()) {
+      ValidateUniqueName(mapping.name, names, item["name"]);
+    }
+    ValidateNetworkNames(mapping.network_names, mapping.host_port.has_value(),
+                         item["networkNames"]);
+  });
+}
+
+void ValidateVolume(const VolumeSpec& volume, const Scope& scope) {
+  scope["containerPath"].NotEmpty(volume.container_path);
+  if (volume.kind == VolumeSpec::Kind::kHost) {
+    scope["hostPath"].NotEmpty(volume.host_path);
+  } else if (volume.kind == VolumeSpec::Kind::kSecret) {
+    ValidateSecretName(volume.secret, scope["secret"]);
+  } else if (volume.persistent) {
+    scope["containerPath"].Check(!absl::StrContains(volume.container_path, '/'),
+                                 "must not contain '/' in a persistent volume");
+    scope["mode"].Check(!volume.read_only, "must be RW in a persistent volume");
+    ValidatePersistentVolume(*volume.persistent, scope["persistent"]);
+  } else if (volume.external) {
+    const Scope external = scope["external"];
+    external.NeedsFeature("external_volumes");
+    external["name"].NotEmpty(volume.external->name);
+    external["provider"].Check(volume.external->provider == "dvdi" ||
+                                   volume.external->provider == "csi",
+                               "must be 'dvdi' or 'csi'");
+    external["size"].Check(volume.external->size.value_or(1) > 0,
+                           "must be positive");
+  }
+}
+
+void ValidateContainer(const AppContainer& container, const Scope& scope) {
+  const bool is_docker = container.type == AppContainer::Type::kDocker;
+  const Scope docker = scope["docker"];
+  if (container.image) {
+    ValidateImage(*container.image, "image", docker);
+  } else {
+    docker.Check(
+        !is_docker,
+        "must be set for the container type DOCKER, which is the "
+        "default; use the type MESOS for a container without an image");
+  }
+  docker["parameters"].Check(is_docker || container.parameters.empty(),
+                             "needs the container type DOCKER");
+  docker["parameters"].Each(container.parameters,
+                            [](const auto& parameter, const Scope& item) {
+                              item["key"].NotEmpty(parameter.first);
+                            });
+  ValidatePortMappings(container, scope["portMappings"]);
+  scope["volumes"].Each(container.volumes, ValidateVolume);
+  if (container.linux_info) {
+    ValidateLinuxInfo(*container.linux_info, scope["linuxInfo"]);
+  }
+}
+
+void ValidateCheckTarget(const HealthCheckSpec& check, const Scope& scope) {
+  if (check.protocol == Protocol::kCommand) {
+    scope.Check(!check.command.empty() || !check.argv.empty(),
+                "needs a non-empty 'command' with the protocol COMMAND");
+    scope.Check(check.path.empty() && !check.port,
+                "must not have a 'path' or 'port' with the protocol COMMAND");
+    return;
+  }
+  scope["command"].Check(check.command.empty(), "needs the protocol COMMAND");
+  ValidateHttpPath(check.path, scope["path"]);
+  if (check.port) {
+    scope["port"].InRange(*check.port, 1, kMaxPort);
+    scope.Check(!check.port_index,
+                "must have either a 'port' or a 'portIndex', not both");
+    return;
+  }
+  const auto ports = static_cast<int>(ServicePorts(scope.spec()).size());
+  scope.Check(check.port_index
+                  ? *check.port_index >= 0 && *check.port_index < ports
+                  : ports == 1,
+              "Health check port indices must address an element of the ports "
+              "array or container port mappings.");
+}
+
+void ValidateCheck(const HealthCheckSpec& check, const Scope& scope) {
+  ValidateCheckTarget(check, scope);
+  ValidateCheckTiming(check, scope);
+}
+
+void ValidateHealthChecks(const App& app, const Scope& scope) {
+  if (!scope.Check(app.health_checks.size() <= kMaxHealthChecks,
+                   "must have at most 32 items")) {
+    return;
+  }
+  scope.Each(app.health_checks, ValidateCheck);
+  // A Mesos task has one health check. Only commands can be joined into one.
+  const auto on_executor = std::ranges::count_if(
+      app.health_checks, &HealthCheckSpec::RunsOnExecutor);
+  const auto commands = std::ranges::count(
+      app.health_checks, Protocol::kCommand, &HealthCheckSpec::protocol);
+  scope.Check(on_executor <= 1 || on_executor == commands,
+              "may hold either one MESOS_HTTP, MESOS_HTTPS or MESOS_TCP check, "
+              "or COMMAND checks");
+}
+
+void ValidateReadinessCheck(const ReadinessCheckSpec& check,
+                            const Scope& scope) {
+  scope["name"].NotEmpty(check.name);
+  ValidateHttpPath(check.path, scope["path"]);
+  scope["portName"].Check(
+      !check.port_name.empty() &&
+          std::ranges::count(PortNames(scope.spec()), check.port_name) > 0,
+      absl::StrCat("'", check.port_name,
+                   "' is not the name of a port definition or port mapping"));
+  scope["intervalSeconds"].InRange(check.interval_seconds, 1, kMaxSeconds);
+  scope["timeoutSeconds"].Check(
+      check.timeout_seconds > 0 &&
+          check.timeout_seconds < check.interval_seconds,
+      "must be positive and less than intervalSeconds");
+  const Scope statuses = scope["httpStatusCodesForReady"];
+  statuses.Check(!check.ready_statuses.empty(), "must not be empty");
+  statuses.Each(check.ready_statuses, [](int status, const Scope& item) {
+    item.InRange(status, 100, 999);
+  });
+}
+
+void ValidateStrategies(const Scope& scope) {
+  const RunSpec& spec = scope.spec();
+  scope["constraints"].Each(spec.constraints, ValidateConstraint);
+  ValidateAcceptedRoles(scope["acceptedResourceRoles"]);
+  ValidateUpgradeStrategy(scope["upgradeStrategy"]);
+  ValidateUnreachableStrategy(scope["unreachableStrategy"]);
+  scope["backoffSeconds"].InRange(spec.backoff.seconds, 0, kMaxSeconds);
+  scope["backoffFactor"].InRange(spec.backoff.factor, 1, kMaxSeconds);
+  scope["maxLaunchDelaySeconds"].InRange(spec.backoff.max_launch_delay_seconds,
+                                         0, kMaxSeconds);
+}
+
+}  // namespace
+
+void ValidateApp(const App& app, const Scope& scope) {
+  ValidateCommand(app, scope);
+  ValidateResources(app.resources, scope);
+  ValidateLimits(app.limits, app.resources, scope["resourceLimits"]);
+  ValidateEnv(scope.spec().env, scope["env"]);
+  scope["fetch"].Each(app.fetch, ValidateArtifact);
+  ValidatePortDefinitions(app, scope["portDefinitions"]);
+  if (app.container) ValidateContainer(*app.container, scope["container"]);
+  ValidateHealthChecks(app, scope["healthChecks"]);
+  if (app.check) ValidateCheck(*app.check, scope["check"]);
+  if (scope["readinessChecks"].Check(app.readiness_checks.size() <= 1,
+                                     "must have at most one item")) {
+    scope["readinessChecks"].Each(app.readiness_checks, ValidateReadinessCheck);
+  }
+  scope["taskKillGracePeriodSeconds"].InRange(
+      app.kill_grace_period_seconds.value_or(0), 0, kMaxSeconds);
+  ValidateStrategies(scope);
+}
+
+}  // namespace quorate::marathon

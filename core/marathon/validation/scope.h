@@ -1,0 +1,63 @@
+// A position in the definition that is being validated.
+//
+//   scope["upgradeStrategy"]["maximumOverCapacity"].InRange(value, 0, 1);
+
+#ifndef QUORATE_CORE_MARATHON_VALIDATION_SCOPE_H_
+#define QUORATE_CORE_MARATHON_VALIDATION_SCOPE_H_
+
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/marathon/spec/problem.h"
+#include "core/marathon/spec/rules.h"
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::marathon {
+
+class Scope {
+ public:
+  // The references must outlive the scope and those derived from it.
+  Scope(const RunSpec& spec, const SpecRules& rules, Problems& problems,
+        std::string path)
+      : spec_(spec),
+        rules_(rules),
+        problems_(problems),
+        path_(std::move(path)) {}
+
+  const RunSpec& spec() const { return spec_; }
+  const std::string& path() const { return path_; }
+  Problems& problems() const { return problems_; }
+
+  Scope operator[](absl::string_view key) const;
+  Scope Item(size_t index) const;
+
+  // Reports `error` unless `condition` holds. Returns `condition`.
+  bool Check(bool condition, absl::string_view error) const;
+  void InRange(double value, double min, double max) const;
+  void NotEmpty(absl::string_view text) const;
+  void NeedsFeature(const std::string& feature) const;
+
+  // Calls `validate(item, scope of the item)`. Reports a list that is longer
+  // than kMaxItems instead.
+  static constexpr size_t kMaxItems = 4096;
+  template <typename T, typename Validate>
+  void Each(const std::vector<T>& items, Validate validate) const {
+    if (!Check(items.size() <= kMaxItems, "must have at most 4096 items")) {
+      return;
+    }
+    for (size_t i = 0; i < items.size(); ++i) validate(items[i], Item(i));
+  }
+
+ private:
+  const RunSpec& spec_;
+  const SpecRules& rules_;
+  Problems& problems_;
+  std::string path_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_VALIDATION_SCOPE_H_

@@ -1,0 +1,99 @@
+#include "core/marathon/validation/validate.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/policy.h"
+#include "core/marathon/validation/parts.h"
+#include "core/marathon/validation/scope.h"
+
+namespace quorate::marathon {
+namespace {
+
+void ValidateAnyId(const std::string& id, const Scope& scope) {
+  const absl::Status status = ValidateId(id);
+  scope.Check(status.ok(), status.message());
+}
+
+void ValidateOwnId(const std::string& id, const Scope& scope) {
+  ValidateAnyId(id, scope);
+  scope.Check(id != kRootId, "must not be empty or the root group");
+  const std::string last = id.substr(id.rfind('/') + 1);
+  scope.Check(last != "restart" && last != "tasks" && last != "versions",
+              "must not end with 'restart', 'tasks' or 'versions', which are "
+              "parts of the API's URLs");
+}
+
+void ValidateNetworks(const Scope& scope) {
+  const std::vector<NetworkSpec>& networks = scope.spec().networks;
+  std::set<std::string> names;
+  scope.Each(networks, [&](const NetworkSpec& network, const Scope& item) {
+    if (network.mode != NetworkSpec::Mode::kContainer) {
+      item["name"].Check(network.name.empty(),
+                         "may be set only with the mode 'container'");
+      scope.Check(networks.size() == 1,
+                  "may hold one host network, one bridge network, or any "
+                  "number of container networks");
+    } else if (item["name"].Check(!network.name.empty(),
+                                  "must be set for a container network, "
+                                  "unless --default_network_name is")) {
+      item["name"].Check(names.insert(network.name).second,
+                         "is used twice; names must be unique");
+    }
+  });
+}
+
+bool HasUnsharedExternalVolume(const RunSpec& spec) {
+  return std::ranges::any_of(VolumesOf(spec), [](const VolumeSpec& volume) {
+    return volume.external && !volume.external->shared;
+  });
+}
+
+}  // namespace
+
+void ValidateInstances(const RunSpec& spec, absl::string_view path,
+                       Problems& problems) {
+  const SpecRules unused;
+  const Scope root(spec, unused, problems, std::string(path));
+  const Scope scope =
+      spec.app() ? root["instances"] : root["scaling"]["instances"];
+  scope.InRange(spec.instances, 0, kMaxInstances);
+  if (spec.instances <= 1) return;
+  scope.Check(
+      !IsSingleInstance(spec),
+      absl::StrCat("must be at most 1 with the label ", kSingleInstanceLabel));
+  scope.Check(!HasUnsharedExternalVolume(spec),
+              "must be at most 1 with an external volume that is not shared");
+}
+
+void Validate(const RunSpec& spec, const SpecRules& rules,
+              absl::string_view path, Problems& problems) {
+  const Scope scope(spec, rules, problems, std::string(path));
+  ValidateOwnId(spec.id, scope["id"]);
+  ValidateInstances(spec, path, problems);
+  ValidatePolicyLabels(spec.labels, scope["labels"].path(), problems);
+  ValidateNetworks(scope["networks"]);
+  scope["dependencies"].Each(spec.dependencies, ValidateAnyId);
+  for (const auto& [name, source] : spec.secrets) {
+    scope["secrets"].NeedsFeature("secrets");
+    scope["secrets"][name]["source"].NotEmpty(source);
+  }
+  if (spec.executor_resources) {
+    ValidateResources(*spec.executor_resources, scope["executorResources"]);
+    scope["executorResources"]["gpus"].Check(spec.executor_resources->gpus == 0,
+                                             "must be 0");
+  }
+  scope["role"].Check(spec.role != "*" || !HasPersistentVolumes(spec),
+                      "must not be '*' with persistent volumes; set "
+                      "--mesos_role or use the role of a top-level group");
+  if (const App* app = spec.app()) {
+    ValidateApp(*app, scope);
+  } else {
+    ValidatePod(*spec.pod(), scope);
+  }
+}
+
+}  // namespace quorate::marathon

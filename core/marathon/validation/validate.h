@@ -1,0 +1,27 @@
+// Checks the values of a normalized definition. The rules are Marathon's, plus
+// upper limits that keep later arithmetic in range.
+
+#ifndef QUORATE_CORE_MARATHON_VALIDATION_VALIDATE_H_
+#define QUORATE_CORE_MARATHON_VALIDATION_VALIDATE_H_
+
+#include "absl/strings/string_view.h"
+#include "core/marathon/spec/problem.h"
+#include "core/marathon/spec/rules.h"
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::marathon {
+
+inline constexpr int kMaxInstances = 1'000'000;
+
+// Adds the problems of `spec`, whose position in the request is `path`.
+void Validate(const RunSpec& spec, const SpecRules& rules,
+              absl::string_view path, Problems& problems);
+
+// Checks only the instance count. A stored definition stays scalable even if
+// the flags no longer allow its other fields.
+void ValidateInstances(const RunSpec& spec, absl::string_view path,
+                       Problems& problems);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_VALIDATION_VALIDATE_H_
