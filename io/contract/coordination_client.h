@@ -129,6 +129,13 @@ class CoordinationClient final : public CoordinationSession::Listener {
            })
         .code();
   }
+  absl::StatusCode Multi(
+      const std::vector<CoordinationSession::Operation>& operations) {
+    return Do<absl::Status>([&](auto& session, auto done) {
+             session.Multi(operations, done);
+           })
+        .code();
+  }
   // What this session sees is not older than what the others have written.
   void CatchUp() { (void)Create("/catch-up", "", {.sequential = true}); }
 

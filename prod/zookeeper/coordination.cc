@@ -111,6 +111,11 @@ class ZooKeeperSession final : public io::CoordinationSession {
   void Set(const std::string& path, absl::string_view data, int32_t version,
            OnStatus done) override;
   void Delete(const std::string& path, int32_t version, OnStatus done) override;
+  void Multi(const std::vector<CoordinationSession::Operation>& operations,
+             OnStatus done) override;
+  std::optional<io::Duration> negotiated_timeout() const override {
+    return negotiated_timeout_;
+  }
 
  private:
   enum class State { kConnecting, kConnected, kExpired, kRefused, kClosed };
@@ -149,6 +154,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
              std::function<void(T)> done,
              const std::function<int(Operation<T>*)>& begin);
 
+  const ACL_vector* Acl() const;
   bool over() const {
     return state_ != State::kConnecting && state_ != State::kConnected;
   }
@@ -179,7 +185,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
   static void OnGotChildren(int code, const String_vector* names,
                             const void* data);
   static void OnSet(int code, const Stat*, const void* data);
-  static void OnDeleted(int code, const void* data);
+  static void OnStatusOnly(int code, const void* data);
 
   EventLoop* const loop_;
   const std::shared_ptr<Resolver> resolver_;
@@ -194,6 +200,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
   std::string addresses_;  // that the client has
   zhandle_t* client_ = nullptr;
   State state_ = State::kConnecting;
+  std::optional<io::Duration> negotiated_timeout_;
   std::unique_ptr<FdWatch> watch_;
   io::Timer timer_;  // For the client's own deadlines.
   io::Timer turn_soon_;
@@ -331,6 +338,7 @@ void ZooKeeperSession::OnSessionEvent(int state) {
   if (over()) return;
   if (state == ZOO_CONNECTED_STATE) {
     state_ = State::kConnected;
+    negotiated_timeout_ = milliseconds(zoo_recv_timeout(client_));
     const int64_t id = zoo_client_id(client_)->client_id;
     Queue([this, id] { listener_->OnConnected(id); });
   } else if (state == ZOO_EXPIRED_SESSION_STATE) {
@@ -382,23 +390,25 @@ void ZooKeeperSession::Begin(const std::string& path, OnChange watch,
   TurnSoon(io::Duration::zero());
 }
 
-void ZooKeeperSession::Create(const std::string& path, absl::string_view data,
-                              CreateOptions options, OnPath done) {
+const ACL_vector* ZooKeeperSession::Acl() const {
   // The creator may do all, everyone else may read.
   static char kWorld[] = "world", kAnyone[] = "anyone", kAuth[] = "auth",
               kNone[] = "";
-  ACL restricted[] = {{ZOO_PERM_ALL, {kAuth, kNone}},
-                      {ZOO_PERM_READ, {kWorld, kAnyone}}};
-  const ACL_vector restricted_vector = {2, restricted};
-  const ACL_vector* const acl =
-      credentials_.empty() ? &ZOO_OPEN_ACL_UNSAFE : &restricted_vector;
+  static ACL restricted[] = {{ZOO_PERM_ALL, {kAuth, kNone}},
+                             {ZOO_PERM_READ, {kWorld, kAnyone}}};
+  static const ACL_vector kRestricted = {2, restricted};
+  return credentials_.empty() ? &ZOO_OPEN_ACL_UNSAFE : &kRestricted;
+}
+
+void ZooKeeperSession::Create(const std::string& path, absl::string_view data,
+                              CreateOptions options, OnPath done) {
   const int flags = (options.ephemeral ? ZOO_EPHEMERAL : 0) |
                     (options.sequential ? ZOO_SEQUENCE : 0);
   Begin<absl::StatusOr<std::string>>(
       path, nullptr, std::move(done), [&](auto* operation) -> int {
         if (data.size() > kMaxDataBytes) return ZBADARGUMENTS;
         return zoo_acreate(client_, path.c_str(), data.data(),
-                           static_cast<int>(data.size()), acl, flags,
+                           static_cast<int>(data.size()), Acl(), flags,
                            &OnCreated, operation);
       });
 }
@@ -476,14 +486,50 @@ void ZooKeeperSession::OnSet(int code, const Stat*, const void* data) {
 void ZooKeeperSession::Delete(const std::string& path, int32_t version,
                               OnStatus done) {
   Begin<absl::Status>(path, nullptr, std::move(done), [&](auto* operation) {
-    return zoo_adelete(client_, path.c_str(), version, &OnDeleted, operation);
+    return zoo_adelete(client_, path.c_str(), version, &OnStatusOnly,
+                       operation);
   });
 }
 
-void ZooKeeperSession::OnDeleted(int code, const void* data) {
+void ZooKeeperSession::OnStatusOnly(int code, const void* data) {
   auto* operation =
       static_cast<Operation<absl::Status>*>(const_cast<void*>(data));
   operation->Finish(ToStatus(code, operation->path));
+}
+
+void ZooKeeperSession::Multi(
+    const std::vector<CoordinationSession::Operation>& operations,
+    OnStatus done) {
+  using Kind = CoordinationSession::Operation::Kind;
+  if (absl::Status valid = CheckMulti(operations); !valid.ok()) {
+    return Queue([done = std::move(done), valid] { done(valid); });
+  }
+  std::vector<zoo_op_t> ops(operations.size());
+  for (size_t i = 0; i < ops.size(); ++i) {
+    const auto& [kind, path, data, version] = operations[i];
+    const int size = static_cast<int>(data.size());
+    if (kind == Kind::kCreate) {
+      zoo_create_op_init(&ops[i], path.c_str(), data.data(), size, Acl(), 0,
+                         nullptr, 0);
+    } else if (kind == Kind::kSet) {
+      zoo_set_op_init(&ops[i], path.c_str(), data.data(), size, version,
+                      nullptr);
+    } else if (kind == Kind::kDelete) {
+      zoo_delete_op_init(&ops[i], path.c_str(), version);
+    } else {
+      zoo_check_op_init(&ops[i], path.c_str(), version);
+    }
+  }
+  // The client writes to these until the operation ends, so `done` owns them.
+  const auto results =
+      std::make_shared<std::vector<zoo_op_result_t>>(ops.size());
+  Begin<absl::Status>(
+      "multi-operation", nullptr,
+      [results, done = std::move(done)](const absl::Status& s) { done(s); },
+      [&](auto* operation) {
+        return zoo_amulti(client_, static_cast<int>(ops.size()), ops.data(),
+                          results->data(), &OnStatusOnly, operation);
+      });
 }
 
 // ---- Options ----

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "sim/network/network.h"
+#include "sim/zookeeper/multi.h"
 #include "sim/zookeeper/process_session.h"
 
 namespace quorate::sim {
@@ -352,6 +353,19 @@ absl::Status Ensemble::Delete(int64_t session, const std::string& path,
     return absl::FailedPreconditionError(absl::StrCat(path, " has children"));
   }
   Commit({.kind = Change::Kind::kDelete, .path = path});
+  return absl::OkStatus();
+}
+
+absl::Status Ensemble::Multi(
+    int64_t session,
+    const std::vector<io::CoordinationSession::Operation>& operations) {
+  absl::StatusOr<Change> change =
+      PrepareMulti(committed_, sessions_.at(session).credentials, operations);
+  if (absl::IsPermissionDenied(change.status())) {
+    world_.Took(Fault::kAccessDenied, kName);
+  }
+  if (!change.ok()) return change.status();
+  Commit(*std::move(change));
   return absl::OkStatus();
 }
 

@@ -114,6 +114,9 @@ class Ensemble {
                    const std::string& data, int32_t version);
   absl::Status Delete(int64_t session, const std::string& path,
                       int32_t version);
+  absl::Status Multi(
+      int64_t session,
+      const std::vector<io::CoordinationSession::Operation>& operations);
   // As that server knows it.
   absl::StatusOr<io::Znode> Get(size_t server, const std::string& path);
   absl::StatusOr<std::vector<std::string>> GetChildren(size_t server,

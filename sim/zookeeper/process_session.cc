@@ -420,4 +420,16 @@ void ProcessSession::Delete(const std::string& path, int32_t version,
       std::move(done));
 }
 
+void ProcessSession::Multi(const std::vector<Operation>& operations,
+                           OnStatus done) {
+  if (absl::Status valid = CheckMulti(operations); !valid.ok()) {
+    return Later(io::Duration::zero(), "zk refuses",
+                 [done = std::move(done), valid] { done(valid); });
+  }
+  Call<absl::Status>(
+      true,
+      [this, operations] { return ensemble_.Multi(session_, operations); },
+      std::move(done));
+}
+
 }  // namespace quorate::sim

@@ -35,6 +35,12 @@ class ProcessSession final : public io::CoordinationSession {
   void Set(const std::string& path, absl::string_view data, int32_t version,
            OnStatus done) override;
   void Delete(const std::string& path, int32_t version, OnStatus done) override;
+  void Multi(const std::vector<Operation>& operations, OnStatus done) override;
+  // The model grants every timeout as requested.
+  std::optional<io::Duration> negotiated_timeout() const override {
+    if (!served_by_) return std::nullopt;
+    return options_.session_timeout;
+  }
 
   Host& host() { return process_.host(); }
   // From the ensemble: a server has applied a change.

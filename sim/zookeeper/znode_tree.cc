@@ -46,6 +46,13 @@ bool ZnodeTree::HasEphemeralsOf(int64_t session) const {
 void ZnodeTree::Apply(const Change& change, const OnChanged& on_changed) {
   using Kind = Change::Kind;
   zxid_ = change.zxid;
+  if (change.kind == Kind::kMulti) {
+    for (Change part : change.parts) {
+      part.zxid = change.zxid;
+      Apply(part, on_changed);
+    }
+    return;
+  }
   if (change.kind == Kind::kCreate) return Create(change, on_changed);
   if (change.kind == Kind::kCloseSession) {
     return RemoveEphemerals(root_, "", change.session, on_changed);

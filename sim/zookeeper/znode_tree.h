@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -40,6 +41,7 @@ class ZnodeTree {
       kOpenSession,   // changes no node
       kNewLeader,     // of the servers; the same
       kCloseSession,  // the session's ephemeral nodes go
+      kMulti,         // all of `parts`, under one number
     };
     Kind kind = Kind::kSet;
     std::string path;
@@ -48,6 +50,7 @@ class ZnodeTree {
     int64_t session = 0;
     std::string writer = {};
     int64_t zxid = 0;  // grows from change to change
+    std::vector<Change> parts = {};
   };
 
   // What a watch is on.
