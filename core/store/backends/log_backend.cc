@@ -1,0 +1,142 @@
+// The backend on the replicated log. Each record is a log entry, the log's
+// built-in election picks the leader, and Paxos fences the earlier ones. Every
+// instance replays the entries as they are chosen, so a standby is warm.
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/log/log_node.h"
+#include "core/store/backends/backend.h"
+
+namespace quorate::store {
+namespace {
+
+log::LogOptions LogOptionsFor(const StoreOptions& options,
+                              const Instance& self) {
+  log::LogOptions log;
+  log.directory = LogDirectory(options);
+  log.quorum = static_cast<int>(options.peers.size() / 2 + 1);
+  log.address = self.endpoint;
+  log.builtin_election = true;
+  log.segment_bytes = options.log_segment_bytes;
+  log.reserve_bytes = options.log_reserve_bytes;
+  return log;
+}
+
+class LogBackend final : public Backend,
+                         private Journal,
+                         private log::LogNode::Listener {
+ public:
+  LogBackend(io::Environment& environment, const StoreOptions& options,
+             Instance self, Backend::Listener* listener)
+      : self_(std::move(self)),
+        peers_(options.peers),
+        listener_(listener),
+        node_(environment, LogOptionsFor(options, self_), this) {}
+
+  void Start() override {
+    node_.Start();
+    node_.SetPeers(peers_);
+  }
+
+  void Resign() override {
+    if (!std::exchange(leading_, false)) return;
+    node_.TransferLeadership();
+  }
+
+  std::optional<Instance> leader() const override {
+    if (leading_) return self_;
+    const auto endpoint = io::ParseEndpoint(leader_address_);
+    if (!endpoint.ok() || *endpoint == self_.endpoint) return std::nullopt;
+    // The name arrives with the leader's first batch.
+    const bool named = replay_.leader_endpoint() == leader_address_;
+    return Instance{named ? replay_.leader_name() : leader_address_, *endpoint};
+  }
+
+  std::string problem() const override {
+    const log::LogStatus status = node_.status();
+    if (status.remedy.empty()) return status.explanation;
+    return absl::StrCat(status.explanation, "; ", status.remedy);
+  }
+
+  log::LogNode* log() override { return &node_; }
+
+ private:
+  const Replay& replay() const override { return replay_; }
+
+  void Append(std::string record, Journal::OnAppended done) override {
+    node_.Append(std::move(record),
+                 [this, done = std::move(done)](absl::StatusOr<uint64_t> at) {
+                   if (!leading_ || failed_) return;
+                   if (at.ok()) return done(*at);
+                   FailUnlessDeposed(at.status());
+                 });
+  }
+
+  void Truncate(uint64_t position) override {
+    node_.Truncate(position, [this](const absl::StatusOr<uint64_t>& at) {
+      if (leading_ && !at.ok()) FailUnlessDeposed(at.status());
+    });
+  }
+
+  // The log answers Aborted just before OnLostLeadership.
+  void FailUnlessDeposed(const absl::Status& status) {
+    if (!absl::IsAborted(status)) Fail(status);
+  }
+
+  void Fail(const absl::Status& status) {
+    if (!std::exchange(failed_, true)) listener_->OnFailed(status);
+  }
+
+  void OnCommitted(uint64_t /*position*/, absl::string_view record) override {
+    if (failed_) return;
+    if (absl::Status applied = replay_.Apply(record); !applied.ok()) {
+      Fail(applied);
+    }
+  }
+
+  void OnBase(uint64_t /*base*/) override {
+    CHECK(!leading_);
+    replay_ = Replay();
+  }
+
+  void OnLeading(uint64_t epoch) override {
+    if (failed_) return;
+    leading_ = true;
+    listener_->OnElected(epoch, *this);
+  }
+
+  void OnLostLeadership(const absl::Status& reason) override {
+    if (std::exchange(leading_, false)) listener_->OnDeposed(reason);
+  }
+
+  void OnLeaderChanged(const std::string& address,
+                       uint64_t /*epoch*/) override {
+    leader_address_ = address;
+    listener_->OnLeaderChanged();
+  }
+
+  const Instance self_;
+  const std::vector<io::Endpoint> peers_;
+  Backend::Listener* const listener_;
+
+  Replay replay_;
+  bool leading_ = false;
+  bool failed_ = false;
+  std::string leader_address_;
+  log::LogNode node_;
+};
+
+}  // namespace
+
+std::unique_ptr<Backend> NewLogBackend(io::Environment& environment,
+                                       const StoreOptions& options,
+                                       Instance self,
+                                       Backend::Listener* listener) {
+  return std::make_unique<LogBackend>(environment, options, std::move(self),
+                                      listener);
+}
+
+}  // namespace quorate::store

@@ -1,0 +1,33 @@
+// A durable sequence of records that one leader at a time appends to.
+
+#ifndef QUORATE_CORE_STORE_JOURNAL_JOURNAL_H_
+#define QUORATE_CORE_STORE_JOURNAL_JOURNAL_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "core/store/journal/replay.h"
+
+namespace quorate::store {
+
+class Journal {
+ public:
+  using OnAppended = std::function<void(uint64_t position)>;
+
+  virtual ~Journal() = default;
+
+  // All durable records, applied.
+  virtual const Replay& replay() const = 0;
+
+  // One append at a time. `done` runs when the record is durable and applied to
+  // replay(), or never if the term ends first.
+  virtual void Append(std::string record, OnAppended done) = 0;
+
+  // Allows the records below `position` to be deleted.
+  virtual void Truncate(uint64_t position) = 0;
+};
+
+}  // namespace quorate::store
+
+#endif  // QUORATE_CORE_STORE_JOURNAL_JOURNAL_H_

@@ -1,0 +1,49 @@
+// Where a framework keeps its state and elects its leader.
+
+#ifndef QUORATE_CORE_STORE_OPTIONS_H_
+#define QUORATE_CORE_STORE_OPTIONS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/election/master_url.h"
+#include "io/clock.h"
+#include "io/network.h"
+
+namespace quorate::store {
+
+struct StoreOptions {
+  // If set, state and election are in ZooKeeper, below the URL's path.
+  std::optional<election::ZooKeeperUrl> zookeeper;
+  io::Duration zk_session_timeout = std::chrono::seconds(10);
+
+  // Otherwise they are in a replicated log in this directory.
+  std::string work_dir;
+  // The HTTP endpoints of all instances, this one included. Empty for a single
+  // instance.
+  std::vector<io::Endpoint> peers;
+  // If not empty, replaces `peers`: the same list with host names, which are
+  // looked up again periodically.
+  std::vector<election::NamedMaster> named_peers;
+  // See log::LogOptions.
+  uint64_t log_segment_bytes = uint64_t{8} << 20;
+  uint64_t log_reserve_bytes = uint64_t{16} << 20;
+
+  // Larger writes are split into several records. The default is half of what
+  // ZooKeeper accepts in one request.
+  size_t max_record_bytes = 512 << 10;
+  // A snapshot starts when the records outweigh twice the state plus this.
+  size_t snapshot_slack_bytes = 4 << 20;
+};
+
+// Where the replicated log is; `mesos-log --path` takes this directory.
+inline std::string LogDirectory(const StoreOptions& options) {
+  return options.work_dir + "/replicated_log";
+}
+
+}  // namespace quorate::store
+
+#endif  // QUORATE_CORE_STORE_OPTIONS_H_
