@@ -1,0 +1,19 @@
+#include "core/shell/framework.h"
+
+#include <string>
+#include <utility>
+
+#include "core/json/writer.h"
+
+namespace quorate::shell {
+
+http::Response Framework::Error(int status, absl::string_view message) const {
+  std::string body;
+  json::JsonWriter writer(&body);
+  writer.StartObject().Key("message").String(message).EndObject();
+  http::Response response = http::Response::Json(std::move(body));
+  response.status = status;
+  return response;
+}
+
+}  // namespace quorate::shell

@@ -1,0 +1,178 @@
+#include "prod/shell/framework_main.h"
+
+#include <algorithm>
+#include <csignal>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/base/version.h"
+#include "core/shell/shell.h"
+#include "prod/environment.h"
+#include "prod/event_loop.h"
+#include "prod/program.h"
+#include "prod/runtime/systemd.h"
+#include "prod/shell/shell_flags.h"
+#include "prod/shell/subcommands.h"
+#include "prod/shell/work_dir.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kSynopsis[] =
+    "$name --master=URL --work_dir=PATH [--peers=HOSTS] [flags]\n"
+    "$name --master=URL $zk [flags]\n"
+    "$name backup FILE (--work_dir=PATH | $zk) [--force]\n"
+    "$name restore FILE (--work_dir=PATH | $zk) [--force]";
+
+constexpr char kCommonDescription[] =
+    "`backup` writes the whole state to FILE, also while instances run. "
+    "`restore` writes it to a store of either kind while no instance runs. "
+    "With --force they replace an existing file or state.\n\n"
+    "Without --config_dir, flags are also read from the files in "
+    "/etc/$name/conf, if that directory exists.";
+
+flags::Program Describe(const FrameworkProgram& program) {
+  const std::string name = absl::AsciiStrToLower(program.name);
+  const bool by_url =
+      program.zookeeper_flags == FrameworkProgram::ZooKeeperFlags::kUrl;
+  const auto fill = [&](absl::string_view text) {
+    return absl::StrReplaceAll(
+        text,
+        {{"$name", name}, {"$zk", by_url ? "--zk=URL" : "--zk_hosts=HOSTS"}});
+  };
+  return {.name = name,
+          .summary = program.summary,
+          .synopsis = fill(kSynopsis),
+          .description = absl::StrCat(program.description, "\n\n",
+                                      fill(kCommonDescription)),
+          .version = std::string(kVersion),
+          .environment_prefix = absl::AsciiStrToUpper(program.name) + "_"};
+}
+
+}  // namespace
+
+class FrameworkMain::Core {
+ public:
+  explicit Core(const FrameworkProgram& program)
+      : name_(absl::AsciiStrToLower(program.name)),
+        flags_(Describe(program)),
+        values_(program, &flags_) {
+    flags_.AddConfigFlags();
+  }
+
+  flags::FlagSet& flags() { return flags_; }
+
+  [[noreturn]] void Run(std::vector<std::string> arguments,
+                        const shell::FrameworkFactory& new_framework) {
+    arguments = JoinFlagValues(arguments, {"force", "quiet", "check_config"});
+    if (!arguments.empty() &&
+        (arguments[0] == "backup" || arguments[0] == "restore")) {
+      RunSubcommand(std::move(arguments));
+    }
+    Load(std::move(arguments));
+    absl::StatusOr<shell::ShellOptions> options = values_.ForInstance();
+    if (!options.ok()) FailUsage(name_, options.status().message());
+    options->flags = flags_.Effective();
+    InitLogging(name_, values_.logging());
+    Serve(*options, new_framework);
+  }
+
+ private:
+  void Load(std::vector<std::string> arguments) {
+    const std::string directory = absl::StrCat("/etc/", name_, "/conf");
+    const std::string variable = absl::StrCat(name_, "_config_dir");
+    bool given =
+        std::ranges::any_of(arguments, [](const std::string& argument) {
+          return absl::StartsWith(argument, "--config_dir");
+        });
+    for (const auto& [name, value] : EnvironmentVariables()) {
+      given = given || absl::EqualsIgnoreCase(name, variable);
+    }
+    std::error_code error;
+    if (!given && std::filesystem::is_directory(directory, error)) {
+      arguments.push_back(absl::StrCat("--config_dir=", directory));
+    }
+    arguments.insert(arguments.begin(), name_);
+    std::vector<char*> argv;
+    argv.reserve(arguments.size());
+    for (std::string& argument : arguments) argv.push_back(argument.data());
+    LoadFlags(static_cast<int>(argv.size()), argv.data(), &flags_);
+  }
+
+  [[noreturn]] void RunSubcommand(std::vector<std::string> arguments) {
+    const std::string subcommand = arguments[0];
+    std::vector<std::string> files;
+    std::vector<std::string> flags;
+    for (size_t i = 1; i < arguments.size(); ++i) {
+      (absl::StartsWith(arguments[i], "-") ? flags : files)
+          .push_back(arguments[i]);
+    }
+    bool force = false;
+    flags_.Add(&force, "force", "Replaces an existing file or state.")
+        .CommandLineOnly();
+    Load(std::move(flags));
+    if (files.size() != 1 || files[0].empty()) {
+      FailUsage(name_, absl::StrCat(subcommand, " takes exactly one FILE"));
+    }
+    const absl::StatusOr<shell::ShellOptions> options = values_.ForTool();
+    if (!options.ok()) FailUsage(name_, options.status().message());
+    InitLogging(name_, {.logging_level = "ERROR"});
+    const std::string file =
+        std::filesystem::absolute(files[0]).lexically_normal().string();
+    if (subcommand == "backup") RunBackup(*options, file, force);
+    RunRestore(*options, file, force);
+  }
+
+  [[noreturn]] void Serve(const shell::ShellOptions& options,
+                          const shell::FrameworkFactory& new_framework) {
+    EventLoop loop;
+    SystemdNotifier systemd(&loop, EnvironmentVariables());
+    Environment environment(&loop, {});
+    loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
+      systemd.Stopping();
+      environment.Exit(io::kExitOk, "told to stop");
+    });
+    const std::string& work_dir = options.store.work_dir;
+    absl::StatusOr<std::unique_ptr<io::FileLock>> lock = nullptr;
+    if (!options.store.zookeeper) {
+      lock = LockWorkDir(environment.disk(), work_dir);
+      const absl::Status claimed =
+          lock.ok() ? WriteAddress(environment.disk(), work_dir, options.bind)
+                    : lock.status();
+      if (!claimed.ok()) {
+        FailUsage(name_, absl::StrCat("--work_dir=", work_dir, ": ",
+                                      claimed.message()));
+      }
+    }
+    shell::Shell shell(environment, options);
+    if (absl::Status started = shell.Start(new_framework); started.ok()) {
+      systemd.Ready();
+    } else {
+      environment.Exit(io::kExitFailure, started.message());
+    }
+    environment.Run();
+  }
+
+  const std::string name_;
+  flags::FlagSet flags_;
+  ShellFlags values_;
+};
+
+FrameworkMain::FrameworkMain(FrameworkProgram program)
+    : core_(std::make_unique<Core>(std::move(program))) {}
+
+FrameworkMain::~FrameworkMain() = default;
+
+flags::FlagSet& FrameworkMain::flags() { return core_->flags(); }
+
+void FrameworkMain::Run(int argc, char** argv,
+                        const shell::FrameworkFactory& new_framework) {
+  core_->Run({argv + 1, argv + argc}, new_framework);
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,126 @@
+#include "prod/shell/subcommands.h"
+
+#include <sys/stat.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/shell/transfer.h"
+#include "core/store/backup_file.h"
+#include "core/store/candidate.h"
+#include "prod/environment.h"
+#include "prod/event_loop.h"
+#include "prod/shell/work_dir.h"
+
+namespace quorate::prod {
+namespace {
+
+// What both subcommands need.
+class Tool {
+ public:
+  explicit Tool(const shell::ShellOptions& options)
+      : program_(absl::AsciiStrToLower(options.name)),
+        location_(store::DescribeLocation(options.store)),
+        environment_(&loop_, {}) {}
+
+  Environment& environment() { return environment_; }
+  io::Disk& disk() { return environment_.disk(); }
+  const std::string& location() const { return location_; }
+
+  // Unless `status` is OK, reports it and ends the process.
+  void Require(const absl::Status& status, absl::string_view subject) const {
+    if (status.ok()) return;
+    std::fputs(
+        absl::StrCat(program_, ": ", subject, ": ", status.message(), "\n")
+            .c_str(),
+        stderr);
+    std::_Exit(io::kExitFailure);
+  }
+
+  void Succeed(absl::string_view message) {
+    std::puts(std::string(message).c_str());
+    std::fflush(stdout);
+    environment_.Exit(io::kExitOk, message);
+  }
+
+ private:
+  const std::string program_;
+  const std::string location_;
+  EventLoop loop_;
+  Environment environment_;
+};
+
+}  // namespace
+
+void RunBackup(const shell::ShellOptions& options, const std::string& file,
+               bool force) {
+  Tool tool(options);
+  if (!force && tool.disk().Stat(file).ok()) {
+    tool.Require(
+        absl::AlreadyExistsError("it exists; add --force to replace it"), file);
+  }
+  const auto save = [&](const absl::StatusOr<store::State>& state) {
+    tool.Require(state.status(), tool.location());
+    // Definitions often contain passwords.
+    umask(S_IRWXG | S_IRWXO);
+    tool.Require(tool.disk().WriteFileDurably(
+                     file, store::EncodeBackup(options.name, *state)),
+                 file);
+    tool.Succeed(absl::StrCat("Saved ", state->size(), " keys from ",
+                              tool.location(), " to ", file));
+  };
+
+  absl::StatusOr<std::unique_ptr<io::FileLock>> lock = nullptr;
+  if (!options.store.zookeeper) {
+    if (absl::Status there =
+            tool.disk().Stat(store::LogDirectory(options.store)).status();
+        !there.ok()) {
+      tool.Require(absl::IsNotFound(there)
+                       ? absl::NotFoundError("nothing is stored there")
+                       : there,
+                   tool.location());
+    }
+    lock = LockWorkDir(tool.disk(), options.store.work_dir);
+  }
+  std::unique_ptr<shell::Transfer> transfer;
+  if (absl::IsFailedPrecondition(lock.status())) {
+    const auto address = ReadAddress(tool.disk(), options.store.work_dir);
+    tool.Require(address.status(), tool.location());
+    transfer = shell::FetchState(tool.environment(), options, *address, save);
+  } else {
+    tool.Require(lock.status(), tool.location());
+    transfer = shell::ReadStore(tool.environment(), options, save);
+  }
+  tool.environment().Run();
+}
+
+void RunRestore(const shell::ShellOptions& options, const std::string& file,
+                bool force) {
+  Tool tool(options);
+  const absl::StatusOr<std::string> bytes = tool.disk().ReadFile(file);
+  tool.Require(bytes.status(), "cannot read the backup");
+  absl::StatusOr<store::State> state =
+      store::DecodeBackup(options.name, *bytes);
+  tool.Require(state.status(), file);
+
+  absl::StatusOr<std::unique_ptr<io::FileLock>> lock = nullptr;
+  if (!options.store.zookeeper) {
+    lock = LockWorkDir(tool.disk(), options.store.work_dir);
+  }
+  tool.Require(lock.status(), tool.location());
+  const size_t keys = state->size();
+  const std::unique_ptr<shell::Transfer> transfer = shell::WriteStore(
+      tool.environment(), options, *std::move(state), force,
+      [&](const absl::Status& status) {
+        tool.Require(status, tool.location());
+        tool.Succeed(absl::StrCat("Restored ", keys, " keys from ", file,
+                                  " to ", tool.location()));
+      });
+  tool.environment().Run();
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,22 @@
+// The `backup` and `restore` subcommands. Each ends the process.
+
+#ifndef QUORATE_PROD_SHELL_SUBCOMMANDS_H_
+#define QUORATE_PROD_SHELL_SUBCOMMANDS_H_
+
+#include <string>
+
+#include "core/shell/shell.h"
+
+namespace quorate::prod {
+
+// `file` is absolute. With `force` an existing file is replaced.
+[[noreturn]] void RunBackup(const shell::ShellOptions& options,
+                            const std::string& file, bool force);
+
+// `file` is absolute. With `force` an existing state is replaced.
+[[noreturn]] void RunRestore(const shell::ShellOptions& options,
+                             const std::string& file, bool force);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_SHELL_SUBCOMMANDS_H_
