@@ -1,0 +1,263 @@
+// The framework store. Where either store will do, even seeds use the log and
+// odd ones ZooKeeper. CommitHistory checks every election and every commit.
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "core/shell/transfer.h"
+#include "core/store/backends/zookeeper_journal.h"
+#include "core/store/journal/journal.pb.h"
+#include "scenarios/scenario.h"
+#include "scenarios/store/key_value_cluster.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using Operation = io::CoordinationSession::Operation;
+using sim::AnyStore;
+using sim::ShellNode;
+using sim::StoreKind;
+
+// Overwrites 40 keys until the leader has taken two more snapshots.
+void Churn(sim::World& world, KeyValueCluster& c, ShellNode& leader) {
+  const auto snapshots = [&] {
+    return leader.shell()->metrics().at("store/snapshots");
+  };
+  EXPECT_NOW(leader.leader() != nullptr);
+  const double goal = snapshots() + 2;
+  for (int i = 0; leader.running() && snapshots() < goal; ++i) {
+    const std::string key = absl::StrCat("k", i < 40 ? i : 20 + i % 20);
+    EXPECT_NOW(c.Put(leader, key, std::string(700, 'a' + i % 26)) == 200);
+  }
+}
+
+// An operator's ZooKeeper client.
+class ZooKeeperClient final : private io::CoordinationSession::Listener {
+ public:
+  ZooKeeperClient(sim::World& world, KeyValueCluster& c) : world_(world) {
+    sim::Process& process = c.client.process();
+    process.host().ensemble = &c.cluster.zookeeper();
+    session_ = *process.coordination().Connect(
+        {.servers = c.cluster.zookeeper_url().servers}, this);
+    world.RunUntil([this] { return connected_; }, 30s);
+  }
+
+  bool Run(const std::vector<Operation>& operations) {
+    const auto result = std::make_shared<std::optional<absl::Status>>();
+    session_->Multi(operations, [result](const auto& s) { *result = s; });
+    return world_.RunUntil([&] { return result->has_value(); }, 30s) &&
+           (*result)->ok();
+  }
+
+  std::vector<std::string> Children(const std::string& path) {
+    const auto names = std::make_shared<std::vector<std::string>>();
+    session_->GetChildren(path, nullptr, [names](const auto& found) {
+      if (found.ok()) *names = *found;
+    });
+    world_.RunFor(1s);
+    return *names;
+  }
+
+ private:
+  void OnConnected(int64_t) override { connected_ = true; }
+  void OnDisconnected() override {}
+  void OnExpired() override {}
+  void OnAuthenticationFailed() override {}
+
+  sim::World& world_;
+  bool connected_ = false;
+  std::unique_ptr<io::CoordinationSession> session_;
+};
+
+// Restarts `node`, and expects it to refuse the stored data.
+void ExpectRefusal(sim::World& world, ShellNode& node, const char* message) {
+  node.may_exit = [message](const sim::Process::Ended& ended) {
+    return absl::StrContains(ended.message, message);
+  };
+  node.Kill();
+  node.Restart();
+  EXPECT_SOON(node.Exited(io::kExitFailure), 60s);
+}
+
+SCENARIO(Store, SurvivesAPowerLossOfAllInstancesAfterSnapshots) {
+  KeyValueCluster c(world, AnyStore(world));
+  Churn(world, c, c.group.AwaitLeader());
+  world.RunFor(1s);
+  for (ShellNode* node : c.group.instances()) node->LosePower();
+  for (ShellNode* node : c.group.instances()) node->Restart();
+  EXPECT_NOW(c.Get(c.group.AwaitLeader(), "k0").body == std::string(700, 'a'));
+}
+
+SCENARIO(Store, AnInstanceThatMissedATruncationCanLead) {
+  KeyValueCluster c(world, StoreKind::kLog);
+  ShellNode& old = c.group.AwaitLeader();
+  ShellNode& absent = c.group.Other(old);
+  EXPECT_NOW(c.Put(old, "deleted", "1") == 200);
+  world.RunFor(1s);
+  absent.Pause();
+  c.cluster.Cut({absent}, c.cluster.Others(absent));
+  EXPECT_NOW(c.client.Call(old.address(), "POST", "/change?id=x&delete=deleted")
+                 .status == 200);
+  Churn(world, c, old);
+  world.RunFor(1min);
+  c.cluster.EndDisturbances();
+  for (int i = 0; i < 50 && c.group.Leader() != &absent; ++i) {
+    world.RunFor(5s);
+    ShellNode& leader = c.group.AwaitLeader();
+    if (&leader == &absent) break;
+    leader.Kill();
+    c.group.AwaitLeaderOtherThan(leader);
+    leader.Restart();
+  }
+  EXPECT_NOW(c.group.Leader() == &absent);
+  EXPECT_NOW(c.Get(absent, "deleted").status == 404);
+}
+
+SCENARIO(Store, OneInstanceIsEnoughWithZooKeeper) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper);
+  ShellNode& old = c.group.AwaitLeader();
+  ShellNode& survivor = c.group.Other(old);
+  EXPECT_NOW(c.Put(old, "a", "1") == 200);
+  for (ShellNode* node : c.group.instances()) {
+    if (node != &survivor) node->LosePower();
+  }
+  c.group.AwaitLeaderOtherThan(old);
+  EXPECT_NOW(c.Get(survivor, "a").body == "1");
+}
+
+SCENARIO(Store, LostZooKeeperRepliesCostNoTerm) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper);
+  ShellNode& leader = c.group.AwaitLeader();
+  const uint64_t epoch = leader.epoch();
+  c.cluster.zookeeper().faults = {.max_lag = 50ms, .reply_lost = 0.3};
+  Churn(world, c, leader);
+  EXPECT_NOW(leader.epoch() == epoch);
+  c.cluster.zookeeper().faults = {};
+  world.RunFor(5s);
+  EXPECT_NOW(ZooKeeperClient(world, c).Children("/keyvalue/store").size() <
+             100);
+}
+
+// Both journals have a live session and an existing candidate znode, so only
+// the version of the head stands between the first and its write.
+SCENARIO(Store, ZooKeeperRefusesTheWriteOfADeposedLeader) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 0);
+  EXPECT_NOW(
+      ZooKeeperClient(world, c).Run({{Operation::Kind::kCreate, "/kv"}}));
+  election::ZooKeeperUrl url = c.cluster.zookeeper_url();
+  url.path = "/kv";
+  uint64_t epoch = 0;
+  int lost = 0;
+  const auto open = [&](const std::string& candidate) {
+    return store::ZooKeeperJournal(
+        c.client.process(), {url, 10s, candidate},
+        {.on_open = [&](uint64_t opened) { epoch = opened; },
+         .on_lost = [&](const absl::Status&) { ++lost; },
+         .on_failed =
+             [&](const absl::Status& s) { world.Fail(s.ToString()); }});
+  };
+  store::ZooKeeperJournal first = open("/kv");
+  EXPECT_SOON(epoch == 1, 30s);
+  const store::ZooKeeperJournal second = open("/kv");
+  EXPECT_SOON(epoch == 2, 30s);
+
+  store::Batch batch;
+  batch.set_framework(KeyValue::kName);
+  batch.set_digest(0);
+  first.Append(store::SplitIntoRecords(batch, 100)[0],
+               [&](uint64_t) { world.Fail("a deposed leader has written"); });
+  EXPECT_SOON(lost == 1, 30s);
+  const store::ZooKeeperJournal expired = open("/kv/no-such-candidate");
+  EXPECT_SOON(lost == 2, 30s);
+  EXPECT_SAFE(epoch == 2);
+}
+
+SCENARIO(Store, AMissingZnodeStopsTheInstance) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
+  ShellNode& only = c.group.AwaitLeader();
+  EXPECT_NOW(c.Put(only, "a", "1") == 200);
+  EXPECT_NOW(ZooKeeperClient(world, c).Run(
+      {{Operation::Kind::kDelete, "/keyvalue/store/000000000001"}}));
+  ExpectRefusal(world, only, "000000000001 is missing");
+}
+
+SCENARIO(Store, TheStateOfAnotherFrameworkIsRefused) {
+  KeyValueCluster c(world, AnyStore(world), 1);
+  ShellNode& only = c.group.AwaitLeader();
+  only.ChangeFlags([](auto& flags) { flags.name = "Cron"; });
+  ExpectRefusal(world, only, "belongs to KeyValue, not to Cron");
+}
+
+SCENARIO(Store, TheZnodesOfTheOriginalFrameworkAreRefused) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
+  ShellNode& only = c.group.AwaitLeader();
+  EXPECT_NOW(ZooKeeperClient(world, c).Run(
+      {{Operation::Kind::kCreate, "/old"},
+       {Operation::Kind::kCreate, "/old/state"},
+       {Operation::Kind::kCreate, "/old/state/framework-id"}}));
+  only.ChangeFlags([](auto& flags) { flags.store.zookeeper->path = "/old"; });
+  ExpectRefusal(world, only, "another implementation");
+}
+
+// Runs WriteStore in a process on the host of `node`.
+absl::Status Restore(sim::World& world, ShellNode& node,
+                     const store::State& state, bool overwrite) {
+  struct Tool final : sim::Program {
+    std::unique_ptr<shell::Transfer> transfer;
+  };
+  absl::Status result = absl::UnknownError("no result");
+  sim::Process& process = node.Start("restore", [&](io::Environment& own) {
+    auto tool = std::make_unique<Tool>();
+    tool->transfer = shell::WriteStore(own, node.options(), state, overwrite,
+                                       [&](const absl::Status& status) {
+                                         result = status;
+                                         own.Exit(io::kExitOk, "done");
+                                       });
+    return tool;
+  });
+  world.RunUntil([&] { return !process.alive(); }, 5min);
+  process.Terminate();
+  return result;
+}
+
+// The restored log has one member, and takes in the other two by itself.
+SCENARIO(Store, ABackupMovesFromZooKeeperToAThreeInstanceLog) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper);
+  ShellNode& old = c.group.AwaitLeader();
+  Churn(world, c, old);
+  absl::StatusOr<store::State> backup;
+  const auto fetch = shell::FetchState(
+      c.client.process(), old.options(), c.group.Other(old).address(),
+      [&](const absl::StatusOr<store::State>& state) { backup = state; });
+  EXPECT_SOON(backup.ok(), 30s);
+  EXPECT_NOW(absl::StrContains(Restore(world, old, {}, true).message(),
+                               "stop all instances"));
+
+  for (ShellNode* node : c.group.instances()) {
+    node->Kill();
+    node->ChangeFlags([&](shell::ShellOptions& flags) {
+      flags.store.zookeeper.reset();
+      flags.store.work_dir = "/var/lib/keyvalue";
+      for (const ShellNode* peer : c.group.instances()) {
+        flags.store.peers.push_back(peer->address());
+      }
+    });
+  }
+  c.framework.history().OnRestored(*backup);
+  EXPECT_NOW(Restore(world, old, *backup, false).ok());
+  EXPECT_NOW(
+      absl::StrContains(Restore(world, old, {}, false).message(), "--force"));
+  for (ShellNode* node : c.group.instances()) node->Restart();
+  EXPECT_NOW(&c.group.AwaitLeader() == &old);
+  world.RunFor(90s);
+  old.Kill();
+  EXPECT_NOW(c.Get(c.group.AwaitLeaderOtherThan(old), "k0").body ==
+             std::string(700, 'a'));
+  EXPECT_NOW(absl::StrContains(Restore(world, old, {}, true).message(),
+                               "has 3 members"));
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
