@@ -1,0 +1,117 @@
+// Marathon's scheduler for one term of leadership. It keeps the instances of
+// the catalog's apps and pods running, and carries out deployments.
+//
+//   absl::StatusOr<Submitted> submitted = engine.Submit(edit, /*force=*/false);
+//   engine.WhenDurable([...] { responder.Send(Render(submitted)); });
+//
+// A command takes effect in state() at once and is written to the store. Calls
+// to Mesos, events and WhenDurable callbacks wait until all that precedes them
+// is durable. Every answer to a client, including an error or a read, must
+// therefore go through WhenDurable.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_ENGINE_H_
+#define QUORATE_CORE_MARATHON_ENGINE_ENGINE_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/marathon/catalog/edits.h"
+#include "core/marathon/engine/options.h"
+#include "core/marathon/state/event.h"
+#include "core/marathon/state/state.h"
+
+namespace quorate::election {
+struct MasterLocation;
+}
+namespace quorate::io {
+class Environment;
+}
+namespace quorate::store {
+class Store;
+}
+
+namespace quorate::marathon {
+
+struct Submitted {
+  std::string deployment_id;
+  ChangePtr change;
+};
+
+// The ids of the deployments that caused an Aborted status of Engine::Submit.
+std::vector<std::string> LockingDeployments(const absl::Status& status);
+
+class Engine {
+ public:
+  using Observer = std::function<void(const Event&)>;
+
+  // Loads the stored state, resumes its deployments and subscribes to the
+  // master. `abdicate` is called if another scheduler takes over the framework
+  // id. DataLoss if the state cannot be decoded. `environment` and `store`
+  // outlive the engine.
+  static absl::StatusOr<std::unique_ptr<Engine>> Recover(
+      io::Environment& environment, store::Store& store,
+      const election::MasterLocation& master, EngineOptions options,
+      std::function<void(const std::string& reason)> abdicate);
+  ~Engine();
+
+  const State& state() const;
+  const EngineOptions& options() const;
+  // The address of the master ("host:port"). Empty while not subscribed.
+  const std::string& master() const;
+
+  // Evaluates `edit`, applies its change and starts a deployment. An empty
+  // change is a deployment that succeeds at once. Errors, which change nothing:
+  // those of `edit`; Aborted if other deployments lock an affected id, unless
+  // `force` cancels them; ResourceExhausted at max_running_deployments.
+  absl::StatusOr<Submitted> Submit(const Edit& edit, bool force);
+  // The version that Submit would give to an edit now; for dry runs.
+  Version NextVersion() const;
+
+  // Ends a deployment and leaves the instances as they are. NotFound.
+  absl::Status Cancel(const std::string& deployment_id);
+  // Ends a deployment and starts the reverse one. NotFound, or the errors of
+  // Revert.
+  absl::StatusOr<Submitted> RollBack(const std::string& deployment_id);
+
+  // Kills instances of state(), which are then replaced. The pointers may be
+  // invalid afterwards.
+  void Kill(const std::vector<const Instance*>& instances);
+  // The same, but scales their apps and pods down. Errors as for Submit.
+  absl::StatusOr<Submitted> KillAndScale(
+      const std::vector<const Instance*>& instances, bool force);
+
+  // Ends the back-off delay and a suspension. NotFound unless `id` is queued.
+  absl::Status ResetDelay(const std::string& id);
+
+  // Calls `callback` when all changes so far are durable; at once if they are.
+  // It is dropped if the term ends first.
+  void WhenDurable(std::function<void()> callback);
+
+  // One sentence on why `workload` is not yet as its definition says, such as
+  // "2 instances wait for offers: InsufficientCpus on 3 agents". Empty if it
+  // is.
+  std::string WaitReason(const Workload& workload) const;
+
+  // Events are built only while there is an observer. Null removes it.
+  void SetObserver(Observer observer);
+
+  // Marathon's metric names, such as "marathon.apps.active.gauge". Each ends in
+  // ".gauge" or ".counter".
+  std::map<std::string, double> Metrics() const;
+
+ private:
+  class Core;
+  explicit Engine(std::unique_ptr<Core> core);
+
+  std::unique_ptr<Core> core_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_ENGINE_H_

@@ -1,0 +1,59 @@
+// The flags that affect scheduling. Names and defaults are Marathon's.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_OPTIONS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_OPTIONS_H_
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "io/clock.h"
+
+namespace quorate::io {
+class Network;
+}
+
+namespace quorate::marathon {
+
+struct EngineOptions {
+  // For the FrameworkInfo.
+  std::string framework_name = "marathon";
+  std::string mesos_role = "*";
+  std::string mesos_user = "root";
+  std::string principal;
+  std::string hostname;
+  std::string webui_url;
+  io::Duration failover_timeout = std::chrono::hours(7 * 24);
+  bool checkpoint = true;
+  bool gpu_resources = false;
+
+  // Empty means unreserved resources and those reserved to the app's role.
+  std::vector<std::string> default_accepted_resource_roles;
+  std::string env_vars_prefix;
+  std::string mesos_bridge_name = "mesos-bridge";
+  int max_instances_per_offer = 100;
+  io::Duration decline_offer_duration = std::chrono::seconds(120);
+  io::Duration min_revive_offers_interval = std::chrono::milliseconds(250);
+  // An agent is not used from this long before its maintenance window.
+  io::Duration draining_time = std::chrono::seconds(0);
+
+  io::Duration task_launch_timeout = std::chrono::minutes(5);
+  io::Duration reconciliation_interval = std::chrono::minutes(10);
+  size_t max_running_deployments = 100;
+  size_t max_versions = 50;
+
+  // Makes the connections of HTTPS checks, and outlives the engine. If it is
+  // null, those checks fail.
+  io::Network* tls_network = nullptr;
+  // Returns the value of the secret with the given source. If it is null, tasks
+  // carry references to their secrets, for the agent to resolve.
+  std::function<absl::StatusOr<std::string>(const std::string& source)>
+      read_secret;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_OPTIONS_H_

@@ -1,0 +1,42 @@
+// Marathon's placement constraints.
+
+#ifndef QUORATE_CORE_MARATHON_PLACEMENT_CONSTRAINTS_H_
+#define QUORATE_CORE_MARATHON_PLACEMENT_CONSTRAINTS_H_
+
+#include <memory>
+#include <vector>
+
+#include "core/marathon/spec/parts.h"
+#include "core/marathon/state/instance.h"
+#include "core/marathon/state/instance_set.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace quorate::marathon {
+
+// The validated constraints of one definition, with their patterns compiled.
+class Constraints {
+ public:
+  explicit Constraints(const std::vector<Constraint>& constraints);
+
+  // True if one more instance may run on `agent`, given where the others run.
+  // An agent that lacks a constraint's field passes only UNLIKE.
+  bool Allow(const Agent& agent, const Spread& spread) const;
+
+ private:
+  struct Compiled {
+    Constraint constraint;
+    int number = 0;                           // For GROUP_BY and MAX_PER.
+    std::shared_ptr<const re2::RE2> pattern;  // For LIKE and UNLIKE.
+
+    bool Allows(const Agent& agent, const Spread& spread) const;
+  };
+
+  std::vector<Compiled> compiled_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_PLACEMENT_CONSTRAINTS_H_

@@ -1,0 +1,79 @@
+// Decides whether an instance of a definition fits an offer, and takes its
+// resources.
+
+#ifndef QUORATE_CORE_MARATHON_PLACEMENT_MATCHER_H_
+#define QUORATE_CORE_MARATHON_PLACEMENT_MATCHER_H_
+
+#include <string>
+#include <vector>
+
+#include "core/marathon/placement/constraints.h"
+#include "core/marathon/placement/open_offer.h"
+#include "core/marathon/spec/run_spec.h"
+#include "core/marathon/state/offer_statistics.h"
+#include "core/marathon/state/ports.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+// What an instance has taken from an offer.
+struct Allocation {
+  struct ForTask {
+    ResourceList resources;
+    std::vector<int> host_ports;
+  };
+  std::vector<ForTask> tasks;
+  ResourceList executor;  // Empty for the command executor.
+};
+
+// What matching depends on besides the definition and the offer.
+struct MatchSettings {
+  // Empty means "*" and the definition's role.
+  std::vector<std::string> default_accepted_roles;
+  // The master's region. Other regions are used only with a @region constraint.
+  std::string home_region;
+  // Keeps agents with GPUs for the definitions that need GPUs.
+  bool reserve_gpu_agents = false;
+  // An agent is not used from this long before its maintenance window.
+  io::Duration draining_time{};
+};
+
+class Matcher {
+ public:
+  Matcher(RunSpecPtr spec, MatchSettings settings);
+
+  const RunSpecPtr& spec() const { return spec_; }
+
+  // All reasons why an instance does not fit what is left of `offer`.
+  Rejections Check(const OpenOffer& offer, const Spread& spread,
+                   io::WallTime now) const;
+  // Requires that Check found no reason.
+  Allocation Take(OpenOffer& offer) const;
+
+ private:
+  struct Scalars {
+    int64_t cpus = 0;  // All in thousandths.
+    int64_t mem = 0;
+    int64_t disk = 0;
+    int64_t gpus = 0;
+  };
+
+  Scalars Add(const ResourceSpec& resources);
+  void TakeScalars(const Scalars& scalars, OpenOffer& offer,
+                   ResourceList* taken) const;
+  bool HasPorts(const OpenOffer& offer) const;
+  bool IsInRegion(const Agent& agent) const;
+
+  RunSpecPtr spec_;
+  MatchSettings settings_;
+  AcceptedRoles roles_;
+  Constraints constraints_;
+  std::vector<DeclaredPort> ports_;  // Only those that need a host port.
+  std::vector<Scalars> tasks_;
+  Scalars executor_;
+  Scalars total_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_PLACEMENT_MATCHER_H_

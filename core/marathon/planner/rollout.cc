@@ -1,0 +1,171 @@
+#include "core/marathon/planner/rollout.h"
+
+#include <algorithm>
+#include <cmath>
+#include <deque>
+#include <map>
+#include <ranges>
+#include <string>
+
+#include "core/base/planted.h"
+
+namespace quorate::marathon {
+namespace {
+
+// 100 * 0.07 is slightly more than 7 in floating point.
+constexpr double kEpsilon = 1e-9;
+
+using Victims = std::vector<Instance*>;
+
+// Appends up to `limit` instances of `bucket`, in the order of killSelection.
+// Returns how many.
+int Take(const InstanceSet::Bucket& bucket, KillSelection selection, int limit,
+         Victims& victims) {
+  const int count = std::clamp(limit, 0, static_cast<int>(bucket.size()));
+  if (selection == KillSelection::kOldestFirst) {
+    std::copy_n(bucket.begin(), count, std::back_inserter(victims));
+  } else {
+    std::copy_n(bucket.rbegin(), count, std::back_inserter(victims));
+  }
+  return count;
+}
+
+// Like Take, but always takes from the largest group of the first GROUP_BY
+// constraint, so that scaling down keeps the instances evenly spread.
+void TakeBalanced(const InstanceSet::Bucket& bucket, const RunSpec& spec,
+                  int limit, Victims& victims) {
+  const auto group_by = std::ranges::find(
+      spec.constraints, Constraint::Op::kGroupBy, &Constraint::op);
+  if (group_by == spec.constraints.end() || limit <= 0) {
+    Take(bucket, spec.kill_selection, limit, victims);
+    return;
+  }
+  Victims ordered;
+  Take(bucket, spec.kill_selection, static_cast<int>(bucket.size()), ordered);
+  // An instance's rank is the size of its group at the time when it is taken.
+  std::map<std::string, int> sizes;
+  std::vector<std::pair<int, Instance*>> ranked;
+  for (Instance* instance : std::views::reverse(ordered)) {
+    const std::string* value = instance->agent->Field(group_by->field);
+    ranked.emplace_back(++sizes[value ? *value : ""], instance);
+  }
+  std::ranges::stable_sort(ranked, {}, &std::pair<int, Instance*>::first);
+  for (; limit > 0 && !ranked.empty(); --limit, ranked.pop_back()) {
+    victims.push_back(ranked.back().second);
+  }
+}
+
+// Chooses the instances beyond spec.instances, the least useful ones first.
+void ChooseExcess(const InstanceSet& instances, const RunSpec& spec,
+                  std::initializer_list<Config> configs, Victims& victims) {
+  int excess = -spec.instances;
+  int spare = -spec.instances;  // Available instances that are not needed.
+  for (const Config config : configs) {
+    excess += instances.Live(config);
+    spare += instances.Count(config, Availability::kAvailable);
+  }
+  if (excess <= 0) return;
+  for (const Availability availability :
+       {Availability::kFailing, Availability::kPending,
+        Availability::kUnconfirmed}) {
+    // An unconfirmed instance may be one of the few that work.
+    if (availability == Availability::kUnconfirmed && spare < 0) return;
+    for (const Config config : configs) {
+      excess -= Take(instances.bucket(config, availability),
+                     spec.kill_selection, excess, victims);
+    }
+  }
+  for (const Config config : configs) {
+    const auto& bucket = instances.bucket(config, Availability::kAvailable);
+    TakeBalanced(bucket, spec, excess, victims);
+    excess -= static_cast<int>(bucket.size());
+  }
+}
+
+// Chooses the outdated instances that the minimum capacity can do without.
+void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
+                    Victims& victims) {
+  const int minimum = Planted(Bug::kMarathonIgnoresMinimumHealth)
+                          ? 0
+                          : CapacityOf(spec).minimum_healthy;
+  const auto take = [&](Availability availability, int limit) {
+    return Take(instances.bucket(Config::kOutdated, availability),
+                spec.kill_selection, limit, victims);
+  };
+  // An old instance that is not available may be about to recover, so it goes
+  // only when an available new one has taken its place.
+  int surplus = instances.Count(Config::kCurrent, Availability::kAvailable) +
+                instances.Live(Config::kOutdated) - minimum;
+  surplus -= take(Availability::kFailing, surplus);
+  surplus -= take(Availability::kPending, surplus);
+  const int spare = instances.Count(Availability::kAvailable) - minimum;
+  if (spare < 0) return;
+  take(Availability::kUnconfirmed, surplus);
+  take(Availability::kAvailable, spare);
+}
+
+}  // namespace
+
+Capacity CapacityOf(const RunSpec& spec) {
+  const double count = spec.instances;
+  Capacity capacity{
+      .minimum_healthy = static_cast<int>(
+          std::ceil(count * spec.upgrade.minimum_health_capacity - kEpsilon)),
+      .maximum = static_cast<int>(std::floor(
+          count * (1 + spec.upgrade.maximum_over_capacity) + kEpsilon))};
+  if (spec.instances > 0 && capacity.minimum_healthy == capacity.maximum) {
+    if (HasPersistentVolumes(spec)) {
+      --capacity.minimum_healthy;
+    } else {
+      ++capacity.maximum;
+    }
+  }
+  return capacity;
+}
+
+int LaunchesNeeded(const InstanceSet& instances, const RunSpec& spec,
+                   Mode mode) {
+  const int missing = spec.instances - (mode == Mode::kReplace
+                                            ? instances.Live(Config::kCurrent)
+                                            : instances.Live());
+  if (Planted(Bug::kMarathonIgnoresOverCapacity)) return std::max(0, missing);
+  const int room = CapacityOf(spec).maximum - instances.Live() -
+                   instances.Count(Availability::kStopping);
+  return std::max(0, std::min(missing, room));
+}
+
+std::vector<Instance*> ChooseKills(const InstanceSet& instances,
+                                   const RunSpec* spec, Mode mode) {
+  Victims victims;
+  if (spec == nullptr || spec->instances == 0) {
+    for (const Config config : {Config::kOutdated, Config::kCurrent}) {
+      for (const Availability availability :
+           {Availability::kFailing, Availability::kPending,
+            Availability::kUnconfirmed, Availability::kAvailable,
+            Availability::kInactive}) {
+        std::ranges::copy(instances.bucket(config, availability),
+                          std::back_inserter(victims));
+      }
+    }
+  } else if (mode == Mode::kMaintain) {
+    ChooseExcess(instances, *spec, {Config::kOutdated, Config::kCurrent},
+                 victims);
+  } else {
+    // One kind at a time: ChooseOutdated counts on the current instances.
+    ChooseExcess(instances, *spec, {Config::kCurrent}, victims);
+    if (victims.empty()) ChooseOutdated(instances, *spec, victims);
+  }
+  return victims;
+}
+
+bool HasConverged(const InstanceSet& instances, const RunSpec& spec,
+                  Mode mode) {
+  if (mode == Mode::kReplace && instances.Live(Config::kOutdated) > 0) {
+    return false;
+  }
+  return instances.Live() == spec.instances &&
+         instances.Count(Availability::kAvailable) == spec.instances &&
+         instances.Count(Availability::kStopping) == 0;
+}
+
+}  // namespace quorate::marathon

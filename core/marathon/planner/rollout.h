@@ -1,0 +1,48 @@
+// How many instances of an app or pod to launch, and which ones to kill.
+//
+// These are pure functions of the instances that exist now. They keep no record
+// of an upgrade's progress, so an upgrade resumes after a failover simply by
+// being evaluated again.
+
+#ifndef QUORATE_CORE_MARATHON_PLANNER_ROLLOUT_H_
+#define QUORATE_CORE_MARATHON_PLANNER_ROLLOUT_H_
+
+#include <vector>
+
+#include "core/marathon/spec/run_spec.h"
+#include "core/marathon/state/instance_set.h"
+
+namespace quorate::marathon {
+
+// The upgradeStrategy as numbers of instances.
+struct Capacity {
+  // A kill never leaves fewer available instances than this.
+  int minimum_healthy = 0;
+  // A launch never makes the live and stopping instances more than this.
+  int maximum = 0;
+};
+
+// If the strategy leaves no room to replace an instance, the maximum is raised
+// by one; with persistent volumes, the minimum is lowered by one instead.
+Capacity CapacityOf(const RunSpec& spec);
+
+enum class Mode {
+  kMaintain,  // Outdated instances count toward spec.instances.
+  kReplace,   // Outdated instances are replaced.
+};
+
+int LaunchesNeeded(const InstanceSet& instances, const RunSpec& spec,
+                   Mode mode);
+
+// The instances to decommission now. With a null `spec` these are all of them.
+// Takes constant time if there are none.
+std::vector<Instance*> ChooseKills(const InstanceSet& instances,
+                                   const RunSpec* spec, Mode mode);
+
+// True if there are exactly spec.instances instances, and all are available.
+// Inactive instances do not count.
+bool HasConverged(const InstanceSet& instances, const RunSpec& spec, Mode mode);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_PLANNER_ROLLOUT_H_

@@ -1,0 +1,54 @@
+// A change of the catalog that is being carried out, and how earlier ones
+// ended.
+
+#ifndef QUORATE_CORE_MARATHON_STATE_DEPLOYMENT_H_
+#define QUORATE_CORE_MARATHON_STATE_DEPLOYMENT_H_
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/marathon/catalog/change.h"
+#include "core/marathon/planner/plan.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+using ChangePtr = std::shared_ptr<const Change>;
+
+struct DeploymentPlan {
+  std::string id;
+  // Its version is the deployment's version and start time. The deployment
+  // locks the ids in change->specs.
+  ChangePtr change;
+  std::vector<Step> steps;
+  // The deployment that this one rolls back, if any. A rollback has no
+  // deadline.
+  std::string rollback_of;
+};
+using DeploymentPlanPtr = std::shared_ptr<const DeploymentPlan>;
+
+struct Deployment {
+  DeploymentPlanPtr plan;
+  size_t step = 0;  // The index of the running step.
+};
+
+struct DeploymentOutcome {
+  // The numbers are stored.
+  enum class Result {
+    kSucceeded = 0,
+    kFailed = 1,     // A deadline passed, or QUORATE_MAX_FAILURES was reached.
+    kCancelled = 2,  // By a request, or by a forced deployment.
+  };
+  std::string id;
+  Version version;
+  Result result = Result::kSucceeded;
+  std::string reason;       // Empty for kSucceeded.
+  std::string rollback_id;  // The deployment that rolls it back, if any.
+  io::WallTime finished_at;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_STATE_DEPLOYMENT_H_

@@ -1,0 +1,102 @@
+#include "core/marathon/state/instance.h"
+
+#include <algorithm>
+#include <array>
+
+namespace quorate::marathon {
+namespace {
+
+struct Names {
+  absl::string_view condition;
+  absl::string_view task_state;
+};
+
+constexpr std::array<Names, 13> kNames = {{
+    {"Staging", "TASK_STAGING"},
+    {"Starting", "TASK_STARTING"},
+    {"Running", "TASK_RUNNING"},
+    {"Killing", "TASK_KILLING"},
+    {"Unreachable", "TASK_UNREACHABLE"},
+    {"UnreachableInactive", "TASK_UNREACHABLE"},
+    {"Finished", "TASK_FINISHED"},
+    {"Failed", "TASK_FAILED"},
+    {"Killed", "TASK_KILLED"},
+    {"Error", "TASK_ERROR"},
+    {"Dropped", "TASK_DROPPED"},
+    {"Gone", "TASK_GONE"},
+    {"Unknown", "TASK_UNKNOWN"},
+}};
+
+// An instance has the first of these conditions that one of its tasks has. All
+// that are not terminal come first, so an instance ends with its last task.
+constexpr std::array kPrecedence = {
+    Condition::kUnreachable, Condition::kKilling, Condition::kStaging,
+    Condition::kStarting,    Condition::kRunning, Condition::kError,
+    Condition::kFailed,      Condition::kGone,    Condition::kDropped,
+    Condition::kUnknown,     Condition::kKilled,  Condition::kFinished};
+
+size_t HealthChecksOfTask(const RunSpec& spec, size_t task) {
+  if (const App* app = spec.app()) return app->health_checks.size();
+  return spec.pod()->containers[task].health_check ? 1 : 0;
+}
+
+}  // namespace
+
+absl::string_view ConditionName(Condition condition) {
+  return kNames.at(static_cast<size_t>(condition)).condition;
+}
+
+absl::string_view TaskStateName(Condition condition) {
+  return kNames.at(static_cast<size_t>(condition)).task_state;
+}
+
+const std::string* Agent::Field(const std::string& field) const {
+  if (field == "hostname" || field == "@hostname") return &hostname;
+  if (field == "@region") return region.empty() ? nullptr : &region;
+  if (field == "@zone") return zone.empty() ? nullptr : &zone;
+  const auto attribute = attributes.find(field);
+  return attribute == attributes.end() ? nullptr : &attribute->second;
+}
+
+Condition Instance::condition() const {
+  for (const Condition candidate : kPrecedence) {
+    if (std::ranges::find(tasks, candidate, &Task::condition) == tasks.end()) {
+      continue;
+    }
+    return candidate == Condition::kUnreachable && inactive
+               ? Condition::kUnreachableInactive
+               : candidate;
+  }
+  return Condition::kUnknown;
+}
+
+std::optional<bool> Instance::healthy() const {
+  bool complete = true;
+  for (size_t i = 0; i < tasks.size(); ++i) {
+    if (tasks[i].condition == Condition::kFinished) continue;
+    if (!std::ranges::all_of(tasks[i].health, &HealthResult::alive)) {
+      return false;
+    }
+    complete &= tasks[i].health.size() == HealthChecksOfTask(*spec, i);
+  }
+  if (!complete || !HasHealthChecks(*spec)) return std::nullopt;
+  return true;
+}
+
+Availability Instance::availability() const {
+  if (decommissioned) return Availability::kStopping;
+  if (inactive) return Availability::kInactive;
+  if (!confirmed) return Availability::kUnconfirmed;
+  const Condition now = condition();
+  if (now < Condition::kRunning) return Availability::kPending;
+  if (now > Condition::kRunning) return Availability::kFailing;
+  if (!probed) return Availability::kUnconfirmed;
+  if (HasHealthChecks(*spec)) {
+    const std::optional<bool> health = healthy();
+    if (!health.has_value()) return Availability::kPending;
+    if (!*health) return Availability::kFailing;
+  }
+  return awaits_readiness ? Availability::kPending : Availability::kAvailable;
+}
+
+}  // namespace quorate::marathon

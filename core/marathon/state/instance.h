@@ -1,0 +1,146 @@
+// One running copy of an app or a pod, and the Mesos tasks that it consists of.
+//
+// An instance exists from the decision to launch it until its last task ends or
+// it is expunged. It is never relaunched: a replacement has a new id.
+
+#ifndef QUORATE_CORE_MARATHON_STATE_INSTANCE_H_
+#define QUORATE_CORE_MARATHON_STATE_INSTANCE_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/marathon/spec/run_spec.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+// The numbers are stored. Conditions from kFinished on are terminal.
+enum class Condition : uint8_t {
+  kStaging = 0,
+  kStarting = 1,
+  kRunning = 2,
+  kKilling = 3,
+  kUnreachable = 4,
+  kUnreachableInactive = 5,  // Instances only: a replacement may be launched.
+  kFinished = 6,
+  kFailed = 7,
+  kKilled = 8,
+  kError = 9,
+  kDropped = 10,
+  kGone = 11,
+  kUnknown = 12,
+};
+
+inline bool IsTerminal(Condition condition) {
+  return condition >= Condition::kFinished;
+}
+// "Running", as events spell it.
+absl::string_view ConditionName(Condition condition);
+// "TASK_RUNNING".
+absl::string_view TaskStateName(Condition condition);
+
+// The agent of an instance, as its offer described it.
+struct Agent {
+  std::string id;
+  std::string hostname;
+  std::string ip;
+  std::string region;  // Empty without a fault domain.
+  std::string zone;
+  std::map<std::string, std::string> attributes;
+
+  // The value of a constraint's field: a hostname, a region, a zone or an
+  // attribute. Null if the agent has none.
+  const std::string* Field(const std::string& field) const;
+  bool operator==(const Agent&) const = default;
+};
+using AgentPtr = std::shared_ptr<const Agent>;
+
+// The results of one health check of one task.
+struct HealthResult {
+  // The index in App::health_checks; 0 for a pod's container.
+  int check = 0;
+  bool alive = false;
+  int consecutive_failures = 0;
+  std::optional<io::WallTime> first_success;
+  std::optional<io::WallTime> last_success;
+  std::optional<io::WallTime> last_failure;
+  std::string last_failure_cause;
+};
+
+// The latest result of a task's `check`. At most one field is set.
+struct CheckResult {
+  std::optional<int> exit_code;
+  std::optional<int> http_status;
+  std::optional<bool> tcp_succeeded;
+};
+
+struct ReadinessResult {
+  bool ready = false;
+  // The last response, if the check has preserveLastResponse. 0 if none.
+  int status = 0;
+  std::string content_type;
+  std::string body;
+};
+
+struct Task {
+  std::string id;
+  Condition condition = Condition::kStaging;
+  std::optional<io::WallTime> started_at;
+  io::WallTime updated_at;  // The last change of `condition`.
+  std::string message;      // From the last status update.
+  // One for each port definition, or for each port mapping or endpoint that has
+  // a host port, in the order of the definition.
+  std::vector<int> host_ports;
+  std::vector<std::string> ip_addresses;  // An IPv6 address contains ':'.
+  // Only the checks that have a result, ordered by HealthResult::check.
+  std::vector<HealthResult> health;
+  std::optional<CheckResult> check;
+};
+
+// What an instance contributes to the capacity of its app or pod. The first
+// four are "live": they count toward the desired number of instances.
+enum class Availability : uint8_t {
+  kFailing,      // Unhealthy, unreachable, or being killed by someone else.
+  kPending,      // Not yet running, healthy and ready.
+  kUnconfirmed,  // Its state predates the current subscription or leader.
+  kAvailable,    // Running, healthy and ready.
+  kInactive,     // Unreachable for longer than inactiveAfterSeconds.
+  kStopping,     // Decommissioned, but its tasks have not ended.
+};
+
+struct Instance {
+  std::string id;   // "shop_db.instance-<uuid>"
+  RunSpecPtr spec;  // The definition that it was launched with.
+  AgentPtr agent;
+  io::WallTime staged_at;
+  // One for an app. One for each container of a pod, in the same order.
+  std::vector<Task> tasks;
+
+  // Marathon has decided to kill it: its goal is "Decommissioned".
+  bool decommissioned = false;
+  std::optional<io::WallTime> unreachable_since;
+  bool inactive = false;  // See Condition::kUnreachableInactive.
+  // A deployment launched it, and its readiness check has not passed yet.
+  bool awaits_readiness = false;
+  std::optional<ReadinessResult> readiness;  // Not stored.
+
+  // False until the master has reported on it during this subscription.
+  bool confirmed = true;
+  // False until each of Marathon's own checks has run under this leader.
+  bool probed = true;
+
+  Condition condition() const;
+  // True if every health check has a result that is alive, and false if one is
+  // not alive. No value without health checks, or while a result is missing.
+  std::optional<bool> healthy() const;
+  Availability availability() const;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_STATE_INSTANCE_H_

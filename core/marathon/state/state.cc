@@ -1,0 +1,60 @@
+#include "core/marathon/state/state.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::marathon {
+
+const Workload* State::FindWorkload(absl::string_view id) const {
+  const auto it = workloads.find(id);
+  return it == workloads.end() ? nullptr : &it->second;
+}
+
+Workload* State::FindWorkload(absl::string_view id) {
+  const auto it = workloads.find(id);
+  return it == workloads.end() ? nullptr : &it->second;
+}
+
+const Instance* State::FindByTask(const std::string& task_id) const {
+  const auto it = by_task_.find(task_id);
+  return it == by_task_.end() ? nullptr : it->second;
+}
+
+Instance* State::FindByTask(const std::string& task_id) {
+  const auto it = by_task_.find(task_id);
+  return it == by_task_.end() ? nullptr : it->second;
+}
+
+const DeploymentOutcome* State::FindOutcome(
+    absl::string_view deployment_id) const {
+  const auto it = std::ranges::find_if(outcomes, [&](const auto& outcome) {
+    return outcome.id == deployment_id;
+  });
+  return it == outcomes.end() ? nullptr : &*it;
+}
+
+Workload& State::WorkloadFor(const std::string& id) {
+  const auto [it, added] = workloads.try_emplace(id);
+  if (added) it->second.id = id;
+  return it->second;
+}
+
+Workload& State::WorkloadOf(const Instance& instance) {
+  return *CHECK_NOTNULL(FindWorkload(instance.spec->id));
+}
+
+Instance& State::AddInstance(Instance instance) {
+  Workload& workload = WorkloadOf(instance);
+  Instance& added = workload.instances.Add(std::move(instance));
+  for (const Task& task : added.tasks) by_task_.emplace(task.id, &added);
+  return added;
+}
+
+void State::RemoveInstance(const Instance& instance) {
+  for (const Task& task : instance.tasks) by_task_.erase(task.id);
+  WorkloadOf(instance).instances.Remove(instance);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,55 @@
+// The state of the leading Marathon. Only the engine changes it.
+
+#ifndef QUORATE_CORE_MARATHON_STATE_STATE_H_
+#define QUORATE_CORE_MARATHON_STATE_STATE_H_
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+#include <unordered_map>
+
+#include "absl/strings/string_view.h"
+#include "core/marathon/catalog/catalog.h"
+#include "core/marathon/state/deployment.h"
+#include "core/marathon/state/workload.h"
+
+namespace quorate::marathon {
+
+class State {
+ public:
+  static constexpr size_t kMaxOutcomes = 1000;
+
+  // All return null if there is none.
+  const Workload* FindWorkload(absl::string_view id) const;
+  Workload* FindWorkload(absl::string_view id);
+  const Instance* FindByTask(const std::string& task_id) const;
+  Instance* FindByTask(const std::string& task_id);
+  const DeploymentOutcome* FindOutcome(absl::string_view deployment_id) const;
+
+  // Creates the workload if it does not exist.
+  Workload& WorkloadFor(const std::string& id);
+  // The workload that holds `instance`.
+  Workload& WorkloadOf(const Instance& instance);
+
+  Instance& AddInstance(Instance instance);
+  void RemoveInstance(const Instance& instance);
+  size_t task_count() const { return by_task_.size(); }
+
+  std::string framework_id;  // Empty before the first subscription.
+  Catalog catalog;
+  // Every id of catalog.specs() has one.
+  std::map<std::string, Workload, std::less<>> workloads;
+  std::map<std::string, Deployment, std::less<>>
+      deployments;                         // Running, by id.
+  std::deque<DeploymentOutcome> outcomes;  // Oldest first.
+  std::deque<ChangePtr> changes;  // The latest --zk_max_versions, oldest first.
+
+ private:
+  std::unordered_map<std::string, Instance*> by_task_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_STATE_STATE_H_

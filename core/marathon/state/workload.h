@@ -1,0 +1,69 @@
+// All that the scheduler keeps for one app or pod.
+
+#ifndef QUORATE_CORE_MARATHON_STATE_WORKLOAD_H_
+#define QUORATE_CORE_MARATHON_STATE_WORKLOAD_H_
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/marathon/spec/run_spec.h"
+#include "core/marathon/state/backoff.h"
+#include "core/marathon/state/instance_set.h"
+#include "core/marathon/state/offer_statistics.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+struct TaskFailure {
+  std::string task_id;
+  std::string agent_id;
+  std::string host;
+  Condition condition = Condition::kFailed;
+  std::string message;
+  io::WallTime time;
+  Version version;
+};
+
+// An entry of the launch queue.
+struct QueueEntry {
+  int count = 0;  // The instances that could be launched now; positive.
+  io::WallTime since;
+  OfferStatistics offers;
+};
+
+// A workload exists while its id is in the catalog, is locked by a deployment,
+// or has instances.
+struct Workload {
+  std::string id;
+  // The definition that instances are launched from and whose instance count is
+  // maintained. It differs from the catalog's until the deployment reaches the
+  // step for this id. Null means that no instance should run.
+  RunSpecPtr active;
+  // The latest --zk_max_versions definitions, and older ones still in use.
+  std::map<Version, RunSpecPtr> versions;
+  InstanceSet instances;
+
+  // The deployment that locks this id. Empty if there is none.
+  std::string deployment_id;
+  // True while the current step of that deployment acts on this id.
+  bool deploying = false;
+  // True while that action replaces the outdated instances.
+  bool replacing = false;
+
+  std::optional<TaskFailure> last_failure;
+  Backoff backoff;
+  // Consecutive task failures of the active configuration.
+  int failures = 0;
+  // QUORATE_MAX_FAILURES was reached, so nothing is launched. A deployment of
+  // this id or Engine::ResetDelay resumes launching.
+  bool suspended = false;
+
+  // Null unless instances wait to be launched. `active` is set if this is.
+  std::unique_ptr<QueueEntry> queue;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_STATE_WORKLOAD_H_

@@ -1,0 +1,220 @@
+#include "core/marathon/tasks/containers.h"
+
+#include <algorithm>
+
+#include "absl/strings/strip.h"
+
+namespace quorate::marathon {
+namespace {
+
+using mesos::v1::ContainerInfo;
+using mesos::v1::Volume;
+
+// `Target` is a NetworkInfo or a DockerInfo. An empty `network` means any.
+template <typename Target>
+void AddPortMappings(const std::vector<BoundPort>& ports,
+                     const std::string& network, Target* target) {
+  for (const BoundPort& port : ports) {
+    const std::vector<std::string>& names = port.declared.network_names;
+    const bool elsewhere = !network.empty() && !names.empty() &&
+                           std::ranges::find(names, network) == names.end();
+    if (!port.host || elsewhere) continue;
+    for (const std::string& protocol : port.declared.protocols) {
+      auto& mapping = *target->add_port_mappings();
+      mapping.set_host_port(*port.host);
+      mapping.set_container_port(port.container);
+      mapping.set_protocol(protocol);
+    }
+  }
+}
+
+// Docker has its own bridge, and takes the port mappings in its DockerInfo.
+void AddNetworks(const RunSpec& spec, const LaunchSettings& settings,
+                 const std::vector<BoundPort>& ports, ContainerInfo* info) {
+  const bool docker = info->type() == ContainerInfo::DOCKER;
+  for (const NetworkSpec& network : spec.networks) {
+    const bool bridge = network.mode == NetworkSpec::Mode::kBridge;
+    if (network.mode == NetworkSpec::Mode::kHost || (docker && bridge))
+      continue;
+    mesos::v1::NetworkInfo& added = *info->add_network_infos();
+    added.set_name(bridge ? settings.bridge_name : network.name);
+    if (!network.labels.empty()) {
+      SetLabels(network.labels, added.mutable_labels());
+    }
+    if (!docker) AddPortMappings(ports, network.name, &added);
+  }
+}
+
+void SetDocker(const RunSpec& spec, const AppContainer& container,
+               const ImageSpec& image, const std::vector<BoundPort>& ports,
+               ContainerInfo::DockerInfo* docker) {
+  docker->set_image(image.name);
+  docker->set_force_pull_image(image.force_pull);
+  docker->set_privileged(container.privileged);
+  for (const auto& [key, value] : container.parameters) {
+    mesos::v1::Parameter& parameter = *docker->add_parameters();
+    parameter.set_key(key);
+    parameter.set_value(value);
+  }
+  if (spec.network_mode() == NetworkSpec::Mode::kHost) {
+    return docker->set_network(ContainerInfo::DockerInfo::HOST);
+  }
+  docker->set_network(spec.network_mode() == NetworkSpec::Mode::kBridge
+                          ? ContainerInfo::DockerInfo::BRIDGE
+                          : ContainerInfo::DockerInfo::USER);
+  AddPortMappings(ports, "", docker);
+}
+
+void SetImage(const RunSpec& spec, const LaunchSettings& settings,
+              const ImageSpec& image, ContainerInfo* info) {
+  mesos::v1::Image& out = *info->mutable_mesos()->mutable_image();
+  out.set_type(mesos::v1::Image::DOCKER);
+  out.mutable_docker()->set_name(image.name);
+  out.set_cached(!image.force_pull);
+  if (!image.pull_secret.empty()) {
+    SetSecret(spec, settings, image.pull_secret,
+              out.mutable_docker()->mutable_config());
+  }
+}
+
+void SetLinux(const LinuxSpec& spec, mesos::v1::LinuxInfo* info) {
+  if (!spec.seccomp_profile.empty()) {
+    info->mutable_seccomp()->set_profile_name(spec.seccomp_profile);
+  }
+  if (spec.seccomp_unconfined) {
+    info->mutable_seccomp()->set_unconfined(*spec.seccomp_unconfined);
+  }
+  if (!spec.ipc_mode.empty()) {
+    info->set_ipc_mode(spec.ipc_mode == "PRIVATE"
+                           ? mesos::v1::LinuxInfo::PRIVATE
+                           : mesos::v1::LinuxInfo::SHARE_PARENT);
+  }
+  if (spec.shm_size) info->set_shm_size(*spec.shm_size);
+}
+
+void SetExternalSource(const ExternalVolume& external, Volume::Source* source) {
+  source->set_type(Volume::Source::DOCKER_VOLUME);
+  Volume::Source::DockerVolume& volume = *source->mutable_docker_volume();
+  volume.set_name(external.name);
+  const auto add_option = [&](absl::string_view key, const std::string& value) {
+    auto& parameter = *volume.mutable_driver_options()->add_parameter();
+    parameter.set_key(std::string(key));
+    parameter.set_value(value);
+  };
+  for (const auto& [key, value] : external.options) {
+    if (key == "dvdi/driver") {
+      volume.set_driver(value);
+    } else {
+      add_option(absl::StripPrefix(key, "dvdi/"), value);
+    }
+  }
+  if (external.size) add_option("size", std::to_string(*external.size));
+}
+
+// Definitions with persistent volumes are not launched (see LaunchObstacle).
+void AddVolume(const RunSpec& spec, const LaunchSettings& settings,
+               const VolumeSpec& volume, const std::string& path,
+               bool read_only, ContainerInfo* info) {
+  Volume& out = *info->add_volumes();
+  out.set_container_path(path);
+  out.set_mode(read_only ? Volume::RO : Volume::RW);
+  if (volume.kind == VolumeSpec::Kind::kHost) {
+    out.set_host_path(volume.host_path);
+  } else if (volume.kind == VolumeSpec::Kind::kSecret) {
+    out.set_mode(Volume::RO);
+    out.mutable_source()->set_type(Volume::Source::SECRET);
+    SetSecret(spec, settings, volume.secret,
+              out.mutable_source()->mutable_secret());
+  } else if (volume.external) {
+    SetExternalSource(*volume.external, out.mutable_source());
+  } else {
+    out.mutable_source()->set_type(Volume::Source::SANDBOX_PATH);
+    auto& shared = *out.mutable_source()->mutable_sandbox_path();
+    shared.set_type(Volume::Source::SandboxPath::PARENT);
+    shared.set_path("volumes/" + volume.name);
+  }
+}
+
+}  // namespace
+
+void SetAppContainer(const RunSpec& spec, const LaunchSettings& settings,
+                     const std::vector<BoundPort>& ports, ContainerInfo* info) {
+  const App& app = *spec.app();
+  info->set_type(ContainerInfo::MESOS);
+  if (app.tty.value_or(false)) info->mutable_tty_info();
+  if (!app.container) return;
+  const AppContainer& container = *app.container;
+  if (container.image && container.type == AppContainer::Type::kDocker) {
+    info->set_type(ContainerInfo::DOCKER);
+    SetDocker(spec, container, *container.image, ports, info->mutable_docker());
+  } else if (container.image) {
+    SetImage(spec, settings, *container.image, info);
+  }
+  AddNetworks(spec, settings, ports, info);
+  for (const VolumeSpec& volume : container.volumes) {
+    AddVolume(spec, settings, volume, volume.container_path, volume.read_only,
+              info);
+  }
+  if (container.linux_info) {
+    SetLinux(*container.linux_info, info->mutable_linux_info());
+  }
+}
+
+void SetPodExecutorContainer(const RunSpec& spec,
+                             const LaunchSettings& settings,
+                             const std::vector<BoundPort>& ports,
+                             ContainerInfo* info) {
+  info->set_type(ContainerInfo::MESOS);
+  AddNetworks(spec, settings, ports, info);
+  if (const auto& linux_info = spec.pod()->linux_info) {
+    SetLinux(*linux_info, info->mutable_linux_info());
+  }
+}
+
+void SetPodContainer(const RunSpec& spec, const PodContainer& container,
+                     const LaunchSettings& settings, ContainerInfo* info) {
+  const Pod& pod = *spec.pod();
+  info->set_type(ContainerInfo::MESOS);
+  if (container.tty.value_or(false)) info->mutable_tty_info();
+  if (container.image) SetImage(spec, settings, *container.image, info);
+  for (const VolumeMount& mount : container.volume_mounts) {
+    const auto volume =
+        std::ranges::find(pod.volumes, mount.name, &VolumeSpec::name);
+    if (volume == pod.volumes.end()) continue;  // Validation rules this out.
+    AddVolume(spec, settings, *volume, mount.mount_path, mount.read_only, info);
+  }
+  if (container.linux_info) {
+    SetLinux(*container.linux_info, info->mutable_linux_info());
+  }
+  // Limits need a cgroup for each container, and all must have the same choice.
+  const bool has_limits = std::ranges::any_of(pod.containers, [](auto& each) {
+    return each.limits != ResourceLimits{};
+  });
+  if (!pod.legacy_shared_cgroups.value_or(!has_limits)) {
+    info->mutable_linux_info()->set_share_cgroups(false);
+  }
+}
+
+void SetSecret(const RunSpec& spec, const LaunchSettings& settings,
+               const std::string& name, mesos::v1::Secret* secret) {
+  if (const auto value = settings.secrets.find(name);
+      value != settings.secrets.end()) {
+    secret->set_type(mesos::v1::Secret::VALUE);
+    secret->mutable_value()->set_data(value->second);
+    return;
+  }
+  const auto source = spec.secrets.find(name);
+  secret->set_type(mesos::v1::Secret::REFERENCE);
+  secret->mutable_reference()->set_name(
+      source == spec.secrets.end() ? name : source->second);
+}
+
+void SetLabels(const Labels& labels, mesos::v1::Labels* out) {
+  for (const auto& [key, value] : labels) {
+    mesos::v1::Label& label = *out->add_labels();
+    label.set_key(key);
+    label.set_value(value);
+  }
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,38 @@
+// The ContainerInfo of apps and pods: images, networks and volumes.
+
+#ifndef QUORATE_CORE_MARATHON_TASKS_CONTAINERS_H_
+#define QUORATE_CORE_MARATHON_TASKS_CONTAINERS_H_
+
+#include <string>
+#include <vector>
+
+#include "core/api/mesos.pb.h"
+#include "core/marathon/spec/run_spec.h"
+#include "core/marathon/state/ports.h"
+#include "core/marathon/tasks/launch.h"
+
+namespace quorate::marathon {
+
+void SetAppContainer(const RunSpec& spec, const LaunchSettings& settings,
+                     const std::vector<BoundPort>& ports,
+                     mesos::v1::ContainerInfo* info);
+
+// The executor's container holds the networks, which a pod's tasks share.
+void SetPodExecutorContainer(const RunSpec& spec,
+                             const LaunchSettings& settings,
+                             const std::vector<BoundPort>& ports,
+                             mesos::v1::ContainerInfo* info);
+
+void SetPodContainer(const RunSpec& spec, const PodContainer& container,
+                     const LaunchSettings& settings,
+                     mesos::v1::ContainerInfo* info);
+
+// `name` is a key of spec.secrets.
+void SetSecret(const RunSpec& spec, const LaunchSettings& settings,
+               const std::string& name, mesos::v1::Secret* secret);
+
+void SetLabels(const Labels& labels, mesos::v1::Labels* out);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_TASKS_CONTAINERS_H_

@@ -1,0 +1,33 @@
+// The ids of instances, tasks and executors, in Marathon's formats.
+
+#ifndef QUORATE_CORE_MARATHON_TASKS_IDS_H_
+#define QUORATE_CORE_MARATHON_TASKS_IDS_H_
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+
+namespace quorate::marathon {
+
+// "shop_db.instance-<uuid>" for "/shop/db".
+std::string InstanceId(absl::string_view spec_id, absl::string_view uuid);
+
+// "<instance id>._app.1" for an app, whose `container` is empty, and
+// "<instance id>.<container>.1" for a pod.
+std::string TaskId(absl::string_view instance_id, absl::string_view container);
+
+// "instance-shop_db.<uuid>".
+std::string PodExecutorId(absl::string_view instance_id);
+
+struct TaskIdParts {
+  std::string spec_id;
+  std::string instance_id;
+};
+
+// No value if `task_id` was not made by TaskId.
+std::optional<TaskIdParts> ParseTaskId(absl::string_view task_id);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_TASKS_IDS_H_

@@ -1,0 +1,236 @@
+#include "core/marathon/tasks/launch.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "core/marathon/json/stored.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/state/durations.h"
+#include "core/marathon/tasks/checks.h"
+#include "core/marathon/tasks/containers.h"
+#include "core/marathon/tasks/environment.h"
+#include "core/marathon/tasks/ids.h"
+
+namespace quorate::marathon {
+namespace {
+
+using mesos::v1::CommandInfo;
+using mesos::v1::TaskInfo;
+
+// What the tasks of one instance have in common.
+struct Launch {
+  const Instance& instance;
+  const RunSpec& spec;
+  const LaunchSettings& settings;
+  std::vector<BoundPort> ports;
+};
+
+void SetProgram(const std::string& shell, const std::vector<std::string>& argv,
+                bool has_entrypoint, CommandInfo* command) {
+  command->set_shell(!shell.empty());
+  if (!shell.empty()) return command->set_value(shell);
+  // Without a value, the arguments go to the image's entry point.
+  if (!argv.empty() && !has_entrypoint) command->set_value(argv.front());
+  for (const std::string& argument : argv) command->add_arguments(argument);
+}
+
+void SetEnvironment(const Launch& launch, size_t task, CommandInfo* command) {
+  Env env = TaskEnvironment(launch.instance, task, launch.ports,
+                            launch.settings.env_vars_prefix,
+                            launch.settings.enforce_role);
+  for (auto& [name, value] : env) {
+    auto& variable = *command->mutable_environment()->add_variables();
+    variable.set_name(name);
+    if (value.is_secret) {
+      variable.set_type(mesos::v1::Environment::Variable::SECRET);
+      SetSecret(launch.spec, launch.settings, value.text,
+                variable.mutable_secret());
+    } else {
+      variable.set_value(std::move(value.text));
+    }
+  }
+}
+
+void AddArtifacts(const std::vector<Artifact>& artifacts,
+                  CommandInfo* command) {
+  for (const Artifact& artifact : artifacts) {
+    CommandInfo::URI& uri = *command->add_uris();
+    uri.set_value(artifact.uri);
+    uri.set_extract(artifact.extract);
+    uri.set_executable(artifact.executable);
+    uri.set_cache(artifact.cache);
+    if (!artifact.dest_path.empty()) uri.set_output_file(artifact.dest_path);
+  }
+}
+
+void SetDiscovery(const Launch& launch, size_t task,
+                  mesos::v1::DiscoveryInfo* discovery) {
+  discovery->set_visibility(mesos::v1::DiscoveryInfo::FRAMEWORK);
+  discovery->set_name(ReversedId(launch.spec.id));
+  for (const BoundPort& bound : launch.ports) {
+    if (bound.declared.task != task) continue;
+    Labels labels = bound.declared.labels;
+    if (launch.spec.network_mode() != NetworkSpec::Mode::kHost) {
+      labels["network-scope"] = bound.host ? "host" : "container";
+    }
+    for (const std::string& protocol : bound.declared.protocols) {
+      mesos::v1::Port& port = *discovery->mutable_ports()->add_ports();
+      port.set_number(bound.published());
+      port.set_protocol(protocol);
+      if (!bound.declared.name.empty()) port.set_name(bound.declared.name);
+      if (!labels.empty()) SetLabels(labels, port.mutable_labels());
+    }
+  }
+}
+
+void SetLimits(const ResourceLimits& limits, TaskInfo* task) {
+  if (limits.cpus) (*task->mutable_limits())["cpus"].set_value(*limits.cpus);
+  if (limits.mem) (*task->mutable_limits())["mem"].set_value(*limits.mem);
+}
+
+void SetGracePeriod(std::optional<double> seconds, TaskInfo* task) {
+  if (!seconds) return;
+  task->mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(
+      FromSeconds(*seconds).count());
+}
+
+void SetCommon(const Launch& launch, size_t index, Allocation& allocation,
+               TaskInfo* task) {
+  task->mutable_task_id()->set_value(launch.instance.tasks[index].id);
+  task->mutable_agent_id()->set_value(launch.instance.agent->id);
+  task->mutable_resources()->Swap(&allocation.tasks[index].resources);
+  SetEnvironment(launch, index, task->mutable_command());
+  SetDiscovery(launch, index, task->mutable_discovery());
+}
+
+std::string ShellQuoted(const std::string& word) {
+  return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
+}
+
+// Moves the command and the container from the task to the app's own executor,
+// which gets the app's JSON as the task's data.
+void UseCustomExecutor(const Launch& launch, Allocation& allocation,
+                       TaskInfo* task) {
+  const App& app = *launch.spec.app();
+  mesos::v1::ExecutorInfo& executor = *task->mutable_executor();
+  executor.mutable_executor_id()->set_value("marathon-" +
+                                            task->task_id().value());
+  executor.mutable_framework_id()->set_value(launch.settings.framework_id);
+  executor.mutable_resources()->Swap(&allocation.executor);
+  executor.set_allocated_command(task->release_command());
+  executor.set_allocated_container(task->release_container());
+  const std::string path = ShellQuoted(app.executor);
+  std::string line = absl::StrCat("chmod ug+rx ", path, "; exec ", path);
+  if (!app.cmd.empty()) absl::StrAppend(&line, " ", app.cmd);
+  for (const std::string& argument : app.args) {
+    absl::StrAppend(&line, " ", ShellQuoted(argument));
+  }
+  executor.mutable_command()->clear_arguments();
+  SetProgram(line, {}, false, executor.mutable_command());
+  task->set_data(EncodeSpec(launch.spec));
+}
+
+void BuildAppTask(const Launch& launch, Allocation& allocation,
+                  TaskInfo* task) {
+  const RunSpec& spec = launch.spec;
+  const App& app = *spec.app();
+  SetCommon(launch, 0, allocation, task);
+  task->set_name(ReversedId(spec.id));
+  CommandInfo* command = task->mutable_command();
+  SetProgram(app.cmd, app.args, app.container && app.container->image, command);
+  if (!spec.user.empty()) command->set_user(spec.user);
+  AddArtifacts(app.fetch, command);
+  if (!spec.labels.empty()) SetLabels(spec.labels, task->mutable_labels());
+  SetLimits(app.limits, task);
+  SetGracePeriod(app.kill_grace_period_seconds, task);
+  if (app.container || app.tty.value_or(false)) {
+    SetAppContainer(spec, launch.settings, launch.ports,
+                    task->mutable_container());
+  }
+  SetHealthCheck(app.health_checks, launch.ports, task);
+  if (app.check) SetCheck(*app.check, launch.ports, task);
+  if (!app.executor.empty() && app.executor != "//cmd") {
+    UseCustomExecutor(launch, allocation, task);
+  }
+}
+
+void BuildPodTask(const Launch& launch, size_t index, Allocation& allocation,
+                  TaskInfo* task) {
+  const RunSpec& spec = launch.spec;
+  const PodContainer& container = spec.pod()->containers[index];
+  SetCommon(launch, index, allocation, task);
+  task->set_name(container.name);
+  CommandInfo* command = task->mutable_command();
+  SetProgram(container.shell, container.argv,
+             container.image && !container.override_entrypoint.value_or(false),
+             command);
+  const std::string& user = container.user.empty() ? spec.user : container.user;
+  if (!user.empty()) command->set_user(user);
+  AddArtifacts(container.artifacts, command);
+  if (!container.labels.empty()) {
+    SetLabels(container.labels, task->mutable_labels());
+  }
+  SetLimits(container.limits, task);
+  SetGracePeriod(container.kill_grace_period_seconds, task);
+  SetPodContainer(spec, container, launch.settings, task->mutable_container());
+  if (container.health_check) {
+    SetHealthCheck({*container.health_check}, launch.ports, task);
+  }
+  if (container.check) SetCheck(*container.check, launch.ports, task);
+}
+
+void BuildPod(const Launch& launch, Allocation& allocation,
+              mesos::v1::Offer::Operation::LaunchGroup* group) {
+  mesos::v1::ExecutorInfo& executor = *group->mutable_executor();
+  executor.set_type(mesos::v1::ExecutorInfo::DEFAULT);
+  executor.mutable_executor_id()->set_value(PodExecutorId(launch.instance.id));
+  executor.mutable_framework_id()->set_value(launch.settings.framework_id);
+  executor.mutable_resources()->Swap(&allocation.executor);
+  if (!launch.spec.labels.empty()) {
+    SetLabels(launch.spec.labels, executor.mutable_labels());
+  }
+  SetPodExecutorContainer(launch.spec, launch.settings, launch.ports,
+                          executor.mutable_container());
+  for (size_t i = 0; i < launch.instance.tasks.size(); ++i) {
+    BuildPodTask(launch, i, allocation,
+                 group->mutable_task_group()->add_tasks());
+  }
+}
+
+}  // namespace
+
+Instance NewInstance(RunSpecPtr spec, AgentPtr agent,
+                     const Allocation& allocation, const std::string& uuid,
+                     io::WallTime now) {
+  Instance instance{.id = InstanceId(spec->id, uuid),
+                    .spec = std::move(spec),
+                    .agent = std::move(agent),
+                    .staged_at = now};
+  const Pod* pod = instance.spec->pod();
+  for (size_t i = 0; i < allocation.tasks.size(); ++i) {
+    instance.tasks.push_back(
+        {.id = TaskId(instance.id, pod ? pod->containers[i].name : ""),
+         .updated_at = now,
+         .host_ports = allocation.tasks[i].host_ports});
+  }
+  return instance;
+}
+
+void BuildLaunch(const Instance& instance, Allocation allocation,
+                 const LaunchSettings& settings,
+                 mesos::v1::Offer::Operation* operation) {
+  const Launch launch{instance, *instance.spec, settings, BoundPorts(instance)};
+  if (instance.spec->app()) {
+    operation->set_type(mesos::v1::Offer::Operation::LAUNCH);
+    BuildAppTask(launch, allocation,
+                 operation->mutable_launch()->add_task_infos());
+  } else {
+    operation->set_type(mesos::v1::Offer::Operation::LAUNCH_GROUP);
+    BuildPod(launch, allocation, operation->mutable_launch_group());
+  }
+}
+
+}  // namespace quorate::marathon

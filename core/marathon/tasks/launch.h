@@ -1,0 +1,37 @@
+// Builds the offer operation that launches an instance.
+
+#ifndef QUORATE_CORE_MARATHON_TASKS_LAUNCH_H_
+#define QUORATE_CORE_MARATHON_TASKS_LAUNCH_H_
+
+#include <map>
+#include <string>
+
+#include "core/api/mesos.pb.h"
+#include "core/marathon/placement/matcher.h"
+#include "core/marathon/state/instance.h"
+
+namespace quorate::marathon {
+
+struct LaunchSettings {
+  std::string framework_id;
+  std::string env_vars_prefix;
+  std::string bridge_name;    // The CNI network for "container/bridge".
+  bool enforce_role = false;  // The setting of the top-level group.
+  // Values by the keys of RunSpec::secrets. A secret that is missing here is
+  // sent as a reference to its source.
+  std::map<std::string, std::string> secrets;
+};
+
+// A new instance of `spec` with the host ports of `allocation`.
+Instance NewInstance(RunSpecPtr spec, AgentPtr agent,
+                     const Allocation& allocation, const std::string& uuid,
+                     io::WallTime now);
+
+// LAUNCH for an app, and LAUNCH_GROUP for a pod.
+void BuildLaunch(const Instance& instance, Allocation allocation,
+                 const LaunchSettings& settings,
+                 mesos::v1::Offer::Operation* operation);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_TASKS_LAUNCH_H_
