@@ -1,5 +1,6 @@
-"""A highly available cluster on this machine: masters, agents and, if asked
-for, a real ZooKeeper, each a process of its own, all on the loopback address.
+"""A highly available cluster on this machine: masters, agents, Marathon,
+Chronos and, if asked for, a real ZooKeeper, each a process of its own, all on
+the loopback address.
 
 As a program, run from the repository's root as `python3 -m prod.local.cluster`,
 it is `./dev up` and `./dev down`. As a library:
@@ -29,11 +30,13 @@ import time
 import urllib.error
 import urllib.request
 
-from prod.local import processes, zookeeper
+from prod.local import cgroups, frameworks, processes, zookeeper
 
 HOST = zookeeper.HOST
 BINARIES = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
             "mesos-log", "mesos")
+# Programs that an agent starts for some tasks; copied if they were built.
+AGENT_PROGRAMS = ("mesos-containerizer", "mesos-fetcher")
 # How long `down` waits after TERM.
 GRACE = 5
 # How long `up` waits for ZooKeeper, for a leader, and for the agents.
@@ -62,6 +65,9 @@ class Layout:
     # Further flags for every master, every agent.
     master_flags: tuple = ()
     agent_flags: tuple = ()
+    # 0 leaves the framework out.
+    marathon_port: int = 8080
+    chronos_port: int = 4400
 
     @property
     def quorum(self):
@@ -115,8 +121,10 @@ class _NoRedirect(urllib.request.HTTPRedirectHandler):
 class LocalCluster:
     """See the top of the file. Processes are told apart by index, from 0."""
 
-    def __init__(self, folder, binaries, layout, report=say):
-        """`binaries` is a folder with all of BINARIES; they are copied."""
+    def __init__(self, folder, binaries, layout, report=say,
+                 with_frameworks=()):
+        """`binaries` is a folder with all of BINARIES, and with the programs
+        that `with_frameworks` names; they are copied."""
         self.folder = pathlib.Path(folder).resolve()
         self.layout = layout
         self._source = pathlib.Path(binaries) if binaries else None
@@ -130,13 +138,19 @@ class LocalCluster:
         self.agents = [
             self._process("agent%d" % (i + 1)) for i in range(layout.agents)
         ]
+        ports = {name: getattr(layout, name + "_port")
+                 for name in with_frameworks}
+        self.frameworks = [
+            frameworks.Framework(name, self.folder / name, port)
+            for name, port in ports.items() if port
+        ]
 
     def _process(self, name):
         return processes.Process(name, self.folder / name)
 
     def processes(self):
         first = [self.zookeeper] if self.layout.zookeeper else []
-        return [*first, *self.masters, *self.agents]
+        return [*first, *self.masters, *self.agents, *self.frameworks]
 
     # Starting.
 
@@ -154,8 +168,14 @@ class LocalCluster:
             self.start_master(i)
         for i in range(self.layout.agents):
             self.start_agent(i)
+        for framework in self.frameworks:
+            framework.launch(self.bin, self.layout.url)
         leader = self.await_leader()
         self.await_agents()
+        for framework in self.frameworks:
+            self._await(framework.name + " to serve", framework.serves,
+                        [framework], 1)
+            self._report("  %-10s %s" % (framework.name, framework.url))
         for process in self.processes():
             if not process.running():
                 raise ClusterError(
@@ -166,7 +186,8 @@ class LocalCluster:
     def _copy_binaries(self):
         """A later build must not pull the programs from under the cluster."""
         self.bin.mkdir(parents=True, exist_ok=True)
-        for name in BINARIES:
+        built = [n for n in AGENT_PROGRAMS if (self._source / n).exists()]
+        for name in (*BINARIES, *built, *(f.name for f in self.frameworks)):
             new = self.bin / (name + ".new")
             shutil.copyfile(self._source / name, new)
             new.chmod(0o755)
@@ -180,6 +201,8 @@ class LocalCluster:
             yield process, layout.master_port(i), "--base-port"
         for i, process in enumerate(self.agents):
             yield process, layout.agent_port(i), "--base-port"
+        for framework in self.frameworks:
+            yield framework, framework.port, "--%s-port" % framework.name
 
     def _check_ports(self):
         for process, port, option in self._ports():
@@ -324,12 +347,15 @@ class LocalCluster:
         Returns the names of what it stopped.
         """
         # In this order nobody complains of another's absence.
-        stopped = processes.stop(self.agents, GRACE)
+        stopped = processes.stop(self.frameworks, GRACE)
+        stopped += processes.stop(self.agents, GRACE)
         executors = self.executors()
         processes.stop_all(executors, GRACE)
         for handle in executors:
             with handle:
                 stopped.append("executor or task, pid %d" % handle.pid)
+        for agent in self.agents:
+            cgroups.remove(agent.folder / "run")
         stopped += processes.stop(self.masters, GRACE)
         stopped += processes.stop([self.zookeeper], GRACE)
         return stopped
@@ -354,7 +380,7 @@ The cluster is up. Try it:
   Read what it wrote, through whichever agent ran it:
       sandbox=$(ls -td {folder}/agent*/work/slaves/*/frameworks/*/executors/hello/runs/latest | head -1)
       curl -sf "http://{host}:[{agents}]/files/read?offset=0&path=$sandbox/stdout"
-  See the cluster, and how its masters are:
+{frameworks}  See the cluster, and how its masters are:
       {bin}/mesos tasks --all --master={host}:{master}
       {bin}/mesos quorum --master={host}:{master}
   Kill the leader; another one takes over, and ./dev up starts it again:
@@ -362,6 +388,19 @@ The cluster is up. Try it:
 
 Logs are in {folder}/*/log. ./dev down stops it all.
 """
+
+_HOW_TO_TRY_FRAMEWORK = {
+    "marathon": """\
+  Keep a service running with Marathon:
+      curl -H 'Content-Type: application/json' %s/v2/apps \\
+          -d '{"id":"hello","cmd":"echo hello; sleep 10","cpus":0.1,"mem":32}'
+""",
+    "chronos": """\
+  Run a job every minute with Chronos:
+      curl -H 'Content-Type: application/json' %s/v1/scheduler/iso8601 \\
+          -d '{"name":"tick","command":"date","schedule":"R//PT1M"}'
+""",
+}
 
 
 def _print_how_to_try(cluster, leader):
@@ -378,12 +417,15 @@ def _print_how_to_try(cluster, leader):
             master=layout.master_port(0),
             leader_pid=os.path.relpath(cluster.masters[leader].folder / "pid"),
             folder=cluster.folder,
+            frameworks="".join(_HOW_TO_TRY_FRAMEWORK[f.name] % f.url
+                               for f in cluster.frameworks),
         ).rstrip()
     )
 
 
 # What the command line can choose; kept beside the data between runs.
-_CHOICES = ("masters", "agents", "zookeeper", "base_port", "zk_port")
+_CHOICES = ("masters", "agents", "zookeeper", "base_port", "zk_port",
+            "marathon_port", "chronos_port")
 
 
 def _layout_file(folder):
@@ -423,8 +465,12 @@ def chosen_layout(options):
     chosen = dataclasses.replace(saved or Layout(), **changes)
     if chosen.masters < 1 or chosen.agents < 1:
         raise ClusterError("at least one master and one agent")
+    ports = [chosen.marathon_port, chosen.chronos_port]
+    if not all(0 <= port <= 65535 for port in ports):
+        raise ClusterError("a port is a number from 1 to 65535, or 0 for none")
     if saved and saved != chosen:
-        old = LocalCluster(options.folder, None, saved)
+        old = LocalCluster(options.folder, None, saved,
+                           with_frameworks=frameworks.READY_PATHS)
         if any(p.running() for p in old.processes()):
             raise ClusterError(
                 "a cluster with other options is running: ./dev down first"
@@ -438,7 +484,10 @@ def up(options):
         save_layout(options.folder, layout)
         say("%s, %d masters with quorum %d, %d agents:" % (
             layout.url, layout.masters, layout.quorum, layout.agents))
-        cluster = LocalCluster(options.folder, options.binaries, layout)
+        built = [name for name in frameworks.READY_PATHS
+                 if pathlib.Path(options.binaries, name).exists()]
+        cluster = LocalCluster(options.folder, options.binaries, layout,
+                               with_frameworks=built)
         if all(p.running() for p in cluster.processes()):
             say("It is running already.")
         _print_how_to_try(cluster, cluster.up())
@@ -450,7 +499,8 @@ def down(options):
         return
     with _only_one(options.folder):
         layout = saved_layout(options.folder)
-        cluster = LocalCluster(options.folder, None, layout or Layout())
+        cluster = LocalCluster(options.folder, None, layout or Layout(),
+                               with_frameworks=frameworks.READY_PATHS)
         stopped = cluster.down()
         for name in stopped:
             say("  stopped %s" % name)
@@ -486,6 +536,11 @@ def parse_arguments(argv):
                        "alternate" % default.base_port)
     start.add_argument("--zk-port", type=int, metavar="PORT",
                        help="ZooKeeper's (%d)" % default.zk_port)
+    for name in frameworks.READY_PATHS:
+        start.add_argument(
+            "--%s-port" % name, type=int, metavar="PORT",
+            help="%s's (%d); 0 leaves it out"
+            % (name.title(), getattr(default, name + "_port")))
     start.set_defaults(run=up)
     stop = commands.add_parser("down", help="stop it", allow_abbrev=False)
     stop.add_argument("--wipe", action="store_true",

@@ -58,6 +58,18 @@ class LayoutTest(unittest.TestCase):
         self.assertEqual(running.down(), [])
         self.choose("--agents=1")
 
+    def test_frameworks_can_be_moved_or_left_out(self):
+        layout = self.choose("--marathon-port=9090", "--chronos-port=0")
+        local = cluster.LocalCluster(
+            self.folder, None, layout, with_frameworks=["marathon", "chronos"])
+        self.assertEqual([(f.name, f.port) for f in local.frameworks],
+                         [("marathon", 9090)])
+        local.frameworks[0].start(["sleep", "1000"])
+        self.addCleanup(local.frameworks[0].signal, signal.SIGKILL)
+        self.assertEqual(local.down(), ["marathon"])
+        with self.assertRaisesRegex(cluster.ClusterError, "65535"):
+            self.choose("--marathon-port=70000")
+
     def test_refuses_a_taken_port(self):
         with socket.socket() as taken:
             taken.bind((cluster.HOST, 0))
