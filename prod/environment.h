@@ -27,6 +27,9 @@ struct EnvironmentOptions {
   // Absolute; where the containers of this process are recorded. Only read
   // and made when containers are asked for.
   std::string container_folder;
+  // Without them, containers use the supervisor beside this program, if there
+  // is one, and no cgroups.
+  std::optional<ContainerOptions> containers;
 };
 
 class Environment final : public io::Environment {
@@ -39,7 +42,7 @@ class Environment final : public io::Environment {
   io::Disk& disk() override { return disk_; }
   io::Random& random() override { return random_; }
   io::Coordination& coordination() override { return coordination_; }
-  io::Containers& containers() override { return containers_; }
+  ProcessContainers& containers() override { return containers_; }
   std::unique_ptr<io::Lane> NewLane(absl::string_view name) override {
     return NewThreadLane(loop_, name);
   }

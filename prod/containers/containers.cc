@@ -1,46 +1,188 @@
 #include "prod/containers/containers.h"
 
+#include <fcntl.h>
 #include <glog/logging.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstring>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
+#include "prod/containers/cgroups/cgroup.h"
+#include "prod/containers/cgroups/oom_watch.h"
+#include "prod/containers/disk_usage.h"
+#include "prod/containers/members.h"
 #include "prod/disk/disk.h"
+#include "prod/runtime/supervision.h"
 
 namespace quorate::prod {
 namespace {
 
-// With the suffixes it still makes a file name.
-constexpr size_t kMaxIdLength = 242;
-constexpr char kRecordSuffix[] = ".container";
+using std::chrono::milliseconds;
 
-bool IsId(absl::string_view id) {
-  if (id.empty() || id.size() > kMaxIdLength || id == "." || id == "..") {
-    return false;
+// How soon what survives SIGKILL (in the kernel, for now) is tried again. The
+// pause grows, as each try may look through all processes.
+constexpr io::Duration kKillInterval = milliseconds(10);
+constexpr io::Duration kMaxKillInterval = std::chrono::seconds(10);
+// How often a container without a supervisor is checked after Terminate.
+constexpr io::Duration kDrainInterval = milliseconds(100);
+constexpr io::Duration kMaxScanAge = milliseconds(250);
+constexpr off_t kMaxErrorBytes = 1024;
+
+absl::Status NotRunning(const std::string& id) {
+  return absl::NotFoundError(absl::StrCat("container ", id, " does not run"));
+}
+
+// The last line of a regular file; empty if there is none.
+std::string LastLine(const std::string& path) {
+  const UniqueFd fd(
+      open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  struct stat info;
+  if (!fd || fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode)) return "";
+  std::string text(kMaxErrorBytes, '\0');
+  const ssize_t n = pread(fd.get(), text.data(), text.size(),
+                          std::max<off_t>(info.st_size - kMaxErrorBytes, 0));
+  text.resize(std::max<ssize_t>(n, 0));
+  absl::StripTrailingAsciiWhitespace(&text);
+  return text.substr(text.rfind('\n') + 1);
+}
+
+Command CommandOf(const io::ContainerSpec& spec) {
+  return {.program = spec.program,
+          .arguments = spec.arguments,
+          .environment = spec.environment,
+          .directory = spec.directory,
+          .stdout_path = spec.stdout_path,
+          .stderr_path = spec.stderr_path,
+          .user = spec.user,
+          .nested = spec.nested,
+          .stdin_path = spec.stdin_path,
+          .isolation = spec.isolation};
+}
+
+// 0 if the process was killed before it could tell.
+pid_t MainPid(const Command& command, const Child& child) {
+  if (command.supervisor.empty()) return child.pid;
+  std::string text;
+  if (command.isolation != nullptr && !command.isolation->pid_file.empty()) {
+    text = ReadSmallFile(command.isolation->pid_file).value_or("");
+  } else {
+    text.resize(16);
+    const ssize_t n = read(child.main_pid.get(), text.data(), text.size());
+    text.resize(std::max<ssize_t>(n, 0));
   }
-  for (char c : id) {
-    if (!absl::ascii_isalnum(c) && c != '.' && c != '_' && c != '-') {
-      return false;
-    }
-  }
-  return true;
+  pid_t pid = 0;
+  return absl::SimpleAtoi(text, &pid) ? pid : 0;
 }
 
 }  // namespace
 
-ProcessContainers::ProcessContainers(EventLoop* loop, std::string folder)
-    : loop_(loop), folder_(std::move(folder)), boot_id_(BootId()) {}
+std::string FindSupervisor(const std::string& directory) {
+  const std::string self = PosixDisk().ReadLink("/proc/self/exe").value_or("");
+  for (const std::string& place :
+       {directory, self.substr(0, self.rfind('/'))}) {
+    std::string path = absl::StrCat(place, "/", kSupervisorName);
+    if (!place.empty() && access(path.c_str(), X_OK) == 0) return path;
+  }
+  return "";
+}
+
+// The inode number stays out, so that the owner survives a wiped directory. The
+// device tells apart equal paths of different mount namespaces.
+absl::StatusOr<std::string> OwnerOfDirectory(const std::string& path) {
+  const auto real = PosixDisk().RealPath(path);
+  if (!real.ok()) return real.status();
+  struct stat info;
+  if (stat(real->c_str(), &info) != 0) return ErrnoStatus(errno, *real);
+  // FNV-1a, whose values no library version can change.
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const unsigned char c : absl::StrCat(info.st_dev, *real)) {
+    hash = (hash ^ c) * 0x100000001b3;
+  }
+  return absl::StrCat(absl::Hex(hash, absl::kZeroPad16));
+}
+
+struct ProcessContainers::Container {
+  io::Duration NextKillPause() {
+    return std::exchange(kill_pause,
+                         std::min(2 * kill_pause, kMaxKillInterval));
+  }
+  bool has_cgroup() const { return !record.cgroup.empty(); }
+  Cgroup cgroup() const { return Cgroup(record.cgroup); }
+  io::ContainerInfo info() const {
+    return {id, record.main_pid > 0 ? record.main_pid : record.pid,
+            record.parent};
+  }
+
+  std::string id;
+  ContainerRecord record;
+  Step step = Step::kForked;
+  bool is_child = false;
+  // No process is left that only its session or its descent would reveal.
+  bool tree_is_empty = false;
+  bool draining = false;  // After Terminate.
+  bool destroyed = false;
+  UniqueFd process;
+  std::unique_ptr<FdWatch> process_watch;
+  std::unique_ptr<OomWatch> oom_watch;
+  io::Timer kill_again;
+  io::Duration kill_pause = kKillInterval;
+  OnExited waiter;
+  io::ContainerExit exit;
+
+  // While it is launched.
+  Command command;
+  Child child;
+  std::unique_ptr<FdWatch> report_watch;
+  OnLaunched on_launched;
+  absl::Status launch_error;
+};
+
+ProcessContainers::ProcessContainers(EventLoop* loop, std::string folder,
+                                     ContainerOptions options)
+    : loop_(loop),
+      options_(std::move(options)),
+      records_(folder, options_.owner),
+      boot_id_(BootId()) {
+  if (!options_.cgroups.has_value()) return;
+  CHECK(!options_.owner.empty());
+  root_ = std::make_unique<CgroupRoot>(
+      loop, *options_.cgroups, options_.owner,
+      absl::StrCat(std::move(folder), "/", options_.owner, ".cgroups"));
+}
 
 ProcessContainers::~ProcessContainers() = default;
+
+io::IsolationSupport ProcessContainers::Support() {
+  io::IsolationSupport support;
+  const auto explain = [&support](absl::string_view text) {
+    absl::StrAppend(&support.explanation,
+                    support.explanation.empty() ? "" : "; ", text);
+  };
+  support.nesting = !options_.supervisor.empty();
+  support.namespaces = support.nesting && geteuid() == 0;
+  if (geteuid() != 0) explain("the agent does not run as root");
+  if (!support.nesting) {
+    explain(absl::StrCat(kSupervisorName, " is not in --launcher_dir"));
+  }
+  if (root_ == nullptr) {
+    explain("cgroups are turned off");
+    return support;
+  }
+  support.cpu = !root_->paths().cpu.empty();
+  support.memory = !root_->paths().memory.empty();
+  support.pids = !root_->paths().pids.empty();
+  if (!support.cpu || !support.memory || !support.pids)
+    explain(root_->problem());
+  return support;
+}
 
 // ---- Launching ----
 
@@ -52,7 +194,7 @@ void ProcessContainers::Launch(const io::ContainerSpec& spec, OnLaunched done) {
 
 absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
                                       OnLaunched* done) {
-  if (!IsId(spec.id)) {
+  if (!io::IsContainerId(spec.id)) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", spec.id, "' is not a container id"));
   }
@@ -67,19 +209,32 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   }
   auto container = std::make_unique<Container>();
   container->id = spec.id;
-  container->leader.nested = spec.nested;
-  container->command = {.program = spec.program,
-                        .arguments = spec.arguments,
-                        .environment = spec.environment,
-                        .directory = spec.directory,
-                        .stdout_path = spec.stdout_path,
-                        .stderr_path = spec.stderr_path,
-                        .user = spec.user,
-                        .nested = spec.nested};
-  auto child = Fork(container->command);
-  if (!child.ok()) return child.status();
+  container->record = {.nested = spec.nested,
+                       .supervised = !options_.supervisor.empty(),
+                       .runtime = spec.isolation && spec.isolation->runtime,
+                       .parent = spec.parent};
+  Command& command = container->command = CommandOf(spec);
+  command.supervisor = options_.supervisor;
+  command.exit_file = records_.ExitPath(spec.id);
+  const Container* const parent = Find(spec.parent);
+  if (!spec.parent.empty()) {
+    if (parent == nullptr || parent->step > Step::kRunning ||
+        parent->destroyed) {
+      return NotRunning(spec.parent);
+    }
+    command.parent = &parent->process;
+    command.parent_main_pid = parent->record.main_pid;
+  }
+  const absl::Status created = CreateCgroup(spec, parent, container.get());
+  auto child = created.ok() ? Fork(command) : created;
+  command.parent = nullptr;
+  if (!child.ok()) {
+    RemoveCgroup(*container);
+    return child.status();
+  }
   container->child = *std::move(child);
   container->is_child = true;
+  container->record.pid = container->child.pid;
   container->process = std::move(container->child.process);
   container->on_launched = std::move(*done);
   container->report_watch = std::make_unique<FdWatch>(
@@ -89,33 +244,61 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   return absl::OkStatus();
 }
 
+// A crash before the record is written leaves a cgroup that Load removes.
+absl::Status ProcessContainers::CreateCgroup(const io::ContainerSpec& spec,
+                                             const Container* parent,
+                                             Container* container) {
+  const io::ContainerLimits limits =
+      spec.isolation ? spec.isolation->limits : io::ContainerLimits();
+  CgroupPaths above;
+  if (parent != nullptr) {
+    above = parent->record.cgroup;
+  } else if (has_cgroups()) {
+    const absl::Status created = root_->Create();
+    if (!created.ok()) return created;
+    above = root_->paths();
+  }
+  container->record.cgroup = Cgroup::PathsOf(above, spec.id);
+  const Cgroup cgroup = container->cgroup();
+  container->command.cgroup_files = cgroup.JoinFiles();
+  const absl::Status created = cgroup.Create();
+  return created.ok() ? cgroup.SetLimits(limits) : created;
+}
+
 void ProcessContainers::OnReport(Container* container) {
-  char buffer[sizeof(LaunchFailure)];
+  char buffer[sizeof(LaunchFailure)] = {};
   const size_t wanted =
       container->step == Step::kForked ? 1 : sizeof(LaunchFailure);
   const ssize_t n = Retry(
       [&] { return read(container->child.report.get(), buffer, wanted); });
   if (n < 0 && errno == EAGAIN) return;
-  if (container->step == Step::kForked && n == 1) return OnForked(container);
-  if (n == sizeof(LaunchFailure)) {
-    LaunchFailure failure;
-    memcpy(&failure, buffer, sizeof(failure));
-    return OnLaunchFailed(container, ToStatus(failure, container->command));
-  }
   // The end: it is the program now, or was killed, which the watch will tell.
-  OnStarted(container);
+  if (n <= 0) return OnStarted(container);
+  if (container->step == Step::kForked) return OnForked(container);
+  LaunchFailure failure;
+  memcpy(&failure, buffer, sizeof(failure));
+  const Command& command = container->command;
+  absl::Status status = ToStatus(failure, command);
+  if (failure.step == LaunchFailure::kRuntime) {
+    const std::string reason = LastLine(command.stderr_path);
+    if (!reason.empty()) {
+      status = absl::Status(status.code(),
+                            absl::StrCat(status.message(), ": ", reason));
+    }
+  }
+  OnLaunchFailed(container, status);
 }
 
 void ProcessContainers::OnForked(Container* container) {
-  Leader& leader = container->leader;
-  leader.pid = container->child.pid;
+  ContainerRecord& record = container->record;
   // It waits for us, or is a zombie: its stat is there.
-  const auto stat = ReadProcessStat(leader.pid);
+  const auto stat = ReadProcessStat(record.pid);
   if (!stat.ok()) return OnLaunchFailed(container, stat.status());
-  leader.start_time = stat->start_time;
-  leader.boot_id = boot_id_;
-  leader.autogroup = AutogroupOf(leader.pid);
-  const absl::Status written = WriteRecord(*container);
+  record.start_time = stat->start_time;
+  record.boot_id = boot_id_;
+  record.autogroup = AutogroupOf(record.pid);
+  if (!record.supervised) record.main_pid = record.pid;
+  const absl::Status written = records_.Write(container->id, record);
   if (!written.ok()) return OnLaunchFailed(container, written);
   container->step = Step::kStarted;
   // Fails when the child was killed, which the end of the report will tell.
@@ -123,26 +306,29 @@ void ProcessContainers::OnForked(Container* container) {
 }
 
 void ProcessContainers::OnStarted(Container* container) {
-  container->leader.pid = container->child.pid;
+  ContainerRecord& record = container->record;
+  record.main_pid = MainPid(container->command, container->child);
+  if (record.supervised && container->step == Step::kStarted) {
+    const absl::Status written = records_.Write(container->id, record);
+    if (!written.ok()) return OnLaunchFailed(container, written);
+  }
   container->step = Step::kRunning;
   container->report_watch.reset();
   container->child = Child();
   container->command = Command();
   WatchProcess(container);
-  const OnLaunched done = std::move(container->on_launched);
-  done(io::ContainerInfo{container->id, container->leader.pid});
+  const OnLaunched done = std::exchange(container->on_launched, nullptr);
+  done(container->info());
 }
 
+// The error is reported when nothing of the container is left.
 void ProcessContainers::OnLaunchFailed(Container* container,
                                        const absl::Status& status) {
   (void)SignalProcess(container->process, SIGKILL);
-  Retry([&] { return waitpid(container->child.pid, nullptr, 0); });
-  (void)PosixDisk().Remove(RecordPath(container->id));
-  const auto node = containers_.extract(container->id);
-  const OnLaunched done = std::move(container->on_launched);
-  const OnExited waiter = std::move(container->waiter);
-  if (waiter) Defer([waiter] { waiter({}); });
-  done(status);
+  container->launch_error = status;
+  container->step = Step::kEnding;
+  container->report_watch.reset();
+  WatchProcess(container);
 }
 
 // ---- The end ----
@@ -151,41 +337,119 @@ void ProcessContainers::WatchProcess(Container* container) {
   container->process_watch = std::make_unique<FdWatch>(
       loop_, container->process.get(), EPOLLIN,
       [this, container](uint32_t) { OnLeaderEnded(container); });
+  if (container->record.cgroup.memory.empty()) return;
+  container->oom_watch =
+      std::make_unique<OomWatch>(loop_, container->record.cgroup,
+                                 [this, container] { Destroy(container->id); });
 }
 
 void ProcessContainers::OnLeaderEnded(Container* container) {
   container->process_watch.reset();
+  container->oom_watch.reset();
   container->kill_pause = kKillInterval;
   container->step = Step::kEnding;
+  CollectExit(container);
   KillRest(container);
 }
 
+void ProcessContainers::CollectExit(Container* container) {
+  if (container->record.supervised) {
+    // A supervisor writes this file after its last descendant has ended.
+    const auto exit = records_.ReadExit(container->id);
+    container->tree_is_empty |= exit.has_value();
+    container->exit = exit.value_or(io::ContainerExit());
+  }
+  if (container->cgroup().HadOomKill()) {
+    io::ContainerUsage usage;
+    container->cgroup().Measure(&usage);
+    container->exit.out_of_memory = true;
+    container->exit.memory_peak_bytes = usage.memory_peak_bytes;
+  }
+}
+
 void ProcessContainers::KillRest(Container* container) {
+  const auto again = [this, container](io::Duration pause) {
+    container->kill_again =
+        loop_->RunAfter(pause, [this, container] { KillRest(container); });
+  };
+  if (container->draining && !container->destroyed &&
+      !container->record.supervised &&
+      SignalMembers(container->record, 0).ok()) {
+    return again(kDrainInterval);
+  }
+  bool done = KillProcessTree(*container);
+  for (const Container* child : ChildrenOf(container->id)) {
+    if (child->step == Step::kEnded) continue;
+    done = false;
+    if (!child->destroyed) Destroy(child->id);
+  }
+  // The cgroups of the children are inside, and still hold their OOM counters.
+  if (done && RemoveCgroup(*container)) return OnEnded(container);
+  if (container->has_cgroup()) container->cgroup().Kill();
+  again(container->NextKillPause());
+}
+
+// True if no process is left, as far as can be known without the cgroup.
+bool ProcessContainers::KillProcessTree(const Container& container) {
+  const ContainerRecord& record = container.record;
   // While the leader is our zombie its pid is the container's. Otherwise the
   // number alone proves nothing; a session's autogroup does.
-  const Leader& leader = container->leader;
-  const bool provable = !leader.nested && leader.autogroup != "-";
-  if (!container->is_child && !provable) return OnEnded(container);
-  if (absl::IsNotFound(SignalMembers(*container, SIGKILL))) {
-    return OnEnded(container);
-  }
-  container->kill_again = loop_->RunAfter(
-      container->NextKillPause(), [this, container] { KillRest(container); });
+  const bool provable =
+      container.is_child || (!record.nested && record.autogroup != "-");
+  if (container.tree_is_empty || container.has_cgroup() || !provable)
+    return true;
+  return absl::IsNotFound(SignalMembers(record, SIGKILL));
+}
+
+// False while processes are left.
+bool ProcessContainers::RemoveCgroup(const Container& container) {
+  const absl::Status removed = container.cgroup().Remove();
+  if (absl::IsFailedPrecondition(removed)) return false;
+  LOG_IF(ERROR, !removed.ok()) << removed << "; the next start tries again";
+  if (root_ != nullptr) root_->RemoveIfEmpty();
+  return true;
 }
 
 void ProcessContainers::OnEnded(Container* container) {
+  const std::string id = container->id;
+  io::ContainerExit& exit = container->exit;
+  const pid_t pid = container->record.pid;
   int status = 0;
   if (container->is_child &&
-      Retry([&] { return waitpid(container->leader.pid, &status, WNOHANG); }) ==
-          container->leader.pid) {
-    container->exit.wait_status = status;
+      Retry([&] { return waitpid(pid, &status, WNOHANG); }) == pid &&
+      !exit.wait_status.has_value()) {
+    exit.wait_status = status;
   }
-  (void)PosixDisk().Remove(RecordPath(container->id));
+  if (container->record.supervised && container->destroyed &&
+      !exit.wait_status.has_value()) {
+    exit.wait_status = SIGKILL;
+  }
   container->step = Step::kEnded;
-  if (!container->waiter) return;
-  const auto node = containers_.extract(container->id);
-  const OnExited waiter = std::move(container->waiter);
-  waiter(container->exit);
+  container->process.reset();
+  for (const Container* child : ChildrenOf(id)) Forget(child->id);
+
+  const OnExited waiter = std::exchange(container->waiter, nullptr);
+  if (container->on_launched != nullptr) {
+    const OnLaunched done = std::move(container->on_launched);
+    const absl::Status error = container->launch_error;
+    Forget(id);
+    if (waiter) Defer([waiter] { waiter({}); });
+    return done(error);
+  }
+  const io::ContainerExit result = exit;
+  if (containers_.count(container->record.parent) > 0) {
+    const absl::Status kept = records_.WriteExit(id, exit);
+    LOG_IF(WARNING, !kept.ok()) << "failed to record an exit status: " << kept;
+  } else {
+    records_.Remove(id);
+    if (waiter) containers_.erase(id);
+  }
+  if (waiter) waiter(result);
+}
+
+void ProcessContainers::Forget(const std::string& id) {
+  records_.Remove(id);
+  containers_.erase(containers_.find(id));
 }
 
 void ProcessContainers::Wait(const std::string& id, OnExited done) {
@@ -193,7 +457,9 @@ void ProcessContainers::Wait(const std::string& id, OnExited done) {
   if (container == nullptr || container->step == Step::kEnded) {
     const io::ContainerExit exit =
         container == nullptr ? io::ContainerExit{} : container->exit;
-    containers_.erase(id);
+    if (container != nullptr && container->record.parent.empty()) {
+      containers_.erase(id);
+    }
     return Defer([done = std::move(done), exit] { done(exit); });
   }
   CHECK(!container->waiter) << "two waiters for container " << id;
@@ -202,62 +468,107 @@ void ProcessContainers::Wait(const std::string& id, OnExited done) {
 
 // ---- Signals ----
 
-absl::StatusOr<std::vector<ProcessStat>> ProcessContainers::MembersOf(
-    const Container& container) const {
-  const auto processes = AllProcesses();
-  if (!processes.ok()) return processes.status();
-  const Leader& leader = container.leader;
-  std::vector<ProcessStat> members;
-  for (const ProcessStat& stat : *processes) {
-    if (stat.zombie() || stat.start_time < leader.start_time) continue;
-    if (leader.nested) {
-      if (stat.group == leader.pid) members.push_back(stat);
-    } else if (stat.session == leader.pid &&
-               AutogroupOf(stat.pid) == leader.autogroup) {
-      members.push_back(stat);
-    }
-  }
-  return members;
-}
-
-absl::Status ProcessContainers::SignalMembers(const Container& container,
-                                              int signal) const {
-  const auto members = MembersOf(container);
-  if (!members.ok()) return members.status();
-  absl::Status result = absl::NotFoundError(
-      absl::StrCat("container ", container.id, " does not run"));
-  for (const ProcessStat& stat : *members) {
-    const auto process = OpenProcess(stat.pid, stat.start_time);
-    const absl::Status sent =
-        process.ok() ? SignalProcess(*process, signal) : process.status();
-    // One that was reached counts more than one that was not.
-    if (sent.ok() || absl::IsNotFound(result)) result = sent;
-  }
-  return result;
-}
-
 absl::Status ProcessContainers::Signal(const std::string& id, int signal) {
-  const Container* const container = Find(id);
-  if (container == nullptr || container->step != Step::kRunning) {
-    return absl::NotFoundError(absl::StrCat("container ", id, " does not run"));
+  const Container* const container = FindRunning(id);
+  if (container == nullptr) return NotRunning(id);
+  return SignalMembers(container->record, signal);
+}
+
+absl::Status ProcessContainers::Terminate(const std::string& id) {
+  Container* const container = FindRunning(id);
+  if (container == nullptr) return NotRunning(id);
+  container->draining = true;
+  if (container->record.supervised) {
+    // First, so that it does not kill the rest when the main process ends.
+    const absl::Status told = SignalProcess(container->process, SIGTERM);
+    if (!told.ok()) return told;
   }
-  return SignalMembers(*container, signal);
+  return SignalMembers(container->record, SIGTERM);
 }
 
 void ProcessContainers::Destroy(const std::string& id) {
   Container* const container = Find(id);
   if (container == nullptr) return;
-  if (container->step == Step::kForked || container->step == Step::kStarted) {
+  if (container->step == Step::kEnded) {
+    if (!container->record.parent.empty()) Forget(id);
+    return;
+  }
+  container->destroyed = true;
+  if (container->step == Step::kEnding) return;
+  for (const Container* child : ChildrenOf(id)) {
+    if (child->step != Step::kEnded && !child->destroyed) Destroy(child->id);
+  }
+  if (container->step != Step::kRunning) {
     // Its launch succeeds, and then it is found dead.
     (void)SignalProcess(container->process, SIGKILL);
     return;
   }
-  if (container->step != Step::kRunning) return;
-  // Others than the leader may fork while the signals go out: until the leader
-  // is found dead, it is all done again.
-  (void)SignalMembers(*container, SIGKILL);
+  if (!container->has_cgroup() || container->record.runtime) {
+    // The supervisor stays, to adopt and kill what forks meanwhile. A task of
+    // the same user may have stopped it.
+    (void)SignalMembers(container->record, SIGKILL);
+    (void)SignalProcess(container->process, SIGCONT);
+  }
+  if (container->has_cgroup()) container->cgroup().Kill();
+  // Until the leader is found dead, it is all done again.
   container->kill_again =
       loop_->RunAfter(container->NextKillPause(), [this, id] { Destroy(id); });
+}
+
+// ---- Limits and usage ----
+
+absl::Status ProcessContainers::Update(const std::string& id,
+                                       const io::ContainerLimits& limits) {
+  const Container* const container = FindRunning(id);
+  if (container == nullptr) return NotRunning(id);
+  return container->cgroup().UpdateLimits(limits);
+}
+
+absl::StatusOr<io::ContainerUsage> ProcessContainers::Usage(
+    const std::string& id) {
+  const Container* const container = Find(id);
+  if (container == nullptr || container->step < Step::kRunning ||
+      container->step == Step::kEnded) {
+    return NotRunning(id);
+  }
+  io::ContainerUsage usage;
+  if (container->has_cgroup()) {
+    AddUsage(StatsOf(container->cgroup().Processes(true)), &usage);
+    container->cgroup().Measure(&usage);
+    return usage;
+  }
+  const absl::Status added = AddTreeUsage(*container, &usage);
+  if (!added.ok()) return added;
+  return usage;
+}
+
+absl::Status ProcessContainers::AddTreeUsage(const Container& container,
+                                             io::ContainerUsage* usage) {
+  const bool has_leader =
+      std::any_of(scan_.begin(), scan_.end(), [&](const ProcessStat& stat) {
+        return stat.pid == container.record.pid;
+      });
+  if (!has_leader || loop_->Now() - *scanned_at_ > kMaxScanAge) {
+    auto all = AllProcesses();
+    if (!all.ok()) return all.status();
+    scan_ = *std::move(all);
+    scanned_at_ = loop_->Now();
+  }
+  AddUsage(ProcessTreeOf(container.record, scan_), usage);
+  for (const Container* child : ChildrenOf(container.id)) {
+    if (child->step != Step::kRunning) continue;
+    const absl::Status added = AddTreeUsage(*child, usage);
+    if (!added.ok()) return added;
+  }
+  return absl::OkStatus();
+}
+
+void ProcessContainers::MeasureDirectory(const std::string& path,
+                                         OnMeasured done) {
+  if (du_lane_ == nullptr) du_lane_ = NewThreadLane(loop_, "du");
+  auto bytes = std::make_shared<absl::StatusOr<uint64_t>>();
+  du_lane_->Run([bytes, path] { *bytes = DiskUsage(path); },
+                [bytes, done = std::move(done)] { done(*bytes); });
 }
 
 // ---- Records ----
@@ -269,10 +580,10 @@ void ProcessContainers::List(OnListed done) {
   }
   std::vector<io::ContainerInfo> running;
   for (const auto& [id, container] : containers_) {
-    if (container->step != Step::kRunning && container->step != Step::kEnding) {
+    if (container->on_launched != nullptr || container->step == Step::kEnded) {
       continue;
     }
-    running.push_back({id, container->leader.pid});
+    running.push_back(container->info());
   }
   Defer([done = std::move(done), running = std::move(running)] {
     done(running);
@@ -289,101 +600,71 @@ ProcessContainers::Container* ProcessContainers::Find(const std::string& id) {
   return it == containers_.end() ? nullptr : it->second.get();
 }
 
+ProcessContainers::Container* ProcessContainers::FindRunning(
+    const std::string& id) {
+  Container* const container = Find(id);
+  return container && container->step == Step::kRunning ? container : nullptr;
+}
+
+std::vector<ProcessContainers::Container*> ProcessContainers::ChildrenOf(
+    const std::string& id) const {
+  std::vector<Container*> children;
+  for (const auto& [other, container] : containers_) {
+    if (container->record.parent == id) children.push_back(container.get());
+  }
+  return children;
+}
+
 absl::Status ProcessContainers::Load() {
   if (loaded_) return absl::OkStatus();
-  PosixDisk disk;
-  const absl::Status made = disk.MakeDirectories(folder_);
-  if (!made.ok()) return made;
-  const auto names = disk.List(folder_);
-  if (!names.ok()) return names.status();
-  loaded_ = true;
-  for (absl::string_view name : *names) {
-    if (!absl::ConsumeSuffix(&name, kRecordSuffix) || !IsId(name)) continue;
-    const std::string id(name);
-    const auto leader = ReadRecord(RecordPath(id));
-    if (!leader.ok() || leader->boot_id != boot_id_) {
-      LOG_IF(WARNING, !leader.ok()) << leader.status();
-      (void)disk.Remove(RecordPath(id));
-      continue;
+  auto records = records_.Load(boot_id_);
+  if (!records.ok()) return records.status();
+  std::set<std::string> cgroups;
+  std::vector<std::string> ended;
+  for (auto& [id, record] : *records) {
+    for (std::string& path : record.cgroup.Directories()) {
+      cgroups.insert(std::move(path));
     }
-    const absl::Status adopted = Adopt(id, *leader);
-    if (adopted.ok()) continue;
-    containers_.clear();
-    loaded_ = false;
-    return adopted;
+    const absl::Status adopted = Adopt(id, std::move(record));
+    if (!adopted.ok()) {
+      containers_.clear();
+      return adopted;
+    }
+    if (containers_[id]->step == Step::kEnding) ended.push_back(id);
+  }
+  loaded_ = true;
+  if (root_ != nullptr) root_->RemoveOrphans(cgroups);
+  // Backwards, so that children usually precede their parents.
+  for (auto id = ended.rbegin(); id != ended.rend(); ++id) {
+    OnLeaderEnded(containers_.at(*id).get());
   }
   return absl::OkStatus();
 }
 
 absl::Status ProcessContainers::Adopt(const std::string& id,
-                                      const Leader& leader) {
-  auto owned = std::make_unique<Container>();
-  Container* const container = owned.get();
-  container->id = id;
-  container->leader = leader;
-  const auto stat = ReadProcessStat(leader.pid);
+                                      ContainerRecord record) {
+  const auto stat = ReadProcessStat(record.pid);
   const bool is_hidden = absl::IsPermissionDenied(stat.status());
   if (!stat.ok() && !absl::IsNotFound(stat.status()) && !is_hidden) {
     return stat.status();
   }
-  const bool is_leader = stat.ok() && stat->start_time == leader.start_time;
-  if ((stat.ok() && !is_leader) || is_hidden) {
-    // The pid is another process', so nobody of the container is left.
-    (void)PosixDisk().Remove(RecordPath(id));
+  auto& container = containers_[id] = std::make_unique<Container>();
+  container->id = id;
+  container->record = std::move(record);
+  container->step = Step::kEnding;
+  if (!stat.ok() || stat->start_time != container->record.start_time) {
+    // If the pid is another process's, the session has ended too.
+    container->tree_is_empty = stat.ok() || is_hidden;
     return absl::OkStatus();
   }
-  container->is_child = is_leader && stat->parent == getpid();
-  auto process = OpenProcess(leader.pid, leader.start_time);
-  if (!process.ok() && !absl::IsNotFound(process.status())) {
-    return process.status();
-  }
-  containers_[id] = std::move(owned);
-  if (process.ok()) {
-    container->process = *std::move(process);
-    container->step = Step::kRunning;
-    WatchProcess(container);
-  } else {
-    container->step = Step::kEnding;
-    KillRest(container);
-  }
+  container->is_child = stat->parent == getpid();
+  auto process = OpenProcess(stat->pid, stat->start_time);
+  if (absl::IsNotFound(process.status())) return absl::OkStatus();
+  if (!process.ok()) return process.status();
+  container->process = *std::move(process);
+  container->step = Step::kRunning;
+  WatchProcess(container.get());
   return absl::OkStatus();
-}
-
-std::string ProcessContainers::RecordPath(const std::string& id) const {
-  return absl::StrCat(folder_, "/", id, kRecordSuffix);
-}
-
-// On the loop, as it only touches the page cache: not synced, for a record says
-// nothing once the machine has gone down.
-absl::Status ProcessContainers::WriteRecord(const Container& container) const {
-  const Leader& leader = container.leader;
-  const std::string text = absl::StrCat(
-      leader.pid, " ", leader.start_time, " ", leader.boot_id, " ",
-      leader.nested ? "nested" : "session", " ", leader.autogroup, "\n");
-  PosixDisk disk;
-  const std::string path = RecordPath(container.id);
-  const std::string temporary = absl::StrCat(path, "~");
-  auto file = disk.Open(temporary, io::Disk::Mode::kCreateEmpty);
-  if (!file.ok()) return file.status();
-  const absl::Status written = (*file)->Append(text);
-  return written.ok() ? disk.Rename(temporary, path) : written;
-}
-
-absl::StatusOr<ProcessContainers::Leader> ProcessContainers::ReadRecord(
-    const std::string& path) {
-  const auto text = ReadSmallFile(path);
-  if (!text.ok()) return text.status();
-  const std::vector<std::string> words =
-      absl::StrSplit(absl::StripTrailingAsciiWhitespace(*text), ' ');
-  Leader leader;
-  if (words.size() != 5 || !absl::SimpleAtoi(words[0], &leader.pid) ||
-      !absl::SimpleAtoi(words[1], &leader.start_time) || leader.pid <= 1) {
-    return absl::DataLossError(absl::StrCat(path, ": not a container record"));
-  }
-  leader.boot_id = words[2];
-  leader.nested = words[3] == "nested";
-  leader.autogroup = words[4];
-  return leader;
 }
 
 void ProcessContainers::Defer(std::function<void()> call) {

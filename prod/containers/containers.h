@@ -1,36 +1,57 @@
-// io::Containers as plain processes: a container is a session, a nested one a
-// process group in the session of the process that launched it.
+// io::Containers on Linux.
 //
-// Each container has a record in a folder: which process leads it, in words
-// that no later process can answer to. It is written before the program
-// begins and removed when the end was seen, so that a restart finds what runs.
+// A container is a session (a nested one, a process group) and the descendants
+// of its leader. Two optional parts close the gaps in that:
 //
-// A container ends when its first process does; the others are then killed.
-// A process that leaves the session (setsid) leaves the container: only
-// cgroups can hold those.
+// * A supervisor (prod/runtime/supervision.h) leads the container. It adopts
+//   daemons, so that they stay descendants, and keeps the exit status.
+// * A cgroup holds every process whatever it does, and enforces limits.
+//
+// A container ends when its main process does; the others are then killed.
+// Records (records.h) let a restarted process find what runs.
 
 #ifndef QUORATE_PROD_CONTAINERS_CONTAINERS_H_
 #define QUORATE_PROD_CONTAINERS_CONTAINERS_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "io/containers.h"
+#include "io/disk.h"
+#include "io/isolation.h"
+#include "prod/containers/cgroups/cgroup_root.h"
+#include "prod/containers/records.h"
 #include "prod/event_loop.h"
 #include "prod/runtime/process.h"
 
 namespace quorate::prod {
 
+struct ContainerOptions {
+  std::string supervisor;  // The path of mesos-containerizer; empty for none.
+  // Tells this user of the folder and of cgroups from others on the machine,
+  // and stays the same across its restarts. Letters and digits.
+  std::string owner;
+  // If set, containers get cgroups in all hierarchies that can be written.
+  std::optional<CgroupOptions> cgroups;
+};
+
+// The supervisor in `directory`, or else beside this program. Empty if there is
+// none.
+std::string FindSupervisor(const std::string& directory = "");
+
+// A ContainerOptions::owner that is unique to an existing directory.
+absl::StatusOr<std::string> OwnerOfDirectory(const std::string& path);
+
 class ProcessContainers final : public io::Containers {
  public:
   // `folder` is absolute; made when a container is first asked about. Only one
-  // process at a time may use it.
-  ProcessContainers(EventLoop* loop, std::string folder);
+  // process at a time may use it with the same owner.
+  ProcessContainers(EventLoop* loop, std::string folder,
+                    ContainerOptions options = {});
   ~ProcessContainers() override;
 
   void Launch(const io::ContainerSpec& spec, OnLaunched done) override;
@@ -38,22 +59,20 @@ class ProcessContainers final : public io::Containers {
   absl::Status Signal(const std::string& id, int signal) override;
   void Destroy(const std::string& id) override;
   void List(OnListed done) override;
+  absl::Status Terminate(const std::string& id) override;
+  io::IsolationSupport Support() override;
+  absl::Status Update(const std::string& id,
+                      const io::ContainerLimits& limits) override;
+  absl::StatusOr<io::ContainerUsage> Usage(const std::string& id) override;
+  void MeasureDirectory(const std::string& path, OnMeasured done) override;
+  io::StdioProvider* stdio() override { return stdio_; }
+
+  bool has_cgroups() const { return root_ && !root_->paths().empty(); }
+
+  // `stdio` outlives this object.
+  void set_stdio(io::StdioProvider* stdio) { stdio_ = stdio; }
 
  private:
-  // How soon what survives SIGKILL (in the kernel, for now) is tried again; at
-  // last, as each time looks through all processes.
-  static constexpr io::Duration kKillInterval = std::chrono::milliseconds(50);
-  static constexpr io::Duration kMaxKillInterval = std::chrono::seconds(10);
-
-  // What a record says.
-  struct Leader {
-    pid_t pid = 0;
-    uint64_t start_time = 0;
-    std::string boot_id;
-    bool nested = false;
-    std::string autogroup;
-  };
-
   enum class Step {
     kForked,   // The child waits for its record to be written.
     kStarted,  // It becomes the program.
@@ -61,37 +80,18 @@ class ProcessContainers final : public io::Containers {
     kEnding,  // The leader has ended; the rest is being killed.
     kEnded,   // A status waits for its waiter.
   };
-
-  struct Container {
-    io::Duration NextKillPause() {
-      return std::exchange(kill_pause,
-                           std::min(2 * kill_pause, kMaxKillInterval));
-    }
-
-    std::string id;
-    Leader leader;
-    Step step = Step::kForked;
-    bool is_child = false;
-    UniqueFd process;
-    std::unique_ptr<FdWatch> process_watch;
-    io::Timer kill_again;
-    io::Duration kill_pause = kKillInterval;
-    OnExited waiter;
-    io::ContainerExit exit;
-
-    // While it is launched.
-    Command command;
-    Child child;
-    std::unique_ptr<FdWatch> report_watch;
-    OnLaunched on_launched;
-  };
+  struct Container;
 
   // Reads the records, once.
   absl::Status Load();
-  absl::Status Adopt(const std::string& id, const Leader& leader);
+  absl::Status Adopt(const std::string& id, ContainerRecord record);
   Container* Find(const std::string& id);
+  Container* FindRunning(const std::string& id);
+  std::vector<Container*> ChildrenOf(const std::string& id) const;
 
   absl::Status Begin(const io::ContainerSpec& spec, OnLaunched* done);
+  absl::Status CreateCgroup(const io::ContainerSpec& spec,
+                            const Container* parent, Container* container);
   void OnReport(Container* container);
   void OnForked(Container* container);
   void OnStarted(Container* container);
@@ -99,26 +99,32 @@ class ProcessContainers final : public io::Containers {
 
   void WatchProcess(Container* container);
   void OnLeaderEnded(Container* container);
+  void CollectExit(Container* container);
+  // Repeats until nothing of the container is left.
   void KillRest(Container* container);
+  bool KillProcessTree(const Container& container);
+  bool RemoveCgroup(const Container& container);
   void OnEnded(Container* container);
+  void Forget(const std::string& id);
 
-  absl::StatusOr<std::vector<ProcessStat>> MembersOf(
-      const Container& container) const;
-  // NotFound when there is no process of it left.
-  absl::Status SignalMembers(const Container& container, int signal) const;
-
-  std::string RecordPath(const std::string& id) const;
-  absl::Status WriteRecord(const Container& container) const;
-  static absl::StatusOr<Leader> ReadRecord(const std::string& path);
+  absl::Status AddTreeUsage(const Container& container,
+                            io::ContainerUsage* usage);
 
   // Runs `call` on the next turn of the loop, unless this goes away.
   void Defer(std::function<void()> call);
 
   EventLoop* const loop_;
-  const std::string folder_;
+  const ContainerOptions options_;
+  const ContainerRecords records_;
   const std::string boot_id_;
+  std::unique_ptr<CgroupRoot> root_;  // Null without ContainerOptions::cgroups.
+  io::StdioProvider* stdio_ = nullptr;
   bool loaded_ = false;
   std::map<std::string, std::unique_ptr<Container>> containers_;
+  // One scan of /proc serves the usage of all containers without a cgroup.
+  std::vector<ProcessStat> scan_;
+  std::optional<io::Instant> scanned_at_;
+  std::unique_ptr<io::Lane> du_lane_;  // Null until it is needed.
   uint64_t next_deferred_ = 0;
   std::map<uint64_t, io::Timer> deferred_;
 };

@@ -15,7 +15,9 @@ Environment::Environment(EventLoop* loop, const EnvironmentOptions& options)
     : loop_(loop),
       network_(loop),
       coordination_(loop),
-      containers_(loop, options.container_folder) {}
+      containers_(loop, options.container_folder,
+                  options.containers.value_or(
+                      ContainerOptions{.supervisor = FindSupervisor()})) {}
 
 void Environment::Exit(int code, absl::string_view message) {
   if (exit_code_.has_value()) return;

@@ -1,49 +1,31 @@
+// The parent's side of Fork (process.h).
+
 #include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
-#include <sys/prctl.h>
+#include <sched.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
-#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "prod/runtime/fork_plan.h"
 #include "prod/runtime/process.h"
 
 namespace quorate::prod {
 namespace {
 
+using Namespace = io::Isolation::Namespace;
+
 constexpr char kDefaultPath[] =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 constexpr size_t kUserBufferBytes = 16 << 10;
-constexpr int kFailedExit = 127;
-
-struct Identity {
-  uid_t uid = 0;
-  gid_t gid = 0;
-  std::vector<gid_t> groups;
-};
-
-// All that the child needs, made before the fork: between fork and exec it
-// may neither allocate nor call what is not async-signal-safe.
-struct Plan {
-  explicit Plan(const Command& command);
-
-  Command command;
-  std::vector<std::string> programs;  // To be tried in turn.
-  std::vector<std::string> variables;
-  std::vector<char*> argv;
-  std::vector<char*> envp;
-  std::optional<Identity> identity;  // To be taken on.
-  pid_t parent = 0;
-  int report = -1;
-  int go = -1;
-};
 
 std::vector<char*> Pointers(std::vector<std::string>* strings) {
   std::vector<char*> pointers;
@@ -52,22 +34,23 @@ std::vector<char*> Pointers(std::vector<std::string>* strings) {
   return pointers;
 }
 
-Plan::Plan(const Command& from) : command(from), parent(getpid()) {
+void PlanProgram(ForkPlan* plan) {
+  Command& command = plan->command;
   if (absl::StrContains(command.program, '/')) {
-    programs.push_back(command.program);
+    plan->programs.push_back(command.program);
   } else {
     const auto path = command.environment.find("PATH");
     for (absl::string_view folder : absl::StrSplit(
              path == command.environment.end() ? kDefaultPath : path->second,
              ':', absl::SkipEmpty())) {
-      programs.push_back(absl::StrCat(folder, "/", command.program));
+      plan->programs.push_back(absl::StrCat(folder, "/", command.program));
     }
   }
   for (const auto& [name, value] : command.environment) {
-    variables.push_back(absl::StrCat(name, "=", value));
+    plan->variables.push_back(absl::StrCat(name, "=", value));
   }
-  argv = Pointers(&command.arguments);
-  envp = Pointers(&variables);
+  plan->argv = Pointers(&command.arguments);
+  plan->envp = Pointers(&plan->variables);
 }
 
 absl::StatusOr<Identity> LookUp(const std::string& user) {
@@ -88,169 +71,263 @@ absl::StatusOr<Identity> LookUp(const std::string& user) {
   return identity;
 }
 
-// ---- In the child ----
-
-[[noreturn]] void Fail(const Plan& plan, LaunchFailure::Step step) {
-  const LaunchFailure failure{step, errno};
-  (void)!write(plan.report, &failure, sizeof(failure));
-  _exit(kFailedExit);
-}
-
-void ResetSignals() {
-  struct sigaction action = {};
-  action.sa_handler = SIG_DFL;
-  for (int signal = 1; signal < NSIG; ++signal) {
-    sigaction(signal, &action, nullptr);
+// Follows only the symlinks of this process's own user. The directory may lie
+// inside another container's sandbox, whose user could redirect it to /etc.
+UniqueFd OpenDirectorySafely(const std::string& path) {
+  constexpr int kFlags = O_PATH | O_CLOEXEC;
+  UniqueFd current(open(absl::StartsWith(path, "/") ? "/" : ".", kFlags));
+  for (absl::string_view part : absl::StrSplit(path, '/', absl::SkipEmpty())) {
+    const std::string name(part);
+    UniqueFd next(openat(current.get(), name.c_str(), kFlags | O_NOFOLLOW));
+    struct stat info;
+    if (!next || fstat(next.get(), &info) != 0) return UniqueFd();
+    if (S_ISLNK(info.st_mode) && info.st_uid == geteuid()) {
+      next.reset(openat(current.get(), name.c_str(), kFlags | O_DIRECTORY));
+    } else if (!S_ISDIR(info.st_mode)) {
+      return UniqueFd();
+    }
+    current = std::move(next);
   }
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
+  return current;
 }
 
-void TakeOn(const Plan& plan, const Identity& identity) {
-  // The system calls themselves: glibc's wrappers would tell other threads,
-  // of which this process has none.
-  if (syscall(SYS_setgroups, identity.groups.size(), identity.groups.data()) ||
-      syscall(SYS_setresgid, identity.gid, identity.gid, identity.gid) ||
-      syscall(SYS_setresuid, identity.uid, identity.uid, identity.uid)) {
-    Fail(plan, LaunchFailure::kUser);
+absl::Status PlanUser(ForkPlan* plan) {
+  const Command& command = plan->command;
+  if (command.user.empty()) return absl::OkStatus();
+  auto identity = LookUp(command.user);
+  if (!identity.ok()) return identity.status();
+  if (identity->uid == geteuid()) return absl::OkStatus();
+  plan->identity = *std::move(identity);
+  if (plan->isolation.enter_parent) return absl::OkStatus();
+  const UniqueFd directory = OpenDirectorySafely(command.directory);
+  struct stat info;
+  if (directory && fstat(directory.get(), &info) == 0) {
+    // A child must not take a shared sandbox away from its parent's user.
+    const bool shared = command.parent != nullptr && info.st_uid != geteuid();
+    if (shared || fchownat(directory.get(), "", plan->identity->uid,
+                           plan->identity->gid, AT_EMPTY_PATH) == 0) {
+      return absl::OkStatus();
+    }
   }
+  return absl::PermissionDeniedError(absl::StrCat(
+      "cannot give ", command.directory, " to user ", command.user));
 }
 
-void Redirect(const Plan& plan, int target, const char* path, int flags,
-              LaunchFailure::Step step) {
-  const int fd = open(path, flags, 0644);
-  if (fd < 0) Fail(plan, step);
-  if (fd == target) return;
-  if (dup2(fd, target) < 0) Fail(plan, step);
-  close(fd);
-}
-
-[[noreturn]] void BecomeProgram(const Plan& plan) {
-  int error = ENOENT;
-  for (const std::string& program : plan.programs) {
-    execve(program.c_str(), plan.argv.data(), plan.envp.data());
-    // As a shell does: another folder may have it, but it is not unknown.
-    if (errno != ENOENT && errno != ENOTDIR) error = errno;
-    if (errno != ENOENT && errno != ENOTDIR && errno != EACCES) break;
+// Empty if this process is in that namespace already.
+absl::StatusOr<UniqueFd> OpenNamespace(pid_t pid, const char* kind) {
+  if (pid == 0) {
+    return absl::FailedPreconditionError(
+        "cannot join the parent container, whose main process is not known");
   }
-  errno = error;
-  Fail(plan, LaunchFailure::kProgram);
+  const std::string path = absl::StrCat("/proc/", pid, "/ns/", kind);
+  UniqueFd fd(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat theirs;
+  struct stat ours;
+  if (!fd || fstat(fd.get(), &theirs) != 0 ||
+      stat(absl::StrCat("/proc/self/ns/", kind).c_str(), &ours) != 0) {
+    return ErrnoStatus(errno, absl::StrCat("the parent container's ", path));
+  }
+  return theirs.st_ino == ours.st_ino ? UniqueFd() : std::move(fd);
 }
 
-[[noreturn]] void RunChild(const Plan& plan) {
-  const Command& command = plan.command;
-  if (command.nested) {
-    setpgid(0, 0);
+absl::Status PlanJoins(ForkPlan* plan) {
+  const io::Isolation& isolation = plan->isolation;
+  const bool all = isolation.enter_parent;
+  const bool pid = all || isolation.pid == Namespace::kParent;
+  const bool ipc = all || isolation.ipc == Namespace::kParent;
+  // /proc and /dev/shm belong to those two, and live in the mount namespace.
+  const std::pair<const char*, bool> joins[] = {{"pid", pid},
+                                                {"ipc", ipc},
+                                                {"uts", all},
+                                                {"net", all},
+                                                {"mnt", pid || ipc}};
+  for (const auto& [kind, wanted] : joins) {
+    if (!wanted) continue;
+    auto fd = OpenNamespace(plan->command.parent_main_pid, kind);
+    if (!fd.ok()) return fd.status();
+    if (kind == joins[0].first) {
+      plan->pid_namespace = *std::move(fd);
+    } else if (*fd) {
+      plan->namespaces.push_back(*std::move(fd));
+    }
+  }
+  if (isolation.network_namespace.empty()) return absl::OkStatus();
+  const UniqueFd& network = plan->namespaces.emplace_back(
+      open(isolation.network_namespace.c_str(), O_RDONLY | O_CLOEXEC));
+  return network ? absl::OkStatus()
+                 : ErrnoStatus(errno, isolation.network_namespace);
+}
+
+absl::Status PlanIsolation(ForkPlan* plan) {
+  io::Isolation& isolation = plan->isolation;
+  if (plan->command.isolation != nullptr) isolation = *plan->command.isolation;
+  if (isolation.runtime || isolation.enter_parent) {
+    isolation.pid = isolation.ipc = Namespace::kHost;
+    isolation.network_namespace.clear();
+    isolation.hostname.clear();
+    isolation.mounts.clear();
+  }
+  if (isolation.runtime) {
+    isolation.enter_parent = false;
+    isolation.rlimits.clear();
+  }
+  if (isolation.pid == Namespace::kPrivate || !isolation.mounts.empty()) {
+    plan->new_namespaces |= CLONE_NEWNS;
+  }
+  if (isolation.ipc == Namespace::kPrivate) {
+    plan->new_namespaces |= CLONE_NEWIPC | CLONE_NEWNS;
+  }
+  if (!isolation.hostname.empty()) plan->new_namespaces |= CLONE_NEWUTS;
+  plan->shm_options = "mode=1777";
+  if (isolation.shm_bytes > 0) {
+    absl::StrAppend(&plan->shm_options, ",size=", isolation.shm_bytes);
+  }
+  const bool needs_supervisor =
+      isolation.pid != Namespace::kHost || isolation.enter_parent ||
+      !isolation.pid_file.empty() || plan->command.parent != nullptr;
+  if (needs_supervisor && plan->command.supervisor.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this container needs ", kSupervisorName, ", which is not installed"));
+  }
+  return PlanJoins(plan);
+}
+
+// The child assigns the low descriptors, so ours have to be above them.
+UniqueFd DuplicateHigh(int fd) {
+  return UniqueFd(fcntl(fd, F_DUPFD_CLOEXEC, kSupervisorReportFd + 1));
+}
+
+UniqueFd OpenPidfd(pid_t pid) {
+  return UniqueFd(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+}
+
+absl::Status PlanOwner(ForkPlan* plan) {
+  const Command& command = plan->command;
+  if (command.parent != nullptr) {
+    plan->owner = DuplicateHigh(command.parent->get());
+  } else if (command.nested && !command.supervisor.empty()) {
+    const UniqueFd self = OpenPidfd(getpid());
+    if (self) plan->owner = DuplicateHigh(self.get());
   } else {
-    setsid();
+    return absl::OkStatus();
   }
-  char byte = 'r';
-  if (write(plan.report, &byte, 1) != 1 || read(plan.go, &byte, 1) != 1) {
-    _exit(kFailedExit);
-  }
-  ResetSignals();
-  if (plan.identity.has_value()) TakeOn(plan, *plan.identity);
-  if (command.nested) {
-    // After the change of user, which would undo it.
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != plan.parent) _exit(kFailedExit);
-  }
-  constexpr int kAppend = O_WRONLY | O_CREAT | O_APPEND | O_NOCTTY;
-  Redirect(plan, STDIN_FILENO, "/dev/null", O_RDONLY, LaunchFailure::kStdin);
-  Redirect(plan, STDOUT_FILENO, command.stdout_path.c_str(), kAppend,
-           LaunchFailure::kStdout);
-  Redirect(plan, STDERR_FILENO, command.stderr_path.c_str(), kAppend,
-           LaunchFailure::kStderr);
-  if (chdir(command.directory.c_str()) != 0) {
-    Fail(plan, LaunchFailure::kDirectory);
-  }
-  close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
-  BecomeProgram(plan);
+  return plan->owner ? absl::OkStatus() : ErrnoStatus(errno, "pidfd");
 }
-
-// ---- In the parent ----
 
 struct Pipe {
   UniqueFd read;
   UniqueFd write;
 };
 
-// Neither end is one of the standard streams, which the child replaces.
-absl::StatusOr<Pipe> NewPipe() {
+absl::Status OpenPipe(Pipe* pipe) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return ErrnoStatus(errno, "pipe");
-  Pipe pipe{UniqueFd(ends[0]), UniqueFd(ends[1])};
-  for (UniqueFd* end : {&pipe.read, &pipe.write}) {
-    if (end->get() > STDERR_FILENO) continue;
-    UniqueFd moved(fcntl(end->get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
+  *pipe = {UniqueFd(ends[0]), UniqueFd(ends[1])};
+  for (UniqueFd* end : {&pipe->read, &pipe->write}) {
+    if (end->get() > kSupervisorReportFd) continue;
+    UniqueFd moved = DuplicateHigh(end->get());
     if (!moved) return ErrnoStatus(errno, "pipe");
     *end = std::move(moved);
   }
-  return pipe;
+  return absl::OkStatus();
+}
+
+absl::Status RlimitStatus(int error, const io::Rlimit& limit) {
+  return ErrnoStatus(
+      error,
+      absl::StrCat("cannot set resource limit ", limit.resource, " to ",
+                   limit.hard ? absl::StrCat(*limit.hard) : "unlimited"));
 }
 
 }  // namespace
 
 absl::StatusOr<Child> Fork(const Command& command) {
-  Plan plan(command);
-  if (!command.user.empty()) {
-    auto identity = LookUp(command.user);
-    if (!identity.ok()) return identity.status();
-    if (identity->uid != geteuid()) plan.identity = *std::move(identity);
-  }
-  if (plan.identity.has_value() &&
-      chown(command.directory.c_str(), plan.identity->uid,
-            plan.identity->gid) != 0) {
-    return absl::PermissionDeniedError(absl::StrCat(
-        "cannot give ", command.directory, " to user ", command.user));
-  }
-  auto report = NewPipe();
-  if (!report.ok()) return report.status();
-  auto go = NewPipe();
-  if (!go.ok()) return go.status();
-  plan.report = report->write.get();
-  plan.go = go->read.get();
+  ForkPlan plan;
+  plan.command = command;
+  plan.parent = getpid();
+  PlanProgram(&plan);
+  Pipe report;
+  Pipe go;
+  Pipe main_pid;
+  absl::Status status = PlanIsolation(&plan);
+  if (status.ok()) status = PlanUser(&plan);
+  if (status.ok()) status = PlanOwner(&plan);
+  if (status.ok()) status = OpenPipe(&report);
+  if (status.ok()) status = OpenPipe(&go);
+  if (status.ok() && !command.supervisor.empty()) status = OpenPipe(&main_pid);
+  if (!status.ok()) return status;
+  plan.report = report.write.get();
+  plan.go = go.read.get();
+  plan.main_pid = main_pid.write.get();
 
-  const pid_t pid = fork();
+  // The supervisor is the init process of a private pid namespace.
+  const pid_t pid = plan.isolation.pid == Namespace::kPrivate
+                        ? RawFork(CLONE_NEWPID)
+                        : fork();
   if (pid < 0) return ErrnoStatus(errno, "fork");
   if (pid == 0) {
     // Or it would not see its end when this process dies.
-    close(go->write.get());
+    close(go.write.get());
     RunChild(plan);
   }
   Child child;
   child.pid = pid;
-  child.process.reset(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  child.process = OpenPidfd(pid);
   if (!child.process) {
     const int error = errno;
-    go->write.reset();  // It ends.
+    go.write.reset();  // It ends.
     Retry([&] { return waitpid(pid, nullptr, 0); });
     return ErrnoStatus(error, "pidfd_open");
   }
-  child.report = std::move(report->read);
-  child.go = std::move(go->write);
+  child.report = std::move(report.read);
+  child.go = std::move(go.write);
+  child.main_pid = std::move(main_pid.read);
   fcntl(child.report.get(), F_SETFL, O_NONBLOCK);
+  if (child.main_pid) fcntl(child.main_pid.get(), F_SETFL, O_NONBLOCK);
   return child;
 }
 
 absl::Status ToStatus(const LaunchFailure& failure, const Command& command) {
+  const int error = failure.error;
   switch (failure.step) {
     case LaunchFailure::kUser:
       return absl::PermissionDeniedError(
           absl::StrCat("cannot run as user ", command.user));
     case LaunchFailure::kStdin:
-      return ErrnoStatus(failure.error, "/dev/null");
+      return ErrnoStatus(
+          error, command.stdin_path.empty() ? "/dev/null" : command.stdin_path);
     case LaunchFailure::kStdout:
-      return ErrnoStatus(failure.error, command.stdout_path);
+      return ErrnoStatus(error, command.stdout_path);
     case LaunchFailure::kStderr:
-      return ErrnoStatus(failure.error, command.stderr_path);
+      return ErrnoStatus(error, command.stderr_path);
     case LaunchFailure::kDirectory:
-      return ErrnoStatus(failure.error, command.directory);
+      return ErrnoStatus(error, command.directory);
+    case LaunchFailure::kCgroup:
+      return ErrnoStatus(error, command.cgroup_files.at(failure.index));
+    case LaunchFailure::kSupervisor:
+      return ErrnoStatus(error, command.supervisor);
+    case LaunchFailure::kTerminal:
+      return ErrnoStatus(error, "cannot acquire the terminal");
+    case LaunchFailure::kNamespaces:
+      return ErrnoStatus(error, "cannot set up the container's namespaces");
+    case LaunchFailure::kMount: {
+      const io::Mount& mount = command.isolation->mounts.at(failure.index);
+      return ErrnoStatus(error, absl::StrCat("cannot mount ", mount.source,
+                                             " at ", mount.target));
+    }
+    case LaunchFailure::kRlimit:
+      return RlimitStatus(error, command.isolation->rlimits.at(failure.index));
+    case LaunchFailure::kCapabilities:
+      return ErrnoStatus(error, "cannot set the container's capabilities");
+    case LaunchFailure::kRuntime:
+      return absl::FailedPreconditionError(absl::StrCat(
+          command.program,
+          WIFEXITED(error) ? " exited with status " : " was killed by signal ",
+          WIFEXITED(error) ? WEXITSTATUS(error) : WTERMSIG(error)));
     case LaunchFailure::kProgram:
       break;
   }
-  return ErrnoStatus(failure.error, command.program);
+  return ErrnoStatus(error, command.program);
 }
 
 }  // namespace quorate::prod

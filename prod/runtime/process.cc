@@ -16,7 +16,20 @@ namespace quorate::prod {
 namespace {
 
 // Places in /proc/<pid>/stat after the name, which may hold anything.
-enum Field { kState, kParent, kGroup, kSession, kStartTime = 19, kFields };
+enum Field {
+  kState,
+  kParent,
+  kGroup,
+  kSession,
+  kUserTime = 11,
+  kSystemTime,
+  kChildrenUserTime,
+  kChildrenSystemTime,
+  kThreads = 17,
+  kStartTime = 19,
+  kResidentPages = 21,
+  kFields
+};
 
 }  // namespace
 
@@ -37,6 +50,14 @@ absl::StatusOr<ProcessStat> ReadProcessStat(pid_t pid) {
       !absl::SimpleAtoi(fields[kStartTime], &stat.start_time)) {
     return absl::DataLossError(path);
   }
+  const auto number = [&fields](Field field) {
+    uint64_t value = 0;
+    return absl::SimpleAtoi(fields[field], &value) ? value : 0;
+  };
+  stat.user_ticks = number(kUserTime) + number(kChildrenUserTime);
+  stat.system_ticks = number(kSystemTime) + number(kChildrenSystemTime);
+  stat.threads = static_cast<uint32_t>(number(kThreads));
+  stat.resident_pages = number(kResidentPages);
   stat.state = fields[kState][0];
   return stat;
 }

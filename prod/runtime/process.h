@@ -7,12 +7,15 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "io/containers.h"
 #include "prod/runtime/posix.h"
+#include "prod/runtime/supervision.h"
 
 namespace quorate::prod {
 
@@ -25,6 +28,11 @@ struct ProcessStat {
   pid_t session = 0;
   // In ticks since boot: with the pid it names a process for good.
   uint64_t start_time = 0;
+  // Including the children that it has reaped.
+  uint64_t user_ticks = 0;
+  uint64_t system_ticks = 0;
+  uint32_t threads = 0;
+  uint64_t resident_pages = 0;
 
   // Has ended, but nobody has asked for its status yet.
   bool zombie() const { return state == 'Z' || state == 'X'; }
@@ -60,6 +68,19 @@ struct Command {
   // In the session of this process, in a process group of its own, and killed
   // when this process ends. Otherwise the leader of a new session.
   bool nested = false;
+  std::string stdin_path;
+  // May be null. Its limits are the caller's business.
+  std::shared_ptr<const io::Isolation> isolation;
+  // The child joins its cgroups by writing "0" to each of these.
+  std::vector<std::string> cgroup_files;
+  // If not empty, the child becomes this supervisor (supervision.h), and the
+  // program is the supervisor's child.
+  std::string supervisor;
+  std::string exit_file;
+  // A pidfd of the parent container's leader, or null; and the process whose
+  // namespaces are the parent's.
+  const UniqueFd* parent = nullptr;
+  pid_t parent_main_pid = 0;
 };
 
 // A child that has not yet become the program. It says one byte on `report`
@@ -71,6 +92,8 @@ struct Child {
   UniqueFd process;
   UniqueFd report;  // Non-blocking.
   UniqueFd go;
+  // With a supervisor: has the program's pid, in decimal, when `report` ends.
+  UniqueFd main_pid;
 };
 
 // ResourceExhausted, or PermissionDenied (of the user).
@@ -84,9 +107,18 @@ struct LaunchFailure {
     kStderr,
     kDirectory,
     kProgram,
+    kCgroup,
+    kSupervisor,
+    kTerminal,
+    kNamespaces,
+    kMount,
+    kRlimit,
+    kCapabilities,
+    kRuntime = kRuntimeFailed,  // `error` is its wait status.
   };
   Step step = kProgram;
   int error = 0;
+  int index = 0;  // Of the cgroup file, mount or rlimit.
 };
 absl::Status ToStatus(const LaunchFailure& failure, const Command& command);
 

@@ -4,6 +4,7 @@
 
 #include "core/agent/agent.h"
 #include "prod/cmd/agent/agent_options.h"
+#include "prod/cmd/agent/isolation_flags.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
@@ -14,6 +15,8 @@ int main(int argc, char** argv) {
   options::AgentFlags values;
   flags::FlagSet flags(options::AgentProgram());
   values.AddTo(&flags);
+  options::IsolationFlags isolation_flags;
+  isolation_flags.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
   auto machine = options::InspectMachine(values.work_dir);
   if (!machine.ok()) {
@@ -23,12 +26,22 @@ int main(int argc, char** argv) {
   if (!options.ok()) {
     prod::FailUsage("mesos-agent", options.status().message());
   }
+  auto containers = isolation_flags.ToContainerOptions(*options);
+  if (!containers.ok()) {
+    prod::FailUsage("mesos-agent", containers.status().message());
+  }
   options->log_file = prod::InitLogging("mesos-agent", values.logging);
 
   prod::EventLoop loop;
   prod::SystemdNotifier systemd(&loop, prod::EnvironmentVariables());
   prod::Environment environment(
-      &loop, {.container_folder = options->runtime_dir + "/containers"});
+      &loop, {.container_folder = options->runtime_dir + "/containers",
+              .containers = *std::move(containers)});
+  auto isolation = isolation_flags.Resolve(environment.containers());
+  if (!isolation.ok()) {
+    prod::FailUsage("mesos-agent", isolation.status().message());
+  }
+  options->isolation = *isolation;
   agent::Agent agent(environment, *std::move(options));
   loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1}, [&](int signal) {
     if (signal == SIGUSR1) return agent.ShutDown();

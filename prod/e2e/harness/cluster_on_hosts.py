@@ -21,7 +21,7 @@ import threading
 
 from prod.e2e.harness import hosts
 from prod.e2e.harness.harness import RUNFILES, await_true
-from prod.local import processes
+from prod.local import cgroups, processes
 
 MASTER_PORT = 5050
 AGENT_PORT = 5051
@@ -394,6 +394,8 @@ class Cluster:
         processes.stop_all(executors, GRACE)
         for handle in executors:
             handle.close()
+        for agent in self.agents:
+            cgroups.remove(agent.folder / "run")
         processes.stop([m.process for m in self.masters + self.retired
                         + self.strangers], GRACE)
         processes.stop([z.process for z in self.zookeepers], 0)

@@ -1,0 +1,181 @@
+#include "prod/containers/cgroups/cgroup_root.h"
+
+#include <glog/logging.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "prod/containers/cgroups/cgroup.h"
+#include "prod/disk/disk.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr io::Duration kFirstRetry = std::chrono::milliseconds(10);
+constexpr io::Duration kLastRetry = std::chrono::seconds(10);
+
+bool Exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
+
+std::string ParentOf(const std::string& path) {
+  return path.substr(0, path.rfind('/'));
+}
+
+// Only the machine's root cgroup, which has no type, is exempt from the rule.
+bool MayDistributeControllers(const std::string& unified) {
+  return Exists(unified + "/cgroup.procs") &&
+         (!Exists(unified + "/cgroup.type") ||
+          ReadCgroupFile(unified, "cgroup.procs").empty());
+}
+
+}  // namespace
+
+CgroupRoot::CgroupRoot(EventLoop* loop, const CgroupOptions& options,
+                       const std::string& owner, std::string list_file)
+    : loop_(loop), list_file_(std::move(list_file)) {
+  const std::string list = ReadSmallFile(list_file_).value_or("");
+  for (absl::string_view line : absl::StrSplit(list, '\n')) {
+    // Whatever else the file says, only this agent's cgroups may be killed.
+    if (absl::EndsWith(line, "-" + owner)) roots_.emplace(line);
+  }
+  Detect(options, owner);
+}
+
+void CgroupRoot::Note(absl::string_view problem) {
+  if (problem_.empty()) problem_ = std::string(problem);
+}
+
+void CgroupRoot::Detect(const CgroupOptions& options,
+                        const std::string& owner) {
+  const bool absolute = absl::StartsWith(options.root, "/");
+  CgroupPaths base =
+      FindCgroups(ReadSmallFile("/proc/self/mountinfo").value_or(""),
+                  ReadSmallFile("/proc/self/cgroup").value_or(""),
+                  absolute ? options.root : "");
+  if (options.v1_only) base.unified.clear();
+  if (base.empty()) return Note("no cgroup file system is mounted");
+  if (!base.unified.empty()) DetectV2Controllers(options, &base);
+  paths_ =
+      base.Child(absl::StrCat(absolute ? "mesos" : options.root, "-", owner));
+  DropUnwritable();
+  if (!paths_.unified.empty()) paths_.cpuacct = paths_.freezer = "";
+  if (paths_.cpu.empty()) Note("the cpu controller is not available");
+  if (paths_.memory.empty()) Note("the memory controller is not available");
+  if (paths_.pids.empty()) Note("the pids controller is not available");
+}
+
+void CgroupRoot::DetectV2Controllers(const CgroupOptions& options,
+                                     CgroupPaths* base) {
+  // The controllers that no v1 hierarchy has.
+  const auto with_controllers_of = [base](const std::string& unified) {
+    CgroupPaths paths = *base;
+    paths.unified = unified;
+    const std::set<std::string> available = absl::StrSplit(
+        ReadCgroupFile(unified, "cgroup.controllers"), absl::ByAnyChar(" \n"));
+    if (available.count("cpu") > 0) paths.cpu = unified;
+    if (available.count("memory") > 0) paths.memory = unified;
+    if (available.count("pids") > 0) paths.pids = unified;
+    return paths;
+  };
+  if (!base->cpu.empty() && !base->memory.empty() && !base->pids.empty())
+    return;
+  std::string unified = base->unified;
+  if (!Exists(unified)) return;
+  if (options.need_limits && !absl::StartsWith(options.root, "/") &&
+      !MayDistributeControllers(unified)) {
+    unified = ParentOf(unified);
+  }
+  if (!MayDistributeControllers(unified)) {
+    return Note(absl::StrCat(
+        "cgroup ", base->unified,
+        " has processes, so its children cannot have controllers; set "
+        "--cgroups_root to a cgroup without processes"));
+  }
+  const CgroupPaths paths = with_controllers_of(unified);
+  const absl::Status enabled = EnableControllers(paths);
+  if (!enabled.ok()) return Note(enabled.message());
+  *base = paths;
+}
+
+void CgroupRoot::DropUnwritable() {
+  for (const std::string& directory : paths_.Directories()) {
+    const std::string parent = ParentOf(directory);
+    // On v2, a move also needs write access to the common ancestor's list.
+    if (access(parent.c_str(), W_OK) == 0 &&
+        access((parent + "/cgroup.procs").c_str(), W_OK) == 0) {
+      continue;
+    }
+    const int error = errno;
+    Note(ErrnoStatus(error, absl::StrCat("cannot create cgroups in ", parent))
+             .message());
+    for (std::string* field : paths_.Fields()) {
+      if (*field == directory) field->clear();
+    }
+  }
+}
+
+absl::Status CgroupRoot::Create() {
+  if (created_) return absl::OkStatus();
+  const std::vector<std::string> directories = paths_.Directories();
+  std::set<std::string> roots = roots_;
+  roots.insert(directories.begin(), directories.end());
+  if (roots != roots_ || !Exists(list_file_)) {
+    const absl::Status listed = PosixDisk().WriteFileDurably(
+        list_file_, absl::StrCat(absl::StrJoin(roots, "\n"), "\n"));
+    if (!listed.ok()) return listed;
+    roots_ = std::move(roots);
+  }
+  for (const std::string& directory : directories) {
+    if (mkdir(directory.c_str(), 0755) == 0 || errno == EEXIST) continue;
+    const int error = errno;
+    return ErrnoStatus(error, absl::StrCat("creating cgroup ", directory));
+  }
+  const absl::Status enabled = EnableControllers(paths_);
+  created_ = enabled.ok();
+  return enabled;
+}
+
+void CgroupRoot::RemoveIfEmpty() {
+  for (const std::string& root : roots_) {
+    // The kernel refuses while there are containers.
+    if (rmdir(root.c_str()) == 0) created_ = false;
+  }
+}
+
+void CgroupRoot::RemoveOrphans(const std::set<std::string>& keep) {
+  for (std::string& directory : paths_.Directories()) {
+    if (Exists(directory)) roots_.insert(std::move(directory));
+  }
+  std::vector<std::string> pending(roots_.begin(), roots_.end());
+  while (!pending.empty()) {
+    const std::string parent = std::move(pending.back());
+    pending.pop_back();
+    for (const std::string& name : ChildCgroups(parent)) {
+      if (!absl::StartsWith(name, kContainerCgroupPrefix)) continue;
+      std::string path = absl::StrCat(parent, "/", name);
+      const bool orphan = keep.count(path) == 0;
+      LOG_IF(INFO, orphan) << "removing orphaned cgroup " << path;
+      (orphan ? orphans_ : pending).push_back(std::move(path));
+    }
+  }
+  RetryOrphans(kFirstRetry);
+}
+
+void CgroupRoot::RetryOrphans(io::Duration pause) {
+  std::erase_if(orphans_, [pause](const std::string& orphan) {
+    KillCgroupTree(orphan);
+    const absl::Status removed = RemoveCgroupTree(orphan);
+    LOG_IF(WARNING, !removed.ok() && pause == kLastRetry) << removed;
+    return removed.ok();
+  });
+  if (orphans_.empty()) return RemoveIfEmpty();
+  retry_ = loop_->RunAfter(
+      pause, [this, pause] { RetryOrphans(std::min(2 * pause, kLastRetry)); });
+}
+
+}  // namespace quorate::prod

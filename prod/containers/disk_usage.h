@@ -1,0 +1,19 @@
+// The size of a directory tree, as du(1) measures it.
+
+#ifndef QUORATE_PROD_CONTAINERS_DISK_USAGE_H_
+#define QUORATE_PROD_CONTAINERS_DISK_USAGE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+
+namespace quorate::prod {
+
+// In bytes. Blocks, so call it on a lane. `path` is absolute. Stays on its file
+// system, follows no symlink, and counts a file with several links once.
+absl::StatusOr<uint64_t> DiskUsage(const std::string& path);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CONTAINERS_DISK_USAGE_H_

@@ -1,0 +1,92 @@
+#include "prod/containers/members.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "prod/containers/cgroups/cgroup.h"
+
+namespace quorate::prod {
+namespace {
+
+bool IsInGroupOf(const ContainerRecord& record, const ProcessStat& stat) {
+  if (stat.start_time < record.start_time) return false;
+  if (record.nested) return stat.group == record.pid;
+  return stat.session == record.pid &&
+         AutogroupOf(stat.pid) == record.autogroup;
+}
+
+}  // namespace
+
+std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
+                                       const std::vector<ProcessStat>& all) {
+  std::multimap<pid_t, const ProcessStat*> children;
+  std::vector<ProcessStat> tree;
+  std::set<pid_t> seen;
+  for (const ProcessStat& stat : all) {
+    if (stat.zombie() && stat.threads <= 1) continue;
+    children.emplace(stat.parent, &stat);
+    if (!IsInGroupOf(record, stat)) continue;
+    tree.push_back(stat);
+    seen.insert(stat.pid);
+  }
+  for (size_t i = 0; i < tree.size(); ++i) {
+    const auto [begin, end] = children.equal_range(tree[i].pid);
+    for (auto it = begin; it != end; ++it) {
+      if (seen.insert(it->second->pid).second) tree.push_back(*it->second);
+    }
+  }
+  std::sort(tree.begin(), tree.end(), [](const auto& a, const auto& b) {
+    return std::tie(a.start_time, a.pid) < std::tie(b.start_time, b.pid);
+  });
+  return tree;
+}
+
+std::vector<ProcessStat> StatsOf(const std::vector<pid_t>& pids) {
+  std::vector<ProcessStat> stats;
+  for (const pid_t pid : pids) {
+    const auto stat = ReadProcessStat(pid);
+    if (stat.ok()) stats.push_back(*stat);
+  }
+  return stats;
+}
+
+absl::Status SignalMembers(const ContainerRecord& record, int signal) {
+  std::vector<ProcessStat> members;
+  if (record.cgroup.empty() || record.runtime) {
+    const auto all = AllProcesses();
+    if (!all.ok()) return all.status();
+    members = ProcessTreeOf(record, *all);
+  } else {
+    members = StatsOf(Cgroup(record.cgroup).Processes(false));
+  }
+  absl::Status result = absl::NotFoundError("no process is left");
+  for (const ProcessStat& stat : members) {
+    if (record.supervised && stat.pid == record.pid) continue;
+    const auto process = OpenProcess(stat.pid, stat.start_time);
+    const absl::Status sent =
+        process.ok() ? SignalProcess(*process, signal) : process.status();
+    // One that was reached counts more than one that was not.
+    if (sent.ok() || absl::IsNotFound(result)) result = sent;
+  }
+  return result;
+}
+
+void AddUsage(const std::vector<ProcessStat>& processes,
+              io::ContainerUsage* usage) {
+  const auto ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
+  const auto page = static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
+  for (const ProcessStat& stat : processes) {
+    ++usage->processes;
+    usage->threads += stat.threads;
+    usage->cpu_user_seconds += static_cast<double>(stat.user_ticks) / ticks;
+    usage->cpu_system_seconds += static_cast<double>(stat.system_ticks) / ticks;
+    usage->memory_rss_bytes += stat.resident_pages * page;
+    usage->memory_bytes += stat.resident_pages * page;
+  }
+}
+
+}  // namespace quorate::prod

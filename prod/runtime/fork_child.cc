@@ -1,0 +1,307 @@
+// The child's side of Fork (process.h). Everything here is async-signal-safe.
+// Credentials are changed with raw system calls: glibc's wrappers would notify
+// other threads, of which this process has none.
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/securebits.h>
+#include <sched.h>
+#include <sys/fsuid.h>
+#include <sys/ioctl.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <charconv>
+#include <csignal>
+
+#include "prod/runtime/descriptors.h"
+#include "prod/runtime/fork_plan.h"
+#include "prod/runtime/supervision.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr int kFailedExit = 127;
+constexpr int kMaxCapabilities = 64;
+constexpr size_t kPidTextBytes = 16;
+
+[[noreturn]] void Fail(const ForkPlan& plan, LaunchFailure::Step step,
+                       size_t index = 0) {
+  const LaunchFailure failure{step, errno, static_cast<int>(index)};
+  (void)!write(plan.report, &failure, sizeof(failure));
+  _exit(kFailedExit);
+}
+
+void ResetSignalHandlers() {
+  struct sigaction action = {};
+  action.sa_handler = SIG_DFL;
+  for (int signal = 1; signal < NSIG; ++signal) {
+    sigaction(signal, &action, nullptr);
+  }
+}
+
+void BlockSignals(bool all) {
+  sigset_t mask;
+  all ? sigfillset(&mask) : sigemptyset(&mask);
+  sigprocmask(SIG_SETMASK, &mask, nullptr);
+}
+
+// Here rather than in the parent, whose event loop would stall: a move between
+// cgroups can wait for an RCU grace period.
+void JoinCgroups(const ForkPlan& plan) {
+  const std::vector<std::string>& files = plan.command.cgroup_files;
+  for (size_t i = 0; i < files.size(); ++i) {
+    const int fd = open(files[i].c_str(), O_WRONLY);
+    if (fd < 0 || write(fd, "0", 1) != 1) Fail(plan, LaunchFailure::kCgroup, i);
+    close(fd);
+  }
+}
+
+void Redirect(const ForkPlan& plan, int target, const char* path, int flags,
+              LaunchFailure::Step step) {
+  const int given = plan.isolation.stdio[target];
+  const int fd = given >= 0 ? given : open(path, flags | O_NOCTTY, 0644);
+  if (fd < 0) Fail(plan, step);
+  if (fd == target) return;
+  if (dup2(fd, target) < 0) Fail(plan, step);
+  if (given < 0) close(fd);
+}
+
+// The output files are in a directory that the user controls, so they are
+// opened with the user's rights.
+void OpenStandardStreams(const ForkPlan& plan) {
+  const Command& command = plan.command;
+  Redirect(
+      plan, STDIN_FILENO,
+      command.stdin_path.empty() ? "/dev/null" : command.stdin_path.c_str(),
+      O_RDONLY, LaunchFailure::kStdin);
+  if (plan.identity.has_value()) {
+    const std::vector<gid_t>& groups = plan.identity->groups;
+    if (syscall(SYS_setgroups, groups.size(), groups.data()) != 0) {
+      Fail(plan, LaunchFailure::kUser);
+    }
+    setfsgid(plan.identity->gid);
+    setfsuid(plan.identity->uid);
+  }
+  const int append =
+      O_WRONLY | O_CREAT | O_APPEND | (plan.isolation.runtime ? O_NOFOLLOW : 0);
+  Redirect(plan, STDOUT_FILENO, command.stdout_path.c_str(), append,
+           LaunchFailure::kStdout);
+  Redirect(plan, STDERR_FILENO, command.stderr_path.c_str(), append,
+           LaunchFailure::kStderr);
+  setfsuid(geteuid());
+  setfsgid(getegid());
+  if (plan.isolation.terminal && ioctl(STDIN_FILENO, TIOCSCTTY, 0) != 0) {
+    Fail(plan, LaunchFailure::kTerminal);
+  }
+}
+
+void MountFileSystems(const ForkPlan& plan) {
+  const io::Isolation& isolation = plan.isolation;
+  // The host's mounts still arrive here, but nothing propagates back, so the
+  // kernel removes these mounts with the container's last process.
+  if (mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0 ||
+      (isolation.pid == io::Isolation::Namespace::kPrivate &&
+       mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+             nullptr) != 0) ||
+      (isolation.ipc == io::Isolation::Namespace::kPrivate &&
+       mount("tmpfs", "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV,
+             plan.shm_options.c_str()) != 0)) {
+    Fail(plan, LaunchFailure::kNamespaces);
+  }
+  for (size_t i = 0; i < isolation.mounts.size(); ++i) {
+    const io::Mount& bind = isolation.mounts[i];
+    mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+    if (mount(bind.source.c_str(), bind.target.c_str(), nullptr,
+              MS_BIND | MS_REC, nullptr) != 0 ||
+        (bind.read_only &&
+         mount_setattr(AT_FDCWD, bind.target.c_str(), AT_RECURSIVE, &read_only,
+                       sizeof(read_only)) != 0)) {
+      Fail(plan, LaunchFailure::kMount, i);
+    }
+  }
+}
+
+void EnterNamespaces(const ForkPlan& plan) {
+  for (const UniqueFd& fd : plan.namespaces) {
+    if (setns(fd.get(), 0) != 0) Fail(plan, LaunchFailure::kNamespaces);
+  }
+  if (plan.new_namespaces == 0) return;
+  const std::string& hostname = plan.isolation.hostname;
+  if (unshare(plan.new_namespaces) != 0 ||
+      (!hostname.empty() &&
+       sethostname(hostname.data(), hostname.size()) != 0)) {
+    Fail(plan, LaunchFailure::kNamespaces);
+  }
+  if ((plan.new_namespaces & CLONE_NEWNS) != 0) MountFileSystems(plan);
+}
+
+void SetRlimits(const ForkPlan& plan) {
+  RestoreDescriptorLimit();
+  const std::vector<io::Rlimit>& limits = plan.isolation.rlimits;
+  for (size_t i = 0; i < limits.size(); ++i) {
+    const rlimit values = {limits[i].soft.value_or(RLIM_INFINITY),
+                           limits[i].hard.value_or(RLIM_INFINITY)};
+    if (syscall(SYS_prlimit64, 0, limits[i].resource, &values, nullptr) != 0) {
+      Fail(plan, LaunchFailure::kRlimit, i);
+    }
+  }
+}
+
+// Needs CAP_SETPCAP, so it precedes the change of user.
+void BoundCapabilities(const ForkPlan& plan, const io::Capabilities& sets) {
+  for (int i = 0; i < kMaxCapabilities && prctl(PR_CAPBSET_READ, i) >= 0; ++i) {
+    if ((sets.bounding >> i & 1) == 0 && prctl(PR_CAPBSET_DROP, i) != 0) {
+      Fail(plan, LaunchFailure::kCapabilities);
+    }
+  }
+  // Without SECBIT_NOROOT, exec would give root its whole bounding set.
+  const bool root = !plan.identity.has_value();
+  if (prctl(PR_SET_SECUREBITS, SECBIT_KEEP_CAPS | (root ? SECBIT_NOROOT : 0))) {
+    Fail(plan, LaunchFailure::kCapabilities);
+  }
+}
+
+// Only ambient capabilities survive the exec of an ordinary program.
+void RaiseCapabilities(const ForkPlan& plan, uint64_t mask) {
+  __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
+  const auto low = static_cast<uint32_t>(mask);
+  const auto high = static_cast<uint32_t>(mask >> 32);
+  __user_cap_data_struct sets[] = {{low, low, low}, {high, high, high}};
+  if (syscall(SYS_capset, &header, sets) != 0) {
+    Fail(plan, LaunchFailure::kCapabilities);
+  }
+  for (int i = 0; i < kMaxCapabilities; ++i) {
+    if ((mask >> i & 1) != 0 &&
+        prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, i, 0, 0) != 0) {
+      Fail(plan, LaunchFailure::kCapabilities);
+    }
+  }
+}
+
+void DropPrivileges(const ForkPlan& plan) {
+  const auto& capabilities = plan.isolation.capabilities;
+  if (capabilities.has_value()) BoundCapabilities(plan, *capabilities);
+  if (plan.identity.has_value()) {
+    const Identity& id = *plan.identity;
+    if (syscall(SYS_setresgid, id.gid, id.gid, id.gid) != 0 ||
+        syscall(SYS_setresuid, id.uid, id.uid, id.uid) != 0) {
+      Fail(plan, LaunchFailure::kUser);
+    }
+  }
+  if (capabilities.has_value())
+    RaiseCapabilities(plan, capabilities->effective);
+  if (plan.isolation.no_new_privileges &&
+      prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
+    Fail(plan, LaunchFailure::kCapabilities);
+  }
+}
+
+[[noreturn]] void Exec(const ForkPlan& plan) {
+  int error = ENOENT;
+  for (const std::string& program : plan.programs) {
+    execve(program.c_str(), plan.argv.data(), plan.envp.data());
+    // As a shell does: another folder may have it, but it is not unknown.
+    if (errno != ENOENT && errno != ENOTDIR) error = errno;
+    if (errno != ENOENT && errno != ENOTDIR && errno != EACCES) break;
+  }
+  errno = error;
+  Fail(plan, LaunchFailure::kProgram);
+}
+
+// If `parent` is set, the program is killed when that process ends.
+[[noreturn]] void BecomeProgram(const ForkPlan& plan,
+                                std::optional<pid_t> parent) {
+  OpenStandardStreams(plan);
+  EnterNamespaces(plan);
+  SetRlimits(plan);
+  if (!plan.isolation.runtime) DropPrivileges(plan);
+  if (parent.has_value()) {
+    // After the change of user, which would undo it.
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != *parent) _exit(kFailedExit);
+  }
+  if (chdir(plan.command.directory.c_str()) != 0) {
+    Fail(plan, LaunchFailure::kDirectory);
+  }
+  close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
+  BlockSignals(false);
+  Exec(plan);
+}
+
+// /proc still belongs to the launcher's pid namespace, unlike getpid().
+void ReportMainPid(const ForkPlan& plan) {
+  char text[kPidTextBytes];
+  const ssize_t size = readlink("/proc/self", text, sizeof(text));
+  if (size > 0) (void)!write(plan.main_pid, text, size);
+}
+
+[[noreturn]] void BecomeSupervisor(const ForkPlan& plan, pid_t child) {
+  const std::string& pid_file = plan.isolation.pid_file;
+  // ForkPlan's descriptors are all above the ones that are assigned here.
+  close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
+  const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+  bool ready = null >= 0 && chdir("/") == 0;
+  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) {
+    ready = ready && dup2(null, fd) >= 0;
+  }
+  if (plan.owner) ready &= dup2(plan.owner.get(), kSupervisorOwnerFd) >= 0;
+  if (!pid_file.empty()) ready &= dup2(plan.report, kSupervisorReportFd) >= 0;
+  char pid[kPidTextBytes] = {};
+  std::to_chars(pid, pid + sizeof(pid) - 1, child);
+  const char* const argv[] = {
+      kSupervisorName, pid, plan.command.exit_file.c_str(),
+      pid_file.empty() ? nullptr : pid_file.c_str(), nullptr};
+  char* const no_variables[] = {nullptr};
+  if (ready) {
+    execve(plan.command.supervisor.c_str(), const_cast<char**>(argv),
+           no_variables);
+  }
+  const int error = errno;
+  kill(child, SIGKILL);
+  errno = error;
+  Fail(plan, LaunchFailure::kSupervisor);
+}
+
+[[noreturn]] void SplitIntoSupervisorAndProgram(const ForkPlan& plan) {
+  if (plan.pid_namespace && setns(plan.pid_namespace.get(), 0) != 0) {
+    Fail(plan, LaunchFailure::kNamespaces);
+  }
+  // A parent outside the pid namespace appears as 0.
+  const pid_t supervisor = plan.pid_namespace ? 0 : getpid();
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  const pid_t child = RawFork(0);
+  if (child < 0) Fail(plan, LaunchFailure::kSupervisor);
+  if (child > 0) BecomeSupervisor(plan, child);
+  ReportMainPid(plan);
+  plan.isolation.terminal ? setsid() : setpgid(0, 0);
+  BecomeProgram(plan, supervisor);
+}
+
+}  // namespace
+
+pid_t RawFork(int flags) {
+  // The other arguments are all null, so their order, which differs between
+  // architectures, does not matter.
+  return static_cast<pid_t>(syscall(SYS_clone, flags | SIGCHLD, 0, 0, 0, 0));
+}
+
+void RunChild(const ForkPlan& plan) {
+  const Command& command = plan.command;
+  BlockSignals(true);
+  ResetSignalHandlers();
+  command.nested ? setpgid(0, 0) : setsid();
+  char byte = 'r';
+  if (write(plan.report, &byte, 1) != 1 || read(plan.go, &byte, 1) != 1) {
+    _exit(kFailedExit);
+  }
+  JoinCgroups(plan);
+  if (!command.supervisor.empty()) SplitIntoSupervisorAndProgram(plan);
+  BecomeProgram(plan,
+                command.nested ? std::optional(plan.parent) : std::nullopt);
+}
+
+}  // namespace quorate::prod

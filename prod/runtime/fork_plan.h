@@ -1,0 +1,55 @@
+// What Fork (process.h) hands to its child. Internal to fork.cc and
+// fork_child.cc.
+
+#ifndef QUORATE_PROD_RUNTIME_FORK_PLAN_H_
+#define QUORATE_PROD_RUNTIME_FORK_PLAN_H_
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/isolation.h"
+#include "prod/runtime/posix.h"
+#include "prod/runtime/process.h"
+
+namespace quorate::prod {
+
+struct Identity {
+  uid_t uid = 0;
+  gid_t gid = 0;
+  std::vector<gid_t> groups;
+};
+
+// All that the child needs, made before the fork: between fork and exec it
+// may neither allocate nor call what is not async-signal-safe.
+struct ForkPlan {
+  Command command;
+  io::Isolation isolation;
+  std::vector<std::string> programs;  // To be tried in turn.
+  std::vector<std::string> variables;
+  std::vector<char*> argv;
+  std::vector<char*> envp;
+  std::optional<Identity> identity;  // To be taken on.
+
+  UniqueFd pid_namespace;            // To join, before the second fork.
+  std::vector<UniqueFd> namespaces;  // To join, after it.
+  int new_namespaces = 0;            // For unshare(2).
+  std::string shm_options;
+
+  UniqueFd owner;  // For kSupervisorOwnerFd.
+  pid_t parent = 0;
+  int report = -1;
+  int go = -1;
+  int main_pid = -1;
+};
+
+// Like fork(2), without the C library's handlers; `flags` are CLONE_NEW*.
+pid_t RawFork(int flags);
+
+[[noreturn]] void RunChild(const ForkPlan& plan);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_RUNTIME_FORK_PLAN_H_

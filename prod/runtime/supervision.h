@@ -1,0 +1,32 @@
+// The interface of mesos-containerizer, the supervisor above a container's main
+// process:
+//
+//   mesos-containerizer CHILD_PID EXIT_FILE [PID_FILE]
+//
+// It starts with all signals blocked, as a child subreaper, and as the parent
+// of CHILD_PID. With PID_FILE, that child is a container runtime which starts
+// the main process and exits; otherwise it is the main process itself.
+//
+// When the main process ends, the supervisor kills its remaining descendants,
+// writes the wait status to EXIT_FILE in decimal, and ends in the same way.
+// After SIGTERM it waits for those descendants instead of killing them.
+
+#ifndef QUORATE_PROD_RUNTIME_SUPERVISION_H_
+#define QUORATE_PROD_RUNTIME_SUPERVISION_H_
+
+namespace quorate::prod {
+
+inline constexpr char kSupervisorName[] = "mesos-containerizer";
+
+// If open, a pidfd. The supervisor kills the container when that process ends.
+inline constexpr int kSupervisorOwnerFd = 3;
+
+// Open only with PID_FILE, and closed once the runtime has exited. If the
+// runtime failed, the supervisor first writes two ints: kRuntimeFailed and the
+// runtime's wait status.
+inline constexpr int kSupervisorReportFd = 4;
+inline constexpr int kRuntimeFailed = 100;
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_RUNTIME_SUPERVISION_H_
