@@ -30,7 +30,7 @@ CONFIG = pathlib.Path(".clang-tidy")
 
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 # Only gcc knows these, or they only concern the output.
-_DROPPED = {"-fno-canonical-system-headers", "-fpch-deps", "-MD",
+_DROPPED = {"-fno-canonical-system-headers", "-fpch-deps", "-MD", "-Werror",
             "-Wno-restrict"}
 # Without its precompiled header a file has to include what it uses.
 _DROPPED_WITH_VALUE = {"-MF", "-o", "-include", "-c"}

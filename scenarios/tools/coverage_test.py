@@ -44,7 +44,7 @@ BOTH_WAYS = {FILE_OK: [1, 5], STATUS_OK: [3, 1], SMALL: [2, 3]}
 
 def findings(regions=(), branches=()):
     return coverage.findings_of(
-        "core/log/disk.cc", coverage.Source(TEXT),
+        "core/log/storage/disk.cc", coverage.Source(TEXT),
         EXECUTED | dict(regions), BOTH_WAYS | dict(branches))
 
 
@@ -55,7 +55,7 @@ class FindingsTest(unittest.TestCase):
     def test_code_that_never_runs(self):
         self.assertEqual(
             list(map(str, findings({RETURN_FILE: 0}, {FILE_OK: [0, 5]}))),
-            ["core/log/disk.cc:5: never runs: if (!file_.ok()) return file_;"])
+            ["core/log/storage/disk.cc:5: never runs: if (!file_.ok()) return file_;"])
 
     def test_a_block_is_one_finding(self):
         found = findings({SHRINK_BLOCK: 0, IN_SHRINK: 0})
@@ -65,7 +65,7 @@ class FindingsTest(unittest.TestCase):
     def test_an_error_that_never_comes(self):
         self.assertEqual(
             list(map(str, findings({}, {STATUS_OK: [3, 0]}))),
-            ["core/log/disk.cc:7: never false: "
+            ["core/log/storage/disk.cc:7: never false: "
              "if (status.ok()) status = Rename();"])
 
     def test_other_questions_may_have_one_answer(self):
@@ -83,10 +83,10 @@ class FindingsTest(unittest.TestCase):
         regions = [[*RETURN_FILE, count, 0, 0, coverage.CODE]
                    for count in (0, 2)]
         counts = coverage.counts_of({"data": [{"functions": [
-            {"filenames": ["/proc/self/cwd/core/log/disk.cc"], "regions": [region],
+            {"filenames": ["/proc/self/cwd/core/log/storage/disk.cc"], "regions": [region],
              "branches": [[*FILE_OK, 1, 0, 0, 0, 4]]}
             for region in regions]}]})
-        executed, branches = counts["core/log/disk.cc"]
+        executed, branches = counts["core/log/storage/disk.cc"]
         self.assertEqual(executed[RETURN_FILE], 2)
         self.assertEqual(branches[FILE_OK], [2, 0])
 
@@ -95,7 +95,7 @@ class ExcusesTest(unittest.TestCase):
     EXCUSED = """\
 # A comment.
 
-core/log/disk.cc Disk::Write: what was opened stays open.
+core/log/storage/disk.cc Disk::Write: what was opened stays open.
     if (!file_.ok()) return file_;
     return gone;
 """
@@ -105,7 +105,7 @@ core/log/disk.cc Disk::Write: what was opened stays open.
         found = findings({RETURN_FILE: 0})
         self.assertEqual(
             coverage.sort_out(found, excuses),
-            ([], [("core/log/disk.cc", "Disk::Write", "return gone;")]))
+            ([], [("core/log/storage/disk.cc", "Disk::Write", "return gone;")]))
         new, _ = coverage.sort_out(found * 2, excuses)
         self.assertEqual(new, found)
 
@@ -117,21 +117,21 @@ core/log/disk.cc Disk::Write: what was opened stays open.
         self.assertEqual(len(unneeded), 2)
 
     def test_a_reason_is_needed(self):
-        for text in ("core/log/disk.cc Disk::Write:\n    return gone;",
-                     "core/log/disk.cc Disk::Write\n    return gone;",
+        for text in ("core/log/storage/disk.cc Disk::Write:\n    return gone;",
+                     "core/log/storage/disk.cc Disk::Write\n    return gone;",
                      "    return gone;"):
             with self.assertRaises(ValueError):
                 coverage.parse_excuses(text)
 
 
 class JudgeTest(unittest.TestCase):
-    EXCUSE = ("core/log/disk.cc Disk::Write: it is never opened.\n"
+    EXCUSE = ("core/log/storage/disk.cc Disk::Write: it is never opened.\n"
               "    if (!file_.ok()) return file_;\n")
 
     def judge(self, count, excuses):
         """Whether it passes when `return file_` has run so often."""
         exported = {"data": [{"functions": [
-            {"filenames": ["/proc/self/cwd/core/log/disk.cc"],
+            {"filenames": ["/proc/self/cwd/core/log/storage/disk.cc"],
              "regions": [[*RETURN_FILE, count, 0, 0, coverage.CODE]],
              "branches": []}]}]}
         with (tempfile.TemporaryDirectory() as folder,
@@ -139,7 +139,7 @@ class JudgeTest(unittest.TestCase):
               mock.patch.object(coverage, "EXCUSED", pathlib.Path("excused")),
               contextlib.redirect_stdout(io.StringIO())):
             pathlib.Path("core/log").mkdir(parents=True)
-            pathlib.Path("core/log/disk.cc").write_text(TEXT, encoding="utf-8")
+            pathlib.Path("core/log/storage/disk.cc").write_text(TEXT, encoding="utf-8")
             coverage.EXCUSED.write_text(excuses, encoding="utf-8")
             return coverage.judge(exported, None)
 
