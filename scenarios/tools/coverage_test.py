@@ -138,7 +138,7 @@ class JudgeTest(unittest.TestCase):
               contextlib.chdir(folder),
               mock.patch.object(coverage, "EXCUSED", pathlib.Path("excused")),
               contextlib.redirect_stdout(io.StringIO())):
-            pathlib.Path("core/log").mkdir(parents=True)
+            pathlib.Path("core/log/storage").mkdir(parents=True)
             pathlib.Path("core/log/storage/disk.cc").write_text(TEXT, encoding="utf-8")
             coverage.EXCUSED.write_text(excuses, encoding="utf-8")
             return coverage.judge(exported, None)
