@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "core/resources/attributes.h"
+#include "core/agent/recovery/reconfiguration.h"
 #include "core/resources/resources.h"
 
 namespace quorate::agent {
@@ -18,9 +18,40 @@ using mesos::v1::AgentInfo;
 // Sandboxes are deleted meanwhile.
 constexpr io::Duration kSpacePatience = std::chrono::seconds(1);
 
-std::string ResourcesText(const AgentInfo& info) {
-  const auto resources = Resources::FromProto(info.resources());
-  return resources.ok() ? resources->ToText() : "?";
+// The first release detected nothing for --resources in JSON. An agent whose
+// flag has not changed since then may gain the detected resources.
+bool PredatesDetection(const AgentInfo& before, const AgentOptions& options) {
+  const auto flag = options.flags.find("resources");
+  if (flag == options.flags.end() || !absl::StartsWith(flag->second, "[")) {
+    return false;
+  }
+  const auto given = Resources::ParseText(flag->second, options.default_role);
+  const auto had = Resources::FromProto(before.resources());
+  return given.ok() && had.ok() && *given == *had;
+}
+
+absl::Status CheckRestart(AgentInfo before, const AgentInfo& now,
+                          const AgentOptions& options) {
+  if (PredatesDetection(before, options)) {
+    *before.mutable_resources() = now.resources();
+  }
+  const absl::Status additive =
+      CheckReconfiguration(before, now, Reconfiguration::kAdditive);
+  if (options.additive_reconfiguration) return additive;
+  const absl::Status equal = CheckCompatible(before, now);
+  if (equal.ok() || !additive.ok()) return equal;
+  return absl::FailedPreconditionError(
+      absl::StrCat(equal.message(),
+                   ". --reconfiguration_policy=additive allows this change"));
+}
+
+// The record to store if the agent's description has changed, so that the next
+// restart is compared with the one that tasks were launched under.
+std::optional<AgentRecord> UpdatedRecord(AgentRecord record, AgentInfo now) {
+  *now.mutable_id() = record.info().id();
+  if (CheckCompatible(record.info(), now).ok()) return std::nullopt;
+  *record.mutable_info() = std::move(now);
+  return record;
 }
 
 // Where the machine was when its agent last began.
@@ -50,21 +81,7 @@ absl::Status ForgetIfCopied(io::Disk& disk, const AgentOptions& options,
 }  // namespace
 
 absl::Status CheckCompatible(const AgentInfo& before, const AgentInfo& now) {
-  std::vector<std::string> differences;
-  const auto compare = [&](absl::string_view flag, const std::string& was,
-                           const std::string& is) {
-    if (was == is) return;
-    differences.push_back(
-        absl::StrCat("--", flag, " was '", was, "', now it is '", is, "'"));
-  };
-  compare("hostname", before.hostname(), now.hostname());
-  compare("port", absl::StrCat(before.port()), absl::StrCat(now.port()));
-  compare("resources", ResourcesText(before), ResourcesText(now));
-  compare("attributes", AttributesToText(before.attributes()),
-          AttributesToText(now.attributes()));
-  if (differences.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "Incompatible agent info detected: ", absl::StrJoin(differences, "; ")));
+  return CheckReconfiguration(before, now, Reconfiguration::kEqual);
 }
 
 Recovery::Recovery(io::Environment& environment, const AgentOptions& options,
@@ -116,7 +133,7 @@ void Recovery::OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read) {
     rebooted_ =
         !options_.boot_id.empty() && recovered_->boot_id != options_.boot_id;
     const absl::Status compatible =
-        CheckCompatible(recovered_->record.info(), info_);
+        CheckRestart(recovered_->record.info(), info_, options_);
     if (!compatible.ok() && rebooted_) {
       // Nothing runs any more: a new agent loses nothing.
       LOG(WARNING) << compatible.message() << "; registering as a new agent";
@@ -177,10 +194,13 @@ void Recovery::Secure() {
   if (recovered_.has_value() && recovered_->reign.has_value()) {
     reign.emplace(recovered_->record.info().id().value(), *recovered_->reign);
   }
+  std::optional<AgentRecord> record;
+  if (recovered_.has_value()) record = UpdatedRecord(recovered_->record, info_);
   store_.Try(
-      [&options = options_, &disk = environment_.disk(),
-       reign](Checkpoints& checkpoints) {
+      [&options = options_, &disk = environment_.disk(), reign,
+       record](Checkpoints& checkpoints) {
         absl::Status status = checkpoints.WriteBootId(options.boot_id);
+        if (status.ok() && record) status = checkpoints.WriteAgent(*record);
         if (status.ok()) {
           status = disk.WriteFileDurably(AddressFile(checkpoints.paths()),
                                          options.advertise.ip);

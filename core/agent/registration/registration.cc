@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/planted.h"
 
 namespace quorate::agent {
@@ -57,6 +59,25 @@ const wire::Reign* ReignOf(const wire::AgentMessage& message) {
   }
 }
 
+std::string Describe(const election::MasterLocation& location) {
+  if (location.zookeeper) {
+    return absl::StrCat("under the path '", location.zookeeper->path,
+                        "' of the ZooKeeper servers '",
+                        absl::StrJoin(location.zookeeper->servers, ","),
+                        "'; the masters' --zk must name the same");
+  }
+  std::vector<std::string> masters;
+  for (const election::NamedMaster& master : location.names) {
+    masters.push_back(absl::StrCat(master.host, ":", master.port));
+  }
+  if (masters.empty()) {
+    for (const io::Endpoint& master : location.masters) {
+      masters.push_back(master.ToString());
+    }
+  }
+  return absl::StrCat("among '", absl::StrJoin(masters, ","), "'");
+}
+
 bool IsSameMaster(const MasterInfo& a, const MasterInfo& b) {
   return a.id() == b.id() && a.address().ip() == b.address().ip() &&
          a.address().port() == b.address().port();
@@ -101,7 +122,8 @@ void Registration::OnLeader(const std::optional<MasterInfo>& leader) {
     LOG(INFO) << "master at " << leader->address().ip() << ":"
               << leader->address().port() << " leads";
   } else {
-    LOG(INFO) << "no master leads, or nobody tells who does";
+    LOG(WARNING) << "waiting for a leading master "
+                 << Describe(options_.master);
   }
   leader_ = leader;
   // Without news the link to the last leader is as good as any.
