@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -22,6 +23,7 @@
 #include "core/master/http/proxy.h"
 #include "core/master/http/scheduler_api.h"
 #include "core/master/leadership/leadership.h"
+#include "core/master/leadership/problem_log.h"
 #include "core/master/offers/offers.h"
 #include "core/master/roles/role_settings.h"
 #include "core/master/state/context.h"
@@ -166,6 +168,7 @@ class Master::Core final : public Leadership::Listener {
     LOG(INFO) << "master " << id() << " at " << options_.advertise.ToString();
     leadership_.Start();
     leadership_.Contend(office_->context.info);
+    problem_log_.emplace(environment_.clock(), [this] { return Problems(); });
     return absl::OkStatus();
   }
 
@@ -205,6 +208,18 @@ class Master::Core final : public Leadership::Listener {
     office_->context.start_time = start_time_;
   }
 
+  // Empty in normal operation, where a report is not worth its cost.
+  ProblemLog::Problems Problems() {
+    const Standing& standing = leadership_.standing();
+    const bool follows =
+        standing.leader &&
+        leadership_.log().progress().state == log::LogStatus::State::kFollowing;
+    if (leads() || follows) return {};
+    return MakeQuorumReport(leadership_.log().status(), standing,
+                            office_->context.info)
+        .problems;
+  }
+
   absl::StatusOr<wire::Handshake> Introduce(const wire::Handshake& peer) {
     if (peer.purpose == wire::Purpose::kLog) {
       return leadership_.log().MyHandshake();
@@ -216,7 +231,7 @@ class Master::Core final : public Leadership::Listener {
     wire::Handshake mine;
     mine.purpose = peer.purpose;
     mine.versions = options_.protocol;
-    mine.cluster_id = leadership_.log().status().cluster_id;
+    mine.cluster_id = leadership_.ClusterId();
     mine.node_id = id();
     mine.address = options_.advertise;
     return mine;
@@ -237,9 +252,8 @@ class Master::Core final : public Leadership::Listener {
   void OnLeading(uint64_t epoch) override {
     Context& context = office_->context;
     context.elected_time = context.clock().WallNow();
-    const log::LogStatus log = leadership_.log().status();
-    context.reign.set_cluster_id(log.cluster_id);
-    context.reign.set_generation(log.generation);
+    context.reign.set_cluster_id(leadership_.ClusterId());
+    context.reign.set_generation(leadership_.Generation());
     context.reign.set_epoch(epoch + (Planted(Bug::kEpochAhead) ? 1 : 0));
     office_->frameworks.Start();
     office_->agents.Start();
@@ -264,7 +278,7 @@ class Master::Core final : public Leadership::Listener {
       if (leader.ok()) proxy_.OnLeader(*leader);
       if (standing.leader->id() == standing.log_leader_id &&
           standing.log_leader_epoch > 0) {
-        news.set_generation(leadership_.log().status().generation);
+        news.set_generation(leadership_.Generation());
         news.set_epoch(standing.log_leader_epoch);
       }
     }
@@ -283,6 +297,7 @@ class Master::Core final : public Leadership::Listener {
   http::Server server_;
   std::unique_ptr<wire::Port> port_;
   io::Timer new_office_;
+  std::optional<ProblemLog> problem_log_;
 };
 
 std::vector<QueueSize> Master::Core::queues() const {

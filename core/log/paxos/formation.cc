@@ -201,14 +201,21 @@ Explanation Formation::ObstacleSeen() const {
   const int wanted = 2 * options_.quorum - 1;
   if (seen.members_size() == wanted) return {};
   const bool more = seen.members_size() > wanted;
+  // Operators often take --quorum for the number of masters.
+  const int count = seen.members_size();
+  const std::string if_all_run =
+      count >= 3 && count % 2 == 1
+          ? absl::StrCat("; if these ", count,
+                         " are all masters, use --quorum=", count / 2 + 1)
+          : "";
   return {
       absl::StrCat(seen.members_size(), " of ", wanted, " members seen",
                    more ? "; --quorum does not fit the number of masters" : ""),
-      more
-          ? absl::StrCat("stop all but ", wanted,
-                         " masters, or start all with the --quorum that "
-                         "fits their number")
-          : absl::StrCat(kSameQuorum, ", ", options_.quorum, ", for ", wanted)};
+      more ? absl::StrCat("stop all but ", wanted,
+                          " masters, or start all with the --quorum that "
+                          "fits their number")
+           : absl::StrCat(kSameQuorum, ", ", options_.quorum, ", for ", wanted,
+                          if_all_run)};
 }
 
 Explanation Formation::ExplainPinned() const {

@@ -73,9 +73,12 @@ Handler Viewing(std::function<std::string(const Request&)> view) {
 void PutWeights(OperatorApi& operators, const Request& request,
                 Responder responder) {
   mesos::v1::master::Call::UpdateWeights update;
-  const absl::Status parsed = api::ParseBody(
-      api::MediaType::kJson,
-      absl::StrCat(R"({"weight_infos":)", request.body, "}"), &update);
+  // The JSON reader skips a byte-order mark only at the start of a document.
+  const absl::string_view list =
+      absl::StripPrefix(request.body, "\xEF\xBB\xBF");
+  const absl::Status parsed =
+      api::ParseBody(api::MediaType::kJson,
+                     absl::StrCat(R"({"weight_infos":)", list, "}"), &update);
   if (!parsed.ok()) {
     return responder.Send(Response::Text(400, parsed.message()));
   }

@@ -21,6 +21,10 @@ constexpr io::Duration kAnnounceDelay = std::chrono::seconds(1);
 // What a replica of the log is called in ZooKeeper, before its address.
 constexpr absl::string_view kReplicaPrefix = "log-replica(1)@";
 
+// An in-memory registry gets a new log at each start, but its agents must not
+// take that for another cluster. All such registries therefore share one id.
+constexpr absl::string_view kInMemoryClusterId = "in_memory_master";
+
 log::LogOptions LogOptionsOf(const MasterOptions& options) {
   log::LogOptions log;
   log.protocol = options.protocol;
@@ -28,7 +32,8 @@ log::LogOptions LogOptionsOf(const MasterOptions& options) {
   log.quorum = options.quorum;
   log.auto_initialize = options.log_auto_initialize;
   log.address = options.advertise;
-  if (options.zk) {
+  log.disk = options.in_memory_disk;
+  if (options.zk && options.in_memory_disk == nullptr) {
     log.record = absl::StrCat("ZooKeeper's znode ",
                               election::ClusterRecordPath(*options.zk));
   }
@@ -65,10 +70,44 @@ Leadership::~Leadership() = default;
 
 void Leadership::Start() {
   registrar_.log().Start();
+  if (!options_.master_names.empty()) {
+    names_ = std::make_unique<election::MasterNames>(
+        environment_, options_.master_names, [this] { SetPeers(); });
+    WatchNamedPeers();
+  }
   SetPeers();
-  if (!options_.zk) return;
+  // An in-memory log has no peers; the record is checked after the election.
+  record_checked_ = in_memory();
+  if (!options_.zk || in_memory()) return;
   JoinReplicas();
   ReadRecord();
+}
+
+std::string Leadership::ClusterId() {
+  return in_memory() ? std::string(kInMemoryClusterId)
+                     : registrar_.log().status().cluster_id;
+}
+
+uint32_t Leadership::Generation() {
+  return in_memory() ? in_memory_generation_
+                     : registrar_.log().status().generation;
+}
+
+// Looks the names up again while there is a master without a link.
+void Leadership::WatchNamedPeers() {
+  names_timer_ =
+      environment_.clock().RunAfter(election::kLookupInterval, [this] {
+        const auto peers = registrar_.log().status().peers;
+        for (const io::Endpoint& master : names_->Endpoints()) {
+          const bool linked =
+              std::any_of(peers.begin(), peers.end(), [&](const auto& peer) {
+                return peer.address == master.ToString() &&
+                       peer.protocol_version != 0;
+              });
+          if (!linked && master != options_.advertise) names_->Refresh();
+        }
+        WatchNamedPeers();
+      });
 }
 
 void Leadership::ReadRecord() {
@@ -101,8 +140,7 @@ void Leadership::OnRecordChecked(const absl::Status& checked) {
 
 void Leadership::ClaimRecord(std::function<void()> then) {
   record_ = std::make_unique<election::ClusterRecord>(
-      environment_, ZooKeeperGroup(),
-      absl::BytesToHexString(registrar_.log().status().cluster_id),
+      environment_, ZooKeeperGroup(), absl::BytesToHexString(ClusterId()),
       [this, then = std::move(then)](const auto& content) {
         // It holds this.
         const auto claimed = std::move(record_);
@@ -116,7 +154,7 @@ void Leadership::ClaimRecord(std::function<void()> then) {
 void Leadership::OnClaimed(const std::optional<std::string>& content,
                            const std::function<void()>& then) {
   claim_timer_.Cancel();
-  const std::string mine = registrar_.log().status().cluster_id;
+  const std::string mine = ClusterId();
   const absl::StatusOr<std::string> id =
       election::ParseClusterRecord(*options_.zk, content);
   if (!id.ok()) return OnForeignRecord(id.status());
@@ -254,7 +292,8 @@ void Leadership::OnMembers(const std::optional<election::Members>& members) {
 }
 
 void Leadership::SetPeers() {
-  std::vector<io::Endpoint> peers = options_.masters;
+  std::vector<io::Endpoint> peers =
+      names_ != nullptr ? names_->Endpoints() : options_.masters;
   peers.insert(peers.end(), found_replicas_.begin(), found_replicas_.end());
   std::sort(peers.begin(), peers.end());
   peers.erase(std::unique(peers.begin(), peers.end()), peers.end());
@@ -294,6 +333,12 @@ void Leadership::OnElected() {
 }
 
 void Leadership::Recover() {
+  if (in_memory()) {
+    // Epochs begin anew with the log, so the time orders the terms.
+    in_memory_generation_ = static_cast<uint32_t>(
+        environment_.clock().WallNow().time_since_epoch() /
+        std::chrono::seconds(1));
+  }
   registrar_.Recover(
       me_, [this](absl::StatusOr<uint64_t> epoch) { OnRecovered(epoch); });
 }

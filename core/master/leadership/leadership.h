@@ -28,6 +28,7 @@
 #include "core/election/cluster_record.h"
 #include "core/election/election.h"
 #include "core/election/group.h"
+#include "core/election/master_names.h"
 #include "core/master/leadership/standing.h"
 #include "core/master/state/context.h"
 #include "core/registry/registrar.h"
@@ -63,6 +64,12 @@ class Leadership final : public RegistryWriter,
 
   const Standing& standing() const { return standing_; }
   log::LogNode& log() { return registrar_.log(); }
+
+  // What agents and frameworks know the cluster by: that of the log, unless the
+  // registry is in memory. Empty before the log is formed.
+  std::string ClusterId();
+  // The generation in this master's terms.
+  uint32_t Generation();
 
   const registry::Registrar& registrar() const { return registrar_; }
 
@@ -104,6 +111,7 @@ class Leadership final : public RegistryWriter,
   void UpdateCandidacy();
   void StopRecovering();
   void BeginToLead(uint64_t epoch);
+  bool in_memory() const { return options_.in_memory_disk != nullptr; }
   bool elects_itself() const { return !options_.masters.empty(); }
   void Recover();
   void OnRecovered(const absl::StatusOr<uint64_t>& epoch);
@@ -113,6 +121,7 @@ class Leadership final : public RegistryWriter,
   void SetProblem(std::string* problem, const std::string& words);
   void JoinReplicas();
   void SetPeers();
+  void WatchNamedPeers();
   std::string ReplicaName() const;
   election::GroupOptions ZooKeeperGroup() const;
 
@@ -122,6 +131,10 @@ class Leadership final : public RegistryWriter,
   mesos::v1::MasterInfo me_;
   Standing standing_;
   registry::Registrar registrar_;
+  // Null unless --masters has host names.
+  std::unique_ptr<election::MasterNames> names_;
+  io::Timer names_timer_;
+  uint32_t in_memory_generation_ = 0;
   // As ZooKeeper has them.
   std::vector<io::Endpoint> found_replicas_;
   std::unique_ptr<election::Group> replicas_;

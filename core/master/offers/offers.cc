@@ -10,6 +10,7 @@
 #include "core/api/local_message.h"
 #include "core/base/logging.h"
 #include "core/base/planted.h"
+#include "core/master/offers/whitelist.h"
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
 
@@ -32,6 +33,12 @@ Offers::Offers(Context& context)
           std::make_unique<allocator::Allocator>(allocator::Allocator::Options{
               .interval = context.options.allocation_interval})) {
   context_.cluster.OnAvailable([this] { Poke(); });
+  if (context.options.whitelist.empty()) return;
+  whitelist_ = std::make_unique<Whitelist>(
+      context.environment, context.options.whitelist, [this] {
+        seen_changes_ = 0;  // Any agent's supply may have changed.
+        Poke();
+      });
 }
 
 Offers::~Offers() = default;
@@ -92,7 +99,9 @@ void Offers::UpdateSupplies() {
   const Cluster& cluster = context_.cluster;
   for (const Agent* agent : cluster.ChangedSince(seen_changes_)) {
     // What is on a disconnected agent counts for those who have it.
-    const bool gives = agent->connected();
+    const bool gives =
+        agent->connected() &&
+        (whitelist_ == nullptr || whitelist_->Allows(agent->info.hostname()));
     allocator_->SetSupply(
         {.agent_id = agent->id,
          .available = gives ? Cluster::Available(*agent) : Resources(),

@@ -21,6 +21,8 @@ struct Grant;
 
 namespace quorate::master {
 
+class Whitelist;
+
 class Offers {
  public:
   explicit Offers(Context& context);
@@ -78,6 +80,7 @@ class Offers {
 
   Context& context_;
   const std::unique_ptr<allocator::Allocator> allocator_;
+  std::unique_ptr<Whitelist> whitelist_;  // Null without --whitelist.
   uint64_t next_offer_ = 0;
   // What the allocation knows of the cluster: as of so many changes.
   uint64_t seen_changes_ = 0;

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/flags/text.h"
 #include "core/master/state/limits.h"
 #include "core/resources/resources.h"
 #include "core/resources/roles.h"
@@ -144,8 +145,11 @@ absl::Status TooMany(absl::string_view what, size_t count, size_t most) {
 absl::StatusOr<std::map<std::string, double>> ParseWeights(
     absl::string_view text) {
   std::map<std::string, double> weights;
-  for (absl::string_view part : absl::StrSplit(text, ',')) {
-    const std::vector<std::string> pair = absl::StrSplit(part, '=');
+  std::vector<std::string> parts = flags::SplitList(text);
+  if (parts.empty()) parts.emplace_back();
+  for (const std::string& part : parts) {
+    std::vector<std::string> pair = absl::StrSplit(part, '=');
+    pair[0] = std::string(flags::Trim(pair[0]));
     double weight = 0;
     if (pair.size() != 2 || !absl::SimpleAtod(pair[1], &weight)) {
       return Invalid(absl::StrCat("'", part,
