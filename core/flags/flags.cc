@@ -56,6 +56,8 @@ absl::StatusOr<std::string> ValueOf(const Flag& flag, const std::string& given,
   if (!text.ok()) return text;
   if (flag.is_boolean && text->empty()) return std::string("true");
   if (flag.form == Flag::Form::kText) return text;
+  // In Mesos, "*" in place of a file with a list means "all".
+  if (flag.form == Flag::Form::kFileName && *text == "*") return text;
   return AbsolutePath(*text, sources.working_directory);
 }
 

@@ -8,15 +8,17 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <map>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "core/api/mesos.pb.h"
 #include "core/election/master_url.h"
+#include "core/json/value.h"
 #include "core/resources/attributes.h"
-#include "core/resources/resources.h"
+#include "core/resources/resource_flag.h"
+#include "core/resources/roles.h"
+#include "prod/options/mesos_flags.h"
 
 namespace quorate::options {
 namespace {
@@ -37,12 +39,52 @@ absl::Status CheckRecover(const std::string& recover) {
 }
 
 absl::Status CheckResources(const std::string& text) {
-  return Resources::ParseText(text).status();
+  return NormalizeResourceFlag(text).status();
 }
 
 absl::Status CheckAttributes(const std::string& text) {
   Attributes attributes;
-  return ParseAttributes(text, &attributes);
+  const absl::Status parsed = ParseAttributes(text, &attributes);
+  if (!parsed.ok()) return parsed;
+  for (const mesos::v1::Attribute& attribute : attributes) {
+    if (absl::StrContains("\"'#{", attribute.name().front())) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the name ", attribute.name(),
+          " begins like a quotation, a comment or JSON; write attributes like "
+          "rack:abc;level:10"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckPolicy(const std::string& policy) {
+  if (policy == "equal" || policy == "additive") return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", policy, "' is neither equal nor additive"));
+}
+
+absl::StatusOr<std::map<std::string, std::string>> ParseVariables(
+    const std::string& text) {
+  const absl::StatusOr<json::Value> object = json::Parse(text);
+  if (!object.ok() || !object->is_object()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        R"(expected a JSON object such as {"JAVA_HOME":"/opt/java"})",
+        object.ok() ? "" : ": ", object.status().message()));
+  }
+  std::map<std::string, std::string> variables;
+  for (const auto& [name, value] : object->members()) {
+    if (name.empty() || absl::StrContains(name, '=') ||
+        absl::StrContains(name, '\0')) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", name, "' is not the name of a variable"));
+    }
+    if (!value.is_string() || absl::StrContains(value.AsString(), '\0')) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the value of '", name, "' must be a string without NUL"));
+    }
+    variables[name] = std::string(value.AsString());
+  }
+  return variables;
 }
 
 absl::Status CheckReregistration(const flags::Duration& timeout) {
@@ -95,6 +137,20 @@ void AddExecutorFlags(AgentFlags* values, flags::FlagSet* flags) {
              "otherwise what is damaged is given up.");
   flags->Add(&values->switch_user, "switch_user",
              "Whether tasks run as the user that their framework names.");
+  flags
+      ->Add(&values->executor_environment_variables,
+            "executor_environment_variables",
+            "Variables that every executor and task gets, as a JSON object of "
+            "strings. A task's own variables override them.")
+      .ValueName("JSON")
+      .Check([](const std::string& text) {
+        return ParseVariables(text).status();
+      });
+  flags
+      ->Add(&values->reconfiguration_policy, "reconfiguration_policy",
+            "How a restarted agent may differ and still keep its tasks: equal, "
+            "or additive, which allows more resources and more attributes.")
+      .Check(CheckPolicy);
 }
 
 void AddSandboxFlags(AgentFlags* values, flags::FlagSet* flags) {
@@ -140,42 +196,50 @@ void AgentFlags::AddTo(flags::FlagSet* flags) {
             "host:port of the only one; or zk://host1:port1,host2:port2/path.")
       .ValueName("URL")
       .Required()
+      .FileAlias("zk")
+      .Redact(election::WithoutPassword)
       .Check(CheckMaster);
   flags->Add(&zk_session_timeout, "zk_session_timeout",
              "After how long without ZooKeeper the leader counts as unknown.");
   flags
       ->Add(&work_dir, "work_dir",
             "Directory of sandboxes and checkpoints. It must survive restarts.")
-      .ValueName("PATH")
+      .Path()
       .Required()
       .Check(CheckAbsolutePath);
   flags
       ->Add(&runtime_dir, "runtime_dir",
             "Directory of what need not survive a reboot.")
-      .ValueName("PATH")
+      .Path()
       .Check(CheckAbsolutePath);
   flags
       ->Add(&launcher_dir, "launcher_dir",
             "Directory of mesos-executor. Without it, that of this program.")
-      .ValueName("PATH")
+      .Path()
       .Check(CheckAbsolutePath);
   flags
       ->Add(&resources, "resources",
             "What the agent offers, as cpus:4;mem:8192;disk:10000;"
             "ports:[31000-32000] or a JSON array. Sizes in MB. Kinds that are "
             "not named are detected.")
+      .JoinsDirectory()
       .Check(CheckResources);
   flags
       ->Add(&attributes, "attributes",
             "What frameworks may choose agents by, as rack:abc;level:10.")
+      .JoinsDirectory()
       .Check(CheckAttributes);
-  flags->Add(&default_role, "default_role",
-             "Role of --resources that name none.");
+  flags
+      ->Add(&default_role, "default_role",
+            "Role of --resources that name none.")
+      .Check([](const std::string& role) { return ValidateRole(role); });
   flags->Add(&registration_backoff_factor, "registration_backoff_factor",
              "Registration is first tried after a random time up to this, "
              "then at doubling distances up to a minute.");
   AddExecutorFlags(this, flags);
   AddSandboxFlags(this, flags);
+  flags->AddConfigFlags();
+  AddMesosFlags(MesosProgram::kAgent, flags);
 }
 
 absl::StatusOr<Machine> InspectMachine(const std::string& work_dir) {
@@ -185,11 +249,27 @@ absl::StatusOr<Machine> InspectMachine(const std::string& work_dir) {
     return absl::PermissionDeniedError(absl::StrCat(
         "cannot create --work_dir=", work_dir, ": ", error.message()));
   }
+  return MeasureMachine(work_dir);
+}
+
+absl::StatusOr<Machine> MeasureMachine(const std::string& work_dir) {
+  // The directory will be on the file system of its nearest existing ancestor.
+  std::error_code error;
+  std::filesystem::path existing = work_dir;
+  while (!std::filesystem::exists(existing, error) &&
+         existing.has_relative_path()) {
+    existing = existing.parent_path();
+  }
+  if (!std::filesystem::is_directory(existing, error)) {
+    return absl::FailedPreconditionError(absl::StrCat("--work_dir=", work_dir,
+                                                      ": ", existing.string(),
+                                                      " is not a directory"));
+  }
   Machine machine;
   machine.cpus = static_cast<uint32_t>(sysconf(_SC_NPROCESSORS_ONLN));
   struct sysinfo info;
   struct statvfs file_system;
-  if (sysinfo(&info) != 0 || statvfs(work_dir.c_str(), &file_system) != 0) {
+  if (sysinfo(&info) != 0 || statvfs(existing.c_str(), &file_system) != 0) {
     return absl::InternalError(
         absl::StrCat("cannot find this machine's size: ", strerror(errno)));
   }
@@ -209,31 +289,11 @@ absl::StatusOr<Machine> InspectMachine(const std::string& work_dir) {
 
 absl::StatusOr<std::string> CompleteResources(const std::string& text,
                                               const Machine& machine) {
-  auto given = Resources::ParseText(text);
-  if (!given.ok()) return given.status();
-  std::string complete = text;
-  // The text form of JSON input would lose what it cannot express: a JSON
-  // array has to be complete by itself.
-  if (absl::StartsWith(absl::StripLeadingAsciiWhitespace(text), "[")) {
-    return complete;
-  }
-  const auto add = [&](absl::string_view name, absl::string_view value) {
-    for (absl::string_view part : absl::StrSplit(text, ';')) {
-      part = absl::StripLeadingAsciiWhitespace(part);
-      if (absl::ConsumePrefix(&part, name) &&
-          (absl::StartsWith(part, ":") || absl::StartsWith(part, "("))) {
-        return;
-      }
-    }
-    absl::StrAppend(&complete, complete.empty() ? "" : ";", name, ":", value);
-  };
   const uint64_t memory = LessReserve(machine.memory, kGibibyte);
   const uint64_t disk = LessReserve(machine.disk, 5 * kGibibyte);
-  add("cpus", absl::StrCat(machine.cpus));
-  add("mem", absl::StrCat(memory / kMebibyte));
-  add("disk", absl::StrCat(disk / kMebibyte));
-  add("ports", "[31000-32000]");
-  return complete;
+  return NormalizeResourceFlag(
+      text, absl::StrCat("cpus:", machine.cpus, ";mem:", memory / kMebibyte,
+                         ";disk:", disk / kMebibyte, ";ports:[31000-32000]"));
 }
 
 absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
@@ -241,7 +301,7 @@ absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
                                                    const Machine& machine) {
   auto addresses = ResolveAddresses(values.address);
   if (!addresses.ok()) return addresses.status();
-  auto master = ResolveMasters(values.master, values.zk_session_timeout);
+  auto master = LocateMasters(values.master, values.zk_session_timeout);
   if (!master.ok()) return master.status();
   auto resources = CompleteResources(values.resources.value_or(""), machine);
   if (!resources.ok()) return resources.status();
@@ -273,9 +333,25 @@ absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
   options.switch_user = values.switch_user;
   options.boot_id = machine.boot_id;
   options.flags = flags.Effective();
-  std::string& shown = options.flags["master"];
-  shown = election::WithoutPassword(shown);
+  options.additive_reconfiguration =
+      values.reconfiguration_policy == "additive";
+  if (values.executor_environment_variables) {
+    auto variables = ParseVariables(*values.executor_environment_variables);
+    if (!variables.ok()) return variables.status();
+    options.executor_environment_variables = *std::move(variables);
+  }
   return options;
+}
+
+std::vector<std::string> AgentWarnings(const agent::AgentOptions& options) {
+  std::vector<std::string> warnings =
+      AddressWarnings({options.bind, options.advertise, options.hostname},
+                      "read the sandboxes of all tasks on this machine and run "
+                      "commands in their containers");
+  for (std::string& warning : ResourceFlagWarnings(options.resources)) {
+    warnings.push_back(std::move(warning));
+  }
+  return warnings;
 }
 
 }  // namespace quorate::options

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/agent/agent.h"
@@ -35,6 +36,8 @@ struct AgentFlags {
   std::string recover = "reconnect";
   bool strict = true;
   bool switch_user = true;
+  std::optional<std::string> executor_environment_variables;
+  std::string reconfiguration_policy = "equal";
 
   void AddTo(flags::FlagSet* flags);
 };
@@ -49,7 +52,10 @@ struct Machine {
   std::string boot_id;
   std::string program_directory;  // of this program's file
 };
+// Creates `work_dir` if it is missing.
 absl::StatusOr<Machine> InspectMachine(const std::string& work_dir);
+// The same without creating anything, for --check_config.
+absl::StatusOr<Machine> MeasureMachine(const std::string& work_dir);
 
 // `text` (a --resources value) with the kinds that it does not name added from
 // the machine: all cpus; memory and disk less a share for the system; ports
@@ -60,6 +66,9 @@ absl::StatusOr<std::string> CompleteResources(const std::string& text,
 absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
                                                    const flags::FlagSet& flags,
                                                    const Machine& machine);
+
+// What the operator should know about a valid configuration.
+std::vector<std::string> AgentWarnings(const agent::AgentOptions& options);
 
 }  // namespace quorate::options
 

@@ -1,5 +1,7 @@
 // mesos-agent: the agent of one machine.
 
+#include <glog/logging.h>
+
 #include <csignal>
 
 #include "core/agent/agent.h"
@@ -10,6 +12,24 @@
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
 
+namespace quorate {
+namespace {
+
+// Finds flags that contradict each other. What the machine supports is only
+// known after cgroups have been created, which --check_config must not do.
+void CheckIsolationFlags(const options::IsolationFlags& flags) {
+  const absl::Status status =
+      flags
+          .ToIsolationOptions(
+              {.cpu = true, .memory = true, .pids = true, .namespaces = true},
+              /*has_cgroups=*/true)
+          .status();
+  if (!status.ok()) prod::FailUsage("mesos-agent", status.message());
+}
+
+}  // namespace
+}  // namespace quorate
+
 int main(int argc, char** argv) {
   using namespace quorate;
   options::AgentFlags values;
@@ -18,7 +38,9 @@ int main(int argc, char** argv) {
   options::IsolationFlags isolation_flags;
   isolation_flags.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
-  auto machine = options::InspectMachine(values.work_dir);
+  auto machine = flags.check_requested()
+                     ? options::MeasureMachine(values.work_dir)
+                     : options::InspectMachine(values.work_dir);
   if (!machine.ok()) {
     prod::FailUsage("mesos-agent", machine.status().message());
   }
@@ -26,11 +48,20 @@ int main(int argc, char** argv) {
   if (!options.ok()) {
     prod::FailUsage("mesos-agent", options.status().message());
   }
+  const auto warnings = options::AgentWarnings(*options);
+  if (flags.check_requested()) CheckIsolationFlags(isolation_flags);
+  prod::ExitIfCheckingConfig(
+      flags,
+      {options::DescribeAddresses(
+           {options->bind, options->advertise, options->hostname}),
+       "offers " + options->resources},
+      warnings);
   auto containers = isolation_flags.ToContainerOptions(*options);
   if (!containers.ok()) {
     prod::FailUsage("mesos-agent", containers.status().message());
   }
   options->log_file = prod::InitLogging("mesos-agent", values.logging);
+  for (const std::string& warning : warnings) LOG(WARNING) << warning;
 
   prod::EventLoop loop;
   prod::SystemdNotifier systemd(&loop, prod::EnvironmentVariables());

@@ -45,7 +45,7 @@ struct LocalFlags {
                "Port of the first master; those of the other masters, then of "
                "the agents, follow.");
     flags->Add(&work_dir, "work_dir", "Directory for all of them.")
-        .ValueName("PATH")
+        .Path()
         .Required()
         .Check(options::CheckAbsolutePath);
     flags

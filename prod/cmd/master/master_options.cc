@@ -8,7 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/election/master_names.h"
+#include "core/log/log_node.h"
+#include "core/master/offers/whitelist.h"
 #include "core/master/roles/role_validation.h"
+#include "prod/disk/disk.h"
+#include "prod/disk/memory_disk.h"
+#include "prod/options/mesos_flags.h"
 
 namespace quorate::options {
 namespace {
@@ -86,9 +92,10 @@ absl::Status CheckLostLeadership(const std::string& what) {
 }
 
 absl::Status CheckRegistry(const std::string& registry) {
-  if (registry == "replicated_log") return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "'", registry, "' is not a kind of registry; there is replicated_log"));
+  if (registry == "replicated_log" || registry == "in_memory")
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", registry, "' is neither replicated_log nor in_memory"));
 }
 
 }  // namespace
@@ -125,6 +132,7 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
             "zk://[user:password@]host1:port1,host2:port2/path. Use "
             "file:///path to keep the password off the command line.")
       .ValueName("URL")
+      .Redact(election::WithoutPassword)
       .Check(CheckZk);
   flags
       ->Add(&masters, "masters",
@@ -153,24 +161,40 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
             "--zk; without it that of --masters. A new log is formed by "
             "exactly 2*quorum-1 masters.")
       .Check(CheckQuorum);
-  flags
-      ->Add(&work_dir, "work_dir",
-            "Directory of the replicated log. It must survive restarts and "
-            "must never be shared or copied between masters.")
-      .ValueName("PATH")
-      .Required()
-      .Check(CheckAbsolutePath);
-  flags->Add(&log_auto_initialize, "log_auto_initialize",
-             "Whether masters with empty directories may form a new log.");
   flags->Add(&proxy_to_leader, "proxy_to_leader",
              "Whether a master that does not lead passes requests on to the "
              "leader, and its answers back, for clients that reach only some "
              "of the masters. Otherwise it redirects them.");
   flags->Add(&cluster, "cluster", "Name of the cluster, for people.");
-  flags->Add(&registry, "registry", "Where the registry is kept.")
-      .Check(CheckRegistry);
+  flags
+      ->Add(&whitelist, "whitelist",
+            "File with the host names of the agents whose resources are "
+            "offered, one on each line. It is read again every 5 seconds. "
+            "Without it, or with *, all agents are offered.")
+      .FileName();
+  AddRegistryTo(flags);
   AddTimingTo(flags);
   AddLimitsTo(flags);
+  flags->AddConfigFlags();
+  AddMesosFlags(MesosProgram::kMaster, flags);
+}
+
+void MasterFlags::AddRegistryTo(flags::FlagSet* flags) {
+  flags
+      ->Add(&work_dir, "work_dir",
+            "Directory of the replicated log. It must survive restarts and "
+            "must never be shared or copied between masters. Required unless "
+            "--registry=in_memory.")
+      .Path()
+      .Check(CheckAbsolutePath);
+  flags->Add(&log_auto_initialize, "log_auto_initialize",
+             "Whether masters with empty directories may form a new log.");
+  flags
+      ->Add(&registry, "registry",
+            "Where the registry is kept: replicated_log, or in_memory for "
+            "tests. A master with an in-memory registry forgets quotas, "
+            "weights and removed agents when it restarts.")
+      .Check(CheckRegistry);
 }
 
 void MasterFlags::AddTimingTo(flags::FlagSet* flags) {
@@ -273,19 +297,32 @@ void MasterFlags::AddLimitsTo(flags::FlagSet* flags) {
 
 namespace {
 
-absl::StatusOr<std::vector<io::Endpoint>> MastersOf(const MasterFlags& values,
-                                                    const io::Endpoint& me) {
-  if (!values.masters) return std::vector<io::Endpoint>();
+// Sets `masters` and `master_names`, and returns how many masters there are.
+absl::StatusOr<size_t> SetMasters(const MasterFlags& values,
+                                  master::MasterOptions* options) {
+  if (!values.masters) return 0;
   auto hosts = election::ParseMasters(*values.masters);
   if (!hosts.ok()) return hosts.status();
-  auto masters = ResolveAll(*hosts);
-  if (!masters.ok()) return masters.status();
-  if (std::count(masters->begin(), masters->end(), me) == 1) return masters;
-  return absl::InvalidArgumentError(absl::StrCat(
-      "--masters=", *values.masters, " does not name this master once, at ",
-      me.ToString(),
-      ": name all masters, or tell this one its address with --ip and --port, "
-      "or with --advertise_ip and --advertise_port"));
+  const std::vector<election::NamedMaster> masters = ResolveEach(*hosts);
+  const io::Endpoint& me = options->advertise;
+  const auto count_at = [&](const std::string& ip) {
+    return std::count_if(masters.begin(), masters.end(), [&](const auto& one) {
+      return one.ip == ip && one.port == me.port;
+    });
+  };
+  options->masters = election::EndpointsOf(masters);
+  if (count_at(me.ip) == 0 && count_at("") > 0) {
+    // Its own name may be among those that do not resolve now.
+    options->masters.push_back(me);
+  } else if (count_at(me.ip) != 1) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--masters=", *values.masters, " does not name this master once, at ",
+        me.ToString(),
+        ": name all masters, or tell this one its address with --ip and "
+        "--port, or with --advertise_ip and --advertise_port"));
+  }
+  if (HasNames(masters)) options->master_names = masters;
+  return masters.size();
 }
 
 absl::StatusOr<int> QuorumOf(const MasterFlags& values, size_t masters) {
@@ -309,6 +346,50 @@ absl::StatusOr<int> QuorumOf(const MasterFlags& values, size_t masters) {
       " needs --masters or --zk: without them this master is the only one"));
 }
 
+absl::Status SetInMemoryLog(const MasterFlags& values,
+                            master::MasterOptions* options) {
+  if (values.masters) {
+    return absl::InvalidArgumentError(
+        "--masters elects through the replicated log, so it excludes "
+        "--registry=in_memory");
+  }
+  // One master runs in a process, and its disk lives as long as that.
+  static io::Disk* const disk = prod::NewMemoryDisk().release();
+  options->in_memory_disk = disk;
+  options->work_dir = "/in_memory";
+  // Memory needs no reserve against a full disk.
+  options->log_segment_bytes = log::LogOptions().segment_bytes;
+  options->log_reserve_bytes = 16 << 10;
+  return absl::OkStatus();
+}
+
+absl::Status SetLog(const MasterFlags& values, master::MasterOptions* options) {
+  if (values.registry == "in_memory") return SetInMemoryLog(values, options);
+  if (!values.work_dir) {
+    return absl::InvalidArgumentError("--work_dir=PATH is required");
+  }
+  options->work_dir = *values.work_dir;
+  options->log_auto_initialize = values.log_auto_initialize;
+  const absl::StatusOr<size_t> masters = SetMasters(values, options);
+  if (!masters.ok()) return masters.status();
+  const absl::StatusOr<int> quorum = QuorumOf(values, *masters);
+  if (!quorum.ok()) return quorum.status();
+  options->quorum = *quorum;
+  return absl::OkStatus();
+}
+
+absl::Status SetWhitelist(const MasterFlags& values,
+                          master::MasterOptions* options) {
+  const std::string path = values.whitelist.value_or("");
+  if (path.empty() || path == "*") return absl::OkStatus();
+  options->whitelist = path;
+  prod::PosixDisk disk;
+  const absl::Status read = master::ReadWhitelist(disk, path).status();
+  if (read.ok()) return read;
+  return absl::InvalidArgumentError(
+      absl::StrCat("--whitelist=", path, ": ", read.message()));
+}
+
 }  // namespace
 
 absl::StatusOr<master::MasterOptions> ToMasterOptions(
@@ -319,13 +400,9 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   options.bind = addresses->bind;
   options.advertise = addresses->advertise;
   options.hostname = addresses->hostname;
-  options.work_dir = *values.work_dir;
-  auto masters = MastersOf(values, options.advertise);
-  if (!masters.ok()) return masters.status();
-  options.masters = *std::move(masters);
-  auto quorum = QuorumOf(values, options.masters.size());
-  if (!quorum.ok()) return quorum.status();
-  options.quorum = *quorum;
+  absl::Status status = SetLog(values, &options);
+  if (status.ok()) status = SetWhitelist(values, &options);
+  if (!status.ok()) return status;
   options.on_lost_leadership = values.on_lost_leadership == "standby"
                                    ? master::LostLeadership::kStandby
                                    : master::LostLeadership::kExit;
@@ -335,7 +412,6 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
     options.zk = *std::move(zk);
   }
   options.zk_session_timeout = values.zk_session_timeout;
-  options.log_auto_initialize = values.log_auto_initialize;
   options.proxy_to_leader = values.proxy_to_leader;
   options.cluster = values.cluster.value_or("");
   options.registry_fetch_timeout = values.registry_fetch_timeout;
@@ -366,10 +442,25 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   options.root_submissions = values.root_submissions;
   if (values.weights) options.weights = *master::ParseWeights(*values.weights);
   options.flags = flags.Effective();
-  if (auto zk = options.flags.find("zk"); zk != options.flags.end()) {
-    zk->second = election::WithoutPassword(zk->second);
-  }
   return options;
+}
+
+std::vector<std::string> MasterWarnings(const MasterFlags& values,
+                                        const master::MasterOptions& options) {
+  std::vector<std::string> warnings = AddressWarnings(
+      {options.bind, options.advertise, options.hostname},
+      options.root_submissions
+          ? "run commands as root on every agent and tear down frameworks"
+          : "run commands on every agent and tear down frameworks");
+  if (options.in_memory_disk != nullptr) {
+    warnings.push_back(absl::StrCat(
+        "--registry=in_memory: quotas, weights and removed agents are "
+        "forgotten when this master restarts",
+        values.quorum || values.work_dir
+            ? "; --quorum and --work_dir are ignored"
+            : ""));
+  }
+  return warnings;
 }
 
 }  // namespace quorate::options

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/flags/flags.h"
@@ -43,10 +44,12 @@ struct MasterFlags {
   uint32_t max_completed_tasks_per_framework = 1000;
   bool root_submissions = true;
   std::optional<std::string> weights;
+  std::optional<std::string> whitelist;
 
   void AddTo(flags::FlagSet* flags);
 
  private:
+  void AddRegistryTo(flags::FlagSet* flags);
   void AddTimingTo(flags::FlagSet* flags);
   void AddLimitsTo(flags::FlagSet* flags);
 };
@@ -56,6 +59,10 @@ flags::Program MasterProgram();
 // Refuses flags that contradict each other. Resolves names.
 absl::StatusOr<master::MasterOptions> ToMasterOptions(
     const MasterFlags& values, const flags::FlagSet& flags);
+
+// What the operator should know about a valid configuration.
+std::vector<std::string> MasterWarnings(const MasterFlags& values,
+                                        const master::MasterOptions& options);
 
 }  // namespace quorate::options
 

@@ -1,5 +1,7 @@
 // mesos-master: one master of a cluster.
 
+#include <glog/logging.h>
+
 #include <csignal>
 
 #include "core/master/master.h"
@@ -19,7 +21,14 @@ int main(int argc, char** argv) {
   if (!options.ok()) {
     prod::FailUsage("mesos-master", options.status().message());
   }
+  const auto warnings = options::MasterWarnings(values, *options);
+  prod::ExitIfCheckingConfig(
+      flags,
+      {options::DescribeAddresses(
+          {options->bind, options->advertise, options->hostname})},
+      warnings);
   options->log_file = prod::InitLogging("mesos-master", values.logging);
+  for (const std::string& warning : warnings) LOG(WARNING) << warning;
 
   prod::EventLoop loop;
   prod::SystemdNotifier systemd(&loop, prod::EnvironmentVariables());
