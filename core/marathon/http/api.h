@@ -1,0 +1,66 @@
+// Marathon's HTTP API for one term of leadership.
+//
+// The Api routes a request to a handler (handlers.h), which reads or changes
+// the engine's state at once, and sends the response when that state is
+// durable.
+
+#ifndef QUORATE_CORE_MARATHON_HTTP_API_H_
+#define QUORATE_CORE_MARATHON_HTTP_API_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "core/http/server.h"
+#include "core/marathon/spec/rules.h"
+#include "io/clock.h"
+
+namespace quorate::shell {
+class Shell;
+}
+
+namespace quorate::marathon {
+
+class Engine;
+class EventStream;
+
+struct ApiOptions {
+  SpecRules rules;
+  size_t event_stream_max_outstanding_messages = 1024;
+};
+
+class Api {
+ public:
+  // The references outlive the Api. The engine must be destroyed right after
+  // it, without running its pending WhenDurable callbacks.
+  Api(Engine& engine, shell::Shell& shell, io::Clock& clock,
+      ApiOptions options);
+  ~Api();
+
+  void Serve(http::Request request, http::Responder responder);
+
+  // The engine's metrics and those of the API.
+  std::map<std::string, double> Metrics() const;
+
+ private:
+  http::Response Handle(const http::Request& request, const std::string& path);
+
+  Engine& engine_;
+  shell::Shell& shell_;
+  io::Clock& clock_;
+  const ApiOptions options_;
+  const std::unique_ptr<EventStream> events_;
+  std::array<int64_t, 6> responses_ = {};  // By the status's first digit.
+};
+
+// Adds the routes that every instance answers itself: /ping, /config, /metrics
+// and /metrics/prometheus. `current` returns null unless this instance leads.
+void AddLocalRoutes(shell::Shell& shell, std::function<const Api*()> current);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_HTTP_API_H_

@@ -1,0 +1,176 @@
+#include "core/marathon/http/call.h"
+
+#include <ranges>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/http/event_stream.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/views/apps.h"
+#include "core/marathon/views/deployments.h"
+#include "glog/logging.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr int kMaxWarnings = 10;
+
+// Null unless the version is kept and is of the same kind as the current one.
+RunSpecPtr FindVersion(const State& state, const std::string& id,
+                       Version version) {
+  const RunSpecPtr current = state.catalog.FindSpec(id);
+  if (!current) return nullptr;
+  if (current->version == version) return current;
+  const auto& versions = state.FindWorkload(id)->versions;
+  const auto it = versions.find(version);
+  if (it == versions.end() ||
+      it->second->body.index() != current->body.index()) {
+    return nullptr;
+  }
+  return it->second;
+}
+
+// Empty for the removal of an app, which ends in app_terminated_event.
+absl::string_view EventFor(const SpecChange& entry) {
+  if (!entry.after) return entry.before->pod() ? "pod_deleted_event" : "";
+  if (entry.after->app()) return "api_post_event";
+  return entry.before ? "pod_updated_event" : "pod_created_event";
+}
+
+void PublishWhenDurable(const Call& call, const ChangePtr& change) {
+  if (call.events.subscribers() == 0) return;
+  call.engine.WhenDurable([&events = call.events, change,
+                           ip = call.request.peer.ip, uri = call.request.path] {
+    for (const auto& item : change->specs) {
+      const SpecChange& entry = item.second;
+      if (EventFor(entry).empty()) continue;
+      events.Publish(EventFor(entry), change->version, [&](ObjectWriter& out) {
+        out.Put("clientIp", ip).Put("uri", uri);
+        if (!entry.after || !entry.after->app()) return;
+        ObjectWriter app = out.Object("appDefinition");
+        WriteVersionedSpec(*entry.after, app);
+      });
+    }
+  });
+}
+
+void AddWarnings(const Change& change, http::Response& response) {
+  int warnings = 0;
+  for (const auto& [id, entry] : change.specs) {
+    const std::string obstacle =
+        entry.after ? LaunchObstacle(*entry.after) : "";
+    if (obstacle.empty()) continue;
+    const std::string text =
+        absl::StrCat(id, " is stored but cannot run: ", obstacle);
+    LOG(WARNING) << text;
+    if (++warnings > kMaxWarnings) continue;
+    response.headers.Add("Warning", absl::StrCat("299 - \"", text, "\""));
+  }
+}
+
+}  // namespace
+
+http::Response DeploymentResult(const Submitted& submitted) {
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.Put("version", submitted.change->version);
+    out.Put("deploymentId", submitted.deployment_id);
+  });
+}
+
+http::Response Deploy(const Call& call, const RequestEdit& edit,
+                      const Render& render, bool force_by_default) {
+  const State& state = call.state();
+  const Edit bound = [&](const Catalog& catalog, Version version) {
+    return edit(
+        {.catalog = catalog,
+         .rules = call.rules,
+         .version = version,
+         .find_version =
+             [&](const std::string& id, Version earlier) {
+               return FindVersion(state, id, earlier);
+             },
+         .changes_since =
+             [&](Version earlier) { return ChangesSince(state, earlier); }});
+  };
+  if (!call.query.Flag("dryRun")) {
+    const bool force = call.query.Flag("force", force_by_default);
+    return Acknowledge(call, call.engine.Submit(bound, force), render);
+  }
+  const absl::StatusOr<Change> change =
+      bound(state.catalog, call.engine.NextVersion());
+  if (!change.ok()) return ErrorResponse(change.status());
+  return ObjectResponse(
+      [&](ObjectWriter& out) { WriteDryRun(state, *change, out); });
+}
+
+http::Response Acknowledge(const Call& call,
+                           const absl::StatusOr<Submitted>& submitted,
+                           const Render& render) {
+  if (!submitted.ok()) return ErrorResponse(submitted.status());
+  PublishWhenDurable(call, submitted->change);
+  http::Response response = render(*submitted);
+  response.headers.Set("Marathon-Deployment-Id", submitted->deployment_id);
+  AddWarnings(*submitted->change, response);
+  return response;
+}
+
+absl::StatusOr<RunSpecPtr> FindApp(const Call& call) {
+  RunSpecPtr spec = call.catalog().FindSpec(call.id);
+  if (spec && spec->app()) return spec;
+  return absl::NotFoundError(
+      absl::StrCat("App '", call.id, "' does not exist"));
+}
+
+absl::StatusOr<RunSpecPtr> FindPod(const Call& call) {
+  RunSpecPtr spec = call.catalog().FindSpec(call.id);
+  if (spec && spec->pod()) return spec;
+  return absl::NotFoundError(
+      absl::StrCat("Pod '", call.id, "' does not exist"));
+}
+
+std::vector<RunSpecPtr> AppsBelow(const Call& call, absl::string_view group) {
+  std::vector<RunSpecPtr> apps = call.catalog().SpecsBelow(group);
+  std::erase_if(apps, [](const RunSpecPtr& spec) { return !spec->app(); });
+  return apps;
+}
+
+std::vector<Version> VersionsOf(const State& state, const RunSpec& spec) {
+  std::vector<Version> versions = {spec.version};
+  for (const auto& [version, earlier] :
+       std::views::reverse(state.FindWorkload(spec.id)->versions)) {
+    if (version < spec.version && earlier->body.index() == spec.body.index()) {
+      versions.push_back(version);
+    }
+  }
+  return versions;
+}
+
+absl::StatusOr<RunSpecPtr> FindNamedVersion(const Call& call,
+                                            const RunSpec& spec) {
+  if (const std::optional<Version> version = ParseTimestamp(call.name)) {
+    if (RunSpecPtr found = FindVersion(call.state(), spec.id, *version)) {
+      return found;
+    }
+  }
+  return absl::NotFoundError(
+      absl::StrCat(spec.app() ? "App '" : "Pod '", spec.id,
+                   "' does not exist in version ", call.name));
+}
+
+std::optional<Change> ChangesSince(const State& state, Version version) {
+  bool known = version == state.catalog.version();
+  Change since;
+  for (const ChangePtr& change : state.changes) {
+    known |= change->version == version;
+    if (change->version <= version) continue;
+    const auto root = change->groups.find(kRootId);
+    known |= root != change->groups.end() && root->second.before &&
+             root->second.before->version == version;
+    Append(*change, since);
+  }
+  if (!known) return std::nullopt;
+  return since;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,83 @@
+// One request as its handler sees it, and the steps that handlers share.
+
+#ifndef QUORATE_CORE_MARATHON_HTTP_CALL_H_
+#define QUORATE_CORE_MARATHON_HTTP_CALL_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/http/message.h"
+#include "core/json/value.h"
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/http/query.h"
+#include "core/marathon/requests/context.h"
+#include "io/clock.h"
+
+namespace quorate::shell {
+class Shell;
+}
+
+namespace quorate::marathon {
+
+class EventStream;
+
+struct Call {
+  Engine& engine;
+  EventStream& events;
+  shell::Shell& shell;
+  io::Clock& clock;
+  const SpecRules& rules;
+
+  const http::Request& request;
+  Query query;
+  std::string id;    // The app, pod or group in the path; "/" if it has none.
+  std::string name;  // The task, instance, version or deployment in the path.
+  json::Value body;  // Null unless the route takes a body.
+
+  const State& state() const { return engine.state(); }
+  const Catalog& catalog() const { return engine.state().catalog; }
+};
+
+using RequestEdit = std::function<absl::StatusOr<Change>(const EditContext&)>;
+using Render = std::function<http::Response(const Submitted&)>;
+
+// {"version": ..., "deploymentId": ...}
+http::Response DeploymentResult(const Submitted& submitted);
+
+// Submits `edit`, or only describes it if the request has dryRun=true. `render`
+// makes the response to an accepted change.
+http::Response Deploy(const Call& call, const RequestEdit& edit,
+                      const Render& render = DeploymentResult,
+                      bool force_by_default = false);
+
+// Publishes the events of an accepted change, and adds the headers
+// Marathon-Deployment-Id and Warning to what `render` returns.
+http::Response Acknowledge(const Call& call,
+                           const absl::StatusOr<Submitted>& submitted,
+                           const Render& render = DeploymentResult);
+
+// The stored definition that the path names. NotFound if there is none of the
+// right kind.
+absl::StatusOr<RunSpecPtr> FindApp(const Call& call);
+absl::StatusOr<RunSpecPtr> FindPod(const Call& call);
+
+// The apps at any depth below `group`, sorted by id.
+std::vector<RunSpecPtr> AppsBelow(const Call& call, absl::string_view group);
+
+// The kept versions of the stored definition `spec`, newest first.
+std::vector<Version> VersionsOf(const State& state, const RunSpec& spec);
+
+// The version of `spec` that call.name gives. NotFound if it is not kept.
+absl::StatusOr<RunSpecPtr> FindNamedVersion(const Call& call,
+                                            const RunSpec& spec);
+
+// The changes after `version` as one. Empty unless `version` is that of a kept
+// change or of the state before the oldest kept change.
+std::optional<Change> ChangesSince(const State& state, Version version);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_HTTP_CALL_H_

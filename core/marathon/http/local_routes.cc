@@ -1,0 +1,50 @@
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/marathon/http/api.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/views/metrics.h"
+#include "core/shell/shell.h"
+
+namespace quorate::marathon {
+namespace {
+
+MetricValues Collect(const shell::Shell& shell, const Api* api) {
+  MetricValues metrics = api != nullptr ? api->Metrics() : MetricValues();
+  metrics["marathon.leader.gauge"] = api != nullptr ? 1 : 0;
+  for (const auto& [name, value] : shell.metrics()) {
+    metrics[absl::StrCat("marathon.",
+                         absl::StrReplaceAll(name, {{"/", "."}}))] = value;
+  }
+  return metrics;
+}
+
+}  // namespace
+
+void AddLocalRoutes(shell::Shell& shell, std::function<const Api*()> current) {
+  const auto add = [&](absl::string_view path, auto respond) {
+    shell.AddLocalRoute("GET", path,
+                        [respond](const http::Request&, http::Responder to) {
+                          to.Send(respond());
+                        });
+  };
+  add("/ping", [] { return http::Response::Text(200, "pong"); });
+  add("/config", [&shell] {
+    return ObjectResponse([&](ObjectWriter& out) {
+      for (const auto& [name, value] : shell.options().flags) {
+        out.Put(name, value);
+      }
+    });
+  });
+  add("/metrics", [&shell, current] {
+    return http::Response::Json(MetricsJson(Collect(shell, current())));
+  });
+  add("/metrics/prometheus", [&shell, current = std::move(current)] {
+    return http::Response::Ok(MetricsPrometheus(Collect(shell, current())),
+                              "text/plain; version=0.0.4; charset=utf-8");
+  });
+}
+
+}  // namespace quorate::marathon

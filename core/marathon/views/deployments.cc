@@ -1,0 +1,155 @@
+#include "core/marathon/views/deployments.h"
+
+#include <chrono>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/marathon/json/diff.h"
+#include "core/marathon/planner/plan.h"
+#include "core/marathon/views/apps.h"
+#include "core/marathon/views/offers.h"
+#include "core/marathon/views/tasks.h"
+
+namespace quorate::marathon {
+namespace {
+
+void WriteAction(const Action& action, ObjectWriter& out) {
+  out.Put("action", action.Name());
+  out.Put(action.is_pod ? "pod" : "app", action.id);
+}
+
+void WriteFieldChange(const FieldChange& change, ObjectWriter& out) {
+  out.Put("path", change.path);
+  if (!change.before.empty()) out.Key("before").Raw(change.before);
+  if (!change.after.empty()) out.Key("after").Raw(change.after);
+}
+
+void WriteSpecChange(const std::pair<const std::string, SpecChange>& item,
+                     ObjectWriter& out) {
+  const auto& [id, entry] = item;
+  std::vector<FieldChange> fields;
+  absl::string_view kind = entry.after ? "create" : "delete";
+  if (entry.before && entry.after) {
+    fields = ChangedFields(*entry.before, *entry.after);
+    kind = entry.Restarts() ? "restart" : "scale";
+  }
+  out.Put("id", id).Put("change", kind).Put("restart", entry.Restarts());
+  out.PutEach("fields", fields, WriteFieldChange);
+  if (entry.after) out.PutIfSet("warning", LaunchObstacle(*entry.after));
+}
+
+// Empty if the change only gives the group a new version.
+absl::string_view KindOf(const GroupChange& entry) {
+  if (!entry.before) return "create";
+  if (!entry.after) return "delete";
+  GroupSpec before = *entry.before;
+  before.version = entry.after->version;
+  return before == *entry.after ? "" : "update";
+}
+
+void PutSummary(absl::string_view key, const RejectionSummary& summary,
+                ObjectWriter& out) {
+  out.PutEach(
+      key, summary, [&](const RejectionCount& count, ObjectWriter& item) {
+        item.Put(
+            "reason",
+            RejectionName(static_cast<Rejection>(&count - summary.data())));
+        item.Put("declined", count.declined).Put("processed", count.processed);
+      });
+}
+
+void WriteUnusedOffer(const std::pair<const std::string, UnusedOffer>& item,
+                      ObjectWriter& out) {
+  const UnusedOffer& unused = item.second;
+  std::vector<absl::string_view> reasons;
+  for (size_t i = 0; i < kRejections; ++i) {
+    if (unused.reasons[i]) {
+      reasons.push_back(RejectionName(static_cast<Rejection>(i)));
+    }
+  }
+  out.Put("reason", reasons).Put("timestamp", unused.time);
+  ObjectWriter offer = out.Object("offer");
+  WriteOffer(*unused.offer, offer);
+}
+
+}  // namespace
+
+void WriteStep(const Step& step, ObjectWriter& out) {
+  out.PutEach("actions", step, WriteAction);
+}
+
+void WriteDeployment(const State& state, const Deployment& deployment,
+                     ObjectWriter& out) {
+  const DeploymentPlan& plan = *deployment.plan;
+  std::vector<absl::string_view> apps;
+  std::vector<absl::string_view> pods;
+  for (const auto& [id, entry] : plan.change->specs) {
+    const RunSpecPtr& spec = entry.after ? entry.after : entry.before;
+    (spec->app() ? apps : pods).emplace_back(id);
+  }
+  out.Put("id", plan.id).Put("version", plan.change->version);
+  out.Put("affectedApps", apps).Put("affectedPods", pods);
+  out.PutEach("steps", plan.steps, WriteStep);
+  const Step none;
+  out.PutEach(
+      "currentActions",
+      deployment.step < plan.steps.size() ? plan.steps[deployment.step] : none,
+      [&](const Action& action, ObjectWriter& item) {
+        WriteAction(action, item);
+        PutReadinessResults(InstancesOf(state, action.id), item);
+      });
+  out.Put("currentStep", deployment.step + 1);
+  out.Put("totalSteps", plan.steps.size());
+}
+
+void WriteDryRun(const State& state, const Change& change, ObjectWriter& out) {
+  out.PutEach("steps", Plan(state.catalog, change), WriteStep);
+  out.PutEach("changes", change.specs, WriteSpecChange);
+  std::vector<std::pair<absl::string_view, absl::string_view>> groups;
+  for (const auto& [id, entry] : change.groups) {
+    if (!KindOf(entry).empty()) groups.emplace_back(id, KindOf(entry));
+  }
+  out.PutEach("groups", groups, [](const auto& group, ObjectWriter& item) {
+    item.Put("id", group.first).Put("change", group.second);
+  });
+  std::set<std::string> locks;
+  for (const auto& [id, entry] : change.specs) {
+    const Workload* workload = state.FindWorkload(id);
+    if (workload != nullptr && !workload->deployment_id.empty()) {
+      locks.insert(workload->deployment_id);
+    }
+  }
+  out.Put("lockedBy", std::vector<std::string>(locks.begin(), locks.end()));
+}
+
+void WriteQueueItem(const Workload& workload, io::Instant now, bool with_offers,
+                    ObjectWriter& out) {
+  const QueueEntry& entry = *workload.queue;
+  const OfferStatistics& offers = entry.offers;
+  const io::Duration delay = workload.backoff.TimeLeft(now);
+  out.Put("count", entry.count).Put("since", entry.since);
+  out.Object("delay")
+      .Put("timeLeftSeconds",
+           std::chrono::ceil<std::chrono::seconds>(delay).count())
+      .Put("overdue", delay == io::Duration::zero() && !workload.suspended);
+  {
+    ObjectWriter summary = out.Object("processedOffersSummary");
+    summary.Put("processedOffersCount", offers.processed);
+    summary.Put("unusedOffersCount", offers.unused);
+    summary.PutIfSet("lastUnusedOfferAt", offers.last_unused_at);
+    summary.PutIfSet("lastUsedOfferAt", offers.last_used_at);
+    PutSummary("rejectSummaryLastOffers", offers.SummaryOfLastOffers(),
+               summary);
+    PutSummary("rejectSummaryLaunchAttempt", offers.SummaryOfLaunchAttempt(),
+               summary);
+  }
+  if (with_offers) {
+    out.PutEach("lastUnusedOffers", offers.last_unused, WriteUnusedOffer);
+  }
+  ObjectWriter spec = out.Object(workload.active->app() ? "app" : "pod");
+  WriteVersionedSpec(*workload.active, spec);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,27 @@
+// The API's views of deployments, of dry runs and of the launch queue.
+
+#ifndef QUORATE_CORE_MARATHON_VIEWS_DEPLOYMENTS_H_
+#define QUORATE_CORE_MARATHON_VIEWS_DEPLOYMENTS_H_
+
+#include "core/marathon/json/object.h"
+#include "core/marathon/state/state.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+void WriteStep(const Step& step, ObjectWriter& out);
+
+// An item of GET /v2/deployments.
+void WriteDeployment(const State& state, const Deployment& deployment,
+                     ObjectWriter& out);
+
+// What `change`, which has not been applied, would do.
+void WriteDryRun(const State& state, const Change& change, ObjectWriter& out);
+
+// An item of GET /v2/queue. `workload` has a queue entry.
+void WriteQueueItem(const Workload& workload, io::Instant now, bool with_offers,
+                    ObjectWriter& out);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_VIEWS_DEPLOYMENTS_H_

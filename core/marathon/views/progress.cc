@@ -1,0 +1,86 @@
+#include "core/marathon/views/progress.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/marathon/spec/names.h"
+#include "core/marathon/views/tasks.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr absl::string_view kResultNames[] = {"succeeded", "failed",
+                                              "cancelled"};
+
+// `spec` is null for an app or pod that is being removed.
+absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
+                           io::Instant now) {
+  if (spec == nullptr) return "Stopping";
+  if (spec->instances > 0 && !LaunchObstacle(*spec).empty()) {
+    return "Unsupported";
+  }
+  if (workload.suspended) return "Failed";
+  if (workload.queue) {
+    if (workload.backoff.TimeLeft(now) > io::Duration::zero()) return "Delayed";
+    return "Waiting";
+  }
+  if (!workload.deployment_id.empty()) return "Deploying";
+  return spec->instances == 0 ? "Suspended" : "Running";
+}
+
+}  // namespace
+
+void WriteSummary(const Engine& engine, const Workload& workload,
+                  io::Instant now, ObjectWriter& out) {
+  const RunSpecPtr spec = engine.state().catalog.FindSpec(workload.id);
+  const Instances instances = InstancesOf(engine.state(), workload.id);
+  const TaskCounts counts = CountTasks(instances);
+  out.Put("id", workload.id).Put("status", StatusOf(workload, spec.get(), now));
+  out.Put("instances", spec ? spec->instances : 0);
+  if (spec) {
+    out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
+    out.Put("hasHealthChecks", HasHealthChecks(*spec));
+  }
+  out.Put("staged", counts.staged).Put("running", counts.running);
+  out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);
+  out.Put("outdated",
+          std::ranges::count_if(instances, [&](const Instance* instance) {
+            return !spec || instance->spec->last_config_change_at !=
+                                spec->last_config_change_at;
+          }));
+  out.PutIfSet("deploymentId", workload.deployment_id);
+  out.PutIfSet("reason", engine.WaitReason(workload));
+  PutLastTaskFailure(workload, out);
+}
+
+void WriteProgress(const Engine& engine, const Deployment& deployment,
+                   io::Instant now, ObjectWriter& out) {
+  const DeploymentPlan& plan = *deployment.plan;
+  out.Put("id", plan.id).Put("version", plan.change->version);
+  out.Put("state", "running").PutIfSet("rollbackOf", plan.rollback_of);
+  out.Put("currentStep", deployment.step + 1);
+  out.Put("totalSteps", plan.steps.size());
+  std::vector<std::pair<const Action*, const Workload*>> actions;
+  if (deployment.step < plan.steps.size()) {
+    for (const Action& action : plan.steps[deployment.step]) {
+      if (const Workload* workload = engine.state().FindWorkload(action.id)) {
+        actions.emplace_back(&action, workload);
+      }
+    }
+  }
+  out.PutEach("actions", actions, [&](const auto& action, ObjectWriter& item) {
+    item.Put("action", action.first->Name());
+    WriteSummary(engine, *action.second, now, item);
+  });
+}
+
+void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out) {
+  out.Put("id", outcome.id).Put("version", outcome.version);
+  out.Put("state", NameOf(outcome.result, kResultNames));
+  out.Put("finishedAt", outcome.finished_at);
+  out.PutIfSet("reason", outcome.reason);
+  out.PutIfSet("rollbackId", outcome.rollback_id);
+}
+
+}  // namespace quorate::marathon

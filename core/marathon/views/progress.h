@@ -1,0 +1,23 @@
+// The views below /v2/quorate, which Marathon does not have: the state of an
+// app, a pod or a deployment in a few fields, with the reason why it waits.
+
+#ifndef QUORATE_CORE_MARATHON_VIEWS_PROGRESS_H_
+#define QUORATE_CORE_MARATHON_VIEWS_PROGRESS_H_
+
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/json/object.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+void WriteSummary(const Engine& engine, const Workload& workload,
+                  io::Instant now, ObjectWriter& out);
+
+void WriteProgress(const Engine& engine, const Deployment& deployment,
+                   io::Instant now, ObjectWriter& out);
+
+void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_VIEWS_PROGRESS_H_
