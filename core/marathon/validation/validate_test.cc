@@ -1,0 +1,185 @@
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/testing/test_catalog.h"
+#include "gtest/gtest.h"
+
+namespace quorate::marathon {
+namespace {
+
+// `fields` override those of a minimal valid definition.
+struct Case {
+  const char* fields;
+  const char* expected;  // "ok", or the paths of the problems.
+};
+
+std::string PostApp(absl::string_view fields, SpecRules rules = {}) {
+  TestCatalog catalog;
+  catalog.rules = std::move(rules);
+  const std::string result =
+      catalog.PostApp(absl::StrCat("{'id':'a','cmd':'true',", fields, "}"));
+  EXPECT_EQ(catalog.Ids().empty(), result != "ok");
+  return result;
+}
+
+constexpr Case kApps[] = {
+    // Types.
+    {"'cpus':'2','instances':2.5", "/cpus /instances"},
+    {"'instances':1e10", "/instances"},
+    {"'requirePorts':'true'", "/requirePorts"},
+    {"'env':{'A':25,'B':true,'C':null}", "/env/A /env/B /env/C"},
+    {"'labels':{'a':1},'args':'x'", "/args /labels/a"},
+    {"'healthChecks':[null]", "/healthChecks(0)"},
+    {"'cmd':'a\\u0000b'", "/cmd"},
+    {"'killSelection':'oldest_first'", "ok"},
+    {"'killSelection':'random'", "/killSelection"},
+    // Ids.
+    {"'id':'//a.b//c--d/'", "ok"},
+    {"'id':null", "/id"},
+    {"'id':''", "/id"},
+    {"'id':'A_b'", "/id"},
+    {"'id':'a..b'", "/id"},
+    {"'id':'a/tasks'", "/id"},
+    {"'dependencies':['No']", "/dependencies(0)"},
+    {"'dependencies':['a']", "/dependencies"},
+    // Commands and resources.
+    {"'cmd':null", "/"},
+    {"'cmd':'x'", "/cmd"},
+    {"'args':['x']", "/"},
+    {"'args':[]", "ok"},
+    {"'cpus':0,'mem':-1,'instances':-1", "/cpus /instances /mem"},
+    {"'mem':1e300", "/mem"},
+    {"'gpus':1", "/gpus"},
+    {"'resourceLimits':{'cpus':'unlimited','mem':1}", "/resourceLimits/mem"},
+    {"'env':{'A=B':''}", "/env/A=B"},
+    {"'env':{'A':{'secret':'s'}}", "/env/A/secret"},
+    {"'uris':['a'],'fetch':[{'uri':'b'}]", "/uris"},
+    {"'fetch':[{'uri':'b','destPath':'../x'}]", "/fetch(0)/destPath"},
+    // Placement.
+    {"'constraints':[['r','LIKE','.*'],['r','GROUP_BY']]", "ok"},
+    {"'constraints':[['r','LIKE','*']]", "/constraints(0)"},
+    {"'constraints':[['r','MAX_PER','0']]", "/constraints(0)"},
+    {"'constraints':[['r','MAX_PER',2]]", "/constraints(0)(2)"},
+    {"'constraints':[['r','unique']]", "/constraints(0)(1)"},
+    {"'constraints':[['r']]", "/constraints(0)"},
+    {"'acceptedResourceRoles':[]", "/acceptedResourceRoles"},
+    {"'acceptedResourceRoles':['public']", "/acceptedResourceRoles"},
+    {"'role':'web'", "/role"},
+    {"'id':'/web/a','role':'web','acceptedResourceRoles':['web']", "ok"},
+    // Networks and containers.
+    {"'ports':[1,1]", "/portDefinitions"},
+    {"'ports':[65536]", "/portDefinitions(0)/port"},
+    {"'ports':[1],'portDefinitions':[{'port':2}]", "/ports"},
+    {"'portDefinitions':[{'name':'a'},{'name':'a'}]",
+     "/portDefinitions(1)/name"},
+    {"'networks':[{}]", "/networks(0)/name"},
+    {"'networks':[{'mode':'host'},{'name':'n'}]", "/networks"},
+    {"'networks':[{'mode':'host'}],'ipAddress':{}", "/networks"},
+    {"'container':{}", "/container/docker"},
+    {"'container':{'docker':{'image':''}}", "/container/docker/image"},
+    {"'container':{'docker':{'image':'i','network':'NONE'}}",
+     "/container/docker/network"},
+    {"'container':{'portMappings':[{}],'docker':{'image':'i',"
+     "'portMappings':[{}]}}",
+     "/container/docker/portMappings"},
+    {"'container':{'type':'MESOS','volumes':[{'containerPath':'a',"
+     "'hostPath':'b'}]}",
+     "/container/volumes(0)/mode"},
+    // Checks.
+    {"'ports':[],'healthChecks':[{'protocol':'COMMAND','command':{'value':'x'}}"
+     ","
+     "{'protocol':'COMMAND','command':{'value':'y'}}]",
+     "ok"},
+    {"'ports':[],'healthChecks':[{}]", "/healthChecks(0)"},
+    {"'healthChecks':[{'portIndex':1}]", "/healthChecks(0)"},
+    {"'healthChecks':[{'protocol':'COMMAND'}]", "/healthChecks(0)"},
+    {"'healthChecks':[{'command':{'value':'x'}}]", "/healthChecks(0)/command"},
+    {"'healthChecks':[{'path':'/\\r\\nX: y'}]", "/healthChecks(0)/path"},
+    {"'healthChecks':[{'protocol':'MESOS_TCP'},{'protocol':'MESOS_HTTP'}]",
+     "/healthChecks"},
+    {"'readinessChecks':[{'portName':'default'}]", "ok"},
+    {"'readinessChecks':[{}]", "/readinessChecks(0)/portName"},
+    {"'check':{'tcp':{},'http':{}}", "/check"},
+    // Strategies.
+    {"'upgradeStrategy':{'minimumHealthCapacity':1}",
+     "/upgradeStrategy/maximumOverCapacity"},
+    {"'upgradeStrategy':{'minimumHealthCapacity':2,'maximumOverCapacity':0}",
+     "/upgradeStrategy/minimumHealthCapacity"},
+    {"'unreachableStrategy':{'inactiveAfterSeconds':5}",
+     "/unreachableStrategy/expungeAfterSeconds"},
+    {"'labels':{'MARATHON_SINGLE_INSTANCE_APP':'true'},'instances':2,"
+     "'upgradeStrategy':{'minimumHealthCapacity':0,'maximumOverCapacity':0}",
+     "/instances"},
+    {"'labels':{'QUORATE_DEPLOY_DEADLINE_SECONDS':'60',"
+     "'QUORATE_DEPLOY_ON_FAILURE':'stop','QUORATE_MAX_FAILURES':'3'}",
+     "ok"},
+    {"'labels':{'QUORATE_MAX_FAILURES':'0'}", "/labels/QUORATE_MAX_FAILURES"},
+    {"'labels':{'QUORATE_DEPLOY_DEADLINE':'9'}",
+     "/labels/QUORATE_DEPLOY_DEADLINE"},
+};
+
+TEST(AppValidation, ReportsThePathOfEachProblem) {
+  for (const Case& one : kApps) {
+    EXPECT_EQ(PostApp(one.fields), one.expected) << one.fields;
+  }
+}
+
+TEST(AppValidation, FollowsTheFlags) {
+  SpecRules rules;
+  rules.mesos_role = "db";
+  rules.default_network_name = "overlay";
+  rules.features = {"secrets", "gpu_resources"};
+  for (const char* fields :
+       {"'gpus':1", "'networks':[{}]", "'acceptedResourceRoles':['db']",
+        "'env':{'A':{'secret':'s'}},'secrets':{'s':{'source':'x'}}",
+        "'container':{'type':'MESOS','volumes':[{'containerPath':'data',"
+        "'mode':'RW','persistent':{'size':1}}]}"}) {
+    EXPECT_NE(PostApp(fields), "ok") << fields;
+    EXPECT_EQ(PostApp(fields, rules), "ok") << fields;
+  }
+}
+
+TEST(AppValidation, LimitsSizes) {
+  const auto label_of = [](size_t bytes) {
+    return absl::StrCat("'labels':{'a':'", std::string(bytes, 'x'), "'}");
+  };
+  EXPECT_EQ(PostApp(label_of(1 << 20)), "ok");
+  EXPECT_EQ(PostApp(label_of(2 << 20)), "/");
+  EXPECT_EQ(PostApp(absl::StrCat("'id':'", std::string(179, 'a'), "'")), "ok");
+  EXPECT_EQ(PostApp(absl::StrCat("'id':'", std::string(180, 'a'), "'")), "/id");
+}
+
+// These override the fields of the pod's only container.
+constexpr Case kPodContainers[] = {
+    {"'endpoints':[{'name':'e','hostPort':0}],"
+     "'healthCheck':{'http':{'endpoint':'e'}},"
+     "'volumeMounts':[{'name':'v','mountPath':'m'}]",
+     "ok"},
+    {"'name':'Upper'", "/containers(0)/name"},
+    {"'resources':null", "/containers(0)/resources"},
+    {"'exec':null", "/containers(0)"},
+    {"'exec':{'command':{}}", "/containers(0)/exec/command"},
+    {"'endpoints':[{'name':'e'}]", "/containers(0)/endpoints(0)/hostPort"},
+    {"'healthCheck':{'tcp':{'endpoint':'e'}}",
+     "/containers(0)/healthCheck/tcp/endpoint"},
+    {"'healthCheck':{'exec':{'command':{'shell':'x'}},'intervalSeconds':5}",
+     "/containers(0)/healthCheck/timeoutSeconds"},
+    {"'volumeMounts':[{'name':'w','mountPath':'m'}]",
+     "/containers(0)/volumeMounts(0)/name"},
+};
+
+TEST(PodValidation, ReportsThePathOfEachProblem) {
+  for (const Case& one : kPodContainers) {
+    EXPECT_EQ(
+        TestCatalog().PostPod(absl::StrCat(
+            "{'id':'p','volumes':[{'name':'v'}],'containers':[{'name':'c',"
+            "'resources':{},'exec':{'command':{'shell':'true'}},",
+            one.fields, "}]}")),
+        one.expected)
+        << one.fields;
+  }
+  EXPECT_EQ(TestCatalog().PostPod("{'id':'p','containers':[]}"), "/containers");
+}
+
+}  // namespace
+}  // namespace quorate::marathon
