@@ -127,8 +127,9 @@ http::Response GetGroupVersion(const Call& call) {
 }
 
 http::Response RestoreGroupVersion(const Call& call) {
-  const json::Value body(
-      json::Value::Object{{"version", json::Value(call.name)}});
+  const json::Value body = json::Parse(ObjectText([&](ObjectWriter& out) {
+                             out.Put("version", call.name);
+                           })).value();
   return DeployGroup(call, [&](const EditContext& context) {
     return UpdateGroup(context, call.id, body);
   });
