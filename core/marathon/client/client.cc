@@ -1,0 +1,126 @@
+#include "core/marathon/client/client.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/cli/table.h"
+
+namespace quorate::marathon {
+namespace {
+
+using cli::Printable;
+
+// Marathon's codes for a wrong type, in words.
+absl::string_view Explain(absl::string_view error) {
+  if (error == "error.path.missing") return "is required";
+  if (error == "error.expected.int") return "must be a whole number";
+  if (error == "error.expected.jsnumber")
+    return "must be a number, without quotes";
+  if (error == "error.expected.jsstring") return "must be a string, in quotes";
+  if (error == "error.expected.jsboolean") return "must be true or false";
+  if (error == "error.expected.jsarray") return "must be an array";
+  if (error == "error.expected.jsobject") return "must be an object";
+  return error;
+}
+
+absl::Status ErrorOf(int status, const json::Value& body) {
+  std::string message = Printable(body["message"].AsString());
+  if (!body["deployments"].items().empty()) {
+    return absl::AbortedError(absl::StrCat(
+        "deployment ", Printable(body["deployments"][0]["id"].AsString()),
+        " is still running on the same apps; wait for it, or use --force to "
+        "cancel it"));
+  }
+  if (body["details"].is_string()) {
+    absl::StrAppend(&message, ": ", Printable(body["details"].AsString()));
+  }
+  for (const json::Value& detail : body["details"].items()) {
+    for (const json::Value& error : detail["errors"].items()) {
+      absl::StrAppend(&message, "\n  ", Printable(detail["path"].AsString()),
+                      ": ", Printable(Explain(error.AsString())));
+    }
+  }
+  if (message.empty()) message = absl::StrCat("HTTP status ", status);
+  if (status == 404) return absl::NotFoundError(message);
+  if (status >= 502 && status <= 504) return absl::UnavailableError(message);
+  return absl::InvalidArgumentError(message);
+}
+
+absl::StatusOr<json::Value> Interpret(
+    const io::Endpoint& server,
+    const absl::StatusOr<http::Response>& response) {
+  if (!response.ok()) {
+    return absl::UnavailableError(absl::StrCat("no answer from Marathon at ",
+                                               server.ToString(), ": ",
+                                               response.status().message()));
+  }
+  absl::StatusOr<json::Value> body = json::Parse(response->body);
+  if (!body.ok() && response->status < 500) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        server.ToString(), " answered ", response->status,
+        " without JSON; check that --marathon names Marathon's HTTP port"));
+  }
+  if (response->status / 100 != 2) {
+    return ErrorOf(response->status, body.value_or(json::Value()));
+  }
+  const auto deployment = response->headers.Get("Marathon-Deployment-Id");
+  if (!deployment) return body;
+  json::Value::Object members = body->members();
+  members["deploymentId"] = json::Value(*deployment);
+  body.emplace(std::move(members));
+  return body;
+}
+
+}  // namespace
+
+Client::Client(io::Clock& clock, io::Network& network,
+               std::vector<io::Endpoint> servers, io::Duration timeout)
+    : clock_(clock),
+      network_(network),
+      servers_(std::move(servers)),
+      timeout_(timeout) {}
+
+void Client::Read(http::Request request, Done done) {
+  Attempt(std::move(request), servers_.size(), std::move(done));
+}
+
+void Client::Write(http::Request request, Done done) {
+  Attempt(std::move(request), 1, std::move(done));
+}
+
+void Client::Attempt(http::Request request, size_t attempts, Done done) {
+  if (!connection_) {
+    connection_ = std::make_unique<http::ClientConnection>(
+        clock_, network_, servers_[current_],
+        http::ClientOptions{.connect_timeout = timeout_,
+                            .response_timeout = timeout_});
+  }
+  request.headers.Set("Accept", "application/json");
+  request.headers.Set("Content-Type", "application/json");
+  connection_->Send(request,
+                    [this, request, attempts, done = std::move(done)](
+                        const absl::StatusOr<http::Response>& response) {
+                      const absl::StatusOr<json::Value> result =
+                          Interpret(servers_[current_], response);
+                      if (!absl::IsUnavailable(result.status()))
+                        return done(result);
+                      // The connection owns this closure until the end of the
+                      // call.
+                      const auto failed = std::move(connection_);
+                      current_ = (current_ + 1) % servers_.size();
+                      if (attempts > 1)
+                        return Attempt(request, attempts - 1, done);
+                      done(result);
+                    });
+}
+
+std::string IdPath(absl::string_view id) {
+  std::string path;
+  for (absl::string_view segment : absl::StrSplit(id, '/', absl::SkipEmpty())) {
+    absl::StrAppend(&path, "/", http::PercentEncode(segment));
+  }
+  return path;
+}
+
+}  // namespace quorate::marathon

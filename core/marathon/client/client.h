@@ -1,0 +1,55 @@
+// Sends requests to one of several Marathon instances.
+
+#ifndef QUORATE_CORE_MARATHON_CLIENT_CLIENT_H_
+#define QUORATE_CORE_MARATHON_CLIENT_CLIENT_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/http/client.h"
+#include "core/json/value.h"
+#include "io/clock.h"
+#include "io/network.h"
+
+namespace quorate::marathon {
+
+class Client {
+ public:
+  using Done = std::function<void(const absl::StatusOr<json::Value>&)>;
+
+  // `servers` is not empty. `timeout` applies to each attempt.
+  Client(io::Clock& clock, io::Network& network,
+         std::vector<io::Endpoint> servers, io::Duration timeout);
+
+  // Both pass the body of a 2xx response to `done`, and allow one request at a
+  // time. Errors have a message for the user, possibly of several lines:
+  // Unavailable if there was no response or no leader, NotFound for 404,
+  // Aborted if a deployment holds a lock, and InvalidArgument for the rest.
+
+  // For a request that changes nothing. Tries each instance once.
+  void Read(http::Request request, Done done);
+  // Makes one attempt. After Unavailable the change may or may not be stored.
+  // The answer has a `deploymentId` even where the API has only the header.
+  void Write(http::Request request, Done done);
+
+ private:
+  void Attempt(http::Request request, size_t attempts, Done done);
+
+  io::Clock& clock_;
+  io::Network& network_;
+  const std::vector<io::Endpoint> servers_;
+  const io::Duration timeout_;
+  size_t current_ = 0;
+  std::unique_ptr<http::ClientConnection> connection_;
+};
+
+// `id` as a URL path, with each segment percent-encoded.
+std::string IdPath(absl::string_view id);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CLIENT_CLIENT_H_

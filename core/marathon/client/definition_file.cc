@@ -1,0 +1,52 @@
+#include "core/marathon/client/definition_file.h"
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/marathon/client/client.h"
+#include "core/marathon/json/text.h"
+#include "core/marathon/spec/id.h"
+
+namespace quorate::marathon {
+
+absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text) {
+  const absl::StatusOr<json::Value> document = ParseDocument(text);
+  if (!document.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "not valid JSON: ", cli::Printable(document.status().message())));
+  }
+  const json::Value& value =
+      (*document)["app"].is_object() && (*document)["id"].is_null()
+          ? (*document)["app"]
+          : *document;
+  DefinitionFile file;
+  file.body = ToText(value);
+  if (value.is_array()) {
+    file.target = "/v2/apps?partialUpdate=false&";
+    for (const json::Value& app : value.items()) {
+      file.ids.push_back(ResolveId(app["id"].AsString()));
+    }
+    return file;
+  }
+  // A group without an id would replace the root group.
+  if (value["id"].AsString().empty()) {
+    return absl::InvalidArgumentError(
+        "the definition needs a top-level \"id\" that is a non-empty string");
+  }
+  file.ids = {ResolveId(value["id"].AsString())};
+  const std::string path = IdPath(file.ids.front());
+  if (!value["containers"].is_null()) {
+    file.target = absl::StrCat("/v2/pods", path, "?");
+  } else if (!value["apps"].is_null() || !value["groups"].is_null() ||
+             !value["pods"].is_null()) {
+    file.target = absl::StrCat("/v2/groups", path, "?");
+  } else {
+    file.target = absl::StrCat("/v2/apps", path, "?partialUpdate=false&");
+  }
+  if (const absl::Status status = ValidateId(file.ids.front()); !status.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("/id: ", cli::Printable(status.message())));
+  }
+  return file;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,30 @@
+// Decides which request deploys the content of a file.
+
+#ifndef QUORATE_CORE_MARATHON_CLIENT_DEFINITION_FILE_H_
+#define QUORATE_CORE_MARATHON_CLIENT_DEFINITION_FILE_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+
+namespace quorate::marathon {
+
+struct DefinitionFile {
+  // The target of a PUT that creates or replaces the definitions. It ends in
+  // '?' or '&', ready for further parameters.
+  std::string target;
+  std::string body;
+  // The apps, the pod or the group that the file defines.
+  std::vector<std::string> ids;
+};
+
+// `text` holds an app, an array of apps, a pod (it has `containers`), a group
+// (it has `apps`, `pods` or `groups`), or an answer of GET /v2/apps/<id>.
+// InvalidArgument if it is not JSON or lacks an id.
+absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CLIENT_DEFINITION_FILE_H_

@@ -1,0 +1,99 @@
+// `mesos deploy`: shows what a file would change, submits it, and follows the
+// deployment to its end, across failovers of Marathon.
+//
+// If the file changes nothing, the result is that of any deployment of the same
+// apps that still runs. A retry after a lost response therefore reports the
+// outcome of the first attempt.
+
+#ifndef QUORATE_CORE_MARATHON_CLIENT_DEPLOYER_H_
+#define QUORATE_CORE_MARATHON_CLIENT_DEPLOYER_H_
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/json/value.h"
+#include "core/marathon/client/client.h"
+#include "core/marathon/client/definition_file.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+struct DeployOptions {
+  bool dry_run = false;
+  bool force = false;
+  // Stops waiting after this long. The deployment itself goes on.
+  std::optional<io::Duration> wait;
+};
+
+struct DeployResult {
+  enum class Kind {
+    kSucceeded,
+    kError,   // Rejected, or Marathon was unreachable.
+    kFailed,  // Accepted, but it failed, was cancelled or did not end in time.
+  };
+  Kind kind = Kind::kSucceeded;
+  std::string message;
+  std::string deployment_id;  // Empty if there was none.
+  json::Value dry_run;        // Null if the definition was rejected.
+};
+
+class Deployer {
+ public:
+  static constexpr io::Duration kPollInterval = std::chrono::milliseconds(250);
+  // How long Marathon may be unavailable once it has answered.
+  static constexpr io::Duration kMaxOutage = std::chrono::minutes(2);
+
+  using Print = std::function<void(const std::string& line)>;
+  using Done = std::function<void(const DeployResult&)>;
+
+  // Starts at once. `clock` and `client` outlive the deployer. `done` is called
+  // once, and must not destroy it.
+  Deployer(io::Clock& clock, Client& client, DefinitionFile file,
+           DeployOptions options, Print print, Done done);
+
+ private:
+  using Step = void (Deployer::*)();
+  using OnAnswer = void (Deployer::*)(const json::Value&);
+
+  void Preview();
+  void OnPreview(const json::Value& dry_run);
+  void OnSubmitted(const json::Value& answer);
+  void Inspect();
+  void OnInspected(const json::Value& answer);
+  void Poll();
+  void OnProgress(const json::Value& progress);
+  void OnOutcome(const json::Value& outcome);
+
+  // Calls `on_answer` on success, and `retry` later if Marathon is unavailable.
+  Client::Done Then(OnAnswer on_answer, Step retry);
+  void RunLater(Step step);
+  // Prints `line` unless the last line for `subject` had the same `gist`.
+  void Report(const std::string& subject, const std::string& gist,
+              const std::string& line);
+  void Finish(DeployResult::Kind kind, std::string message);
+
+  io::Clock& clock_;
+  Client& client_;
+  const DefinitionFile file_;
+  const DeployOptions options_;
+  const Print print_;
+  const Done done_;
+
+  DeployResult result_;
+  bool submitted_ = false;  // A request that changes something was sent.
+  bool finished_ = false;
+  std::string following_;  // The deployment, or its rollback.
+  std::string failure_;    // Set while a rollback is being followed.
+  std::optional<io::Instant> last_answer_;
+  std::map<std::string, std::string> reported_;
+  io::Timer next_step_;
+  io::Timer deadline_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CLIENT_DEPLOYER_H_

@@ -1,0 +1,110 @@
+// Failovers at chosen moments. prod/e2e/marathon covers the usual cases.
+
+#include "core/marathon/client/deployer.h"
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "core/http/server.h"
+#include "core/http/testing/fakes.h"
+#include "gtest/gtest.h"
+
+namespace quorate::marathon {
+namespace {
+
+using Kind = DeployResult::Kind;
+
+constexpr char kDryRun[] = "/v2/apps/a?partialUpdate=false&dryRun=true";
+constexpr char kPut[] = "/v2/apps/a?partialUpdate=false&force=false";
+constexpr char kPoll[] = "/v2/quorate/deployments/d";
+constexpr char kCreates[] = R"({"changes":[{"id":"/a","change":"create"}]})";
+
+class DeployerTest : public testing::Test {
+ protected:
+  struct Exchange {
+    std::string target;
+    int status;
+    std::string body;
+  };
+
+  // The first of the two instances is down. After the script, all is 502.
+  DeployResult Deploy(std::deque<Exchange> script) {
+    http::testing::FakeClock clock;
+    http::testing::FakeNetwork network(&clock);
+    http::Server server(
+        clock, {}, [&](const http::Request& request, http::Responder to) {
+          if (script.empty()) return to.Send(http::Response::Text(502, ""));
+          EXPECT_EQ(request.target, script.front().target);
+          to.Send(
+              http::Response::Text(script.front().status, script.front().body));
+          script.pop_front();
+        });
+    const auto acceptor = network.Listen(
+        {"10.0.0.2", 80}, [&](std::unique_ptr<io::Connection> connection) {
+          server.Adopt(std::move(connection), "");
+        });
+    Client client(clock, network, {{"10.0.0.1", 80}, {"10.0.0.2", 80}},
+                  std::chrono::seconds(1));
+    std::optional<DeployResult> result;
+    const Deployer deployer(
+        clock, client, ReadDefinitionFile(R"({"id":"a"})").value(), {},
+        [&](const std::string& line) { lines_.push_back(line); },
+        [&](const DeployResult& ended) { result = ended; });
+    clock.Advance(2 * Deployer::kMaxOutage);
+    EXPECT_TRUE(script.empty());
+    return result.value();
+  }
+
+  std::vector<std::string> lines_;
+};
+
+TEST_F(DeployerTest, ALostResponseStillReportsTheDeploymentsFailure) {
+  const DeployResult result = Deploy({
+      {kDryRun, 200, kCreates},
+      {kPut, 503, "{}"},
+      {kDryRun, 200, "{}"},
+      {"/v2/quorate/apps/a", 200,
+       R"({"apps":[{"id":"/a","deploymentId":"d"}]})"},
+      {kPoll, 502, "{}"},
+      {kPoll, 200, R"({"state":"failed","reason":"late"})"},
+  });
+  EXPECT_EQ(result.kind, Kind::kFailed);
+  EXPECT_EQ(result.message, "deployment d failed: late");
+}
+
+TEST_F(DeployerTest, ALostRequestIsSentAgain) {
+  EXPECT_EQ(Deploy({{kDryRun, 200, kCreates},
+                    {kPut, 503, "{}"},
+                    {kDryRun, 200, kCreates},
+                    {kPut, 200, R"({"deploymentId":"d"})"},
+                    {kPoll, 200, R"({"state":"succeeded"})"}})
+                .kind,
+            Kind::kSucceeded);
+}
+
+TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
+  const auto waiting = [](const std::string& reason) {
+    return Exchange{kPoll, 200,
+                    R"({"state":"running","currentStep":1,"totalSteps":1,)"
+                    R"("actions":[{"id":"/a","instances":1,"reason":")" +
+                        reason + R"("}]})"};
+  };
+  const DeployResult result = Deploy({{kDryRun, 200, kCreates},
+                                      {kPut, 200, R"({"deploymentId":"d"})"},
+                                      waiting("in 2 s\\u001b"),
+                                      waiting("in 1 s\\u001b")});
+  EXPECT_EQ(result.kind, Kind::kError);
+  ASSERT_EQ(lines_.size(), 4u);
+  EXPECT_TRUE(
+      absl::StartsWith(lines_[2], "step 1/1 /a: 0 of 1 running; in 2 s"));
+  EXPECT_FALSE(absl::StrContains(lines_[2], '\x1b'));
+  EXPECT_TRUE(absl::EndsWith(lines_[3], "; retrying"));
+}
+
+}  // namespace
+}  // namespace quorate::marathon

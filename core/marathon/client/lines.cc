@@ -1,0 +1,109 @@
+#include "core/marathon/client/lines.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/table.h"
+#include "core/marathon/json/text.h"
+
+namespace quorate::marathon {
+namespace {
+
+using json::Value;
+
+std::string Text(const Value& value) {
+  return cli::Printable(value.AsString());
+}
+
+std::string FieldValue(const Value& value) {
+  constexpr size_t kMaxBytes = 200;
+  if (value.is_null()) return "(unset)";
+  std::string text = ToText(value);
+  if (text.size() > kMaxBytes) {
+    size_t end = kMaxBytes;
+    while ((text[end] & 0xC0) == 0x80) --end;  // Keeps UTF-8 sequences whole.
+    text = absl::StrCat(text.substr(0, end), "...");
+  }
+  return cli::Printable(text);
+}
+
+}  // namespace
+
+std::vector<std::string> AppsLines(const Value& answer) {
+  constexpr auto kRight = cli::Table::Align::kRight;
+  cli::Table table({{"ID"},
+                    {"KIND"},
+                    {"STATUS"},
+                    {"RUNNING", kRight},
+                    {"HEALTHY", kRight},
+                    {"NOTE"}});
+  for (const Value& app : answer["apps"].items()) {
+    table.Add(
+        {Text(app["id"]), Text(app["kind"]), Text(app["status"]),
+         absl::StrCat(app["running"].AsInt(), "/", app["instances"].AsInt()),
+         app["hasHealthChecks"].AsBool() ? absl::StrCat(app["healthy"].AsInt())
+                                         : "",
+         Text(app["reason"])});
+  }
+  return table.Lines();
+}
+
+std::vector<std::string> ChangeLines(const Value& dry_run) {
+  std::vector<std::string> lines;
+  for (const Value& group : dry_run["groups"].items()) {
+    lines.push_back(
+        absl::StrCat(Text(group["change"]), " group ", Text(group["id"])));
+  }
+  for (const Value& change : dry_run["changes"].items()) {
+    const std::string kind = Text(change["change"]);
+    lines.push_back(absl::StrCat(
+        kind == "restart" ? "update" : kind, " ", Text(change["id"]),
+        kind == "restart" ? " (replaces all instances)" : "",
+        kind == "scale" ? " (no restart)" : ""));
+    for (const Value& field : change["fields"].items()) {
+      lines.push_back(absl::StrCat("  ", Text(field["path"]), ": ",
+                                   FieldValue(field["before"]), " -> ",
+                                   FieldValue(field["after"])));
+    }
+    if (change["warning"].is_string()) {
+      lines.push_back(absl::StrCat("  cannot run: ", Text(change["warning"])));
+    }
+  }
+  return lines;
+}
+
+std::vector<std::string> StepLines(const Value& dry_run) {
+  std::vector<std::string> lines;
+  for (const Value& step : dry_run["steps"].items()) {
+    std::vector<std::string> actions;
+    for (const Value& action : step["actions"].items()) {
+      actions.push_back(absl::StrCat(Text(action["action"]), " ",
+                                     Text(action["app"]), Text(action["pod"])));
+    }
+    lines.push_back(absl::StrCat("step ", lines.size() + 1, ": ",
+                                 absl::StrJoin(actions, ", ")));
+  }
+  for (const Value& id : dry_run["lockedBy"].items()) {
+    lines.push_back(absl::StrCat("locked by deployment ", Text(id)));
+  }
+  return lines;
+}
+
+std::string SummaryLine(const Value& summary) {
+  std::string line =
+      absl::StrCat(Text(summary["id"]), ": ", summary["running"].AsInt(),
+                   " of ", summary["instances"].AsInt(), " running");
+  if (summary["hasHealthChecks"].AsBool()) {
+    absl::StrAppend(&line, ", ", summary["healthy"].AsInt(), " healthy");
+  }
+  for (const char* key : {"unhealthy", "staged", "outdated"}) {
+    if (summary[key].AsInt() > 0) {
+      absl::StrAppend(&line, ", ", summary[key].AsInt(), " ", key);
+    }
+  }
+  if (summary["reason"].is_string()) {
+    absl::StrAppend(&line, "; ", Text(summary["reason"]));
+  }
+  return line;
+}
+
+}  // namespace quorate::marathon
