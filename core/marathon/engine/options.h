@@ -5,11 +5,9 @@
 
 #include <chrono>
 #include <cstddef>
-#include <functional>
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "io/clock.h"
 
 namespace quorate::io {
@@ -48,10 +46,6 @@ struct EngineOptions {
   // Makes the connections of HTTPS checks, and outlives the engine. If it is
   // null, those checks fail.
   io::Network* tls_network = nullptr;
-  // Returns the value of the secret with the given source. If it is null, tasks
-  // carry references to their secrets, for the agent to resolve.
-  std::function<absl::StatusOr<std::string>(const std::string& source)>
-      read_secret;
 };
 
 }  // namespace quorate::marathon

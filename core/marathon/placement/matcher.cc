@@ -34,6 +34,7 @@ bool IsInMaintenance(const mesos::v1::Offer& offer, io::WallTime now,
 Matcher::Matcher(RunSpecPtr spec, MatchSettings settings)
     : spec_(std::move(spec)),
       settings_(std::move(settings)),
+      launchable_(LaunchObstacle(*spec_).empty()),
       roles_(RolesOf(*spec_, settings_)),
       constraints_(spec_->constraints),
       ports_(DeclaredPorts(*spec_)) {
@@ -70,7 +71,7 @@ Matcher::Scalars Matcher::Add(const ResourceSpec& resources) {
 }
 
 Rejections Matcher::Check(const OpenOffer& offer, const Spread& spread,
-                          io::WallTime now) const {
+                          const MatchContext& context) const {
   Rejections reasons;
   const auto reject = [&](Rejection reason, bool applies) {
     reasons[static_cast<size_t>(reason)] = applies;
@@ -79,12 +80,12 @@ Rejections Matcher::Check(const OpenOffer& offer, const Spread& spread,
   const int64_t gpus = offer.Millis("gpus", roles_);
   reject(Rejection::kUnfulfilledRole, !offer.HasRole(roles_));
   reject(Rejection::kUnfulfilledConstraint,
-         !(IsInRegion(agent) && constraints_.Allow(agent, spread)) &&
+         !(IsInRegion(agent, context.home_region) &&
+           constraints_.Allow(agent, spread)) &&
              !Planted(Bug::kMarathonIgnoresConstraints));
-  reject(Rejection::kNoCorrespondingReservationFound,
-         HasPersistentVolumes(*spec_));
+  reject(Rejection::kNoCorrespondingReservationFound, !launchable_);
   reject(Rejection::kAgentMaintenance,
-         IsInMaintenance(*offer.offer(), now, settings_.draining_time));
+         IsInMaintenance(*offer.offer(), context.now, settings_.draining_time));
   reject(Rejection::kInsufficientCpus,
          offer.Millis("cpus", roles_) < total_.cpus);
   reject(Rejection::kInsufficientMemory,
@@ -98,9 +99,8 @@ Rejections Matcher::Check(const OpenOffer& offer, const Spread& spread,
   return reasons;
 }
 
-bool Matcher::IsInRegion(const Agent& agent) const {
-  return agent.region.empty() || settings_.home_region.empty() ||
-         agent.region == settings_.home_region ||
+bool Matcher::IsInRegion(const Agent& agent, absl::string_view home) const {
+  return agent.region.empty() || home.empty() || agent.region == home ||
          std::ranges::find(spec_->constraints, "@region", &Constraint::field) !=
              spec_->constraints.end();
 }

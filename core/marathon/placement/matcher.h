@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "core/marathon/placement/constraints.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/spec/run_spec.h"
@@ -30,12 +31,18 @@ struct Allocation {
 struct MatchSettings {
   // Empty means "*" and the definition's role.
   std::vector<std::string> default_accepted_roles;
-  // The master's region. Other regions are used only with a @region constraint.
-  std::string home_region;
+
   // Keeps agents with GPUs for the definitions that need GPUs.
   bool reserve_gpu_agents = false;
   // An agent is not used from this long before its maintenance window.
   io::Duration draining_time{};
+};
+
+// What may change from one offer to the next.
+struct MatchContext {
+  io::WallTime now;
+  // The master's region. Other regions are used only with a @region constraint.
+  absl::string_view home_region;
 };
 
 class Matcher {
@@ -46,7 +53,7 @@ class Matcher {
 
   // All reasons why an instance does not fit what is left of `offer`.
   Rejections Check(const OpenOffer& offer, const Spread& spread,
-                   io::WallTime now) const;
+                   const MatchContext& context) const;
   // Requires that Check found no reason.
   Allocation Take(OpenOffer& offer) const;
 
@@ -62,10 +69,11 @@ class Matcher {
   void TakeScalars(const Scalars& scalars, OpenOffer& offer,
                    ResourceList* taken) const;
   bool HasPorts(const OpenOffer& offer) const;
-  bool IsInRegion(const Agent& agent) const;
+  bool IsInRegion(const Agent& agent, absl::string_view home) const;
 
   RunSpecPtr spec_;
   MatchSettings settings_;
+  bool launchable_;
   AcceptedRoles roles_;
   Constraints constraints_;
   std::vector<DeclaredPort> ports_;  // Only those that need a host port.

@@ -77,6 +77,7 @@ struct CheckResult {
   std::optional<int> exit_code;
   std::optional<int> http_status;
   std::optional<bool> tcp_succeeded;
+  bool operator==(const CheckResult&) const = default;
 };
 
 struct ReadinessResult {

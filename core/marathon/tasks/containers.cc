@@ -65,15 +65,14 @@ void SetDocker(const RunSpec& spec, const AppContainer& container,
   AddPortMappings(ports, "", docker);
 }
 
-void SetImage(const RunSpec& spec, const LaunchSettings& settings,
-              const ImageSpec& image, ContainerInfo* info) {
+void SetImage(const RunSpec& spec, const ImageSpec& image,
+              ContainerInfo* info) {
   mesos::v1::Image& out = *info->mutable_mesos()->mutable_image();
   out.set_type(mesos::v1::Image::DOCKER);
   out.mutable_docker()->set_name(image.name);
   out.set_cached(!image.force_pull);
   if (!image.pull_secret.empty()) {
-    SetSecret(spec, settings, image.pull_secret,
-              out.mutable_docker()->mutable_config());
+    SetSecret(spec, image.pull_secret, out.mutable_docker()->mutable_config());
   }
 }
 
@@ -112,9 +111,8 @@ void SetExternalSource(const ExternalVolume& external, Volume::Source* source) {
 }
 
 // Definitions with persistent volumes are not launched (see LaunchObstacle).
-void AddVolume(const RunSpec& spec, const LaunchSettings& settings,
-               const VolumeSpec& volume, const std::string& path,
-               bool read_only, ContainerInfo* info) {
+void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
+               const std::string& path, bool read_only, ContainerInfo* info) {
   Volume& out = *info->add_volumes();
   out.set_container_path(path);
   out.set_mode(read_only ? Volume::RO : Volume::RW);
@@ -123,8 +121,7 @@ void AddVolume(const RunSpec& spec, const LaunchSettings& settings,
   } else if (volume.kind == VolumeSpec::Kind::kSecret) {
     out.set_mode(Volume::RO);
     out.mutable_source()->set_type(Volume::Source::SECRET);
-    SetSecret(spec, settings, volume.secret,
-              out.mutable_source()->mutable_secret());
+    SetSecret(spec, volume.secret, out.mutable_source()->mutable_secret());
   } else if (volume.external) {
     SetExternalSource(*volume.external, out.mutable_source());
   } else {
@@ -148,12 +145,11 @@ void SetAppContainer(const RunSpec& spec, const LaunchSettings& settings,
     info->set_type(ContainerInfo::DOCKER);
     SetDocker(spec, container, *container.image, ports, info->mutable_docker());
   } else if (container.image) {
-    SetImage(spec, settings, *container.image, info);
+    SetImage(spec, *container.image, info);
   }
   AddNetworks(spec, settings, ports, info);
   for (const VolumeSpec& volume : container.volumes) {
-    AddVolume(spec, settings, volume, volume.container_path, volume.read_only,
-              info);
+    AddVolume(spec, volume, volume.container_path, volume.read_only, info);
   }
   if (container.linux_info) {
     SetLinux(*container.linux_info, info->mutable_linux_info());
@@ -172,16 +168,16 @@ void SetPodExecutorContainer(const RunSpec& spec,
 }
 
 void SetPodContainer(const RunSpec& spec, const PodContainer& container,
-                     const LaunchSettings& settings, ContainerInfo* info) {
+                     ContainerInfo* info) {
   const Pod& pod = *spec.pod();
   info->set_type(ContainerInfo::MESOS);
   if (container.tty.value_or(false)) info->mutable_tty_info();
-  if (container.image) SetImage(spec, settings, *container.image, info);
+  if (container.image) SetImage(spec, *container.image, info);
   for (const VolumeMount& mount : container.volume_mounts) {
     const auto volume =
         std::ranges::find(pod.volumes, mount.name, &VolumeSpec::name);
     if (volume == pod.volumes.end()) continue;  // Validation rules this out.
-    AddVolume(spec, settings, *volume, mount.mount_path, mount.read_only, info);
+    AddVolume(spec, *volume, mount.mount_path, mount.read_only, info);
   }
   if (container.linux_info) {
     SetLinux(*container.linux_info, info->mutable_linux_info());
@@ -195,14 +191,8 @@ void SetPodContainer(const RunSpec& spec, const PodContainer& container,
   }
 }
 
-void SetSecret(const RunSpec& spec, const LaunchSettings& settings,
-               const std::string& name, mesos::v1::Secret* secret) {
-  if (const auto value = settings.secrets.find(name);
-      value != settings.secrets.end()) {
-    secret->set_type(mesos::v1::Secret::VALUE);
-    secret->mutable_value()->set_data(value->second);
-    return;
-  }
+void SetSecret(const RunSpec& spec, const std::string& name,
+               mesos::v1::Secret* secret) {
   const auto source = spec.secrets.find(name);
   secret->set_type(mesos::v1::Secret::REFERENCE);
   secret->mutable_reference()->set_name(

@@ -24,12 +24,12 @@ void SetPodExecutorContainer(const RunSpec& spec,
                              mesos::v1::ContainerInfo* info);
 
 void SetPodContainer(const RunSpec& spec, const PodContainer& container,
-                     const LaunchSettings& settings,
                      mesos::v1::ContainerInfo* info);
 
-// `name` is a key of spec.secrets.
-void SetSecret(const RunSpec& spec, const LaunchSettings& settings,
-               const std::string& name, mesos::v1::Secret* secret);
+// `name` is a key of spec.secrets. The secret is a reference to its source,
+// which the agent resolves; Marathon never sees the value.
+void SetSecret(const RunSpec& spec, const std::string& name,
+               mesos::v1::Secret* secret);
 
 void SetLabels(const Labels& labels, mesos::v1::Labels* out);
 

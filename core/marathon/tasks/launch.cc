@@ -46,8 +46,7 @@ void SetEnvironment(const Launch& launch, size_t task, CommandInfo* command) {
     variable.set_name(name);
     if (value.is_secret) {
       variable.set_type(mesos::v1::Environment::Variable::SECRET);
-      SetSecret(launch.spec, launch.settings, value.text,
-                variable.mutable_secret());
+      SetSecret(launch.spec, value.text, variable.mutable_secret());
     } else {
       variable.set_value(std::move(value.text));
     }
@@ -175,7 +174,7 @@ void BuildPodTask(const Launch& launch, size_t index, Allocation& allocation,
   }
   SetLimits(container.limits, task);
   SetGracePeriod(container.kill_grace_period_seconds, task);
-  SetPodContainer(spec, container, launch.settings, task->mutable_container());
+  SetPodContainer(spec, container, task->mutable_container());
   if (container.health_check) {
     SetHealthCheck({*container.health_check}, launch.ports, task);
   }

@@ -3,7 +3,6 @@
 #ifndef QUORATE_CORE_MARATHON_TASKS_LAUNCH_H_
 #define QUORATE_CORE_MARATHON_TASKS_LAUNCH_H_
 
-#include <map>
 #include <string>
 
 #include "core/api/mesos.pb.h"
@@ -17,9 +16,6 @@ struct LaunchSettings {
   std::string env_vars_prefix;
   std::string bridge_name;    // The CNI network for "container/bridge".
   bool enforce_role = false;  // The setting of the top-level group.
-  // Values by the keys of RunSpec::secrets. A secret that is missing here is
-  // sent as a reference to its source.
-  std::map<std::string, std::string> secrets;
 };
 
 // A new instance of `spec` with the host ports of `allocation`.

@@ -1,0 +1,39 @@
+#include "core/marathon/engine/call_queue.h"
+
+#include <chrono>
+#include <utility>
+
+namespace quorate::marathon {
+
+void CallQueue::Send(Call call) {
+  if (!subscribed()) return;
+  calls_.push_back(std::move(call));
+  context_.journal.After([this] {
+    ++released_;
+    if (!driver_full_) Drain();
+  });
+}
+
+void CallQueue::Acknowledge(const mesos::v1::TaskStatus& status) {
+  if (!status.has_uuid()) return;
+  Call call;
+  call.set_type(Call::ACKNOWLEDGE);
+  Call::Acknowledge& acknowledge = *call.mutable_acknowledge();
+  *acknowledge.mutable_agent_id() = status.agent_id();
+  *acknowledge.mutable_task_id() = status.task_id();
+  acknowledge.set_uuid(status.uuid());
+  Send(std::move(call));
+}
+
+void CallQueue::Drain() {
+  constexpr io::Duration kRetry = std::chrono::milliseconds(20);
+  for (; released_ > 0; --released_, calls_.pop_front()) {
+    driver_full_ = absl::IsResourceExhausted(driver_.Send(calls_.front()));
+    if (driver_full_) {
+      retry_ = context_.clock.RunAfter(kRetry, [this] { Drain(); });
+      return;
+    }
+  }
+}
+
+}  // namespace quorate::marathon

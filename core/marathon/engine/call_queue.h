@@ -1,0 +1,46 @@
+// Sends calls to the master, in order, once all that precedes them is durable.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_CALL_QUEUE_H_
+#define QUORATE_CORE_MARATHON_ENGINE_CALL_QUEUE_H_
+
+#include <cstddef>
+#include <deque>
+
+#include "core/api/scheduler.pb.h"
+#include "core/marathon/engine/context.h"
+#include "core/scheduler/scheduler.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+using Call = mesos::v1::scheduler::Call;
+
+class CallQueue {
+ public:
+  CallQueue(Context& context, scheduler::Driver& driver)
+      : context_(context), driver_(driver) {}
+
+  bool subscribed() const { return driver_.subscribed(); }
+
+  // The call is dropped if the driver is not subscribed, now or when the call's
+  // turn comes. Each part of the engine repeats what it needs at the next
+  // subscription.
+  void Send(Call call);
+
+  // Does nothing for an update that needs no acknowledgement.
+  void Acknowledge(const mesos::v1::TaskStatus& status);
+
+ private:
+  void Drain();
+
+  Context& context_;
+  scheduler::Driver& driver_;
+  std::deque<Call> calls_;
+  size_t released_ = 0;  // How many of `calls_` no longer wait for the store.
+  bool driver_full_ = false;
+  io::Timer retry_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_CALL_QUEUE_H_

@@ -1,0 +1,34 @@
+#include "core/marathon/engine/context.h"
+
+#include <memory>
+#include <utility>
+
+namespace quorate::marathon {
+
+void Context::Touch(const Workload& workload) {
+  touched.insert(workload.id);
+  journal.Schedule();
+}
+
+void Context::Save(const Workload& workload) {
+  journal.Save(workload, state.catalog);
+  Touch(workload);
+}
+
+void Context::Emit(Event event) {
+  if (!observer) return;
+  event.time = clock.WallNow();
+  journal.After([this, event = std::move(event)] {
+    // The observer may replace itself.
+    if (const auto deliver = observer) deliver(event);
+  });
+}
+
+void Context::Emit(Event event, const Instance& instance) {
+  if (!observer) return;
+  event.spec = instance.spec;
+  event.instance = std::make_shared<const Instance>(instance);
+  Emit(std::move(event));
+}
+
+}  // namespace quorate::marathon

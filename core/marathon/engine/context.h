@@ -1,0 +1,42 @@
+// What the parts of the engine share.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_CONTEXT_H_
+#define QUORATE_CORE_MARATHON_ENGINE_CONTEXT_H_
+
+#include <functional>
+#include <set>
+#include <string>
+
+#include "core/marathon/engine/options.h"
+#include "core/marathon/state/event.h"
+#include "core/marathon/state/state.h"
+#include "core/marathon/storage/journal.h"
+#include "io/clock.h"
+#include "io/random.h"
+
+namespace quorate::marathon {
+
+struct Context {
+  // Has the supervisor evaluate `workload` before this turn is committed.
+  void Touch(const Workload& workload);
+  // Writes the workload's own fields, and touches it.
+  void Save(const Workload& workload);
+
+  // Delivers `event` to the observer, if there is one, when this turn is
+  // durable.
+  void Emit(Event event);
+  // The same, with the definition and a copy of `instance` filled in.
+  void Emit(Event event, const Instance& instance);
+
+  io::Clock& clock;
+  io::Random& random;
+  const EngineOptions& options;
+  State& state;
+  Journal& journal;
+  std::set<std::string> touched;
+  std::function<void(const Event&)> observer;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_CONTEXT_H_

@@ -1,0 +1,78 @@
+// Runs deployments: locks their apps and pods, starts each step when the one
+// before it is complete, and ends a deployment that fails.
+//
+// A step only activates definitions. The Supervisor launches and kills the
+// instances, and reports back through OnEvaluated.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYER_H_
+#define QUORATE_CORE_MARATHON_ENGINE_DEPLOYER_H_
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/engine.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class Deployer {
+ public:
+  explicit Deployer(Context& context) : context_(context) {}
+
+  // Resumes the deployments that were loaded from the store.
+  void Recover();
+
+  // See Engine.
+  absl::StatusOr<Submitted> Submit(const Edit& edit, bool force);
+  Version NextVersion() const;
+  absl::Status Cancel(const std::string& id);
+  absl::StatusOr<Submitted> RollBack(const std::string& id);
+
+  // Completes or fails the action that acts on `workload`, if it is time to.
+  void OnEvaluated(Workload& workload);
+
+  struct Counters {
+    int64_t started = 0;
+    int64_t dismissed = 0;  // Refused at max_running_deployments.
+    int64_t failed = 0;
+  };
+  const Counters& counters() const { return counters_; }
+
+ private:
+  using Result = DeploymentOutcome::Result;
+
+  // The part of a deployment that is derived again after a failover.
+  struct Progress {
+    std::set<std::string> unfinished;            // The ids in the running step.
+    std::map<std::string, io::Timer> deadlines;  // By the id that has one.
+  };
+
+  Submitted Start(Change change, const std::string& id,
+                  const std::string& rollback_of);
+  // Locks the workloads and starts the deadlines.
+  void Track(const Deployment& deployment, io::Duration least_time);
+  // Starts the deployment's step, and the next ones while they need no waiting.
+  void RunSteps(Deployment& deployment);
+  void StartStep(const Deployment& deployment);
+  void CompleteStep(Deployment& deployment);
+
+  void OnDeadline(const std::string& id, const RunSpec& spec);
+  void Fail(const std::string& id, const std::string& reason, bool roll_back);
+  absl::StatusOr<Submitted> Reverse(const std::string& id, Result result,
+                                    const std::string& reason);
+  // Unlocks the workloads and records the outcome.
+  void End(const std::string& id, Result result, const std::string& reason,
+           const std::string& rollback_id = "");
+
+  Context& context_;
+  std::map<std::string, Progress> progress_;  // By deployment id.
+  Counters counters_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYER_H_

@@ -1,0 +1,297 @@
+#include "core/marathon/engine/engine.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/planted.h"
+#include "core/marathon/engine/call_queue.h"
+#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/deployer.h"
+#include "core/marathon/engine/failures.h"
+#include "core/marathon/engine/killer.h"
+#include "core/marathon/engine/launcher.h"
+#include "core/marathon/engine/offer_demand.h"
+#include "core/marathon/engine/reconciler.h"
+#include "core/marathon/engine/supervisor.h"
+#include "core/marathon/engine/tracker.h"
+#include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/storage/load.h"
+#include "core/scheduler/scheduler.h"
+#include "io/environment.h"
+
+namespace quorate::marathon {
+
+// Wires the parts together and passes the master's events to them.
+class Engine::Core final : public scheduler::Scheduler {
+ public:
+  using Abdicate = std::function<void(const std::string& reason)>;
+
+  Core(io::Environment& environment, store::Store& store,
+       const election::MasterLocation& location, EngineOptions engine_options,
+       std::unique_ptr<State> loaded, Abdicate abdicate)
+      : environment_(environment),
+        abdicate_(std::move(abdicate)),
+        // A split stream would repeat its ids in each term of this process.
+        random_(environment.random().Next()),
+        options(std::move(engine_options)),
+        state(std::move(loaded)),
+        journal(environment.clock(), store, [this] { OnEndOfTurn(); }),
+        context{environment.clock(), random_, options, *state, journal},
+        driver(environment, {location, FrameworkInfoOf(options, *state)}, this),
+        calls(context, driver),
+        killer(context, calls),
+        reconciler(context, calls),
+        demand(context, calls, FrameworkInfoOf(options, *state)),
+        tracker(context, killer, environment.network()),
+        launcher(context, calls, demand, tracker),
+        deployer(context),
+        supervisor(context, tracker, launcher, deployer) {}
+
+  void Start() {
+    tracker.Recover();
+    deployer.Recover();
+    for (const auto& [id, workload] : state->workloads) context.Touch(workload);
+    // The record carries the format of the store, so it is written first.
+    journal.SaveFrameworkId(state->framework_id);
+    driver.Start();
+  }
+
+  void OnSubscribed(const mesos::v1::FrameworkID& id,
+                    const mesos::v1::MasterInfo& info) override;
+  void OnEvent(const mesos::v1::scheduler::Event& event) override;
+  void OnDisconnected() override;
+  void OnError(const std::string& message) override;
+
+ private:
+  void OnEndOfTurn() {
+    supervisor.Settle();
+    demand.Flush();
+  }
+
+  io::Environment& environment_;
+  const Abdicate abdicate_;
+  io::SeededRandom random_;
+
+ public:
+  const EngineOptions options;
+  const std::unique_ptr<State> state;
+  std::string master;
+  int64_t status_updates = 0;
+  Journal journal;
+  Context context;
+  scheduler::Driver driver;
+  CallQueue calls;
+  Killer killer;
+  Reconciler reconciler;
+  OfferDemand demand;
+  Tracker tracker;
+  Launcher launcher;
+  Deployer deployer;
+  Supervisor supervisor;
+};
+
+void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
+                                const mesos::v1::MasterInfo& info) {
+  const bool first = state->framework_id.empty();
+  state->framework_id = id.value();
+  // This write fences a deposed leader that has subscribed again: all its calls
+  // wait for the write, so it cannot kill the tasks of its successor.
+  journal.SaveFrameworkId(id.value());
+  master = absl::StrCat(
+      info.hostname().empty() ? info.address().ip() : info.hostname(), ":",
+      info.port());
+  context.Emit({.type = first ? Event::Type::kSchedulerRegistered
+                              : Event::Type::kSchedulerReregistered,
+                .id = id.value(),
+                .text = master});
+  launcher.SetHomeRegion(info.domain().fault_domain().region().name());
+  demand.OnSubscribed();
+  reconciler.OnSubscribed();
+  killer.OnSubscribed();
+}
+
+void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
+  if (event.has_offers()) {
+    supervisor.Settle();
+    launcher.OnOffers(event.offers());
+  } else if (event.has_update()) {
+    ++status_updates;
+    tracker.OnStatus(event.update().status());
+    calls.Acknowledge(event.update().status());
+  } else if (event.has_message()) {
+    context.Emit({.type = Event::Type::kFrameworkMessage,
+                  .id = event.message().executor_id().value(),
+                  .agent_id = event.message().agent_id().value(),
+                  .text = event.message().data()});
+  }
+}
+
+void Engine::Core::OnDisconnected() {
+  master.clear();
+  reconciler.OnDisconnected();
+  tracker.OnDisconnected();
+  context.Emit({.type = Event::Type::kSchedulerDisconnected});
+}
+
+void Engine::Core::OnError(const std::string& message) {
+  OnDisconnected();
+  if (absl::StrContains(message, "Framework failed over")) {
+    return abdicate_("another scheduler has subscribed with the framework id");
+  }
+  std::string reason = absl::StrCat("the master refused Marathon: ", message);
+  if (absl::StrContains(message, "Framework has been removed")) {
+    // The master has killed the tasks, and never accepts this id again.
+    journal.SaveFrameworkId("");
+    absl::StrAppend(&reason,
+                    "; when restarted, Marathon registers as a new framework "
+                    "and launches its apps again");
+  }
+  journal.After(
+      [this, reason] { environment_.Exit(io::kExitFailure, reason); });
+}
+
+absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
+    io::Environment& environment, store::Store& store,
+    const election::MasterLocation& master, EngineOptions options,
+    std::function<void(const std::string& reason)> abdicate) {
+  auto state = std::make_unique<State>();
+  if (absl::Status loaded = LoadState(store.state(), *state); !loaded.ok()) {
+    return loaded;
+  }
+  LOG(INFO) << "loaded " << state->catalog.specs().size() << " apps and pods, "
+            << state->task_count() << " tasks and " << state->deployments.size()
+            << " deployments";
+  auto core =
+      std::make_unique<Core>(environment, store, master, std::move(options),
+                             std::move(state), std::move(abdicate));
+  core->Start();
+  return std::unique_ptr<Engine>(new Engine(std::move(core)));
+}
+
+Engine::Engine(std::unique_ptr<Core> core) : core_(std::move(core)) {}
+
+Engine::~Engine() = default;
+
+const State& Engine::state() const { return *core_->state; }
+
+const EngineOptions& Engine::options() const { return core_->options; }
+
+const std::string& Engine::master() const { return core_->master; }
+
+absl::StatusOr<Submitted> Engine::Submit(const Edit& edit, bool force) {
+  return core_->deployer.Submit(edit, force);
+}
+
+Version Engine::NextVersion() const { return core_->deployer.NextVersion(); }
+
+absl::Status Engine::Cancel(const std::string& deployment_id) {
+  return core_->deployer.Cancel(deployment_id);
+}
+
+absl::StatusOr<Submitted> Engine::RollBack(const std::string& deployment_id) {
+  return core_->deployer.RollBack(deployment_id);
+}
+
+void Engine::Kill(const std::vector<const Instance*>& instances) {
+  // The list may name an instance twice, and a kill may destroy it.
+  std::set<std::string> task_ids;
+  for (const Instance* each : instances)
+    task_ids.insert(each->tasks.front().id);
+  for (const std::string& task_id : task_ids) {
+    core_->tracker.Decommission(*core_->state->FindByTask(task_id));
+  }
+}
+
+absl::StatusOr<Submitted> Engine::KillAndScale(
+    const std::vector<const Instance*>& instances, bool force) {
+  std::map<std::string, int> counts;
+  std::set<std::string> seen;
+  for (const Instance* instance : instances) {
+    const RunSpecPtr spec = state().catalog.FindSpec(instance->spec->id);
+    if (!spec || instance->decommissioned ||
+        !seen.insert(instance->id).second) {
+      continue;
+    }
+    int& count = counts.try_emplace(spec->id, spec->instances).first->second;
+    count = std::max(0, count - 1);
+  }
+  absl::StatusOr<Submitted> submitted =
+      Submit([&](const Catalog& catalog,
+                 Version version) { return Scale(catalog, counts, version); },
+             force);
+  if (submitted.ok()) Kill(instances);
+  return submitted;
+}
+
+absl::Status Engine::ResetDelay(const std::string& id) {
+  Workload* workload = core_->state->FindWorkload(id);
+  if (workload == nullptr || !workload->queue) {
+    return absl::NotFoundError(
+        absl::StrCat("Application ", id, " not found in tasks queue."));
+  }
+  Resume(core_->context, *workload);
+  return absl::OkStatus();
+}
+
+void Engine::WhenDurable(std::function<void()> callback) {
+  if (core_->journal.idle() || Planted(Bug::kMarathonAckBeforeDurable)) {
+    return callback();
+  }
+  core_->journal.After(std::move(callback));
+}
+
+std::string Engine::WaitReason(const Workload& workload) const {
+  std::string reason =
+      marathon::WaitReason(workload, core_->context.clock.Now());
+  if (reason.empty() || !master().empty()) return reason;
+  return absl::StrCat("Marathon is not connected to a Mesos master; ", reason);
+}
+
+void Engine::SetObserver(Observer observer) {
+  core_->context.observer = std::move(observer);
+}
+
+std::map<std::string, double> Engine::Metrics() const {
+  std::map<std::string, double> metrics;
+  const auto add = [&](absl::string_view name, auto value) {
+    metrics[absl::StrCat("marathon.", name)] += static_cast<double>(value);
+  };
+  const State& all = state();
+  int pods = 0, staged = 0, running = 0, queued = 0, suspended = 0;
+  for (const auto& [id, spec] : all.catalog.specs()) pods += !spec->app();
+  for (const auto& [id, workload] : all.workloads) {
+    queued += workload.queue ? workload.queue->count : 0;
+    suspended += workload.suspended;
+    for (const auto& [instance_id, instance] : workload.instances.all()) {
+      staged += instance.condition() < Condition::kRunning;
+      running += instance.condition() == Condition::kRunning;
+    }
+  }
+  add("apps.active.gauge", all.catalog.specs().size() - pods);
+  add("apps.suspended.gauge", suspended);
+  add("pods.active.gauge", pods);
+  add("groups.active.gauge", all.catalog.groups().size());
+  add("instances.staged.gauge", staged);
+  add("instances.running.gauge", running);
+  add("instances.queued.gauge", queued);
+  add("instances.inflight-kills.gauge", core_->killer.size());
+  add("deployments.active.gauge", all.deployments.size());
+  add("deployments.counter", core_->deployer.counters().started);
+  add("deployments.dismissed.counter", core_->deployer.counters().dismissed);
+  add("deployments.failed.counter", core_->deployer.counters().failed);
+  const Launcher::Counters& offers = core_->launcher.counters();
+  add("mesos.offers.incoming.counter", offers.offers);
+  add("mesos.offers.used.counter", offers.offers_used);
+  add("mesos.offers.declined.counter", offers.offers - offers.offers_used);
+  add("mesos.offer-operations.launch.counter", offers.launches);
+  add("mesos.task-updates.counter", core_->status_updates);
+  add("mesos.subscribed.gauge", !master().empty());
+  return metrics;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,79 @@
+#include "core/marathon/engine/failures.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/spec/policy.h"
+#include "core/marathon/state/durations.h"
+
+namespace quorate::marathon {
+namespace {
+
+// Failures are consecutive unless they are further apart than this plus the
+// longest launch delay.
+constexpr io::Duration kQuietPeriod = std::chrono::minutes(10);
+
+void CountFailure(Context& context, Workload& workload) {
+  const std::optional<int> limit =
+      FailurePolicyOf(*workload.active).max_failures;
+  if (!limit || workload.suspended || ++workload.failures < *limit) return;
+  workload.suspended = true;
+  std::string& message = workload.last_failure->message;
+  message = absl::StrCat("Suspended after ", workload.failures,
+                         " consecutive failures (", kMaxFailuresLabel,
+                         "). The last one: ", message);
+  LOG(WARNING) << "suspending " << workload.id << " after " << workload.failures
+               << " consecutive failures";
+  context.Emit({.type = Event::Type::kSuspended,
+                .spec = workload.active,
+                .text = message});
+}
+
+}  // namespace
+
+void RecordEnding(Context& context, const Instance& instance, const Task& task,
+                  Ending ending, Condition condition,
+                  const std::string& message) {
+  Workload& workload = context.state.WorkloadOf(instance);
+  // A suspended workload keeps showing the failure that suspended it.
+  if (workload.suspended) return;
+  const io::WallTime now = context.clock.WallNow();
+  const io::WallTime previous =
+      workload.last_failure ? workload.last_failure->time : now;
+  if (ending != Ending::kFinished) {
+    workload.last_failure = {.task_id = task.id,
+                             .agent_id = instance.agent->id,
+                             .host = instance.agent->hostname,
+                             .condition = condition,
+                             .message = message,
+                             .time = now,
+                             .version = instance.spec->version};
+  }
+  if (workload.instances.IsCurrent(instance)) {
+    const BackoffStrategy& strategy = workload.active->backoff;
+    const bool paused =
+        now - previous >
+        kQuietPeriod + FromSeconds(strategy.max_launch_delay_seconds);
+    if (ending == Ending::kFinished || paused) workload.failures = 0;
+    if (ending != Ending::kUnhealthy && ending != Ending::kLost) {
+      workload.backoff.Increase(strategy, context.clock.Now());
+    }
+    if (ending == Ending::kCrashed || ending == Ending::kUnhealthy) {
+      CountFailure(context, workload);
+    }
+  }
+  context.Save(workload);
+}
+
+void Resume(Context& context, Workload& workload) {
+  workload.backoff.Reset();
+  workload.failures = 0;
+  workload.suspended = false;
+  context.Save(workload);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,42 @@
+#include "core/marathon/engine/killer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace quorate::marathon {
+namespace {
+
+constexpr io::Duration kFirstRetry = std::chrono::seconds(10);
+constexpr io::Duration kLongestRetry = std::chrono::minutes(1);
+
+}  // namespace
+
+void Killer::Kill(const std::string& task_id, const std::string& agent_id) {
+  const auto [it, added] = targets_.try_emplace(task_id);
+  if (!added) return;
+  it->second.agent_id = agent_id;
+  Send(it->first, it->second, kFirstRetry);
+}
+
+void Killer::OnSubscribed() {
+  for (auto& [task_id, target] : targets_) Send(task_id, target, kFirstRetry);
+}
+
+void Killer::Send(const std::string& task_id, Target& target,
+                  io::Duration retry) {
+  if (!calls_.subscribed()) return;
+  Call call;
+  call.set_type(Call::KILL);
+  call.mutable_kill()->mutable_task_id()->set_value(task_id);
+  if (!target.agent_id.empty()) {
+    call.mutable_kill()->mutable_agent_id()->set_value(target.agent_id);
+  }
+  calls_.Send(std::move(call));
+  target.retry =
+      context_.clock.RunAfter(retry, [this, &task_id, &target, retry] {
+        Send(task_id, target, std::min(2 * retry, kLongestRetry));
+      });
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,186 @@
+#include "core/marathon/engine/launcher.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "core/marathon/health/monitor.h"
+#include "core/marathon/spec/id.h"
+
+namespace quorate::marathon {
+namespace {
+
+// The instances that constraints count.
+int Placed(const Workload& workload) {
+  return workload.instances.Live(Config::kCurrent) +
+         workload.instances.Count(Config::kCurrent, Availability::kStopping);
+}
+
+bool Has(const Rejections& reasons, Rejection reason) {
+  return reasons[static_cast<size_t>(reason)];
+}
+
+}  // namespace
+
+Launcher::Launcher(Context& context, CallQueue& calls, OfferDemand& demand,
+                   Tracker& tracker)
+    : context_(context), calls_(calls), demand_(demand), tracker_(tracker) {}
+
+void Launcher::Want(Workload& workload) {
+  const RunSpecPtr& spec = workload.active;
+  const auto known = candidates_.find(workload.id);
+  if (known != candidates_.end() && known->second.matcher.spec() == spec) {
+    // The verdict of a constraint changes when instances come and go.
+    std::optional<int>& refused_at = known->second.refused_at;
+    if (refused_at && *refused_at != Placed(workload)) {
+      refused_at.reset();
+      demand_.Revive(spec->role);
+    }
+    return;
+  }
+  Withdraw(workload);
+  const EngineOptions& options = context_.options;
+  Candidate candidate{
+      .workload = &workload,
+      .matcher = Matcher(spec, {.default_accepted_roles =
+                                    options.default_accepted_resource_roles,
+                                .reserve_gpu_agents = options.gpu_resources,
+                                .draining_time = options.draining_time}),
+      .turn = next_turn_++};
+  Candidate& added =
+      candidates_.emplace(workload.id, std::move(candidate)).first->second;
+  line_.emplace(added.turn, &added);
+  demand_.Add(spec->role);
+}
+
+void Launcher::Withdraw(const Workload& workload) {
+  const auto it = candidates_.find(workload.id);
+  if (it == candidates_.end()) return;
+  demand_.Remove(it->second.matcher.spec()->role);
+  line_.erase(it->second.turn);
+  candidates_.erase(it);
+}
+
+void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
+  std::deque<Slot> slots;
+  std::map<std::string, Rotation> by_role;
+  for (const mesos::v1::Offer& offer : offers.offers()) {
+    const std::string& role = offer.allocation_info().role();
+    demand_.OnOffer(role);
+    slots.push_back(
+        {.offer = OpenOffer(std::make_shared<const mesos::v1::Offer>(offer),
+                            context_.random.Next())});
+    by_role[role].push_back(&slots.back());
+  }
+  const uint64_t end = next_turn_;
+  for (auto next = line_.begin();
+       next != line_.end() && next->first < end && !by_role.empty();) {
+    Candidate& candidate = *(next++)->second;
+    const auto rotation = by_role.find(candidate.matcher.spec()->role);
+    if (rotation == by_role.end()) continue;
+    Serve(candidate, rotation->second);
+    if (rotation->second.empty()) by_role.erase(rotation);
+  }
+  Answer(slots);
+}
+
+// Takes the offers in turn, which spreads the instances over the agents.
+void Launcher::Serve(Candidate& candidate, Rotation& rotation) {
+  Workload& workload = *candidate.workload;
+  const int wanted = workload.queue->count;
+  int launched = 0;
+  for (size_t misses = 0; launched < wanted && misses < rotation.size();) {
+    Slot& slot = *rotation.front();
+    const Rejections reasons =
+        candidate.matcher.Check(slot.offer, workload.instances.spread(),
+                                {context_.clock.WallNow(), home_region_});
+    if (reasons.any()) {
+      RecordUnused(candidate, slot, reasons);
+    } else {
+      Launch(candidate, slot);
+      ++launched;
+    }
+    // The rest of a used offer is offered again, so it need not be tried
+    // against the whole queue now.
+    const bool used_up =
+        slot.launches() >= context_.options.max_instances_per_offer ||
+        (slot.launches() > 0 && (Has(reasons, Rejection::kInsufficientCpus) ||
+                                 Has(reasons, Rejection::kInsufficientMemory)));
+    rotation.pop_front();
+    if (!used_up) rotation.push_back(&slot);
+    misses = reasons.none() ? 0 : misses + (used_up ? 0 : 1);
+  }
+  if (launched == wanted) return Withdraw(workload);
+  if (launched == 0) return;
+  line_.erase(candidate.turn);
+  candidate.turn = next_turn_++;
+  line_.emplace(candidate.turn, &candidate);
+}
+
+void Launcher::RecordUnused(Candidate& candidate, Slot& slot,
+                            Rejections reasons) {
+  if (std::exchange(slot.unused_by, candidate.turn) == candidate.turn) return;
+  Workload& workload = *candidate.workload;
+  workload.queue->offers.RecordUnused(
+      slot.offer.agent()->id,
+      {slot.offer.offer(), reasons, context_.clock.WallNow()});
+  if (Has(reasons, Rejection::kUnfulfilledConstraint) &&
+      !candidate.refused_at) {
+    candidate.refused_at = Placed(workload);
+  }
+}
+
+void Launcher::Launch(Candidate& candidate, Slot& slot) {
+  Workload& workload = *candidate.workload;
+  const RunSpecPtr& spec = candidate.matcher.spec();
+  const AgentPtr& agent = slot.offer.agent();
+  const io::WallTime now = context_.clock.WallNow();
+  Allocation allocation = candidate.matcher.Take(slot.offer);
+  Instance instance =
+      NewInstance(spec, agent, allocation, context_.random.Uuid(), now);
+  instance.awaits_readiness = workload.deploying && NeedsReadiness(*spec);
+  VLOG(1) << "launching " << instance.id << " on " << agent->hostname;
+  BuildLaunch(tracker_.Add(std::move(instance)), std::move(allocation),
+              SettingsFor(*spec),
+              slot.accept.mutable_accept()->add_operations());
+  workload.queue->offers.RecordUsed(agent->id, now);
+  slot.unused_by.reset();
+  ++counters_.launches;
+}
+
+LaunchSettings Launcher::SettingsFor(const RunSpec& spec) const {
+  const EngineOptions& options = context_.options;
+  const GroupSpec* group =
+      context_.state.catalog.FindGroup(TopLevelGroup(spec.id));
+  return {.framework_id = context_.state.framework_id,
+          .env_vars_prefix = options.env_vars_prefix,
+          .bridge_name = options.mesos_bridge_name,
+          .enforce_role = group && group->enforce_role};
+}
+
+void Launcher::Answer(std::deque<Slot>& slots) {
+  Call decline;
+  for (Slot& slot : slots) {
+    ++counters_.offers;
+    const mesos::v1::OfferID& id = slot.offer.offer()->id();
+    if (slot.launches() == 0) {
+      *decline.mutable_decline()->add_offer_ids() = id;
+      continue;
+    }
+    ++counters_.offers_used;
+    slot.accept.set_type(Call::ACCEPT);
+    *slot.accept.mutable_accept()->add_offer_ids() = id;
+    slot.accept.mutable_accept()->mutable_filters()->set_refuse_seconds(0);
+    calls_.Send(std::move(slot.accept));
+  }
+  if (!decline.has_decline()) return;
+  decline.set_type(Call::DECLINE);
+  decline.mutable_decline()->mutable_filters()->set_refuse_seconds(
+      std::chrono::duration<double>(context_.options.decline_offer_duration)
+          .count());
+  calls_.Send(std::move(decline));
+}
+
+}  // namespace quorate::marathon

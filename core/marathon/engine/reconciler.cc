@@ -1,0 +1,80 @@
+#include "core/marathon/engine/reconciler.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace quorate::marathon {
+namespace {
+
+// The master does not answer for an agent that may still register again.
+constexpr io::Duration kFirstRetry = std::chrono::seconds(2);
+constexpr io::Duration kLongestRetry = std::chrono::seconds(30);
+// By then most agents have registered with a new master, and have reported the
+// tasks that Marathon does not know.
+constexpr io::Duration kFirstRound = std::chrono::minutes(1);
+constexpr int kTasksPerCall = 1000;
+
+}  // namespace
+
+void Reconciler::OnSubscribed() {
+  AskAboutUnconfirmed(kFirstRetry);
+  AskForUnknownTasks();
+  ScheduleRound(
+      std::min(kFirstRound, context_.options.reconciliation_interval));
+}
+
+void Reconciler::OnDisconnected() {
+  retry_.Cancel();
+  round_.Cancel();
+}
+
+bool Reconciler::AskAbout(bool only_unconfirmed) {
+  bool any = false;
+  Call call;
+  const auto flush = [&] {
+    if (call.reconcile().tasks().empty()) return;
+    any = true;
+    call.set_type(Call::RECONCILE);
+    calls_.Send(std::exchange(call, {}));
+  };
+  for (const auto& [id, workload] : context_.state.workloads) {
+    for (const auto& [instance_id, instance] : workload.instances.all()) {
+      if (only_unconfirmed && instance.confirmed) continue;
+      for (const Task& task : instance.tasks) {
+        if (IsTerminal(task.condition)) continue;
+        Call::Reconcile::Task& asked = *call.mutable_reconcile()->add_tasks();
+        asked.mutable_task_id()->set_value(task.id);
+        asked.mutable_agent_id()->set_value(instance.agent->id);
+      }
+      if (call.reconcile().tasks_size() >= kTasksPerCall) flush();
+    }
+  }
+  flush();
+  return any;
+}
+
+// With an empty list, the master reports every task that it knows.
+void Reconciler::AskForUnknownTasks() {
+  Call call;
+  call.set_type(Call::RECONCILE);
+  call.mutable_reconcile();
+  calls_.Send(std::move(call));
+}
+
+void Reconciler::AskAboutUnconfirmed(io::Duration next) {
+  if (!AskAbout(/*only_unconfirmed=*/true)) return;
+  retry_ = context_.clock.RunAfter(next, [this, next] {
+    AskAboutUnconfirmed(std::min(2 * next, kLongestRetry));
+  });
+}
+
+void Reconciler::ScheduleRound(io::Duration delay) {
+  round_ = context_.clock.RunAfter(delay, [this] {
+    AskAbout(/*only_unconfirmed=*/false);
+    AskForUnknownTasks();
+    ScheduleRound(context_.options.reconciliation_interval);
+  });
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,45 @@
+// Compares each touched workload with its active definition, and acts on the
+// difference: it kills instances, fills the launch queue, and lets the
+// deployment advance.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_
+#define QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_
+
+#include <map>
+#include <string>
+
+#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/deployer.h"
+#include "core/marathon/engine/launcher.h"
+#include "core/marathon/engine/tracker.h"
+#include "core/marathon/planner/rollout.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class Supervisor {
+ public:
+  Supervisor(Context& context, Tracker& tracker, Launcher& launcher,
+             Deployer& deployer)
+      : context_(context),
+        tracker_(tracker),
+        launcher_(launcher),
+        deployer_(deployer) {}
+
+  // Evaluates workloads until none is touched.
+  void Settle();
+
+ private:
+  void Evaluate(Workload& workload);
+  void UpdateQueue(Workload& workload, Mode mode);
+
+  Context& context_;
+  Tracker& tracker_;
+  Launcher& launcher_;
+  Deployer& deployer_;
+  std::map<std::string, io::Timer> delays_;  // The back-off timers, by id.
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_

@@ -1,0 +1,315 @@
+#include "core/marathon/engine/tracker.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/planted.h"
+#include "core/marathon/engine/failures.h"
+#include "core/marathon/engine/status.h"
+#include "core/marathon/state/durations.h"
+#include "core/marathon/tasks/ids.h"
+
+namespace quorate::marathon {
+namespace {
+
+using mesos::v1::TaskStatus;
+using Type = Event::Type;
+
+// True if the task may be running, and a KILL call can reach it.
+bool IsKillable(Condition condition) {
+  return condition < Condition::kUnreachable;
+}
+
+// No value for a task that an operator has killed.
+std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
+  const bool unhealthy =
+      status.has_healthy()
+          ? !status.healthy()
+          : !std::ranges::all_of(task.health, &HealthResult::alive);
+  switch (task.condition) {
+    case Condition::kFinished:
+      return Ending::kFinished;
+    case Condition::kFailed:
+    case Condition::kError:
+      return Ending::kCrashed;
+    case Condition::kKilled:
+      return unhealthy ? std::optional(Ending::kUnhealthy) : std::nullopt;
+    case Condition::kDropped:
+      return status.reason() == TaskStatus::REASON_INVALID_OFFERS
+                 ? Ending::kLost
+                 : Ending::kRefused;
+    default:
+      return Ending::kLost;
+  }
+}
+
+}  // namespace
+
+Tracker::Tracker(Context& context, Killer& killer, io::Network& network)
+    : context_(context),
+      killer_(killer),
+      prober_(context.clock, network, context.options.tls_network),
+      monitor_(context.clock, context.random, prober_, *this) {}
+
+void Tracker::Recover() {
+  for (auto& [id, workload] : context_.state.workloads) {
+    for (const auto& [instance_id, stored] : workload.instances.all()) {
+      Instance& instance = *workload.instances.Find(instance_id);
+      if (instance.decommissioned) KillTasks(instance);
+      if (!HasOwnHealthChecks(*instance.spec)) continue;
+      workload.instances.Update(instance, [&] { instance.probed = false; });
+    }
+  }
+}
+
+const Instance& Tracker::Add(Instance instance) {
+  Instance& added = context_.state.AddInstance(std::move(instance));
+  context_.journal.Save(added);
+  context_.Touch(context_.state.WorkloadOf(added));
+  context_.Emit({.type = Type::kInstanceChanged}, added);
+  ArmTimeout(added);
+  return added;
+}
+
+void Tracker::Decommission(Instance& instance) {
+  if (instance.decommissioned) return;
+  Update(instance, [&] { instance.decommissioned = true; });
+  context_.journal.Save(instance);
+  context_.Emit({.type = Type::kInstanceChanged}, instance);
+  Follow(instance);
+}
+
+void Tracker::OnDisconnected() {
+  for (auto& [id, workload] : context_.state.workloads) {
+    for (const auto& [instance_id, stored] : workload.instances.all()) {
+      Instance& instance = *workload.instances.Find(instance_id);
+      workload.instances.Update(instance, [&] { instance.confirmed = false; });
+    }
+  }
+  timeouts_.clear();
+}
+
+void Tracker::OnStatus(const TaskStatus& status) {
+  const std::string& task_id = status.task_id().value();
+  if (!IsKillable(ConditionOf(status.state()))) killer_.Forget(task_id);
+  Instance* instance = context_.state.FindByTask(task_id);
+  if (instance == nullptr) return OnUnknownTask(status);
+  const auto task = std::ranges::find(instance->tasks, task_id, &Task::id);
+  if (!IsTerminal(task->condition)) {
+    OnTaskStatus(status, *instance, task - instance->tasks.begin());
+  } else if (IsKillable(ConditionOf(status.state()))) {
+    OnUnknownTask(status);
+  }
+}
+
+void Tracker::OnUnknownTask(const TaskStatus& status) {
+  const std::string& task_id = status.task_id().value();
+  const Condition condition = ConditionOf(status.state());
+  if (IsKillable(condition) && !Planted(Bug::kMarathonOrphansKept)) {
+    LOG(INFO) << "killing task " << task_id << ": it belongs to no instance";
+    return killer_.Kill(task_id, status.agent_id().value());
+  }
+  const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
+  if (!parts || !IsTerminal(condition)) return;
+  context_.Emit({.type = Type::kUnknownInstanceTerminated,
+                 .id = parts->instance_id,
+                 .text = parts->spec_id,
+                 .condition = condition});
+}
+
+void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
+                           size_t index) {
+  const Task& task = instance.tasks[index];
+  const bool was_reachable = !instance.unreachable_since;
+  StatusEffect effect;
+  Update(instance, [&] {
+    effect = ApplyStatus(status, instance, index, context_.clock.WallNow());
+  });
+  if (effect.task_changed || !effect.changed_checks.empty()) {
+    context_.journal.Save(instance);
+    context_.Emit({.type = Type::kStatusUpdate, .task = index}, instance);
+  }
+  for (const size_t check : effect.failed_checks) {
+    context_.Emit({.type = Type::kFailedHealthCheck,
+                   .task = index,
+                   .check = check,
+                   .text = status.message()},
+                  instance);
+  }
+  for (const size_t check : effect.changed_checks) {
+    context_.Emit({.type = Type::kHealthStatusChanged,
+                   .task = index,
+                   .check = check,
+                   .alive = status.healthy()},
+                  instance);
+  }
+  if (!instance.decommissioned && IsTerminal(task.condition)) {
+    OnTaskEnded(status, instance, task);
+    // A pod goes on only without containers that have finished successfully.
+    if (task.condition != Condition::kFinished &&
+        !IsTerminal(instance.condition())) {
+      return Decommission(instance);
+    }
+  } else if (!instance.decommissioned && was_reachable &&
+             instance.unreachable_since) {
+    RecordEnding(context_, instance, task, Ending::kLost, task.condition,
+                 task.message);
+  }
+  Follow(instance);
+}
+
+void Tracker::OnTaskEnded(const TaskStatus& status, const Instance& instance,
+                          const Task& task) {
+  const std::optional<Ending> ending = EndingOf(status, task);
+  if (!ending ||
+      (ending == Ending::kFinished && !IsTerminal(instance.condition()))) {
+    return;
+  }
+  LOG(INFO) << "task " << task.id << " has ended with "
+            << TaskStateName(task.condition);
+  if (ending == Ending::kUnhealthy) {
+    const auto failed =
+        std::ranges::find(task.health, false, &HealthResult::alive);
+    const size_t check = failed == task.health.end() ? 0 : failed->check;
+    if (HasHealthChecks(*instance.spec)) {
+      context_.Emit({.type = Type::kUnhealthyInstanceKill,
+                     .check = check,
+                     .text = task.message},
+                    instance);
+    }
+  }
+  RecordEnding(context_, instance, task, *ending, task.condition, task.message);
+}
+
+void Tracker::OnHealth(Instance& instance, int check,
+                       const std::optional<Verdict>& verdict, bool all_probed) {
+  Task& task = instance.tasks.front();
+  bool changed = false;
+  Update(instance, [&] {
+    instance.probed |= all_probed;
+    if (!verdict) return;
+    // Without a master, it may be Marathon that is cut off. Such failures show
+    // in the results, but they do not add up to a kill.
+    if (!instance.confirmed) {
+      for (HealthResult& result : task.health) result.consecutive_failures = 0;
+    }
+    changed = RecordResult(task, check, *verdict, context_.clock.WallNow());
+  });
+  if (!verdict) return;
+  Event event{.check = static_cast<size_t>(check),
+              .alive = verdict->alive,
+              .text = verdict->cause};
+  const auto emit = [&](Type type) {
+    event.type = type;
+    context_.Emit(event, instance);
+  };
+  if (!verdict->alive) emit(Type::kFailedHealthCheck);
+  if (changed) {
+    context_.journal.Save(instance);
+    emit(Type::kHealthStatusChanged);
+  }
+  const int limit =
+      instance.spec->app()->health_checks[check].max_consecutive_failures;
+  if (limit == 0 || !instance.confirmed ||
+      FindResult(task, check)->consecutive_failures < limit) {
+    return;
+  }
+  LOG(INFO) << "killing task " << task.id << " after " << limit
+            << " failed health checks: " << verdict->cause;
+  emit(Type::kUnhealthyInstanceKill);
+  RecordEnding(
+      context_, instance, task, Ending::kUnhealthy, Condition::kKilled,
+      "Task was killed since its health check failed: " + verdict->cause);
+  Decommission(instance);
+}
+
+void Tracker::OnReadiness(Instance& instance, ReadinessResult result) {
+  Update(instance, [&] {
+    instance.awaits_readiness = !result.ready;
+    instance.readiness = std::move(result);
+  });
+  if (!instance.awaits_readiness) context_.journal.Save(instance);
+}
+
+void Tracker::Update(Instance& instance, const std::function<void()>& change) {
+  Workload& workload = context_.state.WorkloadOf(instance);
+  const Availability availability = instance.availability();
+  const Condition condition = instance.condition();
+  const std::optional<bool> healthy = instance.healthy();
+  workload.instances.Update(instance, change);
+  if (instance.availability() != availability) context_.Touch(workload);
+  if (instance.condition() != condition) {
+    context_.Emit({.type = Type::kInstanceChanged}, instance);
+  }
+  if (instance.healthy() != healthy && !IsTerminal(instance.condition())) {
+    context_.Emit({.type = Type::kInstanceHealthChanged}, instance);
+  }
+}
+
+void Tracker::Follow(Instance& instance) {
+  const Condition condition = instance.condition();
+  if (IsTerminal(condition) ||
+      (instance.decommissioned && instance.unreachable_since)) {
+    return Expunge(instance);
+  }
+  if (instance.decommissioned) KillTasks(instance);
+  if (condition == Condition::kRunning && !instance.decommissioned) {
+    monitor_.Watch(instance);
+  } else {
+    monitor_.Forget(instance);
+  }
+  ArmTimeout(instance);
+}
+
+// The stored times are wall times, so that a timeout survives a failover.
+void Tracker::ArmTimeout(Instance& instance) {
+  const UnreachableStrategy& strategy = instance.spec->unreachable;
+  io::WallTime start = instance.staged_at;
+  io::Duration limit = context_.options.task_launch_timeout;
+  if (instance.unreachable_since && !strategy.disabled) {
+    start = *instance.unreachable_since;
+    limit = FromSeconds(instance.inactive ? strategy.expunge_after_seconds
+                                          : strategy.inactive_after_seconds);
+  } else if (instance.decommissioned ||
+             instance.condition() >= Condition::kRunning) {
+    timeouts_.erase(instance.id);
+    return;
+  }
+  const io::Duration elapsed =
+      std::max(context_.clock.WallNow() - start, io::Duration::zero());
+  timeouts_[instance.id] = context_.clock.RunAfter(
+      limit - elapsed, [this, &instance] { OnTimeout(instance); });
+}
+
+void Tracker::OnTimeout(Instance& instance) {
+  if (!instance.unreachable_since) {
+    LOG(WARNING) << "killing instance " << instance.id
+                 << ": it did not start within --task_launch_timeout";
+    RecordEnding(context_, instance, instance.tasks.front(), Ending::kCrashed,
+                 Condition::kKilled,
+                 "The task did not start within --task_launch_timeout");
+    return Decommission(instance);
+  }
+  if (instance.inactive) return Decommission(instance);
+  Update(instance, [&] { instance.inactive = true; });
+  context_.journal.Save(instance);
+  ArmTimeout(instance);
+}
+
+void Tracker::KillTasks(const Instance& instance) {
+  for (const Task& task : instance.tasks) {
+    if (IsKillable(task.condition)) killer_.Kill(task.id, instance.agent->id);
+  }
+}
+
+void Tracker::Expunge(const Instance& instance) {
+  monitor_.Forget(instance);
+  timeouts_.erase(instance.id);
+  context_.journal.Delete(instance);
+  context_.Touch(context_.state.WorkloadOf(instance));
+  context_.state.RemoveInstance(instance);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,71 @@
+// Follows each instance from its launch to its end: status updates, the results
+// of checks, the launch timeout and the unreachable strategy.
+//
+// Only this class changes instances. Each change is written to the journal and
+// touches the workload.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_TRACKER_H_
+#define QUORATE_CORE_MARATHON_ENGINE_TRACKER_H_
+
+#include <optional>
+#include <string>
+#include <unordered_map>
+
+#include "core/api/mesos.pb.h"
+#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/killer.h"
+#include "core/marathon/health/monitor.h"
+#include "core/marathon/health/prober.h"
+#include "io/clock.h"
+#include "io/network.h"
+
+namespace quorate::marathon {
+
+class Tracker final : private HealthMonitor::Listener {
+ public:
+  Tracker(Context& context, Killer& killer, io::Network& network);
+
+  // Takes over the instances that were loaded from the store.
+  void Recover();
+
+  const Instance& Add(Instance instance);
+  // Kills the instance's tasks. An unreachable instance is expunged at once,
+  // which destroys `instance`; its tasks are killed if they return.
+  void Decommission(Instance& instance);
+
+  // A task that belongs to no instance is killed.
+  void OnStatus(const mesos::v1::TaskStatus& status);
+  // Makes every instance unconfirmed.
+  void OnDisconnected();
+
+ private:
+  void OnHealth(Instance& instance, int check,
+                const std::optional<Verdict>& verdict,
+                bool all_probed) override;
+  void OnReadiness(Instance& instance, ReadinessResult result) override;
+
+  void OnTaskStatus(const mesos::v1::TaskStatus& status, Instance& instance,
+                    size_t task);
+  void OnUnknownTask(const mesos::v1::TaskStatus& status);
+  void OnTaskEnded(const mesos::v1::TaskStatus& status,
+                   const Instance& instance, const Task& task);
+  void OnTimeout(Instance& instance);
+
+  // Applies `change` and reports a new condition or health.
+  void Update(Instance& instance, const std::function<void()>& change);
+  // Starts and stops what the instance's condition calls for. May expunge it.
+  void Follow(Instance& instance);
+  void ArmTimeout(Instance& instance);
+  void KillTasks(const Instance& instance);
+  void Expunge(const Instance& instance);
+
+  Context& context_;
+  Killer& killer_;
+  Prober prober_;
+  HealthMonitor monitor_;
+  std::unordered_map<std::string, io::Timer> timeouts_;  // By instance id.
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_TRACKER_H_

@@ -1,0 +1,104 @@
+#include "core/marathon/engine/wait_reason.h"
+
+#include <array>
+#include <chrono>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace quorate::marathon {
+namespace {
+
+using absl::StrCat;
+
+// "1 instance is" or "2 instances are".
+std::string InstancesAre(int count) {
+  return StrCat(count, count == 1 ? " instance is" : " instances are");
+}
+
+std::string OfferReasons(const OfferStatistics& offers) {
+  std::array<int, kRejections> agents = {};
+  for (const auto& [agent_id, offer] : offers.last_unused) {
+    for (size_t i = 0; i < kRejections; ++i) agents[i] += offer.reasons[i];
+  }
+  std::vector<std::string> parts;
+  for (size_t i = 0; i < kRejections; ++i) {
+    if (agents[i] == 0) continue;
+    parts.push_back(StrCat(RejectionName(static_cast<Rejection>(i)), " on ",
+                           agents[i], agents[i] == 1 ? " agent" : " agents"));
+  }
+  return parts.empty() ? "none has arrived" : absl::StrJoin(parts, ", ");
+}
+
+std::string QueueReason(const Workload& workload, io::Instant now) {
+  const std::string subject = InstancesAre(workload.queue->count);
+  const std::string obstacle = LaunchObstacle(*workload.active);
+  if (!obstacle.empty()) return StrCat(subject, " not launched: ", obstacle);
+  if (workload.suspended) return StrCat(subject, " suspended");
+  const io::Duration delay = workload.backoff.TimeLeft(now);
+  if (delay > io::Duration::zero()) {
+    return StrCat(subject, " delayed for ",
+                  std::chrono::ceil<std::chrono::seconds>(delay).count(), " s");
+  }
+  return StrCat(subject, " waiting for offers (",
+                OfferReasons(workload.queue->offers), ")");
+}
+
+// `instance` stands for the others of its bucket.
+std::string ProblemOf(const Instance& instance) {
+  const Condition condition = instance.condition();
+  if (instance.unreachable_since) return "unreachable";
+  if (condition < Condition::kRunning) return "starting";
+  if (condition > Condition::kRunning) return "being killed";
+  for (const Task& task : instance.tasks) {
+    for (const HealthResult& result : task.health) {
+      if (result.alive) continue;
+      if (result.last_failure_cause.empty()) return "unhealthy";
+      return StrCat("unhealthy (", result.last_failure_cause, ")");
+    }
+  }
+  return HasHealthChecks(*instance.spec) && !instance.healthy().has_value()
+             ? "not yet healthy"
+             : "not yet ready";
+}
+
+}  // namespace
+
+std::string WaitReason(const Workload& workload, io::Instant now) {
+  if (!workload.deployment_id.empty() && !workload.deploying) {
+    return "its deployment is at another step";
+  }
+  const InstanceSet& instances = workload.instances;
+  std::vector<std::string> parts;
+  if (workload.queue && workload.active) {
+    parts.push_back(QueueReason(workload, now));
+  }
+  for (const Config config : {Config::kCurrent, Config::kOutdated}) {
+    if (config == Config::kOutdated && workload.replacing) continue;
+    for (const Availability availability :
+         {Availability::kFailing, Availability::kPending}) {
+      const InstanceSet::Bucket& bucket =
+          instances.bucket(config, availability);
+      if (bucket.empty()) continue;
+      parts.push_back(
+          StrCat(InstancesAre(instances.Count(config, availability)), " ",
+                 ProblemOf(**bucket.begin())));
+    }
+  }
+  if (const int count = instances.Count(Availability::kUnconfirmed)) {
+    parts.push_back(StrCat(InstancesAre(count), " being reconciled"));
+  }
+  if (const int count = instances.Count(Availability::kStopping)) {
+    parts.push_back(StrCat(InstancesAre(count), " stopping"));
+  }
+  const auto& failure = workload.last_failure;
+  if (!parts.empty() && failure && workload.active &&
+      failure->version >= workload.active->version) {
+    parts.push_back(StrCat("last failure: ", TaskStateName(failure->condition),
+                           ": ", failure->message));
+  }
+  return absl::StrJoin(parts, "; ");
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,18 @@
+// Explains in words why an app or pod is not yet as its definition says.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_WAIT_REASON_H_
+#define QUORATE_CORE_MARATHON_ENGINE_WAIT_REASON_H_
+
+#include <string>
+
+#include "core/marathon/state/workload.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+// Empty if nothing is outstanding.
+std::string WaitReason(const Workload& workload, io::Instant now);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_WAIT_REASON_H_

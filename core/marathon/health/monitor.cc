@@ -1,0 +1,152 @@
+#include "core/marathon/health/monitor.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/marathon/spec/policy.h"
+#include "core/marathon/state/durations.h"
+
+namespace quorate::marathon {
+namespace {
+
+// The first probes are spread over this time.
+constexpr io::Duration kFirstProbeWithin = std::chrono::milliseconds(500);
+// The longest interval during the grace period. With the default interval of a
+// minute, each step of an upgrade would otherwise take that long.
+constexpr io::Duration kStartupInterval = std::chrono::seconds(2);
+// How long an instance without checks must run; see NeedsReadiness.
+constexpr io::Duration kProbation = std::chrono::seconds(3);
+
+const ReadinessCheckSpec* ReadinessCheckOf(const RunSpec& spec) {
+  const App* app = spec.app();
+  return app && !app->readiness_checks.empty() ? &app->readiness_checks.front()
+                                               : nullptr;
+}
+
+}  // namespace
+
+bool NeedsReadiness(const RunSpec& spec) {
+  return ReadinessCheckOf(spec) != nullptr ||
+         (!HasHealthChecks(spec) && FailurePolicyOf(spec).deploy_deadline);
+}
+
+// The checks of one instance. Each calls the listener last, because the
+// listener may destroy this object.
+class HealthMonitor::Checks {
+ public:
+  Checks(HealthMonitor& monitor, Instance& instance)
+      : monitor_(monitor), instance_(instance) {
+    const io::Duration delay = monitor_.random_.Between({}, kFirstProbeWithin);
+    const RunSpec& spec = *instance.spec;
+    for (int i = 0; spec.app() && i < std::ssize(spec.app()->health_checks);
+         ++i) {
+      if (spec.app()->health_checks[i].RunsOnExecutor()) continue;
+      ScheduleHealth(i, delay);
+    }
+    if (!instance.awaits_readiness) return;
+    if (ReadinessCheckOf(spec) != nullptr) {
+      ScheduleReadiness(delay);
+      return;
+    }
+    const io::Duration deadline =
+        FailurePolicyOf(spec).deploy_deadline.value_or(kProbation);
+    readiness_.timer = monitor_.clock_.RunAfter(
+        std::min(kProbation, deadline / 4),
+        [this] { monitor_.listener_.OnReadiness(instance_, {.ready = true}); });
+  }
+
+ private:
+  using Response = absl::StatusOr<ProbeResponse>;
+
+  struct Loop {
+    io::Timer timer;
+    std::unique_ptr<Prober::Probe> probe;
+    bool has_run = false;
+  };
+
+  void Run(Loop& loop, absl::StatusOr<ProbeTarget> target, bool read_body,
+           Prober::Done done) {
+    if (!target.ok()) return done(target.status());
+    loop.probe =
+        monitor_.prober_.Start(*std::move(target), read_body, std::move(done));
+  }
+
+  void ScheduleHealth(int index, io::Duration delay) {
+    health_[index].timer = monitor_.clock_.RunAfter(delay, [this, index] {
+      Run(health_[index],
+          TargetOf(instance_, instance_.spec->app()->health_checks[index]),
+          /*read_body=*/false, [this, index](const Response& response) {
+            OnHealth(index, response);
+          });
+    });
+  }
+
+  void OnHealth(int index, const Response& response) {
+    const HealthCheckSpec& check = instance_.spec->app()->health_checks[index];
+    const Task& task = instance_.tasks.front();
+    const std::optional<Verdict> verdict =
+        Judge(task, index, check, response, monitor_.clock_.WallNow());
+    const io::Duration interval = FromSeconds(check.interval_seconds);
+    const bool starting = !verdict && FindResult(task, index) == nullptr;
+    health_[index].probe.reset();
+    health_[index].has_run = true;
+    ScheduleHealth(index,
+                   starting ? std::min(interval, kStartupInterval) : interval);
+    const bool all_probed = std::ranges::all_of(
+        health_, [](const auto& entry) { return entry.second.has_run; });
+    monitor_.listener_.OnHealth(instance_, index, verdict, all_probed);
+  }
+
+  void ScheduleReadiness(io::Duration delay) {
+    readiness_.timer = monitor_.clock_.RunAfter(delay, [this] {
+      const ReadinessCheckSpec& check = *ReadinessCheckOf(*instance_.spec);
+      Run(readiness_, TargetOf(instance_, check), check.preserve_last_response,
+          [this, &check](const Response& response) {
+            OnReadiness(check, response);
+          });
+    });
+  }
+
+  void OnReadiness(const ReadinessCheckSpec& check, const Response& response) {
+    ReadinessResult result;
+    if (response.ok() && check.preserve_last_response) {
+      result = {.status = response->status,
+                .content_type = response->content_type,
+                .body = response->body};
+    }
+    result.ready = response.ok() && std::ranges::count(check.ready_statuses,
+                                                       response->status) > 0;
+    readiness_.probe.reset();
+    // A task that does not listen yet is asked again sooner.
+    const io::Duration interval = FromSeconds(check.interval_seconds);
+    if (!result.ready) {
+      ScheduleReadiness(response.ok() ? interval
+                                      : std::min(interval, kStartupInterval));
+    }
+    monitor_.listener_.OnReadiness(instance_, std::move(result));
+  }
+
+  HealthMonitor& monitor_;
+  Instance& instance_;
+  std::map<int, Loop> health_;  // By index in App::health_checks.
+  Loop readiness_;
+};
+
+HealthMonitor::HealthMonitor(io::Clock& clock, io::Random& random,
+                             Prober& prober, Listener& listener)
+    : clock_(clock), random_(random), prober_(prober), listener_(listener) {}
+
+HealthMonitor::~HealthMonitor() = default;
+
+void HealthMonitor::Watch(Instance& instance) {
+  if (!instance.awaits_readiness && !HasOwnHealthChecks(*instance.spec)) return;
+  std::unique_ptr<Checks>& checks = watched_[instance.id];
+  if (!checks) checks = std::make_unique<Checks>(*this, instance);
+}
+
+void HealthMonitor::Forget(const Instance& instance) {
+  watched_.erase(instance.id);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,143 @@
+#include "core/marathon/health/prober.h"
+
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/http/client.h"
+
+namespace quorate::marathon {
+namespace {
+
+// Encodes the bytes that a request line cannot hold, and keeps the rest.
+std::string RequestTarget(const std::string& path) {
+  std::string target = path.starts_with('/') ? "" : "/";
+  for (const char c : path) {
+    const std::string text(1, c);
+    target += c > ' ' && c < 127 ? text : http::PercentEncode(text);
+  }
+  return target;
+}
+
+}  // namespace
+
+class Prober::Request final : public Probe {
+ public:
+  Request(Prober& prober, ProbeTarget target, bool read_body, Done done)
+      : prober_(prober),
+        ticket_(prober.next_ticket_++),
+        target_(std::move(target)),
+        read_body_(read_body),
+        done_(std::move(done)) {
+    prober_.waiting_.emplace(ticket_, this);
+    prober_.AdmitLater();
+  }
+
+  ~Request() override { Release(); }
+
+  void Connect() {
+    connected_ = true;
+    ++prober_.connections_;
+    io::Network* network = target_.protocol == ProbeTarget::Protocol::kHttps
+                               ? prober_.tls_network_
+                               : &prober_.network_;
+    if (network == nullptr) {
+      return FailAfter({}, absl::UnimplementedError("TLS is not available"));
+    }
+    const std::chrono::duration<double> seconds = target_.timeout;
+    FailAfter(target_.timeout,
+              absl::DeadlineExceededError(
+                  absl::StrCat("no response from ", target_.endpoint.ToString(),
+                               " within ", seconds.count(), " s")));
+    if (target_.protocol != ProbeTarget::Protocol::kTcp) return Get(*network);
+    connector_ = network->Connect(
+        target_.endpoint, target_.timeout,
+        [this](const auto& connection) { Finish(connection.status()); });
+  }
+
+ private:
+  void FailAfter(io::Duration delay, const absl::Status& status) {
+    timeout_ =
+        prober_.clock_.RunAfter(delay, [this, status] { Finish(status); });
+  }
+
+  void Get(io::Network& network) {
+    client_ = std::make_unique<http::ClientConnection>(
+        prober_.clock_, network, target_.endpoint,
+        http::ClientOptions{.connect_timeout = target_.timeout,
+                            .response_timeout = target_.timeout});
+    http::Request request{
+        .target = RequestTarget(target_.path),
+        .headers = {
+            {"Host", absl::StrCat(target_.host, ":", target_.endpoint.port)},
+            {"User-Agent", "Marathon"},
+            {"Connection", "close"}}};
+    client_->SendForStream(
+        std::move(request),
+        {.on_head = [this](const http::Response& head) { OnHead(head); },
+         .on_data = [this](absl::string_view bytes) { OnData(bytes); },
+         .on_closed = [this](const absl::Status& end) { Finish(end); }});
+  }
+
+  void OnHead(const http::Response& head) {
+    response_.status = head.status;
+    response_.content_type = head.headers.Get("Content-Type").value_or("");
+    if (!read_body_) Finish(absl::OkStatus());
+  }
+
+  void OnData(absl::string_view bytes) {
+    absl::StrAppend(&response_.body,
+                    bytes.substr(0, kMaxBodyBytes - response_.body.size()));
+    if (response_.body.size() == kMaxBodyBytes) Finish(absl::OkStatus());
+  }
+
+  void Finish(const absl::Status& status) {
+    absl::StatusOr<ProbeResponse> result = std::move(response_);
+    if (!status.ok()) result = status;
+    const Done done = std::move(done_);
+    Release();
+    done(result);
+  }
+
+  void Release() {
+    prober_.waiting_.erase(ticket_);
+    if (!std::exchange(connected_, false)) return;
+    --prober_.connections_;
+    prober_.AdmitLater();
+    timeout_.Cancel();
+    connector_.reset();
+    client_.reset();
+  }
+
+  Prober& prober_;
+  const uint64_t ticket_;
+  const ProbeTarget target_;
+  const bool read_body_;
+  Done done_;
+  bool connected_ = false;
+  ProbeResponse response_;
+  io::Timer timeout_;
+  std::unique_ptr<io::Connector> connector_;
+  std::unique_ptr<http::ClientConnection> client_;
+};
+
+Prober::Prober(io::Clock& clock, io::Network& network, io::Network* tls_network)
+    : clock_(clock), network_(network), tls_network_(tls_network) {}
+
+std::unique_ptr<Prober::Probe> Prober::Start(ProbeTarget target, bool read_body,
+                                             Done done) {
+  return std::make_unique<Request>(*this, std::move(target), read_body,
+                                   std::move(done));
+}
+
+void Prober::AdmitLater() {
+  if (waiting_.empty() || std::exchange(admitting_, true)) return;
+  admit_ = clock_.RunAfter(io::Duration::zero(), [this] {
+    admitting_ = false;
+    while (!waiting_.empty() && connections_ < kMaxConnections) {
+      waiting_.extract(waiting_.begin()).mapped()->Connect();
+    }
+  });
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,76 @@
+// Makes the HTTP, HTTPS and TCP requests of the checks that Marathon itself
+// runs.
+
+#ifndef QUORATE_CORE_MARATHON_HEALTH_PROBER_H_
+#define QUORATE_CORE_MARATHON_HEALTH_PROBER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "io/clock.h"
+#include "io/network.h"
+
+namespace quorate::marathon {
+
+struct ProbeTarget {
+  enum class Protocol { kTcp, kHttp, kHttps };
+  Protocol protocol = Protocol::kHttp;
+  io::Endpoint endpoint;
+  std::string host;  // For the Host header.
+  std::string path;
+  io::Duration timeout{};
+};
+
+// Empty for TCP.
+struct ProbeResponse {
+  int status = 0;
+  std::string content_type;
+  std::string body;  // Only if it was asked for.
+};
+
+class Prober {
+ public:
+  using Done = std::function<void(const absl::StatusOr<ProbeResponse>&)>;
+
+  // Further probes wait, so that checks cannot use up the file descriptors.
+  static constexpr size_t kMaxConnections = 512;
+  // A longer body is cut off.
+  static constexpr size_t kMaxBodyBytes = 4096;
+
+  // One request. Destroying it cancels the callback, and is allowed inside it.
+  class Probe {
+   public:
+    virtual ~Probe() = default;
+  };
+
+  // HTTPS probes fail if `tls_network` is null. The prober outlives its probes.
+  Prober(io::Clock& clock, io::Network& network, io::Network* tls_network);
+
+  // Calls `done` once, from the event loop. The timeout starts when the probe
+  // connects. Without `read_body` the probe ends at the response's header.
+  [[nodiscard]] std::unique_ptr<Probe> Start(ProbeTarget target, bool read_body,
+                                             Done done);
+
+ private:
+  class Request;
+
+  void AdmitLater();
+
+  io::Clock& clock_;
+  io::Network& network_;
+  io::Network* const tls_network_;
+  size_t connections_ = 0;
+  uint64_t next_ticket_ = 0;
+  std::map<uint64_t, Request*> waiting_;  // By ticket.
+  bool admitting_ = false;
+  io::Timer admit_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_HEALTH_PROBER_H_

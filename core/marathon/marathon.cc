@@ -1,0 +1,85 @@
+#include "core/marathon/marathon.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/http/api.h"
+#include "core/shell/shell.h"
+
+namespace quorate::marathon {
+namespace {
+
+class MarathonLeader final : public shell::Leader {
+ public:
+  MarathonLeader(std::unique_ptr<Engine> engine, shell::Shell& shell,
+                 io::Clock& clock, ApiOptions options)
+      : engine_(std::move(engine)),
+        api_(*engine_, shell, clock, std::move(options)) {}
+
+  void Serve(http::Request request, http::Responder responder) override {
+    api_.Serve(std::move(request), std::move(responder));
+  }
+
+  Engine& engine() { return *engine_; }
+  const Api& api() const { return api_; }
+
+ private:
+  const std::unique_ptr<Engine> engine_;
+  Api api_;
+};
+
+class Marathon final : public shell::Framework {
+ public:
+  Marathon(io::Environment& environment, shell::Shell& shell,
+           MarathonOptions options)
+      : environment_(environment), shell_(shell), options_(std::move(options)) {
+    EngineOptions& engine = options_.engine;
+    engine.mesos_role = options_.rules.mesos_role;
+    engine.gpu_resources = options_.rules.features.contains("gpu_resources");
+    if (engine.hostname.empty()) engine.hostname = shell.options().hostname;
+    AddLocalRoutes(shell, [&shell]() -> const Api* {
+      auto* leader = static_cast<MarathonLeader*>(shell.leader());
+      return leader ? &leader->api() : nullptr;
+    });
+  }
+
+  absl::StatusOr<std::unique_ptr<shell::Leader>> Lead(
+      const shell::Term& term) override {
+    EngineOptions options = options_.engine;
+    if (options.webui_url.empty()) {
+      options.webui_url = "http://" + shell_.address();
+    }
+    absl::StatusOr<std::unique_ptr<Engine>> engine = Engine::Recover(
+        environment_, term.store, shell_.options().master, std::move(options),
+        [this](const std::string& reason) { shell_.Abdicate(reason); });
+    if (!engine.ok()) return engine.status();
+    return std::make_unique<MarathonLeader>(
+        *std::move(engine), shell_, environment_.clock(),
+        ApiOptions{.rules = options_.rules,
+                   .event_stream_max_outstanding_messages =
+                       options_.event_stream_max_outstanding_messages});
+  }
+
+ private:
+  io::Environment& environment_;
+  shell::Shell& shell_;
+  MarathonOptions options_;
+};
+
+}  // namespace
+
+shell::FrameworkFactory NewFactory(MarathonOptions options) {
+  return [options = std::move(options)](io::Environment& environment,
+                                        shell::Shell& shell)
+             -> absl::StatusOr<std::unique_ptr<shell::Framework>> {
+    return std::make_unique<Marathon>(environment, shell, options);
+  };
+}
+
+Engine& EngineOf(shell::Leader& leader) {
+  return static_cast<MarathonLeader&>(leader).engine();
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,33 @@
+// Marathon as a framework for shell::Shell: the routes that every instance
+// serves, and the engine and the API of each term of leadership.
+//
+//   shell::Shell shell(environment, shell_options);
+//   absl::Status started = shell.Start(marathon::NewFactory(options));
+
+#ifndef QUORATE_CORE_MARATHON_MARATHON_H_
+#define QUORATE_CORE_MARATHON_MARATHON_H_
+
+#include "core/marathon/engine/options.h"
+#include "core/marathon/spec/rules.h"
+#include "core/shell/framework.h"
+
+namespace quorate::marathon {
+
+class Engine;
+
+struct MarathonOptions {
+  // mesos_role and gpu_resources are taken from `rules`. An empty hostname or
+  // webui_url is taken from the shell.
+  EngineOptions engine;
+  SpecRules rules;
+  size_t event_stream_max_outstanding_messages = 1024;
+};
+
+shell::FrameworkFactory NewFactory(MarathonOptions options);
+
+// The engine of a Leader that such a framework has made.
+Engine& EngineOf(shell::Leader& leader);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_MARATHON_H_

@@ -1,0 +1,319 @@
+#include "core/marathon/storage/codec.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/json/stored.h"
+#include "core/marathon/state/ports.h"
+#include "core/marathon/storage/records.pb.h"
+
+namespace quorate::marathon {
+namespace {
+
+int64_t Nanos(io::WallTime time) { return time.time_since_epoch().count(); }
+io::WallTime Time(int64_t nanos) { return io::WallTime(io::Duration(nanos)); }
+
+absl::Status Malformed() { return absl::DataLossError("malformed record"); }
+
+bool IsCondition(uint32_t number) {
+  return number <= static_cast<uint32_t>(Condition::kUnknown);
+}
+
+absl::StatusOr<RunSpecPtr> FindVersion(const Workload* workload,
+                                       int64_t version) {
+  if (workload != nullptr) {
+    const auto it = workload->versions.find(Time(version));
+    if (it != workload->versions.end()) return it->second;
+  }
+  return absl::DataLossError(absl::StrCat("the definition of version ",
+                                          FormatTimestamp(Time(version)),
+                                          " is missing"));
+}
+
+void Write(const Agent& agent, records::Instance::Agent* out) {
+  out->set_id(agent.id);
+  out->set_hostname(agent.hostname);
+  out->set_ip(agent.ip);
+  if (!agent.region.empty()) out->set_region(agent.region);
+  if (!agent.zone.empty()) out->set_zone(agent.zone);
+  for (const auto& [name, value] : agent.attributes) {
+    records::Instance::Attribute& attribute = *out->add_attributes();
+    attribute.set_name(name);
+    attribute.set_value(value);
+  }
+}
+
+Agent Read(const records::Instance::Agent& in) {
+  Agent agent{.id = in.id(),
+              .hostname = in.hostname(),
+              .ip = in.ip(),
+              .region = in.region(),
+              .zone = in.zone()};
+  for (const records::Instance::Attribute& attribute : in.attributes()) {
+    agent.attributes.emplace(attribute.name(), attribute.value());
+  }
+  return agent;
+}
+
+void Write(const HealthResult& health, records::Instance::Health* out) {
+  out->set_check(health.check);
+  out->set_alive(health.alive);
+  if (health.first_success)
+    out->set_first_success(Nanos(*health.first_success));
+  if (health.last_success) out->set_last_success(Nanos(*health.last_success));
+  if (health.last_failure) {
+    out->set_last_failure(Nanos(*health.last_failure));
+    out->set_last_failure_cause(health.last_failure_cause);
+  }
+}
+
+HealthResult Read(const records::Instance::Health& in) {
+  HealthResult health{.check = in.check(),
+                      .alive = in.alive(),
+                      .last_failure_cause = in.last_failure_cause()};
+  if (in.has_first_success()) health.first_success = Time(in.first_success());
+  if (in.has_last_success()) health.last_success = Time(in.last_success());
+  if (in.has_last_failure()) health.last_failure = Time(in.last_failure());
+  return health;
+}
+
+void Write(const CheckResult& check, records::Instance::Check* out) {
+  if (check.exit_code) out->set_exit_code(*check.exit_code);
+  if (check.http_status) out->set_http_status(*check.http_status);
+  if (check.tcp_succeeded) out->set_tcp_succeeded(*check.tcp_succeeded);
+}
+
+CheckResult Read(const records::Instance::Check& in) {
+  CheckResult check;
+  if (in.has_exit_code()) check.exit_code = in.exit_code();
+  if (in.has_http_status()) check.http_status = in.http_status();
+  if (in.has_tcp_succeeded()) check.tcp_succeeded = in.tcp_succeeded();
+  return check;
+}
+
+void Write(const Task& task, records::Instance::Task* out) {
+  out->set_id(task.id);
+  out->set_condition(static_cast<uint32_t>(task.condition));
+  if (task.started_at) out->set_started_at(Nanos(*task.started_at));
+  out->set_updated_at(Nanos(task.updated_at));
+  for (const int port : task.host_ports) out->add_host_ports(port);
+  for (const std::string& ip : task.ip_addresses) out->add_ip_addresses(ip);
+  for (const HealthResult& health : task.health) {
+    Write(health, out->add_health());
+  }
+  if (task.check) Write(*task.check, out->mutable_check());
+}
+
+Task Read(const records::Instance::Task& in) {
+  Task task{
+      .id = in.id(),
+      .condition = static_cast<Condition>(in.condition()),
+      .updated_at = Time(in.updated_at()),
+      .host_ports = {in.host_ports().begin(), in.host_ports().end()},
+      .ip_addresses = {in.ip_addresses().begin(), in.ip_addresses().end()}};
+  if (in.has_started_at()) task.started_at = Time(in.started_at());
+  for (const auto& health : in.health()) task.health.push_back(Read(health));
+  if (in.has_check()) task.check = Read(in.check());
+  return task;
+}
+
+// The engine indexes tasks, ports and checks by their place in the definition.
+bool FitsDefinition(const records::Instance& record, const RunSpec& spec) {
+  const App* app = spec.app();
+  std::vector<int> ports(app ? 1 : spec.pod()->containers.size());
+  if (record.tasks_size() != std::ssize(ports)) return false;
+  for (const DeclaredPort& port : DeclaredPorts(spec)) {
+    if (port.host_port) ++ports[port.task];
+  }
+  const auto is_check = [&](const records::Instance::Health& health) {
+    return health.check() >= 0 &&
+           health.check() < (app ? std::ssize(app->health_checks) : 1);
+  };
+  return std::ranges::equal(
+      record.tasks(), ports, [&](const auto& task, int count) {
+        return IsCondition(task.condition()) &&
+               task.host_ports_size() == count &&
+               std::ranges::all_of(task.health(), is_check);
+      });
+}
+
+}  // namespace
+
+std::string EncodeFramework(const std::string& id) {
+  records::Framework record;
+  record.set_format(kStoreFormat);
+  record.set_id(id);
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<std::string> DecodeFramework(const std::string& bytes) {
+  records::Framework record;
+  if (!record.ParseFromString(bytes)) return Malformed();
+  if (record.format() > kStoreFormat) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the state has format ", record.format(), ", but this release reads ",
+        kStoreFormat, "; run the newer release or restore a backup"));
+  }
+  return record.id();
+}
+
+std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
+  records::Workload record;
+  if (current) record.set_catalog_version(Nanos(current->version));
+  if (workload.active) {
+    record.set_active_version(Nanos(workload.active->version));
+  }
+  if (const auto& failure = workload.last_failure) {
+    records::Workload::Failure& out = *record.mutable_last_failure();
+    out.set_task_id(failure->task_id);
+    out.set_agent_id(failure->agent_id);
+    out.set_host(failure->host);
+    out.set_condition(static_cast<uint32_t>(failure->condition));
+    out.set_message(failure->message);
+    out.set_time(Nanos(failure->time));
+    out.set_version(Nanos(failure->version));
+  }
+  record.set_failures(workload.failures);
+  record.set_suspended(workload.suspended);
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
+                                          Workload& workload) {
+  records::Workload record;
+  if (!record.ParseFromString(bytes) ||
+      !IsCondition(record.last_failure().condition())) {
+    return Malformed();
+  }
+  if (record.has_active_version()) {
+    auto active = FindVersion(&workload, record.active_version());
+    if (!active.ok()) return active.status();
+    workload.active = *std::move(active);
+    workload.instances.SetCurrent(workload.active);
+  }
+  if (record.has_last_failure()) {
+    const records::Workload::Failure& in = record.last_failure();
+    workload.last_failure = {
+        .task_id = in.task_id(),
+        .agent_id = in.agent_id(),
+        .host = in.host(),
+        .condition = static_cast<Condition>(in.condition()),
+        .message = in.message(),
+        .time = Time(in.time()),
+        .version = Time(in.version())};
+  }
+  workload.failures = record.failures();
+  workload.suspended = record.suspended();
+  if (!record.has_catalog_version()) return RunSpecPtr();
+  return FindVersion(&workload, record.catalog_version());
+}
+
+std::string EncodeInstance(const Instance& instance) {
+  records::Instance record;
+  record.set_spec_id(instance.spec->id);
+  record.set_version(Nanos(instance.spec->version));
+  Write(*instance.agent, record.mutable_agent());
+  record.set_staged_at(Nanos(instance.staged_at));
+  for (const Task& task : instance.tasks) Write(task, record.add_tasks());
+  if (instance.decommissioned) record.set_decommissioned(true);
+  if (instance.unreachable_since) {
+    record.set_unreachable_since(Nanos(*instance.unreachable_since));
+  }
+  if (instance.inactive) record.set_inactive(true);
+  if (instance.awaits_readiness) record.set_awaits_readiness(true);
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<Instance> DecodeInstance(std::string id,
+                                        const std::string& bytes,
+                                        const State& state) {
+  records::Instance record;
+  if (!record.ParseFromString(bytes)) return Malformed();
+  auto spec =
+      FindVersion(state.FindWorkload(record.spec_id()), record.version());
+  if (!spec.ok()) return spec.status();
+  if (!FitsDefinition(record, **spec)) return Malformed();
+  Instance instance{
+      .id = std::move(id),
+      .spec = *std::move(spec),
+      .agent = std::make_shared<const Agent>(Read(record.agent())),
+      .staged_at = Time(record.staged_at()),
+      .decommissioned = record.decommissioned(),
+      .inactive = record.inactive(),
+      .awaits_readiness = record.awaits_readiness()};
+  for (const auto& task : record.tasks()) instance.tasks.push_back(Read(task));
+  if (record.has_unreachable_since()) {
+    instance.unreachable_since = Time(record.unreachable_since());
+  }
+  return instance;
+}
+
+std::string EncodePlan(const DeploymentPlan& plan) {
+  records::Plan record;
+  record.set_change(EncodeChange(*plan.change));
+  for (const Step& step : plan.steps) {
+    records::Plan::Step& out = *record.add_steps();
+    for (const Action& action : step) {
+      records::Plan::Action& added = *out.add_actions();
+      added.set_type(static_cast<uint32_t>(action.type));
+      added.set_id(action.id);
+      added.set_is_pod(action.is_pod);
+    }
+  }
+  record.set_rollback_of(plan.rollback_of);
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<DeploymentPlan> DecodePlan(std::string id,
+                                          const std::string& bytes) {
+  records::Plan record;
+  if (!record.ParseFromString(bytes)) return Malformed();
+  absl::StatusOr<Change> change = DecodeChange(record.change());
+  if (!change.ok()) return change.status();
+  DeploymentPlan plan{
+      .id = std::move(id),
+      .change = std::make_shared<const Change>(*std::move(change)),
+      .rollback_of = record.rollback_of()};
+  for (const records::Plan::Step& in : record.steps()) {
+    Step& step = plan.steps.emplace_back();
+    for (const records::Plan::Action& action : in.actions()) {
+      if (action.type() > static_cast<uint32_t>(Action::Type::kStop) ||
+          !plan.change->specs.contains(action.id())) {
+        return Malformed();
+      }
+      step.push_back({static_cast<Action::Type>(action.type()), action.id(),
+                      action.is_pod()});
+    }
+  }
+  return plan;
+}
+
+std::string EncodeOutcome(const DeploymentOutcome& outcome) {
+  records::Outcome record;
+  record.set_id(outcome.id);
+  record.set_version(Nanos(outcome.version));
+  record.set_result(static_cast<uint32_t>(outcome.result));
+  record.set_reason(outcome.reason);
+  record.set_rollback_id(outcome.rollback_id);
+  record.set_finished_at(Nanos(outcome.finished_at));
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<DeploymentOutcome> DecodeOutcome(const std::string& bytes) {
+  using Result = DeploymentOutcome::Result;
+  records::Outcome record;
+  if (!record.ParseFromString(bytes) ||
+      record.result() > static_cast<uint32_t>(Result::kCancelled)) {
+    return Malformed();
+  }
+  return DeploymentOutcome{.id = record.id(),
+                           .version = Time(record.version()),
+                           .result = static_cast<Result>(record.result()),
+                           .reason = record.reason(),
+                           .rollback_id = record.rollback_id(),
+                           .finished_at = Time(record.finished_at())};
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,25 @@
+// The keys in the store. records.proto and json/stored.h define the values.
+
+#ifndef QUORATE_CORE_MARATHON_STORAGE_KEYS_H_
+#define QUORATE_CORE_MARATHON_STORAGE_KEYS_H_
+
+#include "absl/strings/string_view.h"
+
+namespace quorate::marathon::keys {
+
+inline constexpr absl::string_view kFramework = "framework";
+
+// These are prefixes. The comments say what follows.
+inline constexpr absl::string_view kGroup = "group:";        // Group id.
+inline constexpr absl::string_view kSpec = "spec:";          // Id@version.
+inline constexpr absl::string_view kWorkload = "workload:";  // App or pod id.
+inline constexpr absl::string_view kInstance = "instance:";  // Instance id.
+inline constexpr absl::string_view kChange = "change:";      // Version.
+inline constexpr absl::string_view kPlan = "plan:";          // Deployment id.
+inline constexpr absl::string_view kOutcome = "outcome:";    // Deployment id.
+// Deployment id. The value is the index of the running step, in decimal.
+inline constexpr absl::string_view kStep = "step:";
+
+}  // namespace quorate::marathon::keys
+
+#endif  // QUORATE_CORE_MARATHON_STORAGE_KEYS_H_

@@ -1,0 +1,34 @@
+// The program `marathon`.
+
+#include <memory>
+#include <utility>
+
+#include "core/marathon/marathon.h"
+#include "prod/cmd/marathon/marathon_flags.h"
+#include "prod/cmd/marathon/unverified_tls.h"
+#include "prod/shell/framework_main.h"
+
+int main(int argc, char** argv) {
+  using namespace quorate;
+  prod::FrameworkMain program(
+      {.name = "Marathon",
+       .summary = "Keeps long-running services running on a Mesos cluster",
+       .description =
+           "Serves Marathon's /v2 API, launches the instances of apps and "
+           "pods, replaces those that fail, and upgrades them step by step.",
+       .default_port = 8080});
+  prod::MarathonFlags flags;
+  flags.AddTo(&program.flags());
+  std::unique_ptr<io::Network> tls;
+  program.Run(
+      argc, argv,
+      [&](io::Environment& environment, shell::Shell& shell)
+          -> absl::StatusOr<std::unique_ptr<shell::Framework>> {
+        auto made = prod::NewUnverifiedTlsNetwork(environment.network());
+        if (!made.ok()) return made.status();
+        tls = *std::move(made);
+        marathon::MarathonOptions options = flags.Options();
+        options.engine.tls_network = tls.get();
+        return marathon::NewFactory(std::move(options))(environment, shell);
+      });
+}
