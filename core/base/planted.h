@@ -144,6 +144,12 @@ enum class Bug {
   kFailedLaunchNotUndone,
   // A restarted agent does not let the launch steps release what they hold.
   kLaunchStepsNotRecovered,
+  // Chronos. A task is sent before the intent to launch it is durable.
+  kChronosLaunchBeforeDurable,
+  // An update is acknowledged before its effect is durable.
+  kChronosAckBeforeDurable,
+  // Due times that passed during an outage are not recorded.
+  kChronosSkipsSilently,
 };
 
 // Whether `bug` is planted in this process.
