@@ -1,0 +1,137 @@
+#include "core/chronos/chronos.h"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/chronos/http/api.h"
+#include "core/chronos/http/notifier.h"
+#include "core/chronos/leader.h"
+#include "core/json/writer.h"
+#include "core/shell/shell.h"
+
+namespace quorate::chronos {
+namespace {
+
+// The part of Chronos that outlives terms: the local routes, the counters and
+// the queue of notifications.
+class Chronos final : public shell::Framework {
+ public:
+  Chronos(io::Environment& environment, shell::Shell& shell,
+          ChronosOptions options)
+      : environment_(environment), shell_(shell), options_(std::move(options)) {
+    if (options_.webhook) {
+      notifier_.emplace(environment.clock(), environment.network(),
+                        *options_.webhook);
+    }
+    AddRoute("/ping", &Chronos::Ping);
+    AddRoute("/metrics", &Chronos::Metrics);
+    AddRoute("/isMaster", &Chronos::IsLeader);
+    for (const char* prefix : {"", "/scheduler", "/v1/scheduler"}) {
+      AddRoute(absl::StrCat(prefix, "/leader"), &Chronos::LeaderAddress);
+    }
+  }
+
+  absl::StatusOr<std::unique_ptr<shell::Leader>> Lead(
+      const shell::Term& term) override {
+    auto leader = std::make_unique<Leader>(
+        Leader::Process{environment_, shell_, options_, counters_,
+                        notifier_ ? &*notifier_ : nullptr},
+        term.store);
+    const absl::Status started = leader->Start();
+    if (!started.ok()) return started;
+    return leader;
+  }
+
+  http::Response Error(int status, absl::string_view message) const override {
+    return ErrorResponse(status, message);
+  }
+
+ private:
+  void AddRoute(absl::string_view path,
+                http::Response (Chronos::*answer)() const) {
+    shell_.AddLocalRoute(
+        "GET", path,
+        [this, answer](const http::Request&, http::Responder responder) {
+          responder.Send((this->*answer)());
+        });
+  }
+
+  http::Response Ping() const { return http::Response::Text(200, "pong\n"); }
+
+  http::Response IsLeader() const {
+    return http::Response::Json(shell_.leader() != nullptr ? "true" : "false");
+  }
+
+  http::Response LeaderAddress() const {
+    const std::optional<std::string> address = shell_.leader_address();
+    if (!address) return ErrorResponse(503, "no leader is elected; try again");
+    std::string text;
+    json::JsonWriter out(&text);
+    out.StartObject().Key("leader").String(*address).EndObject();
+    return http::Response::Json(std::move(text));
+  }
+
+  std::map<std::string, double> Gauges() const {
+    std::map<std::string, double> gauges = shell_.metrics();
+    auto* const leader = static_cast<Leader*>(shell_.leader());
+    gauges["chronos/leader"] = leader != nullptr;
+    if (leader == nullptr) return gauges;
+    JobTable& table = leader->engine().table();
+    gauges["chronos/subscribed"] = leader->subscribed();
+    gauges["chronos/jobs"] = static_cast<double>(table.jobs().size());
+    gauges["chronos/jobs_waiting_for_offers"] =
+        static_cast<double>(table.agenda().queue().size());
+    return gauges;
+  }
+
+  // In the layout of Dropwizard Metrics, which the original uses.
+  http::Response Metrics() const {
+    const std::pair<const char*, int64_t> counts[] = {
+        {"chronos/notifications_dropped", notifier_ ? notifier_->dropped() : 0},
+        {"chronos/runs_failed", counters_.failed},
+        {"chronos/runs_killed", counters_.killed},
+        {"chronos/runs_lost", counters_.lost},
+        {"chronos/runs_missed", counters_.missed},
+        {"chronos/runs_succeeded", counters_.succeeded},
+        {"chronos/tasks_launched", counters_.launched}};
+    std::string text;
+    json::JsonWriter out(&text);
+    out.StartObject().Key("version").String("3.0.0");
+    out.Key("gauges").StartObject();
+    for (const auto& [name, value] : Gauges()) {
+      out.Key(name).StartObject().Key("value").Double(value).EndObject();
+    }
+    out.EndObject().Key("counters").StartObject();
+    for (const auto& [name, count] : counts) {
+      out.Key(name).StartObject().Key("count").Int(count).EndObject();
+    }
+    out.EndObject();
+    for (const char* kind : {"histograms", "meters", "timers"}) {
+      out.Key(kind).StartObject().EndObject();
+    }
+    out.EndObject();
+    return http::Response::Json(std::move(text));
+  }
+
+  io::Environment& environment_;
+  shell::Shell& shell_;
+  const ChronosOptions options_;
+  Counters counters_;
+  std::optional<Notifier> notifier_;
+};
+
+}  // namespace
+
+shell::FrameworkFactory NewFactory(ChronosOptions options) {
+  return [options = std::move(options)](io::Environment& environment,
+                                        shell::Shell& shell)
+             -> absl::StatusOr<std::unique_ptr<shell::Framework>> {
+    return std::make_unique<Chronos>(environment, shell, options);
+  };
+}
+
+}  // namespace quorate::chronos

@@ -1,0 +1,20 @@
+// Chronos, a highly available scheduler of periodic and dependent jobs.
+//
+//   shell::Shell shell(environment, {.name = "Chronos", ...});
+//   absl::Status started = shell.Start(chronos::NewFactory(options));
+//
+// docs/frameworks/chronos.md describes its API and its guarantees.
+
+#ifndef QUORATE_CORE_CHRONOS_CHRONOS_H_
+#define QUORATE_CORE_CHRONOS_CHRONOS_H_
+
+#include "core/chronos/options.h"
+#include "core/shell/framework.h"
+
+namespace quorate::chronos {
+
+shell::FrameworkFactory NewFactory(ChronosOptions options);
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_CHRONOS_H_

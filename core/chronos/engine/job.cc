@@ -1,0 +1,67 @@
+#include "core/chronos/engine/job.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/chronos/job/job_reader.h"
+
+namespace quorate::chronos {
+
+absl::Status Job::Compile() {
+  absl::StatusOr<std::optional<Schedule>> parsed = ScheduleOf(definition);
+  if (!parsed.ok()) return parsed.status();
+  schedule = *std::move(parsed);
+  absl::StatusOr<Constraints> compiled = Constraints::Compile(definition);
+  if (!compiled.ok()) return compiled.status();
+  constraints = *std::move(compiled);
+  epsilon.reset();
+  if (definition.epsilon().empty()) return absl::OkStatus();
+  const absl::StatusOr<Millis> length = ParseEpsilon(definition.epsilon());
+  if (length.ok()) epsilon = *length;
+  return length.status();
+}
+
+ScheduleCursor Job::cursor() const {
+  ScheduleCursor cursor{.advanced = state.advanced()};
+  if (state.has_next_ms()) cursor.next = state.next_ms();
+  if (state.has_remaining()) cursor.remaining = state.remaining();
+  return cursor;
+}
+
+void Job::set_cursor(const ScheduleCursor& cursor) {
+  state.clear_next_ms();
+  state.clear_remaining();
+  if (cursor.next) state.set_next_ms(*cursor.next);
+  if (cursor.remaining) state.set_remaining(*cursor.remaining);
+  state.set_advanced(cursor.advanced);
+}
+
+std::optional<Millis> Job::NextDue() const {
+  if (!schedule || definition.disabled()) return std::nullopt;
+  return cursor().due();
+}
+
+std::optional<Millis> Job::NextWake() const {
+  std::optional<Millis> wake = NextDue();
+  for (const auto& [number, run] : open_runs) {
+    if (run.wake_ms() == 0) continue;
+    wake = std::min(wake.value_or(run.wake_ms()), run.wake_ms());
+  }
+  return wake;
+}
+
+int Job::CountRuns(Run::State in_state) const {
+  int count = 0;
+  for (const auto& [number, run] : open_runs) count += run.state() == in_state;
+  return count;
+}
+
+const Run* Job::NextToLaunch() const {
+  if (!definition.concurrent() && CountRuns(Run::RUNNING) > 0) return nullptr;
+  for (const auto& [number, run] : open_runs) {
+    if (run.state() == Run::QUEUED) return &run;
+  }
+  return nullptr;
+}
+
+}  // namespace quorate::chronos

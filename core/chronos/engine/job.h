@@ -1,0 +1,57 @@
+#ifndef QUORATE_CORE_CHRONOS_ENGINE_JOB_H_
+#define QUORATE_CORE_CHRONOS_ENGINE_JOB_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/chronos/engine/state.pb.h"
+#include "core/chronos/job/constraints.h"
+#include "core/chronos/job/job.pb.h"
+#include "core/chronos/schedule/schedule.h"
+
+namespace quorate::chronos {
+
+// All that the leader holds in memory about one job.
+struct Job {
+  JobDefinition definition;
+  JobState state;
+  // Both by run number. A run moves to `history` when it reaches a final state.
+  std::map<uint64_t, Run> open_runs;
+  std::map<uint64_t, Run> history;
+
+  // Derived from the definition by Compile.
+  std::optional<Schedule> schedule;  // Absent for a dependent job.
+  std::optional<Millis> epsilon;
+  Constraints constraints;
+
+  absl::Status Compile();
+
+  const std::string& name() const { return definition.name(); }
+  ScheduleCursor cursor() const;
+  void set_cursor(const ScheduleCursor& cursor);
+
+  // Absent for a dependent job, a disabled job and a schedule that has ended.
+  std::optional<Millis> NextDue() const;
+  // The earliest time at which the passage of time changes the job.
+  std::optional<Millis> NextWake() const;
+  int CountRuns(Run::State in_state) const;
+  // The oldest queued run, unless it has to wait for a running one; or null.
+  const Run* NextToLaunch() const;
+};
+
+inline bool IsFinal(Run::State state) { return state >= Run::SUCCEEDED; }
+
+// The run has at least one attempt.
+inline const Attempt& LastAttempt(const Run& run) {
+  return *run.attempts().rbegin();
+}
+inline Attempt& LastAttempt(Run& run) {
+  return *run.mutable_attempts()->rbegin();
+}
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_ENGINE_JOB_H_

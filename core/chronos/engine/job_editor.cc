@@ -1,0 +1,113 @@
+#include "core/chronos/engine/job_editor.h"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/chronos/engine/parent_set.h"
+#include "core/chronos/job/job_reader.h"
+
+namespace quorate::chronos {
+namespace {
+
+void CopySchedule(const JobDefinition& from, JobDefinition& to) {
+  to.set_schedule(from.schedule());
+  to.set_cron(from.cron());
+  to.set_posted_ms(from.posted_ms());
+}
+
+}  // namespace
+
+absl::Status JobEditor::CheckParents(const JobDefinition& definition) const {
+  if (definition.parents().empty()) return absl::OkStatus();
+  std::set<std::string> descendants = {definition.name()};
+  std::vector<std::string> unvisited = {definition.name()};
+  while (!unvisited.empty()) {
+    const std::set<std::string>& children = table_.ChildrenOf(unvisited.back());
+    unvisited.pop_back();
+    for (const std::string& child : children) {
+      if (descendants.insert(child).second) unvisited.push_back(child);
+    }
+  }
+  for (const std::string& parent : definition.parents()) {
+    if (descendants.contains(parent)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'parents': depending on '", parent, "' would make '",
+                       definition.name(), "' part of a cycle"));
+    }
+    if (table_.Find(parent) == nullptr) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'parents': job '", parent, "' does not exist; create it first"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status JobEditor::Put(JobDefinition definition, Millis now) {
+  const Job* const old = table_.Find(definition.name());
+  if (old == nullptr && table_.jobs().size() >= kMaxJobs) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "there are already ", kMaxJobs, " jobs; delete unused ones first"));
+  }
+  const absl::Status parents = CheckParents(definition);
+  if (!parents.ok()) return parents;
+  const absl::StatusOr<std::optional<Schedule>> posted = ScheduleOf(definition);
+  if (!posted.ok()) return posted.status();
+
+  const bool was_scheduled = old != nullptr && old->schedule.has_value();
+  const bool was_disabled = old != nullptr && old->definition.disabled();
+  const bool continues = was_scheduled && posted->has_value() &&
+                         old->schedule->IsContinuedBy(**posted, old->cursor());
+  if (continues) CopySchedule(old->definition, definition);
+  Job& job = table_.Define(std::move(definition));
+  KeepCurrentParents(job.definition, *job.state.mutable_parents());
+
+  ScheduleCursor cursor;
+  if (job.schedule) cursor = continues ? job.cursor() : job.schedule->Begin();
+  if (was_disabled && !job.definition.disabled()) {
+    if (job.schedule) job.schedule->Resume(now, cursor);
+    job.state.clear_automatic_errors_since_last_success();
+  }
+  job.set_cursor(cursor);
+
+  if (job.definition.disabled() && !was_disabled) {
+    ledger_.CancelWaitingRuns(job, "the job was disabled", now);
+  } else if (was_scheduled != job.schedule.has_value()) {
+    ledger_.CancelWaitingRuns(
+        job, "the job changed between scheduled and dependent", now);
+  }
+  return absl::OkStatus();
+}
+
+void JobEditor::Delete(Job& job) {
+  tasks_.Abandon(job);
+  // A copy, because Bequeath removes each child from the table's set.
+  for (const std::string& child : std::set(table_.ChildrenOf(job.name()))) {
+    Bequeath(job, *table_.Find(child));
+  }
+  table_.Erase(job);
+}
+
+void JobEditor::Bequeath(const Job& job, Job& child) {
+  JobDefinition definition = child.definition;
+  std::set<std::string> parents(definition.parents().begin(),
+                                definition.parents().end());
+  parents.erase(job.name());
+  parents.insert(job.definition.parents().begin(),
+                 job.definition.parents().end());
+  definition.mutable_parents()->Assign(parents.begin(), parents.end());
+  if (parents.empty()) {
+    CopySchedule(job.definition, definition);
+    definition.set_time_zone(job.definition.time_zone());
+    // Deleting a disabled parent must not start the jobs that it held back.
+    if (job.definition.disabled()) definition.set_disabled(true);
+    child.set_cursor(job.cursor());
+  }
+  table_.Define(std::move(definition));
+  KeepCurrentParents(child.definition, *child.state.mutable_parents());
+}
+
+}  // namespace quorate::chronos

@@ -1,0 +1,198 @@
+#include "core/chronos/engine/job_table.h"
+
+#include <glog/logging.h>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+
+namespace quorate::chronos {
+namespace {
+
+constexpr char kFrameworkIdKey[] = "framework_id";
+constexpr char kJobPrefix[] = "job/";
+constexpr char kStatePrefix[] = "state/";
+constexpr char kOrphanPrefix[] = "orphan/";
+
+std::string RunPrefix(const std::string& name) {
+  return absl::StrCat("run/", name, "/");
+}
+
+std::string RunKey(const std::string& name, uint64_t number) {
+  return absl::StrCat(RunPrefix(name), number);
+}
+
+absl::Status Unreadable(absl::string_view key) {
+  return absl::DataLossError(
+      absl::StrCat("the stored record ", Quoted(key),
+                   " is missing or unreadable; restore a backup"));
+}
+
+}  // namespace
+
+absl::Status JobTable::Load(const store::State& state) {
+  if (const auto id = state.find(kFrameworkIdKey); id != state.end()) {
+    framework_id_ = id->second;
+  }
+  for (const auto& [key, value] : store::WithPrefix(state, kOrphanPrefix)) {
+    orphans_.emplace(absl::StripPrefix(key, kOrphanPrefix), value);
+  }
+  for (const auto& [key, value] : store::WithPrefix(state, kJobPrefix)) {
+    const absl::Status loaded =
+        LoadJob(state, std::string(absl::StripPrefix(key, kJobPrefix)), value);
+    if (!loaded.ok()) return loaded;
+  }
+  for (const auto& [parent, children] : children_) {
+    if (!jobs_.contains(parent)) return Unreadable(kJobPrefix + parent);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status JobTable::LoadJob(const store::State& state,
+                               const std::string& name,
+                               const std::string& definition) {
+  Job& job = jobs_[name];
+  if (!job.definition.ParseFromString(definition) || job.name() != name) {
+    return Unreadable(kJobPrefix + name);
+  }
+  const auto stored = state.find(kStatePrefix + name);
+  if (stored == state.end() || !job.state.ParseFromString(stored->second)) {
+    return Unreadable(kStatePrefix + name);
+  }
+  for (const auto& [key, value] : store::WithPrefix(state, RunPrefix(name))) {
+    Run run;
+    if (!run.ParseFromString(value) ||
+        (run.state() == Run::RUNNING && run.attempts().empty())) {
+      return Unreadable(key);
+    }
+    auto& runs = IsFinal(run.state()) ? job.history : job.open_runs;
+    runs[run.number()].Swap(&run);
+  }
+  if (const absl::Status compiled = job.Compile(); !compiled.ok()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot load the stored job ", name, ": ", compiled.message(),
+        "; install the same tzdata on all Chronos hosts"));
+  }
+  for (const std::string& parent : job.definition.parents()) {
+    children_[parent].insert(name);
+  }
+  agenda_.Update(job);
+  return absl::OkStatus();
+}
+
+store::Transaction JobTable::TakeChanges() {
+  for (const std::string& name : std::exchange(unsaved_states_, {})) {
+    changes_.Put(kStatePrefix + name, jobs_.at(name).state.SerializeAsString());
+  }
+  for (const auto& [name, number] : std::exchange(unsaved_runs_, {})) {
+    changes_.Put(RunKey(name, number),
+                 jobs_.at(name).open_runs.at(number).SerializeAsString());
+  }
+  return std::exchange(changes_, {});
+}
+
+Job* JobTable::Find(const std::string& name) {
+  const auto found = jobs_.find(name);
+  return found == jobs_.end() ? nullptr : &found->second;
+}
+
+const Job* JobTable::Find(const std::string& name) const {
+  const auto found = jobs_.find(name);
+  return found == jobs_.end() ? nullptr : &found->second;
+}
+
+const std::set<std::string>& JobTable::ChildrenOf(
+    const std::string& name) const {
+  static const auto* const kNone = new std::set<std::string>;
+  const auto found = children_.find(name);
+  return found == children_.end() ? *kNone : found->second;
+}
+
+const Agenda& JobTable::agenda() {
+  for (const std::string& name : std::exchange(unindexed_, {})) {
+    agenda_.Update(jobs_.at(name));
+  }
+  return agenda_;
+}
+
+Job& JobTable::Define(JobDefinition definition) {
+  Job& job = jobs_[definition.name()];
+  Unlink(job);
+  job.definition = std::move(definition);
+  const absl::Status compiled = job.Compile();
+  CHECK(compiled.ok()) << compiled;
+  for (const std::string& parent : job.definition.parents()) {
+    children_[parent].insert(job.name());
+  }
+  changes_.Put(kJobPrefix + job.name(), job.definition.SerializeAsString());
+  SaveState(job);
+  return job;
+}
+
+void JobTable::Unlink(const Job& job) {
+  for (const std::string& parent : job.definition.parents()) {
+    std::set<std::string>& siblings = children_.at(parent);
+    siblings.erase(job.name());
+    if (siblings.empty()) children_.erase(parent);
+  }
+}
+
+void JobTable::Erase(Job& job) {
+  const std::string name = job.name();
+  CHECK(!children_.contains(name)) << name;
+  Unlink(job);
+  for (const auto* runs : {&job.open_runs, &job.history}) {
+    for (const auto& [number, run] : *runs) {
+      unsaved_runs_.erase({name, number});
+      changes_.Delete(RunKey(name, number));
+    }
+  }
+  changes_.Delete(kJobPrefix + name);
+  changes_.Delete(kStatePrefix + name);
+  unsaved_states_.erase(name);
+  unindexed_.erase(name);
+  agenda_.Remove(name);
+  jobs_.erase(name);
+}
+
+void JobTable::SaveState(Job& job) {
+  unsaved_states_.insert(job.name());
+  unindexed_.insert(job.name());
+}
+
+void JobTable::SaveRun(Job& job, const Run& run) {
+  unsaved_runs_.emplace(job.name(), run.number());
+  unindexed_.insert(job.name());
+}
+
+void JobTable::Archive(Job& job, const Run& run, int limit) {
+  CHECK(IsFinal(run.state()));
+  const uint64_t number = run.number();
+  unsaved_runs_.erase({job.name(), number});
+  unindexed_.insert(job.name());
+  changes_.Put(RunKey(job.name(), number), run.SerializeAsString());
+  auto node = job.open_runs.extract(number);
+  // Evicting first keeps the outcome of a long run, although the runs that were
+  // skipped while it ran have higher numbers.
+  while (!job.history.empty() && job.history.size() >= limit) {
+    changes_.Delete(RunKey(job.name(), job.history.begin()->first));
+    job.history.erase(job.history.begin());
+  }
+  job.history.insert(std::move(node));
+}
+
+void JobTable::AddOrphan(const std::string& task_id,
+                         const std::string& agent_id) {
+  orphans_[task_id] = agent_id;
+  changes_.Put(kOrphanPrefix + task_id, agent_id);
+}
+
+void JobTable::RemoveOrphan(const std::string& task_id) {
+  if (orphans_.erase(task_id) > 0) changes_.Delete(kOrphanPrefix + task_id);
+}
+
+void JobTable::set_framework_id(const std::string& id) {
+  framework_id_ = id;
+  changes_.Put(kFrameworkIdKey, id);
+}
+
+}  // namespace quorate::chronos

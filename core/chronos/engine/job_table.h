@@ -1,0 +1,86 @@
+// The leader's jobs and their mapping to the store:
+//
+//   framework_id       the ID that the master assigned
+//   job/NAME           JobDefinition
+//   state/NAME         JobState
+//   run/NAME/NUMBER    Run
+//   orphan/TASK_ID     the agent of a task that has no run and must be killed
+
+#ifndef QUORATE_CORE_CHRONOS_ENGINE_JOB_TABLE_H_
+#define QUORATE_CORE_CHRONOS_ENGINE_JOB_TABLE_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "core/chronos/engine/agenda.h"
+#include "core/chronos/engine/job.h"
+#include "core/store/store.h"
+
+namespace quorate::chronos {
+
+// Callers change a job in place and then call the matching Save method.
+// TakeChanges serializes each saved record once, in its state at that time.
+class JobTable {
+ public:
+  JobTable() = default;
+  JobTable(const JobTable&) = delete;
+  JobTable& operator=(const JobTable&) = delete;
+
+  // Fills an empty table. DataLoss for a record that cannot be read, and
+  // FailedPrecondition for a job whose time zone this host does not have.
+  absl::Status Load(const store::State& state);
+  store::Transaction TakeChanges();
+
+  const std::map<std::string, Job>& jobs() const { return jobs_; }
+  // Null if there is no such job.
+  Job* Find(const std::string& name);
+  const Job* Find(const std::string& name) const;
+  // The jobs that have `name` as a parent.
+  const std::set<std::string>& ChildrenOf(const std::string& name) const;
+  // Up to date with all Save calls so far.
+  const Agenda& agenda();
+
+  // Creates the job or replaces its definition, which must compile.
+  Job& Define(JobDefinition definition);
+  // Removes the job with its runs. It must have no children.
+  void Erase(Job& job);
+  void SaveState(Job& job);
+  void SaveRun(Job& job, const Run& run);
+  // Moves a run in a final state to the history, of which `limit` runs remain.
+  // Invalidates `run`.
+  void Archive(Job& job, const Run& run, int limit);
+
+  // Task ID to agent ID. These tasks belong to deleted jobs or lost runs.
+  const std::map<std::string, std::string>& orphans() const { return orphans_; }
+  void AddOrphan(const std::string& task_id, const std::string& agent_id);
+  void RemoveOrphan(const std::string& task_id);
+
+  // Empty before the first subscription.
+  const std::string& framework_id() const { return framework_id_; }
+  void set_framework_id(const std::string& id);
+
+ private:
+  absl::Status LoadJob(const store::State& state, const std::string& name,
+                       const std::string& definition);
+  void Unlink(const Job& job);
+
+  std::map<std::string, Job> jobs_;
+  std::map<std::string, std::set<std::string>> children_;
+  std::map<std::string, std::string> orphans_;
+  std::string framework_id_;
+
+  Agenda agenda_;
+  std::set<std::string> unindexed_;
+
+  store::Transaction changes_;
+  std::set<std::string> unsaved_states_;
+  std::set<std::pair<std::string, uint64_t>> unsaved_runs_;
+};
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_ENGINE_JOB_TABLE_H_

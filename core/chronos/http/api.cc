@@ -1,0 +1,308 @@
+#include "core/chronos/http/api.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "core/base/logging.h"
+#include "core/chronos/http/views.h"
+#include "core/chronos/job/job_reader.h"
+#include "core/json/writer.h"
+
+namespace quorate::chronos {
+namespace {
+
+// An error is the caller's fault and becomes a 400, as in the original.
+using Result = absl::StatusOr<http::Response>;
+
+constexpr char kText[] = "text/plain; charset=utf-8";
+constexpr int kMaxPreview = 1000;
+constexpr int kMaxLimit = 1000000;
+
+struct Call {
+  const http::Request& request;
+  const JobDefaults& defaults;
+  Millis now;
+  Engine& engine;
+  std::string segment;  // The part of the path that the wildcard matched.
+  Job* job = nullptr;   // The job that `segment` names, for a {job} route.
+
+  std::string Query(const std::string& key) const {
+    const auto found = request.query.find(key);
+    return found == request.query.end() ? "" : found->second;
+  }
+
+  absl::StatusOr<int> QueryInt(const std::string& key, int fallback,
+                               int max) const {
+    const std::string text = Query(key);
+    int value = fallback;
+    if (!text.empty() &&
+        (!absl::SimpleAtoi(text, &value) || value < 0 || value > max)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", key, "': expected a whole number from 0 to ", max,
+                       ", not ", Quoted(text)));
+    }
+    return value;
+  }
+};
+
+http::Response NoContent() { return {.status = 204}; }
+
+Result PutJob(const Call& call, bool dependent) {
+  absl::StatusOr<JobDefinition> job =
+      ReadJob(call.request.body, call.defaults, call.now);
+  if (!job.ok()) return job.status();
+  if (dependent == job->parents().empty()) {
+    return absl::InvalidArgumentError(
+        dependent ? "'parents': at least one job is required; post a job "
+                    "without parents to /v1/scheduler/iso8601"
+                  : "'parents': post a job with parents to "
+                    "/v1/scheduler/dependency");
+  }
+  const std::string name = job->name();
+  const absl::Status put = call.engine.editor().Put(*std::move(job), call.now);
+  if (!put.ok()) return put;
+  LOG_IF(INFO, LogsInfo()) << "stored job " << name;
+  return NoContent();
+}
+
+// Requiring JSON keeps web pages from posting jobs with a plain form.
+Result PutJobIfJson(const Call& call, bool dependent) {
+  const std::string type =
+      call.request.headers.Get("Content-Type").value_or("application/json");
+  if (absl::StartsWithIgnoreCase(type, "application/json")) {
+    return PutJob(call, dependent);
+  }
+  return ErrorResponse(
+      415, absl::StrCat("the content type is ", Quoted(type),
+                        "; send the header 'Content-Type: application/json'"));
+}
+
+Result PutScheduled(const Call& call) { return PutJobIfJson(call, false); }
+Result PutDependent(const Call& call) { return PutJobIfJson(call, true); }
+
+Result ListJobs(const Call& call) {
+  std::vector<const Job*> jobs;
+  for (const auto& [name, job] : call.engine.table().jobs()) {
+    jobs.push_back(&job);
+  }
+  return http::Response::Json(JobsJson(jobs));
+}
+
+bool ContainsIgnoringCase(absl::string_view text, absl::string_view part) {
+  return part.empty() || absl::StrContains(absl::AsciiStrToLower(text),
+                                           absl::AsciiStrToLower(part));
+}
+
+Result SearchJobs(const Call& call) {
+  const absl::StatusOr<int> limit = call.QueryInt("limit", 10, kMaxLimit);
+  if (!limit.ok()) return limit.status();
+  absl::StatusOr<int> offset = call.QueryInt("offset", 0, kMaxLimit);
+  if (!offset.ok()) return offset.status();
+  const std::string in_name = call.Query("name");
+  const std::string in_command = call.Query("command");
+  const std::string in_any = call.Query("any");
+  std::vector<const Job*> found;
+  for (const auto& [name, job] : call.engine.table().jobs()) {
+    if (found.size() == *limit) break;
+    const std::string& command = job.definition.command();
+    const bool matches = ContainsIgnoringCase(name, in_name) &&
+                         ContainsIgnoringCase(command, in_command) &&
+                         (ContainsIgnoringCase(name, in_any) ||
+                          ContainsIgnoringCase(command, in_any));
+    if (matches && --*offset < 0) found.push_back(&job);
+  }
+  return http::Response::Json(JobsJson(found));
+}
+
+Result Summary(const Call& call) {
+  return http::Response::Json(SummaryJson(call.engine.table()));
+}
+
+Result GetJob(const Call& call) {
+  return http::Response::Json(JobJson(*call.job));
+}
+
+Result RunNow(const Call& call) {
+  call.engine.ledger().OpenManualRun(*call.job, call.Query("arguments"),
+                                     call.now);
+  return NoContent();
+}
+
+Result DeleteJob(const Call& call) {
+  bool force = true;
+  if (!call.Query("force").empty() &&
+      !absl::SimpleAtob(call.Query("force"), &force)) {
+    return absl::InvalidArgumentError("'force': expected true or false");
+  }
+  const auto& children = call.engine.table().ChildrenOf(call.segment);
+  if (!force && !children.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "job '", call.segment, "' is a parent of ",
+        absl::StrJoin(children, ", "),
+        "; change or delete those jobs first, or pass force=true"));
+  }
+  call.engine.editor().Delete(*call.job);
+  LOG_IF(INFO, LogsInfo()) << "deleted job " << call.segment;
+  return NoContent();
+}
+
+Result MarkSucceeded(const Call& call) {
+  call.engine.ledger().MarkSucceeded(*call.job, call.now);
+  return http::Response::Ok(
+      absl::StrCat("marked job ", call.segment, " as successful: true"), kText);
+}
+
+Result KillTasks(const Call& call) {
+  call.engine.tasks().KillRuns(*call.job, call.now);
+  return NoContent();
+}
+
+Result NextRuns(const Call& call) {
+  const absl::StatusOr<int> limit = call.QueryInt("limit", 10, kMaxPreview);
+  if (!limit.ok()) return limit.status();
+  return http::Response::Json(NextRunsJson(*call.job, *limit));
+}
+
+Result Runs(const Call& call) {
+  const absl::StatusOr<int> limit =
+      call.QueryInt("limit", kMaxLimit, kMaxLimit);
+  if (!limit.ok()) return limit.status();
+  return http::Response::Json(RunsJson(*call.job, *limit));
+}
+
+Result JobStatistics(const Call& call) {
+  return http::Response::Json(JobStatisticsJson(*call.job));
+}
+
+Result Ranking(const Call& call) {
+  absl::StatusOr<std::string> text =
+      RankingJson(call.engine.table(), call.segment);
+  if (!text.ok()) return text.status();
+  return http::Response::Json(*std::move(text));
+}
+
+Result Dot(const Call& call) {
+  return http::Response::Ok(GraphDot(call.engine.table()), kText);
+}
+
+Result Csv(const Call& call) {
+  return http::Response::Ok(GraphCsv(call.engine.table()), kText);
+}
+
+struct Route {
+  absl::string_view method;
+  absl::string_view pattern;  // With at most one wildcard in braces.
+  Result (*handle)(const Call&);
+};
+
+constexpr Route kRoutes[] = {
+    {"POST", "/iso8601", PutScheduled},
+    {"PUT", "/iso8601", PutScheduled},
+    {"POST", "/dependency", PutDependent},
+    {"PUT", "/dependency", PutDependent},
+    {"GET", "/jobs", ListJobs},
+    {"GET", "/jobs/search", SearchJobs},
+    {"GET", "/jobs/summary", Summary},
+    {"GET", "/job/{job}", GetJob},
+    {"PUT", "/job/{job}", RunNow},
+    {"DELETE", "/job/{job}", DeleteJob},
+    {"GET", "/job/stat/{job}", JobStatistics},
+    {"PUT", "/job/success/{job}", MarkSucceeded},
+    {"GET", "/job/{job}/next", NextRuns},
+    {"GET", "/job/{job}/runs", Runs},
+    {"DELETE", "/task/kill/{job}", KillTasks},
+    {"GET", "/stats/{figure}", Ranking},
+    {"GET", "/graph/dot", Dot},
+    {"GET", "/graph/csv", Csv},
+};
+
+// Returns what the wildcard matched, which is empty if there is no wildcard.
+std::optional<absl::string_view> Match(absl::string_view pattern,
+                                       absl::string_view path) {
+  const size_t open = pattern.find('{');
+  if (open == absl::string_view::npos) {
+    if (pattern != path) return std::nullopt;
+    return absl::string_view();
+  }
+  if (!absl::ConsumePrefix(&path, pattern.substr(0, open)) ||
+      !absl::ConsumeSuffix(&path, pattern.substr(pattern.find('}') + 1)) ||
+      path.empty() || absl::StrContains(path, '/')) {
+    return std::nullopt;
+  }
+  return path;
+}
+
+http::Response Dispatch(absl::string_view path, Call call) {
+  const std::string method =
+      call.request.method == "HEAD" ? "GET" : call.request.method;
+  std::vector<absl::string_view> allowed;
+  std::optional<absl::string_view> unknown_job;
+  for (const Route& route : kRoutes) {
+    const std::optional<absl::string_view> segment = Match(route.pattern, path);
+    if (!segment) continue;
+    allowed.push_back(route.method);
+    if (route.method != method) continue;
+    call.segment = std::string(*segment);
+    call.job = call.engine.table().Find(call.segment);
+    if (call.job == nullptr && absl::StrContains(route.pattern, "{job}")) {
+      // A later route may still match: /job/stat/runs for a job named "stat".
+      unknown_job = unknown_job.value_or(*segment);
+      continue;
+    }
+    Result result = route.handle(call);
+    return result.ok() ? *std::move(result)
+                       : ErrorResponse(400, result.status().message());
+  }
+  if (unknown_job) {
+    return ErrorResponse(
+        400, absl::StrCat("Job ", Quoted(*unknown_job), " not found"));
+  }
+  if (allowed.empty()) {
+    return ErrorResponse(
+        404, absl::StrCat("there is no endpoint ", Quoted(call.request.path)));
+  }
+  const std::string methods = absl::StrJoin(allowed, ", ");
+  http::Response response =
+      ErrorResponse(405, absl::StrCat("this endpoint accepts ", methods));
+  response.headers.Set("Allow", methods);
+  return response;
+}
+
+}  // namespace
+
+http::Response HandleRequest(const http::Request& request,
+                             const JobDefaults& defaults, Millis now,
+                             Engine& engine) {
+  absl::string_view path = request.path;
+  absl::ConsumeSuffix(&path, "/");
+  absl::ConsumePrefix(&path, "/v1");
+  if (!absl::ConsumePrefix(&path, "/scheduler")) {
+    return ErrorResponse(
+        404, absl::StrCat("there is no endpoint ", Quoted(request.path),
+                          "; the API is below /v1/scheduler"));
+  }
+  return Dispatch(path, {request, defaults, now, engine});
+}
+
+http::Response ErrorResponse(int status, absl::string_view message) {
+  std::string text;
+  json::JsonWriter out(&text);
+  out.StartObject().Key("message").String(message);
+  out.Key("status").String(http::ReasonPhrase(status)).EndObject();
+  http::Response response = http::Response::Json(std::move(text));
+  response.status = status;
+  return response;
+}
+
+}  // namespace quorate::chronos

@@ -1,0 +1,25 @@
+// The REST API that the leader serves, below /v1/scheduler and /scheduler.
+
+#ifndef QUORATE_CORE_CHRONOS_HTTP_API_H_
+#define QUORATE_CORE_CHRONOS_HTTP_API_H_
+
+#include "absl/strings/string_view.h"
+#include "core/chronos/engine/engine.h"
+#include "core/chronos/options.h"
+#include "core/http/message.h"
+
+namespace quorate::chronos {
+
+// Applies the request to an engine that has advanced to `now`. The caller sends
+// the response when the engine's changes are durable. A request that is refused
+// changes nothing.
+http::Response HandleRequest(const http::Request& request,
+                             const JobDefaults& defaults, Millis now,
+                             Engine& engine);
+
+// {"message": message, "status": "Bad Request"}
+http::Response ErrorResponse(int status, absl::string_view message);
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_HTTP_API_H_

@@ -1,0 +1,184 @@
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
+#include "core/chronos/http/notifier.h"
+#include "core/chronos/testing/test_engine.h"
+
+namespace quorate::chronos {
+namespace {
+
+std::string Names(const json::Value& jobs) {
+  std::string names;
+  for (const json::Value& job : jobs.items()) {
+    names += std::string(job["name"].AsString());
+  }
+  return names;
+}
+
+TEST(ApiTest, JobReadsBackWithDefaultsAndProperTypes) {
+  TestEngine e;
+  e.Post(
+      "{'name':7,'schedule':'R/2030-1-1/P1D','cpus':'0.5','disk':0,"
+      "'shell':'false','runAsUser':null,'parents':[],'successCount':9,"
+      "'unknown':{},'container':{'type':'docker'}}");
+  EXPECT_EQ(
+      absl::StrReplaceAll(e.Call("GET", "/job/7").body, {{"\"", "'"}}),
+      "{'name':'7','schedule':'R/2030-1-1/P1D','scheduleTimeZone':'',"
+      "'description':'','owner':'','ownerName':'','disabled':false,"
+      "'concurrent':false,'softError':false,'highPriority':false,'retries':2,"
+      "'maxCompletionTime':0,'dataProcessingJobType':false,'command':'true',"
+      "'shell':false,'arguments':[],'environmentVariables':[],"
+      "'runAsUser':'root','executor':'','executorFlags':'','taskInfoData':'',"
+      "'cpus':0.5,'mem':128.0,'disk':256.0,'uris':[],'fetch':[],"
+      "'constraints':[],'successCount':0,'errorCount':0,"
+      "'errorsSinceLastSuccess':0,'lastSuccess':'','lastError':''}");
+}
+
+TEST(ApiTest, PostingBackWhatWasReadStoresTheSame) {
+  TestEngine e;
+  e.Post(
+      "{'name':'a','cron':'@daily','scheduleTimeZone':'PST','epsilon':'PT5M',"
+      "'async':false,'constraints':[['r','like','x.*']],"
+      "'fetch':[{'uri':'/u','extract':false,'output_file':'o'}],"
+      "'container':{'image':'i','network':'USER','networkName':'n',"
+      "'parameters':[{'key':'k','value':'v'}],'networkInfos':[{'name':'n',"
+      "'protocol':'IPv6','labels':[{'key':'l'}],'portMappings':[{'hostPort':1,"
+      "'containerPort':'2','protocol':'udp'}]}],'volumes':[{'containerPath':"
+      "'/"
+      "c','external':{'name':'e','provider':'p','options':[{'key':'o'}]}}]}}");
+  const store::State before = e.stored();
+  e.AdvanceBy(1);
+  EXPECT_EQ(e.Call("POST", "/iso8601", e.Call("GET", "/job/a").body).status,
+            204);
+  EXPECT_EQ(e.stored(), before);
+}
+
+TEST(ApiTest, BadJobIsRefusedWithItsFieldAndChangesNothing) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"'name':null", "'name': a value is required"},
+      {"'name':'a b'", "'name'"},
+      {"'name':'..'", "'name'"},
+      {"'command':''", "'command'"},
+      {"'command':'a\\u0000'", "NUL"},
+      {"'schedule':'0 3 * * *'", "'schedule'"},
+      {"'cron':'0 25 * * *'", "hour field"},
+      {"'cron':'@daily','schedule':'R//P1D'", "only one of"},
+      {"'cron':'@daily','scheduleTimeZone':'Paris'", "'scheduleTimeZone'"},
+      {"'parents':['a']", "/dependency"},
+      {"'epsilon':'PT0S'", "'epsilon'"},
+      {"'mem':'1GB'", "'mem'"},
+      {"'cpus':-1", "'cpus'"},
+      {"'cpus':'nan'", "'cpus'"},
+      {"'retries':1.5", "'retries'"},
+      {"'shell':'maybe'", "'shell'"},
+      {"'arguments':'-v'", "'arguments': expected an array"},
+      {"'uris':['/a'],'fetch':[{'uri':'/b'}]", "'uris'"},
+      {"'fetch':['/a']", "'fetch[0]': expected an object"},
+      {"'constraints':[['a','UNIQUE']]", "'constraints[0]'"},
+      {"'constraints':[['a','CLUSTER','b']]", "EQUALS, LIKE or UNLIKE"},
+      {"'constraints':[['a','LIKE','*']]", "regular expression"},
+      {"'environmentVariables':[{'name':'a=b'}]", "contains '='"},
+      {"'container':{'image':'i','volumes':[{}]}",
+       "'container.volumes[0].containerPath'"},
+      {"'a':", "not valid JSON"}};
+  TestEngine e;
+  e.Post("{'name':'a'}");
+  const store::State before = e.stored();
+  for (const auto& [fields, cause] : cases) {
+    const std::string job =
+        std::string("{'name':'a','command':'x',") + fields + "}";
+    const http::Response response =
+        e.Call("POST", "/iso8601", absl::StrReplaceAll(job, {{"'", "\""}}));
+    EXPECT_EQ(response.status, 400) << fields;
+    EXPECT_TRUE(absl::StrContains(response.body, cause)) << response.body;
+  }
+  EXPECT_EQ(e.stored(), before);
+}
+
+TEST(ApiTest, PathsMethodsAndContentTypes) {
+  TestEngine e;
+  e.Post("{'name':'stat'}");
+  EXPECT_EQ(e.Call({.target = "/scheduler/jobs/"}).status, 200);
+  EXPECT_EQ(e.Call("GET", "/job/stat/runs").status, 200);
+  EXPECT_EQ(e.Call("GET", "/job/stat/stat").status, 200);
+  EXPECT_EQ(e.Call("GET", "/job/other").body,
+            R"({"message":"Job 'other' not found","status":"Bad Request"})");
+  EXPECT_EQ(e.Call("GET", "/nothing").status, 404);
+  EXPECT_EQ(e.Call("POST", "/job/stat").headers.Get("Allow"),
+            "GET, PUT, DELETE");
+  http::Request post{.method = "POST",
+                     .target = "/scheduler/iso8601",
+                     .body = "\xEF\xBB\xBF{\"name\":\"b\",\"command\":\"x\"}"};
+  post.headers.Set("Content-Type", "application/x-www-form-urlencoded");
+  EXPECT_EQ(e.Call(post).status, 415);
+  post.headers.Set("Content-Type", "application/json; charset=utf-8");
+  EXPECT_EQ(e.Call(post).status, 204);
+}
+
+TEST(ApiTest, Search) {
+  TestEngine e;
+  e.Post("{'name':'a','command':'Backup b'}");
+  e.Post("{'name':'b','command':'sleep'}");
+  e.Post("{'name':'c','command':'backup'}");
+  EXPECT_EQ(Names(e.Get("/jobs/search?command=BACK")), "ac");
+  EXPECT_EQ(Names(e.Get("/jobs/search?name=b")), "b");
+  EXPECT_EQ(Names(e.Get("/jobs/search?any=b&offset=1&limit=1")), "b");
+  EXPECT_EQ(e.Call("GET", "/jobs/search?limit=-1").status, 400);
+}
+
+TEST(ApiTest, SummaryGraphAndHistory) {
+  TestEngine e;
+  e.Post("{'name':'a','schedule':'R//P1D'}");
+  e.Post("{'name':'b.1','parents':['a']}");
+  e.Launch();
+  EXPECT_EQ(e.Get("/jobs/summary")["jobs"][0]["state"].AsString(), "1 running");
+  e.Report("a", mesos::v1::TASK_FINISHED);
+  EXPECT_EQ(e.Call("GET", "/graph/csv").body,
+            "node,a,success,idle\nnode,b.1,fresh,queued\nlink,a,b.1\n");
+  EXPECT_EQ(e.Call("GET", "/graph/dot").body,
+            "digraph G {\n  \"a\";\n  \"a\" -> \"b.1\";\n  \"b.1\";\n}\n");
+  EXPECT_EQ(
+      e.Get("/job/a/runs")["runs"][0]["attempts"][0]["sandbox"]["path"]
+          .AsString(),
+      "/frameworks/framework1/executors/ct:1798761600000:0:a:/runs/latest");
+}
+
+TEST(ApiTest, Statistics) {
+  TestEngine e;
+  e.Post("{'name':'a','schedule':'R0//P1D'}");
+  e.Post("{'name':'b','schedule':'R0//P1D'}");
+  for (const Millis seconds : {1, 9, 2}) {
+    e.Call("PUT", "/job/b");
+    e.Launch();
+    e.AdvanceBy(seconds * kSecond);
+    e.Report("b", mesos::v1::TASK_FINISHED);
+  }
+  const json::Value statistics = e.Get("/job/stat/b");
+  EXPECT_EQ(statistics["histogram"]["median"].AsDouble(), 2);
+  EXPECT_EQ(statistics["histogram"]["99thPercentile"].AsDouble(), 9);
+  EXPECT_EQ(statistics["histogram"]["count"].AsInt(), 3);
+  EXPECT_EQ(statistics["taskStatHistory"][1]["duration"].AsDouble(), 9);
+  EXPECT_EQ(e.Call("GET", "/stats/mean").body,
+            R"([{"jobNameLabel":"b","time":4.0},)"
+            R"({"jobNameLabel":"a","time":0.0}])");
+  EXPECT_EQ(e.Call("GET", "/stats/mode").status, 400);
+}
+
+TEST(WebhookTest, ParsesUrls) {
+  const Webhook webhook =
+      ParseWebhook("http://u:p%40@hooks.test:81?k=v").value();
+  EXPECT_EQ(webhook.host, "hooks.test");
+  EXPECT_EQ(webhook.port, 81);
+  EXPECT_EQ(webhook.target, "/?k=v");
+  EXPECT_EQ(webhook.authorization, "Basic dTpwQA==");
+  for (const char* url : {"hooks.test", "https://h", "http://", "http://h:0",
+                          "http://h:x", "http://h/a b"}) {
+    EXPECT_FALSE(ParseWebhook(url).ok()) << url;
+  }
+}
+
+}  // namespace
+}  // namespace quorate::chronos

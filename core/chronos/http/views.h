@@ -1,0 +1,38 @@
+// The bodies of the API's responses.
+
+#ifndef QUORATE_CORE_CHRONOS_HTTP_VIEWS_H_
+#define QUORATE_CORE_CHRONOS_HTTP_VIEWS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/chronos/engine/job_table.h"
+#include "core/json/writer.h"
+
+namespace quorate::chronos {
+
+// Writes successCount, lastError and so on into an open JSON object.
+void WriteCounters(const Job& job, json::JsonWriter& out);
+
+std::string JobJson(const Job& job);
+std::string JobsJson(const std::vector<const Job*>& jobs);
+std::string SummaryJson(const JobTable& table);
+std::string NextRunsJson(const Job& job, int limit);
+// The newest `limit` runs, newest first.
+std::string RunsJson(const Job& job, size_t limit);
+
+// Durations of recent successful runs in seconds, and the stored attempts.
+std::string JobStatisticsJson(const Job& job);
+// All jobs by one figure of their histogram, slowest first. InvalidArgument for
+// an unknown figure.
+absl::StatusOr<std::string> RankingJson(const JobTable& table,
+                                        absl::string_view figure);
+
+std::string GraphDot(const JobTable& table);
+std::string GraphCsv(const JobTable& table);
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_HTTP_VIEWS_H_

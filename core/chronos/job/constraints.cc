@@ -1,0 +1,56 @@
+#include "core/chronos/job/constraints.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/chronos/job/job.pb.h"
+#include "core/chronos/schedule/calendar.h"
+
+namespace quorate::chronos {
+
+absl::StatusOr<Constraints> Constraints::Compile(const JobDefinition& job) {
+  if (job.constraints_size() > kMaxConstraints) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("more than ", kMaxConstraints, " constraints"));
+  }
+  Constraints compiled;
+  for (const Constraint& constraint : job.constraints()) {
+    Rule& rule = compiled.rules_.emplace_back(
+        Rule{.attribute = constraint.attribute(),
+             .value = constraint.value(),
+             .negated = constraint.op() == Constraint::UNLIKE});
+    if (constraint.op() == Constraint::EQUALS) continue;
+    rule.pattern = std::make_shared<re2::RE2>(rule.value, re2::RE2::Quiet);
+    if (!rule.pattern->ok()) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          Quoted(rule.value),
+          " is not an RE2 regular expression: ", rule.pattern->error()));
+    }
+  }
+  return compiled;
+}
+
+bool Constraints::Rule::Matches(const AgentAttribute& candidate) const {
+  if (candidate.name != attribute) return false;
+  if (pattern) return re2::RE2::FullMatch(candidate.value, *pattern);
+  // An agent reports "level:2" as a scalar, which clients also write as "2.0".
+  double wanted = 0;
+  double actual = 0;
+  return candidate.value == value ||
+         (absl::SimpleAtod(value, &wanted) &&
+          absl::SimpleAtod(candidate.value, &actual) && wanted == actual);
+}
+
+bool Constraints::Allow(const std::vector<AgentAttribute>& attributes) const {
+  return std::all_of(rules_.begin(), rules_.end(), [&](const Rule& rule) {
+    return rule.negated != std::any_of(attributes.begin(), attributes.end(),
+                                       [&](const AgentAttribute& attribute) {
+                                         return rule.Matches(attribute);
+                                       });
+  });
+}
+
+}  // namespace quorate::chronos

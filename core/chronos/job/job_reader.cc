@@ -1,0 +1,280 @@
+#include "core/chronos/job/job_reader.h"
+
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/chronos/job/constraints.h"
+#include "core/chronos/job/json_field.h"
+#include "core/json/value.h"
+
+namespace quorate::chronos {
+namespace {
+
+using KeyValues = google::protobuf::RepeatedPtrField<KeyValue>;
+
+constexpr double kMaxResource = 1e11;
+// Mesos counts resources in thousandths.
+constexpr double kMinResource = 0.001;
+constexpr int64_t kMaxInt32 = std::numeric_limits<int32_t>::max();
+constexpr int64_t kMaxPort = 65535;
+
+std::string ReadName(const JsonField& field) {
+  std::string name = field.RequiredText();
+  const bool well_formed = std::all_of(name.begin(), name.end(), [](char c) {
+    return absl::ascii_isalnum(c) || c == '_' || c == '.' || c == '-';
+  });
+  if (!well_formed || name.size() > kMaxNameBytes || name == "." ||
+      name == "..") {
+    field.Fail(absl::StrCat(Quoted(name), " is not a job name; use at most ",
+                            kMaxNameBytes,
+                            " letters, digits, '_', '.' and '-'"));
+  }
+  return name;
+}
+
+// Accepts the enumerator's name in any case; the default is the first one.
+template <typename Enum>
+Enum ReadEnum(const JsonField& field, absl::string_view choices) {
+  const std::string text = field.Text();
+  if (text.empty()) return Enum{};
+  const auto* value =
+      google::protobuf::GetEnumDescriptor<Enum>()->FindValueByName(
+          absl::AsciiStrToUpper(text));
+  if (value != nullptr) return static_cast<Enum>(value->number());
+  field.Fail(absl::StrCat("expected ", choices, ", not ", Quoted(text)));
+  return Enum{};
+}
+
+void ReadKeyValues(const JsonField& field, absl::string_view key_name,
+                   KeyValues& out) {
+  for (const JsonField& item : field.Items()) {
+    KeyValue& pair = *out.Add();
+    pair.set_key(item[key_name].RequiredText());
+    pair.set_value(item["value"].Text());
+  }
+}
+
+void ReadVolume(const JsonField& field, Container::Volume& volume) {
+  volume.set_host_path(field["hostPath"].Text());
+  volume.set_container_path(field["containerPath"].RequiredText());
+  volume.set_mode(ReadEnum<Container::Volume::Mode>(field["mode"], "RW or RO"));
+  if (const JsonField source = field["external"]; source.present()) {
+    Container::Volume::External& external = *volume.mutable_external();
+    external.set_name(source["name"].RequiredText());
+    external.set_provider(source["provider"].RequiredText());
+    ReadKeyValues(source["options"], "key", *external.mutable_options());
+  }
+}
+
+void ReadNetwork(const JsonField& field, Container::NetworkInfo& network) {
+  network.set_name(field["name"].RequiredText());
+  network.set_protocol(field["protocol"].Text());
+  if (!network.protocol().empty() && network.protocol() != "IPv4" &&
+      network.protocol() != "IPv6") {
+    field["protocol"].Fail("expected IPv4 or IPv6");
+  }
+  ReadKeyValues(field["labels"], "key", *network.mutable_labels());
+  for (const JsonField& item : field["portMappings"].Items()) {
+    Container::PortMapping& mapping = *network.add_port_mappings();
+    mapping.set_host_port(item["hostPort"].Integer(kMaxPort));
+    mapping.set_container_port(item["containerPort"].Integer(kMaxPort));
+    mapping.set_protocol(item["protocol"].Text());
+  }
+}
+
+void ReadContainer(const JsonField& field, JobDefinition& job) {
+  // The original ignores a container without an image, and forms send one.
+  const std::string image = field["image"].Text();
+  if (image.empty()) return;
+  Container& container = *job.mutable_container();
+  container.set_image(image);
+  container.set_type(
+      ReadEnum<Container::Type>(field["type"], "DOCKER or MESOS"));
+  container.set_network(
+      ReadEnum<Container::Network>(field["network"], "HOST, BRIDGE or USER"));
+  container.set_network_name(field["networkName"].Text());
+  container.set_force_pull_image(field["forcePullImage"].Bool());
+  ReadKeyValues(field["parameters"], "key", *container.mutable_parameters());
+  for (const JsonField& item : field["volumes"].Items()) {
+    ReadVolume(item, *container.add_volumes());
+  }
+  for (const JsonField& item : field["networkInfos"].Items()) {
+    ReadNetwork(item, *container.add_network_infos());
+  }
+  if (container.network() == Container::USER &&
+      container.network_name().empty() && container.network_infos().empty()) {
+    field["network"].Fail("USER needs 'networkName' or 'networkInfos'");
+  }
+}
+
+void ReadFetch(const JsonField& root, JobDefinition& job) {
+  for (const JsonField& item : root["uris"].Items()) {
+    job.add_uris(item.RequiredText());
+  }
+  for (const JsonField& item : root["fetch"].Items()) {
+    Fetch& fetch = *job.add_fetch();
+    fetch.set_uri(item["uri"].RequiredText());
+    fetch.set_executable(item["executable"].Bool());
+    fetch.set_cache(item["cache"].Bool());
+    fetch.set_extract(item["extract"].Bool(true));
+    fetch.set_output_file(item["output_file"].Text());
+  }
+  if (!job.uris().empty() && !job.fetch().empty()) {
+    root["uris"].Fail("cannot be combined with 'fetch'; list all in 'fetch'");
+  }
+}
+
+void ReadCommand(const JsonField& root, const JobDefaults& defaults,
+                 JobDefinition& job) {
+  job.set_command(root["command"].Text());
+  job.set_shell(root["shell"].Bool(true));
+  for (const JsonField& item : root["arguments"].Items()) {
+    job.add_arguments(item.Text());
+  }
+  const JsonField environment = root["environmentVariables"];
+  ReadKeyValues(environment, "name", *job.mutable_environment());
+  for (const KeyValue& variable : job.environment()) {
+    if (absl::StrContains(variable.key(), '=')) {
+      environment.Fail(
+          absl::StrCat("the name ", Quoted(variable.key()), " contains '='"));
+    }
+  }
+  job.set_run_as_user(root["runAsUser"].Text());
+  if (job.run_as_user().empty()) job.set_run_as_user(defaults.user);
+  job.set_executor(root["executor"].Text());
+  job.set_executor_flags(root["executorFlags"].Text());
+  job.set_task_info_data(root["taskInfoData"].Text());
+  ReadFetch(root, job);
+  ReadContainer(root["container"], job);
+  if (job.command().empty() && job.executor().empty() && !job.has_container()) {
+    root["command"].Fail(
+        "a value is required unless the job has an image or an executor");
+  }
+}
+
+double ReadResource(const JsonField& field, double fallback) {
+  const double amount = field.Number(kMaxResource);
+  if (amount > 0 && amount < kMinResource) field.Fail("the minimum is 0.001");
+  return amount > 0 ? amount : fallback;
+}
+
+void ReadConstraints(const JsonField& field, JobDefinition& job) {
+  for (const JsonField& item : field.Items()) {
+    const std::vector<JsonField> parts = item.Items();
+    if (parts.size() != 3 || parts[1].Text().empty()) {
+      return item.Fail("expected [attribute, operator, value]");
+    }
+    Constraint& constraint = *job.add_constraints();
+    constraint.set_attribute(parts[0].RequiredText());
+    constraint.set_op(
+        ReadEnum<Constraint::Operator>(parts[1], "EQUALS, LIKE or UNLIKE"));
+    constraint.set_value(parts[2].Text());
+  }
+  const absl::StatusOr<Constraints> compiled = Constraints::Compile(job);
+  if (!compiled.ok()) field.Fail(compiled.status().message());
+}
+
+void ReadTrigger(const JsonField& root, Millis now, JobDefinition& job) {
+  std::set<std::string> parents;
+  for (const JsonField& item : root["parents"].Items()) {
+    parents.insert(ReadName(item));
+  }
+  for (const std::string& parent : parents) job.add_parents(parent);
+  job.set_schedule(root["schedule"].Text());
+  job.set_cron(root["cron"].Text());
+  const int triggers =
+      !parents.empty() + !job.schedule().empty() + !job.cron().empty();
+  if (triggers > 1) {
+    return root.Fail("only one of 'schedule', 'cron' and 'parents' may be set");
+  }
+  if (!parents.empty()) return;
+  if (triggers == 0) {
+    job.set_schedule(absl::StrCat("R1/", FormatTime(now), "/PT24H"));
+  } else {
+    job.set_time_zone(root["scheduleTimeZone"].Text());
+  }
+  job.set_posted_ms(now);
+  if (const auto zone = FindTimeZone(job.time_zone()); !zone.ok()) {
+    root["scheduleTimeZone"].Fail(zone.status().message());
+  } else if (const auto schedule = ScheduleOf(job); !schedule.ok()) {
+    root[job.cron().empty() ? "schedule" : "cron"].Fail(
+        schedule.status().message());
+  }
+}
+
+void ReadPolicy(const JsonField& root, const JobDefaults& defaults,
+                JobDefinition& job) {
+  job.set_disabled(root["disabled"].Bool());
+  job.set_concurrent(root["concurrent"].Bool());
+  job.set_soft_error(root["softError"].Bool());
+  job.set_high_priority(root["highPriority"].Bool());
+  job.set_retries(static_cast<int32_t>(root["retries"].Integer(kMaxInt32, 2)));
+  job.set_max_completion_seconds(root["maxCompletionTime"].Integer(kMaxInt32));
+  job.set_data_processing_job_type(root["dataProcessingJobType"].Bool());
+  if (root["async"].present()) job.set_async(root["async"].Bool());
+  job.set_epsilon(root["epsilon"].Text());
+  if (job.epsilon().empty()) job.set_epsilon(defaults.epsilon);
+  if (job.epsilon().empty()) return;
+  const absl::StatusOr<Millis> epsilon = ParseEpsilon(job.epsilon());
+  if (!epsilon.ok()) root["epsilon"].Fail(epsilon.status().message());
+}
+
+}  // namespace
+
+absl::StatusOr<JobDefinition> ReadJob(absl::string_view json,
+                                      const JobDefaults& defaults, Millis now) {
+  if (json.size() > kMaxJobBytes) {
+    return absl::InvalidArgumentError(
+        "the job is larger than 1 MiB; move large data to a file in 'fetch'");
+  }
+  const absl::StatusOr<json::Value> document = json::Parse(json);
+  if (!document.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the job is not valid JSON in UTF-8: ", document.status().message()));
+  }
+  absl::Status status;
+  const JsonField root(*document, status);
+  JobDefinition job;
+  job.set_name(ReadName(root["name"]));
+  job.set_description(root["description"].Text());
+  job.set_owner(root["owner"].Text());
+  job.set_owner_name(root["ownerName"].Text());
+  ReadTrigger(root, now, job);
+  ReadPolicy(root, defaults, job);
+  ReadCommand(root, defaults, job);
+  job.set_cpus(ReadResource(root["cpus"], defaults.cpus));
+  job.set_mem(ReadResource(root["mem"], defaults.mem));
+  job.set_disk(ReadResource(root["disk"], defaults.disk));
+  ReadConstraints(root["constraints"], job);
+  if (!status.ok()) return status;
+  return job;
+}
+
+absl::StatusOr<std::optional<Schedule>> ScheduleOf(const JobDefinition& job) {
+  if (!job.parents().empty()) return std::optional<Schedule>();
+  absl::StatusOr<Schedule> schedule =
+      job.cron().empty()
+          ? Schedule::FromIso8601(job.schedule(), job.time_zone(),
+                                  job.posted_ms())
+          : Schedule::FromCron(job.cron(), job.time_zone(), job.posted_ms());
+  if (!schedule.ok()) return schedule.status();
+  return std::optional<Schedule>(*std::move(schedule));
+}
+
+absl::StatusOr<Millis> ParseEpsilon(absl::string_view text) {
+  const absl::StatusOr<Period> period = ParsePeriod(text);
+  if (!period.ok()) return period.status();
+  if (period->nominal() < kSecond) {
+    return absl::InvalidArgumentError(
+        "every run would be missed; use PT1S or longer, or leave it out");
+  }
+  return period->nominal();
+}
+
+}  // namespace quorate::chronos

@@ -1,0 +1,36 @@
+// Reads and validates the JSON form of a job.
+
+#ifndef QUORATE_CORE_CHRONOS_JOB_JOB_READER_H_
+#define QUORATE_CORE_CHRONOS_JOB_JOB_READER_H_
+
+#include <cstddef>
+#include <optional>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/chronos/job/job.pb.h"
+#include "core/chronos/options.h"
+#include "core/chronos/schedule/schedule.h"
+
+namespace quorate::chronos {
+
+inline constexpr size_t kMaxJobBytes = 1 << 20;
+// Leaves room for the rest of a task ID, which has at most 255 bytes.
+inline constexpr size_t kMaxNameBytes = 200;
+
+// Applies `defaults`. A job with neither schedule nor parents runs once, `now`.
+// Unknown fields and the counters that clients post back are ignored. Whether
+// the parents exist is not checked. InvalidArgument, with the field's path.
+absl::StatusOr<JobDefinition> ReadJob(absl::string_view json,
+                                      const JobDefaults& defaults, Millis now);
+
+// Absent for a dependent job. A stored definition fails only if this host does
+// not have its time zone.
+absl::StatusOr<std::optional<Schedule>> ScheduleOf(const JobDefinition& job);
+
+// Parses an epsilon: a period of at least one second.
+absl::StatusOr<Millis> ParseEpsilon(absl::string_view text);
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_JOB_JOB_READER_H_

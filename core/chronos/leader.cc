@@ -1,0 +1,149 @@
+#include "core/chronos/leader.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/chronos/http/api.h"
+#include "core/chronos/http/views.h"
+#include "core/json/writer.h"
+#include "core/shell/shell.h"
+
+namespace quorate::chronos {
+namespace {
+
+// Timers follow the monotonic clock, so this bounds how long a jump of the wall
+// clock goes unnoticed.
+constexpr Millis kMaxSleep = 10 * kSecond;
+// Due times that are closer together than this share one commit.
+constexpr Millis kMinSleep = 10;
+// Paces the terms of instances that the master keeps refusing.
+constexpr io::Duration kRefusalDelay = std::chrono::seconds(5);
+
+scheduler::DriverOptions DriverOptionsOf(const Leader::Process& process) {
+  scheduler::DriverOptions driver{.master = process.shell.options().master};
+  driver.framework.set_user(process.options.defaults.user);
+  driver.framework.set_hostname(process.shell.options().hostname);
+  driver.framework.set_webui_url("http://" + process.shell.address());
+  return driver;
+}
+
+}  // namespace
+
+Leader::Leader(const Process& process, store::Store& store)
+    : process_(process),
+      store_(store),
+      engine_(process.options.runs, process.counters),
+      session_(process.environment, process.options.mesos,
+               DriverOptionsOf(process), engine_, *this) {}
+
+absl::Status Leader::Start() {
+  const absl::Status recovered = engine_.Recover(store_.state());
+  if (!recovered.ok()) return recovered;
+  LOG(INFO) << "loaded " << engine_.table().jobs().size() << " jobs";
+  ArmWakeTimer();
+  session_.Start();
+  return absl::OkStatus();
+}
+
+void Leader::Serve(http::Request request, http::Responder responder) {
+  http::Response response =
+      HandleRequest(request, process_.options.defaults, Advance(), engine_);
+  // A job that has just been posted may be due at once.
+  Advance();
+  // Reads wait as well, so that no client sees what a failover could undo.
+  Commit([responder = std::make_shared<http::Responder>(std::move(responder)),
+          response = std::move(response)]() mutable {
+    responder->Send(std::move(response));
+  });
+}
+
+Millis Leader::WallNow() const {
+  return std::chrono::floor<std::chrono::milliseconds>(
+             process_.environment.clock().WallNow().time_since_epoch())
+      .count();
+}
+
+Millis Leader::Advance() {
+  const Millis now = WallNow();
+  engine_.AdvanceTo(now);
+  return now;
+}
+
+void Leader::Commit(std::function<void()> then) {
+  store::Transaction changes = engine_.table().TakeChanges();
+  Outbox outbox = engine_.TakeOutbox();
+  std::vector<std::string> bodies;
+  if (process_.notifier != nullptr) {
+    for (const Notification& notification : outbox.notifications) {
+      bodies.push_back(NotificationJson(notification));
+    }
+  }
+  if (then || !changes.empty() || !outbox.kills.empty()) {
+    store_.Commit(std::move(changes), [this, kills = std::move(outbox.kills),
+                                       bodies = std::move(bodies),
+                                       then = std::move(then)]() mutable {
+      for (const TaskRef& task : kills) session_.Kill(task);
+      for (auto& body : bodies) process_.notifier->Post(std::move(body));
+      if (then) then();
+    });
+  }
+  ArmWakeTimer();
+  // At the next turn of the loop, so that a burst of inputs causes one call.
+  if (std::exchange(demand_pending_, true)) return;
+  demand_timer_ = process_.environment.clock().RunAfter({}, [this] {
+    demand_pending_ = false;
+    session_.UpdateDemand();
+  });
+}
+
+void Leader::ArmWakeTimer() {
+  const std::optional<Millis> wake = engine_.table().agenda().NextWake();
+  if (!wake || (armed_for_ && *armed_for_ <= *wake)) return;
+  armed_for_ = wake;
+  const Millis sleep = std::clamp(*wake - WallNow(), kMinSleep, kMaxSleep);
+  wake_timer_ = process_.environment.clock().RunAfter(
+      std::chrono::milliseconds(sleep), [this] {
+        armed_for_.reset();
+        Advance();
+        Commit(nullptr);
+      });
+}
+
+void Leader::OnRejected(const std::string& message) {
+  const std::string reason = "the Mesos master refused Chronos: " + message;
+  LOG(ERROR) << reason;
+  const bool replaced = absl::StrContains(message, "Framework failed over");
+  abdication_timer_ = process_.environment.clock().RunAfter(
+      replaced ? io::Duration() : kRefusalDelay,
+      [this, reason] { process_.shell.Abdicate(reason); });
+}
+
+std::string Leader::NotificationJson(const Notification& notification) const {
+  const std::string& cluster = process_.options.cluster_name;
+  std::string text;
+  json::JsonWriter out(&text);
+  out.StartObject().Key("subject").String(
+      absl::StrCat("[Chronos] ", cluster, cluster.empty() ? "" : ": ", "job '",
+                   notification.job, "' ", notification.event));
+  out.Key("message").String(notification.message);
+  out.Key("event").String(notification.event);
+  out.Key("cluster").String(cluster);
+  out.Key("name").String(notification.job);
+  // Not the whole definition, whose environment may hold secrets.
+  if (const Job* job = engine_.table().Find(notification.job)) {
+    out.Key("command").String(job->definition.command());
+    out.Key("owner").String(job->definition.owner());
+    out.Key("ownerName").String(job->definition.owner_name());
+    WriteCounters(*job, out);
+  }
+  out.EndObject();
+  return text;
+}
+
+}  // namespace quorate::chronos

@@ -1,0 +1,65 @@
+#ifndef QUORATE_CORE_CHRONOS_LEADER_H_
+#define QUORATE_CORE_CHRONOS_LEADER_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/chronos/engine/engine.h"
+#include "core/chronos/http/notifier.h"
+#include "core/chronos/mesos/session.h"
+#include "core/chronos/options.h"
+#include "core/shell/framework.h"
+#include "core/store/store.h"
+#include "io/environment.h"
+
+namespace quorate::chronos {
+
+// Chronos for one term: connects the engine to the clock, the store, the Mesos
+// master and the API.
+class Leader final : public shell::Leader, private Session::Host {
+ public:
+  // What outlives the term.
+  struct Process {
+    io::Environment& environment;
+    shell::Shell& shell;
+    const ChronosOptions& options;
+    Counters& counters;
+    Notifier* notifier;  // Null without a webhook.
+  };
+
+  Leader(const Process& process, store::Store& store);
+
+  // Loads the jobs and subscribes. The errors are those of JobTable::Load.
+  absl::Status Start();
+
+  void Serve(http::Request request, http::Responder responder) override;
+
+  Engine& engine() { return engine_; }
+  bool subscribed() const { return session_.subscribed(); }
+
+ private:
+  Millis Advance() override;
+  void Commit(std::function<void()> then) override;
+  void OnRejected(const std::string& message) override;
+
+  Millis WallNow() const;
+  void ArmWakeTimer();
+  std::string NotificationJson(const Notification& notification) const;
+
+  const Process process_;
+  store::Store& store_;
+  Engine engine_;
+  Session session_;
+
+  std::optional<Millis> armed_for_;
+  io::Timer wake_timer_;
+  bool demand_pending_ = false;
+  io::Timer demand_timer_;
+  io::Timer abdication_timer_;
+};
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_LEADER_H_

@@ -1,0 +1,104 @@
+#include "core/chronos/mesos/matching.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "core/chronos/mesos/offer_pool.h"
+#include "core/chronos/mesos/task_builder.h"
+
+namespace quorate::chronos {
+namespace {
+
+using mesos::v1::Offer;
+using mesos::v1::TaskStatus;
+
+// Keeps an ACCEPT call far below the master's limit on the size of a request.
+constexpr size_t kMaxLaunchBytes = 8 << 20;
+
+std::vector<AgentAttribute> AttributesOf(const Offer& offer) {
+  std::vector<AgentAttribute> attributes = {{"hostname", offer.hostname()}};
+  for (const mesos::v1::Attribute& attribute : offer.attributes()) {
+    if (attribute.has_text()) {
+      attributes.push_back({attribute.name(), attribute.text().value()});
+    } else if (attribute.has_scalar()) {
+      attributes.push_back(
+          {attribute.name(),
+           absl::StrFormat("%.15g", attribute.scalar().value())});
+    }
+  }
+  return attributes;
+}
+
+Placement PlacementOf(const Offer& offer) {
+  const mesos::v1::Address& address = offer.url().address();
+  return {.agent_id = offer.agent_id().value(),
+          .hostname = offer.hostname(),
+          .agent_address = absl::StrCat(
+              address.ip().empty() ? offer.hostname() : address.ip(), ":",
+              address.port())};
+}
+
+TaskFate FateOf(const TaskStatus& status) {
+  switch (status.state()) {
+    case mesos::v1::TASK_STAGING:
+      return TaskFate::kStaging;
+    case mesos::v1::TASK_STARTING:
+    case mesos::v1::TASK_RUNNING:
+    case mesos::v1::TASK_KILLING:
+      return TaskFate::kRunning;
+    case mesos::v1::TASK_UNREACHABLE:
+      return TaskFate::kUnreachable;
+    case mesos::v1::TASK_FINISHED:
+      return TaskFate::kFinished;
+    case mesos::v1::TASK_FAILED:
+      return TaskFate::kFailed;
+    case mesos::v1::TASK_ERROR:
+      return TaskFate::kInvalid;
+    case mesos::v1::TASK_KILLED:
+      return TaskFate::kKilled;
+    case mesos::v1::TASK_DROPPED:
+      return TaskFate::kAbsent;
+    case mesos::v1::TASK_GONE:
+      return status.source() == TaskStatus::SOURCE_MASTER &&
+                     status.reason() == TaskStatus::REASON_RECONCILIATION
+                 ? TaskFate::kAbsent
+                 : TaskFate::kGone;
+    default:
+      return TaskFate::kUnknown;
+  }
+}
+
+}  // namespace
+
+Offer::Operation::Launch MatchOffer(const Offer& offer, Millis now,
+                                    Engine& engine) {
+  Offer::Operation::Launch launch;
+  OfferPool pool(offer);
+  const std::vector<AgentAttribute> attributes = AttributesOf(offer);
+  const Placement placement = PlacementOf(offer);
+  size_t bytes = 0;
+  // Launching does not change the queue until agenda() is called again.
+  for (const auto& [key, job] : engine.table().agenda().queue()) {
+    if (!pool.HasCpusAndMemory()) break;
+    while (bytes < kMaxLaunchBytes && pool.Fits(job->definition) &&
+           job->constraints.Allow(attributes) && job->NextToLaunch()) {
+      mesos::v1::TaskInfo& task = *launch.add_task_infos();
+      const std::vector<uint32_t> ports = pool.Take(job->definition, task);
+      BuildTask(job->definition, engine.tasks().Launch(*job, placement, now),
+                ports, task);
+      bytes += task.ByteSizeLong();
+    }
+  }
+  return launch;
+}
+
+TaskUpdate ToTaskUpdate(const TaskStatus& status) {
+  return {.task = {status.task_id().value(), status.agent_id().value()},
+          .fate = FateOf(status),
+          .state = mesos::v1::TaskState_Name(status.state()),
+          .message = status.message()};
+}
+
+}  // namespace quorate::chronos

@@ -1,0 +1,20 @@
+// Translates between the engine and the messages of the scheduler API.
+
+#ifndef QUORATE_CORE_CHRONOS_MESOS_MATCHING_H_
+#define QUORATE_CORE_CHRONOS_MESOS_MATCHING_H_
+
+#include "core/api/mesos.pb.h"
+#include "core/chronos/engine/engine.h"
+
+namespace quorate::chronos {
+
+// Launches, in the order of the queue, every run that fits into what is left of
+// `offer`. The tasks may be sent once the engine's changes are durable.
+mesos::v1::Offer::Operation::Launch MatchOffer(const mesos::v1::Offer& offer,
+                                               Millis now, Engine& engine);
+
+TaskUpdate ToTaskUpdate(const mesos::v1::TaskStatus& status);
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_MESOS_MATCHING_H_

@@ -1,0 +1,24 @@
+// chronos: runs scheduled and dependent jobs on a cluster.
+
+#include "core/chronos/chronos.h"
+
+#include "prod/cmd/chronos/chronos_flags.h"
+#include "prod/shell/framework_main.h"
+
+int main(int argc, char** argv) {
+  using quorate::prod::FrameworkProgram;
+  quorate::prod::FrameworkMain program({
+      .name = "Chronos",
+      .summary = "Runs scheduled and dependent jobs on a cluster",
+      .description =
+          "Jobs are posted to the REST API below /v1/scheduler. Each due run "
+          "is launched once, or is recorded as missed or lost with the reason.",
+      .default_port = 4400,
+      .zookeeper_flags = FrameworkProgram::ZooKeeperFlags::kHostsAndPath,
+  });
+  quorate::prod::ChronosFlags own;
+  own.AddTo(program.flags());
+  program.Run(argc, argv, [&own](auto& environment, auto& shell) {
+    return quorate::chronos::NewFactory(own.ToOptions())(environment, shell);
+  });
+}
