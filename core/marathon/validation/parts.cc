@@ -21,13 +21,17 @@ constexpr double kMaxCpus = 1e6;
 constexpr double kMaxMib = 1e12;
 constexpr size_t kMaxNameBytes = 63;
 constexpr size_t kMaxPatternBytes = 16 << 10;
+// Bounds the time to compile a short pattern with large repeat counts.
+constexpr int64_t kMaxCompiledPatternBytes = 512 << 10;
 
 void ValidatePattern(const std::string& pattern, const Scope& scope) {
   if (!scope.Check(pattern.size() <= kMaxPatternBytes,
                    "must have a pattern of at most 16 KiB")) {
     return;
   }
-  const RE2 compiled(pattern, RE2::Quiet);
+  RE2::Options options(RE2::Quiet);
+  options.set_max_mem(kMaxCompiledPatternBytes);
+  const RE2 compiled(pattern, options);
   scope.Check(compiled.ok(),
               absl::StrCat("is not a valid regular expression in RE2 syntax, "
                            "which has no lookaround or backreferences: ",
@@ -180,6 +184,7 @@ void ValidateUniqueName(const std::string& name, std::set<std::string>& seen,
 void ValidateNetworkNames(const std::vector<std::string>& names,
                           bool is_published, const Scope& scope) {
   const std::vector<NetworkSpec>& networks = scope.spec().networks;
+  if (networks.size() > kMaxNetworks) return;  // Reported at `networks`.
   scope.Each(names, [&](const std::string& name, const Scope& item) {
     item.Check(std::ranges::count(networks, name, &NetworkSpec::name) > 0,
                absl::StrCat("'", name, "' is not one of 'networks'"));

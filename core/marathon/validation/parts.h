@@ -14,6 +14,7 @@
 namespace quorate::marathon {
 
 inline constexpr int kMaxPort = 65535;
+inline constexpr size_t kMaxNetworks = 64;
 // About three years: any sum of a few such durations fits io::Duration.
 inline constexpr int kMaxSeconds = 100'000'000;
 

@@ -29,6 +29,7 @@ void ValidateOwnId(const std::string& id, const Scope& scope) {
 
 void ValidateNetworks(const Scope& scope) {
   const std::vector<NetworkSpec>& networks = scope.spec().networks;
+  scope.Check(networks.size() <= kMaxNetworks, "must have at most 64 items");
   std::set<std::string> names;
   scope.Each(networks, [&](const NetworkSpec& network, const Scope& item) {
     if (network.mode != NetworkSpec::Mode::kContainer) {

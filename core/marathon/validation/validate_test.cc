@@ -145,6 +145,10 @@ TEST(AppValidation, LimitsSizes) {
   };
   EXPECT_EQ(PostApp(label_of(1 << 20)), "ok");
   EXPECT_EQ(PostApp(label_of(2 << 20)), "/");
+  std::string hosts = "host";
+  for (int i = 0; i < 1000; ++i) absl::StrAppend(&hosts, "|host-", i * 7919);
+  EXPECT_EQ(PostApp("'constraints':[['hostname','LIKE','" + hosts + "']]"),
+            "ok");
   EXPECT_EQ(PostApp(absl::StrCat("'id':'", std::string(179, 'a'), "'")), "ok");
   EXPECT_EQ(PostApp(absl::StrCat("'id':'", std::string(180, 'a'), "'")), "/id");
 }
