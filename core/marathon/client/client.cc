@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/cli/table.h"
+#include "core/marathon/json/object.h"
 
 namespace quorate::marathon {
 namespace {
@@ -66,10 +67,8 @@ absl::StatusOr<json::Value> Interpret(
   }
   const auto deployment = response->headers.Get("Marathon-Deployment-Id");
   if (!deployment) return body;
-  json::Value::Object members = body->members();
-  members["deploymentId"] = json::Value(*deployment);
-  body.emplace(std::move(members));
-  return body;
+  return json::Parse(ObjectText(
+      [&](ObjectWriter& out) { out.Put("deploymentId", *deployment); }));
 }
 
 }  // namespace

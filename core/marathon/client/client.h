@@ -33,7 +33,7 @@ class Client {
   // For a request that changes nothing. Tries each instance once.
   void Read(http::Request request, Done done);
   // Makes one attempt. After Unavailable the change may or may not be stored.
-  // The answer has a `deploymentId` even where the API has only the header.
+  // The answer to an accepted change is {"deploymentId": ...} on every route.
   void Write(http::Request request, Done done);
 
  private:

@@ -21,6 +21,7 @@
 #include "core/http/client.h"
 #include "core/json/writer.h"
 #include "core/log/tool/status.h"
+#include "prod/cmd/mesos/marathon_commands.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
@@ -36,6 +37,8 @@ constexpr char kUsage[] = R"(usage: mesos COMMAND [flags]
   agents      the agents of the cluster
   tasks       the tasks that run (--all: those that have ended as well)
   frameworks  the frameworks (--all: those that have ended as well)
+  apps        Marathon's apps and pods; see 'mesos apps --help'
+  deploy      deploys a file to Marathon; see 'mesos deploy --help'
   roles       the roles: weight, what each has, and its quota
   log         the masters' replicated log
   version     of this program and of the masters
@@ -365,6 +368,9 @@ void LoadFlags(std::vector<std::string> arguments, Flags* values) {
 
 [[noreturn]] void Main(std::vector<std::string> arguments) {
   const std::string command = TakeCommand(&arguments);
+  if (command == "apps" || command == "deploy") {
+    prod::RunMarathonCommand(command, arguments);
+  }
   Flags flags;
   LoadFlags(std::move(arguments), &flags);
   const std::vector<std::string> commands = {"quorum",     "masters", "agents",
