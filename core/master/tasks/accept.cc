@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -123,13 +124,7 @@ class Acceptance {
       case Operation::LAUNCH:
         return Launch(operation);
       case Operation::LAUNCH_GROUP:
-        for (const TaskInfo& task :
-             operation.launch_group().task_group().tasks()) {
-          RefuseTask(task, mesos::v1::TASK_ERROR,
-                     TaskStatus::REASON_TASK_GROUP_INVALID,
-                     "Task groups are not supported yet");
-        }
-        return;
+        return LaunchGroup(operation);
       default:
         return RefuseOperation(
             operation,
@@ -149,16 +144,57 @@ class Acceptance {
     }
   }
 
-  void LaunchTask(TaskInfo& info) {
-    MarkAllocation(info.mutable_resources(), first_.role);
-    if (info.has_executor()) {
-      mesos::v1::ExecutorInfo& executor = *info.mutable_executor();
-      MarkAllocation(executor.mutable_resources(), first_.role);
-      // Left out by many; with it, equal executors compare equal.
-      if (!executor.has_framework_id()) {
-        executor.mutable_framework_id()->set_value(framework_.id);
-      }
+  void Normalize(mesos::v1::ExecutorInfo& executor) const {
+    MarkAllocation(executor.mutable_resources(), first_.role);
+    // Left out by many; with it, equal executors compare equal.
+    if (!executor.has_framework_id()) {
+      executor.mutable_framework_id()->set_value(framework_.id);
     }
+  }
+
+  void Normalize(TaskInfo& info) const {
+    MarkAllocation(info.mutable_resources(), first_.role);
+    if (info.has_executor()) Normalize(*info.mutable_executor());
+  }
+
+  absl::StatusOr<std::vector<TaskDemand>> NormalizeAndValidateGroup(
+      Operation& operation) const {
+    if (operation.has_id()) {
+      return absl::InvalidArgumentError(
+          "'operation.id' must not be set for LAUNCH_GROUP");
+    }
+    auto& group = *operation.mutable_launch_group()->mutable_task_group();
+    auto& executor = *operation.mutable_launch_group()->mutable_executor();
+    const absl::Status small = ValidateGroupSize(group, executor);
+    if (!small.ok()) return small;
+    Normalize(executor);
+    for (TaskInfo& info : *group.mutable_tasks()) {
+      if (!info.has_executor()) *info.mutable_executor() = executor;
+      Normalize(info);
+    }
+    return ValidateTaskGroup(group, executor, framework_, *agent_, remaining_,
+                             context_.options.root_submissions);
+  }
+
+  void LaunchGroup(Operation& operation) {
+    auto demands = NormalizeAndValidateGroup(operation);
+    const auto& group = operation.launch_group().task_group();
+    if (demands.ok()) {
+      for (const TaskDemand& demand : *demands) {
+        remaining_ -= demand.task + demand.executor;
+      }
+      return tasks_.LaunchGroup(framework_, *agent_, group, *std::move(demands),
+                                first_.role);
+    }
+    for (const TaskInfo& info : group.tasks()) {
+      RefuseTask(info, mesos::v1::TASK_ERROR,
+                 TaskStatus::REASON_TASK_GROUP_INVALID,
+                 std::string(demands.status().message()));
+    }
+  }
+
+  void LaunchTask(TaskInfo& info) {
+    Normalize(info);
     absl::StatusOr<TaskDemand> demand =
         ValidateTask(info, framework_, *agent_, remaining_,
                      context_.options.root_submissions);

@@ -31,6 +31,9 @@ void SendKnown(Context& context, Framework& framework, const Task& task) {
        it != task.info.statuses().rend(); ++it) {
     if (it->state() != status.state()) continue;
     if (it->has_healthy()) status.set_healthy(it->healthy());
+    if (it->has_check_status()) {
+      *status.mutable_check_status() = it->check_status();
+    }
     if (it->has_container_status()) {
       *status.mutable_container_status() = it->container_status();
     }

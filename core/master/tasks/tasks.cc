@@ -117,12 +117,31 @@ Tasks::Tasks(Context& context) : context_(context) {}
 
 void Tasks::Launch(Framework& framework, Agent& agent, const TaskInfo& task,
                    TaskDemand demand, const std::string& role) {
+  Run(framework, agent, task, std::move(demand), role,
+      wire::Launch::default_instance());
+}
+
+void Tasks::LaunchGroup(Framework& framework, Agent& agent,
+                        const mesos::v1::TaskGroupInfo& group,
+                        std::vector<TaskDemand> demands,
+                        const std::string& role) {
+  wire::Launch place;
+  place.set_group_size(group.tasks_size());
+  for (int i = 0; i < group.tasks_size(); ++i) {
+    place.set_group_index(i);
+    Run(framework, agent, group.tasks(i), std::move(demands[i]), role, place);
+  }
+}
+
+void Tasks::Run(Framework& framework, Agent& agent, const TaskInfo& task,
+                TaskDemand demand, const std::string& role,
+                const wire::Launch& place) {
   api::LocalMessage<wire::AgentMessage> message;
   wire::RunTask& run = *message->mutable_run_task();
   run.unsafe_arena_set_allocated_reign(api::Borrow(context_.reign));
   run.unsafe_arena_set_allocated_framework_info(api::Borrow(framework.info));
   run.unsafe_arena_set_allocated_task(api::Borrow(task));
-  wire::Launch& launch = *run.mutable_launch();
+  wire::Launch& launch = *run.mutable_launch() = place;
   launch.set_generation(context_.reign.generation());
   launch.set_epoch(context_.reign.epoch());
   launch.set_number(++launches_);

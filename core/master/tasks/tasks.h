@@ -27,6 +27,10 @@ class Tasks {
   void Launch(Framework& framework, Agent& agent,
               const mesos::v1::TaskInfo& task, TaskDemand demand,
               const std::string& role);
+  // The same for the tasks of a group, which the agent starts together.
+  void LaunchGroup(Framework& framework, Agent& agent,
+                   const mesos::v1::TaskGroupInfo& group,
+                   std::vector<TaskDemand> demands, const std::string& role);
   void Kill(Framework& framework, const mesos::v1::scheduler::Call::Kill& call);
   void Acknowledge(Framework& framework,
                    const mesos::v1::scheduler::Call::Acknowledge& call);
@@ -63,6 +67,10 @@ class Tasks {
  private:
   using Key = std::pair<std::string, std::string>;  // Framework and task.
 
+  // `place` holds the task's place in its group, if any.
+  void Run(Framework& framework, Agent& agent, const mesos::v1::TaskInfo& task,
+           TaskDemand demand, const std::string& role,
+           const wire::Launch& place);
   void LoseTask(Framework& framework, Task& task, const Loss& loss);
   void LoseTasksOf(Agent& agent, Framework& framework, const Loss& loss);
   void Complete(Framework& framework, Task& task);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/master.pb.h"
 #include "core/api/scheduler.pb.h"
+#include "core/api/task_validation.h"
 #include "core/master/state/limits.h"
 #include "core/resources/roles.h"
 
@@ -23,6 +24,10 @@ using MasterCall = mesos::v1::master::Call;
 
 constexpr io::Duration kMaxFailoverTimeout = std::chrono::hours(24 * 36500);
 constexpr size_t kUuidBytes = 16;
+constexpr int kMaxTasksPerGroup = 256;
+// What the executor of a task group needs at least.
+constexpr double kMinExecutorCpus = 0.01;
+constexpr double kMinExecutorMemory = 32;
 
 // For messages: a framework can name any number of ranges.
 std::string Shortened(const Resources& resources) {
@@ -210,6 +215,24 @@ bool Same(const mesos::v1::ExecutorInfo& a, const mesos::v1::ExecutorInfo& b) {
          google::protobuf::util::MessageDifferencer::Equals(a, b);
 }
 
+bool IsDocker(const mesos::v1::ContainerInfo& container) {
+  return container.has_type() &&
+         container.type() == mesos::v1::ContainerInfo::DOCKER;
+}
+
+absl::Status ValidateDefaultExecutor(const mesos::v1::ExecutorInfo& executor) {
+  if (executor.has_command()) {
+    return Invalid("An executor of type DEFAULT must not have a command");
+  }
+  if (IsDocker(executor.container()) ||
+      executor.container().mesos().has_image()) {
+    return Invalid(
+        "An executor of type DEFAULT needs a container of type MESOS without "
+        "an image; set images on its tasks");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ValidateExecutor(const mesos::v1::ExecutorInfo& executor,
                               const Framework& framework, const Agent& agent) {
   const std::string& id = executor.executor_id().value();
@@ -222,11 +245,13 @@ absl::Status ValidateExecutor(const mesos::v1::ExecutorInfo& executor,
                                 "' as its own"));
   }
   if (executor.type() == mesos::v1::ExecutorInfo::DEFAULT) {
-    return Invalid("The default executor is not supported yet");
+    valid = ValidateDefaultExecutor(executor);
+  } else if (!executor.has_command()) {
+    valid = Invalid(absl::StrCat("Executor '", id, "' has no command"));
+  } else {
+    valid = api::ValidateEnvironment(executor.command().environment());
   }
-  if (!executor.has_command()) {
-    return Invalid(absl::StrCat("Executor '", id, "' has no command"));
-  }
+  if (!valid.ok()) return valid;
   if (executor.shutdown_grace_period().nanoseconds() < 0) {
     return Invalid("'shutdown_grace_period' must not be negative");
   }
@@ -259,18 +284,78 @@ absl::Status ValidateTaskInfo(const TaskInfo& task, const Framework& framework,
                                 task.agent_id().value(),
                                 "', the offer is of agent '", agent.id, "'"));
   }
-  if (task.has_command() == task.has_executor()) {
-    return Invalid(absl::StrCat("Task '", id,
-                                "' must have either a command or an executor"));
-  }
   if (task.kill_policy().grace_period().nanoseconds() < 0) {
     return Invalid("'kill_policy.grace_period' must not be negative");
   }
   if (task.max_completion_time().nanoseconds() < 0) {
     return Invalid("'max_completion_time' must not be negative");
   }
+  return api::ValidateEnvironmentAndChecks(task);
+}
+
+absl::Status ValidateSingleTask(const TaskInfo& task,
+                                const Framework& framework,
+                                const Agent& agent) {
+  absl::Status valid = ValidateTaskInfo(task, framework, agent);
+  if (!valid.ok()) return valid;
+  if (task.has_command() == task.has_executor()) {
+    return Invalid(absl::StrCat("Task '", task.task_id().value(),
+                                "' must have either a command or an executor"));
+  }
   if (!task.has_executor()) return absl::OkStatus();
+  if (task.executor().type() == mesos::v1::ExecutorInfo::DEFAULT) {
+    return Invalid("An executor of type DEFAULT needs LAUNCH_GROUP");
+  }
   return ValidateExecutor(task.executor(), framework, agent);
+}
+
+double Amount(const mesos::v1::ExecutorInfo& executor, absl::string_view name) {
+  double sum = 0;
+  for (const mesos::v1::Resource& resource : executor.resources()) {
+    if (resource.name() == name) sum += resource.scalar().value();
+  }
+  return sum;
+}
+
+absl::Status ValidateGroupExecutor(const mesos::v1::ExecutorInfo& executor,
+                                   const Framework& framework,
+                                   const Agent& agent) {
+  if (executor.type() == mesos::v1::ExecutorInfo::UNKNOWN) {
+    return Invalid("'executor.type' must be DEFAULT or CUSTOM");
+  }
+  if (IsDocker(executor.container())) {
+    return Invalid("The executor of a task group must not have type DOCKER");
+  }
+  if (Amount(executor, "cpus") < kMinExecutorCpus ||
+      Amount(executor, "mem") < kMinExecutorMemory ||
+      Amount(executor, "disk") <= 0) {
+    return Invalid(absl::StrCat("The executor of a task group needs at least ",
+                                kMinExecutorCpus, " cpus, ", kMinExecutorMemory,
+                                " MB of mem and some disk"));
+  }
+  return ValidateExecutor(executor, framework, agent);
+}
+
+absl::Status ValidateGroupTask(const TaskInfo& task,
+                               const mesos::v1::ExecutorInfo& executor) {
+  const auto invalid = [&](const char* problem) {
+    return Invalid(
+        absl::StrCat("Task '", task.task_id().value(), "' ", problem));
+  };
+  if (!Same(task.executor(), executor)) {
+    return invalid("names an executor other than that of its group");
+  }
+  if (IsDocker(task.container())) {
+    return invalid("has a container of type DOCKER; use MESOS with an image");
+  }
+  if (task.container().network_infos_size() > 0) {
+    return invalid("has 'network_infos'; set them on the executor");
+  }
+  if (executor.type() == mesos::v1::ExecutorInfo::DEFAULT &&
+      !task.has_command()) {
+    return invalid("has no command");
+  }
+  return absl::OkStatus();
 }
 
 // A framework can name another user for each task and executor; and it may have
@@ -291,6 +376,42 @@ bool HasExecutor(const Agent& agent, const std::string& framework_id,
   auto executors = agent.executors.find(framework_id);
   return executors != agent.executors.end() &&
          executors->second.count(executor_id) > 0;
+}
+
+absl::StatusOr<TaskDemand> DemandOf(const TaskInfo& task,
+                                    const Framework& framework,
+                                    const Agent& agent,
+                                    const Resources& remaining,
+                                    bool counts_executor) {
+  const std::string& id = task.task_id().value();
+  absl::StatusOr<Resources> resources = Resources::FromProto(task.resources());
+  if (!resources.ok()) {
+    return Invalid(absl::StrCat("Task '", id, "' has invalid resources: ",
+                                resources.status().message()));
+  }
+  if (resources->empty()) {
+    return Invalid(absl::StrCat("Task '", id, "' has no resources"));
+  }
+  TaskDemand demand{.task = *std::move(resources)};
+  if (counts_executor && task.has_executor() &&
+      !HasExecutor(agent, framework.id,
+                   task.executor().executor_id().value())) {
+    resources = Resources::FromProto(task.executor().resources());
+    if (!resources.ok()) {
+      return Invalid(absl::StrCat(
+          "The executor of task '", id,
+          "' has invalid resources: ", resources.status().message()));
+    }
+    demand.executor = *std::move(resources);
+    demand.is_new_executor = true;
+  }
+  const Resources needed = demand.task + demand.executor;
+  if (!remaining.Contains(needed)) {
+    return Invalid(absl::StrCat("Task '", id, "' uses more resources (",
+                                Shortened(needed), ") than are left (",
+                                Shortened(remaining), ")"));
+  }
+  return demand;
 }
 
 }  // namespace
@@ -409,38 +530,51 @@ absl::StatusOr<TaskDemand> ValidateTask(const TaskInfo& task,
                                         const Agent& agent,
                                         const Resources& remaining,
                                         bool root_submissions) {
-  absl::Status valid = ValidateTaskInfo(task, framework, agent);
+  absl::Status valid = ValidateSingleTask(task, framework, agent);
   if (valid.ok() && !root_submissions) valid = RefuseRoot(task, framework);
   if (!valid.ok()) return valid;
-  const std::string& id = task.task_id().value();
-  absl::StatusOr<Resources> resources = Resources::FromProto(task.resources());
-  if (!resources.ok()) {
-    return Invalid(absl::StrCat("Task '", id, "' has invalid resources: ",
-                                resources.status().message()));
-  }
-  if (resources->empty()) {
-    return Invalid(absl::StrCat("Task '", id, "' has no resources"));
-  }
-  TaskDemand demand{.task = *std::move(resources)};
-  if (task.has_executor() &&
-      !HasExecutor(agent, framework.id,
-                   task.executor().executor_id().value())) {
-    resources = Resources::FromProto(task.executor().resources());
-    if (!resources.ok()) {
-      return Invalid(absl::StrCat(
-          "The executor of task '", id,
-          "' has invalid resources: ", resources.status().message()));
+  return DemandOf(task, framework, agent, remaining, /*counts_executor=*/true);
+}
+
+absl::StatusOr<std::vector<TaskDemand>> ValidateTaskGroup(
+    const mesos::v1::TaskGroupInfo& group,
+    const mesos::v1::ExecutorInfo& executor, const Framework& framework,
+    const Agent& agent, Resources remaining, bool root_submissions) {
+  absl::Status valid = ValidateGroupExecutor(executor, framework, agent);
+  if (!valid.ok()) return valid;
+  std::set<std::string> ids;
+  std::vector<TaskDemand> demands;
+  for (const TaskInfo& task : group.tasks()) {
+    valid = ValidateTaskInfo(task, framework, agent);
+    if (valid.ok()) valid = ValidateGroupTask(task, executor);
+    if (valid.ok() && !root_submissions) valid = RefuseRoot(task, framework);
+    if (!valid.ok()) return valid;
+    if (!ids.insert(task.task_id().value()).second) {
+      return Invalid(absl::StrCat("Task '", task.task_id().value(),
+                                  "' is in the group twice"));
     }
-    demand.executor = *std::move(resources);
-    demand.is_new_executor = true;
+    absl::StatusOr<TaskDemand> demand = DemandOf(
+        task, framework, agent, remaining, /*counts_executor=*/demands.empty());
+    if (!demand.ok()) return demand.status();
+    remaining -= demand->task + demand->executor;
+    demands.push_back(*std::move(demand));
   }
-  const Resources needed = demand.task + demand.executor;
-  if (!remaining.Contains(needed)) {
-    return Invalid(absl::StrCat("Task '", id, "' uses more resources (",
-                                Shortened(needed), ") than are left (",
-                                Shortened(remaining), ")"));
+  return demands;
+}
+
+absl::Status ValidateGroupSize(const mesos::v1::TaskGroupInfo& group,
+                               const mesos::v1::ExecutorInfo& executor) {
+  if (group.tasks_size() > kMaxTasksPerGroup) {
+    return Invalid(absl::StrCat("A task group must not have more than ",
+                                kMaxTasksPerGroup, " tasks"));
   }
-  return demand;
+  if (group.ByteSizeLong() + group.tasks_size() * executor.ByteSizeLong() >
+      kMaxTaskBytes) {
+    return Invalid(
+        "The description of the task group is larger than 8 MiB, counting the "
+        "executor once for each task");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace quorate::master

@@ -56,6 +56,17 @@ absl::StatusOr<TaskDemand> ValidateTask(const mesos::v1::TaskInfo& task,
                                         const Resources& remaining,
                                         bool root_submissions);
 
+// Call this before `executor` is copied into each task of the group.
+absl::Status ValidateGroupSize(const mesos::v1::TaskGroupInfo& group,
+                               const mesos::v1::ExecutorInfo& executor);
+
+// ValidateTask for each task of a group; all must name `executor`. The first
+// demand includes the executor. One invalid task makes the whole group invalid.
+absl::StatusOr<std::vector<TaskDemand>> ValidateTaskGroup(
+    const mesos::v1::TaskGroupInfo& group,
+    const mesos::v1::ExecutorInfo& executor, const Framework& framework,
+    const Agent& agent, Resources remaining, bool root_submissions);
+
 }  // namespace quorate::master
 
 #endif  // QUORATE_CORE_MASTER_TASKS_VALIDATION_H_
