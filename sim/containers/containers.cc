@@ -154,7 +154,8 @@ class HostContainers::View final : public io::Containers {
   }
 
   io::StdioProvider* stdio() override {
-    return owner_.stdio_of ? owner_.stdio_of(process_) : nullptr;
+    if (stdio_ == nullptr) stdio_ = owner_.stdio.For(process_);
+    return stdio_.get();
   }
 
   // A child of this process that nobody waited for yet.
@@ -165,6 +166,7 @@ class HostContainers::View final : public io::Containers {
  private:
   HostContainers& owner_;
   Process& process_;
+  std::unique_ptr<io::StdioProvider> stdio_;
   std::map<std::string, std::optional<int>> ended_;
 };
 

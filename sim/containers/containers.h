@@ -18,6 +18,7 @@
 
 #include "io/containers.h"
 #include "io/isolation.h"
+#include "sim/containers/stdio.h"
 #include "sim/world/machine.h"
 
 namespace quorate::sim {
@@ -76,8 +77,7 @@ class HostContainers {
   std::function<void(const std::string& id, std::optional<int> wait_status)>
       on_command_ended;
 
-  // Null: the processes have no pipes or terminals.
-  std::function<io::StdioProvider*(Process&)> stdio_of;
+  HostStdio stdio;
 
   // Simulated backends register here what they create for a container, such as
   // a mount or a network, so that a checker can find leaks. Both are

@@ -11,6 +11,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "sim/containers/containers.h"
+#include "sim/containers/stdio.h"
 
 namespace quorate::sim {
 namespace {
@@ -36,7 +38,16 @@ Script::Script(Host& host, const io::ContainerSpec& spec, Callbacks callbacks)
     : host_(host),
       callbacks_(std::move(callbacks)),
       directory_(spec.directory),
-      stdout_path_(spec.stdout_path) {
+      stdout_path_(spec.stdout_path),
+      variables_(spec.environment) {
+  if (spec.isolation != nullptr) {
+    pipes_ = host.containers().stdio.Find(spec.isolation->stdio[1]);
+  }
+  if (pipes_ != nullptr) {
+    pipes_->Open([this] {
+      if (std::exchange(awaits_input_, false)) Wait(io::Duration::zero());
+    });
+  }
   const std::string marked =
       absl::StrReplaceAll(spec.arguments[2], {{"&&", ";&"}});
   for (absl::string_view part : absl::StrSplit(marked, ';')) {
@@ -47,6 +58,7 @@ Script::Script(Host& host, const io::ContainerSpec& spec, Callbacks callbacks)
 
 void Script::Stop() {
   stopped_ = true;
+  if (pipes_ != nullptr) std::exchange(pipes_, nullptr)->Close();
   if (event_ != 0) host_.world().Cancel(std::exchange(event_, 0));
 }
 
@@ -96,6 +108,7 @@ bool Script::Run(absl::string_view words) {
     callbacks_.on_ended(ExitStatus(code));
     return false;
   }
+  if (words == "cat") return Cat();
   status_ = RunAtOnce(words);
   return !stopped_;
 }
@@ -104,7 +117,11 @@ int Script::RunAtOnce(absl::string_view words) {
   FileSystem& files = host_.files();
   uint64_t megabytes = 0;
   if (absl::ConsumePrefix(&words, "echo ")) {
-    AppendToFile(files, stdout_path_, absl::StrCat(words, "\n"));
+    Print(absl::StrCat(words, "\n"));
+  } else if (absl::ConsumePrefix(&words, "printenv ")) {
+    const auto it = variables_.find(std::string(words));
+    if (it == variables_.end()) return 1;
+    Print(it->second + "\n");
   } else if (words == "trap '' TERM") {
     ignored_.insert(SIGTERM);
   } else if (absl::ConsumePrefix(&words, "test -e ")) {
@@ -129,6 +146,21 @@ int Script::RunAtOnce(absl::string_view words) {
     return words == "false" ? 1 : kNotFoundStatus;
   }
   return 0;
+}
+
+bool Script::Cat() {
+  status_ = 0;
+  if (pipes_ == nullptr) return true;
+  Print(pipes_->TakeInput());
+  if (pipes_->input_ended()) return true;
+  steps_.emplace_front("cat");
+  awaits_input_ = true;
+  return false;
+}
+
+void Script::Print(absl::string_view text) {
+  if (pipes_ != nullptr) return pipes_->Write(text);
+  AppendToFile(host_.files(), stdout_path_, text);
 }
 
 std::string Script::Resolve(absl::string_view path) const {

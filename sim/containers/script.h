@@ -2,6 +2,8 @@
 // `/bin/sh -c SCRIPT`, separated by ';' or '&&':
 //
 //   echo TEXT          to standard output
+//   printenv NAME      to standard output
+//   cat                copies a piped standard input to standard output
 //   sleep SECONDS
 //   exit N, true, false
 //   trap '' TERM       ignores that signal
@@ -17,6 +19,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
+#include <memory>
 #include <set>
 #include <string>
 
@@ -35,6 +39,8 @@ inline int ExitStatus(int code) { return (code & 0xff) << 8; }
 // Creates the file if it is missing. What does not fit on the disk is lost.
 void AppendToFile(FileSystem& files, const std::string& path,
                   absl::string_view text, const FileSystem::Place& near = {});
+
+class StdioChannel;
 
 class Script {
  public:
@@ -64,12 +70,18 @@ class Script {
   bool Run(absl::string_view words);
   // Returns the exit code of a command that takes no time.
   int RunAtOnce(absl::string_view words);
+  // False while more input may come.
+  bool Cat();
+  void Print(absl::string_view text);
   std::string Resolve(absl::string_view path) const;
 
   Host& host_;
   const Callbacks callbacks_;
   const std::string directory_;
   const std::string stdout_path_;
+  const std::map<std::string, std::string> variables_;
+  std::shared_ptr<StdioChannel> pipes_;  // Null: the output goes to a file.
+  bool awaits_input_ = false;
   std::deque<std::string> steps_;
   std::set<int> ignored_;
   int status_ = 0;

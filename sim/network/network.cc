@@ -214,7 +214,10 @@ class ProcessNetwork::Attempt final : public io::Connector {
 
 std::unique_ptr<io::Connector> ProcessNetwork::Connect(
     const io::Endpoint& to, io::Duration timeout, OnConnected on_connected) {
-  return std::make_unique<Attempt>(network_, process_, to, timeout,
+  // A host has one address, which also stands for its loopback address.
+  const io::Endpoint target =
+      to.ip == "127.0.0.1" ? io::Endpoint{process_.host().ip(), to.port} : to;
+  return std::make_unique<Attempt>(network_, process_, target, timeout,
                                    std::move(on_connected));
 }
 
