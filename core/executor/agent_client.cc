@@ -22,6 +22,9 @@ constexpr io::Duration kMinBackoff = std::chrono::milliseconds(50);
 constexpr int kAttemptsPerBackoffMax = 4;
 // Of an executor whose agent is not there from the start.
 constexpr io::Duration kFirstPatience = std::chrono::seconds(10);
+// An agent takes no more updates of a task while too many wait for its
+// framework. They are offered again at this interval.
+constexpr io::Duration kResendInterval = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -87,6 +90,7 @@ void AgentClient::OnRecord(absl::string_view record) {
           environment_.clock(), environment_.network(), options_.agent,
           http::ClientOptions{});
       for (size_t i = brought_; i < updates_.size(); ++i) Send(updates_[i]);
+      if (brought_ > 0) ResendLater();
       break;
     case Event::ACKNOWLEDGED:
       OnAcknowledged(event.acknowledged());
@@ -171,9 +175,25 @@ void AgentClient::Send(const Call& update) {
       [this](auto answer) { OnUpdateAnswered(answer); });
 }
 
+void AgentClient::ResendLater() {
+  resend_ = environment_.clock().RunAfter(kResendInterval, [this] {
+    if (!subscribed_) return;
+    for (const Call& update : updates_) Send(update);
+  });
+}
+
+bool AgentClient::HasUnacknowledged(const std::string& task_id) const {
+  return std::any_of(updates_.begin(), updates_.end(), [&](const Call& call) {
+    return call.update().status().task_id().value() == task_id;
+  });
+}
+
 void AgentClient::OnUpdateAnswered(
     const absl::StatusOr<http::Response>& answer) {
   if (!answer.ok()) return Lose(answer.status());
+  if (answer->status == 503 && answer->headers.Has("Retry-After")) {
+    return ResendLater();
+  }
   if (answer->status >= 500) return OnRefused(*answer);
   if (answer->status != 202) {
     LOG(ERROR) << "the agent refuses an update: " << answer->status << " "

@@ -46,6 +46,7 @@ class AgentClient {
 
   // Whether an update waits for the agent's acknowledgement.
   bool HasUnacknowledged() const { return !updates_.empty(); }
+  bool HasUnacknowledged(const std::string& task_id) const;
 
  private:
   using Call = mesos::v1::executor::Call;
@@ -58,6 +59,7 @@ class AgentClient {
   void OnRefused(const http::Response& answer);
   void Send(const Call& update);
   void OnUpdateAnswered(const absl::StatusOr<http::Response>& answer);
+  void ResendLater();
   void Lose(const absl::Status& why);
   void Abandon(const absl::Status& why);
   // How long to try to get back to the agent.
@@ -78,6 +80,7 @@ class AgentClient {
   io::Duration backoff_;
   io::Timer retry_;
   io::Timer patience_;
+  io::Timer resend_;
 
   // Without an acknowledged update, by id; encoded, as few are needed again.
   std::map<std::string, std::string> tasks_;

@@ -1,17 +1,17 @@
 #include "core/executor/command_executor.h"
 
 #include <glog/logging.h>
-#include <sys/wait.h>
 
 #include <algorithm>
-#include <csignal>
-#include <cstring>
+#include <list>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/api/task_validation.h"
 #include "core/base/logging.h"
 #include "core/executor/agent_client.h"
+#include "core/executor/task_runner.h"
 
 namespace quorate::executor {
 namespace {
@@ -19,37 +19,16 @@ namespace {
 using mesos::v1::FrameworkInfo;
 using mesos::v1::TaskInfo;
 using mesos::v1::TaskState;
-using mesos::v1::TaskStatus;
 using mesos::v1::executor::Event;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// Between SIGTERM and SIGKILL, unless a kill policy says otherwise.
-constexpr io::Duration kKillGrace = seconds(3);
-// Of the time in which the executor has to shut down: for itself, after its
-// task.
+// The part of the shutdown grace period that the executor keeps for itself.
 constexpr io::Duration kShutdownReserve = seconds(1) + milliseconds(100);
 // After the agent has the last update.
 constexpr io::Duration kExitDelay = seconds(1);
 // For the agent to take the last update.
 constexpr io::Duration kAcknowledgementTimeout = seconds(60);
-
-std::string SignalText(int signal) {
-  const char* text = sigdescr_np(signal);
-  return text != nullptr ? text : absl::StrCat("signal ", signal);
-}
-
-std::string ExitText(const std::optional<int>& wait_status) {
-  if (!wait_status.has_value()) {
-    return "Command terminated with unknown status";
-  }
-  if (WIFEXITED(*wait_status)) {
-    return absl::StrCat("Command exited with status ",
-                        WEXITSTATUS(*wait_status));
-  }
-  return absl::StrCat("Command terminated with signal ",
-                      SignalText(WTERMSIG(*wait_status)));
-}
 
 bool HasCapability(const FrameworkInfo& framework,
                    FrameworkInfo::Capability::Type type) {
@@ -66,72 +45,70 @@ class CommandExecutor::Core final : private AgentClient::Listener {
   Core(io::Environment& environment, ExecutorOptions options)
       : environment_(environment),
         options_(std::move(options)),
+        context_{.environment = environment,
+                 .agent = options_.agent,
+                 .sandbox = options_.sandbox,
+                 .variables = std::move(options_.environment),
+                 .inherit_output = options_.inherit_output,
+                 .executor_program = options_.program},
         client_(environment, options_, this) {}
 
   void Start() { client_.Start(); }
 
  private:
-  enum class Phase { kIdle, kLaunching, kRunning, kKilling, kEnded };
+  struct Task {
+    uint64_t group = 0;
+    std::unique_ptr<TaskRunner> runner;
+  };
 
   // AgentClient::Listener
   void OnEvent(const Event& event) override;
   void OnAbandoned(const absl::Status& why) override;
 
+  void OnSubscribed(const Event::Subscribed& subscribed);
   void OnLaunch(const TaskInfo& task);
-  io::ContainerSpec MakeSpec();
-  void OnLaunched(const absl::StatusOr<io::ContainerInfo>& info);
-  void OnExited(const io::ContainerExit& exit);
+  void OnLaunchGroup(const mesos::v1::TaskGroupInfo& group);
   void OnKill(const Event::Kill& kill);
+  void OnAcknowledged(const std::string& task_id);
   void OnShutdown();
-  void OnCompletionTimeout();
 
-  // SIGTERM now, SIGKILL after `grace` from the first SIGTERM on.
-  void Kill(io::Duration grace);
-  void Send(TaskState state, const std::string& message = "");
-  void End(TaskState state, const std::string& message);
+  TaskRunner& AddTask(TaskInfo task, bool nested);
+  void LinkSandbox(const TaskRunner& runner);
+  void Refuse(const TaskInfo& task, const std::string& message);
+  void OnTaskEnded(uint64_t group, const std::string& id, TaskState state);
+  // Null unless the task has yet to end.
+  TaskRunner* FindLive(const std::string& task_id);
+  bool HasLiveTasks() const;
   void ExitIfDone();
   void ExitAfter(io::Duration delay);
-  std::string TaskContainer() const { return container_id_ + ".task"; }
-  bool HasTask() const {
-    return phase_ != Phase::kIdle && phase_ != Phase::kEnded;
-  }
 
   io::Environment& environment_;
   ExecutorOptions options_;
-  bool tells_of_kills_ = false;  // By TASK_KILLING, which the framework knows.
-  std::string container_id_;
-
-  Phase phase_ = Phase::kIdle;
-  TaskInfo task_;
-  // A kill that came before there was anything to kill.
-  std::optional<io::Duration> kill_when_launched_;
-  io::Instant kill_started_;
-  bool timed_out_ = false;  // It exceeded max_completion_time.
-  bool shutdown_ = false;   // The agent wants this executor to end.
-  std::optional<absl::Status> abandoned_;
-  io::Timer escalation_;
-  io::Timer completion_;
-  io::Timer exit_;
-
+  ContainerContext context_;
   AgentClient client_;
-  // The containers may outlive this object: their callbacks check it.
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  bool sends_killing_ = false;
+  bool runs_groups_ = false;  // It is the default executor.
+
+  std::list<Task> tasks_;  // Ended ones go when the next group arrives.
+  uint64_t groups_ = 0;    // Launched so far. A single task counts as one.
+  bool shutdown_ = false;
+  std::optional<absl::Status> abandoned_;
+  io::Timer exit_;
+  std::unique_ptr<io::Lane> lane_;  // Created for the first group.
 };
 
 void CommandExecutor::Core::OnEvent(const Event& event) {
   switch (event.type()) {
     case Event::SUBSCRIBED:
-      tells_of_kills_ =
-          HasCapability(event.subscribed().framework_info(),
-                        FrameworkInfo::Capability::TASK_KILLING_STATE);
-      container_id_ = event.subscribed().container_id().value();
-      return;
+      return OnSubscribed(event.subscribed());
     case Event::LAUNCH:
       return OnLaunch(event.launch().task());
+    case Event::LAUNCH_GROUP:
+      return OnLaunchGroup(event.launch_group().task_group());
     case Event::KILL:
       return OnKill(event.kill());
     case Event::ACKNOWLEDGED:
-      return ExitIfDone();
+      return OnAcknowledged(event.acknowledged().task_id().value());
     case Event::SHUTDOWN:
       return OnShutdown();
     default:
@@ -139,149 +116,115 @@ void CommandExecutor::Core::OnEvent(const Event& event) {
   }
 }
 
-// -----------------------------------------------------------------------------
-// The task
+void CommandExecutor::Core::OnSubscribed(const Event::Subscribed& subscribed) {
+  const mesos::v1::ExecutorInfo& info = subscribed.executor_info();
+  sends_killing_ = HasCapability(subscribed.framework_info(),
+                                 FrameworkInfo::Capability::TASK_KILLING_STATE);
+  runs_groups_ = info.type() == mesos::v1::ExecutorInfo::DEFAULT;
+  context_.executor_container = subscribed.container_id();
+  context_.pod_has_network = info.container().network_infos_size() > 0;
+}
 
 void CommandExecutor::Core::OnLaunch(const TaskInfo& task) {
-  if (task_.task_id().value() == task.task_id().value()) return;
-  if (phase_ != Phase::kIdle || shutdown_) {
-    TaskStatus status;
-    *status.mutable_task_id() = task.task_id();
-    status.set_state(mesos::v1::TASK_FAILED);
-    status.set_message("The command executor runs one task only");
-    return client_.SendUpdate(std::move(status));
+  if (runs_groups_) {
+    return Refuse(task, "The default executor runs task groups only");
   }
-  task_ = task;
-  phase_ = Phase::kLaunching;
-  client_.AddTask(task_);
-  if (task.has_health_check() || task.has_check()) {
-    LOG(WARNING) << "this executor does not run checks";
-  }
-  Send(mesos::v1::TASK_STARTING);
-  environment_.containers().Launch(
-      MakeSpec(), [this, alive = std::weak_ptr<bool>(alive_)](
-                      const absl::StatusOr<io::ContainerInfo>& info) {
-        if (!alive.expired()) OnLaunched(info);
-      });
-}
-
-io::ContainerSpec CommandExecutor::Core::MakeSpec() {
-  const mesos::v1::CommandInfo& command = task_.command();
-  io::ContainerSpec spec;
-  spec.id = TaskContainer();
-  spec.nested = true;
-  if (command.shell()) {
-    spec.program = "/bin/sh";
-    spec.arguments = {"sh", "-c", command.value()};
-  } else {
-    spec.program = command.value();
-    spec.arguments = {command.arguments().begin(), command.arguments().end()};
-    if (spec.arguments.empty()) spec.arguments = {command.value()};
-  }
-  spec.environment = std::move(options_.environment);
-  if (task_.resources_size() > 0) {
-    spec.environment["MESOS_ALLOCATION_ROLE"] =
-        task_.resources(0).allocation_info().role();
-  }
-  for (const auto& variable : command.environment().variables()) {
-    spec.environment[variable.name()] = variable.value();
-  }
-  spec.directory = options_.sandbox;
-  spec.stdout_path = options_.sandbox + "/stdout";
-  spec.stderr_path = options_.sandbox + "/stderr";
-  return spec;
-}
-
-void CommandExecutor::Core::OnLaunched(
-    const absl::StatusOr<io::ContainerInfo>& info) {
-  if (!info.ok()) {
-    return End(mesos::v1::TASK_FAILED,
-               absl::StrCat("Failed to launch the command: ",
-                            info.status().message()));
-  }
-  phase_ = Phase::kRunning;
-  environment_.containers().Wait(info->id,
-                                 [this, alive = std::weak_ptr<bool>(alive_)](
-                                     const io::ContainerExit& exit) {
-                                   if (!alive.expired()) OnExited(exit);
-                                 });
-  if (kill_when_launched_.has_value()) return Kill(*kill_when_launched_);
-  Send(mesos::v1::TASK_RUNNING);
-  if (!task_.has_max_completion_time()) return;
-  completion_ = environment_.clock().RunAfter(
-      io::Duration(task_.max_completion_time().nanoseconds()),
-      [this] { OnCompletionTimeout(); });
-}
-
-void CommandExecutor::Core::OnExited(const io::ContainerExit& exit) {
-  // What the command has left running ends with it.
-  environment_.containers().Destroy(TaskContainer());
-  const std::string text = ExitText(exit.wait_status);
-  if (timed_out_) return End(mesos::v1::TASK_FAILED, text);
-  if (phase_ == Phase::kKilling) return End(mesos::v1::TASK_KILLED, text);
-  const bool succeeded = exit.wait_status.has_value() &&
-                         WIFEXITED(*exit.wait_status) &&
-                         WEXITSTATUS(*exit.wait_status) == 0;
-  End(succeeded ? mesos::v1::TASK_FINISHED : mesos::v1::TASK_FAILED, text);
-}
-
-void CommandExecutor::Core::OnCompletionTimeout() {
-  if (phase_ != Phase::kRunning) return;
-  timed_out_ = true;
-  Kill(kKillGrace);
-}
-
-void CommandExecutor::Core::OnKill(const Event::Kill& kill) {
-  if (kill.task_id().value() != task_.task_id().value() || !HasTask()) {
-    LOG(WARNING) << "no task '" << kill.task_id().value() << "' to kill";
+  if (groups_ > 0 && tasks_.front().runner->id() == task.task_id().value()) {
     return;
   }
-  io::Duration grace = kKillGrace;
-  for (const auto* policy : {&task_.kill_policy(), &kill.kill_policy()}) {
-    if (!policy->has_grace_period()) continue;
-    grace = io::Duration(policy->grace_period().nanoseconds());
+  if (groups_ > 0 || shutdown_) {
+    return Refuse(task, "The command executor runs one task only");
   }
-  Kill(grace);
+  ++groups_;
+  TaskInfo own = task;
+  // The agent fetched them into the sandbox before it started this executor.
+  own.mutable_command()->clear_uris();
+  AddTask(std::move(own), api::NeedsOwnContainer(task)).Start();
 }
 
-void CommandExecutor::Core::Kill(io::Duration grace) {
-  if (phase_ == Phase::kLaunching) {
-    kill_when_launched_ = grace;
+void CommandExecutor::Core::OnLaunchGroup(
+    const mesos::v1::TaskGroupInfo& group) {
+  if (!runs_groups_ || shutdown_) {
+    for (const TaskInfo& task : group.tasks()) {
+      Refuse(task, "The executor does not accept task groups");
+    }
     return;
   }
-  const std::string id = TaskContainer();
-  if (phase_ == Phase::kRunning) {
-    phase_ = Phase::kKilling;
-    kill_started_ = environment_.clock().Now();
-    if (tells_of_kills_) Send(mesos::v1::TASK_KILLING);
-    const absl::Status sent = environment_.containers().Signal(id, SIGTERM);
-    if (!sent.ok()) LOG(INFO) << "the command has ended by itself: " << sent;
+  ++groups_;
+  exit_.Cancel();
+  std::erase_if(tasks_, [](const Task& task) { return task.runner->ended(); });
+  for (const TaskInfo& task : group.tasks()) {
+    if (FindLive(task.task_id().value()) != nullptr) continue;
+    TaskRunner& runner = AddTask(task, /*nested=*/true);
+    LinkSandbox(runner);
+    runner.Start();
   }
-  const io::Duration left = kill_started_ + grace - environment_.clock().Now();
-  escalation_ = environment_.clock().RunAfter(
-      left, [this, id] { environment_.containers().Destroy(id); });
 }
 
-// -----------------------------------------------------------------------------
-// Reports and the end
+TaskRunner& CommandExecutor::Core::AddTask(TaskInfo task, bool nested) {
+  TaskRunner::Options options = {
+      .nested = nested,
+      .sends_killing = sends_killing_,
+      .on_ended = [this, group = groups_, id = task.task_id().value()](
+                      TaskState state) { OnTaskEnded(group, id, state); }};
+  tasks_.push_back(
+      {groups_, std::make_unique<TaskRunner>(context_, client_, std::move(task),
+                                             std::move(options))});
+  return *tasks_.back().runner;
+}
 
-void CommandExecutor::Core::Send(TaskState state, const std::string& message) {
-  TaskStatus status;
-  *status.mutable_task_id() = task_.task_id();
-  status.set_state(state);
-  if (!message.empty()) status.set_message(message);
-  if (timed_out_ && state == mesos::v1::TASK_FAILED) {
-    status.set_reason(TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED);
-  }
+// Tools find the sandbox of a pod's task at tasks/<task id>.
+void CommandExecutor::Core::LinkSandbox(const TaskRunner& runner) {
+  if (lane_ == nullptr) lane_ = environment_.NewLane("sandbox");
+  lane_->Run(
+      [&disk = environment_.disk(), tasks = options_.sandbox + "/tasks",
+       id = runner.id(), name = runner.nested_id()->value()] {
+        absl::Status status = disk.MakeDirectories(tasks);
+        if (status.ok()) {
+          status = disk.Symlink("../containers/" + name,
+                                absl::StrCat(tasks, "/", id));
+        }
+        LOG_IF(WARNING, !status.ok())
+            << "cannot link the sandbox of task '" << id << "': " << status;
+      },
+      [] {});
+}
+
+void CommandExecutor::Core::Refuse(const TaskInfo& task,
+                                   const std::string& message) {
+  mesos::v1::TaskStatus status;
+  *status.mutable_task_id() = task.task_id();
+  status.set_state(mesos::v1::TASK_FAILED);
+  status.set_message(message);
   client_.SendUpdate(std::move(status));
 }
 
-void CommandExecutor::Core::End(TaskState state, const std::string& message) {
-  LOG_IF(INFO, LogsInfo()) << TaskState_Name(state) << ": " << message;
-  phase_ = Phase::kEnded;
-  escalation_.Cancel();
-  completion_.Cancel();
-  Send(state, message);
+void CommandExecutor::Core::OnKill(const Event::Kill& kill) {
+  TaskRunner* runner = FindLive(kill.task_id().value());
+  if (runner == nullptr) {
+    LOG(WARNING) << "no task '" << kill.task_id().value() << "' to kill";
+    return;
+  }
+  runner->Kill(GraceOf(kill.kill_policy(), runner->Grace()));
+}
+
+void CommandExecutor::Core::OnAcknowledged(const std::string& task_id) {
+  if (TaskRunner* runner = FindLive(task_id)) runner->OnAcknowledged();
+  ExitIfDone();
+}
+
+void CommandExecutor::Core::OnTaskEnded(uint64_t group, const std::string& id,
+                                        TaskState state) {
+  for (const Task& task : tasks_) {
+    if (state == mesos::v1::TASK_FINISHED || task.group != group ||
+        task.runner->killing()) {
+      continue;
+    }
+    task.runner->Kill(task.runner->Grace(),
+                      absl::StrCat("Task '", id, "' of the same group is ",
+                                   TaskState_Name(state)));
+  }
+  if (HasLiveTasks()) return;
   if (abandoned_.has_value()) {
     return environment_.Exit(io::kExitFailure, abandoned_->message());
   }
@@ -291,8 +234,22 @@ void CommandExecutor::Core::End(TaskState state, const std::string& message) {
                 : kAcknowledgementTimeout);
 }
 
+TaskRunner* CommandExecutor::Core::FindLive(const std::string& task_id) {
+  for (const Task& task : tasks_) {
+    if (!task.runner->ended() && task.runner->id() == task_id) {
+      return task.runner.get();
+    }
+  }
+  return nullptr;
+}
+
+bool CommandExecutor::Core::HasLiveTasks() const {
+  return std::any_of(tasks_.begin(), tasks_.end(),
+                     [](const Task& task) { return !task.runner->ended(); });
+}
+
 void CommandExecutor::Core::ExitIfDone() {
-  if (phase_ != Phase::kEnded || client_.HasUnacknowledged()) return;
+  if (groups_ == 0 || HasLiveTasks() || client_.HasUnacknowledged()) return;
   ExitAfter(kExitDelay);
 }
 
@@ -304,20 +261,24 @@ void CommandExecutor::Core::ExitAfter(io::Duration delay) {
 void CommandExecutor::Core::OnShutdown() {
   LOG_IF(INFO, LogsInfo()) << "told to shut down";
   shutdown_ = true;
-  if (phase_ == Phase::kIdle) return ExitAfter(io::Duration::zero());
-  if (phase_ == Phase::kEnded) return ExitIfDone();
-  Kill(std::max(options_.shutdown_grace_period - kShutdownReserve,
-                io::Duration::zero()));
+  if (groups_ == 0) return ExitAfter(io::Duration::zero());
+  // The agent extends its own deadline for a task with a longer kill policy.
+  const io::Duration grace = std::max(
+      options_.shutdown_grace_period - kShutdownReserve, io::Duration::zero());
+  for (const Task& task : tasks_) task.runner->Kill(task.runner->Grace(grace));
+  ExitIfDone();
 }
 
 void CommandExecutor::Core::OnAbandoned(const absl::Status& why) {
   LOG(ERROR) << "ending without an agent: " << why;
   abandoned_ = why;
-  if (!HasTask()) return environment_.Exit(io::kExitFailure, why.message());
-  Kill(kKillGrace);
+  // Only the agent can signal a nested container. It ends with this process.
+  if (!HasLiveTasks() || tasks_.front().runner->nested_id() != nullptr) {
+    return environment_.Exit(io::kExitFailure, why.message());
+  }
+  TaskRunner& runner = *tasks_.front().runner;
+  runner.Kill(runner.Grace());
 }
-
-// -----------------------------------------------------------------------------
 
 CommandExecutor::CommandExecutor(io::Environment& environment,
                                  ExecutorOptions options)

@@ -1,5 +1,9 @@
-// The command executor: a process of its own that runs one task's command and
-// reports to the agent through the executor API, also across agent restarts.
+// The built-in executor: a process of its own that runs tasks and reports to
+// the agent through the executor API, also across agent restarts.
+//
+// As the command executor it runs one task's command. As the default executor
+// (ExecutorInfo.type DEFAULT) it runs task groups, each task in a nested
+// container; when a task fails or is killed, it kills the rest of that group.
 
 #ifndef QUORATE_CORE_EXECUTOR_COMMAND_EXECUTOR_H_
 #define QUORATE_CORE_EXECUTOR_COMMAND_EXECUTOR_H_
@@ -25,6 +29,11 @@ struct ExecutorOptions {
   io::Duration shutdown_grace_period = std::chrono::seconds(5);
   // What the task's command inherits.
   std::map<std::string, std::string> environment;
+  // The command writes to the executor's own standard output and error, which
+  // the agent rotates, instead of to the files in the sandbox.
+  bool inherit_output = false;
+  // The path of this program, which also probes ports in other namespaces.
+  std::string program = "mesos-executor";
 };
 
 // From MESOS_FRAMEWORK_ID and its kin, as the agent sets them. InvalidArgument

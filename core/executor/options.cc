@@ -63,6 +63,7 @@ absl::StatusOr<ExecutorOptions> OptionsFromEnvironment(Variables variables) {
   const auto checkpoint = variables.find("MESOS_CHECKPOINT");
   options.checkpoint =
       checkpoint != variables.end() && checkpoint->second == "1";
+  options.inherit_output = variables.erase("QUORATE_LOG_RELAY") > 0;
   reader.Optional("MESOS_RECOVERY_TIMEOUT", &options.recovery_timeout);
   reader.Optional("MESOS_SUBSCRIPTION_BACKOFF_MAX",
                   &options.subscription_backoff_max);

@@ -1,15 +1,25 @@
-// mesos-executor: the command executor, started by the agent for each command
-// task. Its configuration is in the environment variables of the executor API.
+// mesos-executor: the built-in executor, started by the agent for each command
+// task and for each pod. Its configuration is in the environment variables of
+// the executor API. Its subcommands are described in helpers.h.
 
-#include <csignal>
+#include <cstdio>
+#include <string>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/executor/command_executor.h"
+#include "prod/cmd/executor/helpers.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
 
-int main(int, char** argv) {
+int main(int argc, char** argv) {
   using namespace quorate;
+  const std::string first = argc > 1 ? argv[1] : "";
+  if (first == "probe") return prod::ProbeMain({argv + 2, argv + argc});
+  if (first == "relay") return prod::RelayMain({argv + 2, argv + argc});
+
   auto options = executor::OptionsFromEnvironment(prod::EnvironmentVariables());
   if (!options.ok()) {
     std::fprintf(stderr,
@@ -17,6 +27,10 @@ int main(int, char** argv) {
                  "meant to be run by hand.\n",
                  argv[0], std::string(options.status().message()).c_str());
     return io::kExitFailure;
+  }
+  if (absl::string_view directory = first;
+      absl::ConsumePrefix(&directory, "--launcher_dir=")) {
+    options->program = absl::StrCat(directory, "/mesos-executor");
   }
   prod::InitLogging("mesos-executor", {});
 

@@ -1,0 +1,180 @@
+#include <glog/logging.h>
+#include <unistd.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/executor/containers/task_container.h"
+#include "io/isolation.h"
+
+namespace quorate::executor {
+namespace {
+
+using mesos::v1::CommandInfo;
+
+constexpr char kNull[] = "/dev/null";
+
+void SetCommand(const CommandInfo& command, io::ContainerSpec* spec) {
+  if (command.shell()) {
+    spec->program = "/bin/sh";
+    spec->arguments = {"sh", "-c", command.value()};
+  } else {
+    spec->program = command.value();
+    spec->arguments = {command.arguments().begin(), command.arguments().end()};
+    if (spec->arguments.empty()) spec->arguments = {command.value()};
+  }
+  for (const auto& variable : command.environment().variables()) {
+    spec->environment[variable.name()] = variable.value();
+  }
+}
+
+class CommandProbe final : public Probe {
+ public:
+  CommandProbe(io::Containers& containers, const io::ContainerSpec& spec,
+               Done done)
+      : containers_(containers),
+        id_(spec.id),
+        done_(std::make_shared<Done>(std::move(done))) {
+    containers.Launch(spec, [&containers, done = std::weak_ptr<Done>(done_)](
+                                const absl::StatusOr<io::ContainerInfo>& info) {
+      if (!info.ok()) {
+        return Finish(done, {.error = std::string(info.status().message())});
+      }
+      // A cancelled probe is waited for too, or its status would be kept.
+      containers.Wait(info->id, [done](const io::ContainerExit& exit) {
+        Finish(done, CommandResult(exit.wait_status));
+      });
+      if (done.expired()) containers.Destroy(info->id);
+    });
+  }
+  ~CommandProbe() override { containers_.Destroy(id_); }
+
+ private:
+  static void Finish(const std::weak_ptr<Done>& weak,
+                     const ProbeResult& result) {
+    if (const std::shared_ptr<Done> done = weak.lock()) (*done)(result);
+  }
+
+  io::Containers& containers_;
+  const std::string id_;
+  const std::shared_ptr<Done> done_;
+};
+
+class LocalContainer final : public TaskContainer {
+ public:
+  LocalContainer(const ContainerContext& context,
+                 const mesos::v1::TaskInfo& task)
+      : context_(context),
+        containers_(context.environment.containers()),
+        task_(task),
+        id_(context.executor_container.value() + ".task") {}
+
+  void Launch(Listener* listener) override {
+    listener_ = listener;
+    io::ContainerSpec spec = TaskSpec();
+    if (context_.inherit_output) {
+      spec.isolation = std::make_shared<io::Isolation>(
+          io::Isolation{.stdio = {-1, STDOUT_FILENO, STDERR_FILENO}});
+    }
+    containers_.Launch(
+        spec, [this, alive = std::weak_ptr<bool>(alive_)](const auto& info) {
+          if (!alive.expired()) OnLaunched(info.status());
+        });
+  }
+
+  void Terminate() override {
+    terminate_ = true;
+    if (!started_) return;
+    const absl::Status sent = containers_.Terminate(id_);
+    if (!sent.ok()) LOG(INFO) << "the command has already ended: " << sent;
+  }
+
+  void Destroy() override {
+    destroy_ = true;
+    if (started_) containers_.Destroy(id_);
+  }
+
+  std::unique_ptr<Probe> RunCommand(const CommandInfo& command,
+                                    Probe::Done done) override {
+    return Run(TaskSpec(), command, std::move(done));
+  }
+
+  std::unique_ptr<Probe> RunInNetwork(const CommandInfo& command,
+                                      Probe::Done done) override {
+    return Run(BaseSpec(), command, std::move(done));
+  }
+
+  std::unique_ptr<Probe> ProbePort(uint16_t port, const std::string& http_path,
+                                   Probe::Done done) override {
+    return executor::ProbePort(context_.environment.clock(),
+                               context_.environment.network(), port, http_path,
+                               std::move(done));
+  }
+
+ private:
+  io::ContainerSpec BaseSpec() const {
+    io::ContainerSpec spec;
+    spec.nested = true;
+    spec.environment = context_.variables;
+    spec.directory = context_.sandbox;
+    return spec;
+  }
+
+  io::ContainerSpec TaskSpec() const {
+    io::ContainerSpec spec = BaseSpec();
+    spec.id = id_;
+    if (task_.resources_size() > 0) {
+      spec.environment["MESOS_ALLOCATION_ROLE"] =
+          task_.resources(0).allocation_info().role();
+    }
+    SetCommand(task_.command(), &spec);
+    spec.stdout_path = context_.sandbox + "/stdout";
+    spec.stderr_path = context_.sandbox + "/stderr";
+    return spec;
+  }
+
+  std::unique_ptr<Probe> Run(io::ContainerSpec spec, const CommandInfo& command,
+                             Probe::Done done) {
+    spec.id =
+        absl::StrCat(context_.executor_container.value(), ".check-", ++probes_);
+    SetCommand(command, &spec);
+    spec.stdout_path = spec.stderr_path = kNull;
+    return std::make_unique<CommandProbe>(containers_, spec, std::move(done));
+  }
+
+  void OnLaunched(const absl::Status& status) {
+    if (!status.ok()) return listener_->OnLaunchFailed(status);
+    started_ = true;
+    containers_.Wait(id_, [this, alive = std::weak_ptr<bool>(alive_)](
+                              const io::ContainerExit& exit) {
+      if (alive.expired()) return;
+      // Processes that the command left behind end with it.
+      containers_.Destroy(id_);
+      listener_->OnExited({.wait_status = exit.wait_status});
+    });
+    listener_->OnStarted();
+    if (terminate_) Terminate();
+    if (destroy_) Destroy();
+  }
+
+  const ContainerContext& context_;
+  io::Containers& containers_;
+  const mesos::v1::TaskInfo& task_;
+  const std::string id_;
+  Listener* listener_ = nullptr;
+  bool started_ = false;
+  bool terminate_ = false;
+  bool destroy_ = false;
+  uint64_t probes_ = 0;
+  // Callbacks of `containers_` may outlive this object.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace
+
+std::unique_ptr<TaskContainer> NewLocalContainer(
+    const ContainerContext& context, const mesos::v1::TaskInfo& task) {
+  return std::make_unique<LocalContainer>(context, task);
+}
+
+}  // namespace quorate::executor

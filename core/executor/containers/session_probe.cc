@@ -1,0 +1,118 @@
+#include "core/executor/containers/session_probe.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/api/media.h"
+#include "core/api/nested_calls.h"
+#include "core/executor/containers/agent_call.h"
+#include "core/http/recordio.h"
+
+namespace quorate::executor {
+namespace {
+
+using mesos::v1::agent::Call;
+using mesos::v1::agent::ProcessIO;
+
+constexpr size_t kMaxOutputBytes = 1024;
+
+class SessionProbe final : public Probe {
+ public:
+  SessionProbe(io::Environment& environment, const io::Endpoint& agent,
+               const Call& call, bool network_only, Done done)
+      : id_(call.launch_nested_container_session().container_id()),
+        done_(std::move(done)),
+        session_(environment.clock(), environment.network(), agent, kLongCall),
+        wait_(environment.clock(), environment.network(), agent, kLongCall) {
+    http::Request request = AgentRequest(call);
+    if (network_only) request.headers.Set(api::kNetworkOnlyHeader, "true");
+    session_.SendForStream(
+        std::move(request),
+        {.on_head = [this](const auto& head) { status_ = head.status; },
+         .on_data = [this](absl::string_view bytes) { OnData(bytes); },
+         .on_closed = [this](const absl::Status& end) { OnClosed(end); }});
+  }
+
+  bool reached_task() const override { return status_ == 200 && !ended_; }
+
+ private:
+  void Keep(absl::string_view bytes) {
+    absl::StrAppend(&output_,
+                    bytes.substr(0, kMaxOutputBytes - output_.size()));
+  }
+
+  void OnData(absl::string_view bytes) {
+    if (status_ != 200) return Keep(bytes);
+    decoded_ = decoder_.Feed(bytes, [this](absl::string_view record) {
+      ProcessIO io;
+      if (api::ParseBody(api::MediaType::kProtobuf, record, &io).ok() &&
+          io.data().type() == ProcessIO::Data::STDOUT) {
+        Keep(io.data().data());
+      }
+    });
+  }
+
+  void OnClosed(const absl::Status& end) {
+    if (!end.ok()) return Skip(end.message());
+    if (!decoded_.ok()) return Skip(decoded_.message());
+    // The command cannot be started, for example because it does not exist.
+    if (status_ == 400 || status_ == 403) return Finish({.error = output_});
+    if (status_ != 200) return Skip(absl::StrCat(status_, " ", output_));
+    ended_ = true;
+    wait_.Send(AgentRequest(api::WaitContainerCall(id_)),
+               [this](const auto& response) { OnWaited(response); });
+  }
+
+  void OnWaited(const absl::StatusOr<http::Response>& response) {
+    if (!response.ok()) return Skip(response.status().message());
+    mesos::v1::agent::Response reply;
+    if (response->status != 200 || !reply.ParseFromString(response->body)) {
+      return Skip(absl::StrCat("WAIT_CONTAINER gave ", response->status));
+    }
+    const auto& wait = reply.wait_container();
+    ProbeResult result =
+        CommandResult(wait.has_exit_status() ? std::optional(wait.exit_status())
+                                             : std::nullopt);
+    result.output = output_;
+    Finish(result);
+  }
+
+  void Skip(absl::string_view why) {
+    Finish({.error = absl::StrCat("the agent cannot run it: ", why),
+            .inconclusive = true});
+  }
+
+  void Finish(const ProbeResult& result) {
+    std::exchange(done_, nullptr)(result);
+  }
+
+  const mesos::v1::ContainerID id_;
+  Done done_;
+  http::ClientConnection session_;
+  http::ClientConnection wait_;
+  http::RecordDecoder decoder_;
+  absl::Status decoded_;
+  int status_ = 0;
+  bool ended_ = false;
+  std::string output_;  // Or the text of a refusal.
+};
+
+}  // namespace
+
+std::unique_ptr<Probe> NewSessionProbe(io::Environment& environment,
+                                       const io::Endpoint& agent,
+                                       const mesos::v1::ContainerID& parent,
+                                       const mesos::v1::CommandInfo& command,
+                                       bool network_only, Probe::Done done) {
+  Call call;
+  call.set_type(Call::LAUNCH_NESTED_CONTAINER_SESSION);
+  auto& launch = *call.mutable_launch_nested_container_session();
+  *launch.mutable_container_id() =
+      api::ChildId(parent, "check-" + environment.random().Uuid());
+  *launch.mutable_command() = command;
+  return std::make_unique<SessionProbe>(environment, agent, call, network_only,
+                                        std::move(done));
+}
+
+}  // namespace quorate::executor

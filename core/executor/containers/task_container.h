@@ -1,0 +1,94 @@
+// The container in which an executor runs one task.
+
+#ifndef QUORATE_CORE_EXECUTOR_CONTAINERS_TASK_CONTAINER_H_
+#define QUORATE_CORE_EXECUTOR_CONTAINERS_TASK_CONTAINER_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/api/mesos.pb.h"
+#include "core/executor/checks/probe.h"
+#include "io/environment.h"
+
+namespace quorate::executor {
+
+struct TaskExit {
+  std::optional<int> wait_status;  // As from wait(2); absent if it was lost.
+  // The rest is set if the agent ended the container.
+  std::optional<mesos::v1::TaskStatus::Reason> reason;
+  std::string message;
+  std::optional<mesos::v1::TaskResourceLimitation> limitation;
+};
+
+class TaskContainer {
+ public:
+  // Called from the event loop: OnLaunchFailed, or OnStarted and then OnExited.
+  class Listener {
+   public:
+    virtual ~Listener() = default;
+    virtual void OnLaunchFailed(const absl::Status& why) = 0;
+    virtual void OnStarted() = 0;
+    virtual void OnExited(const TaskExit& exit) = 0;
+  };
+
+  // Destruction drops callbacks and leaves the processes running.
+  virtual ~TaskContainer() = default;
+
+  virtual void Launch(Listener* listener) = 0;
+
+  // Both may be called at any time after Launch. Terminate sends SIGTERM to all
+  // of the task's processes, and the container then lasts until the last of
+  // them has ended. Destroy sends SIGKILL.
+  virtual void Terminate() = 0;
+  virtual void Destroy() = 0;
+
+  // Probes must not outlive the container.
+  // Runs `command` in the task's namespaces, with the task's environment.
+  virtual std::unique_ptr<Probe> RunCommand(
+      const mesos::v1::CommandInfo& command, Probe::Done done) = 0;
+  // Runs a program of the host in the task's network namespace.
+  virtual std::unique_ptr<Probe> RunInNetwork(
+      const mesos::v1::CommandInfo& command, Probe::Done done) = 0;
+  // ProbePort (probe.h) in the task's network namespace.
+  virtual std::unique_ptr<Probe> ProbePort(uint16_t port,
+                                           const std::string& http_path,
+                                           Probe::Done done) = 0;
+
+  // Null if the task shares the executor's container.
+  virtual const mesos::v1::ContainerID* nested_id() const { return nullptr; }
+};
+
+// What the containers of one executor have in common.
+struct ContainerContext {
+  io::Environment& environment;
+  io::Endpoint agent;
+  mesos::v1::ContainerID executor_container;
+  std::string sandbox;
+  // What a child process of the executor inherits.
+  std::map<std::string, std::string> variables;
+  // Children write to the executor's own standard output and error, which the
+  // agent rotates, instead of to the files in the sandbox.
+  bool inherit_output = false;
+  std::string executor_program;  // The path of mesos-executor.
+  bool pod_has_network = false;  // ExecutorInfo asks for a network.
+};
+
+// `context` and `task` outlive the container.
+
+// Runs the task as a child process of the executor. It needs no agent, so its
+// checks go on while the agent restarts.
+std::unique_ptr<TaskContainer> NewLocalContainer(
+    const ContainerContext& context, const mesos::v1::TaskInfo& task);
+
+// Has the agent run the task, through the nested-container calls. The calls are
+// repeated until an agent answers them.
+std::unique_ptr<TaskContainer> NewNestedContainer(
+    const ContainerContext& context, const mesos::v1::TaskInfo& task);
+
+}  // namespace quorate::executor
+
+#endif  // QUORATE_CORE_EXECUTOR_CONTAINERS_TASK_CONTAINER_H_

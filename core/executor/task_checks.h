@@ -1,0 +1,63 @@
+// The health check and the check of one task, and their latest results.
+
+#ifndef QUORATE_CORE_EXECUTOR_TASK_CHECKS_H_
+#define QUORATE_CORE_EXECUTOR_TASK_CHECKS_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/api/mesos.pb.h"
+#include "core/executor/checks/check_loop.h"
+#include "core/executor/checks/health.h"
+#include "core/executor/containers/task_container.h"
+
+namespace quorate::executor {
+
+class TaskChecks {
+ public:
+  // Both may call Stop.
+  class Listener {
+   public:
+    virtual ~Listener() = default;
+    // The framework should get a status update.
+    virtual void OnCheckChanged(mesos::v1::TaskStatus::Reason reason,
+                                const std::string& message) = 0;
+    // The health check has failed `consecutive_failures` times in a row.
+    virtual void OnUnhealthy(const std::string& message) = 0;
+  };
+
+  // OK if the checks of `task` are valid and this executor can run them.
+  static absl::Status Validate(const mesos::v1::TaskInfo& task);
+
+  // All arguments outlive this object.
+  TaskChecks(io::Clock& clock, const mesos::v1::TaskInfo& task,
+             TaskContainer& container, Listener* listener);
+
+  void Start();
+  // Also forgets the results: they describe a task that no longer runs.
+  void Stop();
+
+  // Sets `healthy` and `check_status`, as far as the task has such checks.
+  void Describe(mesos::v1::TaskStatus* status) const;
+
+ private:
+  std::unique_ptr<Probe> ProbeHealth(Probe::Done done);
+  std::unique_ptr<Probe> ProbeCheck(Probe::Done done);
+  void OnHealthResult(const ProbeResult& result);
+  void OnCheckResult(const ProbeResult& result);
+
+  io::Clock& clock_;
+  const mesos::v1::TaskInfo& task_;
+  TaskContainer& container_;
+  Listener* const listener_;
+  std::optional<Health> health_;
+  mesos::v1::CheckStatusInfo check_status_;
+  std::unique_ptr<CheckLoop> health_loop_;
+  std::unique_ptr<CheckLoop> check_loop_;
+};
+
+}  // namespace quorate::executor
+
+#endif  // QUORATE_CORE_EXECUTOR_TASK_CHECKS_H_

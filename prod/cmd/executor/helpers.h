@@ -1,0 +1,24 @@
+// Small jobs that mesos-executor does in containers of their own.
+
+#ifndef QUORATE_PROD_CMD_EXECUTOR_HELPERS_H_
+#define QUORATE_PROD_CMD_EXECUTOR_HELPERS_H_
+
+#include <string>
+#include <vector>
+
+namespace quorate::prod {
+
+// Both take the arguments after the subcommand and return the exit code.
+
+// `mesos-executor probe PORT [HTTP_PATH]` probes a port of the loopback
+// address. It prints the HTTP status, 0 for a TCP connection, or an error.
+int ProbeMain(const std::vector<std::string>& arguments);
+
+// `mesos-executor relay STREAMS MAX_BYTES MAX_FILES` copies descriptor 0 to the
+// file stdout in the working directory and, if STREAMS is 2, descriptor 1 to
+// the file stderr.
+int RelayMain(const std::vector<std::string>& arguments);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_EXECUTOR_HELPERS_H_

@@ -1,0 +1,35 @@
+// Copies a container's output to the files stdout and stderr, and rotates them.
+
+#ifndef QUORATE_PROD_CONTAINERS_STDIO_LOG_RELAY_H_
+#define QUORATE_PROD_CONTAINERS_STDIO_LOG_RELAY_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+
+namespace quorate::prod {
+
+struct Rotation {
+  uint64_t max_bytes = 0;  // Of one file; 0 turns rotation off.
+  int max_files = 1;       // Including the current one.
+};
+
+// Appends `bytes` to the file `name` in `directory`. A full file becomes
+// NAME.1, the former NAME.1 becomes NAME.2, and so on; the oldest is deleted.
+// Several processes may append to the same file.
+absl::Status AppendRotating(const std::string& directory,
+                            const std::string& name, const Rotation& rotation,
+                            absl::string_view bytes);
+
+// Copies from the descriptors `out` and `err` (-1 for none) to the files in
+// `directory`, until both have ended. Output that cannot be written, for
+// example to a full disk, is dropped so that the container does not block; a
+// line in the file then says how much is missing.
+void RelayLogs(int out, int err, const std::string& directory,
+               const Rotation& rotation);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CONTAINERS_STDIO_LOG_RELAY_H_
