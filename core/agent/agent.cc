@@ -13,9 +13,12 @@
 #include "core/agent/http/endpoints.h"
 #include "core/agent/http/executor_api.h"
 #include "core/agent/http/views.h"
+#include "core/agent/nested/nested_api.h"
 #include "core/agent/recovery/recovery.h"
 #include "core/agent/registration/registration.h"
 #include "core/agent/sandboxes/sandboxes.h"
+#include "core/agent/secrets/secrets_step.h"
+#include "core/agent/stdio/stdio_step.h"
 #include "core/base/version.h"
 #include "core/files/files.h"
 #include "core/http/router.h"
@@ -31,6 +34,23 @@ using mesos::v1::AgentInfo;
 
 // For the last messages to leave.
 constexpr io::Duration kFarewell = std::chrono::milliseconds(500);
+
+// Those of `options`, and the ones that every agent has.
+std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
+                                           Consoles& consoles) {
+  std::vector<LaunchStepFactory> steps = options.launch_steps;
+  steps.emplace_back([&options](io::Environment& environment) {
+    return NewSecretsStep(environment, options.secrets_dir);
+  });
+  steps.emplace_back([&options, &consoles](io::Environment& environment) {
+    return NewStdioStep(environment,
+                        {.launcher_dir = options.launcher_dir,
+                         .max_log_bytes = options.container_log_max_bytes,
+                         .max_log_files = options.container_log_max_files},
+                        consoles);
+  });
+  return steps;
+}
 
 }  // namespace
 
@@ -85,6 +105,7 @@ class Agent::Core final : private Registration::Listener,
   metrics::Metrics metrics_;
   Registration registration_;
   Sandboxes sandboxes_;
+  Consoles consoles_;
   Containerizer containerizer_;
   Executors executors_;
   Recovery recovery_;
@@ -93,6 +114,7 @@ class Agent::Core final : private Registration::Listener,
   io::Timer farewell_;
 
   ExecutorApi executor_api_;
+  NestedApi nested_api_;
   Endpoints endpoints_;
   http::Router router_;
   http::Server server_;
@@ -109,7 +131,8 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
       registration_(environment, options_, store_, this),
       sandboxes_(environment, options_, store_, metrics_),
       containerizer_(environment, options_.isolation,
-                     store_.paths().Meta() + "/nested", options_.launch_steps),
+                     store_.paths().Meta() + "/nested",
+                     LaunchSteps(options_, consoles_)),
       executors_({.environment = environment,
                   .options = options_,
                   .store = store_,
@@ -124,9 +147,16 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
                   .agent_info = info_}),
       recovery_(environment, options_, info_, store_, executors_, this),
       executor_api_(executors_),
+      nested_api_({.environment = environment,
+                   .containerizer = containerizer_,
+                   .workload = executors_.workload(),
+                   .files = files_,
+                   .consoles = consoles_,
+                   .agent_ip = options_.advertise.ip}),
       endpoints_(
           {.clock = environment.clock(),
            .containerizer = containerizer_,
+           .nested = nested_api_,
            .files = files_,
            .metrics = metrics_,
            .snapshot = [this] { return MakeSnapshot(); },
@@ -186,6 +216,7 @@ absl::Status Agent::Core::OpenPort() {
 
 void Agent::Core::AddRoutes() {
   endpoints_.AddRoutes(router_);
+  endpoints_.AddStreamedCalls(server_);
   router_.Add("POST", "/api/v1/executor",
               [this](const http::Request& request, http::Responder responder) {
                 executor_api_.Handle(request, std::move(responder));

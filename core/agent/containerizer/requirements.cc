@@ -139,15 +139,6 @@ absl::Status CheckPrivileges(const ContainerInfo& container,
 
 }  // namespace
 
-bool NeedsOwnContainer(const mesos::v1::TaskInfo& task) {
-  const ContainerInfo& container = task.container();
-  return HasSecrets(task.command()) || IsDocker(container) ||
-         container.mesos().has_image() || container.volumes_size() > 0 ||
-         HasNetworks(container) || !container.hostname().empty() ||
-         container.linux_info().ByteSizeLong() > 0 ||
-         container.rlimit_info().rlimits_size() > 0 || container.has_tty_info();
-}
-
 absl::Status CheckFeatures(const ContainerConfig& config,
                            const std::set<Feature>& provided) {
   const ContainerInfo& container = config.container;

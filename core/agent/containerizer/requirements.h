@@ -11,10 +11,6 @@
 
 namespace quorate::agent {
 
-// Whether a command task must run in a nested container, which the agent
-// prepares, instead of as a plain child of its executor.
-bool NeedsOwnContainer(const mesos::v1::TaskInfo& task);
-
 // Refuses a config that uses a feature outside `provided`.
 absl::Status CheckFeatures(const ContainerConfig& config,
                            const std::set<Feature>& provided);

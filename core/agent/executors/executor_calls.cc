@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/executors/executors.h"
+#include "core/agent/executors/launching.h"
 #include "core/api/local_message.h"
 #include "core/api/media.h"
 #include "core/base/logging.h"
@@ -118,7 +119,7 @@ void Executors::CompareTasks(Executor& executor, const Call::Subscribe& call) {
 }
 
 // Tasks that were on their way to the executor when its stream broke. Without
-// any other a command executor has nothing to do.
+// any other a built-in executor has nothing to do.
 void Executors::DropLost(Executor& executor) {
   // One that has left comes back, and is compared again.
   if (executor.state != Executor::State::kRunning ||
@@ -137,7 +138,7 @@ void Executors::DropLost(Executor& executor) {
       SendKill(executor, task, *task.kill);
     }
   }
-  if (executor.generated && !executor.HasLiveTasks()) ShutDown(executor);
+  if (IsBuiltIn(executor) && !executor.HasLiveTasks()) ShutDown(executor);
 }
 
 absl::Status Executors::Update(Executor& executor, TaskStatus status) {
@@ -276,15 +277,29 @@ void Executors::SendAccepted(Executor& executor, const TaskStatus& status) {
 void Executors::SendQueued(Executor& executor) {
   while (executor.state == Executor::State::kRunning &&
          executor.stream != nullptr && !executor.queue.empty()) {
-    Task& task = executor.tasks.at(executor.queue.front());
-    if (!task.durable) return;
-    executor.queue.pop_front();
-    task.phase = Task::Phase::kLaunched;
+    const Task& first = executor.tasks.at(executor.queue.front());
+    const uint32_t group_size = first.launch.group_size();
+    const std::vector<std::string> ids = QueuedGroupOf(executor, first);
+    const auto is_durable = [&](const std::string& id) {
+      return executor.tasks.at(id).durable;
+    };
+    if (ids.size() < group_size || !std::ranges::all_of(ids, is_durable))
+      return;
     api::LocalMessage<Event> local;
     Event& event = *local;
-    event.set_type(Event::LAUNCH);
-    event.mutable_launch()->unsafe_arena_set_allocated_task(
-        api::Borrow(task.info));
+    event.set_type(group_size > 0 ? Event::LAUNCH_GROUP : Event::LAUNCH);
+    for (const std::string& id : ids) {
+      Task& task = executor.tasks.at(id);
+      executor.queue.pop_front();
+      task.phase = Task::Phase::kLaunched;
+      if (group_size > 0) {
+        *event.mutable_launch_group()->mutable_task_group()->add_tasks() =
+            task.info;
+      } else {
+        event.mutable_launch()->unsafe_arena_set_allocated_task(
+            api::Borrow(task.info));
+      }
+    }
     Send(executor, event);
   }
 }

@@ -31,11 +31,7 @@ void Executors::ShutDown(Executor& executor) {
   Event event;
   event.set_type(Event::SHUTDOWN);
   Send(executor, event);
-  const auto& info = executor.info;
-  ArmDeadline(executor,
-              info.has_shutdown_grace_period()
-                  ? io::Duration(info.shutdown_grace_period().nanoseconds())
-                  : context_.options.executor_shutdown_grace_period,
+  ArmDeadline(executor, ShutdownDeadline(context_.options, executor),
               std::nullopt);
 }
 

@@ -58,11 +58,38 @@ Executors::~Executors() = default;
 // What masters say
 
 void Executors::RunTask(wire::RunTask message) {
+  if (message.launch().group_size() > 0) {
+    return RunGroup(groups_.Add(std::move(message)));
+  }
+  Admit(std::move(message), std::nullopt);
+}
+
+void Executors::RunGroup(std::vector<wire::RunTask> group) {
+  if (group.empty()) return;
+  const std::string framework_id = group[0].framework_info().id().value();
+  const std::string first_id = group[0].task().task_id().value();
+  std::optional<Verdict> refusal;
+  for (size_t i = 0; i < group.size(); ++i) {
+    const std::string id = group[i].task().task_id().value();
+    if (Admit(std::move(group[i]), refusal) || refusal.has_value()) continue;
+    refusal = Verdict{
+        mesos::v1::TASK_KILLED, TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH,
+        absl::StrCat("Task '", id, "' of the same group cannot be launched")};
+    const Workload::Place first = workload_.FindTask(framework_id, first_id);
+    if (i > 0 && first.task != nullptr &&
+        first.task->phase == Task::Phase::kQueued) {
+      KillQueued(*first.executor, *first.task, *refusal);
+    }
+  }
+}
+
+bool Executors::Admit(wire::RunTask message,
+                      const std::optional<Verdict>& refusal) {
   const TaskInfo& task = message.task();
   const absl::Status valid = ValidateIds(message.framework_info(), task);
   if (!valid.ok()) {
     LOG(ERROR) << "not launching a task: " << valid.message();
-    return;
+    return false;
   }
   Framework& framework =
       workload_.AddFramework(std::move(*message.mutable_framework_info()));
@@ -70,33 +97,37 @@ void Executors::RunTask(wire::RunTask message) {
     LOG(WARNING) << "not launching task '" << task.task_id().value()
                  << "' of framework " << framework.id()
                  << ", which is being shut down";
-    return;
+    return false;
   }
   const Task* known =
       workload_.FindTask(framework.id(), task.task_id().value()).task;
   if (known != nullptr && known->phase != Task::Phase::kTerminated) {
     LOG(WARNING) << "task '" << task.task_id().value() << "' is here already";
-    return;
+    return false;
   }
   if (known != nullptr) {
     // The framework has used the id again before it is durable here that it
     // has acknowledged the end of the former task.
-    return Refuse(
+    Refuse(
         framework, message,
         {DroppedState(framework.info), TaskStatus::REASON_EXECUTOR_TERMINATED,
          "The task of that id is not over yet"});
+    return false;
   }
   LOG_IF(INFO, LogsInfo()) << "launching task '" << task.task_id().value()
                            << "' of framework " << framework.id();
-  Executor* executor = ExecutorFor(framework, message);
+  Executor* executor = ExecutorFor(framework, message, refusal);
   if (executor != nullptr) {
-    return Queue(*executor, std::move(message));
+    Queue(*executor, std::move(message));
+    return true;
   }
   CompleteIfOver(framework);
+  return false;
 }
 
 Executor* Executors::ExecutorFor(Framework& framework,
-                                 const wire::RunTask& message) {
+                                 const wire::RunTask& message,
+                                 const std::optional<Verdict>& refusal) {
   const TaskInfo& task = message.task();
   const auto refuse = [&](const Verdict& verdict) {
     Refuse(framework, message, verdict);
@@ -113,6 +144,7 @@ Executor* Executors::ExecutorFor(Framework& framework,
     updates_.Remove(stream);
     return drop("The end of the task's former run is not acknowledged");
   }
+  if (refusal.has_value()) return refuse(*refusal);
   if (!listing_.Admit(workload_, framework.info, task)) {
     return refuse({DroppedState(framework.info),
                    TaskStatus::REASON_CONTAINER_LAUNCH_FAILED,
@@ -308,17 +340,10 @@ void Executors::KillTask(const wire::KillTask& message) {
   Executor& executor = *place.executor;
   switch (place.task->phase) {
     case Task::Phase::kQueued:
-      Report(
+      return KillQueued(
           executor, *place.task,
           {mesos::v1::TASK_KILLED, TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH,
            "Killed before delivery to the executor"});
-      // Nobody will tell an executor that has never had a task to end.
-      if (!executor.HasLiveTasks() &&
-          (executor.generated ||
-           executor.state == Executor::State::kRegistering)) {
-        ShutDown(executor);
-      }
-      return;
     case Task::Phase::kLaunched:
       return SendKill(executor, *place.task,
                       message.has_kill_policy()
@@ -327,6 +352,20 @@ void Executors::KillTask(const wire::KillTask& message) {
     case Task::Phase::kTerminated:
       return;
   }
+}
+
+void Executors::KillQueued(Executor& executor, const Task& task,
+                           const Verdict& verdict) {
+  for (const std::string& id : QueuedGroupOf(executor, task)) {
+    Report(executor, executor.tasks.at(id), verdict);
+  }
+  // Nobody will tell an executor that has never had a task to end.
+  if (!executor.HasLiveTasks() &&
+      (IsBuiltIn(executor) ||
+       executor.state == Executor::State::kRegistering)) {
+    return ShutDown(executor);
+  }
+  Resize(executor);
 }
 
 void Executors::Acknowledge(const wire::StatusUpdateAcknowledgement& message) {
@@ -400,6 +439,7 @@ void Executors::OnMasterUp() {
 
 void Executors::OnMasterDown() {
   master_listens_ = false;
+  groups_.Reset();
   updates_.Pause();
 }
 

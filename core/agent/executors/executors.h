@@ -16,6 +16,7 @@
 #include "core/agent/checkpoint/store.h"
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/runner.h"
+#include "core/agent/executors/task_groups.h"
 #include "core/agent/options.h"
 #include "core/agent/sandboxes/sandboxes.h"
 #include "core/agent/state/listing.h"
@@ -120,7 +121,14 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   void OnExited(const Run& run, const Termination& termination) override;
 
   // Launching.
-  Executor* ExecutorFor(Framework& framework, const wire::RunTask& message);
+  void RunGroup(std::vector<wire::RunTask> group);
+  // Queues the task, or refuses it and returns false. It is refused with
+  // `refusal`, if that is set.
+  bool Admit(wire::RunTask message, const std::optional<Verdict>& refusal);
+  Executor* ExecutorFor(Framework& framework, const wire::RunTask& message,
+                        const std::optional<Verdict>& refusal);
+  // Ends a task that its executor has not received, and the rest of its group.
+  void KillQueued(Executor& executor, const Task& task, const Verdict& verdict);
   // Refuses the task if the agent cannot provide what it asks for.
   bool CanLaunch(const Framework& framework, const wire::RunTask& message,
                  const mesos::v1::ExecutorInfo& executor, bool is_new);
@@ -193,6 +201,7 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   std::string agent_id_;
   Workload workload_;
   Listing listing_;
+  GroupAssembler groups_;
   std::function<void()> on_empty_;  // Of ShutDown.
   bool master_listens_ = false;
   // Ends of executors that a master may take for running: they were in what it

@@ -1,8 +1,10 @@
 #include "core/agent/executors/launching.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/agent/containerizer/requirements.h"
+#include "core/api/task_validation.h"
 #include "core/flags/values.h"
 
 namespace quorate::agent {
@@ -19,6 +21,10 @@ constexpr size_t kMaxShownCommand = 15;
 constexpr char kPath[] =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 constexpr char kAnyIp[] = "0.0.0.0";
+// For a built-in executor to report a task's end, after its grace period.
+constexpr io::Duration kReportTime = std::chrono::seconds(2);
+// Longer durations could overflow a point in time.
+constexpr io::Duration kMaxGracePeriod = std::chrono::hours(24 * 3650);
 
 std::string Shown(const CommandInfo& command) {
   std::string text = command.shell() ? command.value()
@@ -39,12 +45,25 @@ void AddScalar(const char* name, double value, const std::string& role,
   if (!role.empty()) resource.mutable_allocation_info()->set_role(role);
 }
 
+CommandInfo BuiltInCommand(const AgentOptions& options) {
+  CommandInfo command;
+  command.set_shell(false);
+  command.set_value(absl::StrCat(options.launcher_dir, "/mesos-executor"));
+  command.add_arguments("mesos-executor");
+  command.add_arguments(absl::StrCat("--launcher_dir=", options.launcher_dir));
+  return command;
+}
+
+io::Duration Capped(const mesos::v1::DurationInfo& duration) {
+  return std::min(io::Duration(duration.nanoseconds()), kMaxGracePeriod);
+}
+
 io::Duration GracePeriod(const AgentOptions& options,
                          const ExecutorInfo& info) {
   if (!info.has_shutdown_grace_period()) {
     return options.executor_shutdown_grace_period;
   }
-  return io::Duration(info.shutdown_grace_period().nanoseconds());
+  return Capped(info.shutdown_grace_period());
 }
 
 using Variables = std::map<std::string, std::string>;
@@ -75,12 +94,15 @@ Variables MakeEnvironment(const AgentOptions& options, const io::Endpoint& self,
   return env;
 }
 
-ContainerConfig ConfigOf(const ExecutorInfo& info, bool generated) {
+ContainerConfig ConfigOf(const AgentOptions& options, const ExecutorInfo& info,
+                         bool generated) {
   ContainerConfig config;
   config.kind = generated || info.type() == ExecutorInfo::DEFAULT
                     ? ContainerConfig::Kind::kBuiltInExecutor
                     : ContainerConfig::Kind::kCustomExecutor;
-  config.command = info.command();
+  config.command = info.type() == ExecutorInfo::DEFAULT
+                       ? BuiltInCommand(options)
+                       : info.command();
   config.container = info.container();
   config.resources = {info.resources().begin(), info.resources().end()};
   return config;
@@ -91,10 +113,13 @@ ContainerConfig ConfigOf(const ExecutorInfo& info, bool generated) {
 ContainerConfig ConfigOf(const TaskInfo& task, const ExecutorInfo& executor) {
   ContainerConfig config;
   config.kind = ContainerConfig::Kind::kBuiltInExecutor;
-  if (task.has_command()) {
+  const bool in_pod = executor.type() == ExecutorInfo::DEFAULT;
+  if (in_pod || !task.has_executor()) {
     config.command = task.command();
     config.container = task.container();
-    if (NeedsOwnContainer(task)) config.kind = ContainerConfig::Kind::kNested;
+    if (in_pod || api::NeedsOwnContainer(task)) {
+      config.kind = ContainerConfig::Kind::kNested;
+    }
   } else {
     // Stands for the executor's command, which is checked separately.
     config.command.set_value(executor.executor_id().value());
@@ -124,11 +149,7 @@ ExecutorInfo CommandExecutorInfo(const AgentOptions& options,
   const std::string& id = task.task_id().value();
   info.mutable_executor_id()->set_value(id);
   *info.mutable_framework_id() = framework_id;
-  CommandInfo& command = *info.mutable_command();
-  command.set_shell(false);
-  command.set_value(absl::StrCat(options.launcher_dir, "/mesos-executor"));
-  command.add_arguments("mesos-executor");
-  command.add_arguments(absl::StrCat("--launcher_dir=", options.launcher_dir));
+  *info.mutable_command() = BuiltInCommand(options);
   std::string role;
   if (task.resources_size() > 0) {
     role = task.resources(0).allocation_info().role();
@@ -154,21 +175,40 @@ absl::Status CheckLaunchable(const AgentOptions& options,
   }
   const absl::Status checked = containerizer.Check(ConfigOf(task, executor));
   if (!checked.ok() || !is_new || !task.has_executor()) return checked;
-  return containerizer.Check(ConfigOf(executor, /*generated=*/false));
+  return containerizer.Check(ConfigOf(options, executor, /*generated=*/false));
 }
 
 std::string UserOf(const mesos::v1::FrameworkInfo& framework,
                    const ExecutorInfo& executor, const TaskInfo& task) {
-  for (const CommandInfo* command : {&task.command(), &executor.command()}) {
-    if (!command->user().empty()) return command->user();
+  // The user of a task in a group is that of its nested container only.
+  const std::string& user = task.has_command() && !task.has_executor()
+                                ? task.command().user()
+                                : executor.command().user();
+  return user.empty() ? framework.user() : user;
+}
+
+bool IsBuiltIn(const Executor& executor) {
+  return executor.generated || executor.info.type() == ExecutorInfo::DEFAULT;
+}
+
+io::Duration ShutdownDeadline(const AgentOptions& options,
+                              const Executor& executor) {
+  io::Duration deadline = GracePeriod(options, executor.info);
+  if (!IsBuiltIn(executor)) return deadline;
+  for (const auto& [id, task] : executor.tasks) {
+    const mesos::v1::KillPolicy& policy = task.info.kill_policy();
+    if (task.phase != Task::Phase::kLaunched || !policy.has_grace_period()) {
+      continue;
+    }
+    deadline = std::max(deadline, Capped(policy.grace_period()) + kReportTime);
   }
-  return framework.user();
+  return deadline;
 }
 
 ContainerConfig MakeContainerConfig(const AgentOptions& options,
                                     const io::Endpoint& self,
                                     const Executor& executor) {
-  ContainerConfig config = ConfigOf(executor.info, executor.generated);
+  ContainerConfig config = ConfigOf(options, executor.info, executor.generated);
   config.id = executor.run->container_id;
   config.sandbox = executor.sandbox;
   if (options.switch_user) config.user = executor.user;

@@ -34,6 +34,14 @@ std::string UserOf(const mesos::v1::FrameworkInfo& framework,
                    const mesos::v1::ExecutorInfo& executor,
                    const mesos::v1::TaskInfo& task);
 
+// Whether it is the command executor or the default executor.
+bool IsBuiltIn(const Executor& executor);
+
+// How long the executor has to end after it was told to shut down. For a
+// built-in executor this covers the kill policies of its tasks.
+io::Duration ShutdownDeadline(const AgentOptions& options,
+                              const Executor& executor);
+
 // The executor's container. `self`: where the agent is reached.
 ContainerConfig MakeContainerConfig(const AgentOptions& options,
                                     const io::Endpoint& self,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/agent/http/container_views.h"
 #include "core/base/version.h"
 
@@ -103,6 +104,26 @@ void Endpoints::AddRoutes(http::Router& router) {
   context_.files.AddRoutes(router);
 }
 
+void Endpoints::AddStreamedCalls(http::Server& server) {
+  server.StreamBodies(
+      [](const Request& request) {
+        absl::string_view path = absl::StripSuffix(request.path, "/");
+        absl::ConsumePrefix(&path, "/slave(1)");
+        return request.method == "POST" && path == "/api/v1" &&
+               api::NegotiateContentType(request.headers.Get("Content-Type"),
+                                         api::Streams::kAllowed)
+                       .type == api::MediaType::kRecordIo;
+      },
+      [this](const Request& request, std::unique_ptr<http::RequestBody> body,
+             Responder responder) {
+        if (context_.recovering()) {
+          return responder.Send(http::Response::Text(503, kRecovering));
+        }
+        context_.nested.HandleStream(request, std::move(body),
+                                     std::move(responder));
+      });
+}
+
 void Endpoints::HandleApi(const Request& request, Responder responder) {
   const auto refuse = [&responder](int status, absl::string_view text) {
     responder.Send(http::Response::Text(status, text));
@@ -112,12 +133,15 @@ void Endpoints::HandleApi(const Request& request, Responder responder) {
       request.headers.Get("Content-Type"), api::Streams::kAllowed);
   if (!input.type.has_value()) return refuse(input.http_status, input.error);
   if (*input.type == api::MediaType::kRecordIo) {
-    return refuse(501, "Streams of calls are not implemented");
+    return refuse(415, "A stream of calls must not be compressed");
   }
   Call call;
   absl::Status status = api::ParseBody(*input.type, request.body, &call);
   if (status.ok()) status = Validate(call);
   if (!status.ok()) return refuse(400, status.message());
+  if (NestedApi::Handles(call.type())) {
+    return context_.nested.Handle(call, request, std::move(responder));
+  }
   const api::Negotiation output =
       api::NegotiateAccept(request.headers.GetJoined("Accept"));
   if (!output.type.has_value()) {

@@ -8,6 +8,7 @@
 
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/http/views.h"
+#include "core/agent/nested/nested_api.h"
 #include "core/api/media.h"
 #include "core/files/files.h"
 #include "core/http/router.h"
@@ -21,6 +22,7 @@ class Endpoints {
   struct Context {
     io::Clock& clock;
     Containerizer& containerizer;
+    NestedApi& nested;
     files::Files& files;
     metrics::Metrics& metrics;
     std::function<Snapshot()> snapshot;
@@ -31,6 +33,8 @@ class Endpoints {
   explicit Endpoints(Context context) : context_(std::move(context)) {}
 
   void AddRoutes(http::Router& router);
+  // Takes the calls whose bodies are streams, which no router sees.
+  void AddStreamedCalls(http::Server& server);
 
  private:
   using Call = mesos::v1::agent::Call;

@@ -120,7 +120,12 @@ void ExecutorApi::Handle(const http::Request& request,
     case Call::UPDATE:
       status = executors_.Update(
           *executor, std::move(*call.mutable_update()->mutable_status()));
-      if (!status.ok()) return refuse(503, status.message());
+      if (!status.ok()) {
+        // The header tells the executor that its subscription is intact.
+        Response busy = Response::Text(503, status.message());
+        busy.headers.Set("Retry-After", "10");
+        return responder.Send(std::move(busy));
+      }
       break;
     case Call::MESSAGE:
       executors_.ForwardMessage(*executor, call.message().data());

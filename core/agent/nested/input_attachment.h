@@ -1,0 +1,65 @@
+// One ATTACH_CONTAINER_INPUT request. Its body is RecordIO of calls: the first
+// names the container, and the rest carry input and window sizes.
+//
+// The end of the body only detaches. End-of-file is a DATA record without data,
+// so a client may attach once as a probe and then again.
+
+#ifndef QUORATE_CORE_AGENT_NESTED_INPUT_ATTACHMENT_H_
+#define QUORATE_CORE_AGENT_NESTED_INPUT_ATTACHMENT_H_
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <variant>
+
+#include "core/agent/stdio/console.h"
+#include "core/api/agent.pb.h"
+#include "core/api/media.h"
+#include "core/http/recordio.h"
+#include "core/http/server.h"
+
+namespace quorate::agent {
+
+class InputAttachment {
+ public:
+  static constexpr io::Duration kFirstRecordTimeout = std::chrono::seconds(30);
+
+  // The container's console, or the response that ends the request.
+  using Target = std::variant<std::shared_ptr<Console>, http::Response>;
+
+  struct Callbacks {
+    std::function<Target(const mesos::v1::ContainerID&)> find;
+    // The request was answered. May destroy the attachment.
+    std::function<void()> on_finished;
+  };
+
+  InputAttachment(io::Clock& clock, api::MediaType media,
+                  std::unique_ptr<http::RequestBody> body,
+                  http::Responder responder, Callbacks callbacks);
+  ~InputAttachment();
+
+ private:
+  using Input = mesos::v1::agent::Call::AttachContainerInput;
+  // Set if the request is to end with this response.
+  using Ending = std::optional<http::Response>;
+
+  void OnData(absl::string_view bytes);
+  void OnEnd(absl::Status status);
+  Ending OnRecord(absl::string_view record);
+  Ending Attach(const Input& input);
+  Ending Apply(const Input& input);
+  void Finish(http::Response response);
+
+  const api::MediaType media_;
+  const std::unique_ptr<http::RequestBody> body_;
+  http::Responder responder_;
+  const Callbacks callbacks_;
+  http::RecordDecoder decoder_;
+  std::shared_ptr<Console> console_;
+  io::Timer timeout_;
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_NESTED_INPUT_ATTACHMENT_H_

@@ -1,0 +1,137 @@
+#include "core/agent/nested/nested_config.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/task_validation.h"
+
+namespace quorate::agent {
+namespace {
+
+using Kind = ContainerConfig::Kind;
+
+// Leaves room for the suffixes of helper containers.
+constexpr size_t kMaxIdBytes = io::kMaxContainerIdBytes - 10;
+
+bool IsName(const std::string& name) {
+  return !name.empty() && absl::ascii_isalnum(name.front()) &&
+         std::all_of(name.begin(), name.end(), [](unsigned char c) {
+           return absl::ascii_isalnum(c) || c == '-' || c == '_';
+         });
+}
+
+absl::StatusOr<std::string> UserFor(const std::string& wanted,
+                                    const Launch& parent,
+                                    const Executor& executor) {
+  // An empty user means that the agent does not switch users.
+  if (wanted.empty() || parent.config.user.empty()) return parent.config.user;
+  if (wanted == parent.config.user) return wanted;
+  for (const auto& [id, task] : executor.tasks) {
+    if (task.info.command().user() == wanted) return wanted;
+  }
+  return absl::PermissionDeniedError(
+      absl::StrCat("Neither the parent container nor a task of its executor "
+                   "runs as user '",
+                   wanted, "'"));
+}
+
+// The variables of the task that a session joins.
+mesos::v1::Environment TaskVariables(const Launch& parent,
+                                     const Executor& executor) {
+  if (parent.parent == nullptr && executor.generated &&
+      !executor.tasks.empty()) {
+    const mesos::v1::TaskInfo& task = executor.tasks.begin()->second.info;
+    if (!api::NeedsOwnContainer(task)) return task.command().environment();
+  }
+  return parent.config.command.environment();
+}
+
+void MakeSession(const NestedRequest& request, const Launch& parent,
+                 const Executor& executor, ContainerConfig* config) {
+  config->kind = Kind::kDebug;
+  config->sandbox = parent.config.sandbox;
+  config->network_only = request.network_only;
+  if (request.network_only) return;
+  mesos::v1::Environment variables = TaskVariables(parent, executor);
+  variables.MergeFrom(config->command.environment());
+  *config->command.mutable_environment() = std::move(variables);
+}
+
+void MakeTask(const NestedRequest& request, const Launch& parent,
+              const Executor& executor, const std::string& agent_ip,
+              ContainerConfig* config) {
+  const auto& call = request.call;
+  config->kind = Kind::kNested;
+  config->sandbox = parent.config.sandbox;
+  // A command task shares its executor's sandbox.
+  if (!executor.generated || parent.parent != nullptr) {
+    absl::StrAppend(&config->sandbox, "/containers/",
+                    call.container_id().value());
+  }
+  config->resources = {call.resources().begin(), call.resources().end()};
+  // tidy-allow(iteration-order): the destination is ordered
+  for (const auto& [name, limit] : call.limits()) {
+    config->limits[name] = limit.value();
+  }
+  auto& variables = config->environment;
+  variables["MESOS_SANDBOX"] = variables["MESOS_DIRECTORY"] = config->sandbox;
+  if (call.resources_size() > 0) {
+    variables["MESOS_ALLOCATION_ROLE"] =
+        call.resources(0).allocation_info().role();
+  }
+  if (executor.generated) return;
+  const auto& networks = parent.status.network_infos();
+  variables["MESOS_CONTAINER_IP"] =
+      !networks.empty() && networks[0].ip_addresses_size() > 0
+          ? networks[0].ip_addresses(0).ip_address()
+          : agent_ip;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> FlattenId(const mesos::v1::ContainerID& id) {
+  std::string flat;
+  for (const auto* part = &id; part != nullptr;
+       part = part->has_parent() ? &part->parent() : nullptr) {
+    if (!IsName(part->value())) {
+      return absl::InvalidArgumentError(
+          "'container_id.value' must begin with a letter or a digit and "
+          "contain only letters, digits, '-' and '_'");
+    }
+    flat =
+        flat.empty() ? part->value() : absl::StrCat(part->value(), ".", flat);
+    if (flat.size() > kMaxIdBytes) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'container_id' with its parents is longer than ",
+                       kMaxIdBytes, " characters"));
+    }
+  }
+  return flat;
+}
+
+absl::StatusOr<ContainerConfig> MakeNestedConfig(const NestedRequest& request,
+                                                 const Launch& parent,
+                                                 const Executor& executor,
+                                                 const std::string& agent_ip) {
+  const auto& call = request.call;
+  const absl::Status valid =
+      api::ValidateCommand(call.command(), call.container());
+  if (!valid.ok()) return valid;
+  auto user = UserFor(call.command().user(), parent, executor);
+  if (!user.ok()) return user.status();
+  ContainerConfig config{.id = request.id,
+                         .user = *std::move(user),
+                         .command = call.command(),
+                         .container = call.container(),
+                         .environment = parent.config.environment};
+  if (request.session) {
+    MakeSession(request, parent, executor, &config);
+  } else {
+    MakeTask(request, parent, executor, agent_ip, &config);
+  }
+  return config;
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,49 @@
+// Resolves secrets of type REFERENCE from files below --secrets_dir.
+//
+// The reference {name: "db/password"} is the content of the file db/password;
+// {name: "db", key: "password"} is the same file. Resolving turns the secret
+// into one of type VALUE. Resolve a copy: the result must not be checkpointed,
+// logged, shown or sent to a master.
+
+#ifndef QUORATE_CORE_AGENT_SECRETS_SECRETS_H_
+#define QUORATE_CORE_AGENT_SECRETS_SECRETS_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/api/mesos.pb.h"
+#include "io/disk.h"
+
+namespace quorate::agent {
+
+inline constexpr size_t kMaxSecretBytes = 1 << 20;
+
+// Pointers to the unresolved secrets inside messages.
+class SecretReferences {
+ public:
+  // The messages must outlive this object.
+  void Add(mesos::v1::CommandInfo& command);
+  void Add(mesos::v1::ContainerInfo& container);
+
+  bool empty() const { return references_.empty(); }
+
+  // Blocks, so run it on a lane. The error names the first secret that cannot
+  // be resolved, and is fit for a task status.
+  absl::Status Resolve(io::Disk& disk, const std::string& secrets_dir) const;
+
+ private:
+  struct Reference {
+    mesos::v1::Secret* secret;
+    bool is_variable;
+  };
+
+  void Add(mesos::v1::Secret& secret, bool is_variable);
+
+  std::vector<Reference> references_;
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_SECRETS_SECRETS_H_

@@ -1,0 +1,165 @@
+#include "core/agent/stdio/stdio_step.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::agent {
+namespace {
+
+using Kind = ContainerConfig::Kind;
+
+// For a relay to write the last output after its container has ended.
+constexpr io::Duration kRelayTimeout = std::chrono::seconds(5);
+
+// The nested-container calls refuse names that begin with an underscore.
+std::string RelayId(const std::string& id) { return id + "._log"; }
+
+class StdioStep final : public LaunchStep {
+ public:
+  StdioStep(io::Environment& environment, StdioOptions options,
+            Consoles& consoles)
+      : environment_(environment),
+        options_(std::move(options)),
+        consoles_(consoles) {}
+
+  Stage stage() const override { return Stage::kStdio; }
+  std::set<Feature> features() const override { return {Feature::kTerminal}; }
+
+  void Prepare(Launch& launch, Done done) override {
+    const ContainerConfig& config = launch.config;
+    const bool terminal = config.container.has_tty_info();
+    launch.isolation.terminal = terminal;
+    if (config.kind == Kind::kDebug) {
+      const auto it = consoles_.find(config.id);
+      if (it != consoles_.end()) {
+        launch.isolation.stdio = it->second->stdio().container_ends();
+      }
+      return done(absl::OkStatus());
+    }
+    if (!terminal && options_.max_log_bytes == 0) return done(absl::OkStatus());
+    auto console = OpenConsole(environment_.containers(), config.container);
+    if (!console.ok()) return done(console.status());
+    launch.isolation.stdio = (*console)->stdio().container_ends();
+    if (!terminal) launch.isolation.stdio[0] = -1;
+    if (config.kind == Kind::kBuiltInExecutor) {
+      launch.spec.environment.emplace("QUORATE_LOG_RELAY", "1");
+    }
+    relays_[config.id].starting = *console;
+    environment_.containers().Launch(
+        RelaySpec(launch, (*console)->stdio()),
+        [alive = std::weak_ptr<bool>(alive_),
+         done = std::move(done)](const auto& info) {
+          if (alive.expired()) return;
+          if (info.ok()) return done(absl::OkStatus());
+          done(absl::Status(info.status().code(),
+                            absl::StrCat("cannot start the log relay: ",
+                                         info.status().message())));
+        });
+  }
+
+  void OnStarted(const Launch& launch) override {
+    const auto it = relays_.find(launch.config.id);
+    if (it == relays_.end()) return;
+    std::shared_ptr<Console> console = std::move(it->second.starting);
+    if (console == nullptr || !launch.config.container.has_tty_info()) return;
+    console->Start({});
+    consoles_[launch.config.id] = std::move(console);
+  }
+
+  // Waits for the relay, so that the output is complete when the task ends.
+  void Cleanup(const Launch& launch, Done done) override {
+    const std::string& id = launch.config.id;
+    const auto it = relays_.find(id);
+    if (it == relays_.end()) return done(absl::OkStatus());
+    it->second.starting.reset();
+    if (const auto node = consoles_.extract(id)) node.mapped()->Close();
+    it->second.timeout =
+        environment_.clock().RunAfter(kRelayTimeout, [this, id] {
+          LOG(WARNING) << "killing the log relay of container " << id;
+          environment_.containers().Destroy(RelayId(id));
+        });
+    environment_.containers().Wait(
+        RelayId(id), [this, id, alive = std::weak_ptr<bool>(alive_),
+                      done = std::move(done)](const io::ContainerExit&) {
+          if (alive.expired()) return;
+          relays_.erase(id);
+          done(absl::OkStatus());
+        });
+  }
+
+  // The previous agent may have had other flags. Waiting for a relay that does
+  // not exist returns at once.
+  void Recover(const std::vector<Launch*>& live, Done done) override {
+    for (const Launch* launch : live) relays_[launch->config.id];
+    done(absl::OkStatus());
+  }
+
+ private:
+  struct Relay {
+    std::shared_ptr<Console> starting;  // Until the container has started.
+    io::Timer timeout;
+  };
+
+  io::ContainerSpec RelaySpec(const Launch& launch,
+                              const io::Stdio& stdio) const {
+    const auto [out, err] = stdio.output_ends();
+    io::ContainerSpec spec;
+    spec.id = RelayId(launch.config.id);
+    spec.program = options_.launcher_dir + "/mesos-executor";
+    spec.arguments = {"mesos-executor", "relay", err < 0 ? "1" : "2",
+                      absl::StrCat(options_.max_log_bytes),
+                      absl::StrCat(options_.max_log_files)};
+    spec.directory = launch.config.sandbox;
+    spec.stdout_path = launch.config.sandbox + "/stdout";
+    spec.stderr_path = launch.config.sandbox + "/stderr";
+    // The sandbox is the user's, so the agent's rights must not be used in it.
+    spec.user = launch.config.user;
+    spec.isolation =
+        std::make_shared<io::Isolation>(io::Isolation{.stdio = {out, err, -1}});
+    return spec;
+  }
+
+  io::Environment& environment_;
+  const StdioOptions options_;
+  Consoles& consoles_;
+  std::map<std::string, Relay> relays_;  // By the id of the relayed container.
+  // Callbacks of the containers may outlive this step.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace
+
+std::unique_ptr<LaunchStep> NewStdioStep(io::Environment& environment,
+                                         StdioOptions options,
+                                         Consoles& consoles) {
+  return std::make_unique<StdioStep>(environment, std::move(options), consoles);
+}
+
+io::WindowSize ToWindowSize(const mesos::v1::TTYInfo& info) {
+  if (!info.has_window_size()) return {.rows = 24, .columns = 80};
+  const auto narrow = [](uint32_t n) {
+    return static_cast<uint16_t>(std::min<uint32_t>(n, UINT16_MAX));
+  };
+  return {.rows = narrow(info.window_size().rows()),
+          .columns = narrow(info.window_size().columns())};
+}
+
+absl::StatusOr<std::shared_ptr<Console>> OpenConsole(
+    io::Containers& containers, const mesos::v1::ContainerInfo& container) {
+  if (containers.stdio() == nullptr) {
+    return absl::UnimplementedError("this agent has no pipes or terminals");
+  }
+  std::optional<io::WindowSize> terminal;
+  if (container.has_tty_info()) terminal = ToWindowSize(container.tty_info());
+  auto stdio = containers.stdio()->Open(terminal);
+  if (!stdio.ok()) return stdio.status();
+  return std::make_shared<Console>(*std::move(stdio));
+}
+
+}  // namespace quorate::agent
