@@ -22,6 +22,7 @@
 #include "core/json/writer.h"
 #include "core/log/tool/status.h"
 #include "prod/cmd/mesos/marathon_commands.h"
+#include "prod/cmd/mesos/task_commands.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
@@ -40,6 +41,8 @@ constexpr char kUsage[] = R"(usage: mesos COMMAND [flags]
   apps        Marathon's apps and pods; see 'mesos apps --help'
   deploy      deploys a file to Marathon; see 'mesos deploy --help'
   roles       the roles: weight, what each has, and its quota
+  logs        the output of a task; see 'mesos logs --help'
+  exec        runs a command inside a task; see 'mesos exec --help'
   log         the masters' replicated log
   version     of this program and of the masters
 
@@ -346,9 +349,10 @@ void LoadFlags(std::vector<std::string> arguments, Flags* values) {
   // Only where the masters are: agents and masters have more there.
   std::map<std::string, std::string> environment = prod::EnvironmentVariables();
   std::map<std::string, std::string> relevant;
-  if (auto master = environment.find("MESOS_MASTER");
-      master != environment.end()) {
-    relevant.insert(*master);
+  for (const auto& variable : environment) {
+    if (absl::EqualsIgnoreCase(variable.first, "MESOS_MASTER")) {
+      relevant.insert(variable);
+    }
   }
   const absl::Status loaded = flags.Load(
       {.arguments = std::move(arguments), .environment = std::move(relevant)});
@@ -370,6 +374,9 @@ void LoadFlags(std::vector<std::string> arguments, Flags* values) {
   const std::string command = TakeCommand(&arguments);
   if (command == "apps" || command == "deploy") {
     prod::RunMarathonCommand(command, arguments);
+  }
+  if (command == "logs" || command == "exec") {
+    prod::RunTaskCommand(command, arguments);
   }
   Flags flags;
   LoadFlags(std::move(arguments), &flags);

@@ -1,0 +1,174 @@
+#include "core/cli/tasks/task_lookup.h"
+
+#include <map>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/media.h"
+
+namespace quorate::cli {
+namespace {
+
+using mesos::v1::Task;
+using State = mesos::v1::master::Response::GetState;
+// By task id and framework id. Of several runs with one id, the last counts.
+using Matches = std::map<std::pair<std::string, std::string>, const Task*>;
+
+constexpr size_t kMaxListed = 10;
+constexpr size_t kMaxStateBytes = 1 << 30;
+
+bool IsOf(const State& state, const Task& task, const std::string& framework) {
+  const std::string& id = task.framework_id().value();
+  if (framework.empty() || id == framework) return true;
+  const auto& all = state.get_frameworks();
+  for (const auto* list : {&all.frameworks(), &all.completed_frameworks()}) {
+    for (const auto& each : *list) {
+      if (each.framework_info().id().value() != id) continue;
+      return each.framework_info().name() == framework;
+    }
+  }
+  return false;
+}
+
+Matches BestMatches(const State& state, const TaskQuery& query) {
+  const auto& tasks = state.get_tasks();
+  Matches matches;
+  for (const bool whole : {true, false}) {
+    for (const auto* list : {&tasks.tasks(), &tasks.unreachable_tasks(),
+                             &tasks.completed_tasks()}) {
+      for (const Task& task : *list) {
+        const std::string& id = task.task_id().value();
+        if ((whole ? id == query.task : absl::StartsWith(id, query.task)) &&
+            IsOf(state, task, query.framework)) {
+          matches[{id, task.framework_id().value()}] = &task;
+        }
+      }
+      if (!matches.empty()) return matches;
+    }
+  }
+  return matches;
+}
+
+absl::Status Ambiguous(const std::string& query, const Matches& matches) {
+  std::string text = absl::StrCat(matches.size(), " tasks match '", query,
+                                  "'; give more of the id, or --framework=ID:");
+  size_t listed = 0;
+  for (const auto& [key, task] : matches) {
+    if (listed++ == kMaxListed) {
+      absl::StrAppend(&text, "\n  ...");
+      break;
+    }
+    absl::StrAppend(&text, "\n  ", absl::Utf8SafeCHexEscape(key.first),
+                    " of framework ", absl::Utf8SafeCHexEscape(key.second));
+  }
+  return absl::InvalidArgumentError(text);
+}
+
+absl::StatusOr<io::Endpoint> AgentOf(const State& state, const Task& task) {
+  for (const auto& agent : state.get_agents().agents()) {
+    if (agent.agent_info().id().value() != task.agent_id().value()) continue;
+    return io::ParseEndpoint(agent.pid().substr(agent.pid().find('@') + 1));
+  }
+  return absl::UnavailableError(
+      absl::StrCat("the task's agent ", task.agent_id().value(),
+                   " is not registered with the leading master"));
+}
+
+}  // namespace
+
+absl::StatusOr<FoundTask> FindTask(const State& state, const TaskQuery& query) {
+  const Matches matches = BestMatches(state, query);
+  if (matches.empty()) {
+    return absl::NotFoundError(
+        absl::StrCat("no task id begins with '", query.task,
+                     "'; 'mesos tasks --all' lists the tasks"));
+  }
+  if (matches.size() > 1) return Ambiguous(query.task, matches);
+  FoundTask found{.task = *matches.begin()->second};
+  absl::StatusOr<io::Endpoint> agent = AgentOf(state, found.task);
+  if (!agent.ok()) return agent.status();
+  found.agent = *std::move(agent);
+  for (const mesos::v1::TaskStatus& status : found.task.statuses()) {
+    if (!status.container_status().has_container_id()) continue;
+    found.container = status.container_status().container_id();
+  }
+  return found;
+}
+
+http::Request OperatorRequest(const google::protobuf::Message& call) {
+  return {.method = "POST",
+          .target = "/api/v1",
+          .headers = {{"Content-Type", "application/x-protobuf"},
+                      {"Accept", "application/x-protobuf"}},
+          .body = api::SerializeBody(api::MediaType::kProtobuf, call)};
+}
+
+absl::Status ParseReply(const std::string& server,
+                        const absl::StatusOr<http::Response>& response,
+                        google::protobuf::Message* reply) {
+  if (!response.ok()) {
+    return absl::UnavailableError(
+        absl::StrCat(server, ": ", response.status().message()));
+  }
+  if (response->status != 200) {
+    const std::string text = absl::StrCat(
+        server, " answered ", response->status, " ", response->body);
+    if (response->status == 404) return absl::NotFoundError(text);
+    return response->status == 503 ? absl::UnavailableError(text)
+                                   : absl::UnknownError(text);
+  }
+  const absl::Status parsed =
+      api::ParseBody(api::MediaType::kProtobuf, response->body, reply);
+  if (parsed.ok()) return parsed;
+  return absl::UnknownError(
+      absl::StrCat(server, " sent a malformed response: ", parsed.message()));
+}
+
+TaskLookup::TaskLookup(io::Environment& environment,
+                       const election::MasterLocation& masters,
+                       io::Duration timeout, TaskQuery query, Done done)
+    : environment_(environment),
+      timeout_(timeout),
+      query_(std::move(query)),
+      done_(std::move(done)) {
+  if (!masters.zookeeper) {
+    FindLeader(masters.masters);
+    return;
+  }
+  zookeeper_ = std::make_unique<ZooKeeperMasters>(
+      environment, *masters.zookeeper, timeout, [this](const auto& found) {
+        if (!found.ok()) return done_(found.status());
+        FindLeader(*found);
+      });
+}
+
+void TaskLookup::FindLeader(const std::vector<io::Endpoint>& masters) {
+  survey_ = std::make_unique<Survey>(
+      environment_.clock(), environment_.network(),
+      Survey::Options{
+          .masters = masters, .timeout = timeout_, .until_leader = true},
+      [this](const std::vector<Testimony>& reports) { AskLeader(reports); });
+}
+
+void TaskLookup::AskLeader(const std::vector<Testimony>& reports) {
+  const Testimony* leader = LeaderOf(reports);
+  if (leader == nullptr) return done_(NoLeader(reports));
+  leader_ = std::make_unique<http::ClientConnection>(
+      environment_.clock(), environment_.network(), leader->master,
+      http::ClientOptions{.connect_timeout = timeout_,
+                          .response_timeout = timeout_,
+                          .max_body_bytes = kMaxStateBytes});
+  mesos::v1::master::Call call;
+  call.set_type(mesos::v1::master::Call::GET_STATE);
+  leader_->Send(OperatorRequest(call), [this](const auto& response) {
+    mesos::v1::master::Response reply;
+    const absl::Status parsed = ParseReply(
+        "the master at " + leader_->server().ToString(), response, &reply);
+    if (!parsed.ok()) return done_(parsed);
+    done_(FindTask(reply.get_state(), query_));
+  });
+}
+
+}  // namespace quorate::cli

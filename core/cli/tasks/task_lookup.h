@@ -1,0 +1,71 @@
+// Finds a task by its id, or by the beginning of its id, at the leading master.
+
+#ifndef QUORATE_CORE_CLI_TASKS_TASK_LOOKUP_H_
+#define QUORATE_CORE_CLI_TASKS_TASK_LOOKUP_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/api/master.pb.h"
+#include "core/cli/survey.h"
+#include "core/cli/zookeeper_masters.h"
+#include "core/election/election.h"
+#include "core/http/client.h"
+#include "io/environment.h"
+
+namespace quorate::cli {
+
+struct TaskQuery {
+  std::string task;       // An id or the beginning of one.
+  std::string framework;  // An id or a name. Empty: any framework.
+};
+
+struct FoundTask {
+  mesos::v1::Task task;
+  io::Endpoint agent;
+  // Without a value until the task's executor has reported on it.
+  mesos::v1::ContainerID container;
+};
+
+// Prefers a whole id to a prefix, and then a task that has not ended to one
+// that has. The error says what matched, if that is not exactly one task.
+absl::StatusOr<FoundTask> FindTask(
+    const mesos::v1::master::Response::GetState& state, const TaskQuery& query);
+
+// POST /api/v1 with `call`, asking for protobuf.
+http::Request OperatorRequest(const google::protobuf::Message& call);
+
+// Unavailable if there is no response or its status is 503; otherwise the error
+// has the text of a refusal. `server` is for messages: "the agent at ADDRESS".
+absl::Status ParseReply(const std::string& server,
+                        const absl::StatusOr<http::Response>& response,
+                        google::protobuf::Message* reply);
+
+class TaskLookup {
+ public:
+  using Done = std::function<void(const absl::StatusOr<FoundTask>&)>;
+
+  // `environment` outlives the lookup. `timeout` is for each server.
+  TaskLookup(io::Environment& environment,
+             const election::MasterLocation& masters, io::Duration timeout,
+             TaskQuery query, Done done);
+
+ private:
+  void FindLeader(const std::vector<io::Endpoint>& masters);
+  void AskLeader(const std::vector<Testimony>& reports);
+
+  io::Environment& environment_;
+  const io::Duration timeout_;
+  const TaskQuery query_;
+  const Done done_;
+  std::unique_ptr<ZooKeeperMasters> zookeeper_;
+  std::unique_ptr<Survey> survey_;
+  std::unique_ptr<http::ClientConnection> leader_;
+};
+
+}  // namespace quorate::cli
+
+#endif  // QUORATE_CORE_CLI_TASKS_TASK_LOOKUP_H_
