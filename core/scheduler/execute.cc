@@ -2,13 +2,16 @@
 
 #include <glog/logging.h>
 
+#include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/json/value.h"
-#include "core/resources/match.h"
+#include "absl/strings/str_join.h"
+#include "core/api/json.h"
 #include "core/resources/resources.h"
+#include "core/scheduler/execute_request.h"
 #include "core/scheduler/scheduler.h"
 
 namespace quorate::scheduler {
@@ -31,25 +34,6 @@ constexpr io::Duration kTeardownTimeout = seconds(5);
 // first offer that is too small, when others may still follow.
 constexpr io::Duration kNoOfferPatience = seconds(10);
 constexpr io::Duration kSmallOfferPatience = seconds(1);
-
-absl::Status ParseEnvironment(const std::string& text,
-                              mesos::v1::Environment* environment) {
-  auto value = json::Parse(text);
-  if (!value.ok() || !value->is_object()) {
-    return absl::InvalidArgumentError(
-        "the environment is not a JSON object such as {\"NAME\":\"value\"}");
-  }
-  for (const auto& [name, member] : value->members()) {
-    if (!member.is_string()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the value of '", name, "' is not a string"));
-    }
-    auto& variable = *environment->add_variables();
-    variable.set_name(name);
-    variable.set_value(std::string(member.AsString()));
-  }
-  return absl::OkStatus();
-}
 
 absl::Status AddCapability(const std::string& name, FrameworkInfo* framework) {
   FrameworkInfo::Capability::Type type;
@@ -102,6 +86,10 @@ bool IsTerminal(TaskState state) {
   }
 }
 
+bool HasEnded(const std::optional<TaskState>& state) {
+  return state.has_value() && IsTerminal(*state);
+}
+
 std::string Describe(const TaskStatus& status) {
   std::string text =
       absl::StrCat("Received status update ", TaskState_Name(status.state()),
@@ -116,6 +104,13 @@ std::string Describe(const TaskStatus& status) {
   if (status.has_reason()) {
     absl::StrAppend(&text,
                     "\n  reason: ", TaskStatus::Reason_Name(status.reason()));
+  }
+  if (status.has_healthy()) {
+    absl::StrAppend(&text, "\n  healthy?: ", status.healthy() ? 1 : 0);
+  }
+  if (status.has_check_status()) {
+    absl::StrAppend(
+        &text, "\n  check status: ", api::MessageToJson(status.check_status()));
   }
   return text;
 }
@@ -139,10 +134,9 @@ class Execute::Core final : public Scheduler {
   void OnError(const std::string& message) override;
 
  private:
-  absl::Status MakeTask();
   void OnOffer(const Offer& offer);
   void ExplainWaitAfter(io::Duration delay, std::string explanation);
-  void Launch(const Offer& offer, Resources allocated);
+  void Launch(const Offer& offer, Offer::Operation operation);
   void Decline(const mesos::v1::OfferID& offer);
   void OnUpdate(const TaskStatus& status);
   // Whether the status says that the task has never reached an agent.
@@ -150,6 +144,7 @@ class Execute::Core final : public Scheduler {
   void LaunchAgain();
   void Reconcile();
   void Kill();
+  void EndIfDone();
   void End(std::string outcome);
   void Send(Call call);
 
@@ -158,14 +153,15 @@ class Execute::Core final : public Scheduler {
   const Output output_;
   std::unique_ptr<Driver> driver_;
 
-  TaskInfo task_;
-  Resources resources_;
+  Offer::Operation operation_;
+  mesos::v1::AgentID agent_;  // Of the latest launch.
   bool announced_ = false;
   std::optional<mesos::v1::OfferID> accepted_;  // The task was launched on it.
   bool seen_by_agent_ = false;  // An update has come from the agent.
   bool kill_requested_ = false;
-  std::optional<TaskState> state_;  // The last one printed.
-  std::set<std::string> printed_;   // UUIDs of updates.
+  // By task id; the last state that was printed.
+  std::map<std::string, std::optional<TaskState>> states_;
+  std::set<std::string> printed_;  // UUIDs of updates.
   io::Timer reconcile_;
   io::Timer kill_after_;
   bool saw_small_offer_ = false;
@@ -177,11 +173,12 @@ class Execute::Core final : public Scheduler {
 };
 
 absl::Status Execute::Core::Start() {
-  if (options_.name.empty() || options_.command.empty()) {
-    return absl::InvalidArgumentError("a task needs a name and a command");
+  auto operation = MakeOperation(options_);
+  if (!operation.ok()) return operation.status();
+  operation_ = *std::move(operation);
+  for (const TaskInfo& task : TasksOf(operation_)) {
+    states_[task.task_id().value()] = std::nullopt;
   }
-  const absl::Status made = MakeTask();
-  if (!made.ok()) return made;
   auto framework = MakeFramework(options_);
   if (!framework.ok()) return framework.status();
   driver_ =
@@ -192,23 +189,6 @@ absl::Status Execute::Core::Start() {
                                this);
   driver_->Start();
   return absl::OkStatus();
-}
-
-absl::Status Execute::Core::MakeTask() {
-  task_.set_name(options_.name);
-  task_.mutable_task_id()->set_value(
-      options_.task_id.empty() ? options_.name : options_.task_id);
-  auto resources = Resources::ParseText(options_.resources);
-  if (!resources.ok()) return resources.status();
-  resources_ = *std::move(resources);
-  mesos::v1::CommandInfo& command = *task_.mutable_command();
-  command.set_shell(options_.shell);
-  command.set_value(options_.command);
-  for (const std::string& argument : options_.arguments) {
-    command.add_arguments(argument);
-  }
-  if (options_.environment.empty()) return absl::OkStatus();
-  return ParseEnvironment(options_.environment, command.mutable_environment());
 }
 
 void Execute::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
@@ -257,14 +237,16 @@ void Execute::Core::OnOffer(const Offer& offer) {
   auto offered = Resources::FromProto(offer.resources());
   if (!offered.ok() || accepted_.has_value()) return Decline(offer.id());
   offered->Unallocate();
-  ResourceMatch match = MatchResources(*offered, resources_);
-  if (match.missing.empty()) return Launch(offer, std::move(match.taken));
+  Offer::Operation operation = operation_;
+  const Resources missing =
+      BindToOffer(*offered, offer.agent_id(), options_.role, &operation);
+  if (missing.empty()) return Launch(offer, std::move(operation));
   Decline(offer.id());
   if (std::exchange(saw_small_offer_, true)) return;
   ExplainWaitAfter(
       kSmallOfferPatience,
       absl::StrCat("the offer from '", offer.hostname(), "' lacks ",
-                   match.missing.ToText(), "; it has ", offered->ToText()));
+                   missing.ToText(), "; it has ", offered->ToText()));
 }
 
 void Execute::Core::ExplainWaitAfter(io::Duration delay,
@@ -275,24 +257,20 @@ void Execute::Core::ExplainWaitAfter(io::Duration delay,
       });
 }
 
-void Execute::Core::Launch(const Offer& offer, Resources allocated) {
+void Execute::Core::Launch(const Offer& offer, Offer::Operation operation) {
   explain_wait_.Cancel();
-  *task_.mutable_agent_id() = offer.agent_id();
-  allocated.Allocate(options_.role);
-  task_.clear_resources();
-  allocated.ToProto(task_.mutable_resources());
-
+  agent_ = offer.agent_id();
   Call call;
   call.set_type(Call::ACCEPT);
   Call::Accept& accept = *call.mutable_accept();
   *accept.add_offer_ids() = offer.id();
-  Offer::Operation& operation = *accept.add_operations();
-  operation.set_type(Offer::Operation::LAUNCH);
-  *operation.mutable_launch()->add_task_infos() = task_;
+  *accept.add_operations() = std::move(operation);
   Send(std::move(call));
   accepted_ = offer.id();
-  output_(absl::StrCat("Submitted task '", task_.task_id().value(),
-                       "' to agent '", offer.agent_id().value(), "'"));
+  for (const auto& [id, state] : states_) {
+    output_(absl::StrCat("Submitted task '", id, "' to agent '", agent_.value(),
+                         "'"));
+  }
   reconcile_ = environment_.clock().RunAfter(kReconcileInterval,
                                              [this] { Reconcile(); });
   if (options_.kill_after.has_value() && !kill_requested_) {
@@ -318,22 +296,32 @@ bool Execute::Core::NeverLaunched(const TaskStatus& status) const {
 }
 
 void Execute::Core::OnUpdate(const TaskStatus& status) {
-  if (status.task_id().value() != task_.task_id().value()) {
-    return driver_->Acknowledge(status);
-  }
+  const auto task = states_.find(status.task_id().value());
+  if (task == states_.end()) return driver_->Acknowledge(status);
   if (!accepted_.has_value()) return;
   if (NeverLaunched(status)) return LaunchAgain();
   if (status.has_uuid()) seen_by_agent_ = true;
-  const bool repeated = status.has_uuid()
-                            ? !printed_.insert(status.uuid()).second
-                            : state_ == status.state();
-  state_ = status.state();
+  const bool repeated =
+      status.has_uuid()
+          ? !printed_.insert(status.uuid()).second
+          : task->second == status.state() || HasEnded(task->second);
+  if (!HasEnded(task->second)) task->second = status.state();
   if (!repeated) output_(Describe(status));
   driver_->Acknowledge(status);
-  if (!IsTerminal(status.state())) return;
-  if (status.state() == mesos::v1::TASK_FINISHED) exit_code_ = io::kExitOk;
-  End(absl::StrCat("task '", task_.task_id().value(), "' ended with ",
-                   TaskState_Name(status.state())));
+  EndIfDone();
+}
+
+void Execute::Core::EndIfDone() {
+  std::vector<std::string> outcomes;
+  bool finished = true;
+  for (const auto& [id, state] : states_) {
+    if (!HasEnded(state)) return;
+    finished = finished && state == mesos::v1::TASK_FINISHED;
+    outcomes.push_back(
+        absl::StrCat("task '", id, "' ended with ", TaskState_Name(*state)));
+  }
+  if (finished) exit_code_ = io::kExitOk;
+  End(absl::StrJoin(outcomes, ", "));
 }
 
 void Execute::Core::LaunchAgain() {
@@ -349,19 +337,25 @@ void Execute::Core::Reconcile() {
                                              [this] { Reconcile(); });
   Call call;
   call.set_type(Call::RECONCILE);
-  auto& task = *call.mutable_reconcile()->add_tasks();
-  *task.mutable_task_id() = task_.task_id();
-  *task.mutable_agent_id() = task_.agent_id();
+  for (const auto& [id, state] : states_) {
+    if (HasEnded(state)) continue;
+    auto& task = *call.mutable_reconcile()->add_tasks();
+    task.mutable_task_id()->set_value(id);
+    *task.mutable_agent_id() = agent_;
+  }
   Send(std::move(call));
 }
 
 void Execute::Core::Kill() {
-  output_(absl::StrCat("Killing task '", task_.task_id().value(), "'"));
-  Call call;
-  call.set_type(Call::KILL);
-  *call.mutable_kill()->mutable_task_id() = task_.task_id();
-  *call.mutable_kill()->mutable_agent_id() = task_.agent_id();
-  Send(std::move(call));
+  for (const auto& [id, state] : states_) {
+    if (HasEnded(state)) continue;
+    output_(absl::StrCat("Killing task '", id, "'"));
+    Call call;
+    call.set_type(Call::KILL);
+    call.mutable_kill()->mutable_task_id()->set_value(id);
+    *call.mutable_kill()->mutable_agent_id() = agent_;
+    Send(std::move(call));
+  }
 }
 
 void Execute::Core::End(std::string outcome) {

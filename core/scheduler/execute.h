@@ -1,4 +1,5 @@
-// mesos-execute: a framework that runs one command and ends with it.
+// mesos-execute: a framework that runs one task, or one task group, and ends
+// with it.
 //
 //   scheduler::Execute execute(environment, options, print_line);
 //   absl::Status status = execute.Start();   // ends by Environment::Exit
@@ -39,6 +40,15 @@ struct ExecuteOptions {
   api::MediaType content_type = api::MediaType::kProtobuf;
   // How long the master keeps the task without this program.
   io::Duration failover_timeout = std::chrono::minutes(1);
+
+  // With an image and without a command, the image's entry point runs.
+  std::string docker_image;
+  bool docker_containerizer = false;  // ContainerInfo.type is DOCKER.
+  bool force_pull_image = false;
+  // A TaskInfo or a TaskGroupInfo as JSON. Either replaces the name, the
+  // command, the resources and the image.
+  std::string task;
+  std::string task_group;
 };
 
 class Execute {
@@ -51,7 +61,7 @@ class Execute {
   ~Execute();
 
   // InvalidArgument for options that cannot be. Ends the process with code 0
-  // when the task reached TASK_FINISHED, with 1 otherwise.
+  // when every task reached TASK_FINISHED, with 1 otherwise.
   absl::Status Start();
 
   // The user gave up: removes the framework and its task, then exits with 1.

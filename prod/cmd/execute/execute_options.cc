@@ -18,6 +18,69 @@ absl::Status CheckContentType(const std::string& type) {
       absl::StrCat("'", type, "' is neither json nor protobuf"));
 }
 
+absl::Status CheckContainerizer(const std::string& name) {
+  if (name == "mesos" || name == "docker") return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", name, "' is neither mesos nor docker"));
+}
+
+void AddTaskFlags(ExecuteFlags* values, flags::FlagSet* flags) {
+  flags->Add(&values->docker_image, "docker_image",
+             "Image to run the command in, such as alpine:3.");
+  flags
+      ->Add(&values->containerizer, "containerizer",
+            "Type of the container for --docker_image: mesos or docker.")
+      .Check(CheckContainerizer);
+  flags->Add(&values->force_pull_image, "force_pull_image",
+             "Whether the agent pulls the image even if it has a copy.");
+  flags
+      ->Add(&values->task, "task",
+            "A whole TaskInfo as JSON, or file:///PATH of one, in place of "
+            "--name, --command and the like. 'agent_id' may be left out.")
+      .Verbatim()
+      .ValueName("JSON")
+      .CommandLineOnly();
+  flags
+      ->Add(&values->task_group, "task_group",
+            "As --task, but a TaskGroupInfo. The default executor runs it and "
+            "takes cpus:0.1;mem:32;disk:32 in addition.")
+      .Verbatim()
+      .ValueName("JSON")
+      .CommandLineOnly();
+}
+
+absl::Status CheckCombination(const ExecuteFlags& values) {
+  const auto invalid = absl::InvalidArgumentError;
+  if (values.docker_image.empty() &&
+      (values.containerizer == "docker" || values.force_pull_image)) {
+    return invalid(
+        "--containerizer=docker and --force_pull_image need --docker_image");
+  }
+  if (values.task.empty() && values.task_group.empty()) {
+    if (values.name.empty()) {
+      return invalid(
+          "--name is required, unless --task or --task_group is given");
+    }
+    if (values.command.empty() && values.docker_image.empty()) {
+      return invalid("--command is required, unless --docker_image is given");
+    }
+    return absl::OkStatus();
+  }
+  if (!values.task.empty() && !values.task_group.empty()) {
+    return invalid("give either --task or --task_group");
+  }
+  if (!values.name.empty() || values.task_id.has_value() ||
+      !values.command.empty() || !values.shell || !values.env.empty() ||
+      !values.docker_image.empty() ||
+      values.resources != ExecuteFlags().resources) {
+    return invalid(
+        "--task and --task_group describe the whole task: move --name, "
+        "--task_id, --command, --shell, --env, --resources and --docker_image "
+        "into the JSON");
+  }
+  return absl::OkStatus();
+}
+
 std::string CurrentUser() {
   const passwd* entry = getpwuid(geteuid());
   return entry != nullptr ? entry->pw_name : "root";
@@ -30,10 +93,12 @@ flags::Program ExecuteProgram() {
       .name = "mesos-execute",
       .summary = "runs a command on the cluster",
       .synopsis =
-          "mesos-execute --master=URL --name=NAME --command=TEXT [flags]",
+          "mesos-execute --master=URL (--name=NAME --command=TEXT | "
+          "--task=JSON | --task_group=JSON) [flags]",
       .description =
-          "Launches one task on the first offer that suffices, shows each of "
-          "its states, and ends with it: with 0 when the task finished, with "
+          "Launches one task or one task group on the first offer that "
+          "suffices, shows each "
+          "state, and ends with the last task: with 0 when all finished, with "
           "1 otherwise. It stays with the task over a fail-over of the "
           "masters.",
       .version = "1.12.0",
@@ -50,9 +115,14 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
       .Check([](const std::string& url) {
         return election::ParseMasterUrl(url).status();
       });
-  flags->Add(&name, "name", "Name of the task.").Required();
+  flags->Add(&name, "name", "Name of the task.");
   flags->Add(&task_id, "task_id", "Id of the task. Without it, the name.");
-  flags->Add(&command, "command", "What to run.").Verbatim().Required();
+  flags
+      ->Add(&command, "command",
+            "What to run. With --docker_image, the default is the image's "
+            "entry point.")
+      .Verbatim();
+  AddTaskFlags(this, flags);
   flags->Add(&shell, "shell",
              "Whether the command is given to /bin/sh. Otherwise it is a "
              "program with its arguments, separated by blanks.");
@@ -91,6 +161,8 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
 
 absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
     const ExecuteFlags& values) {
+  const absl::Status valid = CheckCombination(values);
+  if (!valid.ok()) return valid;
   scheduler::ExecuteOptions options;
   auto master = ResolveMasters(values.master, values.zk_session_timeout);
   if (!master.ok()) return master.status();
@@ -99,7 +171,7 @@ absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
   options.task_id = values.task_id.value_or(values.name);
   options.command = values.command;
   options.shell = values.shell;
-  if (!values.shell) {
+  if (!values.shell && !values.command.empty()) {
     options.arguments = absl::StrSplit(values.command, ' ', absl::SkipEmpty());
     if (options.arguments.empty()) {
       return absl::InvalidArgumentError("--command is empty");
@@ -120,6 +192,11 @@ absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
                              ? api::MediaType::kProtobuf
                              : api::MediaType::kJson;
   options.failover_timeout = values.failover_timeout;
+  options.docker_image = values.docker_image;
+  options.docker_containerizer = values.containerizer == "docker";
+  options.force_pull_image = values.force_pull_image;
+  options.task = values.task;
+  options.task_group = values.task_group;
   return options;
 }
 

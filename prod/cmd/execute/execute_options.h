@@ -28,6 +28,11 @@ struct ExecuteFlags {
   std::string content_type = "protobuf";
   flags::Duration failover_timeout = std::chrono::minutes(1);
   flags::Duration zk_session_timeout = std::chrono::seconds(10);
+  std::string docker_image;
+  std::string containerizer = "mesos";
+  bool force_pull_image = false;
+  std::string task;
+  std::string task_group;
 
   void AddTo(flags::FlagSet* flags);
 };
