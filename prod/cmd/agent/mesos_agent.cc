@@ -7,6 +7,8 @@
 #include "core/agent/agent.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/agent/isolation_flags.h"
+#include "prod/cmd/agent/task_flags.h"
+#include "prod/containers/stdio/pipe_stdio.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
@@ -37,6 +39,8 @@ int main(int argc, char** argv) {
   values.AddTo(&flags);
   options::IsolationFlags isolation_flags;
   isolation_flags.AddTo(&flags);
+  options::TaskFlags task_flags;
+  task_flags.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
   auto machine = flags.check_requested()
                      ? options::MeasureMachine(values.work_dir)
@@ -73,6 +77,9 @@ int main(int argc, char** argv) {
     prod::FailUsage("mesos-agent", isolation.status().message());
   }
   options->isolation = *isolation;
+  task_flags.ApplyTo(&*options);
+  prod::PipeStdioProvider stdio(&loop);
+  environment.containers().set_stdio(&stdio);
   agent::Agent agent(environment, *std::move(options));
   loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1}, [&](int signal) {
     if (signal == SIGUSR1) return agent.ShutDown();

@@ -1,0 +1,61 @@
+#include "prod/cmd/agent/task_flags.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::options {
+namespace {
+
+constexpr uint64_t kMinLogBytes = 4 << 10;
+constexpr int32_t kMaxLogFiles = 1000;
+
+absl::Status CheckDirectory(const std::string& path) {
+  std::error_code error;
+  if (path.empty() || std::filesystem::is_directory(path, error)) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", path, "' is not a directory; create it first"));
+}
+
+absl::Status CheckSize(const flags::Bytes& size) {
+  if (size.count == 0 || size.count >= kMinLogBytes) return absl::OkStatus();
+  return absl::InvalidArgumentError("must be 0B, or at least 4KB");
+}
+
+absl::Status CheckFiles(const int32_t& files) {
+  if (files >= 1 && files <= kMaxLogFiles) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("must be between 1 and ", kMaxLogFiles));
+}
+
+}  // namespace
+
+void TaskFlags::AddTo(flags::FlagSet* flags) {
+  flags
+      ->Add(&secrets_dir, "secrets_dir",
+            "Directory with the secrets that tasks may reference. The "
+            "reference db/password is the file of that name below it.")
+      .Path()
+      .Check(CheckDirectory);
+  flags
+      ->Add(&container_log_max_size, "container_log_max_size",
+            "Size at which the stdout and stderr of tasks and executors are "
+            "rotated. 0B turns rotation off.")
+      .Check(CheckSize);
+  flags
+      ->Add(&container_log_max_files, "container_log_max_files",
+            "Files that are kept of each rotated stream, including the "
+            "current one.")
+      .Check(CheckFiles);
+}
+
+void TaskFlags::ApplyTo(agent::AgentOptions* options) const {
+  options->secrets_dir = secrets_dir;
+  options->container_log_max_bytes = container_log_max_size.count;
+  options->container_log_max_files = container_log_max_files;
+}
+
+}  // namespace quorate::options
