@@ -43,6 +43,7 @@ class Takeover final : public Transfer, private store::Candidate::Listener {
  private:
   static store::StoreOptions Alone(store::StoreOptions options) {
     options.peers.clear();
+    options.named_peers.clear();
     return options;
   }
 

@@ -1,5 +1,7 @@
 #include "prod/shell/framework_main.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
@@ -12,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/version.h"
 #include "core/shell/shell.h"
+#include "core/store/candidate.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
@@ -35,6 +38,8 @@ constexpr char kCommonDescription[] =
     "With --force they replace an existing file or state.\n\n"
     "Without --config_dir, flags are also read from the files in "
     "/etc/$name/conf, if that directory exists.";
+
+constexpr char kExposure[] = "run commands on every agent";
 
 flags::Program Describe(const FrameworkProgram& program) {
   const std::string name = absl::AsciiStrToLower(program.name);
@@ -78,7 +83,26 @@ class FrameworkMain::Core {
     absl::StatusOr<shell::ShellOptions> options = values_.ForInstance();
     if (!options.ok()) FailUsage(name_, options.status().message());
     options->flags = flags_.Effective();
+    const options::Addresses addresses{options->bind, options->advertise,
+                                       options->hostname};
+    // The remedy for a loopback address differs from that of the masters.
+    const options::Addresses exposed{options->bind, options->bind, ""};
+    std::vector<std::string> warnings =
+        options::AddressWarnings(exposed, kExposure);
+    if (options->store.zookeeper && options->advertise != options->bind &&
+        absl::StartsWith(options->advertise.ip, "127.")) {
+      warnings.push_back(absl::StrCat(
+          "'", options->hostname, "' resolves to ", options->advertise.ip,
+          ", where instances on other machines cannot reach this one; set "
+          "--hostname or --http_address"));
+    }
+    ExitIfCheckingConfig(
+        flags_,
+        {options::DescribeAddresses(addresses),
+         absl::StrCat("state: ", store::DescribeLocation(options->store))},
+        warnings);
     InitLogging(name_, values_.logging());
+    for (const std::string& warning : warnings) LOG(WARNING) << warning;
     Serve(*options, new_framework);
   }
 

@@ -241,13 +241,18 @@ absl::Status ShellFlags::ResolvePeers(shell::ShellOptions* options) const {
   std::vector<io::Endpoint> local;
   for (const election::HostAndPort& host : *hosts) {
     const absl::StatusOr<std::string> ip = options::ResolveIp(host.host);
-    if (!ip.ok()) return Invalid("peers", ip.status().message());
+    // A peer's name may appear in DNS only when that peer starts.
+    options->store.named_peers.push_back(
+        {host.host, host.port, ip.value_or("")});
+    if (!ip.ok()) {
+      if (host.host != options->hostname) continue;
+      return Invalid("peers", ip.status().message());
+    }
     const io::Endpoint peer{*ip, host.port};
     if (!seen.insert(peer).second) {
       return Invalid("peers",
                      absl::StrCat(peer.ToString(), " is listed twice"));
     }
-    options->store.peers.push_back(peer);
     if (peer.port != http_port_) continue;
     if (host.host == options->hostname) named.push_back(peer);
     if (options->bind.ip == kAnyIp ? IsLocalIp(*ip) : options->bind.ip == *ip) {
@@ -264,6 +269,18 @@ absl::Status ShellFlags::ResolvePeers(shell::ShellOptions* options) const {
                      ", or change --hostname or --http_port"));
   }
   options->advertise = own.front();
+  // Debian's /etc/hosts maps the machine's own name to 127.0.1.1.
+  const auto is_loopback = [](const io::Endpoint& peer) {
+    return absl::StartsWith(peer.ip, "127.");
+  };
+  if (is_loopback(options->advertise) &&
+      !std::ranges::all_of(seen, is_loopback)) {
+    return Invalid("peers",
+                   absl::StrCat("this instance's entry resolves to ",
+                                options->advertise.ip,
+                                ", where the others cannot reach it; correct "
+                                "/etc/hosts, or list IP addresses"));
+  }
   return absl::OkStatus();
 }
 

@@ -115,6 +115,27 @@ SCENARIO(Store, AnInstanceThatMissedATruncationCanLead) {
   EXPECT_NOW(c.Get(absent, "deleted").status == 404);
 }
 
+SCENARIO(Store, PeersAreFoundWhenTheirNamesBeginToResolve) {
+  KeyValueCluster c(world, StoreKind::kLog);
+  for (ShellNode* node : c.group.instances()) {
+    node->Kill();
+    node->ChangeFlags([&](shell::ShellOptions& flags) {
+      flags.store.peers.clear();
+      for (const ShellNode* peer : c.group.instances()) {
+        flags.store.named_peers.push_back(
+            {peer->name(), 8080, peer == node ? peer->ip() : ""});
+      }
+    });
+    node->Restart();
+  }
+  world.RunFor(30s);
+  EXPECT_SAFE(c.group.Leader() == nullptr);
+  for (const ShellNode* node : c.group.instances()) {
+    c.cluster.network().SetName(node->name(), node->ip());
+  }
+  EXPECT_NOW(c.Put(c.group.Other(c.group.AwaitLeader()), "a", "1") == 200);
+}
+
 SCENARIO(Store, OneInstanceIsEnoughWithZooKeeper) {
   KeyValueCluster c(world, StoreKind::kZooKeeper);
   ShellNode& old = c.group.AwaitLeader();

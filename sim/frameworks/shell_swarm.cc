@@ -105,8 +105,13 @@ void ShellSwarm::AddVictims() {
       faults_.Add({.host = server, .start = [server] { server->Boot(); }});
     }
   }
-  if (!with_mesos) return;
-  for (MasterNode* master : cluster_.masters()) add(*master, master->address());
+  for (MasterNode* master : cluster_.masters()) {
+    if (with_mesos) {
+      add(*master, master->address());
+    } else {
+      master->Supervise(std::chrono::seconds(1));
+    }
+  }
   for (AgentNode* agent : cluster_.agents()) add(*agent, agent->address());
 }
 

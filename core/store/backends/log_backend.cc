@@ -7,17 +7,23 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/election/master_names.h"
 #include "core/log/log_node.h"
 #include "core/store/backends/backend.h"
 
 namespace quorate::store {
 namespace {
 
+constexpr io::Duration kNameRefreshInterval = std::chrono::seconds(30);
+
 log::LogOptions LogOptionsFor(const StoreOptions& options,
                               const Instance& self) {
   log::LogOptions log;
   log.directory = LogDirectory(options);
-  log.quorum = static_cast<int>(options.peers.size() / 2 + 1);
+  const size_t instances = options.named_peers.empty()
+                               ? options.peers.size()
+                               : options.named_peers.size();
+  log.quorum = static_cast<int>(instances / 2 + 1);
   log.address = self.endpoint;
   log.builtin_election = true;
   log.segment_bytes = options.log_segment_bytes;
@@ -31,14 +37,20 @@ class LogBackend final : public Backend,
  public:
   LogBackend(io::Environment& environment, const StoreOptions& options,
              Instance self, Backend::Listener* listener)
-      : self_(std::move(self)),
+      : environment_(environment),
+        self_(std::move(self)),
         peers_(options.peers),
+        named_peers_(options.named_peers),
         listener_(listener),
         node_(environment, LogOptionsFor(options, self_), this) {}
 
   void Start() override {
     node_.Start();
-    node_.SetPeers(peers_);
+    if (named_peers_.empty()) return node_.SetPeers(peers_);
+    names_.emplace(environment_, named_peers_,
+                   [this] { node_.SetPeers(names_->Endpoints()); });
+    node_.SetPeers(names_->Endpoints());
+    RefreshNamesLater();
   }
 
   void Resign() override {
@@ -64,6 +76,13 @@ class LogBackend final : public Backend,
   log::LogNode* log() override { return &node_; }
 
  private:
+  void RefreshNamesLater() {
+    refresh_ = environment_.clock().RunAfter(kNameRefreshInterval, [this] {
+      names_->Refresh();
+      RefreshNamesLater();
+    });
+  }
+
   const Replay& replay() const override { return replay_; }
 
   void Append(std::string record, Journal::OnAppended done) override {
@@ -118,8 +137,10 @@ class LogBackend final : public Backend,
     listener_->OnLeaderChanged();
   }
 
+  io::Environment& environment_;
   const Instance self_;
   const std::vector<io::Endpoint> peers_;
+  const std::vector<election::NamedMaster> named_peers_;
   Backend::Listener* const listener_;
 
   Replay replay_;
@@ -127,6 +148,8 @@ class LogBackend final : public Backend,
   bool failed_ = false;
   std::string leader_address_;
   log::LogNode node_;
+  std::optional<election::MasterNames> names_;
+  io::Timer refresh_;
 };
 
 }  // namespace
