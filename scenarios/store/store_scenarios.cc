@@ -136,6 +136,35 @@ SCENARIO(Store, PeersAreFoundWhenTheirNamesBeginToResolve) {
   EXPECT_NOW(c.Put(c.group.Other(c.group.AwaitLeader()), "a", "1") == 200);
 }
 
+// After the swap, the new replica and one old one are a majority.
+SCENARIO(Store, AnEmptyReplicaReplacesALostOne) {
+  KeyValueCluster c(world, StoreKind::kLog);
+  ShellNode& leader = c.group.AwaitLeader();
+  EXPECT_NOW(c.Put(leader, "a", "1") == 200);
+  ShellNode& replaced = c.group.Other(leader);
+  replaced.Kill();
+  replaced.ChangeFlags([](auto& flags) { flags.store.work_dir = "/new-disk"; });
+  replaced.Restart();
+  world.RunFor(11min);
+  leader.Kill();
+  EXPECT_NOW(c.Get(c.group.AwaitLeaderOtherThan(leader), "a").body == "1");
+}
+
+SCENARIO(Store, TheLogShrinksWithThePeers) {
+  KeyValueCluster c(world, StoreKind::kLog, 5);
+  EXPECT_NOW(c.Put(c.group.AwaitLeader(), "a", "1") == 200);
+  const std::vector<ShellNode*>& nodes = c.group.instances();
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    nodes[i]->Kill();
+    nodes[i]->ChangeFlags([](auto& flags) { flags.store.peers.resize(3); });
+    if (i < 3) nodes[i]->Restart();
+  }
+  world.RunFor(12min);
+  ShellNode& old = c.group.AwaitLeader();
+  old.Kill();
+  EXPECT_NOW(c.Get(c.group.AwaitLeaderOtherThan(old), "a").body == "1");
+}
+
 SCENARIO(Store, OneInstanceIsEnoughWithZooKeeper) {
   KeyValueCluster c(world, StoreKind::kZooKeeper);
   ShellNode& old = c.group.AwaitLeader();

@@ -152,6 +152,12 @@ const Mutation kMutations[] = {
     {Bug::kHeadroomForNobody, "what is held back for a role is not offered",
      "Quota.IsHeldBackForItsRoleAndNotExceeded",
      "lacks of its guarantees for a while"},
+    {Bug::kStoreUnfenced, "writes to ZooKeeper are not fenced",
+     "Store.ZooKeeperRefusesTheWriteOfADeposedLeader",
+     "a deposed leader has written"},
+    {Bug::kStoreTruncatesSnapshot, "truncation cuts into the snapshot",
+     "Store.SurvivesAPowerLossOfAllInstancesAfterSnapshots",
+     "its checksum is wrong"},
 };
 
 }  // namespace

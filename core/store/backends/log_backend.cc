@@ -2,8 +2,6 @@
 // built-in election picks the leader, and Paxos fences the earlier ones. Every
 // instance replays the entries as they are chosen, so a standby is warm.
 
-#include <glog/logging.h>
-
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -86,6 +84,7 @@ class LogBackend final : public Backend,
   const Replay& replay() const override { return replay_; }
 
   void Append(std::string record, Journal::OnAppended done) override {
+    in_flight_ = record;
     node_.Append(std::move(record),
                  [this, done = std::move(done)](absl::StatusOr<uint64_t> at) {
                    if (!leading_ || failed_) return;
@@ -111,14 +110,23 @@ class LogBackend final : public Backend,
 
   void OnCommitted(uint64_t /*position*/, absl::string_view record) override {
     if (failed_) return;
+    if (record != std::exchange(in_flight_, std::nullopt)) OnOvertaken();
     if (absl::Status applied = replay_.Apply(record); !applied.ok()) {
       Fail(applied);
     }
   }
 
   void OnBase(uint64_t /*base*/) override {
-    CHECK(!leading_);
+    OnOvertaken();
     replay_ = Replay();
+  }
+
+  // A replica may learn the entries of its successor before the log reports the
+  // loss of leadership. The term must end before they change the state.
+  void OnOvertaken() {
+    if (!leading_) return;
+    OnLostLeadership(
+        absl::AbortedError("another instance has written to the log"));
   }
 
   void OnLeading(uint64_t epoch) override {
@@ -144,6 +152,7 @@ class LogBackend final : public Backend,
   Backend::Listener* const listener_;
 
   Replay replay_;
+  std::optional<std::string> in_flight_;  // The record of this leader's append.
   bool leading_ = false;
   bool failed_ = false;
   std::string leader_address_;
