@@ -36,7 +36,8 @@ HOST = zookeeper.HOST
 BINARIES = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
             "mesos-log", "mesos")
 # Programs that an agent starts for some tasks; copied if they were built.
-AGENT_PROGRAMS = ("mesos-containerizer", "mesos-fetcher")
+AGENT_PROGRAMS = ("mesos-containerizer", "mesos-fetcher", "mesos-unpack",
+                  "mesos-init")
 # How long `down` waits after TERM.
 GRACE = 5
 # How long `up` waits for ZooKeeper, for a leader, and for the agents.
@@ -478,6 +479,10 @@ def chosen_layout(options):
     return chosen
 
 
+# Whatever isolation this machine and this user can have.
+_UP_AGENT_FLAGS = ("--isolation=auto,posix/rlimits",)
+
+
 def up(options):
     with _only_one(options.folder):
         layout = chosen_layout(options)
@@ -486,6 +491,7 @@ def up(options):
             layout.url, layout.masters, layout.quorum, layout.agents))
         built = [name for name in frameworks.READY_PATHS
                  if pathlib.Path(options.binaries, name).exists()]
+        layout = dataclasses.replace(layout, agent_flags=_UP_AGENT_FLAGS)
         cluster = LocalCluster(options.folder, options.binaries, layout,
                                with_frameworks=built)
         if all(p.running() for p in cluster.processes()):
