@@ -128,6 +128,7 @@ TEST_P(CoordinationContract, MultiAppliesAndObeysAccessControl) {
        {Set("/a", ""), Create("/a/c"), Delete("/a/b")}) {
     EXPECT_EQ(other.Multi({write}), StatusCode::kPermissionDenied);
   }
+  EXPECT_EQ(owner.Multi({Delete("/a/b"), Delete("/a")}), StatusCode::kOk);
 }
 
 TEST_P(CoordinationContract, MultiFailsWhenTheConnectionIsLost) {
