@@ -11,6 +11,7 @@
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
 #include "core/flags/text.h"
+#include "core/json/value.h"
 #include "core/resources/resource_codec.h"
 #include "core/resources/resources.h"
 
@@ -101,6 +102,25 @@ std::string Print(const Resources::Protos& resources, bool as_json) {
                  : absl::StrJoin(items, ";");
 }
 
+// The API's JSON parser drops such fields, as clients of newer versions need.
+void WarnOfUnknownFields(const json::Value& value,
+                         const google::protobuf::Descriptor& type,
+                         std::vector<std::string>* warnings) {
+  for (const json::Value& item : value.items()) {
+    WarnOfUnknownFields(item, type, warnings);
+  }
+  for (const auto& [name, member] : value.members()) {
+    const google::protobuf::FieldDescriptor* field = type.FindFieldByName(name);
+    if (field == nullptr) {
+      warnings->push_back(absl::StrCat("--resources: '", flags::Printable(name),
+                                       "' is ignored: it is not a field of ",
+                                       type.name()));
+    } else if (field->message_type() != nullptr) {
+      WarnOfUnknownFields(member, *field->message_type(), warnings);
+    }
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> NormalizeResourceFlag(absl::string_view text,
@@ -144,6 +164,9 @@ std::vector<std::string> ResourceFlagWarnings(absl::string_view text) {
     standard_names.emplace_back(standard.name);
   }
   std::vector<std::string> warnings;
+  if (const auto json = json::Parse(text); json.ok()) {
+    WarnOfUnknownFields(*json, *Resource::descriptor(), &warnings);
+  }
   for (const Resource& resource : resources) {
     const std::string lower = absl::AsciiStrToLower(resource.name());
     std::optional<std::string> meant = flags::Nearest(lower, standard_names, 1);

@@ -23,7 +23,8 @@ absl::StatusOr<std::string> NormalizeResourceFlag(
     absl::string_view text, absl::string_view defaults = "");
 
 // A warning for each custom resource whose name is probably a misspelling of a
-// standard one: "cpu", "CPUS", "memory". Empty if the text does not parse.
+// standard one: "cpu", "CPUS", "memory"; and for each field in JSON that a
+// Resource does not have. Empty if the text does not parse.
 std::vector<std::string> ResourceFlagWarnings(absl::string_view text);
 
 }  // namespace quorate

@@ -77,6 +77,16 @@ TEST(ResourceFlagTest, RefusesWhatNoTaskCouldUse) {
   EXPECT_FALSE(NormalizeResourceFlag("#cpus:4").ok());
 }
 
+TEST(ResourceFlagTest, WarnsOfUnknownJsonFields) {
+  EXPECT_EQ(
+      ResourceFlagWarnings(
+          R"([{"name":"disk","type":"SCALAR","scalar":{"value":9},
+                     "rol":"web","disk":{"sorce":{}}}])"),
+      (std::vector<std::string>{
+          "--resources: 'sorce' is ignored: it is not a field of DiskInfo",
+          "--resources: 'rol' is ignored: it is not a field of Resource"}));
+}
+
 TEST(ResourceFlagTest, WarnsOfNearMisses) {
   EXPECT_EQ(ResourceFlagWarnings("cpu:1"),
             std::vector<std::string>{"--resources: 'cpu' is taken as a custom "

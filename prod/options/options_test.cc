@@ -126,6 +126,36 @@ TEST(AgentOptions, DetectsWhatIsNotGiven) {
   EXPECT_FALSE(CompleteResources("cpus:many", machine).ok());
 }
 
+TEST(AgentOptions, RefusesWhatCannotBeMeant) {
+  const std::string variables = "--executor_environment_variables=";
+  for (const auto& [flag, part] : std::map<std::string, std::string>{
+           {variables + "A=b", "expected a JSON object"},
+           {variables + R"({"A":1})", "must be a string"},
+           {variables + R"({"A=":"b"})", "not the name of a variable"},
+           {"--attributes=\"rack:a\"", "write attributes like"},
+           {"--resources=gpus:0.5", "whole number"},
+           {"--reconfiguration_policy=any", "neither equal nor additive"},
+           {"--zk=zk://127.0.0.1/c", "an agent takes the URL as --master"}}) {
+    AgentFlags values;
+    flags::FlagSet flags(AgentProgram());
+    values.AddTo(&flags);
+    const absl::Status status = flags.Load(
+        {.arguments = {"--master=127.0.0.1:5050", "--work_dir=/w", flag}});
+    EXPECT_TRUE(absl::StrContains(status.message(), part)) << status;
+  }
+}
+
+TEST(AgentOptions, WarnsOfLikelyMistakes) {
+  agent::AgentOptions options;
+  options.bind = options.advertise = {"127.0.0.1", 5051};
+  options.flags["resources"] = "cpu:1";
+  options.attributes = "rack:a,zone:b;keys:[1-2,4-5]";
+  const std::vector<std::string> warnings = AgentWarnings(options);
+  ASSERT_EQ(warnings.size(), 2);
+  EXPECT_TRUE(absl::StrContains(warnings[0], "did you mean 'cpus'"));
+  EXPECT_TRUE(absl::StrContains(warnings[1], "'rack:a,zone:b' is one"));
+}
+
 TEST(AgentOptions, FromTheCommandLine) {
   AgentFlags values;
   flags::FlagSet flags(AgentProgram());

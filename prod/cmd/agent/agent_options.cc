@@ -348,8 +348,19 @@ std::vector<std::string> AgentWarnings(const agent::AgentOptions& options) {
       AddressWarnings({options.bind, options.advertise, options.hostname},
                       "read the sandboxes of all tasks on this machine and run "
                       "commands in their containers");
-  for (std::string& warning : ResourceFlagWarnings(options.resources)) {
-    warnings.push_back(std::move(warning));
+  // As it was given: the completed value has lost its unknown fields.
+  if (const auto given = options.flags.find("resources");
+      given != options.flags.end()) {
+    for (std::string& warning : ResourceFlagWarnings(given->second)) {
+      warnings.push_back(std::move(warning));
+    }
+  }
+  for (const std::string& item : flags::SplitList(options.attributes, ";\n")) {
+    const size_t comma = item.find(',');
+    if (comma == item.npos || item.find(':', comma) == item.npos) continue;
+    warnings.push_back(
+        absl::StrCat("--attributes: '", flags::Printable(item),
+                     "' is one attribute; ';' separates several"));
   }
   return warnings;
 }
