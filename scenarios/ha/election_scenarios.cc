@@ -233,7 +233,7 @@ SCENARIO(ZooKeeper, AFormerLeaderStandsBy) {
 
 // A cluster that has ZooKeeper elect moves to the built-in election, program
 // by program and under load, does without ZooKeeper for a while, and moves
-// back. docs/operations.md tells operators the same steps.
+// back. docs/operating/masters.md tells operators the same steps.
 SCENARIO(Builtin, AClusterMovesAwayFromZooKeeperAndBack) {
   Cluster c(
       world,
