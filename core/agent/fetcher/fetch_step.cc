@@ -1,0 +1,102 @@
+#include "core/agent/fetcher/fetch_step.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/provisioning/launches.h"
+
+namespace quorate::agent {
+
+FetchStep::FetchStep(io::Environment& environment, FetcherOptions options,
+                     std::unique_ptr<io::Fetcher> fetcher)
+    : options_(std::move(options)),
+      fetcher_(std::move(fetcher)),
+      // A directory of its own, because the cache deletes it.
+      cache_(environment, *fetcher_, options_.cache_dir + "/downloads",
+             options_.cache_bytes) {}
+
+absl::Status FetchStep::Check(const ContainerConfig& config) const {
+  for (const auto& uri : config.command.uris()) {
+    const auto item = PlanFetch(uri, options_.frameworks_home);
+    if (!item.ok()) return item.status();
+  }
+  return absl::OkStatus();
+}
+
+void FetchStep::Prepare(Launch& launch, Done done) {
+  const ContainerConfig& config = launch.config;
+  // A command task shares the sandbox of its executor, which has its URIs.
+  const bool fetched = config.kind == ContainerConfig::Kind::kNested &&
+                       launch.parent->config.sandbox == config.sandbox;
+  if (config.command.uris().empty() || fetched) return done(absl::OkStatus());
+  Fetch fetch{.user = config.user, .sandbox = SandboxOf(launch)};
+  for (const auto& uri : config.command.uris()) {
+    auto item = PlanFetch(uri, options_.frameworks_home);
+    if (!item.ok()) return done(item.status());
+    fetch.items.push_back(*std::move(item));
+  }
+  fetch.done = std::move(done);
+  fetches_.emplace(config.id, std::move(fetch));
+  FetchNext(config.id);
+}
+
+void FetchStep::Cancel(const Launch& launch) {
+  if (!fetches_.contains(launch.config.id)) return;
+  Finish(launch.config.id, absl::CancelledError("The fetch was cancelled"));
+}
+
+void FetchStep::Recover(const std::vector<Launch*>&, Done done) {
+  cache_.Clear(std::move(done));
+}
+
+io::FetchSource FetchStep::SourceOf(const Fetch& fetch) const {
+  return {.uri = fetch.items.front().source,
+          .user = fetch.user,
+          .stall_timeout = options_.stall_timeout,
+          .max_bytes = options_.max_bytes};
+}
+
+void FetchStep::FetchNext(const std::string& id) {
+  const Fetch& fetch = fetches_.at(id);
+  if (fetch.items.empty()) return Finish(id, absl::OkStatus());
+  if (!fetch.items.front().cache || options_.cache_bytes == 0) {
+    return Install(id, "");
+  }
+  cache_.Acquire(id, SourceOf(fetch),
+                 [this, id](const absl::StatusOr<std::string>& file) {
+                   // Failing another waiter's launch can cancel this one.
+                   if (!fetches_.contains(id)) return;
+                   if (!file.ok()) return OnFetched(id, file.status());
+                   Install(id, *file);
+                 });
+}
+
+void FetchStep::Install(const std::string& id, const std::string& cache_file) {
+  Fetch& fetch = fetches_.at(id);
+  const FetchItem& item = fetch.items.front();
+  fetch.job = fetcher_->Fetch(
+      SourceOf(fetch), cache_file, {fetch.sandbox, item.file, item.action},
+      [this, id](const absl::Status& status) { OnFetched(id, status); });
+}
+
+void FetchStep::OnFetched(const std::string& id, const absl::Status& status) {
+  // A damaged archive must not fail every later launch from the cache.
+  cache_.Release(id, /*discard=*/!status.ok());
+  std::deque<FetchItem>& items = fetches_.at(id).items;
+  if (!status.ok()) {
+    const std::string uri = RedactUri(items.front().source);
+    return Finish(
+        id, Annotate(absl::StrCat("Failed to fetch '", uri, "'"), status));
+  }
+  items.pop_front();
+  FetchNext(id);
+}
+
+void FetchStep::Finish(const std::string& id, const absl::Status& status) {
+  const auto node = fetches_.extract(id);
+  node.mapped().job.reset();
+  cache_.Release(id);
+  node.mapped().done(status);
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,81 @@
+#include "core/agent/images/credentials.h"
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/json/value.h"
+#include "core/json/writer.h"
+
+namespace quorate::agent {
+namespace {
+
+std::string BasicAuth(absl::string_view user, absl::string_view password) {
+  return absl::Base64Escape(absl::StrCat(user, ":", password));
+}
+
+// Returns false if the entry has no credentials.
+bool WriteEntry(absl::string_view registry, const json::Value& entry,
+                json::JsonWriter& writer) {
+  std::string auth(entry["auth"].AsString());
+  if (auth.empty() && entry["username"].is_string()) {
+    auth =
+        BasicAuth(entry["username"].AsString(), entry["password"].AsString());
+  }
+  const absl::string_view token = entry["identitytoken"].AsString();
+  if (auth.empty() && token.empty()) return false;
+  writer.Key(registry).StartObject().Key("auth").String(auth);
+  if (!token.empty()) writer.Key("identitytoken").String(token);
+  writer.EndObject();
+  return true;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> ParseDockerConfig(absl::string_view text,
+                                              CredentialSource source) {
+  const auto config = json::Parse(text);
+  if (!config.ok() || !config->is_object()) {
+    return absl::InvalidArgumentError(
+        "a Docker configuration must be a JSON object in UTF-8, as `docker "
+        "login` writes it");
+  }
+  const json::Value& auths =
+      (*config)["auths"].is_object() ? (*config)["auths"] : *config;
+  std::string result;
+  json::JsonWriter writer(&result);
+  writer.StartObject().Key("auths").StartObject();
+  bool usable = false;
+  for (const auto& [registry, entry] : auths.members()) {
+    usable |= WriteEntry(registry, entry, writer);
+  }
+  writer.EndObject();
+  const json::Value::Object& helpers = (*config)["credHelpers"].members();
+  if (source == CredentialSource::kOperator && !helpers.empty()) {
+    writer.Key("credHelpers").StartObject();
+    for (const auto& [registry, helper] : helpers) {
+      writer.Key(registry).String(helper.AsString());
+    }
+    writer.EndObject();
+    usable = true;
+  }
+  writer.EndObject();
+  if (!usable && (!helpers.empty() || (*config)["credsStore"].is_string())) {
+    return absl::InvalidArgumentError(
+        "the Docker configuration has no credentials under \"auths\"; "
+        "\"credsStore\" is not supported, and \"credHelpers\" only in the "
+        "agent's --docker_config");
+  }
+  return result;
+}
+
+std::string DockerConfigFor(absl::string_view registry, absl::string_view user,
+                            absl::string_view password) {
+  std::string result;
+  json::JsonWriter writer(&result);
+  writer.StartObject().Key("auths").StartObject().Key(registry).StartObject();
+  writer.Key("auth").String(BasicAuth(user, password));
+  writer.EndObject().EndObject().EndObject();
+  return result;
+}
+
+}  // namespace quorate::agent

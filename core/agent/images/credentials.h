@@ -1,0 +1,29 @@
+// Registry credentials, in the form of Docker's config.json.
+
+#ifndef QUORATE_CORE_AGENT_IMAGES_CREDENTIALS_H_
+#define QUORATE_CORE_AGENT_IMAGES_CREDENTIALS_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+
+namespace quorate::agent {
+
+enum class CredentialSource {
+  kOperator,
+  // Must not name credential helpers, which would run as the agent's user.
+  kTask,
+};
+
+// Reduces a config.json, or a .dockercfg of old Docker versions, to the entries
+// that a pull uses. Errors do not quote the text.
+absl::StatusOr<std::string> ParseDockerConfig(absl::string_view text,
+                                              CredentialSource source);
+
+std::string DockerConfigFor(absl::string_view registry, absl::string_view user,
+                            absl::string_view password);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_IMAGES_CREDENTIALS_H_

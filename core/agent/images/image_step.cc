@@ -1,0 +1,252 @@
+#include "core/agent/images/image_step.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/images/credentials.h"
+#include "core/agent/provisioning/launches.h"
+
+namespace quorate::agent {
+namespace {
+
+using mesos::v1::ContainerInfo;
+using mesos::v1::Image;
+
+constexpr char kImageFile[] = "/image";
+constexpr size_t kMaxDockerConfigBytes = 1 << 20;
+
+absl::StatusOr<ImageStore::Request> RequestOf(const ContainerInfo& container,
+                                              const ImageOptions& options) {
+  const Image& image = container.mesos().image();
+  const bool docker = IsDockerType(container);
+  if (!docker && image.type() != Image::DOCKER) {
+    return absl::UnimplementedError(
+        "Images of type APPC are not supported; use a Docker or OCI image");
+  }
+  auto reference = ParseImageReference(
+      docker ? container.docker().image() : image.docker().name(),
+      options.default_registry);
+  if (!reference.ok()) return reference.status();
+  return ImageStore::Request{
+      .reference = *std::move(reference),
+      .credentials = options.docker_config,
+      .force_pull =
+          docker ? container.docker().force_pull_image() : !image.cached()};
+}
+
+// The Docker configuration that the task's URIs have put into its sandbox.
+// NotFound if there is none.
+absl::StatusOr<std::string> ReadFetchedConfig(io::Disk& disk,
+                                              const io::SandboxPath& sandbox) {
+  const absl::StatusOr<std::string> root = disk.RealPath(sandbox.root);
+  if (!root.ok()) return root.status();
+  for (const char* name : {".docker/config.json", ".dockercfg"}) {
+    const auto file = disk.OpenReal(
+        io::SandboxPath{*root, sandbox.relative}.Child(name).ToString());
+    if (absl::IsNotFound(file.status())) continue;
+    if (!file.ok()) return file.status();
+    std::string text;
+    const absl::Status read = (*file)->ReadAt(0, kMaxDockerConfigBytes, &text);
+    if (!read.ok()) return read;
+    return text;
+  }
+  return absl::NotFoundError("no Docker configuration");
+}
+
+// The task's own credentials if it has any, otherwise the agent's.
+absl::StatusOr<std::string> CredentialsOf(io::Disk& disk,
+                                          const ContainerInfo& container,
+                                          const io::SandboxPath& sandbox,
+                                          const ImageStore::Request& request) {
+  const Image::Docker& image = container.mesos().image().docker();
+  absl::StatusOr<std::string> text;
+  if (IsDockerType(container)) {
+    text = ReadFetchedConfig(disk, sandbox);
+    if (absl::IsNotFound(text.status())) return request.credentials;
+  } else if (image.has_config()) {
+    // The secrets step has resolved a reference.
+    text = image.config().value().data();
+  } else {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+    if (!image.has_credential()) return request.credentials;
+    return DockerConfigFor(request.reference.registry,
+                           image.credential().principal(),
+                           image.credential().secret());
+#pragma GCC diagnostic pop
+  }
+  if (!text.ok()) return text;
+  return ParseDockerConfig(*text, CredentialSource::kTask);
+}
+
+}  // namespace
+
+absl::StatusOr<StoredImage> ReadBundleImage(io::Disk& disk,
+                                            const std::string& bundle) {
+  const absl::StatusOr<std::string> bytes = disk.ReadFile(bundle + kImageFile);
+  if (!bytes.ok()) return bytes.status();
+  StoredImage image;
+  if (!image.ParseFromString(*bytes)) {
+    return absl::DataLossError(absl::StrCat(bundle, kImageFile, " is damaged"));
+  }
+  return image;
+}
+
+ImageStep::ImageStep(io::Environment& environment, ProvisioningOptions options,
+                     std::unique_ptr<io::Images> backend)
+    : options_(std::move(options)),
+      backend_(std::move(backend)),
+      store_(environment, *backend_, options_.images),
+      queue_(environment, "image-mount"),
+      removal_queue_(environment, "image-unmount") {}
+
+absl::Status ImageStep::Check(const ContainerConfig& config) const {
+  if (!HasImage(config.container)) return absl::OkStatus();
+  if (IsDockerType(config.container) && !options_.images.docker_containerizer) {
+    return absl::FailedPreconditionError(
+        "This agent does not run containers of type DOCKER; start it with "
+        "--containerizers=docker,mesos, or use type MESOS with an image");
+  }
+  if (config.kind == ContainerConfig::Kind::kBuiltInExecutor ||
+      config.kind == ContainerConfig::Kind::kDebug) {
+    return absl::InvalidArgumentError(
+        "The default executor and debug containers cannot have an image; give "
+        "the image to a task");
+  }
+  const auto request = RequestOf(config.container, options_.images);
+  if (!request.ok()) return request.status();
+  return Annotate("This agent cannot run images", backend_->CheckAvailable());
+}
+
+void ImageStep::Prepare(Launch& launch, Done done) {
+  if (!HasImage(launch.config.container)) return done(absl::OkStatus());
+  const std::string& id = launch.config.id;
+  acquiring_[id] = std::move(done);
+  if (store_.is_open()) return ReadCredentials(launch);
+  Open([this, id, &launch](const absl::Status& opened) {
+    if (!acquiring_.contains(id)) return;
+    if (!opened.ok()) return Finish(id, opened);
+    ReadCredentials(launch);
+  });
+}
+
+void ImageStep::ReadCredentials(const Launch& launch) {
+  const std::string& id = launch.config.id;
+  const auto request = RequestOf(launch.config.container, options_.images);
+  if (!request.ok()) return Finish(id, request.status());
+  queue_.Run(
+      [container = launch.config.container, sandbox = SandboxOf(launch),
+       request = *request](io::Disk& disk) {
+        return CredentialsOf(disk, container, sandbox, request);
+      },
+      [this, id, request = *request](absl::StatusOr<std::string> credentials) {
+        if (!acquiring_.contains(id)) return;
+        if (!credentials.ok()) {
+          return Finish(id, Annotate("Cannot use the registry credentials",
+                                     credentials.status()));
+        }
+        store_.Acquire(
+            id,
+            {request.reference, *std::move(credentials), request.force_pull},
+            [this, id](const absl::StatusOr<StoredImage>& image) {
+              if (!acquiring_.contains(id)) return;
+              if (!image.ok()) return Finish(id, image.status());
+              Mount(id, *image);
+            });
+      });
+}
+
+void ImageStep::Mount(const std::string& id, const StoredImage& image) {
+  std::vector<std::string> layers;
+  for (const std::string& hex : image.layers()) {
+    layers.push_back(store_.LayerPath(hex));
+  }
+  queue_.Run(
+      [this, bundle = options_.BundleDir(id), layers,
+       record = image.SerializeAsString()](io::Disk& disk) {
+        absl::Status status = backend_->MakePrivateDirectory(bundle);
+        if (status.ok()) status = WriteFile(disk, bundle + kImageFile, record);
+        if (status.ok()) status = backend_->MountRoot(layers, bundle);
+        return Annotate("Cannot provide the root file system", status);
+      },
+      std::move(acquiring_.extract(id).mapped()));
+}
+
+void ImageStep::Finish(const std::string& id, const absl::Status& status) {
+  acquiring_.extract(id).mapped()(status);
+}
+
+void ImageStep::Cancel(const Launch& launch) {
+  const std::string& id = launch.config.id;
+  if (!acquiring_.contains(id)) return;
+  store_.Release(id);
+  Finish(id, absl::CancelledError("The pull was cancelled"));
+}
+
+absl::Status ImageStep::RemoveBundle(io::Disk& disk,
+                                     const std::string& id) const {
+  const std::string bundle = options_.BundleDir(id);
+  const absl::Status unmounted = backend_->UnmountRoot(bundle);
+  return unmounted.ok() ? RemoveIfPresent(disk, bundle) : unmounted;
+}
+
+void ImageStep::Cleanup(const Launch& launch, Done done) {
+  if (!HasImage(launch.config.container)) return done(absl::OkStatus());
+  const std::string& id = launch.config.id;
+  survivors_.erase(id);
+  removal_queue_.Run(
+      [this, id](io::Disk& disk) { return RemoveBundle(disk, id); },
+      [this, id, done = std::move(done)](const absl::Status& removed) {
+        store_.Release(id);
+        done(removed);
+      });
+}
+
+void ImageStep::Recover(const std::vector<Launch*>& live, Done done) {
+  for (const Launch* launch : live) {
+    if (HasImage(launch->config.container))
+      survivors_.insert(launch->config.id);
+  }
+  removal_queue_.Run(
+      [this, live = IdsOf(live)](io::Disk& disk) {
+        const auto ids = ListIfPresent(disk, options_.BundlesDir());
+        if (!ids.ok()) return ids.status();
+        absl::Status status;
+        for (const std::string& id : *ids) {
+          if (!live.contains(id)) status.Update(RemoveBundle(disk, id));
+        }
+        return status;
+      },
+      [this, done = std::move(done)](const absl::Status& removed) {
+        if (!backend_->CheckAvailable().ok()) return done(removed);
+        Open([done, removed](const absl::Status& opened) {
+          done(opened.ok() ? removed : opened);
+        });
+      });
+}
+
+void ImageStep::Open(Done done) {
+  using Images = absl::StatusOr<std::map<std::string, StoredImage>>;
+  queue_.Run(
+      [this, ids = survivors_](io::Disk& disk) -> Images {
+        std::map<std::string, StoredImage> images;
+        for (const std::string& id : ids) {
+          auto image = ReadBundleImage(disk, options_.BundleDir(id));
+          if (!image.ok()) return image.status();
+          images[id] = *std::move(image);
+        }
+        return images;
+      },
+      [this, done = std::move(done)](const Images& images) {
+        if (!images.ok()) {
+          return done(
+              Annotate("Cannot tell which images are in use", images.status()));
+        }
+        for (const auto& [id, image] : *images) {
+          if (survivors_.contains(id)) store_.Retain(id, image);
+        }
+        store_.Open(done);
+      });
+}
+
+}  // namespace quorate::agent

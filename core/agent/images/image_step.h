@@ -1,0 +1,61 @@
+// The launch step that provides a container's image. It creates the bundle
+// directory with the mounted root file system and a copy of the image's record.
+
+#ifndef QUORATE_CORE_AGENT_IMAGES_IMAGE_STEP_H_
+#define QUORATE_CORE_AGENT_IMAGES_IMAGE_STEP_H_
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/agent/containerizer/launch_step.h"
+#include "core/agent/images/image_store.h"
+#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/provisioning/options.h"
+#include "io/environment.h"
+#include "io/images.h"
+
+namespace quorate::agent {
+
+// The record that ImageStep has put into a bundle. Blocks.
+absl::StatusOr<StoredImage> ReadBundleImage(io::Disk& disk,
+                                            const std::string& bundle);
+
+class ImageStep final : public LaunchStep {
+ public:
+  ImageStep(io::Environment& environment, ProvisioningOptions options,
+            std::unique_ptr<io::Images> backend);
+
+  Stage stage() const override { return Stage::kImage; }
+  std::set<Feature> features() const override {
+    return {Feature::kImage, Feature::kDockerType};
+  }
+  absl::Status Check(const ContainerConfig& config) const override;
+  void Prepare(Launch& launch, Done done) override;
+  void Cancel(const Launch& launch) override;
+  void Cleanup(const Launch& launch, Done done) override;
+  void Recover(const std::vector<Launch*>& live, Done done) override;
+
+ private:
+  // Loads the images of the surviving containers, then opens the store. It is
+  // repeated for each launch until it has succeeded.
+  void Open(Done done);
+  void ReadCredentials(const Launch& launch);
+  void Mount(const std::string& id, const StoredImage& image);
+  void Finish(const std::string& id, const absl::Status& status);
+  absl::Status RemoveBundle(io::Disk& disk, const std::string& id) const;
+
+  const ProvisioningOptions options_;
+  const std::unique_ptr<io::Images> backend_;
+  std::set<std::string> survivors_;        // Of the restart, with an image.
+  std::map<std::string, Done> acquiring_;  // Launches that can be cancelled.
+  ImageStore store_;
+  DiskQueue queue_;
+  DiskQueue removal_queue_;  // A container can leave many files.
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_IMAGES_IMAGE_STEP_H_

@@ -1,0 +1,237 @@
+#include "core/agent/images/image_store.h"
+
+#include <glog/logging.h>
+#include <xxhash.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/logging.h"
+
+namespace quorate::agent {
+namespace {
+
+std::string KeyOf(const ImageStore::Request& request) {
+  const std::string text =
+      absl::StrCat(request.reference.ToString(), " ", request.credentials);
+  const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
+  return absl::StrCat(absl::Hex(hash.high64, absl::kZeroPad16),
+                      absl::Hex(hash.low64, absl::kZeroPad16));
+}
+
+absl::StatusOr<double> FreeFraction(io::Disk& disk, const std::string& path) {
+  const absl::StatusOr<uint64_t> free = disk.FreeBytes(path);
+  if (!free.ok()) return free.status();
+  const absl::StatusOr<uint64_t> total = disk.TotalBytes(path);
+  if (!total.ok()) return total.status();
+  return *total == 0 ? 1.0 : static_cast<double>(*free) / *total;
+}
+
+}  // namespace
+
+ImageStore::ImageStore(io::Environment& environment, io::Images& backend,
+                       ImageOptions options)
+    : environment_(environment),
+      backend_(backend),
+      options_(std::move(options)),
+      files_(backend, options_.store_dir),
+      queue_(environment, "image-store"),
+      trash_queue_(environment, "image-trash"),
+      unpacker_(backend, environment.random(), files_, queue_) {
+  for (const std::string& name : options_.gc_excluded_images) {
+    const auto reference = ParseImageReference(name, options_.default_registry);
+    if (reference.ok()) excluded_.insert(reference->ToString());
+  }
+}
+
+void ImageStore::Retain(const std::string& container_id, StoredImage image) {
+  in_use_[container_id] = std::move(image);
+}
+
+void ImageStore::Open(std::function<void(absl::Status)> done) {
+  queue_.Run([this](io::Disk& disk) { return files_.Open(disk); },
+             [this, done = std::move(done)](
+                 const absl::StatusOr<std::vector<StoredImage>>& images) {
+               if (images.ok() && !std::exchange(open_, true)) {
+                 for (const StoredImage& image : *images) {
+                   last_sequence_ = std::max(last_sequence_, image.sequence());
+                   images_[StoreFiles::NameOf(image)] = {
+                       image, environment_.clock().Now()};
+                 }
+                 ScheduleCollection();
+               }
+               done(Annotate("Cannot open the image store " + files_.root(),
+                             images.status()));
+             });
+}
+
+void ImageStore::Acquire(const std::string& container_id, Request request,
+                         OnImage done) {
+  CHECK(open_);
+  const std::string key = KeyOf(request);
+  const Entry* cached = Find(key);
+  if (cached != nullptr && !request.force_pull) {
+    return done(in_use_[container_id] = cached->image);
+  }
+  // A pull that has started may have resolved the tag before it was moved, so
+  // a forced pull joins only one that is still waiting.
+  auto pull = std::ranges::find_if(pulls_, [&](const Pull& other) {
+    return other.key == key && !(request.force_pull && other.running);
+  });
+  if (pull == pulls_.end()) {
+    pull = pulls_.insert(pull, {.key = key, .request = std::move(request)});
+  }
+  pull->waiters[container_id] = std::move(done);
+  StartPulls();
+}
+
+void ImageStore::Release(const std::string& container_id) {
+  if (const auto used = in_use_.extract(container_id); !used.empty()) {
+    const auto it = images_.find(StoreFiles::NameOf(used.mapped()));
+    if (it == images_.end()) {
+      has_leftovers_ = true;
+    } else {
+      it->second.last_use = environment_.clock().Now();
+    }
+    return;
+  }
+  for (Pull& pull : pulls_) pull.waiters.erase(container_id);
+  std::erase_if(pulls_, [](const Pull& pull) { return pull.waiters.empty(); });
+  StartPulls();
+}
+
+const ImageStore::Entry* ImageStore::Find(const std::string& key) const {
+  const Entry* current = nullptr;
+  for (auto it = images_.lower_bound(key);
+       it != images_.end() && it->second.image.key() == key; ++it) {
+    if (current == nullptr ||
+        it->second.image.sequence() > current->image.sequence()) {
+      current = &it->second;
+    }
+  }
+  return current;
+}
+
+void ImageStore::StartPulls() {
+  std::set<std::string> running;  // At most one pull runs for each key.
+  for (const Pull& pull : pulls_) {
+    if (pull.running) running.insert(pull.key);
+  }
+  for (Pull& pull : pulls_) {
+    if (running.size() >= kMaxConcurrentPulls) break;
+    if (!running.insert(pull.key).second) continue;
+    const ImageReference& reference = pull.request.reference;
+    LOG_IF(INFO, LogsInfo()) << "pulling image " << reference.ToString();
+    StoredImage record;
+    record.set_reference(reference.ToString());
+    record.set_key(pull.key);
+    record.set_sequence(++last_sequence_);
+    io::PullSpec spec{
+        .reference = record.reference(),
+        .credentials = pull.request.credentials,
+        .insecure = IsLoopbackRegistry(reference.registry) ||
+                    options_.insecure_registries.contains(reference.registry)};
+    has_leftovers_ = true;
+    pull.running = std::make_unique<ImagePull>(
+        ImagePull::Context{environment_, backend_, files_, unpacker_, queue_},
+        std::move(spec), std::move(record), options_.pull_timeout,
+        [this, key = pull.key](const absl::StatusOr<StoredImage>& image) {
+          OnPulled(key, image);
+        });
+  }
+  CollectIfDue();
+}
+
+void ImageStore::OnPulled(const std::string& key,
+                          const absl::StatusOr<StoredImage>& image) {
+  const auto it = std::ranges::find_if(pulls_, [&](const Pull& pull) {
+    return pull.key == key && pull.running;
+  });
+  const Pull pull = std::move(*it);
+  pulls_.erase(it);
+  absl::StatusOr<StoredImage> result = image;
+  if (image.ok()) {
+    images_[StoreFiles::NameOf(*image)] = {*image, environment_.clock().Now()};
+    for (const auto& [id, done] : pull.waiters) in_use_[id] = *image;
+  } else {
+    result = Annotate(absl::StrCat("Failed to pull image '",
+                                   pull.request.reference.ToString(), "'"),
+                      image.status());
+  }
+  StartPulls();
+  for (const auto& [id, done] : pull.waiters) done(result);
+}
+
+void ImageStore::ScheduleCollection() {
+  collection_timer_ =
+      environment_.clock().RunAfter(options_.gc_interval, [this] {
+        queue_.Run(
+            [this](io::Disk& disk) {
+              return FreeFraction(disk, files_.root());
+            },
+            [this](const absl::StatusOr<double>& free) {
+              LOG_IF(WARNING, !free.ok())
+                  << "cannot measure the image store's disk: " << free.status();
+              due_collection_ = free.value_or(1) < options_.gc_disk_headroom;
+              ScheduleCollection();
+              CollectIfDue();
+            });
+      });
+}
+
+void ImageStore::CollectIfDue() {
+  if (!due_collection_.has_value() || !pulls_.empty() || !unpacker_.idle()) {
+    return;
+  }
+  Collect(*std::exchange(due_collection_, std::nullopt));
+}
+
+bool ImageStore::IsGarbage(const Entry& entry, bool disk_is_low) const {
+  if (Find(entry.image.key()) != &entry) return true;  // Its tag has moved.
+  if (excluded_.contains(entry.image.reference())) return false;
+  return disk_is_low ||
+         environment_.clock().Now() - entry.last_use >= options_.gc_delay;
+}
+
+void ImageStore::Collect(bool disk_is_low) {
+  std::set<std::string> images;
+  std::set<std::string> layers;
+  const auto keep = [&](const StoredImage& image) {
+    images.insert(StoreFiles::NameOf(image));
+    layers.insert(image.layers().begin(), image.layers().end());
+  };
+  for (const auto& [id, image] : in_use_) keep(image);
+  for (const auto& [name, entry] : images_) {
+    // An older image of the same tag must not become the current one again.
+    const bool shadows_one_in_use =
+        Find(entry.image.key()) == &entry &&
+        std::ranges::any_of(in_use_,
+                            [&key = entry.image.key()](const auto& use) {
+                              return use.second.key() == key;
+                            });
+    if (shadows_one_in_use || !IsGarbage(entry, disk_is_low)) keep(entry.image);
+  }
+  const size_t removed = std::erase_if(images_, [&](const auto& item) {
+    if (images.contains(item.first)) return false;
+    LOG_IF(INFO, LogsInfo())
+        << "removing unused image " << item.second.image.reference();
+    return true;
+  });
+  if (!std::exchange(has_leftovers_, false) && removed == 0) return;
+  const auto report = [this](const absl::Status& status) {
+    if (status.ok()) return;
+    has_leftovers_ = true;
+    LOG(WARNING) << "failed to remove unused images; will retry: " << status;
+  };
+  queue_.Run(
+      [this, images, layers, name = environment_.random().Uuid()](
+          io::Disk& disk) { return files_.Prune(disk, images, layers, name); },
+      [this, report](const absl::Status& pruned) {
+        report(pruned);
+        trash_queue_.Run(
+            [this](io::Disk& disk) { return files_.EmptyTrash(disk); }, report);
+      });
+}
+
+}  // namespace quorate::agent

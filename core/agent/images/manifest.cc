@@ -1,0 +1,105 @@
+#include "core/agent/images/manifest.h"
+
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/images/reference.h"
+#include "core/agent/provisioning/disk_queue.h"
+#include "core/json/value.h"
+
+namespace quorate::agent {
+namespace {
+
+// Docker stops at 127 layers. All must fit into the options of one mount.
+constexpr size_t kMaxLayers = 190;
+constexpr uint64_t kMaxDocumentBytes = 8 << 20;
+
+absl::StatusOr<json::Value> ReadJson(io::Disk& disk, const std::string& path) {
+  const absl::StatusOr<io::FileInfo> info = disk.Stat(path);
+  if (!info.ok()) return info.status();
+  if (info->size > kMaxDocumentBytes) {
+    return absl::InvalidArgumentError("it is larger than 8 MB");
+  }
+  const absl::StatusOr<std::string> text = disk.ReadFile(path);
+  if (!text.ok()) return text.status();
+  return json::Parse(*text);
+}
+
+// The digest becomes a file name, so it is validated first.
+absl::StatusOr<std::string> HexDigest(const json::Value& descriptor) {
+  const absl::string_view digest = descriptor["digest"].AsString();
+  if (!IsDigest(digest)) {
+    return absl::InvalidArgumentError("its digest is not a SHA-256 digest");
+  }
+  return std::string(digest.substr(digest.find(':') + 1));
+}
+
+absl::StatusOr<json::Value> ReadBlob(io::Disk& disk,
+                                     const std::string& blob_directory,
+                                     const json::Value& descriptor) {
+  const absl::StatusOr<std::string> hex = HexDigest(descriptor);
+  if (!hex.ok()) return hex.status();
+  return ReadJson(disk, absl::StrCat(blob_directory, "/sha256/", *hex));
+}
+
+absl::Status AddLayers(const json::Value& manifest, StoredImage* image) {
+  const json::Value::Array& descriptors = manifest["layers"].items();
+  if (descriptors.empty() || descriptors.size() > kMaxLayers) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the image has ", descriptors.size(), " layers; 1 to ",
+                     kMaxLayers, " are supported"));
+  }
+  std::vector<std::string> layers;
+  for (const json::Value& descriptor : descriptors) {
+    const absl::StatusOr<std::string> hex = HexDigest(descriptor);
+    if (!hex.ok()) return Annotate("invalid layer", hex.status());
+    std::erase(layers, *hex);
+    layers.push_back(*hex);
+  }
+  image->mutable_layers()->Add(layers.begin(), layers.end());
+  return absl::OkStatus();
+}
+
+void AddStrings(const json::Value& array,
+                google::protobuf::RepeatedPtrField<std::string>* out) {
+  for (const json::Value& item : array.items()) {
+    out->Add(std::string(item.AsString()));
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
+                                            const std::string& layout_directory,
+                                            const std::string& blob_directory) {
+  const auto index = ReadJson(disk, layout_directory + "/index.json");
+  if (!index.ok()) return Annotate("cannot read the index", index.status());
+  const json::Value& descriptor = (*index)["manifests"][size_t{0}];
+  const auto manifest = ReadBlob(disk, blob_directory, descriptor);
+  if (!manifest.ok()) {
+    return Annotate("cannot read the manifest", manifest.status());
+  }
+  const auto document = ReadBlob(disk, blob_directory, (*manifest)["config"]);
+  if (!document.ok()) {
+    return Annotate("cannot read the configuration", document.status());
+  }
+  const absl::string_view os = (*document)["os"].AsString();
+  if (!os.empty() && os != "linux") {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the image is for ", os, ", not for Linux"));
+  }
+  StoredImage image;
+  image.set_id(*HexDigest(descriptor));
+  const absl::Status added = AddLayers(*manifest, &image);
+  if (!added.ok()) return added;
+  const json::Value& config = (*document)["config"];
+  AddStrings(config["Entrypoint"], image.mutable_entrypoint());
+  AddStrings(config["Cmd"], image.mutable_cmd());
+  AddStrings(config["Env"], image.mutable_env());
+  image.set_working_dir(std::string(config["WorkingDir"].AsString()));
+  image.set_user(std::string(config["User"].AsString()));
+  return image;
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,123 @@
+#include "core/agent/images/store_files.h"
+
+#include <functional>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/provisioning/disk_queue.h"
+
+namespace quorate::agent {
+namespace {
+
+// Applies `remove` to each entry of `directory` that is not in `keep`, and
+// makes that durable.
+absl::Status RemoveOthers(
+    io::Disk& disk, const std::string& directory,
+    const std::set<std::string>& keep,
+    const std::function<absl::Status(const std::string& path,
+                                     const std::string& name)>& remove) {
+  const auto names = disk.List(directory);
+  if (!names.ok()) return names.status();
+  for (const std::string& name : *names) {
+    if (keep.contains(name)) continue;
+    const absl::Status removed =
+        remove(absl::StrCat(directory, "/", name), name);
+    if (!removed.ok()) return removed;
+  }
+  return disk.SyncDirectory(directory);
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<StoredImage>> StoreFiles::Open(io::Disk& disk) {
+  absl::Status status;
+  for (const char* name :
+       {"images", "layers", "blobs/sha256", "staging", "trash"}) {
+    status.Update(
+        backend_.MakePrivateDirectory(absl::StrCat(root_, "/", name)));
+  }
+  if (!status.ok()) return status;
+  if (lock_ == nullptr) {
+    auto lock = disk.Lock(root_ + "/lock");
+    if (!lock.ok()) {
+      return Annotate("each agent needs a --docker_store_dir of its own",
+                      lock.status());
+    }
+    lock_ = *std::move(lock);
+  }
+  const auto names = disk.List(root_ + "/images");
+  if (!names.ok()) return names.status();
+  std::vector<StoredImage> images;
+  for (const std::string& name : *names) {
+    absl::StatusOr<StoredImage> image = ReadImage(disk, name);
+    if (image.ok()) {
+      images.push_back(*std::move(image));
+    } else if (!absl::IsNotFound(image.status())) {
+      return image.status();
+    }
+  }
+  return images;
+}
+
+// NotFound if the record is unusable.
+absl::StatusOr<StoredImage> StoreFiles::ReadImage(
+    io::Disk& disk, const std::string& name) const {
+  const auto bytes = disk.ReadFile(absl::StrCat(root_, "/images/", name));
+  if (!bytes.ok()) return bytes.status();
+  StoredImage image;
+  if (!image.ParseFromString(*bytes) || NameOf(image) != name) {
+    return absl::NotFoundError("not an image record");
+  }
+  for (const std::string& hex : image.layers()) {
+    const auto layer = disk.Stat(Layer(hex));
+    if (!layer.ok()) return layer.status();
+  }
+  return image;
+}
+
+absl::Status StoreFiles::AddLayer(io::Disk& disk, const std::string& staged,
+                                  const std::string& hex) const {
+  return disk.Rename(staged, Layer(hex));
+}
+
+absl::Status StoreFiles::AddImage(io::Disk& disk,
+                                  const StoredImage& image) const {
+  const absl::Status synced = disk.SyncDirectory(root_ + "/layers");
+  if (!synced.ok()) return synced;
+  return disk.WriteFileDurably(absl::StrCat(root_, "/images/", NameOf(image)),
+                               image.SerializeAsString());
+}
+
+absl::Status StoreFiles::Prune(io::Disk& disk,
+                               const std::set<std::string>& images,
+                               const std::set<std::string>& layers,
+                               const std::string& trash_name) const {
+  const auto remove = [&](const std::string& path, const std::string&) {
+    return disk.RemoveTree(path);
+  };
+  const auto discard = [&](const std::string& path, const std::string& name) {
+    return disk.Rename(path,
+                       absl::StrCat(root_, "/trash/", trash_name, "-", name));
+  };
+  // Records go first, and a layer leaves layers/ before its files are deleted.
+  absl::Status status = RemoveOthers(disk, root_ + "/images", images, remove);
+  if (!status.ok()) return status;
+  status = RemoveOthers(disk, root_ + "/layers", layers, discard);
+  if (!status.ok()) return status;
+  status = RemoveOthers(disk, Blobs() + "/sha256", layers, remove);
+  if (!status.ok()) return status;
+  return RemoveOthers(disk, root_ + "/staging", {}, discard);
+}
+
+absl::Status StoreFiles::EmptyTrash(io::Disk& disk) const {
+  const auto names = disk.List(root_ + "/trash");
+  if (!names.ok()) return names.status();
+  // Prune may just have moved a layer here. That must be durable first.
+  absl::Status status = disk.SyncDirectory(root_ + "/layers");
+  if (!status.ok()) return status;
+  for (const std::string& name : *names) {
+    status.Update(disk.RemoveTree(absl::StrCat(root_, "/trash/", name)));
+  }
+  return status;
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,105 @@
+#include "core/agent/networks/name_files.h"
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "core/json/value.h"
+
+namespace quorate::agent {
+namespace {
+
+using Words = std::vector<std::string>;
+
+struct Resolver {
+  Words servers;
+  Words search;
+  Words options;
+
+  void Override(const Resolver& other) {
+    if (!other.servers.empty()) servers = other.servers;
+    if (!other.search.empty()) search = other.search;
+    if (!other.options.empty()) options = other.options;
+  }
+};
+
+Resolver ParseResolvConf(absl::string_view text, bool keep_loopback) {
+  Resolver resolver;
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    const Words words =
+        absl::StrSplit(line.substr(0, line.find_first_of("#;")),
+                       absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
+    if (words.size() < 2) continue;
+    const bool loopback =
+        absl::StartsWith(words[1], "127.") || words[1] == "::1";
+    if (words[0] == "nameserver" && (keep_loopback || !loopback)) {
+      resolver.servers.push_back(words[1]);
+    } else if (words[0] == "search" || words[0] == "domain") {
+      resolver.search.assign(words.begin() + 1, words.end());
+    } else if (words[0] == "options") {
+      resolver.options.insert(resolver.options.end(), words.begin() + 1,
+                              words.end());
+    }
+  }
+  return resolver;
+}
+
+Words WordsOf(const json::Value& array) {
+  Words words;
+  for (const json::Value& item : array.items())
+    words.emplace_back(item.AsString());
+  return words;
+}
+
+}  // namespace
+
+std::string HostsFile(const NameSources& sources) {
+  std::string text;
+  // The first match counts, so the requested names come first.
+  for (const auto& [name, address] : sources.parameters.hosts) {
+    absl::StrAppend(&text, address, " ", name, "\n");
+  }
+  if (sources.host_network && !sources.hosts.empty()) {
+    absl::StrAppend(&text, sources.hosts, "\n");
+  } else {
+    absl::StrAppend(&text,
+                    "127.0.0.1 localhost\n::1 localhost ip6-localhost\n");
+  }
+  if (sources.hostname.empty()) return text;
+  for (const std::string& address :
+       sources.addresses.empty() ? Words{"127.0.1.1"} : sources.addresses) {
+    absl::StrAppend(&text, address, " ", sources.hostname, "\n");
+  }
+  return text;
+}
+
+std::string ResolvConf(const NameSources& sources) {
+  Resolver resolver =
+      ParseResolvConf(sources.resolv_conf, sources.host_network);
+  if (resolver.servers.empty() && !sources.host_network) {
+    resolver.Override(ParseResolvConf(sources.upstream_resolv_conf, false));
+  }
+  const json::Value result =
+      json::Parse(sources.cni_result).value_or(json::Value());
+  const json::Value& dns = result["dns"];
+  resolver.Override({WordsOf(dns["nameservers"]), WordsOf(dns["search"]),
+                     WordsOf(dns["options"])});
+  const DockerParameters& parameters = sources.parameters;
+  resolver.Override(
+      {parameters.dns_servers, parameters.dns_search, parameters.dns_options});
+  std::string text;
+  for (const std::string& server : resolver.servers) {
+    absl::StrAppend(&text, "nameserver ", server, "\n");
+  }
+  if (!resolver.search.empty()) {
+    absl::StrAppend(&text, "search ", absl::StrJoin(resolver.search, " "),
+                    "\n");
+  }
+  if (!resolver.options.empty()) {
+    absl::StrAppend(&text, "options ", absl::StrJoin(resolver.options, " "),
+                    "\n");
+  }
+  return text;
+}
+
+}  // namespace quorate::agent

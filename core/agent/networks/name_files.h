@@ -1,0 +1,35 @@
+// The /etc/hosts and /etc/resolv.conf of a container.
+
+#ifndef QUORATE_CORE_AGENT_NETWORKS_NAME_FILES_H_
+#define QUORATE_CORE_AGENT_NETWORKS_NAME_FILES_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/agent/provisioning/docker_parameters.h"
+
+namespace quorate::agent {
+
+struct NameSources {
+  bool host_network = true;
+  std::string hostname;                // May be empty.
+  std::vector<std::string> addresses;  // The container's.
+  std::string cni_result;       // Its "dns" replaces the host's settings.
+  DockerParameters parameters;  // These replace both.
+
+  // The host's files.
+  std::string hosts;
+  std::string resolv_conf;
+  // That of systemd-resolved, which names the servers behind its loopback stub.
+  std::string upstream_resolv_conf;
+};
+
+std::string HostsFile(const NameSources& sources);
+
+// Outside the host's network, name servers on loopback are left out.
+std::string ResolvConf(const NameSources& sources);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_NETWORKS_NAME_FILES_H_

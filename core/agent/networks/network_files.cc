@@ -1,0 +1,118 @@
+#include "core/agent/networks/network_files.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/networks/cni.h"
+#include "core/agent/provisioning/disk_queue.h"
+
+namespace quorate::agent {
+namespace {
+
+constexpr char kRecordFile[] = "/record";
+
+}  // namespace
+
+NetworkFiles::NetworkFiles(io::ContainerNetworks& backend,
+                           const ProvisioningOptions& options)
+    : backend_(backend),
+      options_(options.networks),
+      work_dir_(options.work_dir),
+      records_dir_(options.work_dir + "/provisioner/networks"),
+      runtime_dir_(options.runtime_dir + "/networks") {}
+
+absl::StatusOr<NetworkRecord> NetworkFiles::Create(
+    io::Disk& disk, const std::string& id, const NetworkPlan& plan) const {
+  NetworkRecord record;
+  for (const mesos::v1::NetworkInfo& network : plan.networks) {
+    const std::string context =
+        absl::StrCat("Cannot join network '", network.name(), "'");
+    const auto configuration = FindCniNetwork(disk, options_, network.name());
+    if (!configuration.ok()) return Annotate(context, configuration.status());
+    auto attachment =
+        PlanAttachment(*configuration, network,
+                       absl::StrCat("eth", record.attachments_size()));
+    if (!attachment.ok()) return Annotate(context, attachment.status());
+    *record.add_attachments() = *std::move(attachment);
+  }
+  absl::Status status = disk.MakeDirectories(Directory(id));
+  if (status.ok()) status = backend_.CreateNamespace(NamespacePath(id));
+  if (status.ok() && !plan.networks.empty()) {
+    status = disk.MakeDirectories(RecordDirectory(id));
+    for (const std::string& parent :
+         {records_dir_, work_dir_ + "/provisioner", work_dir_}) {
+      status.Update(disk.SyncDirectory(parent));
+    }
+    if (status.ok()) status = Save(disk, id, record);
+  }
+  if (!status.ok())
+    return Annotate("Cannot create a network namespace", status);
+  return record;
+}
+
+absl::Status NetworkFiles::Save(io::Disk& disk, const std::string& id,
+                                const NetworkRecord& record) const {
+  if (record.attachments().empty()) return absl::OkStatus();
+  return disk.WriteFileDurably(RecordDirectory(id) + kRecordFile,
+                               record.SerializeAsString());
+}
+
+absl::StatusOr<NetworkRecord> NetworkFiles::Load(io::Disk& disk,
+                                                 const std::string& id) const {
+  const std::string path = RecordDirectory(id) + kRecordFile;
+  const absl::StatusOr<std::string> bytes = ReadIfPresent(disk, path);
+  if (!bytes.ok()) return bytes.status();
+  NetworkRecord record;
+  if (record.ParseFromString(*bytes)) return record;
+  return absl::DataLossError(absl::StrCat(
+      path, " is damaged; release the container's addresses, then remove it"));
+}
+
+absl::StatusOr<std::vector<io::Mount>> NetworkFiles::WriteNameFiles(
+    io::Disk& disk, const std::string& id, NameSources sources,
+    bool has_image) const {
+  for (const auto& [path, content] :
+       {std::pair("/etc/hosts", &sources.hosts),
+        std::pair("/etc/resolv.conf", &sources.resolv_conf),
+        std::pair("/run/systemd/resolve/resolv.conf",
+                  &sources.upstream_resolv_conf)}) {
+    absl::StatusOr<std::string> text = ReadIfPresent(disk, path);
+    if (!text.ok()) return text.status();
+    *content = *std::move(text);
+  }
+  std::vector<std::pair<std::string, std::string>> files = {
+      {"hosts", HostsFile(sources)}, {"resolv.conf", ResolvConf(sources)}};
+  if (!sources.hostname.empty())
+    files.emplace_back("hostname", sources.hostname + "\n");
+  absl::Status status = disk.MakeDirectories(Directory(id));
+  std::vector<io::Mount> mounts;
+  for (const auto& [name, content] : files) {
+    const io::Mount mount{absl::StrCat(Directory(id), "/", name),
+                          "/etc/" + name};
+    if (!has_image && absl::IsNotFound(disk.RealPath(mount.target).status()))
+      continue;
+    status.Update(backend_.WritePublicFile(mount.source, content));
+    mounts.push_back(mount);
+  }
+  if (!status.ok()) return status;
+  return mounts;
+}
+
+absl::StatusOr<std::set<std::string>> NetworkFiles::List(io::Disk& disk) const {
+  std::set<std::string> ids;
+  for (const std::string& directory : {records_dir_, runtime_dir_}) {
+    const auto names = ListIfPresent(disk, directory);
+    if (!names.ok()) return names.status();
+    ids.insert(names->begin(), names->end());
+  }
+  return ids;
+}
+
+absl::Status NetworkFiles::Remove(io::Disk& disk, const std::string& id) const {
+  absl::Status status = backend_.RemoveNamespace(NamespacePath(id));
+  if (status.ok()) status = RemoveIfPresent(disk, Directory(id));
+  if (status.ok()) status = RemoveIfPresent(disk, RecordDirectory(id));
+  return status;
+}
+
+}  // namespace quorate::agent

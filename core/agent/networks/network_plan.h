@@ -1,0 +1,36 @@
+// Which networks a container asks for.
+
+#ifndef QUORATE_CORE_AGENT_NETWORKS_NETWORK_PLAN_H_
+#define QUORATE_CORE_AGENT_NETWORKS_NETWORK_PLAN_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/agent/containerizer/launch_step.h"
+#include "core/agent/provisioning/docker_parameters.h"
+#include "core/api/mesos.pb.h"
+
+namespace quorate::agent {
+
+// The network of DockerInfo.BRIDGE. Marathon uses this name too.
+inline constexpr char kBridgeNetwork[] = "mesos-bridge";
+
+struct NetworkPlan {
+  // False: the container shares the network of its parent, or of the host.
+  bool own_namespace = false;
+  // Each has a name. Port mappings have one lower-case protocol.
+  std::vector<mesos::v1::NetworkInfo> networks;
+  std::string hostname;  // Empty if none was requested.
+  DockerParameters parameters;
+};
+
+absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config);
+
+// A DOCKER container may map only host ports among its resources or those of
+// its executor.
+absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_NETWORKS_NETWORK_PLAN_H_

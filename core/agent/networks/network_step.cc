@@ -1,0 +1,253 @@
+#include "core/agent/networks/network_step.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/networks/cni.h"
+#include "core/agent/provisioning/launches.h"
+
+namespace quorate::agent {
+namespace {
+
+using mesos::v1::NetworkInfo;
+using Command = io::CniCall::Command;
+using Kind = ContainerConfig::Kind;
+
+// The start of the executor's container id, which is a UUID.
+std::string DefaultHostname(const std::string& id) {
+  constexpr size_t kLength = 13;
+  return id.substr(0, std::min(kLength, id.find('.')));
+}
+
+}  // namespace
+
+NetworkStep::NetworkStep(io::Environment& environment,
+                         const ProvisioningOptions& options,
+                         std::unique_ptr<io::ContainerNetworks> backend)
+    : backend_(std::move(backend)),
+      files_(*backend_, options),
+      plugins_(environment.clock(), *backend_),
+      queue_(environment, "networks") {}
+
+absl::Status NetworkStep::Check(const ContainerConfig& config) const {
+  const absl::StatusOr<NetworkPlan> plan = PlanNetworks(config);
+  if (plan.ok() && plan->own_namespace && config.kind == Kind::kDebug) {
+    return absl::InvalidArgumentError(
+        "A debug container runs in the network of its parent");
+  }
+  return plan.status();
+}
+
+void NetworkStep::Prepare(Launch& launch, Done done) {
+  if (launch.config.kind == Kind::kDebug) return done(absl::OkStatus());
+  const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch.config);
+  if (!plan.ok()) return done(plan.status());
+  if (!plan->own_namespace) return AddNameFiles(launch, *plan, std::move(done));
+  const absl::Status allowed = CheckHostPorts(launch, *plan);
+  if (!allowed.ok()) return done(allowed);
+  with_files_.insert(launch.config.id);
+  queue_.Run([this, id = launch.config.id, plan = *plan](
+                 io::Disk& disk) { return files_.Create(disk, id, plan); },
+             [this, &launch, plan = *plan,
+              done = std::move(done)](absl::StatusOr<NetworkRecord> record) {
+               if (!record.ok()) return done(record.status());
+               Attach(launch, plan, *std::move(record), done);
+             });
+}
+
+void NetworkStep::Attach(Launch& launch, const NetworkPlan& plan,
+                         NetworkRecord record, Done done) {
+  const std::string& id = launch.config.id;
+  const auto on_added = [this, &launch, id, plan, done = std::move(done)](
+                            const NetworkRecord& added,
+                            const absl::Status& status) {
+    queue_.Run(
+        [this, id, added](io::Disk& disk) {
+          return files_.Save(disk, id, added);
+        },
+        [this, &launch, plan, added, status, done](const absl::Status& saved) {
+          absl::Status result = status.ok() ? saved : status;
+          if (result.ok()) result = AddNamespace(launch, plan, added);
+          if (!result.ok()) return done(result);
+          AddNameFiles(launch, plan, done);
+        });
+  };
+  plugins_.Run(Command::kAdd, id, files_.NamespacePath(id), std::move(record),
+               on_added);
+}
+
+absl::Status NetworkStep::AddNamespace(const Launch& launch,
+                                       const NetworkPlan& plan,
+                                       const NetworkRecord& record) {
+  const std::string& id = launch.config.id;
+  Namespace& added = namespaces_[id];
+  added.path = files_.NamespacePath(id);
+  added.hostname = plan.hostname.empty() ? DefaultHostname(id) : plan.hostname;
+  const int count =
+      std::min<int>(plan.networks.size(), record.attachments_size());
+  for (int i = 0; i < count; ++i) {
+    const std::string& result = record.attachments(i).result();
+    const std::vector<std::string> addresses = AddressesOf(result);
+    for (const NetworkInfo::IPAddress& ip : plan.networks[i].ip_addresses()) {
+      if (!ip.has_ip_address() ||
+          std::ranges::count(addresses, ip.ip_address()) > 0)
+        continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          "Network '", plan.networks[i].name(),
+          "' did not assign the requested address ", ip.ip_address()));
+    }
+    NetworkInfo& network = added.networks.emplace_back(plan.networks[i]);
+    network.clear_ip_addresses();
+    for (const std::string& address : addresses) {
+      NetworkInfo::IPAddress& ip = *network.add_ip_addresses();
+      ip.set_ip_address(address);
+      ip.set_protocol(absl::StrContains(address, ':') ? NetworkInfo::IPv6
+                                                      : NetworkInfo::IPv4);
+      added.addresses.push_back(address);
+    }
+    if (i == 0) added.first_result = result;
+  }
+  return absl::OkStatus();
+}
+
+const NetworkStep::Namespace* NetworkStep::Find(const Launch& launch) const {
+  for (const Launch* owner = &launch; owner != nullptr; owner = owner->parent) {
+    const auto it = namespaces_.find(owner->config.id);
+    if (it != namespaces_.end()) return &it->second;
+  }
+  return nullptr;
+}
+
+void NetworkStep::Enter(Launch& launch, const NetworkPlan& plan) const {
+  const Namespace* network = Find(launch);
+  if (network != nullptr) {
+    launch.status.clear_network_infos();
+    launch.status.mutable_network_infos()->Add(network->networks.begin(),
+                                               network->networks.end());
+  }
+  if (launch.config.kind == Kind::kBuiltInExecutor) return;
+  if (network != nullptr) {
+    launch.isolation.network_namespace = network->path;
+    launch.isolation.hostname = network->hostname;
+    // The agent's address does not exist in the namespace.
+    if (launch.spec.environment.contains("LIBPROCESS_IP")) {
+      launch.spec.environment["LIBPROCESS_IP"] = "0.0.0.0";
+    }
+  }
+  if (!plan.hostname.empty()) launch.isolation.hostname = plan.hostname;
+}
+
+void NetworkStep::AddNameFiles(Launch& launch, const NetworkPlan& plan,
+                               Done done) {
+  Enter(launch, plan);
+  if (launch.config.kind == Kind::kBuiltInExecutor)
+    return done(absl::OkStatus());
+  const bool has_image = HasImage(launch.config.container);
+  if (!has_image && launch.isolation.hostname.empty())
+    return done(absl::OkStatus());
+  NameSources sources{.hostname = launch.isolation.hostname,
+                      .parameters = plan.parameters};
+  if (const Namespace* network = Find(launch)) {
+    sources.host_network = false;
+    sources.addresses = network->addresses;
+    sources.cni_result = network->first_result;
+  }
+  with_files_.insert(launch.config.id);
+  queue_.Run(
+      [this, id = launch.config.id, sources, has_image](io::Disk& disk) {
+        return files_.WriteNameFiles(disk, id, sources, has_image);
+      },
+      [&launch, done = std::move(done)](
+          const absl::StatusOr<std::vector<io::Mount>>& files) {
+        if (!files.ok()) {
+          return done(Annotate(
+              "Cannot write the container's /etc/hosts and /etc/resolv.conf",
+              files.status()));
+        }
+        // First, so that a volume can replace them.
+        std::vector<io::Mount>& mounts = launch.isolation.mounts;
+        mounts.insert(mounts.begin(), files->begin(), files->end());
+        done(absl::OkStatus());
+      });
+}
+
+void NetworkStep::Cleanup(const Launch& launch, Done done) {
+  namespaces_.erase(launch.config.id);
+  if (with_files_.erase(launch.config.id) == 0) return done(absl::OkStatus());
+  Detach(launch.config.id, std::move(done));
+}
+
+// The plugins run before the namespace goes, because without it they leave
+// their NAT rules. After an error the files stay for the next recovery.
+void NetworkStep::Detach(const std::string& id, Done done) {
+  const auto remove = [this, id, done](const NetworkRecord&,
+                                       const absl::Status& status) {
+    if (!status.ok()) return done(status);
+    queue_.Run([this, id](io::Disk& disk) { return files_.Remove(disk, id); },
+               done);
+  };
+  queue_.Run(
+      [this, id](io::Disk& disk) {
+        const std::string path = files_.NamespacePath(id);
+        return std::pair(files_.Load(disk, id),
+                         backend_->HasNamespace(path) ? path : "");
+      },
+      [this, id, remove, done = std::move(done)](const auto& found) {
+        const auto& [record, path] = found;
+        if (!record.ok()) return done(record.status());
+        plugins_.Run(Command::kDelete, id, path, *record, remove);
+      });
+}
+
+void NetworkStep::DetachAll(std::set<std::string> ids, absl::Status status,
+                            Done done) {
+  if (ids.empty()) return done(std::move(status));
+  const std::string id = std::move(ids.extract(ids.begin()).value());
+  Detach(id, [this, ids = std::move(ids), status = std::move(status),
+              done = std::move(done)](const absl::Status& detached) {
+    DetachAll(ids, status.ok() ? detached : status, done);
+  });
+}
+
+void NetworkStep::Recover(const std::vector<Launch*>& live, Done done) {
+  using Records = std::map<std::string, absl::StatusOr<NetworkRecord>>;
+  queue_.Run(
+      [this, ids = IdsOf(live)](io::Disk& disk) {
+        Records records;
+        for (const std::string& id : ids) records[id] = files_.Load(disk, id);
+        return std::pair(records, files_.List(disk));
+      },
+      [this, live, done = std::move(done)](const auto& found) {
+        const auto& [records, listed] = found;
+        absl::Status status = listed.status();
+        std::set<std::string> orphans =
+            listed.value_or(std::set<std::string>());
+        for (Launch* launch : live) {
+          orphans.erase(launch->config.id);
+          status.Update(Restore(*launch, records.at(launch->config.id)));
+        }
+        DetachAll(std::move(orphans), status, done);
+      });
+}
+
+absl::Status NetworkStep::Restore(Launch& launch,
+                                  const absl::StatusOr<NetworkRecord>& record) {
+  with_files_.insert(launch.config.id);
+  const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch.config);
+  // Then an agent without this step has launched it, in the host's network.
+  if (!plan.ok() ||
+      (record.ok() && record->attachments_size() != plan->networks.size())) {
+    return absl::OkStatus();
+  }
+  absl::Status status = record.status();
+  if (plan->own_namespace) {
+    status.Update(
+        AddNamespace(launch, *plan, record.value_or(NetworkRecord())));
+  }
+  Enter(launch, *plan);
+  return status;
+}
+
+}  // namespace quorate::agent

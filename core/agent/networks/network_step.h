@@ -1,0 +1,74 @@
+// The launch step that gives a container its network namespace, attaches that
+// to CNI networks, and provides the files for name resolution.
+//
+// A nested container without networks of its own joins those of its parent. A
+// built-in executor holds a pod's namespace but stays outside it.
+
+#ifndef QUORATE_CORE_AGENT_NETWORKS_NETWORK_STEP_H_
+#define QUORATE_CORE_AGENT_NETWORKS_NETWORK_STEP_H_
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/agent/containerizer/launch_step.h"
+#include "core/agent/networks/network_files.h"
+#include "core/agent/networks/network_plan.h"
+#include "core/agent/networks/plugin_runner.h"
+#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/provisioning/options.h"
+#include "io/container_networks.h"
+#include "io/environment.h"
+
+namespace quorate::agent {
+
+class NetworkStep final : public LaunchStep {
+ public:
+  NetworkStep(io::Environment& environment, const ProvisioningOptions& options,
+              std::unique_ptr<io::ContainerNetworks> backend);
+
+  Stage stage() const override { return Stage::kNetwork; }
+  std::set<Feature> features() const override { return {Feature::kNetworks}; }
+  absl::Status Check(const ContainerConfig& config) const override;
+  // Is not cancelled, because an interrupted plugin may leave anything behind.
+  void Prepare(Launch& launch, Done done) override;
+  void Cleanup(const Launch& launch, Done done) override;
+  void Recover(const std::vector<Launch*>& live, Done done) override;
+
+ private:
+  struct Namespace {
+    std::string path;
+    std::string hostname;
+    std::vector<mesos::v1::NetworkInfo> networks;  // With their addresses.
+    std::vector<std::string> addresses;
+    std::string first_result;
+  };
+
+  void Attach(Launch& launch, const NetworkPlan& plan, NetworkRecord record,
+              Done done);
+  // Fails if a requested address was not assigned.
+  absl::Status AddNamespace(const Launch& launch, const NetworkPlan& plan,
+                            const NetworkRecord& record);
+  // The namespace of the container or of its nearest ancestor, or null.
+  const Namespace* Find(const Launch& launch) const;
+  void Enter(Launch& launch, const NetworkPlan& plan) const;
+  void AddNameFiles(Launch& launch, const NetworkPlan& plan, Done done);
+
+  void Detach(const std::string& id, Done done);
+  void DetachAll(std::set<std::string> ids, absl::Status status, Done done);
+  absl::Status Restore(Launch& launch,
+                       const absl::StatusOr<NetworkRecord>& record);
+
+  const std::unique_ptr<io::ContainerNetworks> backend_;
+  const NetworkFiles files_;
+  std::map<std::string, Namespace> namespaces_;  // By the owning container.
+  std::set<std::string> with_files_;
+  PluginRunner plugins_;
+  DiskQueue queue_;
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_NETWORKS_NETWORK_STEP_H_

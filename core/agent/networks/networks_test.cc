@@ -1,0 +1,87 @@
+#include <gmock/gmock.h>
+
+#include <string>
+
+#include "core/agent/networks/cni.h"
+#include "core/agent/networks/name_files.h"
+#include "core/agent/networks/network_plan.h"
+#include "core/json/value.h"
+
+namespace quorate::agent {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+ContainerConfig Bridged(const std::string& protocol,
+                        uint32_t host_port = 31000) {
+  ContainerConfig config;
+  config.container.set_type(config.container.DOCKER);
+  auto& docker = *config.container.mutable_docker();
+  docker.set_network(docker.BRIDGE);
+  auto& mapping = *docker.add_port_mappings();
+  mapping.set_host_port(host_port);
+  mapping.set_container_port(53);
+  mapping.set_protocol(protocol);
+  return config;
+}
+
+TEST(NetworkPlan, RefusesWhatItCannotProvide) {
+  EXPECT_FALSE(PlanNetworks(Bridged("icmp")).ok());
+  EXPECT_FALSE(PlanNetworks(Bridged("tcp", 0)).ok());
+  ContainerConfig config = Bridged("");
+  ASSERT_TRUE(PlanNetworks(config).ok());
+  config.container.set_hostname("a\n1.2.3.4 b");
+  EXPECT_FALSE(PlanNetworks(config).ok());
+  config.container.clear_hostname();
+  config.container.add_network_infos()->set_name("blue");
+  EXPECT_FALSE(PlanNetworks(config).ok());
+  config.container.mutable_docker()->set_network(
+      config.container.docker().USER);
+  EXPECT_EQ(PlanNetworks(config).value().networks.at(0).port_mappings_size(),
+            1);
+}
+
+TEST(Cni, AppendsPortmapUnlessAPluginMapsPorts) {
+  const auto request = PlanNetworks(Bridged("UDP,tcp")).value().networks.at(0);
+  const auto added =
+      PlanAttachment(R"({"type": "bridge", "mtu": 1400})", request, "eth0")
+          .value();
+  ASSERT_EQ(added.plugins_size(), 2);
+  EXPECT_THAT(added.plugins(0).configuration(), HasSubstr(R"("mtu":1400,)"));
+  const json::Value call =
+      json::Parse(
+          WithPreviousResult(added.plugins(1).configuration(), R"({"a": 1})"))
+          .value();
+  EXPECT_EQ(call["type"].AsString(), "portmap");
+  EXPECT_EQ(call["prevResult"]["a"].AsInt(), 1);
+  EXPECT_EQ(call["runtimeConfig"]["portMappings"].items().size(), 2u);
+  const char* own =
+      R"({"plugins": [{"type": "own", "capabilities": {"portMappings": true}}]})";
+  EXPECT_EQ(PlanAttachment(own, request, "eth0")->plugins_size(), 1);
+  EXPECT_FALSE(
+      PlanAttachment(R"({"type": "../../bin/sh"})", request, "eth0").ok());
+}
+
+TEST(Cni, ReadsResultsOfAllVersions) {
+  EXPECT_THAT(
+      AddressesOf(
+          R"({"ips": [{"address": "10.0.0.2/8"}, {"address": "fd00::2/64"}]})"),
+      ElementsAre("10.0.0.2", "fd00::2"));
+  EXPECT_THAT(AddressesOf(R"({"ip4": {"ip": "10.0.0.3/8"}})"),
+              ElementsAre("10.0.0.3"));
+}
+
+TEST(ResolvConf, ReplacesALoopbackStubOutsideTheHostsNetwork) {
+  NameSources sources{
+      .resolv_conf = "nameserver 127.0.0.53 # stub\nsearch a b\n",
+      .upstream_resolv_conf = "nameserver 10.0.0.1\n"};
+  EXPECT_EQ(ResolvConf(sources), "nameserver 127.0.0.53\nsearch a b\n");
+  sources.host_network = false;
+  EXPECT_EQ(ResolvConf(sources), "nameserver 10.0.0.1\nsearch a b\n");
+  sources.parameters.dns_servers = {"10.0.0.9"};
+  EXPECT_EQ(ResolvConf(sources), "nameserver 10.0.0.9\nsearch a b\n");
+}
+
+}  // namespace
+}  // namespace quorate::agent

@@ -1,0 +1,76 @@
+// DockerInfo.parameters: options of `docker run`, translated for the launch
+// steps. An option that is not implemented is refused by name.
+
+#ifndef QUORATE_CORE_AGENT_PROVISIONING_DOCKER_PARAMETERS_H_
+#define QUORATE_CORE_AGENT_PROVISIONING_DOCKER_PARAMETERS_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/api/mesos.pb.h"
+#include "io/isolation.h"
+
+namespace quorate::agent {
+
+struct DockerParameters {
+  struct Device {
+    std::string host_path;
+    std::string container_path;
+    std::string access;  // Letters of "rwm".
+  };
+  struct Tmpfs {
+    std::string path;
+    std::vector<std::string> options;
+  };
+
+  std::map<std::string, std::string> environment;
+  std::map<std::string, std::string> labels;
+  std::map<std::string, std::string> sysctls;
+  std::optional<std::string> entrypoint;  // Empty clears the image's.
+  std::string user;
+  std::vector<std::string> groups;
+  std::string workdir;
+
+  std::string network;
+  std::string hostname;
+  std::vector<std::string> dns_servers;
+  std::vector<std::string> dns_search;
+  std::vector<std::string> dns_options;
+  std::vector<std::pair<std::string, std::string>> hosts;  // Name, address.
+
+  std::vector<mesos::v1::Volume> volumes;
+  std::vector<Tmpfs> tmpfs;
+  std::vector<Device> devices;
+  bool read_only = false;
+  uint64_t shm_bytes = 0;
+
+  uint64_t added_capabilities = 0;  // All bits are set for "ALL".
+  uint64_t dropped_capabilities = 0;
+  bool privileged = false;  // Includes DockerInfo.privileged.
+  bool no_new_privileges = false;
+  bool seccomp_unconfined = false;
+  bool host_pid = false;
+  bool host_ipc = false;
+  std::optional<bool> init;
+  std::vector<io::Rlimit> rlimits;
+  std::optional<int64_t> pids_limit;
+};
+
+// The defaults if the container is not of type DOCKER.
+absl::StatusOr<DockerParameters> ParseDockerParameters(
+    const mesos::v1::ContainerInfo& container);
+
+// "CAP_CHOWN" for 0. Empty for an unknown number.
+std::string CapabilityName(int number);
+// "RLIMIT_NOFILE" for RLIMIT_NOFILE.
+std::string RlimitName(int resource);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_PROVISIONING_DOCKER_PARAMETERS_H_

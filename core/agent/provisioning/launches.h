@@ -1,0 +1,31 @@
+// Questions that several launch steps ask about a container.
+
+#ifndef QUORATE_CORE_AGENT_PROVISIONING_LAUNCHES_H_
+#define QUORATE_CORE_AGENT_PROVISIONING_LAUNCHES_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/agent/containerizer/launch_step.h"
+#include "io/sandbox_path.h"
+
+namespace quorate::agent {
+
+bool IsDockerType(const mesos::v1::ContainerInfo& container);
+bool HasImage(const mesos::v1::ContainerInfo& container);
+
+// The container's sandbox, relative to that of its executor.
+io::SandboxPath SandboxOf(const Launch& launch);
+
+std::set<std::string> IdsOf(const std::vector<Launch*>& launches);
+
+// Removes empty components, "." and "..". The result of a relative path may be
+// empty. InvalidArgument if ".." leaves the starting directory, or for a NUL.
+absl::StatusOr<std::string> NormalizePath(absl::string_view path);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_PROVISIONING_LAUNCHES_H_

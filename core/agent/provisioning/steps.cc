@@ -1,0 +1,38 @@
+#include "core/agent/provisioning/steps.h"
+
+#include "core/agent/fetcher/fetch_step.h"
+#include "core/agent/images/image_step.h"
+#include "core/agent/networks/network_step.h"
+#include "core/agent/runtime/runtime_step.h"
+#include "core/agent/volumes/volume_step.h"
+
+namespace quorate::agent {
+namespace {
+
+template <typename Step, typename Options, typename Factory>
+LaunchStepFactory FactoryOf(const Options& options, const Factory& backend) {
+  return [options, backend](io::Environment& environment) {
+    return std::make_unique<Step>(environment, options, backend(environment));
+  };
+}
+
+}  // namespace
+
+void AddProvisioningSteps(ProvisioningOptions options,
+                          const ProvisioningBackends& backends,
+                          std::vector<LaunchStepFactory>* steps) {
+  if (options.fetcher.cache_dir.empty()) {
+    options.fetcher.cache_dir = options.work_dir + "/fetcher";
+  }
+  if (options.images.store_dir.empty()) {
+    options.images.store_dir = options.work_dir + "/provisioner/store";
+  }
+  steps->push_back(FactoryOf<FetchStep>(options.fetcher, backends.fetcher));
+  steps->push_back(FactoryOf<ImageStep>(options, backends.images));
+  steps->push_back(
+      FactoryOf<VolumeStep>(options.runtime_dir, backends.volumes));
+  steps->push_back(FactoryOf<NetworkStep>(options, backends.networks));
+  steps->push_back(FactoryOf<RuntimeStep>(options, backends.runtime));
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,140 @@
+#include "core/agent/volumes/volume_plan.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/provisioning/docker_parameters.h"
+#include "core/agent/provisioning/launches.h"
+
+namespace quorate::agent {
+namespace {
+
+using mesos::v1::Volume;
+using Kind = VolumePlan::Source;
+
+bool IsAbsolute(absl::string_view path) { return absl::StartsWith(path, "/"); }
+
+absl::Status SetPath(const std::string& path, Kind kind, VolumePlan* plan) {
+  absl::StatusOr<std::string> normalized = NormalizePath(path);
+  if (!normalized.ok()) return normalized.status();
+  if (path.empty()) return absl::InvalidArgumentError("its source is empty");
+  plan->kind = kind;
+  plan->source = *std::move(normalized);
+  return absl::OkStatus();
+}
+
+absl::Status SetHostPath(const std::string& path, const ContainerConfig& config,
+                         VolumePlan* plan) {
+  if (!IsAbsolute(path)) return SetPath(path, Kind::kSandbox, plan);
+  return SetPath(
+      path, IsDockerType(config.container) ? Kind::kHostOrCreate : Kind::kHost,
+      plan);
+}
+
+absl::Status SetSandboxPath(const Volume::Source::SandboxPath& source,
+                            const ContainerConfig& config, VolumePlan* plan) {
+  if (IsAbsolute(source.path())) {
+    return absl::InvalidArgumentError("sandbox_path.path must be relative");
+  }
+  if (source.type() != source.PARENT) {
+    return SetPath(source.path(), Kind::kSandbox, plan);
+  }
+  if (config.kind != ContainerConfig::Kind::kNested) {
+    return absl::InvalidArgumentError(
+        "only a nested container has a PARENT sandbox");
+  }
+  return SetPath(source.path(), Kind::kParentSandbox, plan);
+}
+
+absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
+                       VolumePlan* plan) {
+  const Volume::Source& source = volume.source();
+  if (volume.has_host_path() + volume.has_image() + volume.has_source() > 1) {
+    return absl::InvalidArgumentError(
+        "set only one of host_path, image and source");
+  }
+  if (volume.has_host_path())
+    return SetHostPath(volume.host_path(), config, plan);
+  if (source.has_host_path()) {
+    if (source.host_path().mount_propagation().mode() ==
+        mesos::v1::MountPropagation::BIDIRECTIONAL) {
+      return absl::UnimplementedError(
+          "BIDIRECTIONAL mount propagation is not supported");
+    }
+    return SetHostPath(source.host_path().path(), config, plan);
+  }
+  if (source.has_sandbox_path()) {
+    return SetSandboxPath(source.sandbox_path(), config, plan);
+  }
+  if (source.has_secret()) {
+    plan->kind = Kind::kSecret;
+    plan->source =
+        source.secret().value().data();  // The secrets step's result.
+    plan->read_only = true;
+    return absl::OkStatus();
+  }
+  if (!volume.has_image() && !volume.has_source()) {
+    return absl::InvalidArgumentError("it needs a host_path or a source");
+  }
+  return absl::UnimplementedError(absl::StrCat(
+      "volumes of type ",
+      volume.has_image() ? "image" : Volume::Source::Type_Name(source.type()),
+      " are not supported; use a host path, a sandbox path or a secret"));
+}
+
+absl::StatusOr<VolumePlan> PlanVolume(const Volume& volume,
+                                      const ContainerConfig& config) {
+  absl::StatusOr<std::string> target = NormalizePath(volume.container_path());
+  if (!target.ok()) return target.status();
+  if (target->empty() || *target == "/") {
+    return absl::InvalidArgumentError(
+        "a volume cannot replace the sandbox or the root directory");
+  }
+  VolumePlan plan{.target = *std::move(target),
+                  .read_only = volume.mode() == Volume::RO};
+  const absl::Status status = SetSource(volume, config, &plan);
+  if (!status.ok()) return status;
+  return plan;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(
+    const ContainerConfig& config) {
+  const auto parameters = ParseDockerParameters(config.container);
+  if (!parameters.ok()) return parameters.status();
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  if (!config.container.docker().volume_driver().empty()) {
+    return absl::UnimplementedError("Docker volume drivers are not supported");
+  }
+#pragma GCC diagnostic pop
+  std::vector<Volume> volumes = parameters->volumes;
+  volumes.insert(volumes.begin(), config.container.volumes().begin(),
+                 config.container.volumes().end());
+  std::vector<VolumePlan> plans;
+  std::set<std::string> targets;
+  for (const Volume& volume : volumes) {
+    absl::StatusOr<VolumePlan> plan = PlanVolume(volume, config);
+    if (plan.ok() && !targets.insert(plan->target).second) {
+      plan = absl::InvalidArgumentError("another volume has the same path");
+    }
+    if (!plan.ok()) {
+      return Annotate(
+          absl::StrCat("Cannot mount volume '", volume.container_path(), "'"),
+          plan.status());
+    }
+    plans.push_back(*std::move(plan));
+  }
+  // A volume must not hide one below it.
+  std::ranges::stable_sort(plans, {}, [](const VolumePlan& plan) {
+    return std::ranges::count(plan.target, '/');
+  });
+  return plans;
+}
+
+}  // namespace quorate::agent

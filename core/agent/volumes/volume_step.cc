@@ -1,0 +1,169 @@
+#include "core/agent/volumes/volume_step.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/provisioning/launches.h"
+#include "core/agent/volumes/volume_plan.h"
+
+namespace quorate::agent {
+namespace {
+
+using Source = VolumePlan::Source;
+using Kind = io::Volumes::Kind;
+
+// The container that volumes are made for.
+struct Owner {
+  std::string user;
+  io::SandboxPath sandbox;
+  io::SandboxPath parent_sandbox;
+  std::string secrets_dir;
+  bool has_image = false;
+};
+
+// Blocks.
+class MountMaker {
+ public:
+  MountMaker(io::Disk& disk, io::Volumes& volumes, const Owner& owner)
+      : disk_(disk), volumes_(volumes), owner_(owner) {}
+
+  absl::StatusOr<io::Mount> Make(const VolumePlan& plan) {
+    const absl::StatusOr<std::string> source = MakeSource(plan);
+    if (!source.ok()) return source.status();
+    const absl::StatusOr<std::string> real = disk_.RealPath(*source);
+    if (!real.ok()) return real.status();
+    const absl::StatusOr<io::FileInfo> info = disk_.Stat(*real);
+    if (!info.ok()) return info.status();
+    const bool directory = info->type == io::FileInfo::Type::kDirectory;
+    const absl::StatusOr<std::string> target =
+        MakeTarget(plan.target, directory ? Kind::kDirectory : Kind::kFile);
+    if (!target.ok()) return target.status();
+    return io::Mount{*source, *target, plan.read_only};
+  }
+
+ private:
+  absl::StatusOr<std::string> MakeSource(const VolumePlan& plan) {
+    switch (plan.kind) {
+      case Source::kHost:
+        return plan.source;
+      case Source::kHostOrCreate:
+        if (!absl::IsNotFound(disk_.Stat(plan.source).status()))
+          return plan.source;
+        return Result(disk_.MakeDirectories(plan.source), plan.source);
+      case Source::kSandbox:
+        return InSandbox(owner_.sandbox.Child(plan.source), Kind::kDirectory);
+      case Source::kParentSandbox:
+        return InSandbox(owner_.parent_sandbox.Child(plan.source),
+                         Kind::kDirectory);
+      case Source::kSecret:
+        break;
+    }
+    const std::string name = absl::StrCat(secrets_++);
+    return Result(volumes_.WriteSecret(owner_.secrets_dir, name, plan.source),
+                  absl::StrCat(owner_.secrets_dir, "/", name));
+  }
+
+  absl::StatusOr<std::string> MakeTarget(const std::string& target, Kind kind) {
+    if (!absl::StartsWith(target, "/")) {
+      return InSandbox(owner_.sandbox.Child(target), kind);
+    }
+    if (owner_.has_image) return target;  // The runtime creates it.
+    return Result(Annotate("without an image, an absolute container_path must "
+                           "exist on the agent",
+                           disk_.Stat(target).status()),
+                  target);
+  }
+
+  absl::StatusOr<std::string> InSandbox(const io::SandboxPath& path,
+                                        Kind kind) {
+    return Result(volumes_.MakeInSandbox(path, kind, owner_.user),
+                  path.ToString());
+  }
+
+  static absl::StatusOr<std::string> Result(const absl::Status& status,
+                                            const std::string& path) {
+    if (!status.ok()) return status;
+    return path;
+  }
+
+  io::Disk& disk_;
+  io::Volumes& volumes_;
+  const Owner& owner_;
+  int secrets_ = 0;
+};
+
+}  // namespace
+
+VolumeStep::VolumeStep(io::Environment& environment,
+                       const std::string& runtime_dir,
+                       std::unique_ptr<io::Volumes> volumes)
+    : secrets_dir_(runtime_dir + "/secret-volumes"),
+      volumes_(std::move(volumes)),
+      queue_(environment, "volumes") {}
+
+absl::Status VolumeStep::Check(const ContainerConfig& config) const {
+  return PlanVolumes(config).status();
+}
+
+void VolumeStep::Prepare(Launch& launch, Done done) {
+  using Mounts = absl::StatusOr<std::vector<io::Mount>>;
+  auto plans = PlanVolumes(launch.config);
+  if (!plans.ok() || plans->empty()) return done(plans.status());
+  const Owner owner{
+      .user = launch.config.user,
+      .sandbox = SandboxOf(launch),
+      .parent_sandbox = SandboxOf(launch.parent ? *launch.parent : launch),
+      .secrets_dir = absl::StrCat(secrets_dir_, "/", launch.config.id),
+      .has_image = HasImage(launch.config.container)};
+  queue_.Run(
+      [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
+        MountMaker maker(disk, *volumes_, owner);
+        std::vector<io::Mount> mounts;
+        for (const VolumePlan& plan : plans) {
+          absl::StatusOr<io::Mount> mount = maker.Make(plan);
+          if (!mount.ok()) {
+            return Annotate(
+                absl::StrCat("Cannot mount volume '", plan.target, "'"),
+                mount.status());
+          }
+          mounts.push_back(*std::move(mount));
+        }
+        return mounts;
+      },
+      [&launch, done = std::move(done)](const Mounts& mounts) {
+        if (!mounts.ok()) return done(mounts.status());
+        launch.isolation.mounts.insert(launch.isolation.mounts.end(),
+                                       mounts->begin(), mounts->end());
+        done(absl::OkStatus());
+      });
+}
+
+void VolumeStep::Cleanup(const Launch& launch, Done done) {
+  if (std::ranges::none_of(
+          launch.config.container.volumes(),
+          [](const auto& volume) { return volume.source().has_secret(); })) {
+    return done(absl::OkStatus());
+  }
+  queue_.Run([path = absl::StrCat(secrets_dir_, "/", launch.config.id)](
+                 io::Disk& disk) { return RemoveIfPresent(disk, path); },
+             std::move(done));
+}
+
+void VolumeStep::Recover(const std::vector<Launch*>& live, Done done) {
+  queue_.Run(
+      [this, live = IdsOf(live)](io::Disk& disk) {
+        const auto ids = ListIfPresent(disk, secrets_dir_);
+        if (!ids.ok()) return ids.status();
+        absl::Status status;
+        for (const std::string& id : *ids) {
+          if (live.contains(id)) continue;
+          status.Update(disk.RemoveTree(absl::StrCat(secrets_dir_, "/", id)));
+        }
+        return status;
+      },
+      std::move(done));
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,40 @@
+// The launch step that creates the sources and mount points of volumes, and
+// adds the mounts to the launch.
+
+#ifndef QUORATE_CORE_AGENT_VOLUMES_VOLUME_STEP_H_
+#define QUORATE_CORE_AGENT_VOLUMES_VOLUME_STEP_H_
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/agent/containerizer/launch_step.h"
+#include "core/agent/provisioning/disk_queue.h"
+#include "io/environment.h"
+#include "io/volumes.h"
+
+namespace quorate::agent {
+
+class VolumeStep final : public LaunchStep {
+ public:
+  // Secrets are kept below `runtime_dir`, which is normally in memory.
+  VolumeStep(io::Environment& environment, const std::string& runtime_dir,
+             std::unique_ptr<io::Volumes> volumes);
+
+  Stage stage() const override { return Stage::kVolumes; }
+  std::set<Feature> features() const override { return {Feature::kVolumes}; }
+  absl::Status Check(const ContainerConfig& config) const override;
+  void Prepare(Launch& launch, Done done) override;
+  void Cleanup(const Launch& launch, Done done) override;
+  void Recover(const std::vector<Launch*>& live, Done done) override;
+
+ private:
+  const std::string secrets_dir_;
+  const std::unique_ptr<io::Volumes> volumes_;
+  DiskQueue queue_;
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_VOLUMES_VOLUME_STEP_H_

@@ -1,0 +1,83 @@
+// An OCI runtime, in production runc, and the facts about the machine that a
+// container's configuration needs.
+//
+// A bundle is a directory with a config.json and a rootfs.
+
+#ifndef QUORATE_IO_CONTAINER_RUNTIME_H_
+#define QUORATE_IO_CONTAINER_RUNTIME_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "io/containers.h"
+#include "io/isolation.h"
+#include "io/job.h"
+#include "io/sandbox_path.h"
+
+namespace quorate::io {
+
+struct UserIds {
+  uint32_t uid = 0;
+  uint32_t gid = 0;
+  std::vector<uint32_t> groups;  // Supplementary.
+  std::string home;
+};
+
+struct DeviceNode {
+  std::string path;
+  bool block = false;  // Otherwise a character device.
+  uint32_t major = 0;
+  uint32_t minor = 0;
+  uint32_t mode = 0;
+  uint32_t gid = 0;
+};
+
+struct RuntimeHost {
+  std::string architecture;  // As in image manifests: "amd64".
+  // The capabilities that this process can pass on, one bit each.
+  uint64_t capabilities = 0;
+  // A static program that can be a container's pid 1: `init PROGRAM ARG...`.
+  std::string init_program;
+};
+
+class ContainerRuntime {
+ public:
+  virtual ~ContainerRuntime() = default;
+
+  // Fails, and says what is missing, if this process cannot run bundles.
+  virtual absl::StatusOr<RuntimeHost> Host() = 0;
+
+  // Rewrites a launch so that it starts the container of `bundle`.
+  virtual void RunBundle(const std::string& bundle, ContainerSpec* spec,
+                         Isolation* isolation) = 0;
+  // Rewrites a launch so that it starts the process that `process_file`
+  // describes inside the running container of `bundle`.
+  virtual void JoinBundle(const std::string& bundle,
+                          const std::string& process_file, ContainerSpec* spec,
+                          Isolation* isolation) = 0;
+  // Releases what the runtime holds for `bundle`. OK if that is nothing.
+  virtual std::unique_ptr<Job> Delete(const std::string& bundle,
+                                      Job::Done done) = 0;
+
+  // The remaining calls block: run them on a Lane.
+
+  // A regular file of at most 1 MB in the bundle's root file system. Symbolic
+  // links resolve within that file system. NotFound if it is missing.
+  virtual absl::StatusOr<std::string> ReadImageFile(
+      const std::string& bundle, const std::string& path) = 0;
+  // NotFound if the host has no such user.
+  virtual absl::StatusOr<UserIds> FindHostUser(const std::string& name) = 0;
+  // The device at `path`, or all devices below it.
+  virtual absl::StatusOr<std::vector<DeviceNode>> ListDevices(
+      const std::string& path) = 0;
+  virtual absl::Status ChangeOwner(const SandboxPath& path,
+                                   const UserIds& owner) = 0;
+};
+
+}  // namespace quorate::io
+
+#endif  // QUORATE_IO_CONTAINER_RUNTIME_H_

@@ -1,0 +1,60 @@
+// Pulls container images and turns their layers into root file systems. In
+// production: skopeo, libarchive and overlayfs.
+
+#ifndef QUORATE_IO_IMAGES_H_
+#define QUORATE_IO_IMAGES_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "io/job.h"
+
+namespace quorate::io {
+
+struct PullSpec {
+  std::string reference;  // "host/repository:tag" or "host/repository@digest".
+  // The content of a Docker config.json. Empty: pull anonymously.
+  std::string credentials;
+  // Allows plain HTTP and certificates that cannot be verified.
+  bool insecure = false;
+  // An existing, empty directory that receives the index.json of an OCI image
+  // layout with one manifest.
+  std::string layout_directory;
+  // Receives the manifest, the configuration and the layers, verified, as
+  // "sha256/<hex>". Layers that are there already are not downloaded.
+  std::string blob_directory;
+};
+
+class Images {
+ public:
+  virtual ~Images() = default;
+
+  // OK if this process can use images. Otherwise says what is missing.
+  virtual absl::Status CheckAvailable() = 0;
+
+  virtual std::unique_ptr<Job> Pull(const PullSpec& spec, Job::Done done) = 0;
+
+  // Unpacks a layer into a new directory. On success its content is durable.
+  virtual std::unique_ptr<Job> Unpack(const std::string& blob,
+                                      const std::string& directory,
+                                      Job::Done done) = 0;
+
+  // The remaining calls block: run them on a Lane.
+
+  // Creates a directory and its parents. Only the caller's user can enter it,
+  // which keeps the setuid programs of images away from the host's users.
+  virtual absl::Status MakePrivateDirectory(const std::string& path) = 0;
+
+  // Provides `bundle`/rootfs as a writable union of `layers`, the lowest first.
+  // Changes are stored in `bundle`. The mount outlives this process.
+  virtual absl::Status MountRoot(const std::vector<std::string>& layers,
+                                 const std::string& bundle) = 0;
+  // OK if nothing is mounted.
+  virtual absl::Status UnmountRoot(const std::string& bundle) = 0;
+};
+
+}  // namespace quorate::io
+
+#endif  // QUORATE_IO_IMAGES_H_

@@ -1,0 +1,35 @@
+// Creates the files and directories that volumes mount. The calls block: run
+// them on a Lane. An empty `user` stands for the caller's own.
+
+#ifndef QUORATE_IO_VOLUMES_H_
+#define QUORATE_IO_VOLUMES_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "io/sandbox_path.h"
+
+namespace quorate::io {
+
+class Volumes {
+ public:
+  enum class Kind { kDirectory, kFile };
+
+  virtual ~Volumes() = default;
+
+  // Creates `path` and its parents, owned by `user`, unless they exist.
+  // FailedPrecondition if one of them is a symbolic link.
+  virtual absl::Status MakeInSandbox(const SandboxPath& path, Kind kind,
+                                     const std::string& user) = 0;
+
+  // Writes a file that every user of a container can read through a mount, in a
+  // directory that only the caller's user can enter. Creates the directory.
+  virtual absl::Status WriteSecret(const std::string& directory,
+                                   const std::string& name,
+                                   absl::string_view content) = 0;
+};
+
+}  // namespace quorate::io
+
+#endif  // QUORATE_IO_VOLUMES_H_
