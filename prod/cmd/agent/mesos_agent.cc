@@ -7,6 +7,7 @@
 #include "core/agent/agent.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/agent/isolation_flags.h"
+#include "prod/cmd/agent/provisioning_flags.h"
 #include "prod/cmd/agent/task_flags.h"
 #include "prod/containers/stdio/pipe_stdio.h"
 #include "prod/environment.h"
@@ -41,6 +42,8 @@ int main(int argc, char** argv) {
   isolation_flags.AddTo(&flags);
   options::TaskFlags task_flags;
   task_flags.AddTo(&flags);
+  options::ProvisioningFlags provisioning_flags;
+  provisioning_flags.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
   auto machine = flags.check_requested()
                      ? options::MeasureMachine(values.work_dir)
@@ -80,6 +83,7 @@ int main(int argc, char** argv) {
   task_flags.ApplyTo(&*options);
   prod::PipeStdioProvider stdio(&loop);
   environment.containers().set_stdio(&stdio);
+  provisioning_flags.AddSteps(&loop, &*options);
   agent::Agent agent(environment, *std::move(options));
   loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1}, [&](int signal) {
     if (signal == SIGUSR1) return agent.ShutDown();

@@ -1,0 +1,53 @@
+// mesos-agent's flags for the fetcher, images and container networks.
+
+#ifndef QUORATE_PROD_CMD_AGENT_PROVISIONING_FLAGS_H_
+#define QUORATE_PROD_CMD_AGENT_PROVISIONING_FLAGS_H_
+
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/agent/options.h"
+#include "core/agent/provisioning/options.h"
+#include "core/flags/flags.h"
+#include "prod/event_loop.h"
+
+namespace quorate::options {
+
+class ProvisioningFlags {
+ public:
+  void AddTo(flags::FlagSet* flags);
+
+  // Call it after the flags have loaded, which validates them.
+  agent::ProvisioningOptions ToOptions(const agent::AgentOptions& agent) const;
+
+  // Appends the launch steps, with their production backends.
+  void AddSteps(prod::EventLoop* loop, agent::AgentOptions* agent) const;
+
+ private:
+  void AddFetcherFlags(flags::FlagSet* flags);
+  void AddImageFlags(flags::FlagSet* flags);
+  void AddStoreFlags(flags::FlagSet* flags);
+  void AddRuntimeFlags(flags::FlagSet* flags);
+  void AddNetworkFlags(flags::FlagSet* flags);
+
+  agent::ProvisioningOptions options_;  // The flags that need no conversion.
+  std::optional<std::string> fetcher_cache_dir_;
+  flags::Bytes fetcher_cache_size_{options_.fetcher.cache_bytes};
+  flags::Bytes fetcher_max_size_{options_.fetcher.max_bytes};
+  std::optional<std::string> frameworks_home_;
+  std::string containerizers_ = "mesos";
+  std::string image_providers_ = "docker";
+  std::string docker_registry_ = "https://registry-1.docker.io";
+  std::optional<std::string> insecure_registries_;
+  std::optional<std::string> docker_config_;
+  std::optional<std::string> docker_store_dir_;
+  std::optional<std::string> image_gc_config_;
+  std::string oci_runtime_ = "runc";
+  std::optional<std::string> cni_config_dir_;
+  std::string cni_plugins_dir_ = "/usr/lib/cni:/opt/cni/bin";
+};
+
+}  // namespace quorate::options
+
+#endif  // QUORATE_PROD_CMD_AGENT_PROVISIONING_FLAGS_H_

@@ -1,0 +1,36 @@
+// mesos-fetcher: fetches one URI for the agent. It reads the request from its
+// standard input and writes the reason for a failure to its standard error.
+
+#include <unistd.h>
+
+#include <iostream>
+
+#include "prod/containers/fetcher/fetch.h"
+#include "prod/containers/tools/files.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr size_t kMaxRequestBytes = 1 << 20;
+
+absl::Status Run() {
+  const absl::StatusOr<std::string> input =
+      ReadAll(STDIN_FILENO, kMaxRequestBytes);
+  if (!input.ok()) return input.status();
+  const absl::StatusOr<FetchRequest> request = DecodeFetchRequest(*input);
+  return request.ok() ? CarryOut(*request) : request.status();
+}
+
+}  // namespace
+}  // namespace quorate::prod
+
+int main(int argc, char**) {
+  if (argc > 1 || isatty(STDIN_FILENO)) {
+    std::cerr
+        << "mesos-fetcher is started by mesos-agent and takes no arguments\n";
+    return 1;
+  }
+  const absl::Status status = quorate::prod::Run();
+  if (!status.ok()) std::cerr << status.message() << '\n';
+  return status.ok() ? 0 : 1;
+}

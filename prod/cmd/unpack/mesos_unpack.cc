@@ -1,0 +1,16 @@
+// mesos-unpack: unpacks one image layer for the agent.
+
+#include <iostream>
+
+#include "prod/containers/images/unpack.h"
+
+int main(int argc, char** argv) {
+  if (argc != 3) {
+    std::cerr << "usage: mesos-unpack LAYER NEW_DIRECTORY\n"
+                 "It is started by mesos-agent.\n";
+    return 1;
+  }
+  const absl::Status status = quorate::prod::UnpackLayer(argv[1], argv[2]);
+  if (!status.ok()) std::cerr << status.message() << '\n';
+  return status.ok() ? 0 : 1;
+}

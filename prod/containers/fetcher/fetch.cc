@@ -1,0 +1,122 @@
+#include "prod/containers/fetcher/fetch.h"
+
+#include <fcntl.h>
+#include <grp.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "prod/containers/fetcher/download.h"
+#include "prod/containers/fetcher/extract.h"
+#include "prod/containers/tools/files.h"
+
+namespace quorate::prod {
+namespace {
+
+using Action = io::FetchTarget::Action;
+using User = std::optional<io::UserIds>;
+
+absl::Status SwitchTo(const User& user) {
+  if (!user.has_value()) return absl::OkStatus();
+  const pid_t parent = getppid();
+  if (setgroups(user->groups.size(), user->groups.data()) != 0 ||
+      setgid(user->gid) != 0 || setuid(user->uid) != 0) {
+    return ErrnoStatus(errno, "cannot switch to the task's user");
+  }
+  // The switch has cleared the signal.
+  if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) {
+    return absl::CancelledError("the agent has ended");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FillCache(const FetchRequest& request, const User& user) {
+  const std::filesystem::path path = request.cache_file;
+  absl::Status status = MakePrivateDirectory(path.parent_path());
+  if (!status.ok()) return status;
+  const UniqueFd out(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0600));
+  if (!out) return ErrnoStatus(errno, request.cache_file);
+  status = SwitchTo(user);
+  return status.ok() ? Download(request.source, out.get()) : status;
+}
+
+// Creates `path` below the current directory with the content that `fill`
+// writes, and returns it for reading. The file gets its name last, so it never
+// writes through an existing link and a failure leaves no partial file.
+absl::StatusOr<UniqueFd> Produce(const std::filesystem::path& path, mode_t mode,
+                                 const std::function<absl::Status(int)>& fill) {
+  const auto parent =
+      MakeDirectoriesBeneath(AT_FDCWD, path.parent_path().native());
+  if (!parent.ok()) return parent.status();
+  const std::string partial = absl::StrCat(".fetching-", getpid());
+  absl::StatusOr<UniqueFd> file =
+      OpenBeneath(parent->get(), partial, O_RDWR | O_CREAT | O_EXCL, mode);
+  if (!file.ok()) return file;
+  absl::Status status = fill(file->get());
+  if (status.ok() && renameat(parent->get(), partial.c_str(), parent->get(),
+                              path.filename().c_str()) != 0) {
+    status = ErrnoStatus(errno, path.native());
+  }
+  if (!status.ok()) {
+    unlinkat(parent->get(), partial.c_str(), 0);
+    return status;
+  }
+  lseek(file->get(), 0, SEEK_SET);
+  return file;
+}
+
+// `file` is the cache file, if there is one.
+absl::Status FillSandbox(const FetchRequest& request, UniqueFd file) {
+  const io::FetchTarget& target = request.target;
+  const uint64_t max_bytes = request.source.max_bytes;
+  const bool unpack =
+      target.action == Action::kExtract || target.action == Action::kDecompress;
+  if (!file || !unpack) {
+    const mode_t mode = target.action == Action::kCopyExecutable ? 0755 : 0644;
+    absl::StatusOr<UniqueFd> copy = Produce(target.file, mode, [&](int out) {
+      return file ? CopyFile(file.get(), out, max_bytes)
+                  : Download(request.source, out);
+    });
+    if (!copy.ok() || !unpack) return copy.status();
+    file = *std::move(copy);
+  }
+  if (target.action == Action::kExtract)
+    return ExtractArchive(file.get(), max_bytes);
+  return Produce(
+             std::filesystem::path(target.file).replace_extension(), 0644,
+             [&](int out) { return Decompress(file.get(), out, max_bytes); })
+      .status();
+}
+
+}  // namespace
+
+absl::Status CarryOut(const FetchRequest& request) {
+  umask(022);
+  const absl::StatusOr<User> user = FindOtherUser(request.source.user);
+  if (!user.ok()) return user.status();
+  if (request.target.sandbox.root.empty()) return FillCache(request, *user);
+
+  UniqueFd cached;
+  if (!request.cache_file.empty()) {
+    cached.reset(open(request.cache_file.c_str(), O_RDONLY));
+    if (!cached) return ErrnoStatus(errno, request.cache_file);
+  }
+  const auto sandbox = OpenInSandbox(request.target.sandbox, O_DIRECTORY);
+  if (!sandbox.ok()) return sandbox.status();
+  if ((user->has_value() &&
+       fchown(sandbox->get(), (*user)->uid, (*user)->gid) != 0) ||
+      fchdir(sandbox->get()) != 0) {
+    return ErrnoStatus(errno, "cannot give the sandbox to the task's user");
+  }
+  const absl::Status switched = SwitchTo(*user);
+  return switched.ok() ? FillSandbox(request, std::move(cached)) : switched;
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,89 @@
+#include "prod/containers/images/skopeo_images.h"
+
+#include <unistd.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "prod/containers/images/copy_layers.h"
+#include "prod/containers/images/overlay.h"
+#include "prod/containers/images/whiteouts.h"
+#include "prod/containers/tools/files.h"
+#include "prod/containers/tools/tool_runner.h"
+
+namespace quorate::prod {
+namespace {
+
+class SkopeoImages final : public io::Images {
+ public:
+  SkopeoImages(EventLoop* loop, std::string unpacker)
+      : tools_(loop), unpacker_(std::move(unpacker)) {}
+
+  absl::Status CheckAvailable() override {
+    if (geteuid() != 0)
+      return absl::PermissionDeniedError("it does not run as root");
+    const absl::Status skopeo = FindTool("skopeo").status();
+    return skopeo.ok() ? FindTool(unpacker_).status() : skopeo;
+  }
+
+  std::unique_ptr<io::Job> Pull(const io::PullSpec& spec,
+                                io::Job::Done done) override {
+    const absl::StatusOr<std::string> skopeo = FindTool("skopeo");
+    if (!skopeo.ok()) return tools_.Report(skopeo.status(), std::move(done));
+    // Signatures are checked against the machine's policy, but an OCI layout
+    // cannot store them.
+    ToolCall call{
+        .arguments = {*skopeo, "copy", "--quiet", "--remove-signatures",
+                      "--retry-times=2",
+                      "--dest-oci-accept-uncompressed-layers",
+                      "--dest-shared-blob-dir=" + spec.blob_directory,
+                      spec.credentials.empty() ? "--src-no-creds"
+                                               : "--src-authfile=/dev/stdin"},
+        .input = spec.credentials,
+        .directory = spec.layout_directory};
+    if (spec.insecure) call.arguments.push_back("--src-tls-verify=false");
+    call.arguments.push_back("docker://" + spec.reference);
+    call.arguments.push_back("oci:.:image");
+    return tools_.Run(call, [done = std::move(done)](const ToolResult& result) {
+      done(WithLoggedMessage(result.status, result.errors));
+    });
+  }
+
+  std::unique_ptr<io::Job> Unpack(const std::string& blob,
+                                  const std::string& directory,
+                                  io::Job::Done done) override {
+    return tools_.Run({.arguments = {unpacker_, blob, directory}},
+                      [done = std::move(done)](const ToolResult& result) {
+                        done(result.status);
+                      });
+  }
+
+  absl::Status MakePrivateDirectory(const std::string& path) override {
+    return prod::MakePrivateDirectory(path);
+  }
+
+  absl::Status MountRoot(const std::vector<std::string>& layers,
+                         const std::string& bundle) override {
+    if (IsOnOverlay(bundle) || IsOnOverlay(layers.front())) {
+      return CopyLayers(layers, bundle + "/rootfs");
+    }
+    return MountOverlay(layers, bundle);
+  }
+
+  absl::Status UnmountRoot(const std::string& bundle) override {
+    return UnmountOverlay(bundle);
+  }
+
+ private:
+  ToolRunner tools_;
+  const std::string unpacker_;
+};
+
+}  // namespace
+
+std::unique_ptr<io::Images> NewSkopeoImages(EventLoop* loop,
+                                            const std::string& launcher_dir) {
+  return std::make_unique<SkopeoImages>(loop, launcher_dir + "/mesos-unpack");
+}
+
+}  // namespace quorate::prod

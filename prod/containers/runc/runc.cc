@@ -1,0 +1,189 @@
+#include "prod/containers/runc/runc.h"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "prod/containers/tools/files.h"
+#include "prod/containers/tools/tool_runner.h"
+
+namespace quorate::prod {
+namespace {
+
+namespace fs = std::filesystem;
+using Words = std::vector<std::string>;
+
+// Each state directory holds one container.
+constexpr char kName[] = "container";
+constexpr size_t kMaxImageFileBytes = 1 << 20;
+
+std::string StateOf(const std::string& bundle) { return bundle + "/runtime"; }
+
+std::string Architecture() {
+  utsname system;
+  const std::string machine = uname(&system) == 0 ? system.machine : "";
+  if (machine == "x86_64") return "amd64";
+  return machine == "aarch64" ? "arm64" : machine;
+}
+
+uint64_t BoundingSet() {
+  uint64_t set = 0;
+  for (int number = 0; number < 64; ++number) {
+    if (prctl(PR_CAPBSET_READ, number) == 1) set |= uint64_t{1} << number;
+  }
+  return set;
+}
+
+void AddIfDevice(const std::string& path, const struct stat& info,
+                 std::vector<io::DeviceNode>* nodes) {
+  if (!S_ISCHR(info.st_mode) && !S_ISBLK(info.st_mode)) return;
+  nodes->push_back({path, S_ISBLK(info.st_mode), major(info.st_rdev),
+                    minor(info.st_rdev), info.st_mode & 0777, info.st_gid});
+}
+
+class Runc final : public io::ContainerRuntime {
+ public:
+  Runc(EventLoop* loop, std::string program, std::string init)
+      : tools_(loop),
+        program_(std::move(program)),
+        host_{Architecture(), BoundingSet(), std::move(init)} {}
+
+  absl::StatusOr<io::RuntimeHost> Host() override {
+    absl::Status status = FindTool(program_).status();
+    status.Update(FindTool(host_.init_program).status());
+    if (!status.ok()) return status;
+    return host_;
+  }
+
+  void RunBundle(const std::string& bundle, io::ContainerSpec* spec,
+                 io::Isolation* isolation) override {
+    Rewrite(bundle, {"run", "--bundle", bundle}, bundle + "/pid", spec,
+            isolation);
+  }
+
+  void JoinBundle(const std::string& bundle, const std::string& process_file,
+                  io::ContainerSpec* spec, io::Isolation* isolation) override {
+    Rewrite(bundle, {"exec", "--process", process_file}, process_file + ".pid",
+            spec, isolation);
+  }
+
+  std::unique_ptr<io::Job> Delete(const std::string& bundle,
+                                  io::Job::Done done) override {
+    if (access(absl::StrCat(StateOf(bundle), "/", kName).c_str(), F_OK) != 0) {
+      return tools_.Report(
+          errno == ENOENT ? absl::OkStatus() : ErrnoStatus(errno, bundle),
+          std::move(done));
+    }
+    Words arguments = Command(bundle);
+    arguments.insert(arguments.end(), {"delete", "--force", kName});
+    return tools_.Run({.arguments = arguments},
+                      [done = std::move(done)](const ToolResult& result) {
+                        done(WithLoggedMessage(result.status, result.errors));
+                      });
+  }
+
+  absl::StatusOr<std::string> ReadImageFile(const std::string& bundle,
+                                            const std::string& path) override {
+    const UniqueFd root(open((bundle + "/rootfs").c_str(), O_PATH | O_CLOEXEC));
+    if (!root) return ErrnoStatus(errno, bundle + "/rootfs");
+    // O_NONBLOCK: the image may have a FIFO there.
+    const auto file = OpenResolving(root.get(), path, O_RDONLY | O_NONBLOCK,
+                                    RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
+    if (!file.ok()) return file.status();
+    struct stat info;
+    if (fstat(file->get(), &info) != 0) return ErrnoStatus(errno, path);
+    if (!S_ISREG(info.st_mode) || info.st_size > kMaxImageFileBytes) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "The image's ", path, " is not a regular file of at most 1 MB"));
+    }
+    return ReadAll(file->get(), kMaxImageFileBytes);
+  }
+
+  absl::StatusOr<io::UserIds> FindHostUser(const std::string& name) override {
+    return FindUser(name);
+  }
+
+  absl::StatusOr<std::vector<io::DeviceNode>> ListDevices(
+      const std::string& path) override {
+    struct stat top;
+    if (stat(path.c_str(), &top) != 0) return ErrnoStatus(errno, path);
+    std::vector<io::DeviceNode> nodes;
+    AddIfDevice(path, top, &nodes);
+    if (!S_ISDIR(top.st_mode)) return nodes;
+    std::error_code error;
+    for (fs::recursive_directory_iterator it(path, error), end;
+         !error && it != end; it.increment(error)) {
+      struct stat info;
+      if (lstat(it->path().c_str(), &info) != 0) continue;  // It has gone.
+      if (info.st_dev != top.st_dev)
+        it.disable_recursion_pending();  // /dev/shm
+      AddIfDevice(it->path(), info, &nodes);
+    }
+    if (error) return ErrnoStatus(error.value(), path);
+    return nodes;
+  }
+
+  absl::Status ChangeOwner(const io::SandboxPath& path,
+                           const io::UserIds& owner) override {
+    const absl::StatusOr<UniqueFd> file = OpenInSandbox(path, O_PATH);
+    if (!file.ok()) return file.status();
+    struct stat info;
+    if (fstat(file->get(), &info) != 0)
+      return ErrnoStatus(errno, path.ToString());
+    // Anything but a directory could be a hard link to a file of the host.
+    if (S_ISDIR(info.st_mode) &&
+        fchownat(file->get(), "", owner.uid, owner.gid, AT_EMPTY_PATH) != 0) {
+      return ErrnoStatus(errno, "chown " + path.ToString());
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  Words Command(const std::string& bundle) const {
+    return {FindTool(program_).value_or(program_), "--root", StateOf(bundle)};
+  }
+
+  void Rewrite(const std::string& bundle, const Words& verb,
+               const std::string& pid_file, io::ContainerSpec* spec,
+               io::Isolation* isolation) const {
+    Words arguments = Command(bundle);
+    arguments.insert(arguments.end(), verb.begin(), verb.end());
+    // With a terminal the runtime stays, to relay between two pseudoterminals.
+    if (!isolation->terminal) {
+      arguments.insert(arguments.end(), {"--detach", "--pid-file", pid_file});
+      isolation->pid_file = pid_file;
+    }
+    arguments.push_back(kName);
+    spec->program = arguments.front();
+    spec->arguments = std::move(arguments);
+    // The runtime is root and must not see the task's variables, LD_PRELOAD for
+    // one.
+    spec->environment = {{"PATH", "/usr/sbin:/usr/bin:/sbin:/bin"}};
+    isolation->runtime = true;
+    isolation->enter_parent = false;
+  }
+
+  ToolRunner tools_;
+  const std::string program_;
+  const io::RuntimeHost host_;
+};
+
+}  // namespace
+
+std::unique_ptr<io::ContainerRuntime> NewRunc(EventLoop* loop,
+                                              std::string program,
+                                              const std::string& launcher_dir) {
+  return std::make_unique<Runc>(loop, std::move(program),
+                                launcher_dir + "/mesos-init");
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,120 @@
+#include "prod/containers/tools/archives.h"
+
+#include <clocale>
+#include <cstring>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr size_t kBlockBytes = 256 << 10;
+// Charged for each entry, so that the limit also bounds empty files.
+constexpr uint64_t kEntryBytes = 512;
+
+std::string Relative(const char* name) {
+  absl::string_view path = name != nullptr ? name : "";
+  while (absl::ConsumePrefix(&path, "/") || absl::ConsumePrefix(&path, "./")) {
+  }
+  return std::string(path == "." ? "" : path);
+}
+
+}  // namespace
+
+absl::StatusOr<ArchiveReader> ArchiveReader::Open(int fd, Format format) {
+  setlocale(LC_CTYPE, "C.UTF-8");
+  ArchiveReader reader;
+  archive* handle = reader.get();
+  archive_read_support_filter_gzip(handle);
+  archive_read_support_filter_bzip2(handle);
+  archive_read_support_filter_xz(handle);
+  archive_read_support_filter_zstd(handle);
+  if (format == Format::kRaw) {
+    archive_read_support_format_raw(handle);
+  } else {
+    archive_read_support_format_tar(handle);
+  }
+  if (format == Format::kTarOrZip) {
+    archive_read_support_format_zip(handle);
+  } else {
+    archive_read_support_format_empty(handle);
+  }
+  if (archive_read_open_fd(handle, fd, kBlockBytes) != ARCHIVE_OK) {
+    return ArchiveError(handle, "cannot read the archive");
+  }
+  return reader;
+}
+
+absl::StatusOr<archive_entry*> ArchiveReader::Next() {
+  archive_entry* entry = nullptr;
+  const int result = archive_read_next_header(get(), &entry);
+  if (result == ARCHIVE_EOF) return nullptr;
+  // A warning is about a name that is not UTF-8, whose bytes are kept.
+  if (result != ARCHIVE_OK &&
+      (result != ARCHIVE_WARN || archive_entry_pathname(entry) == nullptr)) {
+    return ArchiveError(get(), "cannot read the archive");
+  }
+  archive_entry_copy_pathname(entry,
+                              Relative(archive_entry_pathname(entry)).c_str());
+  if (const char* target = archive_entry_hardlink(entry)) {
+    archive_entry_copy_hardlink(entry, Relative(target).c_str());
+  }
+  return entry;
+}
+
+ArchiveWriter::ArchiveWriter(int flags, uint64_t max_bytes,
+                             absl::Status too_large)
+    : max_bytes_(max_bytes), too_large_(std::move(too_large)) {
+  archive_write_disk_set_options(disk_.get(), flags);
+}
+
+absl::Status ArchiveWriter::Extract(ArchiveReader& reader,
+                                    archive_entry* entry) {
+  const std::string context =
+      absl::StrCat("cannot extract '",
+                   absl::Utf8SafeCEscape(archive_entry_pathname(entry)), "'");
+  archive* disk = disk_.get();
+  // The declared size counts, because a sparse file can later be filled.
+  const uint64_t declared = archive_entry_size(entry);
+  if (declared > max_bytes_ || (bytes_ += kEntryBytes) > max_bytes_)
+    return too_large_;
+  if (archive_write_header(disk, entry) != ARCHIVE_OK)
+    return ArchiveError(disk, context);
+  while (true) {
+    const void* block = nullptr;
+    size_t size = 0;
+    la_int64_t offset = 0;
+    const int result =
+        archive_read_data_block(reader.get(), &block, &size, &offset);
+    if (result == ARCHIVE_EOF) break;
+    if (result != ARCHIVE_OK) return ArchiveError(reader.get(), context);
+    if ((bytes_ += size) > max_bytes_) return too_large_;
+    if (size > 0 && archive_write_data_block(disk, block, size, offset) < 0) {
+      return ArchiveError(disk, context);
+    }
+  }
+  // A warning is about an attribute that the file system does not support.
+  if (archive_write_finish_entry(disk) < ARCHIVE_WARN)
+    return ArchiveError(disk, context);
+  return absl::OkStatus();
+}
+
+absl::Status ArchiveWriter::Close() {
+  if (archive_write_close(disk_.get()) >= ARCHIVE_WARN) return absl::OkStatus();
+  return ArchiveError(disk_.get(), "cannot finish the extraction");
+}
+
+absl::Status ArchiveError(archive* handle, const std::string& context) {
+  const char* message = archive_error_string(handle);
+  const int error = archive_errno(handle);
+  // libarchive uses EILSEQ and EINVAL for faults of its own.
+  const bool system = error > 0 && error != EILSEQ && error != EINVAL;
+  return absl::InvalidArgumentError(absl::StrCat(
+      context, ": ", message != nullptr ? message : "the data is damaged",
+      system ? absl::StrCat(" (", strerror(error), ")") : ""));
+}
+
+}  // namespace quorate::prod
