@@ -1,0 +1,290 @@
+// Tasks with images, URIs and networks while registries, file servers, plugins
+// and the agent are slow or fail.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "scenarios/scenario.h"
+#include "scenarios/support/cluster_story.h"
+#include "scenarios/tasks/task_framework.h"
+#include "sim/cluster.h"
+#include "sim/containers/containers.h"
+#include "sim/provisioning/images.h"
+#include "sim/provisioning/steps.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using mesos::v1::TaskInfo;
+using mesos::v1::TaskStatus;
+
+constexpr char kApp[] = "registry.test/app:1";
+constexpr char kOther[] = "registry.test/other:1";
+constexpr char kUrl[] = "http://files.test/data";
+constexpr char kForever[] = "sleep 1000000";
+constexpr char kStore[] = "/var/lib/mesos/provisioner/store/";
+constexpr char kCache[] = "/var/lib/mesos/fetcher/downloads";
+
+TaskInfo WithImage(TaskInfo task, const std::string& image,
+                   bool force = false) {
+  mesos::v1::ContainerInfo& container = *task.mutable_container();
+  container.set_type(container.DOCKER);
+  container.mutable_docker()->set_image(image);
+  container.mutable_docker()->set_force_pull_image(force);
+  return task;
+}
+
+TaskInfo OnBridge(TaskInfo task) {
+  auto& docker = *task.mutable_container()->mutable_docker();
+  docker.set_network(docker.BRIDGE);
+  return task;
+}
+
+TaskInfo WithUri(TaskInfo task, const std::string& url, bool cache = true) {
+  mesos::v1::CommandInfo::URI& uri = *task.mutable_command()->add_uris();
+  uri.set_value(url);
+  uri.set_cache(cache);
+  return task;
+}
+
+// A cluster whose one agent has the provisioning steps.
+struct Site {
+  explicit Site(sim::World& world, agent::ProvisioningOptions options = {})
+      : cluster(world, AnyElection(world)),
+        agent(*cluster.agents().front()),
+        framework(
+            cluster.Add<TaskFramework>("tasks", cluster.master_location())) {
+    remote.images[kApp].layers = {"base", "app"};
+    remote.images[kOther].layers = {"base", "other"};
+    remote.files[kUrl].content = std::string(100, 'x');
+    agent.process()->Terminate();
+    agent.ChangeFlags([&](agent::AgentOptions& flags) {
+      sim::AddProvisioningSteps(agent, remote, options, &flags);
+    });
+    agent.Restart();
+    cluster.AwaitRegistered(60s);
+  }
+
+  bool Runs(const std::string& id) {
+    return framework.Latest(id).state() == mesos::v1::TASK_RUNNING;
+  }
+  bool Finished(const std::string& id) {
+    return framework.Latest(id).state() == mesos::v1::TASK_FINISHED;
+  }
+  bool FailedWith(const std::string& id, const std::string& text) {
+    const TaskStatus& status = framework.Latest(id);
+    return status.state() == mesos::v1::TASK_FAILED &&
+           status.reason() == TaskStatus::REASON_CONTAINER_LAUNCH_FAILED &&
+           absl::StrContains(status.message(), text);
+  }
+  size_t FilesIn(const std::string& path) {
+    const auto node = agent.files().Find(path, /*follow_last=*/true);
+    return node.ok() ? (*node)->children.size() : 0;
+  }
+  size_t Stored(const char* directory) {
+    return FilesIn(absl::StrCat(kStore, directory));
+  }
+  bool StoreIsEmpty() {
+    return Stored("images") + Stored("layers") + Stored("blobs/sha256") +
+               Stored("staging") + Stored("trash") ==
+           0;
+  }
+  bool MountedLayersExist() {
+    for (const auto& [bundle, layers] : remote.mounts) {
+      for (const std::string& layer : layers) {
+        if (!sim::IsLayer(agent, layer)) return false;
+      }
+    }
+    return true;
+  }
+  bool Idle() {
+    return agent.containers().Running().empty() &&
+           agent.containers().held().empty() &&
+           FilesIn("/var/lib/mesos/provisioner/bundles") +
+                   FilesIn("/var/lib/mesos/provisioner/networks") +
+                   FilesIn("/run/mesos/networks") ==
+               0;
+  }
+
+  sim::Remote remote;
+  sim::Cluster cluster;
+  sim::AgentNode& agent;
+  TaskFramework& framework;
+};
+
+}  // namespace
+
+// Pulls and downloads that take longer than the executor registration timeout
+// succeed. Tasks share them, and images share their layers.
+SCENARIO(Provisioning, SlowPullsAndFetchesAreShared) {
+  auto random = world.NewRandom("story");
+  Site site(world);
+  site.remote.images[kApp].behavior.delay = random->Between(2min, 10min);
+  site.remote.images[kOther].behavior.delay =
+      site.remote.images[kApp].behavior.delay;
+  site.remote.files[kUrl].behavior.delay = random->Between(2min, 5min);
+  site.remote.unpack.delay = random->Between(1ms, 30s);
+  for (const char* id : {"a", "b", "c"}) {
+    site.framework.Launch(WithUri(
+        WithImage(ScriptTask(id, "test -e data"), *id == 'c' ? kOther : kApp),
+        kUrl));
+  }
+  EXPECT_SOON(site.Finished("a") && site.Finished("b") && site.Finished("c"),
+              20min);
+  site.framework.Launch(
+      WithUri(WithImage(ScriptTask("d", "test -e data"), kApp), kUrl));
+  EXPECT_SOON(site.Finished("d"), 60s);
+  EXPECT_NOW(site.remote.requests[kApp] == 1 &&
+             site.remote.requests[kUrl] == 1);
+  EXPECT_NOW(site.remote.layer_downloads["base"] == 1);
+  EXPECT_NOW(site.remote.layer_unpacks["base"] == 1);
+  EXPECT_SOON(site.Idle(), 60s);
+}
+
+// Each failure reaches the framework with its cause, leaves nothing behind, and
+// is not remembered.
+SCENARIO(Provisioning, FailuresAreReportedAndNotCached) {
+  Site site(world, {.images = {.pull_timeout = 5min}});
+  sim::Remote& remote = site.remote;
+  const auto launch = [&](const std::string& id) {
+    site.framework.Launch(OnBridge(
+        WithUri(WithImage(ScriptTask(id, "test -e data"), kApp), kUrl)));
+  };
+  const std::pair<sim::Remote::Behavior*, std::string> faults[] = {
+      {&remote.files[kUrl].behavior,
+       "Failed to fetch 'http://files.test/data'"},
+      {&remote.images[kApp].behavior,
+       "Failed to pull image 'registry.test/app:1'"},
+      {&remote.unpack, "cannot unpack layer"},
+      {&remote.cni_add, "CNI plugin 'bridge'"}};
+  int count = 0;
+  for (const auto& fault : faults) {
+    const std::string id = absl::StrCat("failed", ++count);
+    fault.first->error = absl::UnavailableError("injected");
+    launch(id);
+    EXPECT_SOON(site.FailedWith(id, fault.second), 60s);
+    EXPECT_NOW(site.FailedWith(id, "injected"));
+    EXPECT_SOON(site.Idle(), 60s);
+    fault.first->error = absl::OkStatus();
+  }
+  remote.cni_add.delay = 24h;
+  remote.images[kOther].behavior.delay = 24h;
+  launch("plugin");
+  site.framework.Launch(WithImage(ScriptTask("registry", "true"), kOther));
+  EXPECT_SOON(site.FailedWith("plugin", "did not finish"), 3min);
+  EXPECT_SOON(site.FailedWith("registry", "--image_pull_timeout"), 6min);
+  remote.cni_add = {};
+  launch("last");
+  EXPECT_SOON(site.Finished("last") && site.Idle(), 60s);
+}
+
+// A kill does not wait for a pull or a download, and does not disturb the other
+// tasks that wait for it.
+SCENARIO(Provisioning, AKillEndsTheWaitOfOneTask) {
+  auto random = world.NewRandom("story");
+  Site site(world);
+  const bool pull = random->Below(2) == 0;
+  const std::string name = pull ? kApp : kUrl;
+  (pull ? site.remote.images[kApp].behavior : site.remote.files[kUrl].behavior)
+      .delay = 20min;
+  const auto launch = [&](const std::string& id) {
+    site.framework.Launch(
+        WithUri(WithImage(ScriptTask(id, "true"), kApp), kUrl));
+  };
+  launch("alone");
+  EXPECT_SOON(site.remote.requests[name] == 1, 60s);
+  site.framework.KillTask("alone");
+  EXPECT_SOON(site.framework.Ended("alone") && site.Idle(), 60s);
+  EXPECT_NOW(site.framework.Latest("alone").state() == mesos::v1::TASK_KILLED);
+  launch("first");
+  EXPECT_SOON(site.remote.requests[name] == 2,
+              60s);  // The first was abandoned.
+  launch("second");
+  world.RunFor(60s);
+  site.framework.KillTask("first");
+  EXPECT_SOON(site.framework.Ended("first"), 60s);
+  EXPECT_SOON(site.Finished("second") && site.Idle(), 20min);
+  EXPECT_NOW(site.remote.requests[name] == 2);
+}
+
+// The collector removes an image only when no container uses it, even if the
+// container is older than the agent process or the image's tag has moved.
+SCENARIO(Provisioning, OnlyUnusedImagesAreCollected) {
+  Site site(world, {.images = {.gc_delay = 10min, .gc_interval = 1min}});
+  site.framework.Launch(WithImage(ScriptTask("old", kForever), kApp));
+  EXPECT_SOON(site.Runs("old"), 60s);
+  site.remote.images[kApp].layers = {"base", "app2"};
+  site.framework.Launch(
+      WithImage(ScriptTask("new", "true"), kApp, /*force=*/true));
+  site.framework.Launch(WithImage(ScriptTask("other", "true"), kOther));
+  EXPECT_SOON(site.Finished("new") && site.Finished("other"), 60s);
+  site.agent.Kill();
+  site.agent.Restart();
+  world.RunFor(5min);
+  EXPECT_NOW(site.Stored("layers") == 4);
+  EXPECT_SOON(site.Stored("layers") == 3, 10min);
+  world.RunFor(30min);
+  EXPECT_SAFE(site.MountedLayersExist());
+  EXPECT_NOW(site.Runs("old") && site.remote.mounts.size() == 1);
+  site.framework.KillTask("old");
+  EXPECT_SOON(site.StoreIsEmpty() && site.Idle(), 15min);
+}
+
+// The cache evicts the least recently used file, and still serves a file that
+// is larger than its capacity.
+SCENARIO(Provisioning, TheFetcherCacheKeepsToItsCapacity) {
+  Site site(world, {.fetcher = {.cache_bytes = 250}});
+  int count = 0;
+  for (const char* name : {"a", "b", "a", "c", "huge", "a", "c", "b"}) {
+    const std::string url = absl::StrCat("http://files.test/", name);
+    const std::string id = absl::StrCat("task", ++count);
+    site.remote.files[url].content.assign(*name == 'h' ? 1000 : 100, 'x');
+    site.framework.Launch(
+        WithUri(ScriptTask(id, absl::StrCat("test -e ", name)), url));
+    EXPECT_SOON(site.Finished(id), 60s);
+    EXPECT_NOW(site.FilesIn(kCache) <= 2);
+  }
+  EXPECT_NOW(site.remote.requests["http://files.test/a"] == 1);
+  EXPECT_NOW(site.remote.requests["http://files.test/b"] == 2);
+  EXPECT_NOW(site.remote.requests["http://files.test/c"] == 1);
+}
+
+// The agent crashes, or its machine loses power, in the middle of pulls,
+// plugin calls, cleanups and collections. No container sees an incomplete
+// layer, and in the end no mount, address or file is left.
+SCENARIO(Provisioning, CrashesLeakNothing) {
+  auto random = world.NewRandom("story");
+  Site site(world, {.images = {.gc_delay = 2s, .gc_interval = 3s}});
+  std::vector<std::string> ids;
+  for (int round = 0; round < 12; ++round) {
+    for (int i = 0; i < 2; ++i) {
+      const std::string& id =
+          ids.emplace_back(absl::StrCat("task", ids.size()));
+      const std::string script = absl::StrCat("sleep ", random->Below(8));
+      const char* image = random->Below(2) == 0 ? kApp : kOther;
+      site.framework.Launch(OnBridge(WithUri(
+          WithImage(ScriptTask(id, script), image, random->Below(3) == 0),
+          kUrl)));
+    }
+    const bool power = random->Below(4) == 0;
+    site.agent.DieAtDiskCall(1 + random->Below(250), power);
+    world.RunUntil([&] { return !site.agent.running(); },
+                   random->Between(1s, 15s));
+    site.agent.Kill();
+    if (!site.agent.has_power()) site.remote.mounts.clear();
+    EXPECT_SAFE(site.MountedLayersExist());
+    site.agent.Restart();
+    site.cluster.AwaitRegistered(3min);
+  }
+  EXPECT_SOON(std::ranges::all_of(
+                  ids, [&](auto& id) { return site.framework.Ended(id); }),
+              15min);
+  site.framework.Launch(OnBridge(WithImage(ScriptTask("last", "true"), kApp)));
+  EXPECT_SOON(site.Finished("last"), 60s);
+  EXPECT_SOON(site.Idle() && site.StoreIsEmpty(), 3min);
+}
+
+}  // namespace quorate::scenarios

@@ -1,0 +1,50 @@
+// What simulated agents reach outside the cluster: image registries, file
+// servers and CNI plugins. A scenario fills it in and reads its counters.
+
+#ifndef QUORATE_SIM_PROVISIONING_REMOTE_H_
+#define QUORATE_SIM_PROVISIONING_REMOTE_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "io/clock.h"
+
+namespace quorate::sim {
+
+struct Remote {
+  // How a request is answered.
+  struct Behavior {
+    io::Duration delay = std::chrono::milliseconds(200);
+    absl::Status error;  // Reported after the delay.
+  };
+  struct Image {
+    std::vector<std::string> layers = {"base"};  // Names, the lowest first.
+    std::string command = "sleep 1000000";       // The script of its CMD.
+    std::string credentials;  // If not empty, a pull must present these.
+    Behavior behavior;
+  };
+  struct File {
+    std::string content;
+    Behavior behavior;
+  };
+
+  std::map<std::string, Image> images;  // By full reference.
+  std::map<std::string, File> files;    // By URL.
+  Behavior unpack;
+  Behavior cni_add;
+  Behavior cni_delete;
+
+  // Requests that have started, by reference or URL.
+  std::map<std::string, int> requests;
+  // Completed work, by layer name.
+  std::map<std::string, int> layer_downloads;
+  std::map<std::string, int> layer_unpacks;
+  // Root file systems that are mounted: the layers' directories, by bundle.
+  std::map<std::string, std::vector<std::string>> mounts;
+};
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_PROVISIONING_REMOTE_H_
