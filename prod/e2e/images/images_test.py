@@ -1,0 +1,483 @@
+"""Containers with images on a real agent, with runc, skopeo and overlayfs."""
+import base64
+import json
+import pathlib
+import subprocess
+import unittest
+
+from prod.e2e.harness.harness import await_true
+from prod.e2e.images import registry
+from prod.e2e.images.registry import Entry, Registry, directory, symlink, tar
+from prod.e2e.images.single_agent import SingleAgent, docker, isolate, mesos
+
+IMAGE_COMMAND = {"shell": False}
+STATUS = "grep -E '^(CapEff|NoNewPrivs|Seccomp):' /proc/$$/status | cut -f2"
+
+
+def setUpModule():
+    global AGENT, PUBLIC, BASE, BUSYBOX, APP
+    if not isolate():
+        raise unittest.SkipTest("images need root")
+    AGENT = SingleAgent()
+    unittest.addModuleCleanup(AGENT.stop)
+    PUBLIC = Registry(AGENT.folder / "public")
+    unittest.addModuleCleanup(PUBLIC.stop)
+    BASE = registry.busybox_layer()
+    BUSYBOX = PUBLIC.push("busybox", [BASE])
+    APP = PUBLIC.push(
+        "team/app:1",
+        [BASE, tar(directory("srv"))],
+        "--format=v2s2",
+        Entrypoint=["echo", "entry"],
+        Cmd=["cmd"],
+        WorkingDir="/srv",
+        User="app",
+        Env=["PATH=/bin", "A=image", "B=image"],
+    )
+    AGENT.start(
+        "--containerizers=docker,mesos",
+        "--isolation=cgroups/mem",
+        "--docker_registry=http://" + PUBLIC.address,
+    )
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def secret(text):
+    return {"type": "VALUE", "value": {"data": encoded(text)}}
+
+
+class Configuration(unittest.TestCase):
+    def test_entrypoint_and_cmd(self):
+        for command, container, expected in (
+            (IMAGE_COMMAND, docker(APP), "entry cmd"),
+            (IMAGE_COMMAND, mesos("team/app:1"), "entry cmd"),
+            (
+                {"shell": False, "arguments": ["a  b"]},
+                docker(APP),
+                "entry a  b",
+            ),
+            (
+                {"shell": False, "value": "echo", "arguments": ["echo", "own"]},
+                mesos(APP),
+                "own",
+            ),
+        ):
+            with self.subTest(expected):
+                self.assertEqual(
+                    expected, AGENT.output(command, container=container)
+                )
+
+    def test_env_workdir_user_and_sandbox(self):
+        command = {
+            "value": "echo $A $B $PATH $HOME $PWD $(id -u) $(id -G)"
+            " $MESOS_SANDBOX > $MESOS_SANDBOX/out",
+            "environment": {"variables": [{"name": "B", "value": "task"}]},
+        }
+        for container in (docker(APP), mesos(APP)):
+            self.assertEqual(
+                "image task /bin /home/app /srv 1234 1235 50 "
+                "/mnt/mesos/sandbox\n",
+                AGENT.run(command, container=container).read("out"),
+            )
+
+    def test_the_commands_user_overrides_the_images(self):
+        self.assertEqual(
+            "65534 /mnt/mesos/sandbox",
+            AGENT.output(
+                {"value": "touch file && echo $(id -u) $PWD", "user": "nobody"},
+                container=mesos(BUSYBOX),
+            ),
+        )
+
+    def test_docker_parameters(self):
+        self.assertEqual(
+            "x=1 /tmp 7 8 box 99 20 ro 10.1.2.3",
+            AGENT.output(
+                "touch /scratch/a && test -c /dev/other && "
+                "echo $V $PWD $(id -u) $(id -g) $(hostname) $(ulimit -n) "
+                "$(cat /sys/fs/cgroup/pids/pids.max "
+                "/sys/fs/cgroup/pids.max 2>/dev/null) "
+                "$(awk '$2 == \"/\" {print substr($4, 1, 2)}' /proc/mounts) "
+                "$(awk '$2 == \"db\" {print $1}' /etc/hosts)",
+                container=docker(
+                    BUSYBOX,
+                    "env=V=x=1",
+                    "workdir=/tmp",
+                    "user=7:8",
+                    "hostname=box",
+                    "ulimit=nofile=99",
+                    "pids-limit=20",
+                    "read-only=true",
+                    "tmpfs=/scratch:mode=1777",
+                    "add-host=db:10.1.2.3",
+                    "device=/dev/null:/dev/other",
+                    "label=MESOS_TASK_ID=1",
+                ),
+            ),
+        )
+
+    def test_what_cannot_run_is_named(self):
+        for command, container, expected in (
+            ("true", docker(BUSYBOX, "log-driver=syslog"), "'log-driver'"),
+            ("true", docker(BUSYBOX, "user=nemo"), "no user 'nemo'"),
+            ("true", docker("Busybox"), "Invalid image name"),
+            ("true", docker("busybox:absent"), "manifest unknown"),
+            (IMAGE_COMMAND, docker(BUSYBOX), "neither an ENTRYPOINT nor a CMD"),
+            ({"shell": False, "value": "/absent"}, docker(BUSYBOX), "/absent"),
+        ):
+            with self.subTest(expected):
+                self.assertIn(
+                    expected, AGENT.refusal(command, container=container)
+                )
+
+
+class Confinement(unittest.TestCase):
+    def test_capabilities_and_seccomp(self):
+        self.assertEqual(
+            "00000000a80425fb\n0\n2",
+            AGENT.output(STATUS, container=mesos(BUSYBOX)),
+        )
+        self.assertEqual(
+            "0000000000001000\n1\n0",
+            AGENT.output(
+                STATUS,
+                container=docker(
+                    BUSYBOX,
+                    "cap-drop=ALL",
+                    "cap-add=net_admin",
+                    "security-opt=no-new-privileges",
+                    "security-opt=seccomp=unconfined",
+                ),
+            ),
+        )
+
+    def test_only_a_privileged_container_may_mount(self):
+        script = "mount -t tmpfs none /tmp 2>/dev/null; echo $?; " + STATUS
+        self.assertNotEqual(
+            "0", AGENT.output(script, container=docker(BUSYBOX)).split()[0]
+        )
+        words = AGENT.output(
+            script, container=docker(BUSYBOX, privileged=True)
+        ).split()
+        self.assertEqual(("0", "0"), (words[0], words[-1]))
+
+    def test_memory_limit(self):
+        result = AGENT.run(
+            "dd if=/dev/zero of=/dev/null bs=400M count=1",
+            container=docker(BUSYBOX),
+        )
+        self.assertEqual(
+            "REASON_CONTAINER_LIMITATION_MEMORY", result.reason, result
+        )
+
+    def test_volumes(self):
+        host = AGENT.folder / "volume"
+        host.mkdir()
+        (host / "given").write_text("host ")
+        volumes = [
+            {"mode": "RW", "container_path": "/rw", "host_path": str(host)},
+            {"mode": "RO", "container_path": "ro", "host_path": str(host)},
+            {
+                "mode": "RW",
+                "container_path": "/var/data",
+                "source": {
+                    "type": "SANDBOX_PATH",
+                    "sandbox_path": {"type": "SELF", "path": "data"},
+                },
+            },
+            {
+                "mode": "RO",
+                "container_path": "key",
+                "source": {"type": "SECRET", "secret": secret("hidden")},
+            },
+        ]
+        result = AGENT.run(
+            "cat ro/given key && touch /rw/made /var/data/made && ! touch ro/x",
+            container={**mesos(BUSYBOX), "volumes": volumes},
+        )
+        self.assertEqual(
+            ("TASK_FINISHED", "host hidden"),
+            (result.state, result.read("stdout")),
+        )
+        self.assertEqual({"given", "made"}, {p.name for p in host.iterdir()})
+        self.assertTrue((result.sandbox / "data/made").exists())
+        self.assertEqual("", result.read("key"))
+        # The same without an image.
+        self.assertEqual(
+            "host hidden",
+            AGENT.output(
+                "cat ro/given key && ! touch ro/no",
+                container={
+                    "type": "MESOS",
+                    "volumes": [volumes[1], volumes[3]],
+                },
+            ),
+        )
+
+    def test_a_sandbox_volume_does_not_follow_a_link(self):
+        archive = AGENT.folder / "link.tar"
+        archive.write_bytes(tar(symlink("data", str(AGENT.folder))))
+        self.assertIn(
+            "symbolic link",
+            AGENT.refusal(
+                {"value": "true", "uris": [{"value": str(archive)}]},
+                container={
+                    **mesos(BUSYBOX),
+                    "volumes": [
+                        {
+                            "mode": "RW",
+                            "container_path": "/data",
+                            "host_path": "data",
+                        }
+                    ],
+                },
+            ),
+        )
+
+
+class Lifecycle(unittest.TestCase):
+    def test_exit_status(self):
+        result = AGENT.run("exit 42", container=docker(BUSYBOX))
+        self.assertEqual("TASK_FAILED", result.state)
+        self.assertIn("42", result.message)
+
+    def test_every_process_gets_the_grace_period(self):
+        task = AGENT.launch(
+            "(trap 'sleep 0.3; echo done; exit' TERM; touch ready; "
+            "while :; do sleep 0.05; done) & wait",
+            container=mesos(BUSYBOX),
+            kill_policy={"grace_period": {"nanoseconds": 30 * 10**9}},
+        )
+        await_true("the trap is set", (AGENT.sandbox(task) / "ready").exists)
+        result = AGENT.kill(task)
+        self.assertEqual(
+            ("TASK_KILLED", "done\n"), (result.state, result.read("stdout"))
+        )
+
+    def test_a_health_check_runs_inside_the_container(self):
+        task = AGENT.launch(
+            "touch /tmp/up; sleep 1000",
+            container=docker(APP),
+            health_check={
+                "type": "COMMAND",
+                "delay_seconds": 0,
+                "interval_seconds": 0.1,
+                "grace_period_seconds": 60,
+                "command": {
+                    "value": "test -O /tmp/up -a $A = image -a $PWD = /srv"
+                },
+            },
+        )
+        await_true(
+            "the task is healthy",
+            lambda: any(
+                s.get("healthy")
+                for s in AGENT.framework.updates
+                if s["task_id"]["value"] == task
+            ),
+        )
+        self.assertEqual("TASK_KILLED", AGENT.kill(task).state)
+
+    def test_a_terminal(self):
+        self.assertIn(
+            "/dev/pts/0",
+            AGENT.output("tty", container={**mesos(BUSYBOX), "tty_info": {}}),
+        )
+
+    def test_containers_survive_a_restart_and_orphans_are_removed(self):
+        wait = "until [ -e go ]; do sleep 0.02; done; exit 3"
+        tasks = [AGENT.launch(wait, container=mesos(BUSYBOX)) for _ in range(2)]
+        for task in tasks:
+            AGENT.await_running(task)
+        orphan = AGENT.work / "provisioner/bundles/orphan/rootfs"
+        orphan.mkdir(parents=True)
+        subprocess.run(
+            ["mount", "-n", "-t", "tmpfs", "none", orphan], check=True
+        )
+        AGENT.kill_agent()
+        (AGENT.sandbox(tasks[0]) / "go").touch()
+        AGENT.start_agent()
+        (AGENT.sandbox(tasks[1]) / "go").touch()
+        for task in tasks:
+            self.assertIn("status 3", AGENT.await_end(task).message)
+        await_true("everything is released", lambda: not AGENT.leftovers())
+
+
+class Store(unittest.TestCase):
+    def test_layers_are_shared_and_whiteouts_apply(self):
+        lower = tar(Entry("d/old"), Entry("gone"), Entry("kept"), Entry("é"))
+        upper = tar(Entry("d/new"), Entry("d/.wh..wh..opq"), Entry(".wh.gone"))
+        AGENT.output("true", container=docker(BUSYBOX))
+        layers = AGENT.work / "provisioner/store/layers"
+        before = {p.name: p.stat().st_ino for p in layers.iterdir()}
+        image = PUBLIC.push("layered", [BASE, lower, upper])
+        for _ in range(2):  # The first container's changes must not stay.
+            self.assertEqual(
+                "/d/new /kept /é",
+                AGENT.output(
+                    "ls /d/* /gone /kept /é | xargs; rm /kept",
+                    container=docker(image),
+                ),
+            )
+        after = {p.name: p.stat().st_ino for p in layers.iterdir()}
+        self.assertLessEqual(before.items(), after.items())
+        self.assertEqual(len(before) + 2, len(after))
+
+    def test_a_store_on_an_overlay_falls_back_to_copying(self):
+        mount = pathlib.Path("/run/overlay")
+        for name in ("lower", "upper", "work", "store"):
+            (mount / name).mkdir(parents=True)
+        options = "lowerdir=lower,upperdir=upper,workdir=work"
+        subprocess.run(
+            ["mount", "-nt", "overlay", "-o", options, "none", "store"],
+            cwd=mount,
+            check=True,
+        )
+        agent = SingleAgent()
+        self.addCleanup(agent.stop)
+        agent.start("--docker_store_dir=%s/store" % mount)
+        lower = tar(
+            Entry("d/old"),
+            Entry("gone"),
+            Entry("kept"),
+            symlink("l", str(mount / "lower")),
+        )
+        upper = tar(
+            Entry("d/.wh..wh..opq"),
+            Entry("d/new"),
+            Entry(".wh.gone"),
+            Entry("l/new"),
+        )
+        image = PUBLIC.push("copied", [BASE, lower, upper])
+        self.assertEqual(
+            "/d /d/new /kept /l /l/new",
+            agent.output(
+                "find /d /gone /.wh* /kept /l | xargs", container=mesos(image)
+            ),
+        )
+        self.assertEqual([], list((mount / "lower").iterdir()))
+
+    def test_zstd_and_many_layers(self):
+        layers = [tar(Entry("f/%d" % i)) for i in range(8)]
+        image = PUBLIC.push(
+            "zstd", [BASE, *layers, layers[0]], "--dest-compress-format=zstd"
+        )
+        self.assertEqual(
+            "8", AGENT.output("ls /f | wc -l", container=docker(image))
+        )
+
+    def test_a_layer_cannot_write_to_the_host(self):
+        outside = AGENT.folder / "outside"
+        outside.mkdir()
+        (outside / "file").touch()
+        for i, layer in enumerate(
+            (
+                tar(Entry("../" * 20 + "%s/new" % outside)),
+                tar(
+                    symlink("l", str(outside)),
+                    Entry("l/new"),
+                    Entry("l/.wh.other"),
+                ),
+            )
+        ):
+            self.assertIn(
+                "cannot unpack layer",
+                AGENT.refusal(
+                    "true",
+                    container=docker(PUBLIC.push("bad:%d" % i, [BASE, layer])),
+                ),
+            )
+        self.assertEqual(["file"], [p.name for p in outside.iterdir()])
+
+    def test_force_pull_follows_a_moved_tag(self):
+        image = PUBLIC.push("moving", [BASE], Cmd=["echo", "old"])
+        self.assertEqual(
+            "old", AGENT.output(IMAGE_COMMAND, container=docker(image))
+        )
+        PUBLIC.push("moving", [BASE], Cmd=["echo", "new"])
+        for force, expected in ((False, "old"), (True, "new"), (False, "new")):
+            self.assertEqual(
+                expected,
+                AGENT.output(
+                    IMAGE_COMMAND,
+                    container=docker(image, force_pull_image=force),
+                ),
+            )
+
+    def test_credentials(self):
+        private = Registry(AGENT.folder / "private", private=True)
+        self.addCleanup(private.stop)
+        image = private.push("secret", [BASE])
+
+        def config(password):
+            auth = encoded("%s:%s" % (registry.USER, password))
+            return json.dumps({"auths": {private.address: {"auth": auth}}})
+
+        right = config(registry.PASSWORD)
+        self.assertEqual(
+            "ok",
+            AGENT.output(
+                "echo ok", container=mesos(image, config=secret(right))
+            ),
+        )
+        # The cached image is no substitute for credentials.
+        for container in (
+            mesos(image),
+            mesos(image, config=secret(config("wrong"))),
+        ):
+            self.assertRegex(
+                AGENT.refusal("true", container=container),
+                "authentication required|invalid username/password",
+            )
+        archive = AGENT.folder / "docker.tar"
+        archive.write_bytes(tar(Entry(".docker/config.json", right.encode())))
+        self.assertEqual(
+            "ok",
+            AGENT.output(
+                {"value": "echo ok", "uris": [{"value": str(archive)}]},
+                container=docker(image),
+            ),
+        )
+
+    def test_unused_images_are_collected(self):
+        agent = SingleAgent()
+        self.addCleanup(agent.stop)
+        agent.start(
+            "--image_gc_delay=0secs",
+            "--image_gc_config="
+            + json.dumps(
+                {"image_disk_watch_interval": {"nanoseconds": 10**8}}
+            ),
+        )
+        self.assertIn(
+            "--containerizers", agent.refusal("true", container=docker(APP))
+        )
+        store = agent.work / "provisioner/store"
+
+        def stored(*directories):
+            return sum(
+                len(list((store / each).iterdir())) for each in directories
+            )
+
+        task = agent.launch(
+            "until [ -e go ]; do sleep 0.02; done; ls /bin/sh",
+            container=mesos(BUSYBOX),
+        )
+        agent.await_running(task)
+        agent.output("true", container=mesos(APP))
+        await_true("the unused layer goes", lambda: stored("layers") == 1)
+        (agent.sandbox(task) / "go").touch()
+        self.assertEqual("TASK_FINISHED", agent.await_end(task).state)
+        await_true(
+            "the store is empty",
+            lambda: not stored(
+                "images", "layers", "blobs/sha256", "staging", "trash"
+            ),
+        )
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,260 @@
+"""Container networks with the real CNI plugins, in a network namespace of the
+test's own."""
+import json
+import os
+import pathlib
+import subprocess
+import unittest
+import urllib.request
+
+from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
+from prod.e2e.images.single_agent import SingleAgent, docker, isolate, mesos
+
+SERVE = "exec httpd -f -p 80 -h /www"
+INTERFACES = "ls /sys/class/net | grep -E '^(lo|eth.)$' | xargs"
+
+
+def setUpModule():
+    global AGENT, IMAGE
+    if not isolate():
+        raise unittest.SkipTest("container networks need root")
+    AGENT = SingleAgent()
+    unittest.addModuleCleanup(AGENT.stop)
+    registry = Registry(AGENT.folder / "registry")
+    unittest.addModuleCleanup(registry.stop)
+    IMAGE = registry.push(
+        "web", [busybox_layer(), tar(Entry("www/index.html", b"hi"))]
+    )
+    (AGENT.folder / "cni").mkdir()
+    define(
+        "blue",
+        dns={"nameservers": ["10.88.0.53"]},
+        **bridge("blue0", "10.88.0.0/24")
+    )
+    AGENT.start(
+        "--containerizers=docker,mesos",
+        "--network_bridge_subnet=10.77.0.0/24",
+        "--network_cni_config_dir=%s/cni" % AGENT.folder,
+    )
+
+
+def bridge(name, subnet):
+    return {
+        "type": "bridge",
+        "bridge": name,
+        "isGateway": True,
+        "ipam": {
+            "type": "host-local",
+            "subnet": subnet,
+            "dataDir": "/run/cni/networks",
+        },
+    }
+
+
+def define(name, **fields):
+    (AGENT.folder / "cni" / (name + ".conf")).write_text(
+        json.dumps({"cniVersion": "1.0.0", "name": name, **fields})
+    )
+
+
+def get(address):
+    try:
+        with urllib.request.urlopen(
+            "http://%s/" % address, timeout=5
+        ) as answer:
+            return answer.read()
+    except OSError:
+        return None
+
+
+def address_of(status):
+    return status["container_status"]["network_infos"][0]["ip_addresses"][0][
+        "ip_address"
+    ]
+
+
+def held():
+    """Address leases, and the firewall rules that name a container."""
+    rules = subprocess.check_output(["iptables", "-t", "nat", "-S"], text=True)
+    return (
+        [line for line in rules.splitlines() if " id: " in line]
+        + list(pathlib.Path("/run/cni/networks").glob("*/10.*"))
+        + AGENT.leftovers()
+    )
+
+
+class Networks(unittest.TestCase):
+    def tearDown(self):
+        await_true("everything is released", lambda: not held())
+
+    def test_host(self):
+        self.assertEqual(
+            os.readlink("/proc/self/ns/net"),
+            AGENT.output("readlink /proc/self/ns/net", container=docker(IMAGE)),
+        )
+
+    def test_none(self):
+        self.assertEqual(
+            "lo",
+            AGENT.output(
+                "ping -c1 localhost > /dev/null && " + INTERFACES,
+                container=docker(IMAGE, network="NONE"),
+            ),
+        )
+
+    def test_bridge_with_a_port_mapping_across_an_agent_restart(self):
+        task = AGENT.launch(
+            SERVE,
+            port=31000,
+            container=docker(
+                IMAGE,
+                network="BRIDGE",
+                port_mappings=[{"host_port": 31000, "container_port": 80}],
+            ),
+            health_check={
+                "type": "HTTP",
+                "http": {"port": 80},
+                "delay_seconds": 0,
+                "interval_seconds": 0.2,
+                "grace_period_seconds": 60,
+            },
+        )
+        address = address_of(AGENT.await_running(task))
+        self.assertRegex(address, r"^10\.77\.0\.")
+        await_true(
+            "the task is healthy",
+            lambda: any(
+                s.get("healthy")
+                for s in AGENT.framework.updates
+                if s["task_id"]["value"] == task
+            ),
+        )
+        self.assertEqual(b"hi", get(address))
+        self.assertEqual(b"hi", get("%s:31000" % HOST))
+        AGENT.kill_agent()
+        AGENT.start_agent()
+        self.assertEqual(b"hi", get("%s:31000" % HOST))
+        self.assertEqual("TASK_KILLED", AGENT.kill(task).state)
+        self.assertEqual(
+            address, address_of(AGENT.await_status(task, ["TASK_KILLED"]))
+        )
+
+    def test_named_networks(self):
+        networks = [
+            {"name": "blue", "ip_addresses": [{"ip_address": "10.88.0.42"}]},
+            {"name": "mesos-bridge"},
+        ]
+        self.assertEqual(
+            ["eth0 eth1 lo", "10.88.0.42", "nameserver 10.88.0.53"],
+            AGENT.output(
+                INTERFACES
+                + "; awk '$2 == \"box\" {print $1; exit}' /etc/hosts; "
+                "grep nameserver /etc/resolv.conf",
+                container={
+                    **mesos(IMAGE),
+                    "hostname": "box",
+                    "network_infos": networks,
+                },
+            ).splitlines(),
+        )
+
+    def test_a_network_without_an_image(self):
+        self.assertIn(
+            "10.88.0.",
+            AGENT.output(
+                "ip -4 -o address show eth0",
+                container={
+                    "type": "MESOS",
+                    "network_infos": [{"name": "blue"}],
+                },
+            ),
+        )
+
+    def test_the_tasks_of_a_pod_share_its_network_and_a_volume(self):
+        shared = {
+            "volumes": [
+                {
+                    "mode": "RW",
+                    "container_path": "/shared",
+                    "source": {
+                        "type": "SANDBOX_PATH",
+                        "sandbox_path": {"type": "PARENT", "path": "shared"},
+                    },
+                }
+            ]
+        }
+        server = AGENT.task(
+            "httpd -p 80 -h /www; "
+            "until [ -s /shared/page ]; do sleep 0.02; done",
+            container={**mesos(IMAGE), **shared},
+        )
+        client = AGENT.task(
+            "until wget -qO /shared/page localhost; do sleep 0.02; done",
+            container={**mesos(IMAGE), **shared},
+        )
+        executor = {
+            "type": "DEFAULT",
+            "executor_id": {"value": "pod"},
+            "framework_id": {"value": AGENT.framework.id},
+            "resources": server["resources"],
+            "container": {"type": "MESOS", "network_infos": [{"name": "blue"}]},
+        }
+        AGENT.accept(
+            {
+                "type": "LAUNCH_GROUP",
+                "launch_group": {
+                    "executor": executor,
+                    "task_group": {"tasks": [server, client]},
+                },
+            },
+            [server, client],
+        )
+        for task in (server, client):
+            self.assertRegex(
+                address_of(AGENT.await_running(task["name"])), r"^10\.88\.0\."
+            )
+            self.assertEqual(
+                "TASK_FINISHED", AGENT.await_end(task["name"]).state
+            )
+        self.assertEqual(
+            "hi", (AGENT.sandbox("pod") / "shared/page").read_text()
+        )
+
+    def test_failures_are_named_and_undone(self):
+        define(
+            "half",
+            plugins=[
+                bridge("half0", "10.99.0.0/24"),
+                {"type": "tuning", "sysctl": {"net.absent": "1"}},
+            ],
+        )
+        define("typo", type="brigde")
+        mapping = [{"host_port": 31001, "container_port": 80}]
+        for container, expected in (
+            (
+                {"type": "MESOS", "network_infos": [{"name": "red"}]},
+                "known networks",
+            ),
+            (
+                {"type": "MESOS", "network_infos": [{"name": "half"}]},
+                "plugin 'tuning'",
+            ),
+            (
+                {"type": "MESOS", "network_infos": [{"name": "typo"}]},
+                "plugin 'brigde'",
+            ),
+            (docker(IMAGE, port_mappings=mapping), "need the BRIDGE network"),
+            (
+                docker(IMAGE, network="BRIDGE", port_mappings=mapping),
+                "Host port 31001",
+            ),
+        ):
+            with self.subTest(expected):
+                self.assertIn(
+                    expected, AGENT.refusal("true", container=container)
+                )
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,172 @@
+"""Builds images offline and serves them with docker-registry on loopback."""
+import dataclasses
+import gzip
+import hashlib
+import io
+import json
+import pathlib
+import shutil
+import subprocess
+import tarfile
+import tempfile
+from typing import Any
+
+from prod.e2e.harness.harness import HOST, await_true, free_base_port
+from prod.local import cluster, processes
+
+USER, PASSWORD = "ann", "open sesame"
+HTPASSWD = "ann:$2y$04$aPngM2eO.kmhZsnooivnxuhuI9bjax5dnm87.Ciqdi.vDvC6XY4g2\n"
+MEDIA = "application/vnd.oci.image."
+
+
+@dataclasses.dataclass
+class Entry:
+    """A member of a tar archive."""
+
+    name: str
+    data: bytes = b""
+    mode: int = 0o644
+    kind: bytes = tarfile.REGTYPE
+    link: str = ""
+    uid: int = 0
+
+
+def directory(name: str, mode: int = 0o755) -> Entry:
+    return Entry(name, kind=tarfile.DIRTYPE, mode=mode)
+
+
+def symlink(name: str, target: str) -> Entry:
+    return Entry(name, kind=tarfile.SYMTYPE, link=target)
+
+
+def tar(*entries: Entry) -> bytes:
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w") as archive:
+        for entry in entries:
+            info = tarfile.TarInfo(entry.name)
+            info.size, info.mode = len(entry.data), entry.mode
+            info.type, info.linkname = entry.kind, entry.link
+            info.uid = info.gid = entry.uid
+            archive.addfile(info, io.BytesIO(entry.data))
+    return out.getvalue()
+
+
+def busybox_layer() -> bytes:
+    """A root file system from the package busybox-static."""
+    program = pathlib.Path("/bin/busybox")
+    applets = subprocess.check_output([program, "--list"], text=True).split()
+    return tar(
+        directory("bin"),
+        directory("etc"),
+        directory("tmp", 0o1777),
+        Entry("bin/busybox", program.read_bytes(), 0o755),
+        *(symlink("bin/" + a, "busybox") for a in applets if a != "busybox"),
+        Entry(
+            "etc/passwd",
+            b"root:x:0:0::/root:/bin/sh\n"
+            b"app:x:1234:1235::/home/app:/bin/sh\n",
+        ),
+        Entry("etc/group", b"root:x:0:\napp:x:1235:\nstaff:x:50:app\n")
+    )
+
+
+def _write_layout(
+    path: pathlib.Path, layers: list[bytes], config: dict[str, Any]
+) -> None:
+    blobs = path / "blobs" / "sha256"
+    blobs.mkdir(parents=True)
+
+    def add(kind: str, content: bytes) -> dict[str, Any]:
+        digest = hashlib.sha256(content).hexdigest()
+        (blobs / digest).write_bytes(content)
+        return {
+            "mediaType": MEDIA + kind,
+            "digest": "sha256:" + digest,
+            "size": len(content),
+        }
+
+    ids = ["sha256:" + hashlib.sha256(layer).hexdigest() for layer in layers]
+    document = {
+        "os": "linux",
+        "architecture": "amd64",
+        "config": config,
+        "rootfs": {"type": "layers", "diff_ids": ids},
+    }
+    manifest = {
+        "schemaVersion": 2,
+        "mediaType": MEDIA + "manifest.v1+json",
+        "config": add("config.v1+json", json.dumps(document).encode()),
+        "layers": [
+            add("layer.v1.tar+gzip", gzip.compress(layer, 1, mtime=0))
+            for layer in layers
+        ],
+    }
+    (path / "oci-layout").write_text('{"imageLayoutVersion": "1.0.0"}')
+    (path / "index.json").write_text(
+        json.dumps(
+            {
+                "schemaVersion": 2,
+                "manifests": [
+                    add("manifest.v1+json", json.dumps(manifest).encode())
+                ],
+            }
+        )
+    )
+
+
+class Registry:
+    """A registry over plain HTTP. A private one needs USER and PASSWORD."""
+
+    def __init__(self, folder: pathlib.Path, private: bool = False) -> None:
+        folder.mkdir()
+        port = free_base_port(1)
+        self.address = "%s:%d" % (HOST, port)
+        self._folder = folder
+        config: dict[str, Any] = {
+            "version": "0.1",
+            "http": {"addr": self.address},
+            "log": {"level": "error"},
+            "storage": {"filesystem": {"rootdirectory": str(folder / "data")}},
+        }
+        if private:
+            (folder / "users").write_text(HTPASSWD)
+            config["auth"] = {
+                "htpasswd": {"realm": "test", "path": str(folder / "users")}
+            }
+        (folder / "config.yml").write_text(json.dumps(config))
+        self.process = processes.Process("registry", folder)
+        self.process.start(
+            [
+                shutil.which("docker-registry") or "docker-registry",
+                "serve",
+                str(folder / "config.yml"),
+            ]
+        )
+        await_true(
+            "the registry listens", lambda: not cluster.port_is_free(port)
+        )
+
+    def push(
+        self, name: str, layers: list[bytes], *skopeo_flags: str, **config: Any
+    ) -> str:
+        """Returns the image's full name."""
+        reference = "%s/%s" % (self.address, name)
+        with tempfile.TemporaryDirectory(dir=self._folder) as layout:
+            _write_layout(pathlib.Path(layout), layers, config)
+            subprocess.run(
+                [
+                    "skopeo",
+                    "copy",
+                    "--quiet",
+                    "--dest-tls-verify=false",
+                    "--dest-creds=%s:%s" % (USER, PASSWORD),
+                    *skopeo_flags,
+                    "oci:" + layout,
+                    "docker://" + reference,
+                ],
+                check=True,
+            )
+        return reference
+
+    def stop(self) -> None:
+        self.process.stop(0)
