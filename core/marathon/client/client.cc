@@ -7,7 +7,7 @@
 #include "core/cli/table.h"
 #include "core/marathon/json/object.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 namespace {
 
 using cli::Printable;
@@ -122,4 +122,4 @@ std::string IdPath(absl::string_view id) {
   return path;
 }
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client

@@ -15,7 +15,7 @@
 #include "io/clock.h"
 #include "io/network.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 
 class Client {
  public:
@@ -50,6 +50,6 @@ class Client {
 // `id` as a URL path, with each segment percent-encoded.
 std::string IdPath(absl::string_view id);
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client
 
 #endif  // QUORATE_CORE_MARATHON_CLIENT_CLIENT_H_

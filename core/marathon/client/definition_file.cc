@@ -6,7 +6,7 @@
 #include "core/marathon/json/text.h"
 #include "core/marathon/spec/id.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 
 absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text) {
   const absl::StatusOr<json::Value> document = ParseDocument(text);
@@ -49,4 +49,4 @@ absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text) {
   return file;
 }
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client

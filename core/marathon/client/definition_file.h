@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 
 struct DefinitionFile {
   // The target of a PUT that creates or replaces the definitions. It ends in
@@ -25,6 +25,6 @@ struct DefinitionFile {
 // InvalidArgument if it is not JSON or lacks an id.
 absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text);
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client
 
 #endif  // QUORATE_CORE_MARATHON_CLIENT_DEFINITION_FILE_H_

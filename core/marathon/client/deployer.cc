@@ -9,7 +9,7 @@
 #include "core/marathon/client/lines.h"
 #include "core/marathon/spec/id.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 namespace {
 
 using json::Value;
@@ -207,4 +207,4 @@ void Deployer::Finish(Kind kind, std::string message) {
   done_(result_);
 }
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client

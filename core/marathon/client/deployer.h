@@ -20,7 +20,7 @@
 #include "core/marathon/client/definition_file.h"
 #include "io/clock.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 
 struct DeployOptions {
   bool dry_run = false;
@@ -94,6 +94,6 @@ class Deployer {
   io::Timer deadline_;
 };
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client
 
 #endif  // QUORATE_CORE_MARATHON_CLIENT_DEPLOYER_H_

@@ -14,7 +14,7 @@
 #include "core/http/testing/fakes.h"
 #include "gtest/gtest.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 namespace {
 
 using Kind = DeployResult::Kind;
@@ -107,4 +107,4 @@ TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
 }
 
 }  // namespace
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client

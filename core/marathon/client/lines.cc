@@ -5,7 +5,7 @@
 #include "core/cli/table.h"
 #include "core/marathon/json/text.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 namespace {
 
 using json::Value;
@@ -106,4 +106,4 @@ std::string SummaryLine(const Value& summary) {
   return line;
 }
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client

@@ -9,7 +9,7 @@
 
 #include "core/json/value.h"
 
-namespace quorate::marathon {
+namespace quorate::marathon::client {
 
 // A table for the answer of GET /v2/quorate/apps.
 std::vector<std::string> AppsLines(const json::Value& answer);
@@ -21,6 +21,6 @@ std::vector<std::string> StepLines(const json::Value& dry_run);
 // For an item of /v2/quorate/apps: "/web: 2 of 3 running, 1 healthy; <reason>".
 std::string SummaryLine(const json::Value& summary);
 
-}  // namespace quorate::marathon
+}  // namespace quorate::marathon::client
 
 #endif  // QUORATE_CORE_MARATHON_CLIENT_LINES_H_

@@ -26,6 +26,8 @@
 namespace quorate::prod {
 namespace {
 
+namespace client = marathon::client;
+
 constexpr char kUsage[] = R"(usage: mesos apps [ID] [flags]
        mesos deploy FILE [--dry-run] [--force] [--wait=TIME] [flags]
 
@@ -62,7 +64,7 @@ struct CommandLine {
   std::string marathon = "127.0.0.1:8080";
   flags::Duration timeout = std::chrono::seconds(30);
   bool json = false;
-  marathon::DeployOptions deploy;
+  client::DeployOptions deploy;
   std::vector<std::string> words;
 };
 
@@ -164,7 +166,7 @@ std::vector<io::Endpoint> ResolveServers(const CommandLine& line) {
   return servers;
 }
 
-absl::StatusOr<marathon::DefinitionFile> Load(const std::string& path) {
+absl::StatusOr<client::DefinitionFile> Load(const std::string& path) {
   std::FILE* file = path == "-" ? stdin : std::fopen(path.c_str(), "rb");
   if (file == nullptr) return absl::NotFoundError(std::strerror(errno));
   std::string text;
@@ -180,19 +182,19 @@ absl::StatusOr<marathon::DefinitionFile> Load(const std::string& path) {
   if (text.size() > kMaxFileBytes) {
     return absl::InvalidArgumentError("a definition may have at most 64 MiB");
   }
-  return marathon::ReadDefinitionFile(text);
+  return client::ReadDefinitionFile(text);
 }
 
-void ListApps(const CommandLine& line, marathon::Client& client) {
+void ListApps(const CommandLine& line, client::Client& connection) {
   http::Request request;
   request.target =
       absl::StrCat("/v2/quorate/apps",
-                   line.words.empty() ? "" : marathon::IdPath(line.words[0]));
-  client.Read(request, [&line](const absl::StatusOr<json::Value>& answer) {
+                   line.words.empty() ? "" : client::IdPath(line.words[0]));
+  connection.Read(request, [&line](const absl::StatusOr<json::Value>& answer) {
     if (!answer.ok()) Fail(line, answer.status().message());
     for (const std::string& text : line.json
                                        ? std::vector{marathon::ToText(*answer)}
-                                       : marathon::AppsLines(*answer)) {
+                                       : client::AppsLines(*answer)) {
       std::puts(text.c_str());
     }
     End(kOk);
@@ -200,8 +202,8 @@ void ListApps(const CommandLine& line, marathon::Client& client) {
 }
 
 [[noreturn]] void OnDeployed(const CommandLine& line,
-                             const marathon::DeployResult& result) {
-  using Kind = marathon::DeployResult::Kind;
+                             const client::DeployResult& result) {
+  using Kind = client::DeployResult::Kind;
   if (result.kind == Kind::kError) Fail(line, result.message);
   const bool succeeded = result.kind == Kind::kSucceeded;
   if (line.json) {
@@ -227,24 +229,22 @@ void RunMarathonCommand(const std::string& command,
   InitLogging("mesos", {.logging_level = "ERROR"});
   EventLoop loop;
   Environment environment(&loop, {});
-  marathon::Client client(environment.clock(), environment.network(),
-                          ResolveServers(line), line.timeout);
-  std::optional<marathon::Deployer> deployer;
+  client::Client connection(environment.clock(), environment.network(),
+                            ResolveServers(line), line.timeout);
+  std::optional<client::Deployer> deployer;
   if (command == "deploy") {
-    absl::StatusOr<marathon::DefinitionFile> file = Load(line.words[0]);
+    absl::StatusOr<client::DefinitionFile> file = Load(line.words[0]);
     if (!file.ok()) {
       Fail(line, absl::StrCat(line.words[0], ": ", file.status().message()));
     }
     deployer.emplace(
-        environment.clock(), client, *std::move(file), line.deploy,
+        environment.clock(), connection, *std::move(file), line.deploy,
         [&](const std::string& text) {
           PrintTo(line.json ? stderr : stdout, text);
         },
-        [&](const marathon::DeployResult& result) {
-          OnDeployed(line, result);
-        });
+        [&](const client::DeployResult& result) { OnDeployed(line, result); });
   } else {
-    ListApps(line, client);
+    ListApps(line, connection);
   }
   environment.Run();
 }
