@@ -1,0 +1,138 @@
+"""`mesos apps` and `mesos deploy`, on real processes."""
+import json
+import os
+import subprocess
+import unittest
+
+from prod.e2e.harness.harness import HOST, RUNFILES, free_base_port
+from prod.e2e.marathon.fixture import MarathonTest, sleeper
+
+OK, ERROR, USAGE, FAILED = range(4)
+
+
+class CommandsTest(MarathonTest):
+    def mesos(self, *arguments, definition=None, status=OK):
+        """Returns standard output, followed by standard error."""
+        done = subprocess.run(
+            [RUNFILES / "prod/mesos", *arguments],
+            input=json.dumps(definition),
+            capture_output=True,
+            text=True,
+            timeout=90,
+            env={
+                **os.environ,
+                "MARATHON_URL": "http://%s:%d/" % (HOST, self.port),
+            },
+        )
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def deploy_file(self, definition, *flags, status=OK):
+        return self.mesos(
+            "deploy", "-", *flags, definition=definition, status=status
+        )
+
+    def test_deploy_waits_and_is_idempotent(self):
+        app = sleeper("/shop/web", instances=2)
+        self.assertRegex(
+            self.deploy_file(app), r"(?s)create /shop/web\n.* succeeded\n$"
+        )
+        tasks = self.task_ids("shop/web")
+        self.assertEqual(len(tasks), 2)
+        self.assertRegex(self.mesos("apps"), r"/shop/web +app +Running +2/2 ")
+        self.assertEqual(self.deploy_file(app), "nothing to change\n")
+        self.assertEqual(
+            self.deploy_file(self.get("/v2/apps/shop/web")),
+            "nothing to change\n",
+        )
+        self.assertEqual(
+            self.deploy_file({**app, "env": {"A": "\x1b[2J"}}, "--dry-run"),
+            "update /shop/web (replaces all instances)\n"
+            '  /env/A: (unset) -> "\\u001B[2J"\n'
+            "step 1: RestartApplication /shop/web\n"
+            "dry run: nothing was changed\n",
+        )
+        self.assertEqual(self.task_ids("shop/web"), tasks)
+
+    def test_groups_arrays_and_pods(self):
+        self.deploy_file({"id": "g", "apps": [sleeper("a", instances=0)]})
+        self.deploy_file([sleeper("b", instances=0)])
+        self.deploy_file(
+            {
+                "id": "p",
+                "scaling": {"instances": 0},
+                "containers": [
+                    {
+                        "name": "c",
+                        "resources": {},
+                        "exec": {"command": {"shell": "true"}},
+                    }
+                ],
+            }
+        )
+        apps = json.loads(self.mesos("apps", "--json"))["apps"]
+        self.assertEqual(
+            [(a["id"], a["kind"]) for a in apps],
+            [("/b", "app"), ("/g/a", "app"), ("/p", "pod")],
+        )
+        self.assertIn("top-level", self.deploy_file({"apps": []}, status=ERROR))
+        self.assertNotIn("/b", self.mesos("apps", "g"))
+
+    def test_a_missed_deadline_is_rolled_back_and_fails(self):
+        self.deploy_file(sleeper("a"))
+        tasks = self.task_ids("a")
+        late = sleeper(
+            "a", cpus=99, labels={"QUORATE_DEPLOY_DEADLINE_SECONDS": "1"}
+        )
+        output = self.deploy_file(late, status=FAILED)
+        self.assertIn("not deployed within 1 s", output)
+        self.assertIn("the rollback succeeded", output)
+        self.assertEqual(self.task_ids("a"), tasks)
+
+    def test_a_crash_loop_fails_with_the_last_failure(self):
+        app = sleeper(
+            "a",
+            cmd="exit 7",
+            backoffSeconds=0,
+            labels={"QUORATE_MAX_FAILURES": "2"},
+            healthChecks=[{"protocol": "TCP"}],
+        )
+        self.assertRegex(
+            self.deploy_file(app, status=FAILED), r"Suspended .* 7"
+        )
+        self.assertRegex(self.mesos("apps"), r"/a +app +Failed .* 7")
+        self.assertIn("not in effect", self.deploy_file(app, status=FAILED))
+
+    def test_a_stuck_deployment_is_explained_and_can_be_forced(self):
+        big = sleeper("a", cpus=99)
+        self.assertIn(
+            "waiting for offers",
+            self.deploy_file(big, "--wait=1secs", status=FAILED),
+        )
+        self.assertIn(
+            "stored already",
+            self.deploy_file(big, "--wait=1secs", status=FAILED),
+        )
+        self.assertIn("--force", self.deploy_file(sleeper("a"), status=ERROR))
+        self.deploy_file(sleeper("a"), "--force")
+
+    def test_errors(self):
+        self.assertIn(
+            "/cpus: must be a number",
+            self.deploy_file(sleeper("a", cpus="1"), status=ERROR),
+        )
+        self.assertIn(
+            "No such file", self.mesos("deploy", "none.json", status=ERROR)
+        )
+        self.mesos("deploy", status=USAGE)
+        self.mesos("apps", "--force", status=USAGE)
+        dead = "%s:%d" % (HOST, free_base_port(1))
+        self.assertIn(
+            "no answer from Marathon at " + dead,
+            self.mesos("apps", "--marathon=" + dead, status=ERROR),
+        )
+        self.mesos("apps", "--marathon=%s,%s:%d" % (dead, HOST, self.port))
+
+
+if __name__ == "__main__":
+    unittest.main()

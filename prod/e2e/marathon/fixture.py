@@ -1,0 +1,89 @@
+"""A master, two agents and Marathon for the tests of one class."""
+
+import dataclasses
+import http.client
+import json
+import os
+import tempfile
+import unittest
+from typing import Any
+
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.local import cluster as local
+
+
+@dataclasses.dataclass
+class Answer:
+    status: int
+    headers: http.client.HTTPMessage
+    text: str
+
+    @property
+    def json(self) -> Any:
+        return json.loads(self.text)
+
+
+def sleeper(app_id: str, **fields: Any) -> dict[str, Any]:
+    """A small app that runs until it is killed."""
+    return {"id": app_id, "cmd": "exec sleep 600", "cpus": 0.01, "mem": 16,
+            **fields}
+
+
+class MarathonTest(unittest.TestCase):
+    """Each test starts and ends with no apps."""
+
+    cluster: local.LocalCluster
+    port: int
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        base = free_base_port(8)
+        cls.port = base + 7
+        cls.cluster = local.LocalCluster(
+            tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")),
+            RUNFILES / "prod",
+            local.Layout(masters=1, base_port=base, marathon_port=cls.port,
+                         master_flags=("--allocation_interval=50ms",)),
+            with_frameworks=("marathon",))
+        cls.addClassCleanup(cls.cluster.down)
+        cls.cluster.up()
+
+    def tearDown(self) -> None:
+        self.call("DELETE", "/v2/groups?force=true", status=200)
+        self.await_deployments()
+
+    def call(self, method: str, target: str, body: Any = None,
+             status: int | None = None, **headers: str) -> Answer:
+        """Sends bytes as they are, and any other body as JSON."""
+        if body is not None and not isinstance(body, bytes):
+            body = json.dumps(body)
+        fields = {"Content-Type": "application/json"}
+        fields.update((k.replace("_", "-"), v) for k, v in headers.items())
+        connection = http.client.HTTPConnection(HOST, self.port, timeout=30)
+        try:
+            connection.request(method, target, body, fields)
+            response = connection.getresponse()
+            answer = Answer(response.status, response.headers,
+                            response.read().decode())
+        finally:
+            connection.close()
+        if status is not None:
+            self.assertEqual(answer.status, status, answer.text)
+        return answer
+
+    def get(self, target: str) -> Any:
+        return self.call("GET", target, status=200).json
+
+    def task_ids(self, app_id: str) -> set[str]:
+        tasks = self.get("/v2/apps/%s/tasks?status=running" % app_id)["tasks"]
+        return {task["id"] for task in tasks}
+
+    def await_deployments(self) -> None:
+        await_true("all deployments end",
+                   lambda: not self.get("/v2/deployments"))
+
+    def deploy(self, method: str, target: str, body: Any = None) -> Answer:
+        answer = self.call(method, target, body)
+        self.assertLess(answer.status, 300, answer.text)
+        self.await_deployments()
+        return answer
