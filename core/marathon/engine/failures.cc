@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -13,9 +14,18 @@
 namespace quorate::marathon {
 namespace {
 
-// Failures are consecutive unless they are further apart than this plus the
-// longest launch delay.
+// A series of failures ends with a task that has worked for this long, and with
+// a pause of this plus the longest launch delay.
 constexpr io::Duration kQuietPeriod = std::chrono::minutes(10);
+
+bool HasWorked(const Instance& instance, const Task& task, io::WallTime now) {
+  const auto was_alive = [](const HealthResult& result) {
+    return result.first_success.has_value();
+  };
+  return task.started_at && now - *task.started_at > kQuietPeriod &&
+         (!HasHealthChecks(*instance.spec) ||
+          std::ranges::any_of(task.health, was_alive));
+}
 
 void CountFailure(Context& context, Workload& workload) {
   const std::optional<int> limit =
@@ -58,7 +68,10 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
     const bool paused =
         now - previous >
         kQuietPeriod + FromSeconds(strategy.max_launch_delay_seconds);
-    if (ending == Ending::kFinished || paused) workload.failures = 0;
+    if (ending == Ending::kFinished || paused ||
+        HasWorked(instance, task, now)) {
+      workload.failures = 0;
+    }
     if (ending != Ending::kUnhealthy && ending != Ending::kLost) {
       workload.backoff.Increase(strategy, context.clock.Now());
     }

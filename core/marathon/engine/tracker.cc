@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "core/base/planted.h"
@@ -16,6 +17,11 @@ namespace {
 
 using mesos::v1::TaskStatus;
 using Type = Event::Type;
+
+// After an outage, a task that runs may first be reported as starting, because
+// its next update waits for an acknowledgement. The launch timeout therefore
+// leaves this long after any report.
+constexpr io::Duration kTimeForNextUpdate = std::chrono::seconds(30);
 
 // True if the task may be running, and a KILL call can reach it.
 bool IsKillable(Condition condition) {
@@ -268,8 +274,10 @@ void Tracker::ArmTimeout(Instance& instance) {
   const UnreachableStrategy& strategy = instance.spec->unreachable;
   io::WallTime start = instance.staged_at;
   io::Duration limit = context_.options.task_launch_timeout;
+  io::Duration least = std::min(limit, kTimeForNextUpdate);
   if (instance.unreachable_since && !strategy.disabled) {
     start = *instance.unreachable_since;
+    least = io::Duration::zero();
     limit = FromSeconds(instance.inactive ? strategy.expunge_after_seconds
                                           : strategy.inactive_after_seconds);
   } else if (instance.decommissioned ||
@@ -279,8 +287,9 @@ void Tracker::ArmTimeout(Instance& instance) {
   }
   const io::Duration elapsed =
       std::max(context_.clock.WallNow() - start, io::Duration::zero());
-  timeouts_[instance.id] = context_.clock.RunAfter(
-      limit - elapsed, [this, &instance] { OnTimeout(instance); });
+  timeouts_[instance.id] =
+      context_.clock.RunAfter(std::max(limit - elapsed, least),
+                              [this, &instance] { OnTimeout(instance); });
 }
 
 void Tracker::OnTimeout(Instance& instance) {

@@ -82,7 +82,7 @@ void SetHealthCheck(const std::vector<HealthCheckSpec>& checks,
   health.set_interval_seconds(check.interval_seconds);
   health.set_timeout_seconds(check.timeout_seconds);
   health.set_grace_period_seconds(check.grace_period_seconds);
-  // Mesos reads 0 as "kill at the first failure", and Marathon as "never".
+  // Marathon reads 0 as "never kill". A large number says that to any executor.
   health.set_consecutive_failures(check.max_consecutive_failures == 0
                                       ? std::numeric_limits<int32_t>::max()
                                       : check.max_consecutive_failures);
