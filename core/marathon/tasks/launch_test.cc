@@ -1,0 +1,268 @@
+// Tests the way from a definition and an offer to an offer operation.
+
+#include "core/marathon/tasks/launch.h"
+
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/placement/matcher.h"
+#include "core/marathon/tasks/ids.h"
+#include "core/marathon/testing/test_catalog.h"
+#include "core/resources/attributes.h"
+#include "core/resources/resources.h"
+
+namespace quorate::marathon {
+namespace {
+
+using mesos::v1::Offer;
+using mesos::v1::TaskInfo;
+
+constexpr char kUuid[] = "4c1f7b0e-ea1d-41f0-8de9-0242ac120002";
+constexpr char kPlenty[] = "cpus:8;mem:4096;disk:100;ports:[31000-31001]";
+
+Offer NewOffer(absl::string_view resources, absl::string_view attributes = "") {
+  Offer offer;
+  offer.mutable_agent_id()->set_value("S0");
+  offer.set_hostname("h1");
+  Resources::ParseText(resources)->ToProto(offer.mutable_resources(),
+                                           Resources::Form::kClassic);
+  EXPECT_TRUE(ParseAttributes(attributes, offer.mutable_attributes()).ok());
+  return offer;
+}
+
+std::string Text(const ResourceList& resources) {
+  return Resources::FromProto(resources)->ToText();
+}
+
+std::map<std::string, std::string> Variables(const TaskInfo& task) {
+  std::map<std::string, std::string> variables;
+  for (const auto& each : task.command().environment().variables()) {
+    variables[each.name()] = each.has_secret()
+                                 ? "secret " + each.secret().reference().name()
+                                 : each.value();
+  }
+  return variables;
+}
+
+class LaunchTest : public testing::Test {
+ protected:
+  LaunchTest() {
+    catalog_.rules.mesos_role = "web";
+    catalog_.rules.features = {"secrets", "gpu_resources"};
+  }
+
+  void Define(absl::string_view fields) {
+    ASSERT_EQ(catalog_.PutApp("/shop/db", absl::StrCat("{", fields, "}"),
+                              UpdateMode::kReplace),
+              "ok");
+  }
+
+  RunSpecPtr spec() const { return catalog_.catalog().FindSpec("/shop/db"); }
+
+  // The names of the reasons, each followed by a space.
+  std::string Reasons(const Offer& offer, const Spread& spread = {}) const {
+    const Rejections reasons =
+        Matcher(spec(), settings_)
+            .Check(
+                OpenOffer(std::make_shared<Offer>(offer), 0), spread,
+                {.now = io::WallTime(io::Duration(100)), .home_region = "eu"});
+    std::string names;
+    for (size_t i = 0; i < kRejections; ++i) {
+      if (!reasons[i]) continue;
+      absl::StrAppend(&names, RejectionName(static_cast<Rejection>(i)), " ");
+    }
+    return names;
+  }
+
+  bool Allows(absl::string_view constraint, absl::string_view attributes,
+              const std::map<std::string, int>& placed = {}) {
+    Define(absl::StrCat("'cmd': 'run', 'constraints': [['rack', ", constraint,
+                        "]]"));
+    return Reasons(NewOffer(kPlenty, attributes), {{"rack", placed}}).empty();
+  }
+
+  Offer::Operation Launch(absl::string_view resources = kPlenty) {
+    EXPECT_EQ(Reasons(NewOffer(resources)), "");
+    OpenOffer offer(std::make_shared<Offer>(NewOffer(resources)), 0);
+    const Allocation allocation = Matcher(spec(), settings_).Take(offer);
+    Offer::Operation operation;
+    BuildLaunch(NewInstance(spec(), offer.agent(), allocation, kUuid, {}),
+                allocation, {.framework_id = "F", .bridge_name = "bridge0"},
+                &operation);
+    EXPECT_TRUE(operation.IsInitialized());
+    return operation;
+  }
+
+  TaskInfo LaunchTask(absl::string_view resources = kPlenty) {
+    return Launch(resources).launch().task_infos(0);
+  }
+
+  TestCatalog catalog_;
+  MatchSettings settings_;
+};
+
+TEST_F(LaunchTest, NamesEveryMissingResource) {
+  Define("'cmd': 'run', 'disk': 5, 'gpus': 1, 'ports': [0, 0]");
+  EXPECT_EQ(Reasons(NewOffer("cpus:0.999;mem:127;ports:[1-1]")),
+            "InsufficientCpus InsufficientMemory InsufficientDisk "
+            "InsufficientGpus InsufficientPorts ");
+  EXPECT_EQ(Reasons(NewOffer("cpus:1;mem:128;disk:5;gpus:1;ports:[1-2]")), "");
+  Define("'cmd': 'run', 'ports': [80], 'requirePorts': true");
+  EXPECT_EQ(Reasons(NewOffer(kPlenty)), "InsufficientPorts ");
+}
+
+TEST_F(LaunchTest, AvoidsMaintenanceRemoteRegionsAndGpuAgents) {
+  Define("'cmd': 'run'");
+  Offer offer = NewOffer(kPlenty);
+  offer.mutable_unavailability()->mutable_start()->set_nanoseconds(150);
+  EXPECT_EQ(Reasons(offer), "");
+  settings_.draining_time = io::Duration(50);
+  EXPECT_EQ(Reasons(offer), "AgentMaintenance ");
+
+  offer = NewOffer(kPlenty);
+  offer.mutable_domain()->mutable_fault_domain()->mutable_region()->set_name(
+      "us");
+  EXPECT_EQ(Reasons(offer), "UnfulfilledConstraint ");
+  settings_.reserve_gpu_agents = true;
+  EXPECT_EQ(Reasons(NewOffer(absl::StrCat(kPlenty, ";gpus:1"))),
+            "DeclinedScarceResources ");
+  Define("'cmd': 'run', 'constraints': [['@region', 'IS', 'us']]");
+  EXPECT_EQ(Reasons(offer, {{"@region", {}}}), "");
+}
+
+TEST_F(LaunchTest, TakesReservedResourcesFirstAndOnlyIfAccepted) {
+  Define("'cmd': 'run', 'ports': []");
+  EXPECT_EQ(Text(LaunchTask("cpus:4;cpus(web):0.25;mem:200").resources()),
+            Resources::ParseText("cpus:0.75;cpus(web):0.25;mem:128")->ToText());
+  Define("'cmd': 'run', 'ports': [], 'acceptedResourceRoles': ['web']");
+  EXPECT_EQ(Reasons(NewOffer(kPlenty)),
+            "UnfulfilledRole InsufficientCpus InsufficientMemory ");
+}
+
+TEST_F(LaunchTest, EvaluatesConstraints) {
+  EXPECT_TRUE(Allows("'UNIQUE'", "rack:a", {{"b", 1}}));
+  EXPECT_FALSE(Allows("'UNIQUE'", "rack:a", {{"a", 1}}));
+  EXPECT_FALSE(Allows("'UNIQUE'", "row:a"));
+  EXPECT_TRUE(Allows("'CLUSTER'", "rack:a"));
+  EXPECT_FALSE(Allows("'CLUSTER'", "rack:a", {{"b", 1}}));
+  EXPECT_FALSE(Allows("'CLUSTER', 'b'", "rack:a"));
+  EXPECT_TRUE(Allows("'GROUP_BY'", "rack:a", {{"a", 1}, {"b", 1}}));
+  EXPECT_FALSE(Allows("'GROUP_BY'", "rack:a", {{"a", 2}, {"b", 1}}));
+  EXPECT_FALSE(Allows("'GROUP_BY', '3'", "rack:a", {{"a", 1}, {"b", 1}}));
+  EXPECT_TRUE(Allows("'LIKE', 'r[1-3]'", "rack:r2"));
+  EXPECT_FALSE(Allows("'LIKE', 'r[1-3]'", "rack:r22"));
+  EXPECT_FALSE(Allows("'UNLIKE', 'r.'", "rack:r2"));
+  EXPECT_TRUE(Allows("'UNLIKE', 'r.'", "row:r2"));
+  EXPECT_TRUE(Allows("'MAX_PER', '2'", "rack:a", {{"a", 1}}));
+  EXPECT_FALSE(Allows("'MAX_PER', '2'", "rack:a", {{"a", 2}}));
+  EXPECT_TRUE(Allows("'IS', '1.0'", "rack:1"));
+  EXPECT_FALSE(Allows("'IS', 'a'", "rack:b"));
+}
+
+TEST_F(LaunchTest, BuildsACommandTask) {
+  Define(R"('args': ['/bin/db', '-v'], 'user': 'www',
+      'portDefinitions': [{'port': 5432, 'name': 'sql-main'}, {'port': 0}],
+      'labels': {'team.name': 'data'}, 'taskKillGracePeriodSeconds': 9,
+      'env': {'HOST': 'mine', 'KEY': {'secret': 'k'}},
+      'secrets': {'k': {'source': 'db/key'}},
+      'fetch': [{'uri': 'http://f/db.tgz', 'destPath': 'x.tgz'}],
+      'healthChecks': [{'protocol': 'MESOS_HTTP', 'portIndex': 1}])");
+  const TaskInfo task = LaunchTask();
+  EXPECT_EQ(task.name(), "db.shop");
+  EXPECT_EQ(task.task_id().value(),
+            absl::StrCat("shop_db.instance-", kUuid, "._app.1"));
+  EXPECT_EQ(ParseTaskId(task.task_id().value())->spec_id, "/shop/db");
+  EXPECT_FALSE(task.command().shell());
+  EXPECT_EQ(task.command().value(), "/bin/db");
+  EXPECT_EQ(task.command().user(), "www");
+  EXPECT_EQ(task.command().uris(0).output_file(), "x.tgz");
+  EXPECT_EQ(task.kill_policy().grace_period().nanoseconds(), 9'000'000'000);
+  EXPECT_EQ(task.health_check().http().port(), 31001);
+  EXPECT_EQ(task.discovery().ports().ports(0).name(), "sql-main");
+  EXPECT_FALSE(task.has_container());
+  auto variables = Variables(task);
+  for (const auto& [name, value] : std::map<std::string, std::string>{
+           {"PORT", "31000"},
+           {"PORT1", "31001"},
+           {"PORTS", "31000,31001"},
+           {"PORT_5432", "31000"},
+           {"PORT_SQL_MAIN", "31000"},
+           {"HOST", "mine"},
+           {"KEY", "secret db/key"},
+           {"MARATHON_APP_RESOURCE_MEM", "128.0"},
+           {"MARATHON_APP_LABELS", "TEAM_NAME"},
+           {"MARATHON_APP_LABEL_TEAM_NAME", "data"}}) {
+    EXPECT_EQ(variables[name], value) << name;
+  }
+}
+
+TEST_F(LaunchTest, MapsThePortsOfABridgedContainer) {
+  constexpr char kRest[] = R"(', 'docker': {'image': 'db:1'}, 'portMappings': [
+      {'containerPort': 80}, {'containerPort': 0, 'hostPort': 31000}]},
+      'networks': [{'mode': 'container/bridge'}], 'args': ['-v'],
+      'healthChecks': [{'protocol': 'MESOS_TCP'}])";
+  Define(absl::StrCat("'container': {'type': 'DOCKER", kRest));
+  TaskInfo task = LaunchTask();
+  EXPECT_FALSE(task.command().has_value());
+  EXPECT_EQ(task.container().docker().port_mappings(0).ShortDebugString(),
+            "host_port: 31001 container_port: 80 protocol: \"tcp\"");
+  EXPECT_EQ(task.container().docker().port_mappings(1).container_port(), 31000);
+  EXPECT_EQ(task.health_check().tcp().port(), 80);
+  EXPECT_EQ(Variables(task)["PORT_80"], "31001");
+
+  Define(absl::StrCat("'container': {'type': 'MESOS", kRest));
+  task = LaunchTask();
+  EXPECT_EQ(task.container().mesos().image().docker().name(), "db:1");
+  EXPECT_EQ(task.container().network_infos(0).name(), "bridge0");
+  EXPECT_EQ(task.container().network_infos(0).port_mappings_size(), 2);
+}
+
+TEST_F(LaunchTest, MergesCommandChecks) {
+  Define(R"('cmd': 'run', 'healthChecks': [
+      {'protocol': 'COMMAND', 'command': {'value': 'a # first'}},
+      {'protocol': 'COMMAND', 'command': {'value': 'b'}}])");
+  EXPECT_EQ(LaunchTask().health_check().command().value(),
+            "(\na # first\n) && (\nb\n)");
+}
+
+TEST_F(LaunchTest, GivesTheCommandToACustomExecutor) {
+  Define("'args': ['a b'], 'executor': '/opt/run'");
+  const TaskInfo task = LaunchTask();
+  EXPECT_FALSE(task.has_command());
+  EXPECT_EQ(task.executor().command().value(),
+            "chmod ug+rx '/opt/run'; exec '/opt/run' 'a b'");
+  EXPECT_EQ(Text(task.executor().resources()), "cpus:0.1;disk:10;mem:32");
+}
+
+TEST_F(LaunchTest, BuildsATaskGroup) {
+  ASSERT_EQ(catalog_.PostPod(R"({'id': '/shop/db', 'volumes': [{'name': 'tmp'}],
+      'networks': [{'mode': 'host'}], 'environment': {'A': 'pod', 'B': 'pod'},
+      'containers': [
+        {'name': 'log', 'resources': {'cpus': 1, 'mem': 8},
+         'exec': {'command': {'shell': 'tail'}}, 'environment': {'B': 'own'},
+         'volumeMounts': [{'name': 'tmp', 'mountPath': 'logs'}]},
+        {'name': 'sql', 'resources': {'cpus': 2, 'mem': 8},
+         'exec': {'command': {'shell': 'serve'}},
+         'endpoints': [{'name': 'sql', 'hostPort': 0}],
+         'healthCheck': {'tcp': {'endpoint': 'sql'}}}]})"),
+            "ok");
+  const Offer::Operation::LaunchGroup group = Launch().launch_group();
+  EXPECT_EQ(group.executor().executor_id().value(),
+            absl::StrCat("instance-shop_db.", kUuid));
+  const TaskInfo& log = group.task_group().tasks(0);
+  const TaskInfo& sql = group.task_group().tasks(1);
+  EXPECT_EQ(Text(sql.resources()), "cpus:2;mem:8;ports:[31000-31000]");
+  EXPECT_EQ(sql.health_check().tcp().port(), 31000);
+  EXPECT_EQ(log.container().volumes(0).source().sandbox_path().path(),
+            "volumes/tmp");
+  EXPECT_EQ(Variables(log)["EP_HOST_SQL"], "31000");
+  EXPECT_EQ(Variables(log)["A"] + Variables(log)["B"], "podown");
+}
+
+}  // namespace
+}  // namespace quorate::marathon
