@@ -1,0 +1,203 @@
+// The two helpers of marathon_bench.py.
+//
+//   load --master=127.0.0.1:5050 --agents=500
+//
+// runs scripted agents, which report every task as running at once. It prints
+// "registered" when all have registered.
+//
+//   load --master=127.0.0.1:5050 --launch=10000
+//
+// is a bare framework on the scheduler driver. It launches that many tasks,
+// prints the seconds from its subscription until all are running.
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <cstdio>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/flags/flags.h"
+#include "core/resources/resources.h"
+#include "core/scheduler/scheduler.h"
+#include "core/wire/agent.pb.h"
+#include "core/wire/link.h"
+#include "prod/environment.h"
+#include "prod/event_loop.h"
+#include "prod/program.h"
+
+namespace quorate::bench {
+namespace {
+
+using mesos::v1::scheduler::Call;
+using mesos::v1::scheduler::Event;
+
+// An agent holds 100 of the benchmark's tasks.
+constexpr char kAgentResources[] = "cpus:10;mem:6400;ports:[31000-32000]";
+constexpr char kTaskResources[] = "cpus:0.1;mem:32";
+
+class ScriptedAgent final : private wire::Dialer::Listener {
+ public:
+  ScriptedAgent(io::Environment& environment, const io::Endpoint& master,
+                int number, int& unregistered)
+      : random_(environment.random()),
+        // The master never connects to an agent.
+        address_{"127.0.0.1", static_cast<uint16_t>(1 + number)},
+        unregistered_(unregistered) {
+    dialer_ = wire::NewDialer(
+        environment.clock(), environment.network(), master,
+        [this] {
+          wire::Handshake handshake;
+          handshake.purpose = wire::Purpose::kAgent;
+          handshake.address = address_;
+          return handshake;
+        },
+        wire::Dialer::Options{}, random_.Next(), this);
+  }
+
+ private:
+  void OnUp(const wire::Handshake&) override {
+    wire::AgentMessage message;
+    message.mutable_register_agent()->set_version("1.12.0");
+    auto& info = *message.mutable_register_agent()->mutable_agent_info();
+    info.set_hostname(absl::StrCat("agent", address_.port));
+    info.set_port(address_.port);
+    Resources::ParseText(kAgentResources)->ToProto(info.mutable_resources());
+    dialer_->Send(message.SerializeAsString());
+  }
+
+  void OnDown(const absl::Status& reason) override {
+    LOG(FATAL) << "an agent has lost the master: " << reason;
+  }
+
+  void OnMessage(absl::string_view payload) override {
+    wire::AgentMessage in;
+    CHECK(in.ParseFromArray(payload.data(), static_cast<int>(payload.size())));
+    wire::AgentMessage out;
+    if (in.has_ping()) {
+      out.mutable_pong();
+    } else if (in.has_run_task()) {
+      const wire::RunTask& run = in.run_task();
+      wire::StatusUpdate& update = *out.mutable_status_update();
+      *update.mutable_framework_id() = run.framework_info().id();
+      *update.mutable_launch() = run.launch();
+      mesos::v1::TaskStatus& status = *update.mutable_status();
+      *status.mutable_task_id() = run.task().task_id();
+      *status.mutable_agent_id() = run.task().agent_id();
+      status.set_state(mesos::v1::TASK_RUNNING);
+      status.set_uuid(random_.UuidBytes());
+    } else {
+      if (in.has_agent_registered() && --unregistered_ == 0) {
+        std::puts("registered");
+        std::fflush(stdout);
+      }
+      return;
+    }
+    dialer_->Send(out.SerializeAsString());
+  }
+
+  io::Random& random_;
+  const io::Endpoint address_;
+  int& unregistered_;
+  std::unique_ptr<wire::Dialer> dialer_;
+};
+
+class BareFramework final : public scheduler::Scheduler {
+ public:
+  BareFramework(io::Environment& environment, scheduler::DriverOptions options,
+                int tasks)
+      : environment_(environment),
+        tasks_(tasks),
+        driver_(environment, std::move(options), this) {
+    driver_.Start();
+  }
+
+  void OnSubscribed(const mesos::v1::FrameworkID&,
+                    const mesos::v1::MasterInfo&) override {
+    start_ = environment_.clock().Now();
+  }
+  void OnDisconnected() override { LOG(FATAL) << "disconnected"; }
+  void OnError(const std::string& message) override { LOG(FATAL) << message; }
+
+  void OnEvent(const Event& event) override {
+    for (const mesos::v1::Offer& offer : event.offers().offers()) Use(offer);
+    if (!event.has_update()) return;
+    const mesos::v1::TaskStatus& status = event.update().status();
+    CHECK_EQ(status.state(), mesos::v1::TASK_RUNNING) << status.message();
+    driver_.Acknowledge(status);
+    if (++running_ < tasks_) return;
+    const std::chrono::duration<double> time =
+        environment_.clock().Now() - start_;
+    std::printf("%.3f\n", time.count());
+    std::fflush(stdout);
+  }
+
+ private:
+  void Use(const mesos::v1::Offer& offer) {
+    Resources left = *Resources::FromProto(offer.resources());
+    Call call;
+    call.set_type(Call::ACCEPT);
+    *call.mutable_accept()->add_offer_ids() = offer.id();
+    for (; launched_ < tasks_ && left.Contains(size_); left -= size_) {
+      auto& operation = *call.mutable_accept()->add_operations();
+      operation.set_type(mesos::v1::Offer::Operation::LAUNCH);
+      mesos::v1::TaskInfo& task = *operation.mutable_launch()->add_task_infos();
+      task.set_name("bare");
+      task.mutable_task_id()->set_value(absl::StrCat(launched_++));
+      *task.mutable_agent_id() = offer.agent_id();
+      task.mutable_command()->set_value("sleep 1000");
+      size_.ToProto(task.mutable_resources(), Resources::Form::kClassic);
+    }
+    CHECK(driver_.Send(std::move(call)).ok());
+  }
+
+  io::Environment& environment_;
+  const int tasks_;
+  const Resources size_ = *Resources::ParseText(kTaskResources);
+  int launched_ = 0;
+  int running_ = 0;
+  io::Instant start_;
+  scheduler::Driver driver_;
+};
+
+void Main(int argc, char** argv) {
+  std::string master;
+  int agents = 0;
+  int launch = 0;
+  flags::FlagSet flags({.name = "load",
+                        .summary = "scripted agents, or a bare framework",
+                        .synopsis = "load --master=IP:PORT [flags]"});
+  flags.Add(&master, "master", "The master's address.").Required();
+  flags.Add(&agents, "agents", "How many agents to run.");
+  flags.Add(&launch, "launch", "How many tasks to launch.");
+  prod::LoadFlags(argc, argv, &flags);
+  prod::InitLogging("load", {.logging_level = "ERROR"});
+  const absl::StatusOr<io::Endpoint> endpoint = io::ParseEndpoint(master);
+  if (!endpoint.ok()) prod::FailUsage("load", endpoint.status().message());
+
+  prod::EventLoop loop;
+  prod::Environment environment(&loop, {});
+  int unregistered = agents;
+  std::deque<ScriptedAgent> scripted;
+  for (int i = 0; i < agents; ++i) {
+    scripted.emplace_back(environment, *endpoint, i, unregistered);
+  }
+  std::optional<BareFramework> framework;
+  if (launch > 0) {
+    scheduler::DriverOptions options;
+    options.master.masters = {*endpoint};
+    options.framework.set_name("bare");
+    options.framework.set_user("root");
+    framework.emplace(environment, std::move(options), launch);
+  }
+  environment.Run();
+}
+
+}  // namespace
+}  // namespace quorate::bench
+
+int main(int argc, char** argv) { quorate::bench::Main(argc, argv); }
