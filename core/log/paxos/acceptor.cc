@@ -94,9 +94,12 @@ DurableWrite& Acceptor::pending() {
 }
 
 // Whether the next write has room for one more; it has for a first one.
+// The journal's room allows for the identifiers of max_votes_ahead_ votes. That
+// limit alone does not bound a write: positions are learned while it waits.
 bool Acceptor::HasRoom(const EntryProto& entry) const {
   return pending_.accepted.empty() ||
-         pending_bytes_ + entry.ByteSizeLong() <= max_pending_bytes_;
+         (pending_.accepted.size() < max_votes_ahead_ &&
+          pending_bytes_ + entry.ByteSizeLong() <= max_pending_bytes_);
 }
 
 void Acceptor::Vote(uint64_t position, const Slot& slot) {
