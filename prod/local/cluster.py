@@ -480,7 +480,8 @@ def chosen_layout(options):
 
 
 # Whatever isolation this machine and this user can have.
-_UP_AGENT_FLAGS = ("--isolation=auto,posix/rlimits",)
+_UP_AGENT_FLAGS = ("--isolation=auto,posix/rlimits",
+                   "--containerizers=docker,mesos")
 
 
 def up(options):
