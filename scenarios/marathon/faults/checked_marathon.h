@@ -1,0 +1,89 @@
+// Connects a simulated Marathon to its checkers, and changes its apps over HTTP
+// as a user would.
+
+#ifndef QUORATE_SCENARIOS_MARATHON_FAULTS_CHECKED_MARATHON_H_
+#define QUORATE_SCENARIOS_MARATHON_FAULTS_CHECKED_MARATHON_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "sim/checkers/marathon/acknowledged_changes.h"
+#include "sim/checkers/marathon/decisions.h"
+#include "sim/checkers/marathon/running_tasks.h"
+#include "sim/frameworks/api_client.h"
+#include "sim/frameworks/shell_group.h"
+
+namespace quorate::scenarios {
+
+struct TestApp {
+  std::string id = "/web";
+  int revision = 1;  // A part of the command.
+  int instances = 1;
+  double minimum_health = 1;
+  double over_capacity = 1;
+  // The operator and value of a constraint on the host name, as JSON strings.
+  std::string constraint = "";
+  // With a health check, a task becomes healthy two seconds after its start.
+  bool health_check = false;
+  // Its tasks fail at once, and its deployment is rolled back after 20 s.
+  bool crashes = false;
+  int inactive_after_seconds = 0;
+  int expunge_after_seconds = 0;
+
+  std::string Command() const;
+  std::string ToJson() const;
+};
+
+class CheckedMarathon {
+ public:
+  static constexpr char kName[] = "Marathon";
+  static shell::FrameworkFactory Factory();
+
+  // The HTTP status, once there is one; 0 if the connection failed.
+  using Outcome = std::shared_ptr<const std::optional<int>>;
+
+  // All arguments outlive this object, and no request may be answered after it.
+  CheckedMarathon(sim::World& world, sim::Cluster& cluster,
+                  sim::ShellGroup& group, sim::ApiClient& client);
+  ~CheckedMarathon();
+
+  Outcome Put(const sim::ShellNode& via, const TestApp& app,
+              bool force = false);
+  Outcome Delete(const sim::ShellNode& via, const std::string& app, bool force);
+  void KillTask(const sim::ShellNode& via, const sim::RunningTasks::Task& task);
+
+  // That of the newest leader; null while there is none.
+  const marathon::State* state();
+  sim::RunningTasks& truth() { return truth_; }
+  // Empty when all deployments have ended and exactly the right tasks run.
+  std::string Unsettled();
+  // Fails the run unless that is so in time.
+  void AwaitSettled(io::Duration at_most);
+
+ private:
+  struct Term {
+    uint64_t epoch = 0;
+    std::unique_ptr<sim::Decisions> decisions;
+  };
+
+  void Check(sim::ShellNode& node);
+  Outcome Change(const sim::ShellNode& via, const std::string& app, bool force,
+                 const TestApp* definition);
+
+  sim::World& world_;
+  sim::ShellGroup& group_;
+  sim::ApiClient& client_;
+  sim::RunningTasks truth_;
+  sim::AcknowledgedChanges acknowledged_;
+  std::set<std::string> requested_kills_;
+  std::map<std::string, Term> terms_;  // By host.
+  uint64_t newest_epoch_ = 0;
+};
+
+}  // namespace quorate::scenarios
+
+#endif  // QUORATE_SCENARIOS_MARATHON_FAULTS_CHECKED_MARATHON_H_

@@ -1,0 +1,193 @@
+// Marathon under faults. Even seeds use the log store, odd ones ZooKeeper.
+
+#include <algorithm>
+#include <string>
+
+#include "scenarios/marathon/faults/checked_marathon.h"
+#include "scenarios/scenario.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using sim::ShellNode;
+
+struct Setup {
+  explicit Setup(sim::World& world, int instances = 3)
+      : world(world),
+        random(world.NewRandom("story")),
+        cluster(world, {.agents = 3, .frameworks = 0}),
+        group(world, cluster,
+              {.name = CheckedMarathon::kName,
+               .store = sim::AnyStore(world),
+               .instances = instances},
+              CheckedMarathon::Factory()),
+        client(world, cluster.network()),
+        marathon(world, cluster, group, client) {
+    cluster.AwaitRegistered(120s);
+    group.AwaitLeader();
+  }
+
+  // Returns when the change is acknowledged.
+  void Put(const TestApp& app) {
+    const CheckedMarathon::Outcome outcome =
+        marathon.Put(group.AwaitLeader(), app);
+    EXPECT_SOON(outcome->has_value(), 60s);
+    EXPECT_NOW(*outcome == 200 || *outcome == 201);
+  }
+
+  void Deploy(const TestApp& app) {
+    Put(app);
+    marathon.AwaitSettled(2min);
+  }
+
+  // From now on the hosts must always run between `fewest` and `most` tasks.
+  void Require(const TestApp& app, size_t fewest, size_t most) {
+    marathon.truth().on_change = [this, id = app.id, fewest, most] {
+      const size_t running = marathon.truth().Of(id).size();
+      EXPECT_NOW(running >= fewest && running <= most);
+    };
+  }
+
+  // Whether exactly the instances of `app` run, all with its command.
+  bool Runs(const TestApp& app) {
+    const auto tasks = marathon.truth().Of(app.id);
+    return std::ssize(tasks) == app.instances &&
+           std::ranges::all_of(tasks, [&](const auto& task) {
+             return task.command == app.Command();
+           });
+  }
+
+  sim::World& world;
+  const std::unique_ptr<io::Random> random;
+  sim::Cluster cluster;
+  sim::ShellGroup group;
+  sim::ApiClient client;
+  CheckedMarathon marathon;
+};
+
+TestApp Service() {
+  return {.instances = 8,
+          .minimum_health = 0.75,
+          .over_capacity = 0.25,
+          .health_check = true};
+}
+
+SCENARIO(MarathonFaults, AnUpgradeSurvivesTheDeathOfTwoLeaders) {
+  Setup s(world);
+  TestApp app = Service();
+  s.Deploy(app);
+  s.Require(app, 6, 10);
+  ++app.revision;
+  s.Put(app);
+  for (int i = 0; i < 2; ++i) {
+    ShellNode& old = s.group.AwaitLeader();
+    world.RunFor(s.random->Between(0s, 5s));
+    old.Kill();
+    s.group.AwaitLeaderOtherThan(old);
+    old.Restart();
+  }
+  s.marathon.AwaitSettled(3min);
+  EXPECT_NOW(s.Runs(app));
+  EXPECT_NOW(s.marathon.truth().started() == 16);
+}
+
+// The old leader can still reach the Mesos masters, but not its store.
+SCENARIO(MarathonFaults, ADeposedLeaderDoesNotDisturbAnUpgrade) {
+  Setup s(world);
+  TestApp app = Service();
+  s.Deploy(app);
+  s.Require(app, 6, 10);
+  ++app.revision;
+  s.Put(app);
+  ShellNode& old = s.group.AwaitLeader();
+  world.RunFor(s.random->Between(0s, 5s));
+  old.Pause();
+  s.group.AwaitLeaderOtherThan(old);
+  world.RunFor(s.random->Between(0s, 5s));
+  for (const ShellNode* other : s.group.instances()) {
+    if (other != &old) s.cluster.Cut({old}, {*other});
+  }
+  for (const sim::Host* server : s.cluster.zookeepers()) {
+    s.cluster.Cut({old}, {*server});
+  }
+  old.Resume();
+  s.marathon.AwaitSettled(3min);
+  EXPECT_NOW(s.Runs(app));
+}
+
+SCENARIO(MarathonFaults, AnUpgradeSurvivesAFailoverOfTheMesosMaster) {
+  Setup s(world);
+  TestApp app = Service();
+  s.Deploy(app);
+  s.Require(app, 6, 10);
+  ++app.revision;
+  s.Put(app);
+  world.RunFor(s.random->Between(0s, 10s));
+  s.cluster.AwaitLeader(60s).LosePower();
+  s.marathon.AwaitSettled(5min);
+  EXPECT_NOW(s.Runs(app));
+}
+
+// A slow disk widens the window between a request and its durability.
+SCENARIO(MarathonFaults, AnAcknowledgedChangeSurvivesAPowerLoss) {
+  Setup s(world, /*instances=*/1);
+  ShellNode& only = s.group.AwaitLeader();
+  TestApp app{.instances = 2};
+  for (; app.revision <= 3; ++app.revision) {
+    only.SetDiskStall(50ms, world.elapsed() + 1s);
+    s.Put(app);
+    only.LosePower();
+    only.Restart();
+    s.group.AwaitLeader();
+    s.marathon.AwaitSettled(2min);
+    EXPECT_NOW(s.Runs(app));
+  }
+}
+
+SCENARIO(MarathonFaults, TasksOfAReturningAgentAreKilledAsOrphans) {
+  Setup s(world);
+  const TestApp app{.instances = 3, .constraint = R"("MAX_PER","2")"};
+  s.Deploy(app);
+  sim::AgentNode* absent = nullptr;
+  for (sim::AgentNode* agent : s.cluster.agents()) {
+    if (!agent->role()->workload().frameworks().empty()) absent = agent;
+  }
+  EXPECT_NOW(absent != nullptr);
+  s.cluster.Cut({*absent}, s.cluster.Others(*absent));
+  EXPECT_SOON(s.marathon.truth().Of(app.id).size() > 3, 5min);
+  // The next leader has never known the tasks that come back.
+  ShellNode& old = s.group.AwaitLeader();
+  old.Kill();
+  s.group.AwaitLeaderOtherThan(old);
+  s.cluster.Heal();
+  s.marathon.AwaitSettled(5min);
+}
+
+SCENARIO(MarathonFaults, ConstraintsHoldAcrossAFailover) {
+  Setup s(world);
+  TestApp app{.instances = 2, .constraint = R"("UNIQUE")"};
+  s.Deploy(app);
+  ShellNode& old = s.group.AwaitLeader();
+  old.Kill();
+  s.group.AwaitLeaderOtherThan(old);
+  app.instances = 4;
+  s.Put(app);
+  EXPECT_SOON(s.marathon.truth().Of(app.id).size() == 3, 2min);
+  world.RunFor(5min);
+  EXPECT_NOW(s.marathon.truth().started() == 3);
+}
+
+SCENARIO(MarathonFaults, TheNextLeaderRollsBackAFailedDeployment) {
+  Setup s(world);
+  const TestApp good{.instances = 3, .health_check = true};
+  s.Deploy(good);
+  s.Require(good, 3, 6);
+  s.Put({.revision = 2, .instances = 3, .crashes = true});
+  world.RunFor(s.random->Between(0s, 25s));
+  s.group.AwaitLeader().Kill();
+  s.marathon.AwaitSettled(3min);
+  EXPECT_NOW(s.Runs(good));
+}
+
+}  // namespace
+}  // namespace quorate::scenarios

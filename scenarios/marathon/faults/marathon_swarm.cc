@@ -1,0 +1,193 @@
+// Random changes of a few apps through any Marathon instance, while random
+// faults strike Marathon, its store, the masters and the agents.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "scenarios/marathon/faults/checked_marathon.h"
+#include "scenarios/scenario.h"
+#include "sim/frameworks/shell_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+sim::Plan DrawPlan(uint64_t seed) {
+  using Kind = sim::Plan::Kind;
+  const auto random = io::SeededRandom(seed).Split("marathon plan");
+  sim::Plan plan = sim::DrawShellPlan(*random, /*max_agents=*/4);
+  plan.Add({"apps", Kind::kSize, 1 + random->Below(4), 1, 100});
+  plan.Add({"most-instances", Kind::kSize, 1 + random->Below(6), 1, 100});
+  plan.Add({"deploy", Kind::kWork, 50 + random->Below(300), 0, 100000});
+  for (const char* work : {"scale", "restart-app", "delete-app", "kill-task",
+                           "roll-back", "bad-deploy"}) {
+    const uint64_t rate = 1 + random->Below(100);
+    plan.Add({work, Kind::kWork, random->Below(2) == 0 ? rate : 0, 0, 100000});
+  }
+  for (const char* option : {"force", "constraints", "health-checks"}) {
+    plan.Add({option, Kind::kOption, random->Below(2), 0, 1});
+  }
+  return plan;
+}
+
+class MarathonSwarm {
+ public:
+  MarathonSwarm(sim::World& world, const sim::Plan& plan)
+      : world_(world),
+        plan_(plan),
+        swarm_(world, plan, CheckedMarathon::kName, CheckedMarathon::Factory()),
+        marathon_(world, swarm_.cluster(), swarm_.group(), swarm_.client()) {}
+
+  void Run() {
+    AddChanges();
+    AddOtherRequests();
+    swarm_.InjectFaults();
+    swarm_.Heal();
+    RepairCrashingApps();
+    swarm_.cluster().AwaitSettled();
+    CheckFailoverIsQuiet();
+  }
+
+ private:
+  template <typename T>
+  static T OneOf(io::Random& random, const std::vector<T>& values) {
+    return values[random.Below(values.size())];
+  }
+
+  std::string AnyApp(io::Random& random) const {
+    return absl::StrCat("/app", random.Below(plan_.at("apps")));
+  }
+  const sim::ShellNode& Via(io::Random& random) {
+    return swarm_.group().Any(random);
+  }
+  bool Force(io::Random& random) const {
+    return random.Below(2) == 0 && plan_.at("force") != 0;
+  }
+
+  // No more than every constraint of DrawApp can place.
+  int DrawInstances(const TestApp& app, io::Random& random) {
+    uint64_t most = plan_.at("most-instances");
+    const uint64_t agents = swarm_.cluster().agents().size();
+    if (absl::StrContains(app.constraint, "UNIQUE")) most = agents;
+    if (absl::StrContains(app.constraint, "MAX_PER")) most = 2 * agents;
+    return static_cast<int>(random.Below(most + 1));
+  }
+
+  TestApp DrawApp(const std::string& id, io::Random& random) {
+    const std::vector<sim::AgentNode*>& agents = swarm_.cluster().agents();
+    const std::string constraint = OneOf<std::string>(
+        random, {"", R"("UNIQUE")", R"("MAX_PER","2")", R"("CLUSTER")",
+                 absl::StrCat(R"("GROUP_BY",")", agents.size(), "\""),
+                 absl::StrCat(R"("IS",")", agents.back()->ip(), "\"")});
+    TestApp app{.id = id, .revision = ++revisions_};
+    app.minimum_health = OneOf<double>(random, {0, 0.5, 0.75, 1});
+    app.over_capacity = OneOf<double>(random, {0, 0.25, 1});
+    if (plan_.at("constraints") != 0) app.constraint = constraint;
+    app.health_check = random.Below(2) == 0 && plan_.at("health-checks") != 0;
+    app.inactive_after_seconds = OneOf<int>(random, {0, 20, 120});
+    app.expunge_after_seconds =
+        app.inactive_after_seconds + OneOf<int>(random, {0, 20, 120});
+    app.instances = DrawInstances(app, random);
+    return app;
+  }
+
+  void AddChanges() {
+    swarm_.Recur("deploy", [this](io::Random& random) {
+      const std::string id = AnyApp(random);
+      const bool force = Force(random);
+      requested_[id] = DrawApp(id, random);
+      marathon_.Put(Via(random), requested_[id], force);
+    });
+    swarm_.Recur("bad-deploy", [this](io::Random& random) {
+      TestApp app = DrawApp(AnyApp(random), random);
+      app.crashes = true;
+      const bool force = Force(random);
+      marathon_.Put(Via(random), app, force);
+    });
+    swarm_.Recur("scale", [this](io::Random& random) {
+      const auto app = requested_.find(AnyApp(random));
+      if (app == requested_.end()) return;
+      app->second.instances = DrawInstances(app->second, random);
+      const bool force = Force(random);
+      marathon_.Put(Via(random), app->second, force);
+    });
+    swarm_.Recur("delete-app", [this](io::Random& random) {
+      const std::string id = AnyApp(random);
+      const bool force = Force(random);
+      marathon_.Delete(Via(random), id, force);
+    });
+  }
+
+  void AddOtherRequests() {
+    const auto ignore = [](const http::Response&) {};
+    swarm_.Recur("restart-app", [=, this](io::Random& random) {
+      const std::string target = "/v2/apps" + AnyApp(random) + "/restart";
+      swarm_.client().Send(Via(random).address(), "POST", target, "", ignore);
+    });
+    swarm_.Recur("kill-task", [this](io::Random& random) {
+      const auto tasks = marathon_.truth().Of(AnyApp(random));
+      if (tasks.empty()) return;
+      const sim::RunningTasks::Task task = OneOf(random, tasks);
+      marathon_.KillTask(Via(random), task);
+    });
+    swarm_.Recur("roll-back", [=, this](io::Random& random) {
+      const marathon::State* state = marathon_.state();
+      if (state == nullptr || state->deployments.empty()) return;
+      const std::string target =
+          absl::StrCat("/v2/deployments/", state->deployments.begin()->first,
+                       Force(random) ? "?force=true" : "");
+      swarm_.client().Send(Via(random).address(), "DELETE", target, "", ignore);
+    });
+  }
+
+  // A rollback can restore a definition that crashes, and that app would never
+  // settle. All deadlines have passed after the first wait.
+  void RepairCrashingApps() {
+    sim::World& world = world_;
+    if (plan_.at("bad-deploy") == 0) return;
+    world.RunFor(2min);
+    const auto random = world.NewRandom("repair");
+    for (uint64_t i = 0; i < plan_.at("apps"); ++i) {
+      const std::string id = absl::StrCat("/app", i);
+      EXPECT_SOON(marathon_.state() != nullptr, 60s);
+      const auto spec = marathon_.state()->catalog.FindSpec(id);
+      if (!spec || !absl::EndsWith(spec->app()->cmd, "exit 1")) continue;
+      const auto outcome = marathon_.Put(swarm_.group().AwaitLeader(),
+                                         DrawApp(id, *random), /*force=*/true);
+      EXPECT_SOON(outcome->has_value(), 60s);
+      EXPECT_NOW(*outcome == 200);
+    }
+  }
+
+  // A new leader loads everything from the store, and has nothing to do.
+  void CheckFailoverIsQuiet() {
+    sim::World& world = world_;
+    // Faults that have ended can still cost a task until all timeouts pass.
+    world.RunFor(2min);
+    swarm_.cluster().AwaitSettled();
+    const size_t started = marathon_.truth().started();
+    swarm_.group().AwaitLeader().Kill();
+    world.RunFor(30s);
+    swarm_.cluster().AwaitSettled();
+    EXPECT_NOW(marathon_.truth().started() == started);
+  }
+
+  sim::World& world_;
+  const sim::Plan& plan_;
+  sim::ShellSwarm swarm_;
+  CheckedMarathon marathon_;
+  int revisions_ = 0;
+  std::map<std::string, TestApp>
+      requested_;  // The latest good one of each app.
+};
+
+const Registration marathon_swarm({"Swarm.Marathon", nullptr, DrawPlan,
+                                   [](sim::World& world,
+                                      const sim::Plan& plan) {
+                                     MarathonSwarm(world, plan).Run();
+                                   }});
+
+}  // namespace
+}  // namespace quorate::scenarios

@@ -1,0 +1,146 @@
+#include "sim/checkers/marathon/decisions.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+
+namespace quorate::sim {
+namespace {
+
+using marathon::Constraint;
+using marathon::Instance;
+using marathon::RunSpec;
+using marathon::Workload;
+
+// The scenarios use fractions that are exact in binary.
+int MinimumHealthy(const RunSpec& spec) {
+  return static_cast<int>(
+      std::ceil(spec.instances * spec.upgrade.minimum_health_capacity));
+}
+
+// Marathon adds one if the strategy leaves no room to replace an instance.
+int MaximumCapacity(const RunSpec& spec) {
+  const int maximum = static_cast<int>(
+      std::floor(spec.instances * (1 + spec.upgrade.maximum_over_capacity)));
+  return std::max(maximum, MinimumHealthy(spec) + 1);
+}
+
+bool Serves(const Instance& instance) {
+  return instance.condition() == marathon::Condition::kRunning &&
+         (!marathon::HasHealthChecks(*instance.spec) ||
+          instance.healthy().value_or(false));
+}
+
+// `per_host` includes the new instance on `host`. Patterns are taken literally.
+bool Holds(const Constraint& constraint, const std::string& host,
+           const std::map<std::string, int>& per_host) {
+  const std::string value = constraint.value.value_or("");
+  int number = 0;
+  const bool has_number = absl::SimpleAtoi(value, &number);
+  switch (constraint.op) {
+    case Constraint::Op::kUnique:
+      return per_host.at(host) == 1;
+    case Constraint::Op::kMaxPer:
+      return per_host.at(host) <= number;
+    case Constraint::Op::kCluster:
+      return value.empty() ? per_host.size() == 1 : host == value;
+    case Constraint::Op::kIs:
+    case Constraint::Op::kLike:
+      return host == value;
+    case Constraint::Op::kUnlike:
+      return host != value;
+    case Constraint::Op::kGroupBy:
+      break;
+  }
+  int fewest = per_host.at(host);
+  for (const auto& [other, count] : per_host) fewest = std::min(fewest, count);
+  if (has_number && std::cmp_less(per_host.size(), number)) fewest = 0;
+  return per_host.at(host) <= fewest + 1;
+}
+
+}  // namespace
+
+Decisions::Decisions(World& world, const marathon::State& state,
+                     const RunningTasks& truth,
+                     const std::set<std::string>& requested_kills)
+    : world_(world),
+      state_(state),
+      truth_(truth),
+      requested_kills_(requested_kills) {
+  for (const auto& [app, workload] : state.workloads) {
+    for (const auto& [id, instance] : workload.instances.all()) {
+      seen_[id] = instance.decommissioned;
+    }
+  }
+}
+
+void Decisions::Check() {
+  for (const auto& [app, workload] : state_.workloads) {
+    for (const auto& [id, instance] : workload.instances.all()) {
+      const auto [seen, is_new] = seen_.try_emplace(id, false);
+      if (is_new) {
+        CheckLaunch(workload, instance);
+        CheckConstraints(workload, instance);
+      }
+      if (instance.decommissioned && !std::exchange(seen->second, true)) {
+        CheckKill(workload, instance);
+      }
+    }
+  }
+}
+
+void Decisions::CheckKill(const Workload& workload, const Instance& victim) {
+  if (!workload.active || !Serves(victim) ||
+      requested_kills_.contains(victim.tasks.front().id)) {
+    return;
+  }
+  int left = 0;
+  for (const auto& [id, other] : workload.instances.all()) {
+    // The leader cannot know yet of a task that has just died, but it must not
+    // count one that never ran.
+    left += !other.decommissioned && Serves(other) &&
+            truth_.HasStarted(other.tasks.front().id);
+  }
+  const int minimum = MinimumHealthy(*workload.active);
+  if (left >= minimum) return;
+  world_.Fail(absl::StrCat("killing ", victim.id, " leaves ", left,
+                           " healthy instances; minimumHealthCapacity needs ",
+                           minimum));
+}
+
+void Decisions::CheckLaunch(const Workload& workload,
+                            const Instance& launched) {
+  const auto count = std::ranges::count_if(
+      workload.instances.all(),
+      [](const auto& entry) { return !entry.second.inactive; });
+  const int maximum = MaximumCapacity(*launched.spec);
+  if (count <= maximum) return;
+  world_.Fail(absl::StrCat("launching ", launched.id, " makes ", count,
+                           " instances; maximumOverCapacity allows ", maximum));
+}
+
+// As in Marathon, instances of earlier configurations do not count.
+void Decisions::CheckConstraints(const Workload& workload,
+                                 const Instance& launched) {
+  std::map<std::string, int> per_host;
+  for (const auto& [id, other] : workload.instances.all()) {
+    if (!other.inactive && other.spec->last_config_change_at ==
+                               launched.spec->last_config_change_at) {
+      ++per_host[other.agent->hostname];
+    }
+  }
+  const std::string& host = launched.agent->hostname;
+  for (const Constraint& constraint : launched.spec->constraints) {
+    if (constraint.field != "hostname" || Holds(constraint, host, per_host)) {
+      continue;
+    }
+    world_.Fail(absl::StrCat("launching ", launched.id, " on ", host,
+                             " violates a constraint; the host then has ",
+                             per_host.at(host), " instances"));
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,53 @@
+// Judges each launch and each kill of one Marathon leader by what that leader
+// knows when it decides:
+//
+// * a kill of a healthy instance leaves at least minimumHealthCapacity;
+// * a launch stays within maximumOverCapacity;
+// * a launch satisfies the app's constraints on the host name.
+//
+// The limits are computed here from the definitions, without the planner's
+// code or its indexes.
+
+#ifndef QUORATE_SIM_CHECKERS_MARATHON_DECISIONS_H_
+#define QUORATE_SIM_CHECKERS_MARATHON_DECISIONS_H_
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/marathon/state/state.h"
+#include "sim/checkers/marathon/running_tasks.h"
+#include "sim/world/world.h"
+
+namespace quorate::sim {
+
+class Decisions {
+ public:
+  // `state` is what the leader has recovered. `requested_kills` holds the ids
+  // of tasks that a client has asked to kill. The references outlive this.
+  Decisions(World& world, const marathon::State& state,
+            const RunningTasks& truth,
+            const std::set<std::string>& requested_kills);
+
+  // Call after each event in which the leader ran.
+  void Check();
+
+ private:
+  void CheckKill(const marathon::Workload& workload,
+                 const marathon::Instance& victim);
+  void CheckLaunch(const marathon::Workload& workload,
+                   const marathon::Instance& launched);
+  void CheckConstraints(const marathon::Workload& workload,
+                        const marathon::Instance& launched);
+
+  World& world_;
+  const marathon::State& state_;
+  const RunningTasks& truth_;
+  const std::set<std::string>& requested_kills_;
+  // Each instance seen so far, and whether it was decommissioned by then.
+  std::map<std::string, bool> seen_;
+};
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_CHECKERS_MARATHON_DECISIONS_H_

@@ -1,0 +1,82 @@
+#include "sim/checkers/marathon/running_tasks.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/containers/containers.h"
+
+namespace quorate::sim {
+
+RunningTasks::~RunningTasks() {
+  for (const std::function<void()>& unwatch : unwatch_) unwatch();
+}
+
+void RunningTasks::Watch(Host& host) {
+  HostContainers& containers = host.containers();
+  const auto started = containers.on_command;
+  const auto ended = containers.on_command_ended;
+  const std::string prefix = host.name() + "/";
+  containers.on_command = [=, this](const io::ContainerSpec& spec) {
+    if (started) started(spec);
+    OnCommand(prefix + spec.id, spec);
+  };
+  containers.on_command_ended = [=, this](const std::string& id,
+                                          std::optional<int> wait_status) {
+    if (ended) ended(id, wait_status);
+    if (running_.erase(prefix + id) > 0 && on_change) on_change();
+  };
+  unwatch_.emplace_back([=, &containers] {
+    containers.on_command = started;
+    containers.on_command_ended = ended;
+  });
+}
+
+void RunningTasks::OnCommand(const std::string& container,
+                             const io::ContainerSpec& spec) {
+  const auto app = spec.environment.find("MARATHON_APP_ID");
+  if (app == spec.environment.end() ||
+      !absl::StartsWith(spec.arguments.back(), kCommandPrefix)) {
+    return;
+  }
+  const std::string& id = spec.environment.at("MESOS_TASK_ID");
+  if (!started_.insert(id).second) {
+    world_.Fail(absl::StrCat("task ", id, " was started twice"));
+  }
+  running_[container] = {id, app->second, spec.arguments.back()};
+  if (on_change) on_change();
+}
+
+std::vector<RunningTasks::Task> RunningTasks::Of(const std::string& app) const {
+  std::vector<Task> tasks;
+  for (const auto& [container, task] : running_) {
+    if (task.app == app) tasks.push_back(task);
+  }
+  return tasks;
+}
+
+std::string RunningTasks::Unsettled(const marathon::State& state) const {
+  for (const auto& [app, workload] : state.workloads) {
+    if (workload.deployment_id.empty()) continue;
+    return absl::StrCat("the deployment of ", app, " has not ended");
+  }
+  if (!state.deployments.empty()) return "a deployment has not ended";
+  for (const auto& [container, task] : running_) {
+    if (state.FindByTask(task.id) == nullptr) {
+      return absl::StrCat("the orphan task ", task.id, " runs");
+    }
+  }
+  for (const auto& [app, workload] : state.workloads) {
+    const marathon::RunSpecPtr spec = state.catalog.FindSpec(app);
+    const size_t wanted = spec ? spec->instances : 0;
+    const size_t running = Of(app).size();
+    const size_t listed = workload.instances.all().size();
+    if (running == wanted && listed == wanted) continue;
+    return absl::StrCat(app, " should have ", wanted, " instances, but ",
+                        running, " run and ", listed, " are listed");
+  }
+  return "";
+}
+
+}  // namespace quorate::sim
