@@ -51,15 +51,14 @@ class StdioStep final : public LaunchStep {
       launch.spec.environment.emplace("QUORATE_LOG_RELAY", "1");
     }
     relays_[config.id].starting = *console;
-    environment_.containers().Launch(
-        RelaySpec(launch, (*console)->stdio()),
-        [alive = std::weak_ptr<bool>(alive_),
-         done = std::move(done)](const auto& info) {
-          if (alive.expired()) return;
-          if (info.ok()) return done(absl::OkStatus());
-          done(absl::Status(info.status().code(),
-                            absl::StrCat("cannot start the log relay: ",
-                                         info.status().message())));
+    // An agent that crashed during this launch may have left a relay, which has
+    // ended with its input.
+    environment_.containers().Wait(
+        RelayId(config.id),
+        [this, spec = RelaySpec(launch, (*console)->stdio()),
+         alive = std::weak_ptr<bool>(alive_),
+         done = std::move(done)](const io::ContainerExit&) {
+          if (!alive.expired()) StartRelay(spec, done);
         });
   }
 
@@ -105,6 +104,17 @@ class StdioStep final : public LaunchStep {
     std::shared_ptr<Console> starting;  // Until the container has started.
     io::Timer timeout;
   };
+
+  void StartRelay(const io::ContainerSpec& spec, const Done& done) {
+    environment_.containers().Launch(
+        spec, [alive = std::weak_ptr<bool>(alive_), done](const auto& info) {
+          if (alive.expired()) return;
+          if (info.ok()) return done(absl::OkStatus());
+          done(absl::Status(info.status().code(),
+                            absl::StrCat("cannot start the log relay: ",
+                                         info.status().message())));
+        });
+  }
 
   io::ContainerSpec RelaySpec(const Launch& launch,
                               const io::Stdio& stdio) const {

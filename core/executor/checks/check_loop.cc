@@ -38,10 +38,10 @@ void CheckLoop::Finish(ProbeResult result) {
   probe_.reset();
   timer_ = clock_.RunAfter(std::max(schedule_.interval, kMinInterval),
                            [this] { Run(); });
-  if (result.inconclusive) {
-    LOG(WARNING) << "skipping a check: " << result.error;
-    return;
-  }
+  LOG_IF(WARNING, result.inconclusive && !skipping_)
+      << "skipping checks: " << result.error;
+  skipping_ = result.inconclusive;
+  if (skipping_) return;
   const Probe::Done on_result = on_result_;
   on_result(result);
 }

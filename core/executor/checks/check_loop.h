@@ -42,6 +42,7 @@ class CheckLoop {
   const StartProbe start_;
   const Probe::Done on_result_;
   std::unique_ptr<Probe> probe_;
+  bool skipping_ = false;  // The last result was inconclusive.
   io::Timer timer_;  // For the next probe, or the timeout of the current one.
 };
 

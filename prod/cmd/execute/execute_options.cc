@@ -56,7 +56,7 @@ absl::Status CheckCombination(const ExecuteFlags& values) {
     return invalid(
         "--containerizer=docker and --force_pull_image need --docker_image");
   }
-  if (values.task.empty() && values.task_group.empty()) {
+  if (!values.task.has_value() && !values.task_group.has_value()) {
     if (values.name.empty()) {
       return invalid(
           "--name is required, unless --task or --task_group is given");
@@ -66,9 +66,11 @@ absl::Status CheckCombination(const ExecuteFlags& values) {
     }
     return absl::OkStatus();
   }
-  if (!values.task.empty() && !values.task_group.empty()) {
+  if (values.task.has_value() && values.task_group.has_value()) {
     return invalid("give either --task or --task_group");
   }
+  if (values.task == "") return invalid("--task is empty");
+  if (values.task_group == "") return invalid("--task_group is empty");
   if (!values.name.empty() || values.task_id.has_value() ||
       !values.command.empty() || !values.shell || !values.env.empty() ||
       !values.docker_image.empty() ||
@@ -195,8 +197,8 @@ absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
   options.docker_image = values.docker_image;
   options.docker_containerizer = values.containerizer == "docker";
   options.force_pull_image = values.force_pull_image;
-  options.task = values.task;
-  options.task_group = values.task_group;
+  options.task = values.task.value_or("");
+  options.task_group = values.task_group.value_or("");
   return options;
 }
 

@@ -31,8 +31,8 @@ struct ExecuteFlags {
   std::string docker_image;
   std::string containerizer = "mesos";
   bool force_pull_image = false;
-  std::string task;
-  std::string task_group;
+  std::optional<std::string> task;
+  std::optional<std::string> task_group;
 
   void AddTo(flags::FlagSet* flags);
 };

@@ -82,6 +82,7 @@ class PipeStdio final : public io::Stdio {
     listener_ = listener;
     ends_.theirs = {};
     PauseOutput(paused_);
+    if (drain_due_ && ends_.ours[STDIN_FILENO]) WatchInput();
   }
 
   void PauseOutput(bool paused) override {
@@ -160,7 +161,7 @@ class PipeStdio final : public io::Stdio {
     if (!input_.empty()) return;
     watches_[STDIN_FILENO].reset();
     if (closing_) ends_.ours[STDIN_FILENO].reset();
-    if (std::exchange(drain_due_, false) && listener_ != nullptr) {
+    if (listener_ != nullptr && std::exchange(drain_due_, false)) {
       listener_->OnInputDrained();
     }
   }
