@@ -58,13 +58,24 @@ void WriteInstanceEvent(const Event& event, ObjectWriter& out) {
   out.Put("agentId", instance.agent->id).Put("host", instance.agent->hostname);
 }
 
-// Plans are in Marathon's "light" format, without copies of the whole tree.
+// Marathon's full format has two copies of the whole tree in `original` and
+// `target`. They hold no members here, but marathon-python requires the keys.
+void PutPlan(const DeploymentPlan& plan, ObjectWriter& event) {
+  const Change& change = *plan.change;
+  const auto root = change.groups.find(kRootId);
+  const Version original = root != change.groups.end() && root->second.before
+                               ? root->second.before->version
+                               : change.version;
+  ObjectWriter out = event.Object("plan");
+  out.Put("id", plan.id).Put("version", change.version);
+  out.Object("original").Put("id", kRootId).Put("version", original);
+  out.Object("target").Put("id", kRootId).Put("version", change.version);
+  out.PutEach("steps", plan.steps, WriteStep);
+}
+
 void WriteDeploymentEvent(const Event& event, ObjectWriter& out) {
   const DeploymentPlan& plan = *event.plan;
-  out.Object("plan")
-      .Put("id", plan.id)
-      .Put("version", plan.change->version)
-      .PutEach("steps", plan.steps, WriteStep);
+  PutPlan(plan, out);
   if (event.type == Type::kDeploymentSuccess ||
       event.type == Type::kDeploymentFailed) {
     out.Put("id", plan.id).PutIfSet("reason", event.text);
