@@ -100,8 +100,10 @@ http::Response ListGroupVersions(const Call& call) {
   writer.StartArray().String(FormatTimestamp(group->version));
   for (const ChangePtr& change : std::views::reverse(call.state().changes)) {
     const auto entry = change->groups.find(call.id);
-    if (entry != change->groups.end() && entry->second.after &&
-        change->version < group->version) {
+    if (entry == change->groups.end()) continue;
+    // Older entries belong to a deleted group that had the same id.
+    if (!entry->second.after) break;
+    if (change->version < group->version) {
       writer.String(FormatTimestamp(change->version));
     }
   }

@@ -48,7 +48,7 @@ class CommandsTest(MarathonTest):
         self.assertEqual(
             self.deploy_file({**app, "env": {"A": "\x1b[2J"}}, "--dry-run"),
             "update /shop/web (replaces all instances)\n"
-            '  /env/A: (unset) -> "\\u001B[2J"\n'
+            '  /env/A: (unset) -> "\\u001b[2J"\n'
             "step 1: RestartApplication /shop/web\n"
             "dry run: nothing was changed\n",
         )
