@@ -5,6 +5,7 @@
 
 #include "scenarios/marathon/faults/checked_marathon.h"
 #include "scenarios/scenario.h"
+#include "sim/containers/containers.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -150,7 +151,7 @@ SCENARIO(MarathonFaults, TasksOfAReturningAgentAreKilledAsOrphans) {
   s.Deploy(app);
   sim::AgentNode* absent = nullptr;
   for (sim::AgentNode* agent : s.cluster.agents()) {
-    if (!agent->role()->workload().frameworks().empty()) absent = agent;
+    if (!agent->containers().Running().empty()) absent = agent;
   }
   EXPECT_NOW(absent != nullptr);
   s.cluster.Cut({*absent}, s.cluster.Others(*absent));
