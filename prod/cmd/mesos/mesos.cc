@@ -21,6 +21,7 @@
 #include "core/http/client.h"
 #include "core/json/writer.h"
 #include "core/log/tool/status.h"
+#include "prod/cmd/mesos/jobs_command.h"
 #include "prod/cmd/mesos/marathon_commands.h"
 #include "prod/cmd/mesos/task_commands.h"
 #include "prod/environment.h"
@@ -41,6 +42,7 @@ constexpr char kUsage[] = R"(usage: mesos COMMAND [flags]
   apps        Marathon's apps and pods; see 'mesos apps --help'
   deploy      deploys a file to Marathon; see 'mesos deploy --help'
   roles       the roles: weight, what each has, and its quota
+  jobs        the jobs of Chronos and their runs; see 'mesos jobs --help'
   logs        the output of a task; see 'mesos logs --help'
   exec        runs a command inside a task; see 'mesos exec --help'
   log         the masters' replicated log
@@ -372,6 +374,7 @@ void LoadFlags(std::vector<std::string> arguments, Flags* values) {
 
 [[noreturn]] void Main(std::vector<std::string> arguments) {
   const std::string command = TakeCommand(&arguments);
+  if (command == "jobs") prod::RunJobsCommand(arguments);
   if (command == "apps" || command == "deploy") {
     prod::RunMarathonCommand(command, arguments);
   }
