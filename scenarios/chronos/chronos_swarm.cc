@@ -1,0 +1,159 @@
+// Swarm.Chronos: drawn jobs run while every kind of fault strikes Chronos, its
+// store and Mesos, and users run, kill, repost and delete jobs. After healing,
+// every due time must be accounted for and no deleted job may run.
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/chronos/chronos.h"
+#include "scenarios/chronos/chronos_user.h"
+#include "scenarios/scenario.h"
+#include "sim/frameworks/shell_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using sim::Plan;
+
+// The last due time, ten minutes in which an agent may register again or resend
+// an update, and a reconciliation after that.
+constexpr io::Duration kFinishBound = 45min;
+
+Plan DrawChronosPlan(uint64_t seed) {
+  io::SeededRandom random(seed);
+  Plan plan = sim::DrawShellPlan(random, /*max_agents=*/3);
+  plan.Add({"jobs", Plan::Kind::kSize, 1 + random.Below(6), 1, 100});
+  for (const char* knob : {"run-now", "kill-job", "repost", "delete-job"}) {
+    const uint64_t rate = random.Below(200);
+    plan.Add({knob, Plan::Kind::kWork, rate * random.Below(2), 0, 10000});
+  }
+  return plan;
+}
+
+std::string DrawFields(io::Random& random) {
+  constexpr const char* kCommands[] = {"true", "sleep 1", "sleep 8", "sleep 40",
+                                       "sleep 1; exit 1"};
+  std::string fields = absl::StrCat(
+      "'command':'", kCommands[random.Below(std::size(kCommands))], "'");
+  absl::StrAppend(&fields, ",'retries':", random.Below(3));
+  absl::StrAppend(&fields, ",'concurrent':", random.Below(2));
+  if (random.Below(3) == 0) absl::StrAppend(&fields, ",'epsilon':'PT5S'");
+  return fields;
+}
+
+class ChronosSwarm {
+ public:
+  ChronosSwarm(sim::World& world, const Plan& plan)
+      : world_(world),
+        plan_(plan),
+        swarm_(world, plan, "Chronos", chronos::NewFactory(SimulatedOptions())),
+        user_(world, swarm_.cluster(), swarm_.group(), swarm_.client()) {}
+
+  void Run() {
+    AddJobs();
+    // The first due time is 30 s after a job is posted.
+    world_.RunFor(25s);
+    AddWork();
+    swarm_.InjectFaults();
+    swarm_.Heal();
+    // An unanswered request may or may not have deleted a job.
+    for (const std::string& name : doomed_) {
+      if (user_.Call("DELETE", "/job/" + name).status == 204 &&
+          deleted_.contains(name)) {
+        world_.Fail(absl::StrCat("deleted job ", name, " has come back"));
+      }
+    }
+    user_.Verify(kFinishBound);
+    VerifyDeletedJobs();
+  }
+
+ private:
+  void AddJobs() {
+    const auto random = world_.NewRandom("jobs");
+    for (uint64_t i = 0; i < plan_.at("jobs"); ++i) {
+      const std::string name = absl::StrCat("job", i);
+      const int period = 2 + static_cast<int>(random->Below(20));
+      user_.AddPeriodic(name, 150 / period, period * 1s, DrawFields(*random));
+      jobs_.push_back(name);
+      if (random->Below(2) == 0) continue;
+      user_.AddDependent(name + "-child", name, DrawFields(*random));
+    }
+    if (plan_.at("delete-job") == 0) return;
+    for (const char* name : {"doomed0", "doomed1"}) {
+      user_.AddPeriodic(name, 9999, 7s, "'command':'sleep 99999'");
+      user_.Forget(name);
+      doomed_.emplace_back(name);
+    }
+  }
+
+  void AddWork() {
+    Recur("run-now", "PUT", "/job/");
+    Recur("kill-job", "DELETE", "/task/kill/");
+    swarm_.Recur("repost", [this](io::Random& random) {
+      const std::string& body = user_.body(Any(jobs_, random));
+      Send(random, "POST", "/iso8601", body, [](const http::Response&) {});
+    });
+    swarm_.Recur("delete-job", [this](io::Random& random) {
+      const std::string& name = Any(doomed_, random);
+      Send(random, "DELETE", "/job/" + name, "", [this, name](const auto& r) {
+        if (r.status == 204) deleted_.insert(name);
+      });
+    });
+  }
+
+  void Recur(const char* knob, const char* method, const char* prefix) {
+    swarm_.Recur(knob, [this, method, prefix](io::Random& random) {
+      const std::string target = prefix + Any(jobs_, random);
+      Send(random, method, target, "", [](const http::Response&) {});
+    });
+  }
+
+  void Send(io::Random& random, const std::string& method,
+            const std::string& target, const std::string& body,
+            sim::ApiClient::OnResponse done) {
+    swarm_.client().Send(swarm_.group().Any(random).address(), method,
+                         "/v1/scheduler" + target, body, std::move(done));
+  }
+
+  static const std::string& Any(const std::vector<std::string>& names,
+                                io::Random& random) {
+    return names[random.Below(names.size())];
+  }
+
+  // A task that was on its way when its job was deleted may still start. It
+  // must then be killed, and no task may follow it.
+  void VerifyDeletedJobs() {
+    sim::RunAccounting& runs = user_.runs();
+    for (const std::string& name : doomed_) {
+      if (!world_.RunUntil([&] { return runs.Running(name) == 0; },
+                           kFinishBound)) {
+        return world_.FailStuck("the task of a deleted job still runs");
+      }
+      const size_t starts = runs.starts(name).size();
+      world_.RunFor(30s);
+      if (runs.starts(name).size() != starts) {
+        return world_.Fail(absl::StrCat("deleted job ", name, " ran"));
+      }
+    }
+  }
+
+  sim::World& world_;
+  const Plan& plan_;
+  sim::ShellSwarm swarm_;
+  ChronosUser user_;
+  std::vector<std::string> jobs_;
+  std::vector<std::string> doomed_;
+  std::set<std::string> deleted_;  // Acknowledged.
+};
+
+const Registration kSwarm({.name = "Swarm.Chronos",
+                           .draw = DrawChronosPlan,
+                           .swarm = [](sim::World& world, const Plan& plan) {
+                             ChronosSwarm(world, plan).Run();
+                           }});
+
+}  // namespace
+}  // namespace quorate::scenarios

@@ -1,0 +1,172 @@
+#include "scenarios/chronos/chronos_user.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/time/time.h"
+#include "core/chronos/chronos.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr int kMaxRequests = 30;
+
+int64_t ToMillis(io::Duration duration) {
+  return std::chrono::duration_cast<milliseconds>(duration).count();
+}
+
+}  // namespace
+
+chronos::ChronosOptions SimulatedOptions() {
+  chronos::ChronosOptions options;
+  options.runs.retry_delay = seconds(3);
+  options.runs.unreachable_timeout = seconds(60);
+  options.runs.history_limit = 10000;
+  return options;
+}
+
+ChronosUser::ChronosUser(sim::World& world, sim::Cluster& cluster,
+                         sim::ShellGroup& group, sim::ApiClient& client)
+    : world_(world),
+      group_(group),
+      client_(client),
+      random_(world.NewRandom("chronos user")),
+      runs_(world) {
+  for (sim::AgentNode* agent : cluster.agents()) runs_.Watch(*agent);
+}
+
+http::Response ChronosUser::Call(const std::string& method,
+                                 const std::string& target,
+                                 const std::string& body) {
+  for (int i = 0; i < kMaxRequests && !world_.failure(); ++i) {
+    http::Response response = client_.Call(
+        group_.Any(*random_).address(), method, "/v1/scheduler" + target, body);
+    if (response.status != 0 && response.status < 500) return response;
+    world_.RunFor(seconds(2));
+  }
+  world_.FailStuck(absl::StrCat("Chronos does not answer ", target));
+  return {.status = 0};
+}
+
+void ChronosUser::Post(const std::string& endpoint, const std::string& name,
+                       const std::string& fields) {
+  bodies_[name] = absl::StrReplaceAll(
+      absl::StrCat("{'name':'", name, "',", fields, "}"), {{"'", "\""}});
+  const http::Response response = Call("POST", endpoint, bodies_[name]);
+  if (response.status != 204) {
+    world_.FailExpectation(
+        absl::StrCat("job ", name, " was refused: ", response.body));
+  }
+}
+
+io::WallTime ChronosUser::AddPeriodic(const std::string& name, int count,
+                                      io::Duration period,
+                                      const std::string& fields) {
+  const int64_t first =
+      ToMillis(world_.wall_now().time_since_epoch() + seconds(30));
+  std::set<int64_t> due_ms;
+  for (int i = 0; i < count; ++i) due_ms.insert(first + i * ToMillis(period));
+  AddScheduled(name,
+               absl::StrCat("'schedule':'R", count, "/",
+                            absl::FormatTime(absl::FromUnixMillis(first),
+                                             absl::UTCTimeZone()),
+                            "/PT", ToMillis(period) / 1000, "S',", fields),
+               std::move(due_ms));
+  return io::WallTime(milliseconds(first));
+}
+
+void ChronosUser::AddScheduled(const std::string& name,
+                               const std::string& fields,
+                               std::set<int64_t> due_ms) {
+  Post("/iso8601", name, fields);
+  due_ms_[name] = std::move(due_ms);
+}
+
+void ChronosUser::AddDependent(const std::string& name,
+                               const std::string& parent,
+                               const std::string& fields) {
+  Post("/dependency", name,
+       absl::StrCat("'parents':['", parent, "'],", fields));
+  parents_[name] = parent;
+}
+
+void ChronosUser::Forget(const std::string& name) {
+  due_ms_.erase(name);
+  parents_.erase(name);
+}
+
+json::Value ChronosUser::History(const std::string& name) {
+  const http::Response response = Call("GET", "/job/" + name + "/runs");
+  if (response.status == 400) {
+    world_.Fail(absl::StrCat("Chronos has lost job ", name));
+  }
+  return json::Parse(response.body).value_or(json::Value());
+}
+
+int64_t ChronosUser::Count(const std::string& name, absl::string_view outcome) {
+  const json::Value history = History(name);
+  int64_t count = 0;
+  for (const json::Value& run : history["runs"].items()) {
+    if (run["outcome"].AsString() == outcome) count += run["count"].AsInt(1);
+  }
+  return count;
+}
+
+bool ChronosUser::AllRunsHaveEnded() {
+  const json::Value summary =
+      json::Parse(Call("GET", "/jobs/summary").body).value_or(json::Value());
+  return std::ranges::all_of(summary["jobs"].items(), [&](const auto& job) {
+    const auto due = due_ms_.find(std::string(job["name"].AsString()));
+    absl::Time next;
+    const bool more_is_due =
+        due != due_ms_.end() && !due->second.empty() &&
+        absl::ParseTime(absl::RFC3339_full, job["nextRun"].AsString(), &next,
+                        nullptr) &&
+        absl::ToUnixMillis(next) <= *due->second.rbegin();
+    return !more_is_due && job["state"].AsString() == "idle";
+  });
+}
+
+void ChronosUser::Verify(io::Duration at_most) {
+  const io::Instant deadline = world_.now() + at_most;
+  for (io::Duration pause = seconds(10); !AllRunsHaveEnded(); pause *= 2) {
+    if (world_.failure() || world_.now() >= deadline) {
+      return world_.FailStuck("Chronos has not finished its runs: " +
+                              Call("GET", "/jobs/summary").body);
+    }
+    world_.RunFor(std::min(pause, deadline - world_.now()));
+  }
+  for (const auto& [name, due_ms] : due_ms_) {
+    const json::Value history = History(name);
+    if (!world_.failure()) runs_.Verify(history, due_ms);
+  }
+  for (const auto& [name, parent] : parents_) {
+    const json::Value history = History(name);
+    const json::Value parent_history = History(parent);
+    if (!world_.failure()) runs_.VerifyDependent(history, parent_history);
+  }
+}
+
+ChronosCluster::ChronosCluster(sim::World& world,
+                               const chronos::ChronosOptions& options,
+                               int masters)
+    : cluster(world, {.masters = masters,
+                      .quorum = masters / 2 + 1,
+                      .agents = 2,
+                      .frameworks = 0}),
+      group(world, cluster,
+            {.name = "Chronos", .store = sim::AnyStore(world), .port = 4400},
+            chronos::NewFactory(options)),
+      client(world, cluster.network()),
+      user(world, cluster, group, client) {
+  cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+  group.AwaitLeader();
+}
+
+}  // namespace quorate::scenarios

@@ -1,0 +1,150 @@
+// Chronos under crashes and partitions. ChronosUser::Verify matches every due
+// time to exactly one run or one recorded reason.
+
+#include <string>
+
+#include "scenarios/chronos/chronos_user.h"
+#include "scenarios/scenario.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using sim::ShellNode;
+
+// A failover that is shorter than the period misses no run, whenever it
+// happens, and the dependent follows each run of its parent.
+SCENARIO(Chronos, LeaderCrashesMissNoRun) {
+  ChronosCluster c(world);
+  const auto random = world.NewRandom("story");
+  c.cluster.Supervise();
+  c.user.AddPeriodic("extract", 6, 60s, "'command':'sleep 1','retries':0");
+  c.user.AddDependent("load", "extract", "'command':'true','retries':0");
+  for (int i = 0; i < 6; ++i) {
+    // From just before the due time until the dependent has run.
+    const io::Duration jitter = random->Between(0ms, i % 2 ? 1500ms : 150ms);
+    world.After(30s + i * 60s - 100ms + jitter, "kill the leader", [&c] {
+      if (ShellNode* leader = c.group.Leader()) leader->Kill();
+    });
+  }
+  world.RunFor(6min);
+  c.user.Verify(10min);
+  EXPECT_NOW(c.user.Count("extract", "succeeded") == 6);
+  EXPECT_NOW(c.user.Count("load", "succeeded") == 6);
+}
+
+// All instances lose power while their disks are slow: between an offer and
+// the launch, or between the end of a task and its acknowledgement.
+SCENARIO(Chronos, PowerLossDuringACommitRunsNothingTwice) {
+  ChronosCluster c(world);
+  const auto random = world.NewRandom("story");
+  c.user.AddPeriodic("job", 3, 120s, "'command':'true','retries':0");
+  world.RunFor(29s);
+  for (ShellNode* node : c.group.instances()) node->SetDiskStall(300ms);
+  world.RunFor(random->Between(1s, 5s));
+  for (ShellNode* node : c.group.instances()) {
+    node->LosePower();
+    node->SetDiskStall(0ms);
+  }
+  world.RunFor(5s);
+  c.cluster.EndDisturbances();
+  c.user.Verify(15min);
+  EXPECT_NOW(c.user.Count("job", "succeeded") == 3);
+}
+
+// A leader that is cut off from its store but not from Mesos must not launch.
+SCENARIO(Chronos, DeposedLeaderLaunchesNothing) {
+  ChronosCluster c(world);
+  const auto random = world.NewRandom("story");
+  c.user.AddPeriodic("job", 10, 10s, "'command':'sleep 1','concurrent':true");
+  world.RunFor(random->Between(28s, 42s));
+  ShellNode& old = c.group.AwaitLeader();
+  sim::Cluster::Side store;
+  for (sim::Host* server : c.cluster.zookeepers()) store.emplace_back(*server);
+  for (ShellNode* node : c.group.instances()) {
+    if (node != &old) store.emplace_back(*node);
+  }
+  c.cluster.Cut({old}, store);
+  c.group.AwaitLeaderOtherThan(old);
+  world.RunFor(20s);
+  c.cluster.Heal();
+  c.user.Verify(10min);
+  EXPECT_NOW(c.user.Count("job", "succeeded") >= 7);
+}
+
+// The due times of an outage are recorded, and the latest is still launched
+// unless its epsilon has passed.
+SCENARIO(Chronos, OutageIsRecordedAsMissedRuns) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("late", 6, 120s, "'command':'true'");
+  c.user.AddPeriodic("strict", 6, 120s, "'command':'true','epsilon':'PT20S'");
+  EXPECT_SOON(c.user.runs().starts("strict").size() == 1, 60s);
+  world.RunFor(10s);
+  for (ShellNode* node : c.group.instances()) node->Kill();
+  world.RunFor(380s);
+  c.cluster.EndDisturbances();
+  c.user.Verify(15min);
+  EXPECT_NOW(c.user.Count("late", "missed") == 2);
+  EXPECT_NOW(c.user.Count("strict", "missed") == 3);
+}
+
+// Runs continue across a failover of the Mesos master.
+SCENARIO(Chronos, MasterFailoverMissesNoRun) {
+  ChronosCluster c(world, SimulatedOptions(), /*masters=*/3);
+  const auto random = world.NewRandom("story");
+  c.user.AddPeriodic("job", 3, 120s, "'command':'sleep 2','retries':0");
+  world.RunFor(random->Between(29s, 33s));
+  c.cluster.AwaitLeader(60s).Kill();
+  c.user.Verify(15min);
+  EXPECT_NOW(c.user.Count("job", "succeeded") == 3);
+}
+
+// A task on a partitioned agent may still be running, so its run is recorded as
+// lost instead of being retried, and the task is killed when the agent returns.
+SCENARIO(Chronos, UnreachableTaskIsLostAndNotRetried) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 1, 60s, "'command':'sleep 9999','retries':5");
+  EXPECT_SOON(c.user.runs().Running("job") == 1, 60s);
+  const std::string id(
+      c.user.History("job")["runs"][0]["attempts"][0]["agentId"].AsString());
+  sim::AgentNode* const agent = c.cluster.AgentWithId(id);
+  EXPECT_NOW(agent != nullptr);
+  c.cluster.Cut({*agent}, c.cluster.Others(*agent));
+  c.user.Verify(10min);
+  EXPECT_NOW(c.user.Count("job", "lost") == 1);
+  c.cluster.Heal();
+  EXPECT_SOON(c.user.runs().Running("job") == 0, 15min);
+  EXPECT_NOW(c.user.runs().starts("job").size() == 1);
+}
+
+// The leader dies right after it has acknowledged the deletion.
+SCENARIO(Chronos, DeletedJobStaysDeletedAndItsTaskIsKilled) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 99, 20s, "'command':'sleep 999','concurrent':true");
+  EXPECT_SOON(c.user.runs().Running("job") == 2, 90s);
+  EXPECT_NOW(c.user.Call("DELETE", "/job/job").status == 204);
+  c.group.AwaitLeader().Kill();
+  EXPECT_SOON(c.user.runs().Running("job") == 0, 120s);
+  world.RunFor(120s);
+  EXPECT_NOW(c.user.runs().starts("job").size() == 2);
+  EXPECT_SAFE(c.user.Call("GET", "/job/job").status != 200);
+}
+
+// After an outage that is longer than --failover_timeout, Chronos records the
+// tasks that Mesos has killed as lost and subscribes as a new framework.
+SCENARIO(Chronos, RemovedFrameworkSubscribesAgain) {
+  chronos::ChronosOptions options = SimulatedOptions();
+  options.mesos.failover_timeout = 30s;
+  ChronosCluster c(world, options);
+  c.user.AddPeriodic("long", 1, 60s, "'command':'sleep 9999'");
+  c.user.AddPeriodic("short", 2, 300s, "'command':'true'");
+  world.RunFor(45s);
+  for (ShellNode* node : c.group.instances()) node->Kill();
+  EXPECT_SOON(c.user.runs().Running("long") == 0, 15min);
+  c.cluster.EndDisturbances();
+  c.user.Verify(15min);
+  EXPECT_NOW(c.user.Count("long", "lost") == 1);
+  EXPECT_NOW(c.user.Count("short", "succeeded") == 2);
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
