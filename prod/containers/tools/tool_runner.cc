@@ -145,7 +145,7 @@ absl::Status WithLoggedMessage(const absl::Status& status,
 
 class ToolRunner::ToolJob final : public io::Job {
  public:
-  ToolJob(ToolRunner& runner, std::string program, Done done)
+  ToolJob(ToolRunner& runner, std::string program, ToolRunner::Done done)
       : runner_(runner), program_(std::move(program)), done_(std::move(done)) {}
 
   ~ToolJob() override {
@@ -211,7 +211,7 @@ class ToolRunner::ToolJob final : public io::Job {
 
   ToolRunner& runner_;
   const std::string program_;
-  Done done_;
+  ToolRunner::Done done_;
   Streams streams_;
   pid_t pid_ = 0;
   UniqueFd process_;
