@@ -1,7 +1,7 @@
 #!/bin/bash
 # The checks of `./dev lint`, and `./dev fmt`. Run from the repository's root.
 #
-# usage: lint.sh [format|build|shell|python|tidy|clang-tidy]...   (all by default)
+# usage: lint.sh [format|build|shell|python|links|tidy|clang-tidy]...   (all by default)
 #        lint.sh fix
 set -euo pipefail
 
@@ -81,19 +81,20 @@ check_python() {
   return "$status"
 }
 
+check_links() { ours '*.md' | xargs -r python3 .ci/lint/links.py; }
 check_tidy() { .ci/lint/tidy.py; }
 check_clang_tidy() { .ci/lint/clang_tidy.py; }
 
 main() {
   local name bad=() names=("$@")
-  [ $# -gt 0 ] || names=(format build shell python tidy clang-tidy)
+  [ $# -gt 0 ] || names=(format build shell python links tidy clang-tidy)
   for name in "${names[@]}"; do
     case $name in
       fix)
         fix
         return
         ;;
-      format | build | shell | python | tidy | clang-tidy) ;;
+      format | build | shell | python | links | tidy | clang-tidy) ;;
       *)
         echo "lint: no check named $name" >&2
         exit 2
