@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <glog/logging.h>
+#include <linux/capability.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -38,6 +40,14 @@ constexpr off_t kMaxErrorBytes = 1024;
 
 absl::Status NotRunning(const std::string& id) {
   return absl::NotFoundError(absl::StrCat("container ", id, " does not run"));
+}
+
+// Root inside an unprivileged container does not have it.
+bool HasSysAdmin() {
+  __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
+  __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {};
+  return syscall(SYS_capget, &header, sets) == 0 &&
+         (sets[0].effective & CAP_TO_MASK(CAP_SYS_ADMIN)) != 0;
 }
 
 // The last line of a regular file; empty if there is none.
@@ -167,8 +177,12 @@ io::IsolationSupport ProcessContainers::Support() {
                     support.explanation.empty() ? "" : "; ", text);
   };
   support.nesting = !options_.supervisor.empty();
-  support.namespaces = support.nesting && geteuid() == 0;
-  if (geteuid() != 0) explain("the agent does not run as root");
+  support.namespaces = support.nesting && geteuid() == 0 && HasSysAdmin();
+  if (geteuid() != 0) {
+    explain("the agent does not run as root");
+  } else if (!HasSysAdmin()) {
+    explain("the agent lacks CAP_SYS_ADMIN");
+  }
   if (!support.nesting) {
     explain(absl::StrCat(kSupervisorName, " is not in --launcher_dir"));
   }
@@ -346,6 +360,7 @@ void ProcessContainers::WatchProcess(Container* container) {
 void ProcessContainers::OnLeaderEnded(Container* container) {
   container->process_watch.reset();
   container->oom_watch.reset();
+  container->kill_again.Cancel();
   container->kill_pause = kKillInterval;
   container->step = Step::kEnding;
   CollectExit(container);

@@ -178,12 +178,8 @@ class NamespacesTest : public IsolationTest {
   void SetUp() override {
     IsolationTest::SetUp();
     if (IsSkipped()) return;
-    if (geteuid() != 0) GTEST_SKIP() << "needs root";
-    io::Isolation probe;
-    probe.pid = Namespace::kPrivate;
-    const auto info = Launch(Spec("probe", "true", probe));
-    if (absl::IsPermissionDenied(info.status())) GTEST_SKIP() << info.status();
-    Wait("probe");
+    const io::IsolationSupport support = containers_->Support();
+    if (!support.namespaces) GTEST_SKIP() << support.explanation;
   }
 };
 
@@ -249,6 +245,9 @@ TEST_P(IsolationTest, FailedLaunchLeavesNothing) {
   EXPECT_TRUE(absl::IsNotFound(Launch(spec).status()));
   spec.user = "no-such-user";
   EXPECT_TRUE(absl::IsPermissionDenied(Launch(spec).status()));
+  spec = Spec("fifo", "true");
+  ASSERT_EQ(mkfifo(spec.stdout_path.c_str(), 0644), 0);
+  EXPECT_FALSE(Launch(spec).ok());
   EXPECT_TRUE(List().empty());
   EXPECT_TRUE(Roots().empty());
 }
@@ -274,6 +273,15 @@ TEST_P(IsolationTest, ExitOfAChildIsKeptUntilDestroy) {
   }
   containers_->Destroy("a.b");
   EXPECT_EQ(Wait("a.b").wait_status, std::nullopt);
+}
+
+TEST_P(IsolationTest, ExitOfADestroyedChildIsKept) {
+  Start("a", "sleep 1000");
+  Start("a.b", "sleep 1000");
+  containers_->Destroy("a.b");
+  EXPECT_EQ(Wait("a.b").wait_status, SIGKILL);
+  Run(Spec("a.later", "sleep 0.05"));
+  EXPECT_EQ(Wait("a.b").wait_status, SIGKILL);
 }
 
 TEST_P(IsolationTest, RuntimeHandsOverItsMainProcess) {

@@ -63,8 +63,11 @@ void JoinCgroups(const ForkPlan& plan) {
 void Redirect(const ForkPlan& plan, int target, const char* path, int flags,
               LaunchFailure::Step step) {
   const int given = plan.isolation.stdio[target];
-  const int fd = given >= 0 ? given : open(path, flags | O_NOCTTY, 0644);
-  if (fd < 0) Fail(plan, step);
+  // Opening a FIFO would block, while this process still holds the launcher's
+  // sockets and locks.
+  const int fd =
+      given >= 0 ? given : open(path, flags | O_NOCTTY | O_NONBLOCK, 0644);
+  if (fd < 0 || (given < 0 && fcntl(fd, F_SETFL, flags) != 0)) Fail(plan, step);
   if (fd == target) return;
   if (dup2(fd, target) < 0) Fail(plan, step);
   if (given < 0) close(fd);

@@ -320,6 +320,11 @@ void Containerizer::OnExited(Container& container,
         OutOfMemory(container.launch, exit.memory_peak_bytes);
   }
   container.termination.wait_status = exit.wait_status;
+  if (!exit.wait_status.has_value() && container.termination.message.empty()) {
+    container.termination.message =
+        "The container's exit status is unknown: the agent restarted just "
+        "before starting it, or its supervisor was killed";
+  }
   container.phase = Phase::kDraining;
   const std::string id = container.id();
   disk_.Remove(id);

@@ -73,7 +73,7 @@ void NestedFiles::MakeSandbox(const std::string& parent_sandbox,
   Run(
       [this, parent_sandbox, sandbox] {
         absl::string_view relative = sandbox;
-        if (!absl::ConsumePrefix(&relative, parent_sandbox)) {
+        if (!absl::ConsumePrefix(&relative, parent_sandbox + "/")) {
           return disk_.MakeDirectories(sandbox);
         }
         return MakeBelow(disk_, parent_sandbox, relative);

@@ -120,7 +120,6 @@ void CgroupRoot::DropUnwritable() {
 }
 
 absl::Status CgroupRoot::Create() {
-  if (created_) return absl::OkStatus();
   const std::vector<std::string> directories = paths_.Directories();
   std::set<std::string> roots = roots_;
   roots.insert(directories.begin(), directories.end());
@@ -135,16 +134,17 @@ absl::Status CgroupRoot::Create() {
     const int error = errno;
     return ErrnoStatus(error, absl::StrCat("creating cgroup ", directory));
   }
-  const absl::Status enabled = EnableControllers(paths_);
-  created_ = enabled.ok();
-  return enabled;
+  if (EnableControllers(paths_).ok()) return absl::OkStatus();
+  // The cgroup above may be new, as after a restart of its systemd unit.
+  CgroupPaths above = paths_;
+  for (std::string* path : above.Fields()) *path = ParentOf(*path);
+  const absl::Status enabled = EnableControllers(above);
+  return enabled.ok() ? EnableControllers(paths_) : enabled;
 }
 
 void CgroupRoot::RemoveIfEmpty() {
-  for (const std::string& root : roots_) {
-    // The kernel refuses while there are containers.
-    if (rmdir(root.c_str()) == 0) created_ = false;
-  }
+  // The kernel refuses while there are containers.
+  for (const std::string& root : roots_) rmdir(root.c_str());
 }
 
 void CgroupRoot::RemoveOrphans(const std::set<std::string>& keep) {

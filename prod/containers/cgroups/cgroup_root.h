@@ -60,7 +60,6 @@ class CgroupRoot {
   CgroupPaths paths_;
   std::string problem_;
   std::set<std::string> roots_;  // As in list_file_.
-  bool created_ = false;
   std::vector<std::string> orphans_;
   io::Timer retry_;
 };
