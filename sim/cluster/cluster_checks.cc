@@ -9,6 +9,7 @@
 #include "core/master/state/subscriber.h"
 #include "core/registry/registrar.h"
 #include "core/wire/link.h"
+#include "sim/checkers/cluster/container_leaks.h"
 #include "sim/network/network.h"
 
 namespace quorate::sim {
@@ -385,6 +386,7 @@ std::string ClusterChecks::Unsettled(MasterNode& leader) {
                                     BooksOf(cluster, *known),
                                     BooksOf(agent->id(), agent->total(),
                                             agent->workload())));
+    absl::StrAppend(&unsettled, ContainerLeaks(*node, agent->workload()));
   }
   for (Node* node : added_) {
     const std::string pending = node->Unsettled();
