@@ -1,0 +1,53 @@
+"""The agent under systemd on pure cgroup v2, which Debian 12 boots with."""
+import pathlib
+import platform
+import re
+import tempfile
+import unittest
+
+from prod.e2e.cgroup_v2 import virtual_machine
+from prod.e2e.harness.harness import RUNFILES
+
+PROGRAMS = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
+            "mesos-containerizer")
+UNITS = RUNFILES / "prod/deb/systemd"
+GUEST = RUNFILES / "prod/e2e/cgroup_v2/guest.sh"
+# Emulation is slow, so executors get longer to come back.
+FLAGS = """
+MESOS_IP=127.0.0.1
+MESOS_HOSTNAME=localhost
+MESOS_EXECUTOR_REREGISTRATION_TIMEOUT=15secs
+"""
+
+
+@unittest.skipUnless(platform.machine() == "x86_64", "the guest is x86-64")
+class CgroupV2Test(unittest.TestCase):
+    def test_every_check_of_the_guest_passes(self):
+        self.assertEqual(virtual_machine.missing_tools(), [],
+                         "./dev test --all installs them")
+        with tempfile.TemporaryDirectory() as folder:
+            machine = virtual_machine.VirtualMachine(pathlib.Path(folder))
+            self.install_quorate(machine)
+            console = machine.run(GUEST.read_text(), seconds=780)
+        print(console)
+        checks = re.findall(r'^check "([^"]+)"', GUEST.read_text(), re.M)
+        self.assertEqual(re.findall(r"^passed: (.*)", console, re.M), checks)
+        self.assertNotIn("SKIPPED", console)
+
+    def install_quorate(self, machine):
+        for name in PROGRAMS:
+            machine.install(RUNFILES / "prod" / name, "/usr/sbin/" + name)
+        machine.install(RUNFILES / "prod/containers/isolation_test",
+                        "/test/isolation_test")
+        machine.install(RUNFILES / "prod/mesos-containerizer",
+                        "/test/prod/mesos-containerizer")
+        for unit in UNITS.glob("*.service"):
+            machine.write("/etc/systemd/system/" + unit.name, unit.read_text())
+        machine.write("/etc/default/mesos-agent",
+                      (UNITS / "mesos-agent.default").read_text() + FLAGS)
+        machine.write("/etc/default/mesos-master",
+                      "MESOS_IP=127.0.0.1\nMESOS_HOSTNAME=localhost\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
