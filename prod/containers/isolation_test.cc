@@ -310,6 +310,27 @@ TEST_P(IsolationTest, OtherOwnersContainersAreLeftAlone) {
   EXPECT_TRUE(Runs(pid));
 }
 
+TEST_P(IsolationTest, ContainerOfTheFirstReleaseIsRecovered) {
+  const ContainerOptions current = std::exchange(options_, {});
+  Restart();
+  const pid_t pid = Start("a", "sleep 1000");
+  // That release wrote only the first line of today's record.
+  const std::string record = Read("records/a.container");
+  ASSERT_TRUE(PosixDisk()
+                  .WriteFileDurably(folder_ + "/records/a.container",
+                                    record.substr(0, record.find('\n') + 1))
+                  .ok());
+  options_ = current;
+  Restart();
+  EXPECT_EQ(List(), std::vector<std::string>{"a"});
+  EXPECT_GE(containers_->Usage("a").value().processes, 1);
+  EXPECT_TRUE(containers_->Update("a", {.memory_bytes = kMegabyte}).ok());
+  EXPECT_EQ(Run(Spec("a.b", "echo inside", {.enter_parent = true})), "inside\n");
+  containers_->Destroy("a");
+  Wait("a");
+  EXPECT_FALSE(Runs(pid));
+}
+
 TEST_P(IsolationTest, MeasuresUsage) {
   Start("a", "while :; do :; done");
   Start("a.b", "dd if=/dev/zero bs=20M count=1 | sleep 1000");
