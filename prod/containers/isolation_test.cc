@@ -325,7 +325,8 @@ TEST_P(IsolationTest, ContainerOfTheFirstReleaseIsRecovered) {
   EXPECT_EQ(List(), std::vector<std::string>{"a"});
   EXPECT_GE(containers_->Usage("a").value().processes, 1);
   EXPECT_TRUE(containers_->Update("a", {.memory_bytes = kMegabyte}).ok());
-  EXPECT_EQ(Run(Spec("a.b", "echo inside", {.enter_parent = true})), "inside\n");
+  EXPECT_EQ(Run(Spec("a.b", "echo inside", {.enter_parent = true})),
+            "inside\n");
   containers_->Destroy("a");
   Wait("a");
   EXPECT_FALSE(Runs(pid));

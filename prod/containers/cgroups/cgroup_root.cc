@@ -33,6 +33,26 @@ bool MayDistributeControllers(const std::string& unified) {
           ReadCgroupFile(unified, "cgroup.procs").empty());
 }
 
+std::set<std::string> ControllersOf(const std::string& unified) {
+  return absl::StrSplit(ReadCgroupFile(unified, "cgroup.controllers"),
+                        absl::ByAnyChar(" \n"));
+}
+
+// systemd passes a controller down only to units that have asked for it. Like
+// runc, this enables the missing ones in the ancestors, as far as permitted.
+void RequestController(const std::string& unified, absl::string_view name) {
+  const std::string parent = ParentOf(unified);
+  const std::set<std::string> available = ControllersOf(unified);
+  if (available.count(std::string(name)) > 0 ||
+      !MayDistributeControllers(parent)) {
+    return;
+  }
+  RequestController(parent, name);
+  // The caller sees whether the controller has become available.
+  WriteCgroupFile(parent, "cgroup.subtree_control", absl::StrCat("+", name))
+      .IgnoreError();
+}
+
 }  // namespace
 
 CgroupRoot::CgroupRoot(EventLoop* loop, const CgroupOptions& options,
@@ -71,17 +91,6 @@ void CgroupRoot::Detect(const CgroupOptions& options,
 
 void CgroupRoot::DetectV2Controllers(const CgroupOptions& options,
                                      CgroupPaths* base) {
-  // The controllers that no v1 hierarchy has.
-  const auto with_controllers_of = [base](const std::string& unified) {
-    CgroupPaths paths = *base;
-    paths.unified = unified;
-    const std::set<std::string> available = absl::StrSplit(
-        ReadCgroupFile(unified, "cgroup.controllers"), absl::ByAnyChar(" \n"));
-    if (available.count("cpu") > 0) paths.cpu = unified;
-    if (available.count("memory") > 0) paths.memory = unified;
-    if (available.count("pids") > 0) paths.pids = unified;
-    return paths;
-  };
   if (!base->cpu.empty() && !base->memory.empty() && !base->pids.empty())
     return;
   std::string unified = base->unified;
@@ -96,7 +105,15 @@ void CgroupRoot::DetectV2Controllers(const CgroupOptions& options,
         " has processes, so its children cannot have controllers; set "
         "--cgroups_root to a cgroup without processes"));
   }
-  const CgroupPaths paths = with_controllers_of(unified);
+  CgroupPaths paths = *base;
+  paths.unified = unified;
+  for (const auto& [name, path] :
+       {std::pair("cpu", &paths.cpu), std::pair("memory", &paths.memory),
+        std::pair("pids", &paths.pids)}) {
+    if (!path->empty()) continue;  // A hierarchy of v1 has it.
+    if (options.need_limits) RequestController(unified, name);
+    if (ControllersOf(unified).count(name) > 0) *path = unified;
+  }
   const absl::Status enabled = EnableControllers(paths);
   if (!enabled.ok()) return Note(enabled.message());
   *base = paths;
