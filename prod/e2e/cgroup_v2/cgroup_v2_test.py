@@ -2,14 +2,16 @@
 import pathlib
 import platform
 import re
+import shutil
 import tempfile
 import unittest
 
 from prod.e2e.cgroup_v2 import virtual_machine
 from prod.e2e.harness.harness import RUNFILES
+from prod.e2e.images import registry
 
 PROGRAMS = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
-            "mesos-containerizer")
+            "mesos-containerizer", "mesos-unpack", "mesos-init")
 UNITS = RUNFILES / "prod/deb/systemd"
 GUEST = RUNFILES / "prod/e2e/cgroup_v2/guest.sh"
 # Emulation is slow, so executors get longer to come back.
@@ -17,6 +19,12 @@ FLAGS = """
 MESOS_IP=127.0.0.1
 MESOS_HOSTNAME=localhost
 MESOS_EXECUTOR_REREGISTRATION_TIMEOUT=15secs
+MESOS_DOCKER_REGISTRY=http://127.0.0.1:5000
+"""
+REGISTRY = """
+version: 0.1
+http: {addr: "127.0.0.1:5000"}
+storage: {filesystem: {rootdirectory: /registry}}
 """
 
 
@@ -28,11 +36,32 @@ class CgroupV2Test(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             machine = virtual_machine.VirtualMachine(pathlib.Path(folder))
             self.install_quorate(machine)
+            self.install_image(machine, pathlib.Path(folder) / "registry")
             console = machine.run(GUEST.read_text(), seconds=780)
         print(console)
         checks = re.findall(r'^check "([^"]+)"', GUEST.read_text(), re.M)
         self.assertEqual(re.findall(r"^passed: (.*)", console, re.M), checks)
         self.assertNotIn("SKIPPED", console)
+
+    def install_image(self, machine, folder):
+        """The guest has no network, so it gets a registry of its own."""
+        server = registry.Registry(folder)
+        try:
+            server.push("test/busybox:1", [registry.busybox_layer()])
+        finally:
+            server.stop()
+        machine.copy_tree(folder / "data", "/registry")
+        machine.write("/registry.yml", REGISTRY)
+        # This kernel lacks overlayfs, so the agent joins layers with cp.
+        for tool in ("docker-registry", "skopeo", "runc", "cp"):
+            machine.install(
+                shutil.which(tool, path=virtual_machine.SEARCH_PATH),
+                "/usr/bin/" + tool)
+        for path in ("/etc/containers/policy.json",
+                     "/usr/share/containers/seccomp.json"):
+            machine.write(path, pathlib.Path(path).read_text())
+        machine.write("/etc/hosts", "127.0.0.1 localhost\n")
+        machine.write("/etc/resolv.conf", "")
 
     def install_quorate(self, machine):
         for name in PROGRAMS:

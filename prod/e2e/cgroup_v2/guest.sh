@@ -18,10 +18,10 @@ await() {
   return 1
 }
 
-# execute NAME COMMAND: runs a task with 32 MB; the output goes to /tmp/NAME.
+# execute NAME COMMAND [FLAG]: runs a task with 32 MB. Prints to /tmp/NAME.
 execute() {
   mesos-execute --master=127.0.0.1:5050 --checkpoint --name="$1" \
-    --resources='cpus:0.5;mem:32' --command="$2" >"/tmp/$1" 2>&1
+    --resources='cpus:0.5;mem:32' --command="$2" ${3:+"$3"} >"/tmp/$1" 2>&1
 }
 
 registered() {
@@ -61,6 +61,14 @@ touch /tmp/go
 check "task survives" await grep -q TASK_FINISHED /tmp/steady
 check "no cgroup is left" await no_containers
 
+docker-registry serve /registry.yml >/dev/null 2>&1 &
+await wget -qO /dev/null http://127.0.0.1:5000/v2/
+execute image 'sleep 1; dd if=/dev/zero of=/dev/null bs=600M count=1' \
+  --docker_image=test/busybox:1
+check "runc starts an image" grep -q TASK_RUNNING /tmp/image
+check "image runs out of memory" grep -q LIMITATION_MEMORY /tmp/image
+check "runc leaves no cgroup" await no_containers
+
 execute doomed 'sleep 1000' &
 await grep -q TASK_RUNNING /tmp/doomed
 systemctl kill mesos-containers
@@ -69,4 +77,4 @@ await systemctl --quiet is-active mesos-containers
 execute again true
 check "tasks run again" grep -q TASK_FINISHED /tmp/again
 
-tail -n 20 /tmp/greedy /tmp/steady /tmp/again /var/log/mesos-*.log
+tail -n 20 /tmp/greedy /tmp/steady /tmp/image /tmp/again /var/log/mesos-*.log

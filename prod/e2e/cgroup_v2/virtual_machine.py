@@ -98,6 +98,9 @@ class VirtualMachine:
         for library in re.findall(r"(/\S+) \(0x", needed.stdout):
             shutil.copy(library, self._path(library))
 
+    def copy_tree(self, source: str | pathlib.Path, path: str) -> None:
+        shutil.copytree(source, self._root / path.lstrip("/"))
+
     def run(self, script: str, seconds: float) -> str:
         """Runs a shell script as a unit, and returns the console's output."""
         self.write("/main.sh", script)
@@ -113,7 +116,8 @@ class VirtualMachine:
                  "-append", "root=/dev/nvme0n1 rw rootwait console=ttyS0 quiet "
                  "loglevel=1 panic=-1 init=/usr/lib/systemd/systemd "
                  "devtmpfs.mount=1 systemd.unit=main.service "
-                 "systemd.log_target=console systemd.show_status=no"],
+                 "systemd.log_target=console systemd.log_level=warning "
+                 "systemd.show_status=no"],
                 check=True, timeout=seconds, stdin=subprocess.DEVNULL)
         except subprocess.TimeoutExpired:
             return console.read_text(errors="replace") + "\n(timed out)"
