@@ -49,8 +49,8 @@ class Subject:
 
         def is_running(event: dict[str, Any]) -> bool:
             status = event.get("update", {}).get("status", {})
-            return (status.get("task_id") == task["task_id"]
-                    and status.get("state") != "TASK_STARTING")
+            return bool(status.get("task_id") == task["task_id"]
+                        and status.get("state") != "TASK_STARTING")
 
         cluster.framework.await_event(is_running)
         self.latencies.append(time.monotonic() - sent)

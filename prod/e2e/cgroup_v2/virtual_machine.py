@@ -41,7 +41,7 @@ def missing_tools() -> list[str]:
 def kernel() -> pathlib.Path:
     """Downloads the kernel of Debian's cloud images, unless it is cached."""
     depends = _run("apt-cache", "depends", KERNEL_PACKAGE)
-    package = re.findall(r"Depends: (linux-image-\S+)", depends)[0]
+    package: str = re.findall(r"Depends: (linux-image-\S+)", depends)[0]
     # Bazel points HOME to a temporary directory.
     home = pathlib.Path(pwd.getpwuid(os.getuid()).pw_dir)
     cached = home / ".cache/quorate/kernels" / package
