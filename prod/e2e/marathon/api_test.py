@@ -319,6 +319,7 @@ class ApiTest(MarathonTest):
         """marathon-python raises an error on any key that it does not know."""
         read_until = self.subscribe()
         client = marathon.MarathonClient("http://%s:%d" % (HOST, self.port))
+        self.addCleanup(client.session.close)
         client.session.trust_env = False
         client.create_app(
             "/g/a",
