@@ -53,9 +53,19 @@ constexpr ImplementedRow kImplemented[] = {
      "gc_disk_headroom launcher_dir master reconfiguration_policy recover "
      "recovery_timeout registration_backoff_factor resources runtime_dir "
      "strict switch_user"},
+    {kAgent,
+     "bounding_capabilities cgroups_enable_cfs cgroups_root "
+     "container_disk_watch_interval containerizers "
+     "disallow_sharing_agent_pid_namespace docker_config docker_registry "
+     "docker_store_dir effective_capabilities enforce_container_disk_quota "
+     "fetcher_cache_dir fetcher_cache_size fetcher_stall_timeout "
+     "frameworks_home image_gc_config image_providers isolation launcher "
+     "network_cni_config_dir network_cni_plugins_dir sandbox_directory "
+     "seccomp_config_dir seccomp_profile_name"},
     {kExecute,
-     "checkpoint command content_type env framework_capabilities kill_after "
-     "master name resources role shell"},
+     "checkpoint command containerizer content_type docker_image env "
+     "force_pull_image framework_capabilities kill_after master name resources "
+     "role shell task task_group"},
 };
 
 constexpr char kNoSecurity[] =
@@ -94,10 +104,13 @@ constexpr Row kUnsupported[] = {
      kNoModules},
     {kMaster, kRefuse, "allocator=HierarchicalDRF master_contender",
      kNoModules},
-    {kAgent, kRefuse,
-     "container_logger disk_profile_adaptor qos_controller resource_estimator "
-     "secret_resolver",
+    {kAgent, kRefuse, "disk_profile_adaptor qos_controller resource_estimator",
      kNoModules},
+    {kAgent, kRefuse, "container_logger",
+     "Mesos modules cannot be loaded; rotate task logs with "
+     "--container_log_max_size"},
+    {kAgent, kRefuse, "secret_resolver",
+     "Mesos modules cannot be loaded; put secrets into --secrets_dir"},
 
     // Logging and diagnostics.
     {kDaemons, kWarn, "external_log_file",
@@ -174,26 +187,20 @@ constexpr Row kUnsupported[] = {
      "there are no resource providers or CSI volumes; remove the setting"},
 
     // Isolation.
+    {kAgent, kRefuse, "allowed_capabilities",
+     "use its current name, --effective_capabilities"},
     {kAgent, kRefuse,
-     "containerizers=mesos launcher=posix "
-     "isolation=posix/cpu,posix/mem|posix/mem,posix/cpu|posix/cpu|posix/mem",
-     "tasks run as plain process groups"},
-    {kAgent, kRefuse,
-     "allowed_capabilities bounding_capabilities effective_capabilities "
-     "?cgroups_enable_cfs=false ?cgroups_limit_swap=false "
-     "?disallow_sharing_agent_ipc_namespace=false "
-     "?disallow_sharing_agent_pid_namespace=false "
-     "?enforce_container_disk_quota=false",
+     "?cgroups_limit_swap=false ?disallow_sharing_agent_ipc_namespace=false",
      "containers would run without this restriction; remove the setting"},
     {kAgent, kRefuse,
      "allowed_devices cgroups_net_cls_primary_handle "
      "cgroups_net_cls_secondary_handles egress_rate_limit_per_container "
-     "?enforce_container_ports=false nvidia_gpu_devices seccomp_config_dir "
-     "seccomp_profile_name ?xfs_kill_containers=false",
+     "?enforce_container_ports=false nvidia_gpu_devices "
+     "?xfs_kill_containers=false",
      "the isolator that it configures does not exist; remove the setting"},
     {kAgent, kWarn,
      "?cgroups_cpu_enable_pids_and_tids_count=false "
-     "?check_agent_port_range_only container_disk_watch_interval "
+     "?check_agent_port_range_only "
      "container_ports_isolated_range container_ports_watch_interval "
      "egress_flow_classifier_parent ?egress_unique_flow_per_container=false "
      "ephemeral_ports_per_container eth0_name lo_name "
@@ -202,22 +209,22 @@ constexpr Row kUnsupported[] = {
      "?network_enable_socket_statistics_summary=false perf_duration "
      "perf_events perf_interval volume_gid_range xfs_project_range",
      "it tunes an isolator or a statistic that does not exist"},
-    {kAgent, kWarn, "cgroups_destroy_timeout cgroups_hierarchy cgroups_root",
-     "it does not apply to the way containers are run"},
+    {kAgent, kWarn, "cgroups_hierarchy=/sys/fs/cgroup",
+     "the agent finds the cgroup mounts by itself"},
+    {kAgent, kWarn, "cgroups_destroy_timeout",
+     "the time to destroy a container is not configurable"},
 
     // Images, volumes, networks and the fetcher.
     {kAgent, kRefuse,
      "default_container_dns default_container_info default_container_shm_size "
-     "docker_config ?docker_ignore_runtime=false docker_registry "
-     "host_path_volume_force_creation image_gc_config image_providers "
-     "network_cni_config_dir network_cni_plugins_dir",
+     "?docker_ignore_runtime=false host_path_volume_force_creation",
      "containers would not be set up as it says; remove the setting"},
-    {kAgent, kWarn,
-     "docker_store_dir fetcher_cache_dir fetcher_cache_size "
-     "fetcher_stall_timeout frameworks_home image_provisioner_backend "
-     "?network_cni_metrics=false ?network_cni_root_dir_persist=false "
-     "sandbox_directory=/mnt/mesos/sandbox",
-     "it does not apply to the way containers are run"},
+    {kAgent, kWarn, "image_provisioner_backend",
+     "the agent chooses how to assemble a root file system"},
+    {kAgent, kWarn, "?network_cni_metrics=false",
+     "there are no per-container CNI metrics"},
+    {kAgent, kWarn, "?network_cni_root_dir_persist",
+     "where CNI state is kept is not configurable"},
     {kAgent, kWarn,
      "docker ?docker_kill_orphans docker_mesos_image docker_remove_delay "
      "docker_socket docker_stop_timeout",
@@ -232,10 +239,9 @@ constexpr Row kUnsupported[] = {
     {kExecute, kWarn, "?partition_aware=true",
      "mesos-execute is always partition-aware"},
     {kExecute, kRefuse,
-     "appc_image bounding_capabilities containerizer=mesos docker_image "
-     "effective_capabilities ?force_pull_image=false networks package_uris "
-     "?revocable_resources=false rlimits task task_group ?tty=false volumes",
-     "the task would run without it; remove the setting"},
+     "appc_image bounding_capabilities effective_capabilities networks "
+     "package_uris ?revocable_resources=false rlimits ?tty=false volumes",
+     "the task would run without it; describe the task with --task"},
     {kExecute, kRefuse, "hadoop hdfs ?overwrite=false package",
      "nothing is uploaded to HDFS; remove the setting"},
 };

@@ -8,6 +8,7 @@
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/master/master_options.h"
 #include "prod/options/common.h"
+#include "prod/options/mesos_flags.h"
 
 namespace quorate::options {
 namespace {
@@ -101,6 +102,18 @@ TEST(MasterOptions, RefusesWhatCannotBeMeant) {
     ASSERT_FALSE(options.ok()) << arguments.back();
     EXPECT_NE(options.status().message().find(part), std::string::npos)
         << options.status();
+  }
+}
+
+TEST(MasterOptions, AgreeWithTheTableOfMesosFlags) {
+  MasterFlags values;
+  flags::FlagSet flags(MasterProgram());
+  values.AddTo(&flags);
+  for (const std::string& name : ImplementedMesosFlags(MesosProgram::kMaster)) {
+    EXPECT_TRUE(flags.Implements(name)) << name;
+  }
+  for (const auto& entry : UnsupportedMesosFlags(MesosProgram::kMaster)) {
+    EXPECT_FALSE(flags.Implements(entry.name)) << entry.name;
   }
 }
 
