@@ -101,6 +101,28 @@ TEST(RequirementsTest, InvalidRequestsAreRefused) {
   EXPECT_TRUE(CheckIsolation(config, {}, {}).ok());
 }
 
+TEST(RequirementsTest, OperatorCanForbidTheAgentsPidNamespace) {
+  const auto check = [](Kind kind, const std::string& container,
+                        bool private_executors) {
+    ContainerConfig config = Config(container);
+    config.kind = kind;
+    return CheckIsolation(config,
+                          {.pid_namespace = private_executors,
+                           .may_share_agent_pid_namespace = false},
+                          kFullSupport);
+  };
+  const std::string share = "linux_info { share_pid_namespace: true } ";
+  for (const absl::Status& refused :
+       {check(Kind::kCustomExecutor, share, true),
+        check(Kind::kNested, share, false),
+        check(Kind::kNested, share + "mesos { image {} }", true),
+        check(Kind::kNested,
+              "docker { parameters { key: 'pid' value: 'host' } }", true)}) {
+    EXPECT_TRUE(Says(refused, "--disallow_sharing_agent_pid_namespace"));
+  }
+  EXPECT_TRUE(check(Kind::kNested, share, true).ok());
+}
+
 TEST(RequirementsTest, LimitsMustBeEnforceable) {
   const auto check = [](const char* name, double limit, IsolationOptions on) {
     ContainerConfig config = Config();

@@ -92,16 +92,30 @@ absl::Status CheckLimits(const ContainerConfig& config,
   return absl::OkStatus();
 }
 
+// Whether the request can put the container into the agent's pid namespace.
+bool MayShareAgentPids(const ContainerConfig& config,
+                       const IsolationOptions& options) {
+  const ContainerInfo& container = config.container;
+  for (const auto& parameter : container.docker().parameters()) {
+    if (parameter.key() == "pid" && parameter.value() == "host") return true;
+  }
+  if (!container.linux_info().share_pid_namespace()) return false;
+  // A nested container joins its executor's namespace, which is private with
+  // namespaces/pid. A command task with an image joins the agent's instead.
+  return config.kind != ContainerConfig::Kind::kNested ||
+         !options.pid_namespace || IsDocker(container) ||
+         container.mesos().has_image();
+}
+
 absl::Status CheckNamespaces(const ContainerConfig& config,
                              const IsolationOptions& options,
                              const io::IsolationSupport& support) {
   const LinuxInfo& info = config.container.linux_info();
-  const bool nested = config.kind == ContainerConfig::Kind::kNested;
-  if (!nested && info.share_pid_namespace() &&
-      !options.may_share_agent_pid_namespace) {
+  if (!options.may_share_agent_pid_namespace &&
+      MayShareAgentPids(config, options)) {
     return absl::FailedPreconditionError(
-        "share_pid_namespace is refused, because this agent runs with "
-        "--disallow_sharing_agent_pid_namespace");
+        "share_pid_namespace and pid=host are refused, because this agent runs "
+        "with --disallow_sharing_agent_pid_namespace");
   }
   if (info.has_shm_size() && info.ipc_mode() != LinuxInfo::PRIVATE) {
     return absl::InvalidArgumentError("shm_size requires ipc_mode PRIVATE");

@@ -209,7 +209,8 @@ void IsolationFlags::AddTo(flags::FlagSet* flags) {
       .Check(CheckInterval);
   flags->Add(&disallow_sharing_agent_pid_namespace,
              "disallow_sharing_agent_pid_namespace",
-             "Whether an executor that sets share_pid_namespace is refused.");
+             "Whether a container that asks for the agent's pid namespace is "
+             "refused.");
   flags
       ->Add(&effective_capabilities, "effective_capabilities",
             "With linux/capabilities, the capabilities of tasks that name "
@@ -286,6 +287,9 @@ absl::StatusOr<IsolationOptions> IsolationFlags::Resolve(
   const io::IsolationSupport support = backend.Support();
   auto options = ToIsolationOptions(support, backend.has_cgroups());
   if (options.ok()) LogIsolation(*options, support, backend.has_cgroups());
+  LOG_IF(WARNING, std::ranges::count(Entries(isolation), "linux/seccomp") > 0)
+      << "linux/seccomp filters only containers that have an image; other "
+      << "tasks run without a seccomp profile";
   return options;
 }
 

@@ -18,6 +18,12 @@
 namespace quorate {
 namespace {
 
+template <typename T>
+T ValueOrFail(absl::StatusOr<T> result) {
+  if (!result.ok()) prod::FailUsage("mesos-agent", result.status().message());
+  return *std::move(result);
+}
+
 // Finds flags that contradict each other. What the machine supports is only
 // known after cgroups have been created, which --check_config must not do.
 void CheckIsolationFlags(const options::IsolationFlags& flags) {
@@ -63,10 +69,7 @@ int main(int argc, char** argv) {
            {options->bind, options->advertise, options->hostname}),
        "offers " + options->resources},
       warnings);
-  auto containers = isolation_flags.ToContainerOptions(*options);
-  if (!containers.ok()) {
-    prod::FailUsage("mesos-agent", containers.status().message());
-  }
+  auto containers = ValueOrFail(isolation_flags.ToContainerOptions(*options));
   options->log_file = prod::InitLogging("mesos-agent", values.logging);
   for (const std::string& warning : warnings) LOG(WARNING) << warning;
 
@@ -74,12 +77,9 @@ int main(int argc, char** argv) {
   prod::SystemdNotifier systemd(&loop, prod::EnvironmentVariables());
   prod::Environment environment(
       &loop, {.container_folder = options->runtime_dir + "/containers",
-              .containers = *std::move(containers)});
-  auto isolation = isolation_flags.Resolve(environment.containers());
-  if (!isolation.ok()) {
-    prod::FailUsage("mesos-agent", isolation.status().message());
-  }
-  options->isolation = *isolation;
+              .containers = std::move(containers)});
+  options->isolation =
+      ValueOrFail(isolation_flags.Resolve(environment.containers()));
   task_flags.ApplyTo(&*options);
   prod::PipeStdioProvider stdio(&loop);
   environment.containers().set_stdio(&stdio);
