@@ -41,7 +41,7 @@ class CgroupV2Test(unittest.TestCase):
         print(console)
         checks = re.findall(r'^check "([^"]+)"', GUEST.read_text(), re.M)
         self.assertEqual(re.findall(r"^passed: (.*)", console, re.M), checks)
-        self.assertNotIn("SKIPPED", console)
+        self.assertEqual(console.count("SKIPPED"), 0)
 
     def install_image(self, machine, folder):
         """The guest has no network, so it gets a registry of its own."""
@@ -52,8 +52,7 @@ class CgroupV2Test(unittest.TestCase):
             server.stop()
         machine.copy_tree(folder / "data", "/registry")
         machine.write("/registry.yml", REGISTRY)
-        # This kernel lacks overlayfs, so the agent joins layers with cp.
-        for tool in ("docker-registry", "skopeo", "runc", "cp"):
+        for tool in ("docker-registry", "skopeo", "runc"):
             machine.install(
                 shutil.which(tool, path=virtual_machine.SEARCH_PATH),
                 "/usr/bin/" + tool)

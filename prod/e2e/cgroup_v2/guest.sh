@@ -61,6 +61,7 @@ touch /tmp/go
 check "task survives" await grep -q TASK_FINISHED /tmp/steady
 check "no cgroup is left" await no_containers
 
+insmod /overlay.ko
 docker-registry serve /registry.yml >/dev/null 2>&1 &
 await wget -qO /dev/null http://127.0.0.1:5000/v2/
 execute image 'sleep 1; dd if=/dev/zero of=/dev/null bs=600M count=1' \

@@ -39,7 +39,7 @@ def missing_tools() -> list[str]:
 
 
 def kernel() -> pathlib.Path:
-    """Downloads the kernel of Debian's cloud images, unless it is cached."""
+    """A cached directory with vmlinuz and overlay.ko of Debian's kernel."""
     depends = _run("apt-cache", "depends", KERNEL_PACKAGE)
     package: str = re.findall(r"Depends: (linux-image-\S+)", depends)[0]
     # Bazel points HOME to a temporary directory.
@@ -50,7 +50,12 @@ def kernel() -> pathlib.Path:
         with tempfile.TemporaryDirectory(dir=cached.parent) as folder:
             _run("apt-get", "download", package, cwd=folder)
             _run("dpkg", "-x", next(pathlib.Path(folder).glob("*.deb")), folder)
-            next(pathlib.Path(folder).glob("boot/vmlinuz-*")).rename(cached)
+            unpacked = pathlib.Path(folder)
+            kept = unpacked / "kept"
+            kept.mkdir()
+            next(unpacked.glob("boot/vmlinuz-*")).rename(kept / "vmlinuz")
+            next(unpacked.rglob("overlay.ko")).rename(kept / "overlay.ko")
+            kept.rename(cached)
     return cached
 
 
@@ -104,6 +109,8 @@ class VirtualMachine:
     def run(self, script: str, seconds: float) -> str:
         """Runs a shell script as a unit, and returns the console's output."""
         self.write("/main.sh", script)
+        boot = kernel()
+        shutil.copy(boot / "overlay.ko", self._path("/overlay.ko"))
         _run("mkfs.ext4", "-q", "-d", self._root, self._disk, "1G")
         drive = "file=%s,format=raw,if=none,id=d,cache=unsafe" % self._disk
         console = self._disk.with_name("console")
@@ -111,7 +118,7 @@ class VirtualMachine:
             subprocess.run(
                 ["qemu-system-x86_64", "-accel", "tcg", "-m", "1024",
                  "-display", "none", "-no-reboot", "-nic", "none",
-                 "-serial", "file:%s" % console, "-kernel", kernel(),
+                 "-serial", "file:%s" % console, "-kernel", boot / "vmlinuz",
                  "-drive", drive, "-device", "nvme,drive=d,serial=1",
                  "-append", "root=/dev/nvme0n1 rw rootwait console=ttyS0 quiet "
                  "loglevel=1 panic=-1 init=/usr/lib/systemd/systemd "
