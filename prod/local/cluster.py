@@ -22,9 +22,11 @@ import fcntl
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 import time
 import urllib.error
@@ -112,6 +114,24 @@ def get_json(port, path):
             return json.load(answer)
     except (OSError, ValueError, urllib.error.HTTPError):
         return None
+
+
+def mounts_below(folder: pathlib.Path, table: bytes) -> list[str]:
+    """The mount points in `folder`, latest first. `table` is in the format of
+    /proc/self/mounts, which writes a space as \\040."""
+    points = [
+        os.fsdecode(re.sub(rb"\\([0-7]{3})", lambda m: bytes([int(m[1], 8)]),
+                           line.split()[1]))
+        for line in table.splitlines()
+    ]
+    return [p for p in reversed(points) if p.startswith("%s/" % folder)]
+
+
+def unmount_below(*folders: pathlib.Path) -> None:
+    table = pathlib.Path("/proc/self/mounts").read_bytes()
+    for folder in folders:
+        for point in mounts_below(folder, table):
+            subprocess.run(["umount", "-n", "-l", point], check=True)
 
 
 class _NoRedirect(urllib.request.HTTPRedirectHandler):
@@ -357,13 +377,29 @@ class LocalCluster:
                 stopped.append("executor or task, pid %d" % handle.pid)
         for agent in self.agents:
             cgroups.remove(agent.folder / "run")
+            unmount_below(agent.folder / "work", agent.folder / "run")
         stopped += processes.stop(self.masters, GRACE)
         stopped += processes.stop([self.zookeeper], GRACE)
         return stopped
 
+    def shut_agents_down(self):
+        """Has the agents end their tasks and release the tasks' networks.
+
+        Only an agent can do that, now or at its next start.
+        """
+        for agent in self.agents:
+            agent.signal(signal.SIGUSR1)
+        deadline = time.monotonic() + 2 * GRACE
+        while (any(agent.running() for agent in self.agents)
+               and time.monotonic() < deadline):
+            time.sleep(POLL_SECONDS)
+
     def wipe(self):
         """Removes everything it wrote. Only after `down`."""
         shutil.rmtree(self.folder, ignore_errors=True)
+        if self.folder.exists():
+            raise ClusterError("cannot remove all of %s; remove it as root"
+                               % self.folder)
 
 
 def _log_of(process):
@@ -508,7 +544,11 @@ def down(options):
         layout = saved_layout(options.folder)
         cluster = LocalCluster(options.folder, None, layout or Layout(),
                                with_frameworks=frameworks.READY_PATHS)
-        stopped = cluster.down()
+        stopped = []
+        if options.wipe:
+            stopped = [a.name for a in cluster.agents if a.running()]
+            cluster.shut_agents_down()
+        stopped += [name for name in cluster.down() if name not in stopped]
         for name in stopped:
             say("  stopped %s" % name)
         if not stopped:

@@ -87,5 +87,15 @@ class LayoutTest(unittest.TestCase):
             self.assertFalse(any(p.running() for p in local.processes()))
 
 
+class MountsTest(unittest.TestCase):
+    def test_finds_only_what_is_below_the_folder(self):
+        table = (b"a /my\\040work ext4 rw 0 0\n"
+                 b"b /my\\040work/root overlay rw 0 0\n"
+                 b"c /my\\040work2/root overlay rw 0 0\n"
+                 b"d /my\\040work/root/proc proc rw 0 0\n")
+        self.assertEqual(cluster.mounts_below(pathlib.Path("/my work"), table),
+                         ["/my work/root/proc", "/my work/root"])
+
+
 if __name__ == "__main__":
     unittest.main()
