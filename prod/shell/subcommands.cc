@@ -15,6 +15,7 @@
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/shell/work_dir.h"
+#include "prod/zookeeper/coordination.h"
 
 namespace quorate::prod {
 namespace {
@@ -32,12 +33,15 @@ class Tool {
   const std::string& location() const { return location_; }
 
   // Unless `status` is OK, reports it and ends the process.
-  void Require(const absl::Status& status, absl::string_view subject) const {
+  void Require(const absl::Status& status, absl::string_view subject) {
     if (status.ok()) return;
     std::fputs(
         absl::StrCat(program_, ": ", subject, ": ", status.message(), "\n")
             .c_str(),
         stderr);
+    // Otherwise the candidate's znode would delay the next election.
+    static_cast<ZooKeeperCoordination&>(environment_.coordination())
+        .CloseSessions();
     std::_Exit(io::kExitFailure);
   }
 
