@@ -41,9 +41,10 @@ class BackupTest(unittest.TestCase):
         cluster.up()
         first = self.instance("first", layout.url)
         first.start()
-        first.call(0, "PUT", "/v2/apps/a", {"cmd": "sleep 1000", "mem": 32})
-        # Three times what one znode can hold.
-        env = {"V%d" % i: "x" * 30000 for i in range(100)}
+        first.call(0, "PUT", "/v2/apps/a",
+                   {"cmd": "sleep 1000", "cpus": 0.1, "mem": 32})
+        # 1.5 MB, which is more than one znode can hold.
+        env = {"V%d" % i: "x" * 30000 for i in range(50)}
         first.call(0, "PUT", "/v2/apps/large",
                    {"cmd": "true", "instances": 0, "env": env})
         first.await_deployments(0)
