@@ -111,8 +111,9 @@ CheckedMarathon::Outcome CheckedMarathon::Change(const sim::ShellNode& via,
                                       response.status, ": ", response.body));
     }
     if (response.status != 200 && response.status != 201) return;
-    const json::Value body = json::Parse(response.body).value_or(json::Value());
-    const auto version = marathon::ParseTimestamp(body["version"].AsString());
+    const absl::StatusOr<json::Value> body = json::Parse(response.body);
+    const auto version = marathon::ParseTimestamp(
+        body.ok() ? (*body)["version"].AsString() : "");
     if (!version) return world_.Fail("no version in " + response.body);
     acknowledged_.OnAcknowledged(app, *version, wanted);
     if (state() != nullptr) acknowledged_.Check(*state());
