@@ -74,8 +74,10 @@ class ContainerRuntime {
   // The device at `path`, or all devices below it.
   virtual absl::StatusOr<std::vector<DeviceNode>> ListDevices(
       const std::string& path) = 0;
-  virtual absl::Status ChangeOwner(const SandboxPath& path,
-                                   const UserIds& owner) = 0;
+  // Lets `user` write to a directory, in addition to those who can already.
+  // Does nothing for any other kind of file.
+  virtual absl::Status GrantAccess(const SandboxPath& path,
+                                   const UserIds& user) = 0;
 };
 
 }  // namespace quorate::io

@@ -172,7 +172,7 @@ class Runtime final : public io::ContainerRuntime, private Backend {
     return std::vector<io::DeviceNode>{{.path = path, .major = 1, .minor = 3}};
   }
 
-  absl::Status ChangeOwner(const io::SandboxPath& path,
+  absl::Status GrantAccess(const io::SandboxPath& path,
                            const io::UserIds&) override {
     return disk_.Stat(path.ToString()).status();
   }

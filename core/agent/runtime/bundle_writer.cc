@@ -35,10 +35,9 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
   if (!user.ok()) return user.status();
   plan.oci.user = *user;
   plan.oci.environment.emplace("HOME", user->home);
-  // Root can write everywhere, so the sandbox stays with the task's user.
   if (user->uid != 0) {
     for (const io::SandboxPath& path : plan.writable) {
-      status.Update(runtime_.ChangeOwner(path, *user));
+      status.Update(runtime_.GrantAccess(path, *user));
     }
   }
 

@@ -22,7 +22,7 @@ class BundleWriter {
                std::string bundle)
       : disk_(disk), runtime_(runtime), bundle_(std::move(bundle)) {}
 
-  // Writes config.json and gives the sandbox to the container's user. Returns
+  // Writes config.json and opens the sandbox to the container's user. Returns
   // the container's command line.
   absl::StatusOr<std::vector<std::string>> WriteConfig(
       ContainerPlan plan, const RuntimeOptions& options,

@@ -54,6 +54,12 @@ absl::Status PlanCapabilities(const io::Isolation& isolation,
   return absl::OkStatus();
 }
 
+// Otherwise the host stands for the container's parent.
+bool IsInPod(const Launch& launch) {
+  return launch.parent != nullptr &&
+         launch.parent->config.sandbox != launch.config.sandbox;
+}
+
 void PlanNamespaces(const Launch& launch, ContainerPlan* plan) {
   OciContainer& oci = plan->oci;
   const LinuxInfo& linux_info = launch.config.container.linux_info();
@@ -62,11 +68,8 @@ void PlanNamespaces(const Launch& launch, ContainerPlan* plan) {
   if (!launch.isolation.network_namespace.empty()) {
     oci.namespaces["network"] = launch.isolation.network_namespace;
   }
-  // The parent of an executor, and of a command task, is the host.
-  const bool in_pod = launch.parent != nullptr &&
-                      launch.parent->config.sandbox != launch.config.sandbox;
   const auto share = [&](const char* type, bool with_host, bool with_parent) {
-    if (with_parent && in_pod) {
+    if (with_parent && IsInPod(launch)) {
       oci.namespaces[type] = absl::StrCat(
           "/proc/", launch.parent->status.executor_pid(), "/ns/", type);
     } else if (with_host || with_parent) {
@@ -133,9 +136,8 @@ void PlanEnvironment(const Launch& launch, const RuntimeOptions& options,
 // cgroup, where programs such as the JVM look for it, unless it can change.
 std::optional<uint64_t> VisibleMemoryLimit(const Launch& launch) {
   if (launch.parent == nullptr) return std::nullopt;
-  const bool command_task =
-      launch.parent->config.sandbox == launch.config.sandbox;
-  return (command_task ? *launch.parent : launch).isolation.limits.memory_bytes;
+  return (IsInPod(launch) ? launch : *launch.parent)
+      .isolation.limits.memory_bytes;
 }
 
 std::vector<std::string> ArgumentsOf(const ContainerPlan& plan,
@@ -176,6 +178,15 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   ContainerPlan plan{.config = launch.config, .parameters = *parameters};
   const absl::Status granted = PlanCapabilities(launch.isolation, host, &plan);
   if (!granted.ok()) return granted;
+  if (IsInPod(launch) &&
+      launch.config.container.linux_info().ipc_mode() ==
+          LinuxInfo::SHARE_PARENT &&
+      (launch.parent->isolation.ipc != io::Isolation::Namespace::kHost ||
+       HasImage(launch.parent->config.container))) {
+    return absl::UnimplementedError(
+        "A task with an image cannot share the private /dev/shm of its "
+        "executor; remove ipc_mode SHARE_PARENT");
+  }
   PlanNamespaces(launch, &plan);
   PlanMounts(launch, options, host, &plan);
   PlanEnvironment(launch, options, &plan);

@@ -30,7 +30,7 @@ struct ContainerPlan {
   OciContainer oci;
   std::string seccomp_profile;  // A path. Empty: unconfined.
   bool init = false;            // Starts the command through kInitPath.
-  // The sandbox and the volumes in it, which the container's user must own.
+  // The sandbox and the volumes in it, where the container's user must write.
   std::vector<io::SandboxPath> writable;
 };
 

@@ -81,7 +81,7 @@ void RuntimeStep::Run(Launch& launch, Done done) {
         if (!command.ok()) return done(command.status());
         launch.spec.program = command->front();
         launch.spec.arguments = *command;
-        launch.spec.user.clear();  // The sandbox has its owner.
+        launch.spec.user.clear();  // The sandbox keeps its owner.
         runtime_->RunBundle(bundle, &launch.spec, &launch.isolation);
         done(absl::OkStatus());
       });

@@ -86,6 +86,16 @@ TEST_F(ContainerPlanTest, ParametersCannotExceedTheAgentsCapabilities) {
   EXPECT_THAT(Error(), HasSubstr("cannot be privileged"));
 }
 
+TEST_F(ContainerPlanTest, APrivateParentIsNotConfusedWithTheHost) {
+  Launch executor;
+  launch_.parent = &executor;
+  launch_.config.container.mutable_linux_info()->set_ipc_mode(
+      mesos::v1::LinuxInfo::SHARE_PARENT);
+  EXPECT_EQ(Plan().value().oci.shared_shm, "/dev/shm");
+  executor.isolation.ipc = io::Isolation::Namespace::kPrivate;
+  EXPECT_THAT(Error(), HasSubstr("SHARE_PARENT"));
+}
+
 TEST_F(ContainerPlanTest, MalformedParametersAreNamed) {
   for (const auto& [key, value] :
        std::vector<std::pair<std::string, std::string>>{

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "prod/containers/runc/access_list.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
 
@@ -132,19 +133,14 @@ class Runc final : public io::ContainerRuntime {
     return nodes;
   }
 
-  absl::Status ChangeOwner(const io::SandboxPath& path,
-                           const io::UserIds& owner) override {
+  absl::Status GrantAccess(const io::SandboxPath& path,
+                           const io::UserIds& user) override {
     const absl::StatusOr<UniqueFd> file = OpenInSandbox(path, O_PATH);
     if (!file.ok()) return file.status();
-    struct stat info;
-    if (fstat(file->get(), &info) != 0)
-      return ErrnoStatus(errno, path.ToString());
-    // Anything but a directory could be a hard link to a file of the host.
-    if (S_ISDIR(info.st_mode) &&
-        fchownat(file->get(), "", owner.uid, owner.gid, AT_EMPTY_PATH) != 0) {
-      return ErrnoStatus(errno, "chown " + path.ToString());
-    }
-    return absl::OkStatus();
+    const UniqueFd directory(openat(file->get(), ".", O_DIRECTORY | O_CLOEXEC));
+    if (directory) return GrantDirectory(directory.get(), user);
+    return errno == ENOTDIR ? absl::OkStatus()
+                            : ErrnoStatus(errno, path.ToString());
   }
 
  private:

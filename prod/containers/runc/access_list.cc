@@ -1,0 +1,71 @@
+#include "prod/containers/runc/access_list.h"
+
+#include <endian.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <map>
+#include <utility>
+
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kAttribute[] = "system.posix_acl_access";
+constexpr uint16_t kAllRights = ACL_READ | ACL_WRITE | ACL_EXECUTE;
+constexpr uint32_t kNoId = ACL_UNDEFINED_ID;
+constexpr size_t kMaxEntries = 500;  // As many as ext4 stores.
+
+// The value of the attribute, in little-endian byte order.
+struct StoredList {
+  posix_acl_xattr_header header;
+  posix_acl_xattr_entry entries[kMaxEntries + 2];
+};
+
+}  // namespace
+
+absl::Status GrantDirectory(int directory, const io::UserIds& user) {
+  struct stat info;
+  if (fstat(directory, &info) != 0) return ErrnoStatus(errno, "fstat");
+  if (info.st_uid == user.uid) return absl::OkStatus();
+  const auto mode_bits = [&](int shift) -> uint16_t {
+    return info.st_mode >> shift & kAllRights;
+  };
+  // By tag and id, which is the order that the kernel requires.
+  std::map<std::pair<uint16_t, uint32_t>, uint16_t> rights = {
+      {{ACL_USER_OBJ, kNoId}, mode_bits(6)},
+      {{ACL_GROUP_OBJ, kNoId}, mode_bits(3)},
+      {{ACL_OTHER, kNoId}, mode_bits(0)}};
+  StoredList list;
+  const auto size_of = [&](size_t count) {
+    return sizeof(list.header) + count * sizeof(list.entries[0]);
+  };
+  const ssize_t size =
+      fgetxattr(directory, kAttribute, &list, size_of(kMaxEntries));
+  if (size < 0 && errno != ENODATA && errno != ENOTSUP) {
+    return ErrnoStatus(errno, "cannot read the sandbox's ACL");
+  }
+  for (size_t i = 0; size > 0 && size_of(i) < static_cast<size_t>(size); ++i) {
+    const posix_acl_xattr_entry& entry = list.entries[i];
+    rights[{le16toh(entry.e_tag), le32toh(entry.e_id)}] = le16toh(entry.e_perm);
+  }
+  rights[{ACL_USER, user.uid}] = rights[{ACL_MASK, kNoId}] = kAllRights;
+
+  list.header.a_version = htole32(POSIX_ACL_XATTR_VERSION);
+  size_t count = 0;
+  for (const auto& [key, bits] : rights) {
+    list.entries[count++] = {htole16(key.first), htole16(bits),
+                             htole32(key.second)};
+  }
+  if (fsetxattr(directory, kAttribute, &list, size_of(count), 0) == 0 ||
+      (errno == ENOTSUP && fchown(directory, user.uid, user.gid) == 0)) {
+    return absl::OkStatus();
+  }
+  return ErrnoStatus(errno, "cannot open the sandbox to the container's user");
+}
+
+}  // namespace quorate::prod

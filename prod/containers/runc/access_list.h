@@ -1,0 +1,18 @@
+// Opens a directory to one more user. The executor, and the tasks of a pod, can
+// run as different users and still share directories.
+
+#ifndef QUORATE_PROD_CONTAINERS_RUNC_ACCESS_LIST_H_
+#define QUORATE_PROD_CONTAINERS_RUNC_ACCESS_LIST_H_
+
+#include "absl/status/status.h"
+#include "io/container_runtime.h"
+
+namespace quorate::prod {
+
+// Adds `user` with all rights to the POSIX ACL of the open `directory`. On a
+// file system without ACLs, makes `user` the owner instead.
+absl::Status GrantDirectory(int directory, const io::UserIds& user);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CONTAINERS_RUNC_ACCESS_LIST_H_
