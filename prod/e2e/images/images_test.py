@@ -5,6 +5,7 @@ import pathlib
 import subprocess
 import unittest
 
+from prod.e2e.harness.framework import get_json
 from prod.e2e.harness.harness import await_true
 from prod.e2e.images import registry
 from prod.e2e.images.registry import Entry, Registry, directory, symlink, tar
@@ -90,6 +91,32 @@ class Configuration(unittest.TestCase):
                 {"value": "touch file && echo $(id -u) $PWD", "user": "nobody"},
                 container=mesos(BUSYBOX),
             ),
+        )
+
+    def test_a_framework_that_is_not_root(self):
+        agent = SingleAgent()
+        self.addCleanup(agent.stop)
+        agent.framework.info["user"] = "nobody"
+        agent.start("--containerizers=docker,mesos")
+        script = "touch $MESOS_SANDBOX/file && id -u"
+        self.assertEqual("1234", agent.output(script, container=docker(APP)))
+        self.assertEqual("65534", agent.output(script, container=mesos(APP)))
+
+    def test_a_custom_executor_runs_inside_its_image(self):
+        task = AGENT.task("")
+        del task["command"]
+        task["executor"] = {
+            "executor_id": task["task_id"],
+            "command": {"value": "echo $A $MESOS_EXECUTOR_ID $MESOS_DIRECTORY"},
+            "container": docker(APP),
+            "resources": task["resources"],
+        }
+        AGENT.accept(
+            {"type": "LAUNCH", "launch": {"task_infos": [task]}}, [task]
+        )
+        self.assertEqual(
+            "image %s /mnt/mesos/sandbox\n" % task["name"],
+            AGENT.await_end(task["name"]).read("stdout"),
         )
 
     def test_docker_parameters(self):
@@ -318,7 +345,7 @@ class Store(unittest.TestCase):
             self.assertEqual(
                 "/d/new /kept /é",
                 AGENT.output(
-                    "ls /d/* /gone /kept /é | xargs; rm /kept",
+                    "find /d/* /gone /kept /é | xargs; rm /kept",
                     container=docker(image),
                 ),
             )
@@ -441,6 +468,14 @@ class Store(unittest.TestCase):
                 container=docker(image),
             ),
         )
+
+        agent = SingleAgent()
+        self.addCleanup(agent.stop)
+        (agent.folder / "config.json").write_text(right)
+        agent.start("--docker_config=file://%s/config.json" % agent.folder)
+        self.assertEqual("ok", agent.output("echo ok", container=mesos(image)))
+        shown = get_json(agent.address, "/flags")["flags"]["docker_config"]
+        self.assertNotIn("auth", shown)
 
     def test_unused_images_are_collected(self):
         agent = SingleAgent()

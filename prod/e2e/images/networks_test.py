@@ -185,19 +185,25 @@ class Networks(unittest.TestCase):
             ]
         }
         server = AGENT.task(
-            "httpd -p 80 -h /www; "
-            "until [ -s /shared/page ]; do sleep 0.02; done",
+            "httpd -p 8080 -h /www; "
+            "until [ -s /shared/page ]; do sleep 0.02; done; touch /shared/end",
             container={**mesos(IMAGE), **shared},
         )
         client = AGENT.task(
-            "until wget -qO /shared/page localhost; do sleep 0.02; done",
+            "until wget -qO /shared/page localhost:8080; do sleep 0.02; done",
             container={**mesos(IMAGE), **shared},
         )
+        # Each has another user, and both write to the volume.
+        server["command"]["user"], client["command"]["user"] = (
+            "daemon",
+            "nobody",
+        )
+        disk = {**server["resources"][0], "name": "disk"}
         executor = {
             "type": "DEFAULT",
             "executor_id": {"value": "pod"},
             "framework_id": {"value": AGENT.framework.id},
-            "resources": server["resources"],
+            "resources": [*server["resources"], disk],
             "container": {"type": "MESOS", "network_infos": [{"name": "blue"}]},
         }
         AGENT.accept(

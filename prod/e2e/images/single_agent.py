@@ -99,11 +99,13 @@ class SingleAgent:
         self.framework.info["user"] = pwd.getpwuid(os.getuid()).pw_name
         self._flags: Sequence[str] = ()
         self._tasks = 0
+        self._agent_id = ""
 
     def start(self, *flags: str) -> None:
         self._flags = flags
         self._cluster.start_master(0)
         self.start_agent()
+        self._agent_id = get_json(self.address, "/state")["id"]
         self.framework.subscribe()
 
     def start_agent(self) -> None:
@@ -118,6 +120,7 @@ class SingleAgent:
                 "--resources=cpus:64;mem:65536;ports:[31000-31009]",
                 "--registration_backoff_factor=10ms",
                 "--executor_reregistration_timeout=15secs",
+                "--executor_shutdown_grace_period=500ms",
                 *self._flags,
             ]
         )
@@ -230,14 +233,9 @@ class SingleAgent:
         return str(task["name"])
 
     def sandbox(self, executor: str) -> pathlib.Path:
-        return (
-            self.work
-            / "slaves/latest/frameworks"
-            / str(self.framework.id)
-            / "executors"
-            / executor
-            / "runs/latest"
-        )
+        agent = self.work / "slaves" / self._agent_id
+        executors = agent / "frameworks" / str(self.framework.id) / "executors"
+        return executors / executor / "runs/latest"
 
     def await_status(self, name: str, states: Sequence[str]) -> Json:
         def found() -> list[Json]:
