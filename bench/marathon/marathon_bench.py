@@ -57,12 +57,15 @@ def peak_mib(process: subprocess.Popen[str]) -> float:
 
 
 def request(port: int, method: str, target: str, body: Any = None) -> Any:
+    """Returns the JSON body, or None for a 404."""
     connection = http.client.HTTPConnection(HOST, port, timeout=120)
     with contextlib.closing(connection):
         connection.request(method, target, body and json.dumps(body),
                            {"Content-Type": "application/json"})
         response = connection.getresponse()
         text = response.read()
+    if response.status == 404:
+        return None
     if response.status >= 300:
         raise OSError(f"{method} {target}: {response.status} {text!r}")
     return json.loads(text)
@@ -138,19 +141,24 @@ def run_marathon(apps: int, instances: int, ports: int) -> Cost:
             "prod/marathon", cluster.master, f"--http_address={HOST}",
             f"--http_port={port}", f"--work_dir={cluster.directory}/marathon",
             f"--max_running_deployments={apps}")
-        wait_until(lambda: request(port, "GET", "/v2/info")["frameworkId"], 30)
+        wait_until(
+            lambda: "frameworkId" in request(port, "GET", "/v2/info"), 30)
 
-        def post(number: int) -> None:
-            request(port, "POST", "/v2/apps", {
+        def post(number: int) -> str:
+            app = request(port, "POST", "/v2/apps", {
                 "id": f"/team{number % 50}/app{number}", "cmd": "sleep 1000",
                 "cpus": 0.1, "mem": 32, "instances": instances,
                 "ports": [0] * ports})
+            return str(app["deployments"][0]["id"])
 
         own, before = cpu_seconds(marathon), cluster.cpu()
         start = time.monotonic()
         with concurrent.futures.ThreadPoolExecutor(8) as clients:
-            list(clients.map(post, range(apps)))
-        wait_until(lambda: not request(port, "GET", "/v2/deployments"))
+            deployments = list(clients.map(post, range(apps)))
+        # Polling the list of all deployments would cost quadratic time.
+        for deployment in deployments:
+            target = f"/v2/deployments/{deployment}"
+            wait_until(lambda: request(port, "GET", target) is None)
         cost = Cost(time.monotonic() - start, cpu_seconds(marathon) - own,
                     cluster.cpu() - before, peak_mib(marathon))
         gauges = request(port, "GET", "/metrics")["gauges"]
