@@ -104,7 +104,9 @@ http::Response MarathonCluster::Call(const std::string& method,
 }
 
 json::Value MarathonCluster::Get(const std::string& target) {
-  return json::Parse(Call("GET", target).body).value_or(json::Value());
+  absl::StatusOr<json::Value> parsed = json::Parse(Call("GET", target).body);
+  if (!parsed.ok()) return {};
+  return *std::move(parsed);
 }
 
 std::string MarathonCluster::Put(const std::string& id,
@@ -118,9 +120,8 @@ std::string MarathonCluster::Put(const std::string& id,
   }
   const http::Response response =
       Call("PUT", StrCat("/v2/apps", id, query), body + "}");
-  std::string deployment(json::Parse(response.body)
-                             .value_or(json::Value())["deploymentId"]
-                             .AsString());
+  std::string deployment =
+      response.headers.Get("Marathon-Deployment-Id").value_or("");
   if (deployment.empty() && !world_.failure()) {
     world_.FailStuck(
         StrCat("PUT ", id, " gave ", response.status, " ", response.body));
