@@ -1,4 +1,5 @@
 """A master, an agent and a framework, for tests of what a task is given."""
+import base64
 import dataclasses
 import os
 import pathlib
@@ -307,3 +308,11 @@ def mesos(image: str, **fields: Any) -> Json:
             "image": {"type": "DOCKER", "docker": {"name": image, **fields}}
         },
     }
+
+
+def encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def secret(text: str) -> Json:
+    return {"type": "VALUE", "value": {"data": encoded(text)}}
