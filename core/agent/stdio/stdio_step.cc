@@ -20,6 +20,15 @@ constexpr io::Duration kRelayTimeout = std::chrono::seconds(5);
 // The nested-container calls refuse names that begin with an underscore.
 std::string RelayId(const std::string& id) { return id + "._log"; }
 
+// The sandbox's path from the executor's directory on, which is the part that
+// tasks can change.
+std::string SandboxSuffix(const ContainerConfig& config) {
+  const size_t start =
+      config.sandbox.find(config.id.substr(0, config.id.find('.')));
+  CHECK_NE(start, std::string::npos) << config.sandbox;
+  return config.sandbox.substr(start);
+}
+
 class StdioStep final : public LaunchStep {
  public:
   StdioStep(io::Environment& environment, StdioOptions options,
@@ -122,14 +131,20 @@ class StdioStep final : public LaunchStep {
     io::ContainerSpec spec;
     spec.id = RelayId(launch.config.id);
     spec.program = options_.launcher_dir + "/mesos-executor";
-    spec.arguments = {"mesos-executor", "relay", err < 0 ? "1" : "2",
+    spec.arguments = {"mesos-executor",
+                      "relay",
+                      err < 0 ? "1" : "2",
                       absl::StrCat(options_.max_log_bytes),
-                      absl::StrCat(options_.max_log_files)};
+                      absl::StrCat(options_.max_log_files),
+                      SandboxSuffix(launch.config)};
     spec.directory = launch.config.sandbox;
-    spec.stdout_path = launch.config.sandbox + "/stdout";
-    spec.stderr_path = launch.config.sandbox + "/stderr";
-    // The sandbox is the user's, so the agent's rights must not be used in it.
-    spec.user = launch.config.user;
+    spec.stdout_path = spec.stderr_path = "/dev/null";
+    // The sandbox of a container with an image passes to the image's user, who
+    // is not known yet. Its relay keeps the agent's rights.
+    const mesos::v1::ContainerInfo& container = launch.config.container;
+    if (!container.has_docker() && !container.mesos().has_image()) {
+      spec.user = launch.config.user;
+    }
     spec.isolation =
         std::make_shared<io::Isolation>(io::Isolation{.stdio = {out, err, -1}});
     return spec;

@@ -5,6 +5,8 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
+#include <filesystem>
+#include <system_error>
 
 #include "absl/strings/numbers.h"
 #include "core/executor/checks/probe.h"
@@ -43,11 +45,16 @@ int ProbeMain(const std::vector<std::string>& arguments) {
 
 int RelayMain(const std::vector<std::string>& arguments) {
   Rotation rotation;
-  if (arguments.size() != 3 ||
+  if (arguments.size() != 4 ||
       !absl::SimpleAtoi(arguments[1], &rotation.max_bytes) ||
       !absl::SimpleAtoi(arguments[2], &rotation.max_files) ||
       rotation.max_files < 1) {
-    return Usage("relay STREAMS MAX_BYTES MAX_FILES");
+    return Usage("relay STREAMS MAX_BYTES MAX_FILES SUFFIX");
+  }
+  std::error_code error;
+  if (!std::filesystem::current_path(error).string().ends_with(arguments[3])) {
+    std::fputs("mesos-executor: a link leads out of the sandbox\n", stderr);
+    return io::kExitFailure;
   }
   // The relay ends with its input, so that the last output is kept.
   std::signal(SIGTERM, SIG_IGN);

@@ -14,9 +14,10 @@ namespace quorate::prod {
 // address. It prints the HTTP status, 0 for a TCP connection, or an error.
 int ProbeMain(const std::vector<std::string>& arguments);
 
-// `mesos-executor relay STREAMS MAX_BYTES MAX_FILES` copies descriptor 0 to the
-// file stdout in the working directory and, if STREAMS is 2, descriptor 1 to
-// the file stderr.
+// `mesos-executor relay STREAMS MAX_BYTES MAX_FILES SUFFIX` copies descriptor 0
+// to the file stdout in the working directory and, if STREAMS is 2, descriptor
+// 1 to the file stderr. The real path of that directory must end with SUFFIX,
+// which proves that no link of a task's has redirected it.
 int RelayMain(const std::vector<std::string>& arguments);
 
 }  // namespace quorate::prod

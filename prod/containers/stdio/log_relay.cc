@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "prod/runtime/posix.h"
 
@@ -32,6 +33,21 @@ absl::Status Rotate(const std::string& path, int max_files) {
     }
   }
   return absl::OkStatus();
+}
+
+// The task controls the directory and may have fewer rights than the relay, so
+// only a regular file with no other name is accepted. The file is locked.
+absl::StatusOr<UniqueFd> OpenLog(const std::string& path, struct stat* info) {
+  constexpr int kFlags =
+      O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
+  UniqueFd file(open(path.c_str(), kFlags, 0644));
+  if (!file || Retry([&] { return flock(file.get(), LOCK_EX); }) != 0 ||
+      fstat(file.get(), info) != 0) {
+    return ErrnoStatus(errno, path);
+  }
+  if (S_ISREG(info->st_mode) && info->st_nlink <= 1) return file;
+  return absl::FailedPreconditionError(
+      absl::StrCat(path, " is not a regular file with a single name"));
 }
 
 // One stream, and what was lost of it since the last successful write.
@@ -64,30 +80,24 @@ absl::Status AppendRotating(const std::string& directory,
                             absl::string_view bytes) {
   const std::string path = absl::StrCat(directory, "/", name);
   while (!bytes.empty()) {
-    const UniqueFd file(
-        open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
     struct stat opened;
-    if (!file || Retry([&] { return flock(file.get(), LOCK_EX); }) != 0 ||
-        fstat(file.get(), &opened) != 0) {
-      return ErrnoStatus(errno, path);
-    }
+    const absl::StatusOr<UniqueFd> file = OpenLog(path, &opened);
+    if (!file.ok()) return file.status();
     // Another writer may have rotated the file while this one waited.
     struct stat current;
-    if (stat(path.c_str(), &current) != 0 || current.st_ino != opened.st_ino) {
+    if (lstat(path.c_str(), &current) != 0 || current.st_ino != opened.st_ino) {
       continue;
     }
     absl::string_view part = bytes;
-    if (rotation.max_bytes > 0) {
-      const auto size = static_cast<uint64_t>(opened.st_size);
-      if (size >= rotation.max_bytes) {
-        absl::Status rotated = Rotate(path, rotation.max_files);
-        if (!rotated.ok()) return rotated;
-        continue;
-      }
+    const auto size = static_cast<uint64_t>(opened.st_size);
+    if (size < rotation.max_bytes) {
       part = bytes.substr(0, rotation.max_bytes - size);
+    } else if (rotation.max_bytes > 0 &&
+               Rotate(path, rotation.max_files).ok()) {
+      continue;
     }
     const ssize_t n =
-        Retry([&] { return write(file.get(), part.data(), part.size()); });
+        Retry([&] { return write(file->get(), part.data(), part.size()); });
     if (n < 0) return ErrnoStatus(errno, path);
     bytes.remove_prefix(static_cast<size_t>(n));
   }
@@ -99,6 +109,11 @@ void RelayLogs(int out, int err, const std::string& directory,
   std::array<pollfd, 2> inputs = {
       {{.fd = out, .events = POLLIN}, {.fd = err, .events = POLLIN}}};
   std::array<Log, 2> logs = {{{.name = "stdout"}, {.name = "stderr"}}};
+  for (const Log& log : logs) {
+    // A silent task has empty files. The first write meets any error again.
+    struct stat info;
+    OpenLog(absl::StrCat(directory, "/", log.name), &info).IgnoreError();
+  }
   std::string buffer(kReadBytes, '\0');
   while (inputs[0].fd >= 0 || inputs[1].fd >= 0) {
     if (poll(inputs.data(), inputs.size(), -1) < 0) continue;

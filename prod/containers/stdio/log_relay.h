@@ -18,7 +18,8 @@ struct Rotation {
 
 // Appends `bytes` to the file `name` in `directory`. A full file becomes
 // NAME.1, the former NAME.1 becomes NAME.2, and so on; the oldest is deleted.
-// Several processes may append to the same file.
+// If that fails, the file grows on. Several processes may append to the same
+// file. Links are refused.
 absl::Status AppendRotating(const std::string& directory,
                             const std::string& name, const Rotation& rotation,
                             absl::string_view bytes);

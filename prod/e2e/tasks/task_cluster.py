@@ -89,6 +89,14 @@ class TaskTest(unittest.TestCase):
         cls.cluster = local.LocalCluster(cls.folder, RUNFILES / "prod", layout)
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()
+        cls.addClassCleanup(cls.shut_down_agent)
+
+    @classmethod
+    def shut_down_agent(cls) -> None:
+        """The agent ends its tasks and releases their mounts."""
+        agent = cls.cluster.agents[0]
+        agent.signal(signal.SIGUSR1)
+        await_true("the agent ends", lambda: not agent.running())
 
     def execute(self, *flags: str) -> Run:
         directory = pathlib.Path(tempfile.mkdtemp(dir=self.folder))

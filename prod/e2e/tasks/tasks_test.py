@@ -16,8 +16,8 @@ SLOW_TO_STOP = ("sh -c \"trap 'sleep %s; touch tidy; exit' TERM; touch ready; "
 
 
 def server(port):
-    return "touch ok; %s -m http.server -b 127.0.0.1 %d" % (sys.executable,
-                                                             port)
+    return "touch ok; %s -m http.server -b 127.0.0.1 %d" % (
+        sys.executable, port)
 
 
 def secret(name, **fields):
@@ -117,6 +117,7 @@ class ChecksTest(TaskTest):
                 ([{**good, "healthcheck": {}}], "'healthcheck' is not a field"),
                 ([{**good, "check": {"type": "tcp"}}], "'check.type'"),
                 ([{"name": "t"}], "task_id"),
+                ([good, "--task_group="], "either --task or"),
                 ([[good]], "expected a JSON object"),
                 ([good, "--command=true"], "into the JSON")):
             run = self.execute("--task=" + json.dumps(flags[0]), *flags[1:])
@@ -168,6 +169,23 @@ class RotationTest(TaskTest):
         self.assertEqual(numbers, list(range(1, 14001)))
         self.assertEqual(logs.returncode, 0)
         self.assertTrue((self.sandbox("follow") / "stdout.1").exists())
+
+    def test_the_relay_follows_no_link(self):
+        target = self.folder / "target"
+        target.write_text("")
+        run = self.start(task(
+            "link", "ln -sf %s stdout; echo text; echo marker >&2; " % target
+            + AWAIT_GO + "rm stdout; echo later"))
+        sandbox = self.sandbox("link")
+        await_true("the marker", lambda: (sandbox / "stderr").exists()
+                   and "marker" in (sandbox / "stderr").read_text())
+        (sandbox / "go").touch()
+        self.assertEqual(run.wait(), 0)
+        await_true("the notice", lambda: (sandbox / "stdout").exists()
+                   and "later" in (sandbox / "stdout").read_text())
+        self.assertIn("5 bytes of output were lost",
+                      (sandbox / "stdout").read_text())
+        self.assertEqual(target.read_text(), "")
 
     def test_a_teardown_honours_the_kill_policy(self):
         run = self.start(task("teardown", SLOW_TO_STOP % 1.5,
