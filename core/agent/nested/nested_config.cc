@@ -37,6 +37,34 @@ absl::StatusOr<std::string> UserFor(const std::string& wanted,
                    wanted, "'"));
 }
 
+// A ContainerInfo can grant privileges and host paths, and any process on the
+// machine can make these calls. Only a custom executor chooses one freely.
+absl::Status CheckContainer(const NestedRequest& request,
+                            const Executor& executor) {
+  mesos::v1::ContainerInfo wanted = request.call.container();
+  const std::string bytes = wanted.SerializePartialAsString();
+  if (wanted.type() == mesos::v1::ContainerInfo::MESOS) wanted.clear_type();
+  wanted.clear_tty_info();
+  if (wanted.mesos().ByteSizeLong() == 0) wanted.clear_mesos();
+  if (wanted.ByteSizeLong() == 0) return absl::OkStatus();
+  if (request.session) {
+    return absl::PermissionDeniedError(
+        "The 'container' of a session can only have type MESOS and 'tty_info'");
+  }
+  if (!executor.generated &&
+      executor.info.type() != mesos::v1::ExecutorInfo::DEFAULT) {
+    return absl::OkStatus();
+  }
+  for (const auto& [id, task] : executor.tasks) {
+    if (task.info.container().SerializePartialAsString() == bytes) {
+      return absl::OkStatus();
+    }
+  }
+  return absl::PermissionDeniedError(
+      "Below a built-in executor, 'container' must be that of one of its "
+      "tasks");
+}
+
 // The variables of the task that a session joins.
 mesos::v1::Environment TaskVariables(const Launch& parent,
                                      const Executor& executor) {
@@ -116,8 +144,8 @@ absl::StatusOr<ContainerConfig> MakeNestedConfig(const NestedRequest& request,
                                                  const Executor& executor,
                                                  const std::string& agent_ip) {
   const auto& call = request.call;
-  const absl::Status valid =
-      api::ValidateCommand(call.command(), call.container());
+  absl::Status valid = api::ValidateCommand(call.command(), call.container());
+  if (valid.ok()) valid = CheckContainer(request, executor);
   if (!valid.ok()) return valid;
   auto user = UserFor(call.command().user(), parent, executor);
   if (!user.ok()) return user.status();

@@ -134,6 +134,12 @@ TEST_F(NestedTest, RefusesBadCalls) {
   EXPECT_EQ(status(Call("KILL_CONTAINER", Id("a") + R"(,"signal":-1)")), "400");
   EXPECT_EQ(status(Call("ATTACH_CONTAINER_OUTPUT", Id("a"))), "404");
   EXPECT_EQ(status(Call("ATTACH_CONTAINER_INPUT", Id("a"))), "400");
+  for (const char* type :
+       {"LAUNCH_CONTAINER", "LAUNCH_NESTED_CONTAINER_SESSION"}) {
+    EXPECT_EQ(status(Call(type, Id("a") + R"(,"command":{"value":"true"},
+        "container":{"type":"MESOS","hostname":"other"})")),
+              "403");
+  }
   parent_.set_value("unknown");
   EXPECT_EQ(status(Launch("a", "true")), "404");
   EXPECT_EQ(Containers(), 2u);
