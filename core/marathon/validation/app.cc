@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -93,6 +94,11 @@ void ValidateContainer(const AppContainer& container, const Scope& scope) {
   }
   docker["parameters"].Check(is_docker || container.parameters.empty(),
                              "needs the container type DOCKER");
+  docker["privileged"].Check(is_docker || !container.privileged,
+                             "needs the container type DOCKER");
+  docker["pullConfig"].Check(
+      !is_docker || !container.image || container.image->pull_secret.empty(),
+      "needs the container type MESOS");
   docker["parameters"].Each(container.parameters,
                             [](const auto& parameter, const Scope& item) {
                               item["key"].NotEmpty(parameter.first);
@@ -133,12 +139,31 @@ void ValidateCheck(const HealthCheckSpec& check, const Scope& scope) {
   ValidateCheckTiming(check, scope);
 }
 
+// COMMAND checks run as one, so they cannot have different settings.
+void ValidateJoinedCommands(const App& app, const Scope& scope) {
+  const auto timing = [](const HealthCheckSpec& check) {
+    return std::tie(check.grace_period_seconds, check.interval_seconds,
+                    check.timeout_seconds, check.delay_seconds,
+                    check.max_consecutive_failures);
+  };
+  const auto first = std::ranges::find(app.health_checks, Protocol::kCommand,
+                                       &HealthCheckSpec::protocol);
+  scope.Each(
+      app.health_checks, [&](const HealthCheckSpec& check, const Scope& item) {
+        item.Check(check.protocol != Protocol::kCommand ||
+                       timing(check) == timing(*first),
+                   "must have the same times and maxConsecutiveFailures as the "
+                   "first COMMAND check, because Mesos runs them as one check");
+      });
+}
+
 void ValidateHealthChecks(const App& app, const Scope& scope) {
   if (!scope.Check(app.health_checks.size() <= kMaxHealthChecks,
                    "must have at most 32 items")) {
     return;
   }
   scope.Each(app.health_checks, ValidateCheck);
+  ValidateJoinedCommands(app, scope);
   // A Mesos task has one health check. Only commands can be joined into one.
   const auto on_executor = std::ranges::count_if(
       app.health_checks, &HealthCheckSpec::RunsOnExecutor);
@@ -193,7 +218,10 @@ void ValidateApp(const App& app, const Scope& scope) {
   ValidatePortDefinitions(app, scope["portDefinitions"]);
   if (app.container) ValidateContainer(*app.container, scope["container"]);
   ValidateHealthChecks(app, scope["healthChecks"]);
-  if (app.check) ValidateCheck(*app.check, scope["check"]);
+  if (app.check) {
+    ValidateCheck(*app.check, scope["check"]);
+    ValidateCheckScheme(*app.check, scope["check"]);
+  }
   if (scope["readinessChecks"].Check(app.readiness_checks.size() <= 1,
                                      "must have at most one item")) {
     scope["readinessChecks"].Each(app.readiness_checks, ValidateReadinessCheck);

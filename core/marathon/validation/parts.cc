@@ -172,6 +172,12 @@ void ValidateCheckTiming(const HealthCheckSpec& check, const Scope& scope) {
                                         "must not be negative");
 }
 
+void ValidateCheckScheme(const HealthCheckSpec& check, const Scope& scope) {
+  scope["http"]["scheme"].Check(
+      check.protocol != HealthCheckSpec::Protocol::kMesosHttps,
+      "must be HTTP; only health checks support HTTPS");
+}
+
 void ValidateUniqueName(const std::string& name, std::set<std::string>& seen,
                         const Scope& scope) {
   scope.Check(IsDnsLabel(name) && name.size() <= kMaxNameBytes,

@@ -32,6 +32,8 @@ void ValidatePersistentVolume(const PersistentVolume& volume,
                               const Scope& scope);
 void ValidateHttpPath(const std::string& path, const Scope& scope);
 void ValidateCheckTiming(const HealthCheckSpec& check, const Scope& scope);
+// For a `check`, as opposed to a health check: Mesos probes it without TLS.
+void ValidateCheckScheme(const HealthCheckSpec& check, const Scope& scope);
 
 // A DNS label that is not in `seen` yet. Adds it to `seen`.
 void ValidateUniqueName(const std::string& name, std::set<std::string>& seen,

@@ -84,8 +84,10 @@ void ValidateContainer(const PodContainer& container, Seen& seen,
   if (container.health_check) {
     ValidateCheck(*container.health_check, container, scope["healthCheck"]);
   }
-  if (container.check)
+  if (container.check) {
     ValidateCheck(*container.check, container, scope["check"]);
+    ValidateCheckScheme(*container.check, scope["check"]);
+  }
   scope["volumeMounts"].Each(
       container.volume_mounts,
       [&](const VolumeMount& mount, const Scope& item) {

@@ -85,6 +85,10 @@ constexpr Case kApps[] = {
     {"'container':{'type':'MESOS','volumes':[{'containerPath':'a',"
      "'hostPath':'b'}]}",
      "/container/volumes(0)/mode"},
+    {"'container':{'type':'MESOS','docker':{'image':'i','privileged':true}}",
+     "/container/docker/privileged"},
+    {"'container':{'docker':{'image':'i','pullConfig':{'secret':'s'}}}",
+     "/container/docker/pullConfig /container/docker/pullConfig/secret"},
     // Checks.
     {"'ports':[],'healthChecks':[{'protocol':'COMMAND','command':{'value':'x'}}"
      ","
@@ -100,6 +104,10 @@ constexpr Case kApps[] = {
     {"'readinessChecks':[{'portName':'default'}]", "ok"},
     {"'readinessChecks':[{}]", "/readinessChecks(0)/portName"},
     {"'check':{'tcp':{},'http':{}}", "/check"},
+    {"'check':{'http':{'scheme':'HTTPS'}}", "/check/http/scheme"},
+    {"'healthChecks':[{'protocol':'COMMAND','command':{'value':'x'}},"
+     "{'protocol':'COMMAND','command':{'value':'y'},'timeoutSeconds':60}]",
+     "/healthChecks(1)"},
     // Strategies.
     {"'upgradeStrategy':{'minimumHealthCapacity':1}",
      "/upgradeStrategy/maximumOverCapacity"},
@@ -159,6 +167,9 @@ constexpr Case kPodContainers[] = {
      "'healthCheck':{'http':{'endpoint':'e'}},"
      "'volumeMounts':[{'name':'v','mountPath':'m'}]",
      "ok"},
+    {"'endpoints':[{'name':'e','hostPort':0}],"
+     "'check':{'http':{'endpoint':'e','scheme':'HTTPS'}}",
+     "/containers(0)/check/http/scheme"},
     {"'name':'Upper'", "/containers(0)/name"},
     {"'resources':null", "/containers(0)/resources"},
     {"'exec':null", "/containers(0)"},
