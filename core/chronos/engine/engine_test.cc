@@ -189,6 +189,34 @@ TEST(TaskTest, UndeliveredLaunchIsRepeatedUnderANewIdWithoutARetry) {
   EXPECT_EQ(e.Outcomes("a"), "lost");
 }
 
+TEST(TaskTest, UndeliveredLaunchOfADisabledJobIsNotRepeated) {
+  TestEngine e;
+  e.Post(kHourly);
+  e.Launch();
+  e.Post("{'name':'a','schedule':'R//PT1H','disabled':true}");
+  e.Report("a", TASK_GONE, /*by_reconciliation=*/true);
+  EXPECT_EQ(e.Launch(), "");
+  EXPECT_EQ(e.Outcomes("a"), "missed");
+}
+
+TEST(TaskTest, DisablingAfterFailuresCancelsWaitingRuns) {
+  TestEngine e({.disable_after_failures = 1});
+  e.Post("{'name':'a','schedule':'R//PT1H','retries':0,'concurrent':true}");
+  e.Launch();
+  e.AdvanceBy(kHour);
+  e.Report("a", TASK_FAILED);
+  EXPECT_EQ(e.Outcomes("a"), "failed missed");
+}
+
+TEST(TaskTest, EndedScheduleStillLaunchesItsLastRun) {
+  TestEngine e;
+  e.Post("{'name':'a','schedule':'R2//PT1H','concurrent':true}");
+  e.Launch();
+  e.AdvanceBy(kHour);
+  e.Report("a", TASK_FINISHED);
+  EXPECT_EQ(e.Launch(), "a");
+}
+
 TEST(TaskTest, TaskThatMayStillRunIsNeverRetried) {
   TestEngine e;
   e.Post("{'name':'a'}");
@@ -342,6 +370,17 @@ TEST_F(DependencyTest, ChildrenOfADeletedJobKeepRunning) {
   EXPECT_EQ(e_.Launch(), "");
   e_.AdvanceBy(kHour);
   EXPECT_EQ(e_.Launch(), "d");
+}
+
+TEST_F(DependencyTest, DeletingTheAwaitedParentRecordsAMissedRun) {
+  e_.Report("a", TASK_FINISHED);
+  e_.Call("DELETE", "/job/b");
+  EXPECT_EQ(e_.Outcomes("c"), "missed");
+  e_.AdvanceBy(kHour);
+  EXPECT_EQ(e_.Launch(), "a");
+  e_.Call("DELETE", "/job/a");
+  EXPECT_EQ(e_.Outcomes("c"), "missed missed");
+  EXPECT_EQ(e_.Outcomes("d"), "missed missed");
 }
 
 TEST(RecoveryTest, UnreadableRecordIsAnErrorThatNamesItsKey) {

@@ -63,7 +63,9 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now) {
                          old->schedule->IsContinuedBy(**posted, old->cursor());
   if (continues) CopySchedule(old->definition, definition);
   Job& job = table_.Define(std::move(definition));
-  KeepCurrentParents(job.definition, *job.state.mutable_parents());
+  if (KeepCurrentParents(job.definition, *job.state.mutable_parents())) {
+    ledger_.RecordDiscardedSet(job, now);
+  }
 
   ScheduleCursor cursor;
   if (job.schedule) cursor = continues ? job.cursor() : job.schedule->Begin();
@@ -82,16 +84,18 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now) {
   return absl::OkStatus();
 }
 
-void JobEditor::Delete(Job& job) {
+void JobEditor::Delete(Job& job, Millis now) {
   tasks_.Abandon(job);
   // A copy, because Bequeath removes each child from the table's set.
   for (const std::string& child : std::set(table_.ChildrenOf(job.name()))) {
-    Bequeath(job, *table_.Find(child));
+    Bequeath(job, *table_.Find(child), now);
   }
   table_.Erase(job);
 }
 
-void JobEditor::Bequeath(const Job& job, Job& child) {
+void JobEditor::Bequeath(const Job& job, Job& child, Millis now) {
+  const bool loses_run =
+      child.definition.parents_size() == 1 && !job.open_runs.empty();
   JobDefinition definition = child.definition;
   std::set<std::string> parents(definition.parents().begin(),
                                 definition.parents().end());
@@ -107,7 +111,10 @@ void JobEditor::Bequeath(const Job& job, Job& child) {
     child.set_cursor(job.cursor());
   }
   table_.Define(std::move(definition));
-  KeepCurrentParents(child.definition, *child.state.mutable_parents());
+  if (KeepCurrentParents(child.definition, *child.state.mutable_parents()) ||
+      loses_run) {
+    ledger_.RecordDiscardedSet(child, now);
+  }
 }
 
 }  // namespace quorate::chronos

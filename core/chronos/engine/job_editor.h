@@ -29,11 +29,11 @@ class JobEditor {
 
   // Kills the job's tasks. Its children inherit its parents. A child that is
   // left without a parent takes over the job's schedule and cursor.
-  void Delete(Job& job);
+  void Delete(Job& job, Millis now);
 
  private:
   absl::Status CheckParents(const JobDefinition& definition) const;
-  void Bequeath(const Job& job, Job& child);
+  void Bequeath(const Job& job, Job& child, Millis now);
 
   JobTable& table_;
   RunLedger& ledger_;

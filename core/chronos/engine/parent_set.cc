@@ -40,7 +40,7 @@ SetVerdict AddToSet(const ParentOutcome& outcome, int parent_count,
   return SetVerdict::kMiss;
 }
 
-void KeepCurrentParents(const JobDefinition& job, ParentSet& set) {
+bool KeepCurrentParents(const JobDefinition& job, ParentSet& set) {
   const auto is_former = [&](const std::string& name) {
     return !Contains(job.parents(), name);
   };
@@ -48,9 +48,12 @@ void KeepCurrentParents(const JobDefinition& job, ParentSet& set) {
   EraseIf(*set.mutable_failed(), is_former);
   // A set that is complete only because a parent was removed would otherwise
   // pair its outcomes with the next one that arrives.
-  if (set.succeeded_size() + set.failed_size() == job.parents_size()) {
-    set.set_closed(true);
+  if (set.closed() || job.parents().empty() ||
+      set.succeeded_size() + set.failed_size() < job.parents_size()) {
+    return false;
   }
+  set.set_closed(true);
+  return true;
 }
 
 }  // namespace quorate::chronos

@@ -29,8 +29,9 @@ enum class SetVerdict { kWait, kRun, kMiss };
 SetVerdict AddToSet(const ParentOutcome& outcome, int parent_count,
                     ParentSet& set);
 
-// Drops the outcomes of jobs that are no longer parents of `job`.
-void KeepCurrentParents(const JobDefinition& job, ParentSet& set);
+// Drops the outcomes of jobs that are no longer parents of `job`. Returns true
+// if that closes the set, because it was waiting only for those jobs.
+bool KeepCurrentParents(const JobDefinition& job, ParentSet& set);
 
 }  // namespace quorate::chronos
 

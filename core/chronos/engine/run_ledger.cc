@@ -122,8 +122,12 @@ void RunLedger::Close(Job& job, Run& run, Run::State outcome,
                        .succeeded = outcome == Run::SUCCEEDED ||
                                     (is_error && job.definition.soft_error()),
                        .manual = run.manual_origin()};
+  const bool was_disabled = job.definition.disabled();
   Record(job, run, outcome, reason, now);
   ReleaseDependents(std::move(report), now);
+  if (job.definition.disabled() && !was_disabled) {
+    CancelWaitingRuns(job, "the job was disabled", now);
+  }
 }
 
 void RunLedger::CancelWaitingRuns(Job& job, absl::string_view reason,
@@ -131,10 +135,19 @@ void RunLedger::CancelWaitingRuns(Job& job, absl::string_view reason,
   const auto waiting = [](const Run& run) {
     return run.state() != Run::RUNNING && run.trigger() != Run::MANUAL;
   };
-  for (Run* run : SelectOpenRuns(job, waiting)) {
-    Close(job, *run, run->failures() > 0 ? Run::FAILED : Run::MISSED, reason,
+  // Selects again each time, because closing one run can close the others.
+  for (std::vector<Run*> runs;
+       !(runs = SelectOpenRuns(job, waiting)).empty();) {
+    Run& run = *runs.front();
+    Close(job, run, run.failures() > 0 ? Run::FAILED : Run::MISSED, reason,
           now);
   }
+}
+
+void RunLedger::RecordDiscardedSet(Job& job, Millis now) {
+  if (job.definition.disabled()) return;
+  Close(job, NewRun(job, Run::PARENTS, now), Run::MISSED,
+        "a parent was deleted or removed before its run had ended", now);
 }
 
 void RunLedger::MarkSucceeded(Job& job, Millis now) {
@@ -184,7 +197,11 @@ void RunLedger::CountSuccess(Job& job, const Run& run, Millis now) {
     if (durations.size() >= kMaxDurations) durations.erase(durations.begin());
     durations.Add(std::max<Millis>(now - start, 0));
   }
-  if (run.trigger() == Run::SCHEDULE && job.schedule && !job.cursor().due()) {
+  const auto scheduled = [](const Run& open) {
+    return open.trigger() == Run::SCHEDULE;
+  };
+  if (scheduled(run) && job.schedule && !job.cursor().due() &&
+      SelectOpenRuns(job, scheduled).size() == 1) {
     Disable(job, "its schedule has ended");
   }
 }

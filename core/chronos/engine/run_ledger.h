@@ -46,6 +46,9 @@ class RunLedger {
              Millis now);
   // Closes the runs that wait for an offer or a retry and are not manual.
   void CancelWaitingRuns(Job& job, absl::string_view reason, Millis now);
+  // Records a missed run for a dependent whose set of parent runs can no longer
+  // be completed, because its parents have changed.
+  void RecordDiscardedSet(Job& job, Millis now);
   // Has the effects of a successful manual run, without a task.
   void MarkSucceeded(Job& job, Millis now);
 

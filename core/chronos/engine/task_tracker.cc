@@ -158,6 +158,9 @@ void TaskTracker::OnAttemptEnded(Job& job, Run& run, TaskFate fate,
              run.undelivered() < kMaxUndelivered) {
     run.set_undelivered(run.undelivered() + 1);
     Requeue(run);
+    if (job.definition.disabled()) {
+      ledger_.CancelWaitingRuns(job, "the job was disabled", now);
+    }
   } else {
     RetryOrClose(job, run, fate == TaskFate::kFailed ? Run::FAILED : Run::LOST,
                  reason, now);
@@ -179,6 +182,8 @@ void TaskTracker::RetryOrClose(Job& job, Run& run, Run::State outcome,
 
 void TaskTracker::OnTime(Job& job, Millis now) {
   for (const uint64_t number : OpenRunNumbers(job)) {
+    // A lost run can disable the job, which closes its waiting runs.
+    if (!job.open_runs.contains(number)) continue;
     Run& run = job.open_runs.at(number);
     if (run.wake_ms() == 0 || run.wake_ms() > now) continue;
     if (run.state() == Run::RETRYING) {

@@ -152,7 +152,7 @@ Result DeleteJob(const Call& call) {
         absl::StrJoin(children, ", "),
         "; change or delete those jobs first, or pass force=true"));
   }
-  call.engine.editor().Delete(*call.job);
+  call.engine.editor().Delete(*call.job, call.now);
   LOG_IF(INFO, LogsInfo()) << "deleted job " << call.segment;
   return NoContent();
 }

@@ -64,6 +64,8 @@ TEST(ApiTest, BadJobIsRefusedWithItsFieldAndChangesNothing) {
       {"'command':''", "'command'"},
       {"'command':'a\\u0000'", "NUL"},
       {"'schedule':'0 3 * * *'", "'schedule'"},
+      {"'schedule':''", "'schedule': is empty"},
+      {"'cron':''", "'cron': is empty"},
       {"'cron':'0 25 * * *'", "hour field"},
       {"'cron':'@daily','schedule':'R//P1D'", "only one of"},
       {"'cron':'@daily','scheduleTimeZone':'Paris'", "'scheduleTimeZone'"},

@@ -195,6 +195,11 @@ void ReadTrigger(const JsonField& root, Millis now, JobDefinition& job) {
   }
   if (!parents.empty()) return;
   if (triggers == 0) {
+    // An unset variable in a template must not start the job at once.
+    for (const char* key : {"schedule", "cron"}) {
+      if (!root[key].present()) continue;
+      root[key].Fail("is empty; leave the field out to run the job once, now");
+    }
     job.set_schedule(absl::StrCat("R1/", FormatTime(now), "/PT24H"));
   } else {
     job.set_time_zone(root["scheduleTimeZone"].Text());
