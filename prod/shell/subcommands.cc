@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/log/tool/offline.h"
 #include "core/shell/transfer.h"
 #include "core/store/backup_file.h"
 #include "core/store/candidate.h"
@@ -58,6 +59,16 @@ class Tool {
   Environment environment_;
 };
 
+// Opening a replica that has joined no log yet would form a new, empty one.
+absl::Status CheckJoined(io::Disk& disk, const store::StoreOptions& store) {
+  if (store.zookeeper) return absl::OkStatus();
+  const auto summary = log_tool::Summarize(disk, store::LogDirectory(store));
+  if (!summary.ok()) return summary.status();
+  if (!summary->identity.cluster_id().empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "this replica has not joined a log; take the backup on another host");
+}
+
 }  // namespace
 
 void RunBackup(const shell::ShellOptions& options, const std::string& file,
@@ -69,6 +80,10 @@ void RunBackup(const shell::ShellOptions& options, const std::string& file,
   }
   const auto save = [&](const absl::StatusOr<store::State>& state) {
     tool.Require(state.status(), tool.location());
+    if (state->empty()) {
+      tool.Require(absl::NotFoundError("nothing is stored there"),
+                   tool.location());
+    }
     // Definitions often contain passwords.
     umask(S_IRWXG | S_IRWXO);
     tool.Require(tool.disk().WriteFileDurably(
@@ -97,6 +112,7 @@ void RunBackup(const shell::ShellOptions& options, const std::string& file,
     transfer = shell::FetchState(tool.environment(), options, *address, save);
   } else {
     tool.Require(lock.status(), tool.location());
+    tool.Require(CheckJoined(tool.disk(), options.store), tool.location());
     transfer = shell::ReadStore(tool.environment(), options, save);
   }
   tool.environment().Run();
