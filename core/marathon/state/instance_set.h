@@ -27,6 +27,7 @@ class InstanceSet {
   struct OldestFirst {
     bool operator()(const Instance* a, const Instance* b) const;
   };
+  // tidy-allow(pointer-order): OldestFirst compares launch times and ids
   using Bucket = std::set<Instance*, OldestFirst>;
   using ById = std::map<std::string, Instance, std::less<>>;
 
