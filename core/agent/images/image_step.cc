@@ -232,6 +232,8 @@ void ImageStep::Open(Done done) {
         std::map<std::string, StoredImage> images;
         for (const std::string& id : ids) {
           auto image = ReadBundleImage(disk, options_.BundleDir(id));
+          // A nested container is still known after its cleanup.
+          if (absl::IsNotFound(image.status())) continue;
           if (!image.ok()) return image.status();
           images[id] = *std::move(image);
         }
