@@ -165,7 +165,7 @@ ProcessContainers::ProcessContainers(EventLoop* loop, std::string folder,
   CHECK(!options_.owner.empty());
   root_ = std::make_unique<CgroupRoot>(
       loop, *options_.cgroups, options_.owner,
-      absl::StrCat(std::move(folder), "/", options_.owner, ".cgroups"));
+      std::move(folder) + "/" + options_.owner + ".cgroups");
 }
 
 ProcessContainers::~ProcessContainers() = default;

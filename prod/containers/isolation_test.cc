@@ -346,7 +346,7 @@ TEST_P(IsolationTest, MeasuresUsage) {
   std::optional<uint64_t> bytes;
   containers_->MeasureDirectory(folder_, [&](auto b) { bytes = b.value(); });
   EXPECT_TRUE(Await([&] { return bytes.has_value(); }));
-  EXPECT_NEAR(bytes.value(), 3 * kMegabyte, kMegabyte / 2);
+  EXPECT_NEAR(bytes.value(), 3 * kMegabyte, 0.5 * kMegabyte);
 }
 
 TEST_P(IsolationTest, AppliesRlimitsAndNoNewPrivileges) {

@@ -411,7 +411,9 @@ absl::Status Containerizer::Kill(const std::string& id, int signal) {
 }
 
 void Containerizer::Destroy(const std::string& id_argument) {
-  const std::string id = id_argument;  // It may belong to the container.
+  // The argument may belong to a container that this call removes.
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
+  const std::string id = id_argument;
   Container* container = Lookup(id);
   if (container == nullptr) return;
   container->destroyed = true;
