@@ -21,6 +21,13 @@ int64_t ToMillis(io::Duration duration) {
   return std::chrono::duration_cast<milliseconds>(duration).count();
 }
 
+// Null for a request that had no answer, which has already failed the run.
+json::Value BodyOf(const http::Response& response) {
+  absl::StatusOr<json::Value> body = json::Parse(response.body);
+  if (!body.ok()) return {};
+  return *std::move(body);
+}
+
 }  // namespace
 
 chronos::ChronosOptions SimulatedOptions() {
@@ -106,7 +113,7 @@ json::Value ChronosUser::History(const std::string& name) {
   if (response.status == 400) {
     world_.Fail(absl::StrCat("Chronos has lost job ", name));
   }
-  return json::Parse(response.body).value_or(json::Value());
+  return BodyOf(response);
 }
 
 int64_t ChronosUser::Count(const std::string& name, absl::string_view outcome) {
@@ -119,8 +126,7 @@ int64_t ChronosUser::Count(const std::string& name, absl::string_view outcome) {
 }
 
 bool ChronosUser::AllRunsHaveEnded() {
-  const json::Value summary =
-      json::Parse(Call("GET", "/jobs/summary").body).value_or(json::Value());
+  const json::Value summary = BodyOf(Call("GET", "/jobs/summary"));
   return std::ranges::all_of(summary["jobs"].items(), [&](const auto& job) {
     const auto due = due_ms_.find(std::string(job["name"].AsString()));
     absl::Time next;
