@@ -51,6 +51,7 @@ def isolate() -> bool:
         if subprocess.run(unshare + ["true"], capture_output=True).returncode:
             return False
         os.environ[ISOLATED] = "1"
+        os.environ["PATH"] += ":/usr/sbin:/sbin"  # For iptables and runc.
         os.execvp("unshare", unshare + sys.orig_argv)
     for name in list(os.environ):
         if name.lower().endswith("_proxy"):
