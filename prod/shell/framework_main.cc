@@ -129,7 +129,7 @@ class FrameworkMain::Core {
   }
 
   [[noreturn]] void RunSubcommand(std::vector<std::string> arguments) {
-    const std::string subcommand = arguments[0];
+    const std::string& subcommand = arguments[0];
     std::vector<std::string> files;
     std::vector<std::string> flags;
     for (size_t i = 1; i < arguments.size(); ++i) {

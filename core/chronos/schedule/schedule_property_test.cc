@@ -114,7 +114,7 @@ TEST_P(SchedulePropertyTest, IntervalHasItsCountAndSurvivesBeingPostedBack) {
   ASSERT_EQ(times.size(), count);
   const Millis nominal = ParsePeriod(period)->nominal();
   for (size_t i = 1; i < times.size(); ++i) {
-    ASSERT_NEAR(times[i] - times[i - 1], nominal, nominal / 6);
+    ASSERT_NEAR(times[i] - times[i - 1], nominal, nominal / 6.0);
   }
   ExpectStridesMatch(schedule, times);
 
