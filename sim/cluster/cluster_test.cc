@@ -37,11 +37,12 @@ TEST(ClusterTest, AProgramThatEndsWithoutAReason) {
               cluster.agents()[0]->process()->Exit(1, "tired");
             }),
             "agent0 exits with 1: tired");
-  EXPECT_EQ(After([](Cluster& cluster) {
-              cluster.Leader()->process()->Exit(io::kExitLostLeadership,
-                                                "bored");
-            }),
-            "master0 exits with 3: bored");
+  std::string leader;
+  const std::string failure = After([&leader](Cluster& cluster) {
+    leader = cluster.Leader()->name();
+    cluster.Leader()->process()->Exit(io::kExitLostLeadership, "bored");
+  });
+  EXPECT_EQ(failure, leader + " exits with 3: bored");
 }
 
 TEST(ClusterTest, ASandboxThatIsGone) {

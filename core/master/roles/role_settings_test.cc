@@ -369,9 +369,15 @@ TEST_F(RoleSettingsTest, TheFlagCountsUntilAnOperatorHasDecided) {
   EXPECT_EQ(next.Get("/weights").body, R"([{"role":"b","weight":3.0}])");
 }
 
+TEST(ParseWeights, AcceptsATrailingComma) {
+  const auto weights = ParseWeights("a=2,");
+  ASSERT_TRUE(weights.ok());
+  EXPECT_EQ(*weights, *ParseWeights("a=2"));
+}
+
 TEST(ParseWeights, RefusesWhatIsNone) {
   for (const char* bad : {"", "a", "a=", "a=x", "=2", "a=0", "a=nan", "a=inf",
-                          "a=1,", "a=1,a=2", "a=1=2", "/a=2"}) {
+                          "a=1,a=2", "a=1=2", "/a=2"}) {
     EXPECT_FALSE(ParseWeights(bad).ok()) << bad;
   }
 }
