@@ -150,12 +150,14 @@ const Mutation kMutations[] = {
     {Bug::kReturnedUnserved,
      "a framework that subscribes again is offered nothing",
      "Services.NoJobIsSkippedWhenTheLeaderDies", " s was skipped: no run"},
+    // In these two, a run whose command succeeded gets another outcome. The
+    // checker accepts any outcome that has a reason; the scenario does not.
     {Bug::kChronosLaunchBeforeDurable,
      "Chronos launches before its intent is durable",
-     "Chronos.PowerLossDuringACommitRunsNothingTwice", "Chronos job"},
+     "Chronos.PowerLossDuringACommitRunsNothingTwice", "\"succeeded\") == 3"},
     {Bug::kChronosAckBeforeDurable,
      "Chronos acknowledges an update before it is durable",
-     "Chronos.PowerLossDuringACommitRunsNothingTwice", "ran twice"},
+     "Chronos.PowerLossDuringACommitRunsNothingTwice", "\"succeeded\") == 3"},
     {Bug::kChronosSkipsSilently, "Chronos does not record missed due times",
      "Chronos.OutageIsRecordedAsMissedRuns", "neither a run nor a reason"},
     {Bug::kSharesIgnored, "offers go in turn, whatever somebody has",
