@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Prints `N passed, N failed` for a run of `bazel test`.
 
-usage: test_summary.py BUILD_EVENTS_JSON
+usage: test_summary.py BUILD_EVENTS_JSON [EXCLUDED_TAG]
 
 Reads what --build_event_json_file wrote. A test that could not be built, or
 did not run for another reason, has failed. One that says in its log that it
@@ -17,13 +17,18 @@ PASSED = ("PASSED", "FLAKY")
 SKIPPED = "SKIPPED: NOTHING WAS TESTED: "
 
 
-def outcomes(lines):
-    """A dict from the label of each test to whether it passed."""
+def outcomes(lines, excluded=()):
+    """A dict from the label of each test to whether it passed.
+
+    Tests with one of the `excluded` tags were not meant to run.
+    """
     passed = {}
     for line in lines:
         event = json.loads(line)
         configured = event["id"].get("targetConfigured")
-        if configured and event.get("configured", {}).get("testSize"):
+        target = event.get("configured", {})
+        if (configured and target.get("testSize") and
+                not set(target.get("tag", [])) & set(excluded)):
             passed.setdefault(configured["label"], False)
         summary = event["id"].get("testSummary")
         if summary:
@@ -68,7 +73,7 @@ def read(path):
 
 def main(argv):
     events = read(argv[0])
-    passed = outcomes(events)
+    passed = outcomes(events, argv[1:])
     for label, reason in sorted(skipped(events).items()):
         print("SKIPPED %s: %s" % (label, reason))
     for label in sorted(label for label, ok in passed.items() if not ok):

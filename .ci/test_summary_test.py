@@ -35,6 +35,13 @@ class OutcomesTest(unittest.TestCase):
         self.assertEqual(
             test_summary.outcomes([configured("//a")]), {"//a": False})
 
+    def test_an_excluded_test_is_not_counted(self):
+        slow = json.loads(configured("//a"))
+        slow["configured"]["tag"] = ["local", "slow"]
+        events = [json.dumps(slow), configured("//b")]
+        self.assertEqual(test_summary.outcomes(events, ["slow"]),
+                         {"//b": False})
+
     def test_libraries_are_no_tests(self):
         self.assertEqual(
             test_summary.outcomes([configured("//a", size=None)]), {})

@@ -18,7 +18,7 @@ def sim_test(name, args, program = "//scenarios", data = [], long = False):
         srcs = ["//scenarios/runner:run.sh"],
         args = ["$(location %s)" % program] + args,
         data = data + [program],
-        tags = ["long"] if long else [],
+        tags = ["slow"] if long else [],
     )
 
 def scenario_suite(

@@ -13,7 +13,7 @@ def process_test(name, data, size = "medium", tags = [], **kwargs):
       name: the test, and the stem of its source file.
       data: the programs and files that it needs.
       size: as for any test.
-      tags: further tags; "long" moves the test to `./dev test --all`.
+      tags: further tags; "slow" moves the test to `./dev test --all`.
       **kwargs: as for python_test.
     """
     python_test(
