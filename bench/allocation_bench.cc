@@ -83,8 +83,7 @@ struct Cost {
 class Cycles {
  public:
   explicit Cycles(const Setting& setting)
-      : setting_(setting),
-        all_(*Resources::ParseText(
+      : all_(*Resources::ParseText(
             "cpus:4;mem:4096;disk:4096;ports:[31000-32000]")) {
     for (uint64_t i = 0; i < setting.agents; ++i) {
       agents_.push_back({.agent_id = absl::StrCat("4a1c8f0e-S", i),
@@ -121,7 +120,6 @@ class Cycles {
   }
 
  private:
-  const Setting setting_;
   const Resources all_;
   std::vector<allocator::Supply> agents_;
   std::vector<Demand> demands_;

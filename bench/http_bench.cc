@@ -126,8 +126,7 @@ void BM_DecodeRecords(benchmark::State& state) {
   const auto record_bytes = static_cast<size_t>(state.range(0));
   constexpr size_t kRead = 16 << 10;
   std::string bytes;
-  int64_t records = 0;
-  for (; bytes.size() < (1 << 20); ++records) {
+  while (bytes.size() < (1 << 20)) {
     bytes += EncodeRecord(std::string(record_bytes, 'x'));
   }
   int64_t seen = 0;
