@@ -1,6 +1,6 @@
 #!/bin/bash
-# Each story and test that the table of promises names is there, each scenario
-# of the log's list has a line, each story is somewhere in the table.
+# Each scenario and test that the table of promises names is there, each scenario
+# of the log's list has a line, and each scenario is in the table.
 # usage: promises_test.sh TABLE SCENARIOS_PROGRAM, where the tests are below the
 # current directory
 set -euo pipefail
