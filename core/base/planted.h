@@ -150,6 +150,26 @@ enum class Bug {
   kChronosAckBeforeDurable,
   // Due times that passed during an outage are not recorded.
   kChronosSkipsSilently,
+  // The log counts replies to an earlier ballot toward the current one.
+  kOldBallotCounts,
+  // The master drops a kill that arrives while the agent is disconnected.
+  kPendingKillDropped,
+  // The master lets a framework accept another framework's offer.
+  kForeignOfferAccepted,
+  // The agent reports an operation as finished before it is durable.
+  kOperationBeforeDurable,
+  // The master lets two tasks use one persistent volume that is not shared.
+  kVolumeSharedByTasks,
+  // The master keeps offering the resources of a draining agent.
+  kDrainedAgentOffered,
+  // The operator event stream omits updates that arrive during its snapshot.
+  kTaskEventDropped,
+  // An internal link is accepted without a valid proof of its secret.
+  kLinkNotAuthenticated,
+  // The HAProxy bridge keeps unhealthy instances in their backends.
+  kHaproxyKeepsUnhealthy,
+  // Marathon relaunches a resident instance away from its persistent volume.
+  kMarathonLeavesVolume,
 };
 
 // Whether `bug` is planted in this process.
