@@ -95,3 +95,16 @@ npm_packages(
     package_json = "//prod/e2e/node_client:package.json",
     package_lock = "//prod/e2e/node_client:package-lock.json",
 )
+
+# The libraries that are bundled into the web UI.
+npm_packages(
+    name = "web_libraries",
+    package_json = "//prod/web:package.json",
+    package_lock = "//prod/web:package-lock.json",
+)
+
+npm_packages(
+    name = "playwright",
+    package_json = "//prod/e2e/web:package.json",
+    package_lock = "//prod/e2e/web:package-lock.json",
+)

@@ -1,0 +1,16 @@
+// The web UIs, built from prod/web/src and embedded in the programs.
+
+#ifndef QUORATE_PROD_WEB_BUNDLES_H_
+#define QUORATE_PROD_WEB_BUNDLES_H_
+
+#include "core/web/bundle.h"
+
+namespace quorate::prod {
+
+const web::Bundle& MasterUi();
+const web::Bundle& MarathonUi();
+const web::Bundle& ChronosUi();
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_WEB_BUNDLES_H_
