@@ -36,7 +36,7 @@ inline constexpr size_t kMaxContainerIdBytes = 242;
 bool IsContainerId(absl::string_view id);
 
 struct ContainerSpec {
-  // Unique on this machine for ever; [A-Za-z0-9._-], at most 242 characters.
+  // Never reused on this machine; [A-Za-z0-9._-], at most 242 characters.
   std::string id;
   std::string program;                 // Path; looked up in PATH without '/'.
   std::vector<std::string> arguments;  // Including argv[0].
@@ -47,8 +47,8 @@ struct ContainerSpec {
   std::string stderr_path;
   // Empty: as this process. Otherwise `directory` is given to that user.
   std::string user;
-  // Part of the container that this process itself runs in: it ends at the
-  // latest when that one does, whoever ends it. An executor's tasks are.
+  // Whether it is part of the container in which this process runs, and so ends
+  // at the latest with that container. An executor's tasks are nested.
   bool nested = false;
   // If not empty, the id of a running container of this process. The new
   // container counts against that one's limits and ends when it does.
@@ -64,8 +64,8 @@ struct ContainerInfo {
   std::string parent;  // As in ContainerSpec.
 };
 
-// How a container ended. `wait_status` is the raw wait(2) status, absent when
-// it was lost (the container ended while nobody who could reap it was alive).
+// How a container ended. `wait_status` is the raw wait(2) status. It is absent
+// if the container ended while no process could reap it.
 struct ContainerExit {
   std::optional<int> wait_status;
   // The kernel killed one of its processes for lack of memory, which ends the

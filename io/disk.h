@@ -1,4 +1,4 @@
-// Files with nothing hidden: what a crash may take away is said for each call.
+// File access with explicit durability: each call states what a crash can lose.
 //
 // The calls block, so logic runs them on a Lane, never on the event loop:
 //
@@ -120,13 +120,14 @@ class Disk {
   virtual absl::StatusOr<std::vector<std::string>> List(
       const std::string& path) = 0;
 
-  // The next two are for directories of others, who may put a symlink into the
-  // way at any moment: `path` is as RealPath has told it, and when a part of it
-  // has become a symlink since, the answer is FailedPrecondition.
-  // A file, for reading.
+  // OpenReal and ListReal are for directories that another user controls.
+  // `path` must be a result of RealPath; they return FailedPrecondition if one
+  // of its components has become a symlink since.
+  //
+  // Opens a file for reading.
   virtual absl::StatusOr<std::unique_ptr<File>> OpenReal(
       const std::string& path) = 0;
-  // As List, with what Stat says of each.
+  // As List, with the result of Stat for each entry.
   virtual absl::StatusOr<std::vector<DirectoryEntry>> ListReal(
       const std::string& path) = 0;
 
@@ -147,15 +148,15 @@ class Disk {
                                 absl::string_view content);
 };
 
-// Runs blocking work in order, one piece at a time.
+// A serial work queue: runs blocking work in order, one piece at a time.
 class Lane {
  public:
   // Destruction drops work that has not begun, waits for a piece that has, and
   // runs no further `done`.
   virtual ~Lane() = default;
 
-  // Runs `work` off the loop, then `done` on the loop. `work` must touch only
-  // what nobody else touches until `done`.
+  // Runs `work` off the event loop, then `done` on it. Nothing else may access
+  // the data that `work` uses until `done` runs.
   virtual void Run(std::function<void()> work, std::function<void()> done) = 0;
 };
 

@@ -22,8 +22,8 @@ namespace quorate::io {
 enum ExitCode : int {
   kExitOk = 0,
   kExitFailure = 1,         // Bad flags, or a failure that a message explains.
-  kExitLostLeadership = 3,  // A leading master that leads no more.
-  kExitDiskFailure = 4,     // A write or sync failed: nothing more is known.
+  kExitLostLeadership = 3,  // The leading master lost leadership.
+  kExitDiskFailure = 4,     // A write or sync failed; disk state is unknown.
 };
 
 class Environment {
@@ -40,9 +40,9 @@ class Environment {
   // A new lane for blocking disk work; `name` shows in traces and in ps.
   virtual std::unique_ptr<Lane> NewLane(absl::string_view name) = 0;
 
-  // Ends the process after the running callback returns: nothing else of it
-  // runs, nothing queued is sent; sessions of coordination that are connected
-  // are closed. The first call counts. `message` is one line for the operator.
+  // Ends the process after the running callback returns. No other callback runs
+  // and queued bytes are not sent; connected coordination sessions are closed.
+  // Only the first call has an effect. `message` is one line for the operator.
   virtual void Exit(int code, absl::string_view message) = 0;
 };
 

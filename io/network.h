@@ -92,12 +92,11 @@ class Connection {
   virtual void PauseReading() = 0;
   virtual void ResumeReading() = 0;
 
-  // For the few that must not wait. What it delivers goes before what other
-  // connections do from here on, however much they have to say; and it breaks
-  // when the peer's machine has answered nothing that was written for 3 s, so
-  // that its owner can connect anew: after a cut, the kernels would take long
-  // to try again. The machine of a peer that is stopped answers until it has no
-  // room for more.
+  // Marks a latency-critical connection. Its data is delivered before that of
+  // other connections, and it breaks when the peer's host has not acknowledged
+  // written data for 3 s, so that the owner can reconnect instead of waiting
+  // for TCP's retransmission back-off. The host of a stopped peer process keeps
+  // acknowledging until its receive buffer is full.
   virtual void Prioritize() {}
 
   virtual Endpoint local() const = 0;
@@ -108,7 +107,8 @@ class Connection {
 class Acceptor {
  public:
   virtual ~Acceptor() = default;
-  // With the port that the system chose when port 0 was asked for.
+  // The listening address, with the port that the system chose if port 0 was
+  // requested.
   virtual Endpoint local() const = 0;
 };
 

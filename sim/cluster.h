@@ -8,8 +8,9 @@
 //   c.Heal();
 //   c.AwaitRegistered(next, 60s);
 //
-// What is awaited and does not come fails the run. After a failure time stands
-// still and the rest of the story does nothing, so that stories need not ask.
+// An Await method fails the run if its condition is not met in time. After a
+// failure virtual time stops and later calls do nothing, so a scenario need not
+// check each result.
 
 #ifndef QUORATE_SIM_CLUSTER_H_
 #define QUORATE_SIM_CLUSTER_H_
@@ -36,19 +37,21 @@ namespace quorate::sim {
 
 struct ClusterOptions {
   int masters = 3;
-  // That will come with AddMaster: where agents and frameworks have a list of
-  // the masters they are on it from the beginning.
+  // Masters that AddMaster may add later. Agents and frameworks that use a list
+  // of masters know their addresses from the start.
   int spares = 0;
   int quorum = 2;
   int agents = 2;
   int zookeepers = 3;
-  // Without ZooKeeper, by the masters themselves.
+  // Whether the masters elect a leader without ZooKeeper.
   bool builtin_election = false;
-  // A master that leads no more stands by in its process.
+  // Whether a master that loses leadership becomes a standby instead of
+  // exiting.
   bool standby = false;
   int frameworks = 1;
-  FrameworkOptions framework;  // Of each.
-  // In turn, in place of what that says.
+  FrameworkOptions framework;  // For every framework.
+  // Roles that are assigned to the frameworks in turn, overriding
+  // `framework.role`.
   std::vector<std::string> roles;
   NetworkOptions network;
 };
@@ -58,17 +61,18 @@ class Cluster {
   // Hosts on one side of a cut.
   using Side = std::vector<std::reference_wrapper<const Host>>;
 
-  // Everything is started. `world` outlives the cluster.
+  // Starts all nodes. `world` outlives the cluster.
   Cluster(World& world, ClusterOptions options);
   ~Cluster();
 
   const std::vector<MasterNode*>& masters() const { return master_list_; }
   const std::vector<AgentNode*>& agents() const { return agent_list_; }
   const std::vector<Host*>& zookeepers() const { return ensemble_.servers(); }
-  // For the flags of programs that find each other in another way from now on.
+  // Addresses for scenarios that switch between ZooKeeper and built-in
+  // election.
   election::ZooKeeperUrl zookeeper_url() const;
   std::vector<io::Endpoint> master_endpoints() const;
-  // The first, and all.
+  // The first framework.
   FrameworkNode& framework() { return *framework_list_.front(); }
   const std::vector<FrameworkNode*>& frameworks() const {
     return framework_list_;
@@ -78,16 +82,16 @@ class Cluster {
   }
   Network& network() { return network_; }
   Ensemble& zookeeper() { return ensemble_; }
-  // Under which masters stand for leadership.
+  // The znode under which the masters campaign.
   std::string zookeeper_path() const { return zookeeper_url().path; }
   Console& console() { return console_; }
   ClusterChecks& checks() { return checks_; }
-  // Those of the masters, in their order.
+  // The masters' log disks, in the order of masters().
   LogDisks& master_disks() { return master_disks_; }
 
-  // One of the spares, which an operator starts with that --quorum on an empty
-  // disk. It follows the log without a vote. The others learn its address from
-  // it, and have it in their --masters from their next start on.
+  // Starts a spare master with that --quorum on an empty disk. It follows the
+  // log without a vote. The other masters learn its address from it, and list
+  // it in --masters after their next restart.
   MasterNode& AddMaster(int quorum);
   // Adds a node of any kind on a new host and starts its program. From then on
   // it takes part in Others, Supervise, EndDisturbances, AwaitSettled and extra
@@ -118,62 +122,64 @@ class Cluster {
   // everything.
   bool MayForget(int master) const;
 
-  // The master that leads; of several, all but one of which have yet to find
-  // out, that of the newest epoch. Null when none does.
+  // The leading master, or null. If deposed masters still believe that they
+  // lead, the one with the newest epoch.
   MasterNode* Leader();
   // Whether every agent is registered with `master` and knows it.
   bool Registered(MasterNode& master);
-  // The agent with that id, in this or an earlier life; null for none.
+  // The agent whose latest registration had that id, or null.
   AgentNode* AgentWithId(const std::string& id);
   std::vector<std::string> AgentIds();
 
-  // The result is arbitrary if the run has failed.
+  // These return an arbitrary master if the run has failed.
   MasterNode& AwaitLeader(io::Duration at_most);
   MasterNode& AwaitLeaderOtherThan(const MasterNode& old, io::Duration at_most);
   void AwaitRegistered(MasterNode& master, io::Duration at_most);
-  // With whoever leads then.
+  // Waits until all agents are registered with the current leader.
   void AwaitRegistered(io::Duration at_most);
   void AwaitExit(const Node& node, int code, io::Duration at_most);
-  // Of whichever framework has that task.
+  // Waits until any framework has received that state for the task.
   void AwaitTask(const std::string& task_id, const std::string& state,
                  io::Duration at_most);
 
-  // When the last fault has healed the cluster serves again, within:
+  // The bounds for recovery after the last fault has healed.
   //
-  // * a leader: a session of ZooKeeper that expires (10 s) and one that begins,
-  //   a restart, the log (10 s, docs/replicated-log.md), the registry (20 s).
+  // Until a master leads: a ZooKeeper session expires (10 s) and a new one
+  // starts, the process restarts, and the log (10 s) and the registry (20 s)
+  // recover.
   static constexpr io::Duration kLeaderBound = std::chrono::seconds(60);
-  // * its agents: a silent link is noticed after five pings (75 s), a broken
-  //   one after 30 s; the back-off of registration is at most a minute.
+  // Until all agents are registered: five missed pings (75 s), or 30 s for a
+  // broken link, plus a registration back-off of at most a minute.
   static constexpr io::Duration kAgentsBound = std::chrono::seconds(180);
-  // * a task of each framework: five missed heartbeats (75 s) and the back-off,
-  //   and once more what was lost with a link that broke only now.
+  // Until each framework has run a task: five missed heartbeats (75 s) and the
+  // back-off, twice, because a link may break only after healing.
   static constexpr io::Duration kLaunchBound = std::chrono::seconds(240);
-  // * and is at rest when the slowest repetition of a status update (10 min)
-  //   has come.
+  // Until the cluster has settled: the longest interval at which a status
+  // update is retried is 10 minutes.
   static constexpr io::Duration kSettleBound = std::chrono::minutes(11);
 
-  // Awaits all but the last, by launching a task for each framework.
+  // Waits for a leader and its agents, then runs a task for each framework.
   void AwaitService();
-  // Awaits that everybody agrees with everybody: what frameworks were told with
-  // what runs, masters with agents, and nothing that agents have to tell is
-  // left. Tasks may run; nothing may be launched meanwhile.
+  // Waits until frameworks know the true state of their tasks, masters and
+  // agents agree, and no status update is pending. Tasks may run, but none may
+  // be launched meanwhile.
   void AwaitSettled();
 
-  // No link between the two sides carries anything, in either direction.
+  // Blocks all traffic between the two sides, in both directions.
   void Cut(const Side& side, const Side& other);
-  // What `from` sends does not arrive at `to`.
+  // Blocks the traffic from `from` to `to`.
   void CutOneWay(const Side& from, const Side& to);
   void Heal() { network_.MendAll(); }
   // All hosts but these.
   Side Others(const Side& side) const;
   Side Others(const Host& host) const { return Others(Side{host}); }
 
-  // Starts every program that ends again, a moment later.
+  // From now on, restarts every program a second after it ends.
   void Supervise();
-  // Ends all disturbances: links are whole, everything has power and runs.
+  // Heals all links, and powers on, wakes and restarts every node.
   void EndDisturbances();
-  // One is away for that long: others may give up on the registry meanwhile.
+  // Declares that a master is absent for that long, so other masters may exit
+  // with a registry timeout.
   void MissMasterFor(io::Duration time);
 
  private:
