@@ -1,6 +1,6 @@
 """A highly available cluster on this machine: masters, agents, Marathon,
-Chronos and, if asked for, a real ZooKeeper, each a process of its own, all on
-the loopback address.
+Chronos, HAProxy and, if asked for, a real ZooKeeper, each a process of its own,
+all on the loopback address.
 
 As a program, run from the repository's root as `python3 -m prod.local.cluster`,
 it is `./dev up` and `./dev down`. As a library:
@@ -29,10 +29,8 @@ import socket
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
 
-from prod.local import cgroups, frameworks, processes, zookeeper
+from prod.local import cgroups, frameworks, processes, security, zookeeper
 
 HOST = zookeeper.HOST
 BINARIES = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
@@ -71,6 +69,9 @@ class Layout:
     # 0 leaves the framework out.
     marathon_port: int = 8080
     chronos_port: int = 4400
+    haproxy_port: int = 8000
+    # TLS, authentication and ACLs on every port but HAProxy's.
+    secure: bool = False
 
     @property
     def quorum(self):
@@ -105,14 +106,11 @@ def port_is_free(port):
             return False
 
 
-def get_json(port, path):
+def get_json(port, path, access=security.Plain()):
     """The answer's body, or None: not there, not ready, or a redirect."""
-    connection = "http://%s:%d%s" % (HOST, port, path)
-    opener = urllib.request.build_opener(_NoRedirect)
     try:
-        with opener.open(connection, timeout=5) as answer:
-            return json.load(answer)
-    except (OSError, ValueError, urllib.error.HTTPError):
+        return json.loads(access.get(port, path) or "")
+    except ValueError:
         return None
 
 
@@ -132,11 +130,6 @@ def unmount_below(*folders: pathlib.Path) -> None:
     for folder in folders:
         for point in mounts_below(folder, table):
             subprocess.run(["umount", "-n", "-l", point], check=True)
-
-
-class _NoRedirect(urllib.request.HTTPRedirectHandler):
-    def redirect_request(self, *_):
-        return None
 
 
 class LocalCluster:
@@ -159,12 +152,19 @@ class LocalCluster:
         self.agents = [
             self._process("agent%d" % (i + 1)) for i in range(layout.agents)
         ]
+        self.access = (security.Secure(self.folder / "security")
+                       if layout.secure else security.Plain())
         ports = {name: getattr(layout, name + "_port")
-                 for name in with_frameworks}
+                 for name in with_frameworks if name in frameworks.READY_PATHS}
         self.frameworks = [
-            frameworks.Framework(name, self.folder / name, port)
+            frameworks.Framework(name, self.folder / name, port, self.access)
             for name, port in ports.items() if port
         ]
+        if (frameworks.LOAD_BALANCER in with_frameworks
+                and layout.haproxy_port and ports.get("marathon")):
+            self.frameworks.append(frameworks.LoadBalancer(
+                self.folder / "haproxy", layout.haproxy_port,
+                layout.marathon_port, self.access))
 
     def _process(self, name):
         return processes.Process(name, self.folder / name)
@@ -183,6 +183,7 @@ class LocalCluster:
         if not all(p.running() for p in self.processes()):
             self._copy_binaries()
             self._check_ports()
+        self.access.prepare(self.bin)
         if self.layout.zookeeper:
             self.start_zookeeper()
         for i in range(self.layout.masters):
@@ -196,7 +197,7 @@ class LocalCluster:
         for framework in self.frameworks:
             self._await(framework.name + " to serve", framework.serves,
                         [framework], 1)
-            self._report("  %-10s %s" % (framework.name, framework.url))
+            self._report("  %-10s %s" % (framework.label, framework.url))
         for process in self.processes():
             if not process.running():
                 raise ClusterError(
@@ -223,7 +224,8 @@ class LocalCluster:
         for i, process in enumerate(self.agents):
             yield process, layout.agent_port(i), "--base-port"
         for framework in self.frameworks:
-            yield framework, framework.port, "--%s-port" % framework.name
+            for port in framework.ports:
+                yield framework, port, "--%s-port" % framework.label
 
     def _check_ports(self):
         for process, port, option in self._ports():
@@ -254,10 +256,11 @@ class LocalCluster:
                     + self.layout.url,
                     "--quorum=%d" % self.layout.quorum,
                     "--work_dir=%s" % (process.folder / "work"),
+                    *self.access.flags("master"),
                     *self.layout.master_flags,
                 ]
             )
-        self._report("  %s    http://%s:%d" % (process.name, HOST, port))
+        self._report("  %s    %s" % (process.name, self.access.url(port)))
 
     def start_agent(self, index):
         process, port = self.agents[index], self.layout.agent_port(index)
@@ -276,10 +279,11 @@ class LocalCluster:
                     "--resources=cpus:2;mem:1024;disk:4096;ports:[%d-%d]"
                     % (first, first + 999),
                     "--attributes=rack:r%d" % (index + 1),
+                    *self.access.flags("agent"),
                     *self.layout.agent_flags,
                 ]
             )
-        self._report("  %s     http://%s:%d" % (process.name, HOST, port))
+        self._report("  %s     %s" % (process.name, self.access.url(port)))
 
     # Looking.
 
@@ -293,7 +297,7 @@ class LocalCluster:
     def _leader_state(self, index):
         """/state of that master if it leads: others redirect."""
         port = self.layout.master_port(index)
-        state = get_json(port, "/state")
+        state = get_json(port, "/state", self.access)
         if state and state.get("leader") == "master@%s:%d" % (HOST, port):
             return state
         return None
@@ -344,7 +348,7 @@ class LocalCluster:
                 )
             if time.monotonic() > deadline:
                 raise ClusterError(
-                    "no sign of %s after %d s.%s"
+                    "still waiting for %s after %d s.%s"
                     % (what, seconds, "".join(map(_log_of, watched)))
                 )
             time.sleep(POLL_SECONDS)
@@ -409,15 +413,17 @@ def _log_of(process):
 # The commands.
 
 _HOW_TO_TRY = """
-The cluster is up. Try it:
+The cluster is up. Its web interfaces:
+
+{pages}{advice}
+Try it:
 
   Run a command:
       {bin}/mesos-execute --master={url} \\
           --name=hello --command='echo hello; sleep 1'
-  Read what it wrote, through whichever agent ran it:
-      sandbox=$(ls -td {folder}/agent*/work/slaves/*/frameworks/*/executors/hello/runs/latest | head -1)
-      curl -sf "http://{host}:[{agents}]/files/read?offset=0&path=$sandbox/stdout"
-{frameworks}  See the cluster, and how its masters are:
+  Read its output:
+      {bin}/mesos logs hello --master={host}:{master}
+{frameworks}  See the tasks, and the health of the masters:
       {bin}/mesos tasks --all --master={host}:{master}
       {bin}/mesos quorum --master={host}:{master}
   Kill the leader; another one takes over, and ./dev up starts it again:
@@ -429,40 +435,49 @@ Logs are in {folder}/*/log. ./dev down stops it all.
 _HOW_TO_TRY_FRAMEWORK = {
     "marathon": """\
   Keep a service running with Marathon:
-      curl -H 'Content-Type: application/json' %s/v2/apps \\
-          -d '{"id":"hello","cmd":"echo hello; sleep 10","cpus":0.1,"mem":32}'
+      %(curl)s -H 'Content-Type: application/json' %(url)s/v2/apps \\
+          -d '{"id":"hello2","cmd":"echo hello; sleep 10","cpus":0.1,"mem":32}'
 """,
     "chronos": """\
   Run a job every minute with Chronos:
-      curl -H 'Content-Type: application/json' %s/v1/scheduler/iso8601 \\
+      %(curl)s -H 'Content-Type: application/json' %(url)s/v1/scheduler/iso8601 \\
           -d '{"name":"tick","command":"date","schedule":"R//PT1M"}'
 """,
+    "marathon-haproxy": """\
+  Deploy web.json of docs/tutorial.md, and reach it through HAProxy:
+      curl -H 'Host: web.example.com' %(url)s
+""",
 }
+_PAGES = {"marathon": "/ui/", "chronos": "/"}
 
 
 def _print_how_to_try(cluster, leader):
     layout = cluster.layout
-    # A range with a step, as curl understands it: it asks each agent.
-    agents = "%d-%d:2" % (
-        layout.agent_port(0), layout.agent_port(layout.agents - 1))
+    pages = {"mesos": cluster.access.url(layout.master_port(0)) + "/"}
+    pages.update((f.name, f.url + _PAGES[f.name])
+                 for f in cluster.frameworks if f.name in _PAGES)
     say(
         _HOW_TO_TRY.format(
+            pages="".join("  %-10s %s\n" % (name.title(), url)
+                          for name, url in pages.items()),
+            advice=cluster.access.advice(),
             bin=os.path.relpath(cluster.bin),
             url=layout.url,
             host=HOST,
-            agents=agents,
             master=layout.master_port(0),
             leader_pid=os.path.relpath(cluster.masters[leader].folder / "pid"),
             folder=cluster.folder,
-            frameworks="".join(_HOW_TO_TRY_FRAMEWORK[f.name] % f.url
-                               for f in cluster.frameworks),
+            frameworks="".join(
+                _HOW_TO_TRY_FRAMEWORK[f.name]
+                % {"curl": cluster.access.curl, "url": f.url}
+                for f in cluster.frameworks),
         ).rstrip()
     )
 
 
 # What the command line can choose; kept beside the data between runs.
 _CHOICES = ("masters", "agents", "zookeeper", "base_port", "zk_port",
-            "marathon_port", "chronos_port")
+            "marathon_port", "chronos_port", "haproxy_port", "secure")
 
 
 def _layout_file(folder):
@@ -501,13 +516,15 @@ def chosen_layout(options):
     }
     chosen = dataclasses.replace(saved or Layout(), **changes)
     if chosen.masters < 1 or chosen.agents < 1:
-        raise ClusterError("at least one master and one agent")
+        raise ClusterError("--masters and --agents must each be at least 1")
     ports = [chosen.marathon_port, chosen.chronos_port]
     if not all(0 <= port <= 65535 for port in ports):
         raise ClusterError("a port is a number from 1 to 65535, or 0 for none")
+    if not 0 <= chosen.haproxy_port < 65535:
+        raise ClusterError("--haproxy-port must be from 1 to 65534, or 0")
     if saved and saved != chosen:
         old = LocalCluster(options.folder, None, saved,
-                           with_frameworks=frameworks.READY_PATHS)
+                           with_frameworks=frameworks.ALL)
         if any(p.running() for p in old.processes()):
             raise ClusterError(
                 "a cluster with other options is running: ./dev down first"
@@ -526,7 +543,7 @@ def up(options):
         save_layout(options.folder, layout)
         say("%s, %d masters with quorum %d, %d agents:" % (
             layout.url, layout.masters, layout.quorum, layout.agents))
-        built = [name for name in frameworks.READY_PATHS
+        built = [name for name in frameworks.ALL
                  if pathlib.Path(options.binaries, name).exists()]
         layout = dataclasses.replace(layout, agent_flags=_UP_AGENT_FLAGS)
         cluster = LocalCluster(options.folder, options.binaries, layout,
@@ -543,7 +560,7 @@ def down(options):
     with _only_one(options.folder):
         layout = saved_layout(options.folder)
         cluster = LocalCluster(options.folder, None, layout or Layout(),
-                               with_frameworks=frameworks.READY_PATHS)
+                               with_frameworks=frameworks.ALL)
         stopped = []
         if options.wipe:
             stopped = [a.name for a in cluster.agents if a.running()]
@@ -588,6 +605,12 @@ def parse_arguments(argv):
             "--%s-port" % name, type=int, metavar="PORT",
             help="%s's (%d); 0 leaves it out"
             % (name.title(), getattr(default, name + "_port")))
+    start.add_argument("--haproxy-port", type=int, metavar="PORT",
+                       help="HAProxy's for virtual hosts (%d); the next one "
+                       "serves its statistics; 0 leaves it out"
+                       % default.haproxy_port)
+    start.add_argument("--secure", action=argparse.BooleanOptionalAction,
+                       help="whether to use TLS, authentication and ACLs")
     start.set_defaults(run=up)
     stop = commands.add_parser("down", help="stop it", allow_abbrev=False)
     stop.add_argument("--wipe", action="store_true",
@@ -603,7 +626,7 @@ def main(argv):
     try:
         options.run(options)
         return 0
-    except ClusterError as error:
+    except (ClusterError, security.SecurityError) as error:
         print("./dev: %s" % error, file=sys.stderr)
         return 1
     except KeyboardInterrupt:

@@ -1,0 +1,125 @@
+"""How the local cluster is secured, and how clients reach it."""
+
+import base64
+import http.client
+import json
+import os
+import pathlib
+import shlex
+import shutil
+import ssl
+import subprocess
+import urllib.request
+from typing import Any
+
+from prod.local import zookeeper
+
+
+class SecurityError(Exception):
+    """The certificates and credentials could not be made."""
+
+
+class _NoRedirect(urllib.request.HTTPRedirectHandler):
+    def redirect_request(self, *_: Any) -> None:
+        return None
+
+
+class Plain:
+    """No TLS and no authentication."""
+
+    scheme = "http"
+    curl = "curl"
+
+    def prepare(self, programs: pathlib.Path) -> None:
+        """Writes the files that flags() names, unless they exist."""
+
+    def flags(self, role: str) -> list[str]:
+        """For master, agent, marathon, chronos or marathon-haproxy."""
+        return []
+
+    def advice(self) -> str:
+        """What a user must do before using the cluster."""
+        return ""
+
+    def url(self, port: int) -> str:
+        return "%s://%s:%d" % (self.scheme, zookeeper.HOST, port)
+
+    def _opener(self, *handlers: urllib.request.BaseHandler
+                ) -> urllib.request.OpenerDirector:
+        return urllib.request.build_opener(
+            urllib.request.ProxyHandler({}), _NoRedirect, *handlers)
+
+    def get(self, port: int, path: str) -> bytes | None:
+        """The body of a successful answer. Redirects are not followed."""
+        try:
+            with self._opener().open(self.url(port) + path,
+                                     timeout=5) as answer:
+                body: bytes = answer.read()
+            return body
+        except (OSError, http.client.HTTPException):
+            return None
+
+
+class Secure(Plain):
+    """What `mesos security init` sets up, with its files in `folder`."""
+
+    scheme = "https"
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self._folder = folder
+        self._ca = folder / "admin/ca.pem"
+        self._login = folder / "admin/login"
+        self._curlrc = folder / "admin/curlrc"
+        # Written last, so it also marks the folder as complete.
+        self._variables = folder / "admin/variables"
+        self.curl = "curl -K " + _shown(self._curlrc)
+
+    def prepare(self, programs: pathlib.Path) -> None:
+        if self._variables.exists():
+            return
+        if self._folder.exists():
+            shutil.rmtree(self._folder)
+        done = subprocess.run(
+            [str(programs / "mesos"), "security", "init", "--json",
+             "--dir=%s" % self._folder, "--hosts=" + zookeeper.HOST],
+            capture_output=True, text=True)
+        if done.returncode != 0:
+            raise SecurityError("mesos security init failed: " + done.stderr)
+        admin = json.loads((self._folder / "admin/credential.json").read_text())
+        login = "%s:%s" % (admin["principal"], admin["secret"])
+        _write_secret(self._login, login + "\n")
+        _write_secret(self._curlrc, "cacert = %s\nuser = %s\n" % (
+            json.dumps(str(self._ca), ensure_ascii=False), json.dumps(login)))
+        _write_secret(self._variables, "".join(
+            "export %s=%s\n" % (name, shlex.quote(value))
+            for name, value in json.loads(done.stdout)["client"].items()))
+
+    def flags(self, role: str) -> list[str]:
+        if role == "marathon-haproxy":
+            return ["--marathon_credentials=file://%s" % self._login,
+                    "--marathon_ca_file=%s" % self._ca]
+        return list(json.loads((self._folder / "flags.json").read_text())[role])
+
+    def advice(self) -> str:
+        return (
+            "\nThe browser needs the certificate authority in %s,\n"
+            "and the user and password in %s.\n"
+            "For mesos and mesos-execute, first run:\n      . %s\n"
+            % tuple(map(_shown, (self._ca, self._login, self._variables))))
+
+    def _opener(self, *handlers: urllib.request.BaseHandler
+                ) -> urllib.request.OpenerDirector:
+        opener = super()._opener(*handlers, urllib.request.HTTPSHandler(
+            context=ssl.create_default_context(cafile=self._ca)))
+        token = base64.b64encode(self._login.read_bytes().strip()).decode()
+        opener.addheaders.append(("Authorization", "Basic " + token))
+        return opener
+
+
+def _shown(path: pathlib.Path) -> str:
+    return shlex.quote(os.path.relpath(path))
+
+
+def _write_secret(path: pathlib.Path, text: str) -> None:
+    path.touch(mode=0o600)
+    path.write_text(text)
