@@ -50,6 +50,8 @@ class LevelDbEnv final : public leveldb::Env {
   void RemoveMade();
   // Runs the compactions that were asked for, and those they ask for.
   void Drain();
+  // Whether Drain has anything to run.
+  bool has_scheduled() const { return !scheduled_.empty(); }
 
   // ResourceExhausted from the time on when the disk was full, until Begin.
   // What LevelDB would write behind a write that was cut short nobody could

@@ -221,7 +221,16 @@ absl::Status Records::Write(leveldb::DB& db,
   absl::Status status = env_.Full();
   if (!status.ok()) return status;
   status = env_.Take(db.Write(options, batch));
+  const bool flushes = env_.has_scheduled();
   env_.Drain();
+  if (status.ok() && options.sync && flushes && env_.Full().ok()) {
+    // LevelDB does not sync its old log when it switches memtables, so earlier
+    // writes are durable only if the flush has succeeded. It reports a failed
+    // flush as the result of the next write.
+    leveldb::WriteBatch nothing;
+    status = env_.Take(db.Write({}, &nothing));
+    env_.Drain();
+  }
   // No compaction after one that has found no space.
   return status.ok() ? env_.Full() : status;
 }
@@ -284,8 +293,8 @@ absl::Status Records::Salvage() {
   auto there = Exists(path_);
   if (!there.ok()) return there.status();
   if (*there) {
-    LOG(ERROR) << "what can be read of " << path_
-               << " is copied; it is left as " << damaged;
+    LOG(ERROR) << "copying the readable records of " << path_
+               << "; the damaged directory is kept as " << damaged;
     absl::Status moved = Remove(damaged);
     if (moved.ok()) moved = Move(path_, damaged);
     if (!moved.ok()) return moved;
