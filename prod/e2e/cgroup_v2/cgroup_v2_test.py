@@ -16,6 +16,7 @@ UNITS = RUNFILES / "prod/deb/systemd"
 GUEST = RUNFILES / "prod/e2e/cgroup_v2/guest.sh"
 # Emulation is slow, so executors get longer to come back.
 FLAGS = """
+MESOS_MASTER=127.0.0.1:5050
 MESOS_IP=127.0.0.1
 MESOS_HOSTNAME=localhost
 MESOS_EXECUTOR_REREGISTRATION_TIMEOUT=15secs

@@ -77,8 +77,9 @@ class VirtualMachine:
         self.install("/lib/systemd/systemd", "/usr/lib/systemd/systemd")
         self.install("/bin/systemctl", "/usr/bin/systemctl")
         self.write("/etc/passwd", "root:x:0:0::/:/bin/sh\n"
+                   "mesos:x:999:999::/:/bin/false\n"
                    "nobody:x:65534:65534::/:/bin/sh\n")
-        self.write("/etc/group", "root:x:0:\nnogroup:x:65534:\n")
+        self.write("/etc/group", "root:x:0:\nmesos:x:999:\nnogroup:x:65534:\n")
         self.write("/etc/machine-id", "1" * 32 + "\n")
         self.write("/etc/os-release", "ID=debian\n")
         for target in TARGETS:
