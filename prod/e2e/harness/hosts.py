@@ -89,7 +89,7 @@ def _move_in():
                 file.write(text)
     _ip("link set lo up",
         "link add bridge0 type bridge",
-        "addr add %s/16 dev bridge0" % OPERATOR_IP,
+        "addr add %s/8 dev bridge0" % OPERATOR_IP,
         "link set bridge0 up")
     _nft(_RULES)
     global _janitor
@@ -205,10 +205,10 @@ class Network:
     def __init__(self):
         self.hosts = {}
 
-    def host(self, name):
-        """Adds a machine, connected to all others."""
+    def host(self, name, ip=None):
+        """Adds a machine, connected to all others. `ip` is in 10.0.0.0/8."""
         number = next(_NUMBERS)
-        host = Host(name, "10.77.%d.%d" % (number // 250, number % 250))
+        host = Host(name, ip or "10.77.%d.%d" % (number // 250, number % 250))
         self._plug(host, number)
         self.hosts[name] = host
         return host
@@ -258,7 +258,7 @@ class Network:
             "link set port%d master bridge0 up" % number)
         _tool(host.argv(["ip", "-batch", "-"]),
               "link set lo up\n"
-              "addr add %s/16 dev eth0\n"
+              "addr add %s/8 dev eth0\n"
               "link set eth0 up\n" % host.ip)
 
     # What is lost on its way. The arguments are hosts, or whatever else has an

@@ -1,0 +1,113 @@
+"""Follows both quick starts on a fresh Debian 12, outside the checkout.
+
+    python3 -m prod.e2e.packages.fresh_machine packages [DIRECTORY]
+    python3 -m prod.e2e.packages.fresh_machine clone [--cold]
+
+`packages` runs `apt install ./*.deb` on the packages in DIRECTORY (dist), and
+then `mesos-local` as an ordinary user. `clone` clones the committed state of
+this repository and runs `./dev up`; unless --cold is given, its build reads
+this user's Bazel disk cache. Both then deploy the tutorial's service and
+request it through HAProxy. They need root and the network.
+"""
+
+import argparse
+import contextlib
+import pathlib
+import subprocess
+
+from prod.e2e.harness import harness, hosts
+from prod.e2e.packages import debian_trees, machine, support, tutorial
+
+# As Debian's installer sets them up; debootstrap leaves out the last two.
+_SOURCES = """\
+deb http://deb.debian.org/debian bookworm main
+deb http://deb.debian.org/debian bookworm-updates main
+deb http://deb.debian.org/debian-security bookworm-security main
+"""
+
+
+def _show(host: machine.Machine, script: str) -> None:
+    print("$ " + script, flush=True)
+    subprocess.run(host.argv(script), stdin=subprocess.DEVNULL, check=True)
+
+
+def _check_service(host: machine.Machine, mesos: str, marathon_port: int,
+                   service_port: int) -> None:
+    (host.root / "root/web.json").write_text(
+        tutorial.file_content("web.json").replace("10000", str(service_port)))
+    marathon = "127.0.0.1:%d" % marathon_port
+    support.eventually(lambda: host.run("curl -fsS %s/v2/apps" % marathon))
+    _show(host, "%s deploy web.json --wait=5mins --marathon=%s"
+          % (mesos, marathon))
+
+    def three_instances() -> set[str]:
+        answers = set(host.run(
+            "for i in {1..9}; do curl -fsS 127.0.0.1:%d; done"
+            % service_port).splitlines())
+        assert len(answers) == 3, answers
+        return answers
+
+    print("HAProxy answers:", *sorted(support.eventually(three_instances)),
+          sep="\n  ")
+
+
+def _from_packages(host: machine.Machine, directory: pathlib.Path) -> None:
+    host.upload(sorted(directory.glob("quorate*.deb")))
+    host.start_online()
+    _show(host, "apt update && apt install -y ./*.deb busybox")
+    # A network of its own, so that the default ports are free.
+    host.power_off()
+    hosts.require()
+    host.boot(hosts.Network().host(host.name).path)
+    _show(host, "useradd visitor && systemd-run --uid=visitor --unit=local "
+          "mesos-local")
+    try:
+        _check_service(host, "mesos", 8080, 10000)
+        support.eventually(lambda: host.run("mesos jobs"))
+    finally:
+        _show(host, "journalctl --no-pager --unit=local")
+
+
+def _from_clone(host: machine.Machine, cold: bool) -> None:
+    subprocess.run(["git", "clone", "--quiet", "--bare", "--no-hardlinks", ".",
+                    str(host.root / "srv/quorate.git")], check=True)
+    if not cold:
+        host.share(debian_trees.CACHE.with_name("bazel"),
+                   "/root/.cache/quorate/bazel")
+    host.start_online()
+    # npm's registry may be behind a proxy with a local certificate authority.
+    authorities = "/usr/local/share/ca-certificates"
+    host.upload(list(pathlib.Path(authorities).glob("*.crt")), authorities)
+    host.run("update-ca-certificates")
+    # This machine's network is shared, so the ports must be free here.
+    port = harness.free_base_port(12)
+    _show(host, "apt-get update && apt-get install -y --no-install-recommends "
+          "git && git clone file:///srv/quorate.git")
+    _show(host, "cd quorate && ./dev up --base-port=%d --marathon-port=%d "
+          "--chronos-port=%d --haproxy-port=%d"
+          % (port, port + 6, port + 7, port + 8))
+    _check_service(host, "quorate/.local/bin/mesos", port + 6, port + 10)
+    _show(host, "cd quorate && ./dev down --wipe")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    ways = parser.add_subparsers(dest="way", required=True)
+    ways.add_parser("packages").add_argument(
+        "directory", type=pathlib.Path, nargs="?", default="dist")
+    ways.add_parser("clone").add_argument("--cold", action="store_true")
+    options = parser.parse_args()
+    layers = debian_trees.fresh()
+    with debian_trees.scratch_directory() as directory, contextlib.closing(
+            machine.Machine("fresh", layers, directory)) as host:
+        (host.root / "etc/apt/sources.list").write_text(_SOURCES)
+        if options.way == "packages":
+            _from_packages(host, options.directory)
+        else:
+            _from_clone(host, options.cold)
+    print("Passed.")
+
+
+if __name__ == "__main__":
+    main()

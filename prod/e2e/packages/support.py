@@ -1,0 +1,86 @@
+"""What the tests of the packages share."""
+
+import json
+import os
+import pathlib
+import sys
+import threading
+import time
+import unittest
+import urllib.request
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+from prod.deb import build, version
+
+_T = TypeVar("_T")
+_OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def require_root() -> None:
+    if os.geteuid() != 0:
+        message = "installing packages on test hosts needs root"
+        print("SKIPPED: NOTHING WAS TESTED: " + message, file=sys.stderr)
+        raise unittest.SkipTest(message)
+
+
+def build_packages(output: pathlib.Path, serial: int = 1) -> list[pathlib.Path]:
+    """Packs the programs in the runfiles. The serial number stands in for the
+    commit, so that a test's result does not depend on Git."""
+    source = pathlib.Path.cwd()
+    number = "%s+test%d" % (build.release_of(source / "prod"), serial)
+    packages: list[pathlib.Path] = build.build(
+        source, source / "prod", output,
+        version.Version(number, str(serial) * 40, 1_700_000_000 + serial))
+    return packages
+
+
+def get(url: str) -> str:
+    with _OPENER.open(url, timeout=30) as response:
+        text: str = response.read().decode()
+    return text
+
+
+def get_json(url: str) -> Any:
+    return json.loads(get(url))
+
+
+def eventually(attempt: Callable[[], _T], seconds: float = 180) -> _T:
+    """Repeats `attempt` until no assertion or request in it fails."""
+    deadline = time.monotonic() + seconds
+    while True:
+        try:
+            return attempt()
+        except (AssertionError, OSError):
+            if time.monotonic() > deadline:
+                raise
+        time.sleep(0.5)
+
+
+class Load:
+    """Runs one client for each URL, at up to 30 requests a second."""
+
+    def __init__(self, *urls: str) -> None:
+        self.answers: list[str] = []
+        self.failures: list[str] = []
+        self._stop = threading.Event()
+        self._threads = [threading.Thread(target=self._request, args=(url,))
+                         for url in urls]
+
+    def _request(self, url: str) -> None:
+        while not self._stop.wait(0.03):
+            try:
+                self.answers.append(get(url))
+            except Exception as error:  # Whatever it is, the request failed.
+                self.failures.append(
+                    "%s %s: %r" % (time.strftime("%X"), url, error))
+
+    def __enter__(self) -> "Load":
+        for thread in self._threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._stop.set()
+        for thread in self._threads:
+            thread.join()

@@ -1,0 +1,40 @@
+"""The commands of docs/tutorial.md, in the order in which it gives them."""
+
+import dataclasses
+import pathlib
+import re
+
+PAGE = pathlib.Path("docs/tutorial.md")
+PLACES = ("each master", "each agent", "any master")
+
+
+@dataclasses.dataclass(frozen=True)
+class Block:
+    heading: str
+    place: str
+    script: str
+
+
+def blocks() -> list[Block]:
+    found = []
+    heading = ""
+    for match in re.finditer(r"^##+ ([^\n]+)|^```(\w*)\n(.*?)^```$",
+                             PAGE.read_text(), re.M | re.S):
+        if match[1]:
+            heading = match[1]
+            continue
+        comment, _, script = match[3].partition("\n")
+        place = comment.removeprefix("# On ")
+        if match[2] != "sh" or place not in PLACES:
+            raise ValueError(
+                "%s, under '%s': a block must be `sh` and begin with '# On ' "
+                "and one of %s" % (PAGE, heading, PLACES))
+        found.append(Block(heading, place, script))
+    return found
+
+
+def file_content(name: str) -> str:
+    """What the tutorial writes to the file of that name."""
+    pattern = r"cat > %s <<'EOF'\n(.*?)^EOF$" % re.escape(name)
+    content: str = re.findall(pattern, PAGE.read_text(), re.M | re.S)[0]
+    return content

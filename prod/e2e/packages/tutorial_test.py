@@ -1,0 +1,194 @@
+"""docs/tutorial.md on six hosts with systemd, from the packages alone.
+
+Every command is read from the page and run in its order. The test adds only
+what a reader does between the commands: it waits, looks, and cuts the power.
+"""
+
+import concurrent.futures
+import os
+import pathlib
+import re
+import sys
+import time
+import unittest
+
+from prod.e2e.harness import hosts
+from prod.e2e.packages import debian_trees, machine, support, tutorial
+from prod.e2e.packages.support import eventually, get, get_json
+
+MASTERS = {"master%d" % i: "10.0.0.%d" % i for i in (1, 2, 3)}
+AGENTS = {"agent%d" % i: "10.0.1.%d" % i for i in (1, 2, 3)}
+ADDRESSES = {**MASTERS, **AGENTS}
+WITH, WITHOUT = "With ZooKeeper", "Without ZooKeeper"
+PACKAGES = []
+LAYERS = {}
+
+
+def setUpModule():
+    support.require_root()
+    output = unittest.enterModuleContext(debian_trees.scratch_directory())
+    PACKAGES.extend(support.build_packages(output))
+    # The hosts have no Internet, so Debian's packages are there beforehand.
+    needed = {"busybox", *debian_trees.relations_of(PACKAGES)} - {"zookeeperd"}
+    fresh = debian_trees.fresh()
+    LAYERS[WITHOUT] = debian_trees.with_packages(fresh, needed)
+    LAYERS[WITH] = debian_trees.with_packages(
+        debian_trees.with_packages(fresh, ["zookeeperd"]), needed)
+    hosts.require()
+
+
+class TutorialTest(unittest.TestCase):
+    def test_with_zookeeper(self):
+        self.boot(WITH, skipped=WITHOUT)
+        for _ in range(4):
+            self.step(WITH)
+        self.follow_the_rest()
+
+    def test_without_zookeeper(self):
+        self.boot(WITHOUT, skipped=WITH)
+        for _ in range(3):
+            self.step(WITHOUT)
+        self.follow_the_rest()
+
+    def boot(self, variant, skipped):
+        self.started = time.monotonic()
+        self.blocks = [b for b in tutorial.blocks() if b.heading != skipped]
+        directory = self.enterContext(debian_trees.scratch_directory())
+        self.network = hosts.Network()
+        self.addCleanup(self.network.close)
+        self.machines = {}
+        for name, ip in ADDRESSES.items():
+            layers = LAYERS[variant if name in MASTERS else WITHOUT]
+            host = machine.Machine(name, layers, directory / name)
+            self.addCleanup(host.close)
+            self.addCleanup(self.save_journal, host)
+            self.machines[name] = host
+            host.upload(PACKAGES)
+            host.boot(self.network.host(name, ip).path)
+
+    def save_journal(self, host):
+        outputs = os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR")
+        if outputs and host.running:
+            name = "%s.%s.log" % (self.id().rpartition(".")[2], host.name)
+            pathlib.Path(outputs, name).write_text(
+                host.run("journalctl --no-pager"))
+
+    def say(self, text):
+        print("%4.0f s  %s" % (time.monotonic() - self.started, text),
+              file=sys.stderr)
+
+    def running(self, names):
+        return [name for name in names if self.machines[name].running]
+
+    def run_block(self, block):
+        names = {"each master": MASTERS, "each agent": AGENTS,
+                 "any master": self.running(MASTERS)[:1]}[block.place]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            return "".join(pool.map(
+                lambda name: self.machines[name].run(block.script), names))
+
+    def step(self, heading, until=None):
+        """Runs the next block, and repeats it until `until` accepts its output.
+        """
+        block = self.blocks.pop(0)
+        self.assertIn(heading, block.heading)
+        self.say("%s: %s" % (block.place, block.script.splitlines()[-1]))
+        if until is None:
+            return self.run_block(block)
+        return eventually(lambda: until(self.run_block(block)))
+
+    def urls(self, port, path):
+        return ["http://%s:%d%s" % (MASTERS[name], port, path)
+                for name in self.running(MASTERS)]
+
+    def leader(self):
+        state = get_json(self.urls(5050, "/state")[0])
+        return next(name for name, ip in MASTERS.items()
+                    if state["leader"] == "master@%s:5050" % ip)
+
+    def assert_agents(self, names):
+        agents = get_json(self.urls(5050, "/slaves")[0])["slaves"]
+        self.assertEqual(sorted(a["hostname"] for a in agents if a["active"]),
+                         [AGENTS[name] for name in names])
+
+    def assert_serves(self, version):
+        """Three healthy instances on live agents, and only those, answer
+        through each load balancer."""
+        app = get_json(self.urls(8080, "/v2/apps/web")[0])["app"]
+        live = [AGENTS[name] for name in self.running(AGENTS)]
+        expected = {
+            "version %d on %s:%d\n" % (version, task["host"], task["ports"][0])
+            for task in app["tasks"] if task["host"] in live
+            and [r["alive"] for r in task["healthCheckResults"]] == [True]}
+        self.assertEqual(len(expected), 3, app)
+        for url in self.urls(10000, "/"):
+            self.assertEqual({get(url) for _ in range(30)}, expected, url)
+
+    def follow_the_rest(self):
+        self.start_the_cluster()
+        self.run_an_app_and_a_job()
+        self.balance_and_upgrade()
+        self.lose_two_hosts()
+        self.assertEqual(self.blocks, [], "the test skips these commands")
+
+    def start_the_cluster(self):
+        self.step("Start the masters")
+        self.step("Start the masters", lambda o: self.assertIn("healthy", o))
+        self.step("Start the agents")
+        self.step("Start the agents", lambda o: self.assertEqual(
+            set(re.findall(r"10\.0\.1\.\d", o)), set(AGENTS.values())))
+        self.assert_agents(AGENTS)
+        for url in (self.urls(8080, "/v2/apps")
+                    + self.urls(4400, "/v1/scheduler/jobs")):
+            eventually(lambda: get(url))
+        for url in (self.urls(5050, "/") + self.urls(8080, "/ui/")
+                    + self.urls(4400, "/")):
+            self.assertIn("<html", get(url), url)
+
+    def run_an_app_and_a_job(self):
+        self.assertIn('"/hello2"', self.step("Keep a command running"))
+        self.step("Keep a command running",
+                  lambda o: self.assertIn("hello\n", o))
+        self.step("Keep a command running")
+        self.step("Run a scheduled job")
+        self.step("Run a scheduled job",
+                  lambda o: self.assertIn("succeeded", o))
+
+    def balance_and_upgrade(self):
+        self.step("load balancer")
+        self.step("load balancer")
+        eventually(lambda: self.assert_serves(1))
+        self.assertEqual(self.step("load balancer").count("version 1 on"), 4)
+        with support.Load(*self.urls(10000, "/")) as load:
+            self.step("Upgrade the service")
+            eventually(lambda: self.assert_serves(2))
+        self.say("%d requests during the upgrade" % len(load.answers))
+        self.assertEqual(load.failures, [])
+        self.assertEqual({answer[:9] for answer in load.answers},
+                         {"version 1", "version 2"})
+
+    def lose_two_hosts(self):
+        leader = self.leader()
+        self.assertIn(MASTERS[leader], self.step("Lose two hosts"))
+        task = get_json(self.urls(8080, "/v2/apps/web/tasks")[0])["tasks"][0]
+        agent = next(name for name in AGENTS if AGENTS[name] == task["host"])
+        # A host without power does not close its connections.
+        for name in (leader, agent):
+            self.network.isolate(self.network.hosts[name])
+            self.machines[name].power_off()
+        self.say("%s and %s are off" % (leader, agent))
+        with support.Load(*self.urls(10000, "/")) as load:
+            eventually(lambda: self.assert_serves(2))
+        self.say("recovered; %d of %d requests failed meanwhile" % (
+            len(load.failures), len(load.answers) + len(load.failures)))
+        self.assertNotEqual(self.leader(), leader)
+        self.assertEqual(self.step("Lose two hosts").count("version 2 on"), 3)
+
+        self.network.heal()
+        for name in (leader, agent):
+            self.machines[name].boot(self.network.hosts[name].path)
+        eventually(lambda: self.machines[leader].run(
+            "mesos quorum --master=%s:5050" % MASTERS[leader]))
+        eventually(lambda: self.assert_agents(AGENTS))
+        eventually(lambda: self.assert_serves(2))
+        self.say("both hosts are back")
