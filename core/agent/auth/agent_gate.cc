@@ -1,0 +1,188 @@
+#include "core/agent/auth/agent_gate.h"
+
+#include <memory>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "core/agent/state/model.h"
+#include "core/api/executor.pb.h"
+#include "core/api/media.h"
+#include "core/api/nested_calls.h"
+
+namespace quorate::agent {
+namespace {
+
+using auth::Realm;
+using auth::Refusal;
+using http::Request;
+using http::Responder;
+using http::Response;
+
+constexpr absl::string_view kBearer = "Bearer ";
+
+// As the handlers parse it.
+bool Parse(const Request& request, google::protobuf::Message* call) {
+  const std::optional<api::MediaType> type =
+      api::NegotiateContentType(request.headers.Get("Content-Type")).type;
+  return type && api::ParseBody(*type, request.body, call).ok();
+}
+
+// Takes the answer to a request whose outcome only the audit log wants.
+class Discard final : public Responder::Sink {
+ public:
+  void Send(Response) override {}
+  std::unique_ptr<http::Stream> StartStream(int, http::Headers,
+                                            std::optional<uint64_t>) override {
+    return nullptr;
+  }
+};
+
+}  // namespace
+
+AgentGate::AgentGate(auth::Security& security, Inventory inventory,
+                     std::function<bool()> recovering)
+    : security_(security),
+      guard_(security.guard()),
+      inventory_(std::move(inventory)),
+      recovering_(std::move(recovering)) {}
+
+void AgentGate::Route(const http::Router& router, Request request,
+                      Responder responder) {
+  Refusal refusal;
+  if (const std::optional<std::string> path = router.Match(request.path)) {
+    const RouteRule* rule = FindRouteRule(*path);
+    refusal = rule == nullptr ? guard_.RefuseUnlisted(request)
+                              : CheckRoute(*rule, request, responder);
+  }
+  if (refusal) return responder.Send(*std::move(refusal));
+  router.Route(std::move(request), std::move(responder));
+}
+
+Refusal AgentGate::AdmitInput(Request request,
+                              const mesos::v1::ContainerID& container) {
+  Call call;
+  call.set_type(Call::ATTACH_CONTAINER_INPUT);
+  *call.mutable_attach_container_input()->mutable_container_id() = container;
+  // The attachment may last for hours, so it is recorded when it is admitted.
+  Responder admitted(std::make_unique<Discard>());
+  Refusal refusal = CheckCall(request, [&call] { return &call; }, admitted);
+  admitted.Send({.status = 202});
+  return refusal;
+}
+
+bool AgentGate::protects() const {
+  return security_.config().authenticates() ||
+         security_.settings().acls() != nullptr;
+}
+
+std::optional<absl::StatusOr<auth::ExecutorClaims>> AgentGate::TokenOf(
+    const Request& request) const {
+  const std::string header = request.headers.Get("Authorization").value_or("");
+  if (!absl::StartsWithIgnoreCase(header, kBearer)) return std::nullopt;
+  return auth::VerifyToken(
+      security_.config().token_key,
+      absl::StripAsciiWhitespace(
+          absl::string_view(header).substr(kBearer.size())));
+}
+
+Refusal AgentGate::CheckRoute(const RouteRule& rule, Request& request,
+                              Responder& responder) {
+  if (rule.path == kExecutorApiPath) {
+    if (auto refusal = guard_.CheckSite(request)) return refusal;
+    return CheckExecutorApi(request);
+  }
+  Call call;
+  if (rule.path == kOperatorApiPath) {
+    return CheckCall(
+        request, [&] { return Parse(request, &call) ? &call : nullptr; },
+        responder);
+  }
+  if (auto refusal = guard_.Authenticate(rule.realm, request)) return refusal;
+  if (rule.realm == Realm::kReadWrite) {
+    if (auto refusal = guard_.CheckSite(request)) return refusal;
+  }
+  auth::Intent intent{.action = request.method, .object = request.path};
+  if (rule.call) {
+    call.set_type(*rule.call);
+    if (const auto path = request.query.find("path");
+        path != request.query.end()) {
+      call.mutable_read_file()->set_path(path->second);
+    }
+    intent = OperatorIntent(inventory_, *FindCallRule(*rule.call), call);
+  }
+  if (!rule.endpoint.empty()) {
+    intent.needs = {{auth::Action::kGetEndpoint, std::string(rule.endpoint)}};
+  }
+  return guard_.Authorize(request, std::move(intent), responder);
+}
+
+Refusal AgentGate::CheckExecutorApi(const Request& request) {
+  if (!security_.config().executors) return std::nullopt;
+  const auto claims = TokenOf(request);
+  if (!claims) {
+    return auth::Unauthorized("Bearer",
+                              "This request needs the token in the variable "
+                              "MESOS_EXECUTOR_AUTHENTICATION_TOKEN");
+  }
+  if (!claims->ok()) return guard_.RejectToken(request, claims->status());
+  const auto& [framework_id, executor_id, container_id] = **claims;
+  mesos::v1::executor::Call call;
+  if (!Parse(request, &call)) return std::nullopt;
+  const Executor* executor =
+      inventory_.workload.FindExecutor(framework_id, executor_id);
+  if (call.framework_id().value() != framework_id ||
+      call.executor_id().value() != executor_id ||
+      (executor != nullptr && executor->run->container_id != container_id)) {
+    return guard_.Deny(request,
+                       "Not authorized: the token is that of another executor");
+  }
+  return std::nullopt;
+}
+
+Refusal AgentGate::CheckCall(Request& request,
+                             const std::function<const Call*()>& parse,
+                             Responder& responder) {
+  if (const auto claims = TokenOf(request); claims && claims->ok()) {
+    if (auto refusal = guard_.CheckSite(request)) return refusal;
+    if (!protects()) return std::nullopt;
+    return CheckExecutorCall(request, **claims, parse());
+  } else if (claims && security_.config().authenticates()) {
+    return guard_.RejectToken(request, claims->status());
+  }
+  if (auto refusal = guard_.Authenticate(Realm::kCalls, request)) {
+    return refusal;
+  }
+  if (auto refusal = guard_.CheckSite(request)) return refusal;
+  const Call* call = parse();
+  if (call == nullptr || !call->has_type()) return std::nullopt;
+  const CallRule* rule = FindCallRule(call->type());
+  if (rule == nullptr) return guard_.RefuseUnlisted(request);
+  auth::Intent intent = OperatorIntent(inventory_, *rule, *call);
+  if (security_.config().authenticates()) {
+    intent.objection =
+        request.headers.Has(api::kNetworkOnlyHeader)
+            ? "Not authorized: only an executor may run a program of the host"
+            : ContainerObjection(inventory_, *call);
+  }
+  guard_.WatchStream(request, responder);
+  return guard_.Authorize(request, std::move(intent), responder);
+}
+
+// An executor's own calls are routine, so only refusals are recorded.
+Refusal AgentGate::CheckExecutorCall(const Request& request,
+                                     const auth::ExecutorClaims& claims,
+                                     const Call* call) {
+  if (call == nullptr) return std::nullopt;
+  if (recovering_()) {
+    return Response::Text(503, "Agent has not finished recovery");
+  }
+  const std::string objection = ExecutorObjection(
+      inventory_, claims, *call, request.headers.Has(api::kNetworkOnlyHeader));
+  if (objection.empty()) return std::nullopt;
+  security_.audit().Write({"executor:" + claims.container_id, request.peer.ip,
+                           Call::Type_Name(call->type()), "", 403});
+  return Response::Text(403, objection);
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,61 @@
+// Authenticates, authorizes and audits the agent's HTTP requests by the rules
+// of access_table.h.
+
+#ifndef QUORATE_CORE_AGENT_AUTH_AGENT_GATE_H_
+#define QUORATE_CORE_AGENT_AUTH_AGENT_GATE_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/agent/auth/intents.h"
+#include "core/auth/security.h"
+#include "core/auth/token.h"
+#include "core/http/router.h"
+
+namespace quorate::agent {
+
+class AgentGate {
+ public:
+  // `security` and the inventory's workload outlive the gate. While
+  // `recovering` returns true, the workload may be incomplete.
+  AgentGate(auth::Security& security, Inventory inventory,
+            std::function<bool()> recovering);
+
+  // Refuses the request, or passes it to `router`.
+  void Route(const http::Router& router, http::Request request,
+             http::Responder responder);
+
+  // For ATTACH_CONTAINER_INPUT, whose body is a stream that no router sees.
+  // `container` is from its first record.
+  auth::Refusal AdmitInput(http::Request request,
+                           const mesos::v1::ContainerID& container);
+
+ private:
+  using Call = mesos::v1::agent::Call;
+
+  bool protects() const;
+  // Nothing if the request has no token.
+  std::optional<absl::StatusOr<auth::ExecutorClaims>> TokenOf(
+      const http::Request& request) const;
+  auth::Refusal CheckRoute(const RouteRule& rule, http::Request& request,
+                           http::Responder& responder);
+  auth::Refusal CheckExecutorApi(const http::Request& request);
+  // `parse` returns null if the body is no call; the handler then refuses it.
+  auth::Refusal CheckCall(http::Request& request,
+                          const std::function<const Call*()>& parse,
+                          http::Responder& responder);
+  auth::Refusal CheckExecutorCall(const http::Request& request,
+                                  const auth::ExecutorClaims& claims,
+                                  const Call* call);
+
+  auth::Security& security_;
+  auth::HttpGuard& guard_;
+  const Inventory inventory_;
+  const std::function<bool()> recovering_;
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_AUTH_AGENT_GATE_H_

@@ -1,0 +1,265 @@
+#include "core/auth/acls.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/auth/secret.h"
+#include "core/auth/strict_json.h"
+#include "core/flags/text.h"
+
+namespace quorate::auth {
+namespace {
+
+using Entity = Acls::Entity;
+using Rule = Acls::Rule;
+
+struct ActionInfo {
+  absl::string_view name;
+  absl::string_view objects;
+  // The objects have no names, so a rule can only say ANY or NONE.
+  bool unnamed = false;
+};
+
+constexpr ActionInfo kActionTable[] = {
+    {"register_frameworks", "roles"},
+    {"run_tasks", "users"},
+    {"teardown_frameworks", "framework_principals"},
+    {"reserve_resources", "roles"},
+    {"unreserve_resources", "reserver_principals"},
+    {"create_volumes", "roles"},
+    {"destroy_volumes", "creator_principals"},
+    {"resize_volumes", "roles"},
+    {"get_quotas", "roles"},
+    {"update_quotas", "roles"},
+    {"view_roles", "roles"},
+    {"update_weights", "roles"},
+    {"get_endpoints", "paths"},
+    {"view_frameworks", "users"},
+    {"view_tasks", "users"},
+    {"view_executors", "users"},
+    {"view_containers", "users"},
+    {"access_sandboxes", "users"},
+    {"access_mesos_logs", "logs", true},
+    {"view_flags", "flags", true},
+    {"set_log_level", "level", true},
+    {"register_agents", "agents", true},
+    {"update_maintenance_schedules", "machines", true},
+    {"get_maintenance_schedules", "machines", true},
+    {"start_maintenances", "machines", true},
+    {"stop_maintenances", "machines", true},
+    {"get_maintenance_statuses", "machines", true},
+    {"drain_agents", "agents", true},
+    {"deactivate_agents", "agents", true},
+    {"reactivate_agents", "agents", true},
+    {"mark_agents_gone", "agents", true},
+    {"launch_nested_containers_as_user", "users"},
+    {"launch_nested_containers_under_parent_with_user", "users"},
+    {"launch_nested_container_sessions_as_user", "users"},
+    {"launch_nested_container_sessions_under_parent_with_user", "users"},
+    {"wait_nested_containers", "users"},
+    {"kill_nested_containers", "users"},
+    {"remove_nested_containers", "users"},
+    {"attach_containers_input", "users"},
+    {"attach_containers_output", "users"},
+    {"prune_images", "images", true},
+};
+static_assert(std::size(kActionTable) == kActions);
+
+// Actions of Mesos whose calls are always refused here. Their rules are
+// accepted and have nothing to decide.
+constexpr absl::string_view kAbsentActions[] = {
+    "launch_standalone_containers",
+    "kill_standalone_containers",
+    "wait_standalone_containers",
+    "remove_standalone_containers",
+    "view_standalone_containers",
+    "modify_resource_provider_configs",
+    "mark_resource_providers_gone",
+    "view_resource_providers",
+    "create_block_disks",
+    "destroy_block_disks",
+    "create_mount_disks",
+    "destroy_mount_disks",
+    "destroy_raw_disks"};
+
+constexpr absl::string_view kEndpoints[] = {
+    "/containers",     "/containerizer/debug", "/files/debug",
+    "/logging/toggle", "/metrics/snapshot",    "/monitor/statistics"};
+
+// "eng/%" stands for all roles below "eng", but not for "eng".
+constexpr absl::string_view kSubroles = "/%";
+
+absl::Status Invalid(absl::string_view place, absl::string_view problem) {
+  return absl::InvalidArgumentError(absl::StrCat(place, ": ", problem));
+}
+
+absl::Status CheckValue(absl::string_view key, absl::string_view value) {
+  if (value.empty() || flags::Trim(value) != value) {
+    return absl::InvalidArgumentError(
+        "is empty or has white space at an end, so it matches nothing");
+  }
+  if (key == "paths" && std::ranges::count(kEndpoints, value) == 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("is not one of ", absl::StrJoin(kEndpoints, ", ")));
+  }
+  if (key == "roles" && value == "%") {
+    return absl::InvalidArgumentError(
+        R"(is not a role; write {"type": "ANY"} for all roles)");
+  }
+  if (key != "roles" && value == "*") {
+    return absl::InvalidArgumentError(
+        R"(is not a wildcard; write {"type": "ANY"} instead)");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Entity> ParseEntity(const json::Value& rule,
+                                   absl::string_view key,
+                                   absl::string_view rule_place) {
+  const std::string place = absl::StrCat(rule_place, ".", key);
+  const json::Value& value = rule[key];
+  if (!value.is_object()) {
+    return Invalid(place, R"(expected {"type": "ANY"}, {"type": "NONE"} or )"
+                          R"({"values": ["NAME"]})");
+  }
+  absl::Status status = CheckKeys(value, {"type", "values"}, place);
+  if (!status.ok()) return status;
+  Entity entity;
+  const absl::string_view type =
+      value["type"].is_null() ? "SOME" : value["type"].AsString();
+  if (type == "ANY") {
+    entity.type = Entity::Type::kAny;
+  } else if (type == "NONE") {
+    entity.type = Entity::Type::kNone;
+  } else if (type != "SOME") {
+    return Invalid(place, R"("type" must be "ANY", "NONE" or "SOME")");
+  }
+  for (const json::Value* item : ListOf(value["values"])) {
+    if (!item->is_string()) return Invalid(place, "a value is not a string");
+    status = CheckValue(key, item->AsString());
+    if (!status.ok()) {
+      return Invalid(place,
+                     absl::StrCat("'", flags::Printable(item->AsString()), "' ",
+                                  status.message()));
+    }
+    entity.values.emplace(item->AsString());
+  }
+  if (entity.type != Entity::Type::kSome && !entity.values.empty()) {
+    return Invalid(place, absl::StrCat("the type ", type,
+                                       " would ignore \"values\"; remove "
+                                       "one of the two"));
+  }
+  return entity;
+}
+
+absl::StatusOr<std::vector<Rule>> ParseRules(const ActionInfo& action,
+                                             const json::Value& list) {
+  std::vector<Rule> rules;
+  for (const json::Value* item : ListOf(list)) {
+    const std::string place = absl::StrCat(action.name, "[", rules.size(), "]");
+    const absl::Status status =
+        CheckKeys(*item, {"principals", std::string(action.objects)}, place);
+    if (!status.ok()) return status;
+    auto principals = ParseEntity(*item, "principals", place);
+    if (!principals.ok()) return principals.status();
+    auto objects = ParseEntity(*item, action.objects, place);
+    if (!objects.ok()) return objects.status();
+    if (action.unnamed && objects->type == Entity::Type::kSome) {
+      return Invalid(place, absl::StrCat("the type of \"", action.objects,
+                                         "\" must be ANY or NONE"));
+    }
+    rules.push_back({*std::move(principals), *std::move(objects)});
+  }
+  return rules;
+}
+
+bool Matches(const Entity& entity, Name name) {
+  if (entity.type != Entity::Type::kSome) return true;
+  return name.has_value() && entity.values.contains(*name);
+}
+
+bool MatchesRole(const Entity& entity, Name role) {
+  if (Matches(entity, role)) return true;
+  if (!role.has_value()) return false;
+  for (size_t slash = role->find('/'); slash != role->npos;
+       slash = role->find('/', slash + 1)) {
+    if (entity.values.contains(
+            absl::StrCat(role->substr(0, slash), kSubroles))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+bool Permits(const Rule& rule) {
+  return rule.principals.type != Entity::Type::kNone &&
+         rule.objects.type != Entity::Type::kNone;
+}
+
+}  // namespace
+
+absl::string_view ActionName(Action action) {
+  return kActionTable[static_cast<size_t>(action)].name;
+}
+
+absl::string_view ObjectsName(Action action) {
+  return kActionTable[static_cast<size_t>(action)].objects;
+}
+
+absl::StatusOr<Acls> Acls::Parse(absl::string_view text) {
+  const absl::StatusOr<json::Value> root = ParseStrictJson(text);
+  if (!root.ok()) return root.status();
+  std::vector<std::string> keys = {"permissive"};
+  for (const ActionInfo& action : kActionTable) keys.emplace_back(action.name);
+  for (absl::string_view name : kAbsentActions) keys.emplace_back(name);
+  const absl::Status status = CheckKeys(*root, keys, "the ACLs");
+  if (!status.ok()) return status;
+
+  Acls acls;
+  const json::Value& permissive = (*root)["permissive"];
+  if (permissive.is_bool()) {
+    acls.permissive_ = permissive.AsBool();
+  } else if (permissive.AsString() == "false") {
+    acls.permissive_ = false;
+  } else if (root->members().contains("permissive") &&
+             permissive.AsString() != "true") {
+    return Invalid("permissive", "expected true or false");
+  }
+  for (size_t i = 0; i < kActions; ++i) {
+    auto rules = ParseRules(kActionTable[i], (*root)[kActionTable[i].name]);
+    if (!rules.ok()) return rules.status();
+    acls.rules_[i] = *std::move(rules);
+  }
+  acls.fingerprint_ = absl::BytesToHexString(Sha256(text).substr(0, 16));
+  return acls;
+}
+
+bool Acls::Allows(Action action, Name principal, Name object) const {
+  const size_t index = static_cast<size_t>(action);
+  const bool is_role = kActionTable[index].objects == "roles";
+  for (const Rule& rule : rules_[index]) {
+    if (Matches(rule.principals, principal) &&
+        (is_role ? MatchesRole(rule.objects, object)
+                 : Matches(rule.objects, object))) {
+      return Permits(rule);
+    }
+  }
+  return permissive_;
+}
+
+bool Acls::AllowsEverything(Action action, Name principal) const {
+  for (const Rule& rule : rules_[static_cast<size_t>(action)]) {
+    if (!Matches(rule.principals, principal)) continue;
+    if (!Permits(rule)) return false;
+    if (rule.objects.type == Entity::Type::kAny) return true;
+  }
+  return permissive_;
+}
+
+}  // namespace quorate::auth

@@ -1,0 +1,113 @@
+#include "core/auth/audit_log.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "core/json/writer.h"
+
+namespace quorate::auth {
+namespace {
+
+constexpr io::Duration kRefusalWindow = std::chrono::seconds(1);
+
+absl::string_view Outcome(int status) {
+  if (status == 401 || status == 429) return "unauthenticated";
+  if (status == 403) return "denied";
+  return status < 400 ? "ok" : "failed";
+}
+
+std::string Format(const AuditRecord& record, io::WallTime time) {
+  const auto cut = [](absl::string_view text) {
+    return text.substr(0, AuditLog::kMaxFieldBytes);
+  };
+  std::string line;
+  json::JsonWriter writer(&line);
+  writer.StartObject();
+  writer.Key("time").String(
+      absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ",
+                       absl::FromUnixNanos(time.time_since_epoch().count()),
+                       absl::UTCTimeZone()));
+  writer.Key("principal");
+  record.principal ? writer.String(cut(*record.principal)) : writer.Null();
+  writer.Key("peer").String(record.peer);
+  writer.Key("action").String(cut(record.action));
+  writer.Key("object").String(cut(record.object));
+  writer.Key("outcome").String(Outcome(record.status));
+  writer.Key("status").Int(record.status);
+  writer.EndObject();
+  return line;
+}
+
+absl::Status AppendToFile(io::Disk& disk, const std::string& path,
+                          absl::string_view text) {
+  const auto file = disk.Open(path, io::Disk::Mode::kCreate);
+  if (!file.ok()) return file.status();
+  const absl::Status appended = (*file)->Append(text);
+  return appended.ok() ? (*file)->Sync() : appended;
+}
+
+}  // namespace
+
+AuditLog::AuditLog(io::Environment& environment, std::string path)
+    : environment_(environment),
+      path_(std::move(path)),
+      lane_(path_.empty() ? nullptr : environment.NewLane("audit")) {}
+
+void AuditLog::Write(const AuditRecord& record) {
+  const bool refused =
+      record.status == 401 || record.status == 403 || record.status == 429;
+  if (refused && !AdmitsRefusal()) return;
+  Append(Format(record, environment_.clock().WallNow()));
+}
+
+bool AuditLog::AdmitsRefusal() {
+  io::Clock& clock = environment_.clock();
+  if (clock.Now() - refusals_since_ >= kRefusalWindow) {
+    refusals_since_ = clock.Now();
+    refusals_ = 0;
+  }
+  if (++refusals_ <= kMaxRefusalsPerSecond) return true;
+  if (omitted_++ > 0) return false;
+  report_omitted_ = clock.RunAfter(kRefusalWindow, [this] {
+    Append(Format({.action = "omitted_refusals",
+                   .object = absl::StrCat(std::exchange(omitted_, 0)),
+                   .status = 403},
+                  environment_.clock().WallNow()));
+  });
+  return false;
+}
+
+void AuditLog::Append(const std::string& line) {
+  if (!has_file() || queued_.size() > kMaxQueuedBytes) {
+    LOG(INFO) << "audit: " << line;
+    return;
+  }
+  absl::StrAppend(&queued_, line, "\n");
+  if (writing_.empty()) Flush();
+}
+
+void AuditLog::Flush() {
+  writing_ = std::exchange(queued_, "");
+  lane_->Run(
+      [this] { written_ = AppendToFile(environment_.disk(), path_, writing_); },
+      [this] { OnFlushed(); });
+}
+
+void AuditLog::OnFlushed() {
+  if (!written_.ok()) {
+    LOG(ERROR) << "cannot write the audit log " << path_
+               << "; its records follow here: " << written_.message();
+    for (absl::string_view line :
+         absl::StrSplit(writing_, '\n', absl::SkipEmpty())) {
+      LOG(ERROR) << "audit: " << line;
+    }
+  }
+  writing_.clear();
+  if (!queued_.empty()) Flush();
+}
+
+}  // namespace quorate::auth

@@ -1,0 +1,72 @@
+// The audit log: one JSON object per line for each change and each refusal.
+//
+//   {"time":"2026-01-05T09:30:00.000Z","principal":"ops","peer":"10.0.0.7",
+//    "action":"TEARDOWN","object":"4ad0...-0001","outcome":"ok","status":200}
+//
+// Records are written after the fact and without delaying the response, so a
+// crash can lose the last ones.
+
+#ifndef QUORATE_CORE_AUTH_AUDIT_LOG_H_
+#define QUORATE_CORE_AUTH_AUDIT_LOG_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "io/environment.h"
+
+namespace quorate::auth {
+
+struct AuditRecord {
+  std::optional<std::string> principal;  // Nothing: anonymous.
+  std::string peer;                      // An IP address; may be empty.
+  std::string action;
+  std::string object;
+  // The HTTP status that describes the outcome.
+  int status = 200;
+};
+
+class AuditLog {
+ public:
+  // Further refusals within a second are only counted, so that a client without
+  // a password cannot fill the disk.
+  static constexpr int kMaxRefusalsPerSecond = 100;
+  static constexpr size_t kMaxFieldBytes = 1024;
+  // With more than this waiting for the disk, or after an error of the disk,
+  // records go to the process's log instead.
+  static constexpr size_t kMaxQueuedBytes = 16 << 20;
+
+  // With an empty `path`, records go to the process's log. The file is opened
+  // for each write, so it can be rotated by renaming it. `environment` outlives
+  // the object.
+  AuditLog(io::Environment& environment, std::string path);
+
+  bool has_file() const { return !path_.empty(); }
+  void Write(const AuditRecord& record);
+
+ private:
+  bool AdmitsRefusal();
+  void Append(const std::string& line);
+  void Flush();
+  void OnFlushed();
+
+  io::Environment& environment_;
+  const std::string path_;
+  io::Instant refusals_since_;
+  int refusals_ = 0;
+  uint64_t omitted_ = 0;
+  io::Timer report_omitted_;
+  std::string queued_;
+  // The lane owns these two while `writing_` is not empty.
+  std::string writing_;
+  absl::Status written_;
+  // Last, so that it waits for a write before the other members are destroyed.
+  const std::unique_ptr<io::Lane> lane_;
+};
+
+}  // namespace quorate::auth
+
+#endif  // QUORATE_CORE_AUTH_AUDIT_LOG_H_

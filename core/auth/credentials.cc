@@ -1,0 +1,246 @@
+#include "core/auth/credentials.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/auth/strict_json.h"
+#include "core/flags/text.h"
+
+namespace quorate::auth {
+namespace {
+
+struct Entry {
+  Credential credential;
+  std::optional<Verifier> verifier = std::nullopt;
+};
+
+absl::Status Invalid(absl::string_view place, absl::string_view problem) {
+  return absl::InvalidArgumentError(absl::StrCat(place, ": ", problem));
+}
+
+absl::Status Check(const Entry& entry, absl::string_view place) {
+  const auto& [principal, secret] = entry.credential;
+  if (principal.empty() || principal.size() > kMaxPrincipalBytes) {
+    return Invalid(place, absl::StrCat("the principal must have 1 to ",
+                                       kMaxPrincipalBytes, " bytes"));
+  }
+  const absl::StatusOr<std::string> clean = flags::CleanValue(principal);
+  if (!clean.ok() || *clean != principal ||
+      principal.find_first_of(":\t\n") != std::string::npos) {
+    return Invalid(place,
+                   "the principal must not contain ':' or invisible "
+                   "characters, or have white space at an end");
+  }
+  if (entry.verifier) return absl::OkStatus();
+  if (secret.empty() || secret.size() > kMaxSecretBytes) {
+    return Invalid(place, absl::StrCat("the secret must have 1 to ",
+                                       kMaxSecretBytes, " bytes"));
+  }
+  // Otherwise the hash itself would be the password.
+  if (absl::StartsWith(secret, "SCRAM-SHA-256$")) {
+    return Invalid(place,
+                   "the secret is a hash; give it as \"secret_hash\" in a JSON "
+                   "file");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Entry> ParseJsonEntry(const json::Value& value,
+                                     absl::string_view place) {
+  const absl::Status keys =
+      CheckKeys(value, {"principal", "secret", "secret_hash"}, place);
+  if (!keys.ok()) return keys;
+  const json::Value& hash = value["secret_hash"];
+  if (!value["principal"].is_string() || value.members().size() != 2 ||
+      (!value["secret"].is_string() && !hash.is_string())) {
+    return Invalid(place,
+                   "expected the strings \"principal\" and either \"secret\" "
+                   "or \"secret_hash\"");
+  }
+  Entry entry{{std::string(value["principal"].AsString()),
+               std::string(value["secret"].AsString())}};
+  if (hash.is_string()) {
+    absl::StatusOr<Verifier> verifier = ParseVerifier(hash.AsString());
+    if (!verifier.ok()) return Invalid(place, verifier.status().message());
+    entry.verifier = *std::move(verifier);
+  }
+  const absl::Status valid = Check(entry, place);
+  if (!valid.ok()) return valid;
+  return entry;
+}
+
+absl::StatusOr<std::vector<Entry>> ParseJsonEntries(absl::string_view text) {
+  const absl::StatusOr<json::Value> root = ParseStrictJson(text);
+  if (!root.ok()) return root.status();
+  const bool single = root->members().contains("principal");
+  if (!single) {
+    const absl::Status keys = CheckKeys(*root, {"credentials"}, "the file");
+    if (!keys.ok()) return keys;
+  }
+  std::vector<Entry> entries;
+  for (const json::Value* item :
+       ListOf(single ? *root : (*root)["credentials"])) {
+    auto entry =
+        ParseJsonEntry(*item, absl::StrCat("entry ", entries.size() + 1));
+    if (!entry.ok()) return entry.status();
+    entries.push_back(*std::move(entry));
+  }
+  return entries;
+}
+
+absl::StatusOr<std::vector<Entry>> ParseLines(absl::string_view text) {
+  std::vector<Entry> entries;
+  int number = 0;
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::string place = absl::StrCat("line ", ++number);
+    line = flags::Trim(line);
+    if (line.empty() || line.front() == '#') continue;
+    const size_t end = line.find_first_of(" \t:");
+    const absl::string_view secret =
+        end == line.npos ? "" : flags::Trim(line.substr(end + 1));
+    if (end == line.npos ||
+        (line[end] != ':' && secret.find_first_of(" \t") != secret.npos)) {
+      return Invalid(place,
+                     "expected 'PRINCIPAL SECRET', 'PRINCIPAL:SECRET', or JSON "
+                     "such as {\"principal\": \"a\", \"secret\": \"b\"}");
+    }
+    Entry entry{{std::string(line.substr(0, end)), std::string(secret)}};
+    const absl::Status valid = Check(entry, place);
+    if (!valid.ok()) return valid;
+    entries.push_back(std::move(entry));
+  }
+  return entries;
+}
+
+absl::StatusOr<std::vector<Entry>> ParseEntries(absl::string_view bytes) {
+  const absl::StatusOr<std::string> text = DecodeFile(bytes);
+  if (!text.ok()) return text.status();
+  // A line of damaged JSON must not be taken for a principal and its secret.
+  const absl::string_view start = flags::Trim(*text).substr(0, 1);
+  const bool is_json =
+      start == "{" || start == "[" || absl::StrContains(*text, "\"principal\"");
+  auto entries = is_json ? ParseJsonEntries(*text) : ParseLines(*text);
+  if (entries.ok() && entries->empty()) {
+    return absl::InvalidArgumentError("the file contains no credential");
+  }
+  return entries;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<Credential>> ParseCredentials(
+    absl::string_view text) {
+  absl::StatusOr<std::vector<Entry>> entries = ParseEntries(text);
+  if (!entries.ok()) return entries.status();
+  std::vector<Credential> credentials;
+  for (Entry& entry : *entries) {
+    if (entry.verifier) {
+      return absl::InvalidArgumentError(
+          "this credential is presented to others, so it needs \"secret\" "
+          "instead of \"secret_hash\"");
+    }
+    credentials.push_back(std::move(entry.credential));
+  }
+  return credentials;
+}
+
+absl::StatusOr<Credential> ParseCredential(absl::string_view text) {
+  const auto credentials = ParseCredentials(text);
+  if (!credentials.ok()) return credentials.status();
+  if (credentials->size() == 1) return credentials->front();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "expected one credential, but the file has ", credentials->size()));
+}
+
+absl::StatusOr<Credential> ParseSecret(absl::string_view principal,
+                                       absl::string_view text) {
+  const absl::StatusOr<std::string> secret = DecodeFile(text);
+  if (!secret.ok()) return secret.status();
+  Entry entry{{std::string(principal), std::string(flags::Trim(*secret))}};
+  const absl::Status valid = Check(entry, "the credential");
+  if (!valid.ok()) return valid;
+  return std::move(entry.credential);
+}
+
+absl::StatusOr<CredentialStore> CredentialStore::Parse(absl::string_view text) {
+  absl::StatusOr<std::vector<Entry>> entries = ParseEntries(text);
+  if (!entries.ok()) return entries.status();
+  CredentialStore store;
+  for (Entry& entry : *entries) {
+    auto& [principal, clear] = entry.credential;
+    std::vector<Secret>& secrets = store.secrets_[principal];
+    if (secrets.size() == kMaxSecretsPerPrincipal) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the principal '", principal, "' has more than ",
+          kMaxSecretsPerPrincipal, " secrets; remove the old ones"));
+    }
+    Secret& secret = secrets.emplace_back();
+    if (entry.verifier) {
+      if (!store.decoy_) store.decoy_ = entry.verifier;
+      secret.verifier = std::move(entry.verifier);
+    } else {
+      secret.digest = Sha256(clear);
+      secret.clear = std::move(clear);
+    }
+  }
+  return store;
+}
+
+bool CredentialStore::AcceptsQuickly(const Credential& credential) const {
+  const std::string digest = Sha256(credential.secret);
+  const auto found = secrets_.find(credential.principal);
+  if (found == secrets_.end()) return false;
+  bool accepted = false;
+  for (const Secret& secret : found->second) {
+    accepted |= ConstantTimeEquals(secret.digest, digest);
+  }
+  return accepted;
+}
+
+bool CredentialStore::AcceptsSlowly(const Credential& credential) {
+  bool compared = false;
+  const auto found = secrets_.find(credential.principal);
+  if (found != secrets_.end()) {
+    for (Secret& secret : found->second) {
+      if (secret.clear) continue;
+      compared = true;
+      if (!Verifies(*secret.verifier, credential.secret)) continue;
+      secret.digest = Sha256(credential.secret);
+      return true;
+    }
+  }
+  if (!compared && decoy_) Verifies(*decoy_, credential.secret);
+  return false;
+}
+
+size_t CredentialStore::SlowCost(absl::string_view principal) const {
+  size_t cost = 0;
+  if (const auto found = secrets_.find(principal); found != secrets_.end()) {
+    for (const Secret& secret : found->second) {
+      if (!secret.clear) cost += secret.verifier->iterations;
+    }
+  }
+  return cost == 0 && decoy_ ? decoy_->iterations : cost;
+}
+
+std::vector<Verifier> CredentialStore::Verifiers(absl::string_view principal) {
+  std::vector<Verifier> verifiers;
+  const auto found = secrets_.find(principal);
+  if (found == secrets_.end()) return verifiers;
+  for (Secret& secret : found->second) {
+    // The salt is the same on every master and after every restart, so that a
+    // client derives its keys once.
+    if (!secret.verifier) {
+      secret.verifier =
+          MakeVerifier(*secret.clear, Sha256(principal).substr(0, 16));
+    }
+    verifiers.push_back(*secret.verifier);
+  }
+  return verifiers;
+}
+
+}  // namespace quorate::auth

@@ -1,0 +1,240 @@
+#include "core/auth/http_guard.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/auth/cross_site.h"
+#include "core/flags/text.h"
+
+namespace quorate::auth {
+namespace {
+
+using http::Request;
+using http::Response;
+
+constexpr size_t kMaxQuotedBytes = 200;
+
+std::string Quoted(absl::string_view name) {
+  return absl::StrCat("'", flags::Printable(name.substr(0, kMaxQuotedBytes)),
+                      "'");
+}
+
+std::optional<Credential> CredentialOf(const Request& request) {
+  const auto header = request.headers.Get("Authorization");
+  return header ? ParseBasicAuthorization(*header) : std::nullopt;
+}
+
+class AuditSink final : public http::Responder::Sink {
+ public:
+  AuditSink(std::weak_ptr<AuditLog> audit, AuditRecord record,
+            http::Responder inner)
+      : audit_(std::move(audit)),
+        record_(std::move(record)),
+        inner_(std::move(inner)) {}
+
+  void Send(Response response) override {
+    // After a redirect, the leader records the change.
+    if (response.status != 307) Write(response.status);
+    inner_.Send(std::move(response));
+  }
+  std::unique_ptr<http::Stream> StartStream(
+      int status, http::Headers headers,
+      std::optional<uint64_t> length) override {
+    Write(status);
+    return inner_.StartStream(status, std::move(headers), length);
+  }
+  std::unique_ptr<http::Stream> StartDocument(int status,
+                                              http::Headers headers) override {
+    Write(status);
+    return inner_.StartDocument(status, std::move(headers));
+  }
+
+ private:
+  void Write(int status) {
+    record_.status = status;
+    if (const auto audit = audit_.lock()) audit->Write(record_);
+  }
+
+  const std::weak_ptr<AuditLog> audit_;
+  AuditRecord record_;
+  http::Responder inner_;
+};
+
+}  // namespace
+
+absl::Status Check(const Approver& approver, const Needs& needs) {
+  for (const auto& [action, object] : needs) {
+    if (approver.Allows(action, object ? Name(*object) : std::nullopt)) {
+      continue;
+    }
+    const Name principal = approver.principal();
+    return absl::PermissionDeniedError(absl::StrCat(
+        "Not authorized: the ACL '", ActionName(action), "' does not allow ",
+        principal ? "principal " + Quoted(*principal) : "an anonymous caller",
+        object ? " to use " + Quoted(*object) : ""));
+  }
+  return absl::OkStatus();
+}
+
+Response Unauthorized(absl::string_view scheme, absl::string_view message) {
+  Response response = Response::Text(401, message);
+  // One realm for all routes, so that a browser asks for the password once.
+  response.headers.Set("WWW-Authenticate",
+                       absl::StrCat(scheme, " realm=\"mesos\""));
+  return response;
+}
+
+HttpGuard::HttpGuard(io::Clock& clock, Settings& settings,
+                     const std::shared_ptr<AuditLog>& audit,
+                     std::string hostname)
+    : clock_(clock),
+      settings_(settings),
+      audit_(audit),
+      hostname_(std::move(hostname)) {}
+
+bool HttpGuard::Requires(Realm realm) const {
+  const Config& config = settings_.config();
+  switch (realm) {
+    case Realm::kPublic:
+      return false;
+    case Realm::kReadOnly:
+    case Realm::kBackup:
+      return config.http_readonly;
+    case Realm::kReadWrite:
+      return config.http_readwrite;
+    case Realm::kCalls:
+      return config.http_readonly || config.http_readwrite;
+    case Realm::kFrameworks:
+      return config.frameworks;
+  }
+  return true;
+}
+
+absl::Status HttpGuard::Verify(const Credential& credential) {
+  CredentialStore& store = settings_.credentials();
+  if (store.AcceptsQuickly(credential)) return absl::OkStatus();
+  if (clock_.Now() - budget_since_ >= std::chrono::seconds(1)) {
+    budget_since_ = clock_.Now();
+    spent_iterations_ = 0;
+  }
+  if (spent_iterations_ >= kIterationsPerSecond) {
+    return absl::ResourceExhaustedError(
+        "The server is receiving too many wrong passwords; try again later");
+  }
+  if (store.AcceptsSlowly(credential)) return absl::OkStatus();
+  spent_iterations_ +=
+      static_cast<int64_t>(store.SlowCost(credential.principal));
+  return absl::UnauthenticatedError("The principal or the secret is wrong");
+}
+
+Refusal HttpGuard::Authenticate(Realm realm, Request& request) {
+  const Config& config = settings_.config();
+  std::optional<Credential> credential;
+  if (config.credentials && realm != Realm::kPublic) {
+    credential = CredentialOf(request);
+  }
+  if (credential) {
+    const bool is_replica = realm == Realm::kBackup &&
+                            settings_.replicas().AcceptsQuickly(*credential);
+    const absl::Status verified =
+        is_replica ? absl::OkStatus() : Verify(*credential);
+    if (verified.ok()) {
+      request.principal = std::move(credential->principal);
+    } else if (absl::IsResourceExhausted(verified)) {
+      return Refuse(request, std::nullopt,
+                    Response::Text(429, verified.message()));
+    } else if (Requires(realm)) {
+      // An unknown name may be a password that was typed into the wrong field.
+      const bool known = settings_.credentials().Has(credential->principal);
+      return Refuse(request,
+                    known ? std::optional(credential->principal) : std::nullopt,
+                    Unauthorized("Basic", verified.message()));
+    }
+  } else if (Requires(realm)) {
+    return Unauthorized(
+        "Basic", "This request needs a principal and its secret (HTTP Basic)");
+  }
+  if (config.authenticates() && request.query.contains("jsonp")) {
+    return Deny(request, "JSONP is disabled while authentication is on");
+  }
+  if (settings_.acls() != nullptr) {
+    request.approver =
+        std::make_shared<const Approver>(settings_.acls(), request.principal);
+  }
+  return std::nullopt;
+}
+
+Refusal HttpGuard::CheckSite(Request& request) {
+  const absl::Status same =
+      CheckSameSite(request, hostname_, settings_.config().allowed_origins);
+  if (!same.ok()) return Deny(request, same.message());
+  RemoveSiteHeaders(request.headers);
+  return std::nullopt;
+}
+
+Refusal HttpGuard::Authorize(const Request& request, Intent intent,
+                             http::Responder& responder) {
+  if (intent.objection.empty() && request.approver != nullptr) {
+    intent.objection =
+        std::string(Check(*request.approver, intent.needs).message());
+  }
+  if (intent.objection.empty() && !intent.changes) return std::nullopt;
+  AuditRecord record{request.principal, request.peer.ip,
+                     std::move(intent.action), std::move(intent.object), 403};
+  if (!intent.objection.empty()) {
+    audit_.lock()->Write(record);
+    return Response::Text(403, intent.objection);
+  }
+  responder = http::Responder(std::make_unique<AuditSink>(
+      audit_, std::move(record), std::move(responder)));
+  return std::nullopt;
+}
+
+Response HttpGuard::Refuse(const Request& request,
+                           std::optional<std::string> principal,
+                           Response response) {
+  audit_.lock()->Write({std::move(principal), request.peer.ip, request.method,
+                        request.path, response.status});
+  return response;
+}
+
+Response HttpGuard::Deny(const Request& request, absl::string_view message) {
+  return Refuse(request, request.principal, Response::Text(403, message));
+}
+
+Response HttpGuard::RejectToken(const Request& request,
+                                const absl::Status& reason) {
+  return Refuse(request, std::nullopt,
+                Unauthorized("Bearer", reason.message()));
+}
+
+Refusal HttpGuard::RefuseUnlisted(const Request& request) {
+  if (!settings_.config().authenticates() && settings_.acls() == nullptr) {
+    return std::nullopt;
+  }
+  return Deny(request, "This request has no access rule, so it is refused");
+}
+
+void HttpGuard::WatchStream(const Request& request,
+                            http::Responder& responder) {
+  if (!request.principal && request.approver == nullptr) return;
+  streams_.Watch(
+      responder,
+      [this, acls = settings_.acls(),
+       credential = request.principal ? CredentialOf(request) : std::nullopt] {
+        CredentialStore& store = settings_.credentials();
+        return acls == settings_.acls() &&
+               (!credential || store.AcceptsQuickly(*credential) ||
+                store.AcceptsSlowly(*credential));
+      });
+}
+
+void HttpGuard::WatchSubscription(const Request& request,
+                                  http::Responder& responder) {
+  if (!request.principal) return;
+  streams_.Watch(responder, [this, principal = *request.principal] {
+    return settings_.credentials().Has(principal);
+  });
+}
+
+}  // namespace quorate::auth

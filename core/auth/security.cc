@@ -1,0 +1,61 @@
+#include "core/auth/security.h"
+
+#include <utility>
+
+namespace quorate::auth {
+
+using wire::Purpose;
+
+static_assert(kMaxSecretsPerPrincipal <= wire::kMaxVerifiers);
+static_assert(kDefaultIterations >= wire::kMinIterations);
+
+std::optional<Credential> LinkPolicy::Own(Purpose purpose) {
+  if (purpose == Purpose::kLog) return settings_.replica_credential();
+  if (purpose == Purpose::kAgent) return settings_.credential();
+  return std::nullopt;
+}
+
+bool LinkPolicy::Checks(Purpose purpose) {
+  const Config& config = settings_.config();
+  return (purpose == Purpose::kLog && config.replica_credential) ||
+         (purpose == Purpose::kAgent && config.credentials);
+}
+
+std::vector<Verifier> LinkPolicy::Verifiers(Purpose purpose,
+                                            const std::string& principal) {
+  if (!Checks(purpose)) return {};
+  return (purpose == Purpose::kLog ? settings_.replicas()
+                                   : settings_.credentials())
+      .Verifiers(principal);
+}
+
+// An agent with a credential runs tasks only for a master that knows it.
+bool LinkPolicy::Required(Purpose purpose) {
+  const Config& config = settings_.config();
+  return (purpose == Purpose::kLog && config.replicas) ||
+         (purpose == Purpose::kAgent && (config.agents || config.credential));
+}
+
+Security::Security(io::Environment& environment,
+                   std::shared_ptr<const Config> config, std::string hostname)
+    : environment_(environment),
+      config_(config ? std::move(config) : std::make_shared<const Config>()),
+      settings_(*config_),
+      audit_(std::make_shared<AuditLog>(environment, config_->audit_log)),
+      guard_(environment.clock(), settings_, audit_, std::move(hostname)),
+      links_(settings_, environment.random()) {}
+
+absl::Status Security::Start() {
+  const absl::Status loaded = settings_.Load();
+  if (loaded.ok()) {
+    settings_.Watch(environment_, [this] { guard_.OnSettingsChanged(); });
+  }
+  return loaded;
+}
+
+std::string Security::Authorization() const {
+  const std::optional<Credential>& credential = settings_.credential();
+  return credential ? BasicAuthorization(*credential) : "";
+}
+
+}  // namespace quorate::auth

@@ -1,0 +1,76 @@
+// Authentication, authorization and auditing for one process.
+//
+//   auth::Security security(environment, options.security, options.hostname);
+//   absl::Status started = security.Start();   // before the port is opened
+
+#ifndef QUORATE_CORE_AUTH_SECURITY_H_
+#define QUORATE_CORE_AUTH_SECURITY_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/auth/audit_log.h"
+#include "core/auth/config.h"
+#include "core/auth/http_guard.h"
+#include "core/auth/settings.h"
+#include "core/wire/authenticator.h"
+#include "io/environment.h"
+
+namespace quorate::auth {
+
+// Links between replicas use Config::replica_credential on both sides. An agent
+// presents Config::credential, which the master finds in Config::credentials.
+// Links that only ask who leads are not authenticated.
+class LinkPolicy final : public wire::Authenticator {
+ public:
+  // Both outlive the policy.
+  LinkPolicy(Settings& settings, io::Random& random)
+      : settings_(settings), random_(random) {}
+
+  std::optional<Credential> Own(wire::Purpose purpose) override;
+  bool Checks(wire::Purpose purpose) override;
+  std::vector<Verifier> Verifiers(wire::Purpose purpose,
+                                  const std::string& principal) override;
+  bool Required(wire::Purpose purpose) override;
+  io::Random& random() override { return random_; }
+
+ private:
+  Settings& settings_;
+  io::Random& random_;
+};
+
+class Security {
+ public:
+  // `environment` outlives the object. A null `config` requires nothing of
+  // callers, but cross-site changes are still refused and changes audited.
+  Security(io::Environment& environment, std::shared_ptr<const Config> config,
+           std::string hostname);
+
+  // Parses the settings and begins to watch their files.
+  absl::Status Start();
+
+  const Config& config() const { return *config_; }
+  Settings& settings() { return settings_; }
+  AuditLog& audit() { return *audit_; }
+  HttpGuard& guard() { return guard_; }
+  wire::Authenticator* links() { return &links_; }
+
+  // The Authorization header for Config::credential as it is now, or empty.
+  std::string Authorization() const;
+
+ private:
+  io::Environment& environment_;
+  const std::shared_ptr<const Config> config_;
+  Settings settings_;
+  // Responders, which may outlive this object, hold weak references.
+  const std::shared_ptr<AuditLog> audit_;
+  HttpGuard guard_;
+  LinkPolicy links_;
+};
+
+}  // namespace quorate::auth
+
+#endif  // QUORATE_CORE_AUTH_SECURITY_H_

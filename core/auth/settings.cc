@@ -1,0 +1,135 @@
+#include "core/auth/settings.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/auth/strict_json.h"
+
+namespace quorate::auth {
+
+absl::StatusOr<std::string> ReadSettingFile(io::Disk& disk,
+                                            const std::string& path) {
+  const auto file = disk.Open(path, io::Disk::Mode::kRead);
+  if (!file.ok()) return file.status();
+  const absl::StatusOr<uint64_t> size = (*file)->Size();
+  if (!size.ok()) return size.status();
+  std::string text;
+  const absl::Status read =
+      (*file)->ReadAt(0, std::min<uint64_t>(*size, kMaxFileBytes + 1), &text);
+  if (!read.ok()) return read;
+  return text;
+}
+
+Settings::Settings(const Config& config) : config_(config) {
+  const auto add = [this](const char* name, const std::optional<Source>& source,
+                          auto apply) {
+    if (!source) return;
+    files_.push_back({name, *source, apply, source->text, source->text});
+  };
+  add("the credentials", config.credentials, &Settings::SetCredentials);
+  add("the ACLs", config.acls, &Settings::SetAcls);
+  add("the credential", config.credential, &Settings::SetCredential);
+  add("the replica credential", config.replica_credential,
+      &Settings::SetReplicaCredential);
+}
+
+absl::Status Settings::Load() {
+  for (const File& file : files_) {
+    const absl::Status status = (this->*file.apply)(file.source.text);
+    if (status.ok()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cannot use ", file.name, file.source.path.empty() ? "" : " in ",
+        file.source.path, ": ", status.message()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Settings::SetCredentials(absl::string_view text) {
+  absl::StatusOr<CredentialStore> store = CredentialStore::Parse(text);
+  if (store.ok()) credentials_ = *std::move(store);
+  return store.status();
+}
+
+absl::Status Settings::SetAcls(absl::string_view text) {
+  absl::StatusOr<Acls> acls = Acls::Parse(text);
+  if (acls.ok()) acls_ = std::make_shared<const Acls>(*std::move(acls));
+  return acls.status();
+}
+
+absl::Status Settings::SetCredential(absl::string_view text) {
+  const absl::StatusOr<Credential> credential =
+      config_.principal.empty() ? ParseCredential(text)
+                                : ParseSecret(config_.principal, text);
+  if (credential.ok()) credential_ = *credential;
+  return credential.status();
+}
+
+absl::Status Settings::SetReplicaCredential(absl::string_view text) {
+  const auto credentials = ParseCredentials(text);
+  if (!credentials.ok()) return credentials.status();
+  absl::StatusOr<CredentialStore> store = CredentialStore::Parse(text);
+  if (!store.ok()) return store.status();
+  replica_credential_ = credentials->front();
+  replicas_ = *std::move(store);
+  return absl::OkStatus();
+}
+
+void Settings::Watch(io::Environment& environment,
+                     std::function<void()> on_change) {
+  if (std::ranges::all_of(
+          files_, [](const File& file) { return file.source.path.empty(); })) {
+    return;
+  }
+  environment_ = &environment;
+  on_change_ = std::move(on_change);
+  lane_ = environment.NewLane("credentials");
+  ReadLater();
+}
+
+void Settings::ReadLater() {
+  timer_ = environment_->clock().RunAfter(kReloadInterval, [this] { Read(); });
+}
+
+void Settings::Read() {
+  const auto texts =
+      std::make_shared<std::vector<absl::StatusOr<std::string>>>();
+  lane_->Run(
+      [this, texts] {
+        for (const File& file : files_) {
+          const Source& source = file.source;
+          texts->push_back(
+              source.path.empty()
+                  ? source.text
+                  : ReadSettingFile(environment_->disk(), source.path));
+        }
+      },
+      [this, texts] {
+        ReadLater();
+        bool changed = false;
+        for (size_t i = 0; i < files_.size(); ++i) {
+          changed |= OnRead(files_[i], std::move((*texts)[i]));
+        }
+        if (changed) on_change_();
+      });
+}
+
+bool Settings::OnRead(File& file, absl::StatusOr<std::string> text) {
+  const bool stable = file.read == text;
+  file.read = std::move(text);
+  if (!stable || file.handled == file.read) return false;
+  file.handled = file.read;
+  const absl::Status status =
+      file.read.ok() ? (this->*file.apply)(*file.read) : file.read.status();
+  if (status.ok()) {
+    LOG(INFO) << "reloaded " << file.name << " from " << file.source.path;
+  } else {
+    LOG(ERROR) << "cannot reload " << file.name << " from " << file.source.path
+               << "; keeping the previous content: " << status.message();
+  }
+  return status.ok();
+}
+
+}  // namespace quorate::auth

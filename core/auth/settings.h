@@ -1,0 +1,87 @@
+// The credentials and ACLs that are in force now.
+//
+// Files are read again every kReloadInterval. A new text takes effect when two
+// reads in a row have returned it, so that a half-written file is not used. If
+// a file becomes unreadable or invalid, its last valid content stays in force
+// and the error is logged.
+
+#ifndef QUORATE_CORE_AUTH_SETTINGS_H_
+#define QUORATE_CORE_AUTH_SETTINGS_H_
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/auth/acls.h"
+#include "core/auth/config.h"
+#include "core/auth/credentials.h"
+#include "io/environment.h"
+
+namespace quorate::auth {
+
+inline constexpr io::Duration kReloadInterval = std::chrono::seconds(1);
+
+// Blocks. Reads at most one byte more than the parsers accept.
+absl::StatusOr<std::string> ReadSettingFile(io::Disk& disk,
+                                            const std::string& path);
+
+class Settings {
+ public:
+  // `config` outlives the object.
+  explicit Settings(const Config& config);
+
+  // Parses the texts in the configuration. The error names the setting.
+  absl::Status Load();
+  // Begins to read the files again. `environment` outlives the object.
+  void Watch(io::Environment& environment, std::function<void()> on_change);
+
+  const Config& config() const { return config_; }
+  CredentialStore& credentials() { return credentials_; }
+  // Null if there are none.
+  const std::shared_ptr<const Acls>& acls() const { return acls_; }
+  const std::optional<Credential>& credential() const { return credential_; }
+  const std::optional<Credential>& replica_credential() const {
+    return replica_credential_;
+  }
+  CredentialStore& replicas() { return replicas_; }
+
+ private:
+  struct File {
+    const char* name;
+    const Source& source;
+    absl::Status (Settings::*apply)(absl::string_view text);
+    // The results of the last read and of the last one that was acted on.
+    absl::StatusOr<std::string> read;
+    absl::StatusOr<std::string> handled;
+  };
+
+  absl::Status SetCredentials(absl::string_view text);
+  absl::Status SetAcls(absl::string_view text);
+  absl::Status SetCredential(absl::string_view text);
+  absl::Status SetReplicaCredential(absl::string_view text);
+  void ReadLater();
+  void Read();
+  // Returns whether a setting changed.
+  bool OnRead(File& file, absl::StatusOr<std::string> text);
+
+  const Config& config_;
+  std::vector<File> files_;
+  CredentialStore credentials_;
+  std::shared_ptr<const Acls> acls_;
+  std::optional<Credential> credential_;
+  std::optional<Credential> replica_credential_;
+  CredentialStore replicas_;
+
+  io::Environment* environment_ = nullptr;
+  std::function<void()> on_change_;
+  io::Timer timer_;
+  // Last, so that it waits for a read before the other members are destroyed.
+  std::unique_ptr<io::Lane> lane_;
+};
+
+}  // namespace quorate::auth
+
+#endif  // QUORATE_CORE_AUTH_SETTINGS_H_

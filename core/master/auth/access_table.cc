@@ -1,0 +1,154 @@
+#include "core/master/auth/access_table.h"
+
+namespace quorate::master {
+namespace {
+
+using auth::Action;
+using mesos::v1::master::Call;
+using enum auth::Realm;
+
+constexpr bool kReads = false;
+constexpr bool kChanges = true;
+
+constexpr CallRule kCallRules[] = {
+    {Call::GET_HEALTH},
+    {Call::GET_VERSION},
+    {Call::GET_MASTER},
+    {Call::GET_LOGGING_LEVEL},
+    {Call::GET_STATE},
+    {Call::GET_AGENTS},
+    {Call::GET_FRAMEWORKS},
+    {Call::GET_EXECUTORS},
+    {Call::GET_OPERATIONS},
+    {Call::GET_TASKS},
+    {Call::GET_ROLES},
+    {Call::GET_WEIGHTS},
+    {Call::GET_QUOTA},
+    {Call::SUBSCRIBE},
+    {Call::GET_FLAGS, kReads, Action::kViewFlags},
+    {Call::GET_METRICS, kReads, Action::kGetEndpoint},
+    {Call::LIST_FILES, kReads, Action::kAccessLog},
+    {Call::READ_FILE, kReads, Action::kAccessLog},
+    {Call::GET_MAINTENANCE_STATUS, kReads, Action::kGetMaintenanceStatus},
+    {Call::GET_MAINTENANCE_SCHEDULE, kReads, Action::kGetMaintenanceSchedule},
+    {Call::SET_LOGGING_LEVEL, kChanges, Action::kSetLogLevel},
+    {Call::UPDATE_WEIGHTS, kChanges, Action::kUpdateWeight},
+    {Call::UPDATE_QUOTA, kChanges, Action::kUpdateQuota},
+    {Call::SET_QUOTA, kChanges, Action::kUpdateQuota},
+    {Call::REMOVE_QUOTA, kChanges, Action::kUpdateQuota},
+    {Call::RESERVE_RESOURCES, kChanges, Action::kReserveResources},
+    {Call::UNRESERVE_RESOURCES, kChanges, Action::kUnreserveResources},
+    {Call::CREATE_VOLUMES, kChanges, Action::kCreateVolume},
+    {Call::DESTROY_VOLUMES, kChanges, Action::kDestroyVolume},
+    {Call::GROW_VOLUME, kChanges, Action::kResizeVolume},
+    {Call::SHRINK_VOLUME, kChanges, Action::kResizeVolume},
+    {Call::UPDATE_MAINTENANCE_SCHEDULE, kChanges,
+     Action::kUpdateMaintenanceSchedule},
+    {Call::START_MAINTENANCE, kChanges, Action::kStartMaintenance},
+    {Call::STOP_MAINTENANCE, kChanges, Action::kStopMaintenance},
+    {Call::DRAIN_AGENT, kChanges, Action::kDrainAgent},
+    {Call::DEACTIVATE_AGENT, kChanges, Action::kDeactivateAgent},
+    {Call::REACTIVATE_AGENT, kChanges, Action::kReactivateAgent},
+    {Call::MARK_AGENT_GONE, kChanges, Action::kMarkAgentGone},
+    {Call::TEARDOWN, kChanges, Action::kTeardownFramework},
+};
+
+constexpr RouteRule kRouteRules[] = {
+    // For load balancers, and the pages of the web UI, which hold no data.
+    {"*", "/health", kPublic},
+    {"*", "/version", kPublic},
+    {"*", "/redirect", kPublic},
+    {"*", "/help", kPublic},
+    {"*", "/help/*", kPublic},
+    {"*", "/", kPublic},
+    {"*", "/static/ui.js", kPublic},
+    {"*", "/static/ui.css", kPublic},
+    {"*", "/static/icon.svg", kPublic},
+
+    // Each call is authorized when it has been parsed.
+    {"*", "/api/v1", kCalls},
+    {"*", "/api/v1/scheduler", kFrameworks},
+
+    {"*", "/quorum", kReadOnly, Call::GET_MASTER},
+    {"*", "/state", kReadOnly, Call::GET_STATE},
+    {"*", "/state.json", kReadOnly, Call::GET_STATE},
+    {"*", "/state-summary", kReadOnly, Call::GET_STATE},
+    {"*", "/slaves", kReadOnly, Call::GET_AGENTS},
+    {"*", "/frameworks", kReadOnly, Call::GET_FRAMEWORKS},
+    {"*", "/why", kReadOnly, Call::GET_FRAMEWORKS},
+    {"*", "/tasks", kReadOnly, Call::GET_TASKS},
+    {"*", "/tasks.json", kReadOnly, Call::GET_TASKS},
+    {"*", "/roles", kReadOnly, Call::GET_ROLES},
+    {"GET", "/weights", kReadOnly, Call::GET_WEIGHTS},
+    {"GET", "/quota", kReadOnly, Call::GET_QUOTA},
+    {"*", "/flags", kReadOnly, Call::GET_FLAGS},
+    // The registry is not filtered, so it is for those who may read the log.
+    {"*", "/registrar(1)/registry", kReadOnly, Call::READ_FILE},
+    {"*", "/files/browse", kReadOnly, Call::LIST_FILES},
+    {"*", "/files/read", kReadOnly, Call::READ_FILE},
+    {"*", "/files/download", kReadOnly, Call::READ_FILE},
+    {"*", "/files/debug", kReadOnly, {}, "/files/debug"},
+    {"*", "/metrics", kReadOnly, Call::GET_METRICS},
+    {"*", "/metrics/snapshot", kReadOnly, Call::GET_METRICS},
+    {"*", "/system/stats.json", kReadOnly, Call::GET_METRICS},
+    {"GET", "/maintenance/schedule", kReadOnly, Call::GET_MAINTENANCE_SCHEDULE},
+    {"*", "/maintenance/status", kReadOnly, Call::GET_MAINTENANCE_STATUS},
+    {"*", "/maintenance/drains", kReadOnly, Call::GET_AGENTS},
+
+    {"*", "/ui/events", kReadOnly, Call::SUBSCRIBE},
+    {"*", "/ui/quorum", kReadOnly, Call::GET_MASTER},
+    {"*", "/ui/summary", kReadOnly, Call::GET_STATE},
+    {"*", "/ui/history", kReadOnly, Call::GET_STATE},
+    {"*", "/ui/agents", kReadOnly, Call::GET_AGENTS},
+    {"*", "/ui/agent", kReadOnly, Call::GET_AGENTS},
+    {"*", "/ui/frameworks", kReadOnly, Call::GET_FRAMEWORKS},
+    {"*", "/ui/framework", kReadOnly, Call::GET_FRAMEWORKS},
+    {"*", "/ui/offers", kReadOnly, Call::GET_FRAMEWORKS},
+    {"*", "/ui/tasks", kReadOnly, Call::GET_TASKS},
+    {"*", "/ui/task", kReadOnly, Call::GET_TASKS},
+    // The agent gets the caller's Authorization header and authorizes these.
+    {"*", "/ui/agent/files/browse", kReadOnly, Call::GET_AGENTS},
+    {"*", "/ui/agent/files/read", kReadOnly, Call::GET_AGENTS},
+    {"*", "/ui/agent/files/download", kReadOnly, Call::GET_AGENTS},
+    {"*", "/ui/agent/containers", kReadOnly, Call::GET_AGENTS},
+
+    {"*", "/logging/toggle", kReadWrite, Call::SET_LOGGING_LEVEL,
+     "/logging/toggle"},
+    {"*", "/teardown", kReadWrite, Call::TEARDOWN},
+    {"*", "/weights", kReadWrite, Call::UPDATE_WEIGHTS},
+    {"*", "/quota", kReadWrite, Call::SET_QUOTA},
+    {"*", "/quota/*", kReadWrite, Call::REMOVE_QUOTA},
+    {"*", "/reserve", kReadWrite, Call::RESERVE_RESOURCES},
+    {"*", "/unreserve", kReadWrite, Call::UNRESERVE_RESOURCES},
+    {"*", "/create-volumes", kReadWrite, Call::CREATE_VOLUMES},
+    {"*", "/destroy-volumes", kReadWrite, Call::DESTROY_VOLUMES},
+    {"*", "/maintenance/schedule", kReadWrite,
+     Call::UPDATE_MAINTENANCE_SCHEDULE},
+    {"*", "/machine/down", kReadWrite, Call::START_MAINTENANCE},
+    {"*", "/machine/up", kReadWrite, Call::STOP_MAINTENANCE},
+};
+
+}  // namespace
+
+absl::Span<const CallRule> CallRules() { return kCallRules; }
+absl::Span<const RouteRule> RouteRules() { return kRouteRules; }
+
+const CallRule* FindCallRule(Call::Type type) {
+  for (const CallRule& rule : kCallRules) {
+    if (rule.type == type) return &rule;
+  }
+  return nullptr;
+}
+
+const RouteRule* FindRouteRule(absl::string_view method,
+                               absl::string_view path) {
+  if (method == "HEAD") method = "GET";
+  for (const RouteRule& rule : kRouteRules) {
+    if (rule.path == path && (rule.method == method || rule.method == "*")) {
+      return &rule;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,94 @@
+#include "core/master/auth/checks.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/auth/security.h"
+#include "core/master/auth/resource_needs.h"
+#include "core/master/state/context.h"
+
+namespace quorate::master {
+namespace {
+
+using auth::Action;
+using mesos::v1::FrameworkInfo;
+using Principal = std::optional<std::string>;
+
+// There is nothing to decide and nothing to record.
+bool IsOpen(const Context& context) {
+  return context.security == nullptr ||
+         (context.security->settings().acls() == nullptr &&
+          !context.security->config().authenticates() &&
+          !context.security->audit().has_file());
+}
+
+Principal PrincipalOf(const FrameworkInfo& framework) {
+  if (framework.principal().empty()) return std::nullopt;
+  return framework.principal();
+}
+
+// Launches and registrations are frequent, so those that are allowed are
+// recorded only in an audit log that has its own file.
+absl::Status Decide(auth::Security& security, const Principal& principal,
+                    auth::Intent intent) {
+  absl::Status status;
+  if (!intent.objection.empty()) {
+    status = absl::PermissionDeniedError(intent.objection);
+  } else if (const auto& acls = security.settings().acls(); acls != nullptr) {
+    status = auth::Check(auth::Approver(acls, principal), intent.needs);
+  }
+  if (!status.ok() || security.audit().has_file()) {
+    security.audit().Write({.principal = principal,
+                            .action = std::move(intent.action),
+                            .object = std::move(intent.object),
+                            .status = status.ok() ? 202 : 403});
+  }
+  return status;
+}
+
+}  // namespace
+
+absl::Status AuthorizeTask(Context& context, const FrameworkInfo& framework,
+                           const mesos::v1::TaskInfo& task) {
+  if (IsOpen(context)) return absl::OkStatus();
+  const auto user_of = [](const mesos::v1::CommandInfo& command,
+                          const std::string& fallback) -> const std::string& {
+    return command.user().empty() ? fallback : command.user();
+  };
+  auth::Intent intent{.action = "LAUNCH",
+                      .object = absl::StrCat(framework.id().value(), " ",
+                                             task.task_id().value())};
+  const std::string& executor =
+      user_of(task.executor().command(), framework.user());
+  const std::string& user = user_of(task.command(), executor);
+  intent.needs.push_back({Action::kRunTask, user});
+  if (task.has_executor()) intent.needs.push_back({Action::kRunTask, executor});
+  return Decide(*context.security, PrincipalOf(framework), std::move(intent));
+}
+
+absl::Status AuthorizeOperation(Context& context,
+                                const FrameworkInfo& framework,
+                                const Agent& agent,
+                                const mesos::v1::Offer::Operation& operation) {
+  if (IsOpen(context)) return absl::OkStatus();
+  const Principal principal = PrincipalOf(framework);
+  auth::Intent intent = IntentOf(operation, &agent);
+  intent.object = absl::StrCat(agent.id, " ", intent.object);
+  return Decide(*context.security, principal, std::move(intent));
+}
+
+absl::Status AuthorizeAgent(Context& context, const Principal& principal,
+                            const mesos::v1::AgentInfo& agent) {
+  if (IsOpen(context)) return absl::OkStatus();
+  auth::Intent intent{.action = "REGISTER_AGENT",
+                      .object = agent.hostname(),
+                      .needs = {{Action::kRegisterAgent}}};
+  for (const mesos::v1::Resource& resource : agent.resources()) {
+    const std::string role = RoleOf(resource);
+    if (role != "*") intent.needs.push_back({Action::kReserveResources, role});
+  }
+  return Decide(*context.security, principal == "" ? std::nullopt : principal,
+                std::move(intent));
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,187 @@
+#include "core/master/auth/master_gate.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/api/scheduler.pb.h"
+#include "core/auth/security.h"
+#include "core/http/recordio.h"
+#include "core/master/auth/access_table.h"
+#include "core/master/auth/operator_intent.h"
+#include "core/master/state/context.h"
+
+namespace quorate::master {
+namespace {
+
+using auth::Intent;
+using auth::Realm;
+using http::Request;
+using http::Response;
+using mesos::v1::FrameworkInfo;
+using OperatorCall = mesos::v1::master::Call;
+using SchedulerCall = mesos::v1::scheduler::Call;
+
+// As in Mesos, a framework that may not subscribe gets an ERROR event. Its
+// client library would repeat a request that fails with 403 forever.
+Response ErrorEvent(const Request& request, const std::string& message) {
+  const api::MediaType type =
+      api::NegotiateAccept(request.headers.GetJoined("Accept"))
+          .type.value_or(api::MediaType::kJson);
+  mesos::v1::scheduler::Event event;
+  event.set_type(mesos::v1::scheduler::Event::ERROR);
+  event.mutable_error()->set_message(message);
+  Response response =
+      Response::Ok(http::EncodeRecord(api::SerializeBody(type, event)),
+                   api::MediaTypeName(type));
+  response.headers.Set("Mesos-Stream-Id",
+                       "00000000-0000-0000-0000-000000000000");
+  response.headers.Set("Connection", "close");
+  return response;
+}
+
+void AddRoles(const FrameworkInfo& info, auth::Needs* needs) {
+  for (const std::string& role : info.roles()) {
+    needs->push_back({auth::Action::kRegisterFramework, role});
+  }
+  if (info.roles().empty() || info.has_role()) {
+    needs->push_back({auth::Action::kRegisterFramework, info.role()});
+  }
+}
+
+// Fills in the caller's principal, or refuses another one.
+Gate::Refusal BindPrincipal(const Request& request, FrameworkInfo& info) {
+  if (!request.principal) return std::nullopt;
+  if (info.principal().empty()) info.set_principal(*request.principal);
+  if (info.principal() == *request.principal) return std::nullopt;
+  return Response::Text(
+      400, absl::StrCat("Authenticated principal '", *request.principal,
+                        "' does not match the principal in the FrameworkInfo"));
+}
+
+// Without authentication, the ACLs apply to the principal that a framework
+// claims.
+Request AsClaimed(const Request& request, const FrameworkInfo& info,
+                  auth::Security& security) {
+  Request claimed;
+  claimed.peer = request.peer;
+  if (!info.principal().empty()) claimed.principal = info.principal();
+  if (const auto& acls = security.settings().acls(); acls != nullptr) {
+    claimed.approver =
+        std::make_shared<const auth::Approver>(acls, claimed.principal);
+  }
+  return claimed;
+}
+
+Gate::Refusal CheckSubscribe(Context& context, const Request& request,
+                             FrameworkInfo& info, http::Responder& responder) {
+  if (auto refusal = BindPrincipal(request, info)) return refusal;
+  Intent intent{.action = "SUBSCRIBE",
+                .object = absl::StrCat(info.name(), " ", info.id().value()),
+                .changes = true};
+  AddRoles(info, &intent.needs);
+  // A framework without a principal may gain one, but not just anybody's.
+  const Framework* known = context.cluster.FindFramework(info.id().value());
+  if (known != nullptr && known->info.principal() != info.principal()) {
+    AddRoles(known->info, &intent.needs);
+    intent.needs.push_back({auth::Action::kRunTask, known->info.user()});
+    if (!known->info.principal().empty()) {
+      intent.objection = "The principal of a framework must not change";
+    }
+  }
+  auth::HttpGuard& guard = context.security->guard();
+  if (auto refusal =
+          guard.Authorize(AsClaimed(request, info, *context.security),
+                          std::move(intent), responder)) {
+    return ErrorEvent(request, refusal->body);
+  }
+  guard.WatchSubscription(request, responder);
+  return std::nullopt;
+}
+
+}  // namespace
+
+Gate::Refusal MasterGate::CheckRoute(const RouteInfo& route, Request& request,
+                                     http::Responder& responder) {
+  auth::HttpGuard& guard = context_.security->guard();
+  const RouteRule* rule = FindRouteRule(request.method, route.path);
+  if (rule == nullptr) return guard.RefuseUnlisted(request);
+  if (auto refusal = guard.Authenticate(rule->realm, request)) return refusal;
+  if (rule->realm == Realm::kPublic) return std::nullopt;
+  if (rule->realm != Realm::kReadOnly) {
+    if (auto refusal = guard.CheckSite(request)) return refusal;
+  }
+  if (rule->realm != Realm::kFrameworks) guard.WatchStream(request, responder);
+
+  Intent intent{.action = request.method, .object = request.path};
+  if (rule->call) {
+    const CallRule& call_rule = *FindCallRule(*rule->call);
+    const absl::StatusOr<OperatorCall> call = CallOf(*rule->call, request);
+    if (call.ok()) {
+      intent = IntentOf(call_rule, *call, context_.cluster);
+    } else if (request.approver != nullptr &&
+               !request.approver->AllowsEverything(*call_rule.action)) {
+      return Response::Text(400, call.status().message());
+    }
+    intent.changes = call_rule.changes;
+  }
+  if (!rule->endpoint.empty()) {
+    intent.needs = {{auth::Action::kGetEndpoint, std::string(rule->endpoint)}};
+  }
+  return guard.Authorize(request, std::move(intent), responder);
+}
+
+Gate::Refusal MasterGate::CheckOperatorCall(const Request& request,
+                                            const OperatorCall& call,
+                                            http::Responder& responder) {
+  auth::HttpGuard& guard = context_.security->guard();
+  const CallRule* rule = FindCallRule(call.type());
+  if (rule == nullptr) return guard.RefuseUnlisted(request);
+  return guard.Authorize(request, IntentOf(*rule, call, context_.cluster),
+                         responder);
+}
+
+Gate::Refusal MasterGate::CheckSchedulerCall(const Request& request,
+                                             SchedulerCall& call,
+                                             const Framework* framework,
+                                             http::Responder& responder) {
+  if (call.type() == SchedulerCall::SUBSCRIBE) {
+    return CheckSubscribe(context_, request,
+                          *call.mutable_subscribe()->mutable_framework_info(),
+                          responder);
+  }
+  // The scheduler API refuses it.
+  if (framework == nullptr) return std::nullopt;
+  auth::Security& security = *context_.security;
+  const std::string& owner = framework->info.principal();
+  if (request.principal && !owner.empty() && *request.principal != owner) {
+    return security.guard().Deny(
+        request, "Not authorized: the framework has another principal");
+  }
+  const bool updates = call.type() == SchedulerCall::UPDATE_FRAMEWORK;
+  const bool kills = call.type() == SchedulerCall::KILL ||
+                     call.type() == SchedulerCall::SHUTDOWN;
+  if (!updates && call.type() != SchedulerCall::TEARDOWN &&
+      !(kills && security.audit().has_file())) {
+    return std::nullopt;
+  }
+  Intent intent{.action = SchedulerCall::Type_Name(call.type()),
+                .object = framework->id,
+                .changes = true};
+  if (kills) {
+    absl::StrAppend(&intent.object, " ", call.kill().task_id().value(),
+                    call.shutdown().executor_id().value());
+  }
+  if (updates) {
+    auto& info = *call.mutable_update_framework()->mutable_framework_info();
+    if (info.principal().empty() && request.principal == owner) {
+      info.set_principal(owner);
+    }
+    AddRoles(info, &intent.needs);
+  }
+  return security.guard().Authorize(
+      AsClaimed(request, framework->info, security), std::move(intent),
+      responder);
+}
+
+}  // namespace quorate::master

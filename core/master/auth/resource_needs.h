@@ -1,0 +1,26 @@
+// The permissions that operations on resources need, whether a framework or an
+// operator asks for them.
+
+#ifndef QUORATE_CORE_MASTER_AUTH_RESOURCE_NEEDS_H_
+#define QUORATE_CORE_MASTER_AUTH_RESOURCE_NEEDS_H_
+
+#include <string>
+
+#include "core/api/mesos.pb.h"
+#include "core/auth/http_guard.h"
+
+namespace quorate::master {
+
+struct Agent;
+
+// For RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME and SHRINK_VOLUME; other
+// operations need nothing. `agent` is null if it is unknown.
+auth::Intent IntentOf(const mesos::v1::Offer::Operation& operation,
+                      const Agent* agent);
+
+// The role that the resource is reserved for, or "*".
+std::string RoleOf(const mesos::v1::Resource& resource);
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_AUTH_RESOURCE_NEEDS_H_
