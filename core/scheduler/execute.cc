@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/api/json.h"
+#include "core/auth/secret.h"
 #include "core/resources/resources.h"
 #include "core/scheduler/execute_request.h"
 #include "core/scheduler/scheduler.h"
@@ -181,12 +182,18 @@ absl::Status Execute::Core::Start() {
   }
   auto framework = MakeFramework(options_);
   if (!framework.ok()) return framework.status();
-  driver_ =
-      std::make_unique<Driver>(environment_,
-                               DriverOptions{.master = options_.master,
-                                             .framework = *std::move(framework),
-                                             .media = options_.content_type},
-                               this);
+  DriverOptions driver{.master = options_.master,
+                       .framework = *std::move(framework),
+                       .media = options_.content_type};
+  if (!options_.principal.empty()) {
+    driver.framework.set_principal(options_.principal);
+  }
+  if (!options_.secret.empty()) {
+    driver.authorization = [this] {
+      return auth::BasicAuthorization({options_.principal, options_.secret});
+    };
+  }
+  driver_ = std::make_unique<Driver>(environment_, std::move(driver), this);
   driver_->Start();
   return absl::OkStatus();
 }

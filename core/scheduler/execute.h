@@ -49,6 +49,10 @@ struct ExecuteOptions {
   // command, the resources and the image.
   std::string task;
   std::string task_group;
+
+  // The framework's principal. With a secret, the framework authenticates.
+  std::string principal;
+  std::string secret;
 };
 
 class Execute {

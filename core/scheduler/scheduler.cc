@@ -43,7 +43,9 @@ std::optional<io::Endpoint> EndpointOf(const MasterInfo& info) {
 
 // "//10.0.0.1:5050/api/v1/scheduler", with or without a scheme.
 std::optional<io::Endpoint> EndpointOfLocation(absl::string_view location) {
-  absl::ConsumePrefix(&location, "http:");
+  if (!absl::ConsumePrefix(&location, "https:")) {
+    absl::ConsumePrefix(&location, "http:");
+  }
   if (!absl::ConsumePrefix(&location, "//")) return std::nullopt;
   auto endpoint = io::ParseEndpoint(location.substr(0, location.find('/')));
   if (!endpoint.ok()) return std::nullopt;
@@ -70,6 +72,9 @@ class Driver::Core {
     return subscribed_ ? target_ : std::nullopt;
   }
   const std::string& stream_id() const { return stream_id_; }
+  std::string authorization() const {
+    return options_.authorization ? options_.authorization() : "";
+  }
 
  private:
   void OnLeader(const std::optional<MasterInfo>& leader);
@@ -167,7 +172,8 @@ void Driver::Core::Subscribe() {
           .on_record = [this](absl::string_view record) { OnRecord(record); },
           .on_refused =
               [this](const http::Response& answer) { OnRefused(answer); },
-          .on_closed = [this](const absl::Status& reason) { Lose(reason); }});
+          .on_closed = [this](const absl::Status& reason) { Lose(reason); }},
+      authorization());
 }
 
 // A master that was deposed, and has yet to find out, has nothing to say.
@@ -251,7 +257,9 @@ bool Driver::Core::FollowRedirect(const http::Response& answer) {
 
 void Driver::Core::OnRefused(const http::Response& answer) {
   if (FollowRedirect(answer)) return;
-  if (answer.status >= 400 && answer.status < 500) {
+  const bool may_pass = answer.status == 429 ||
+                        (answer.status == 401 && options_.framework.has_id());
+  if (answer.status >= 400 && answer.status < 500 && !may_pass) {
     return Fail(absl::StrCat(answer.status, " ", answer.body));
   }
   Lose(absl::UnavailableError(
@@ -319,8 +327,9 @@ absl::Status Driver::Core::Send(const Call& call) {
         absl::StrCat(kMaxUnanswered, " calls wait for their answers"));
   }
   ++unanswered_;
-  http::Request request = ApiRequest(kPath, options_.media,
-                                     api::SerializeBody(options_.media, call));
+  http::Request request =
+      ApiRequest(kPath, options_.media,
+                 api::SerializeBody(options_.media, call), authorization());
   request.headers.Set("Mesos-Stream-Id", stream_id_);
   calls_->Send(std::move(request), [this, type = call.type()](auto answer) {
     OnCallAnswered(type, std::move(answer));
@@ -334,6 +343,9 @@ void Driver::Core::OnCallAnswered(Call::Type type,
   if (!answer.ok()) {
     Renew(absl::StrCat("call ", Call::Type_Name(type),
                        " was not answered: ", answer.status().message()));
+  } else if (answer->status == 401 || answer->status == 429) {
+    Renew(absl::StrCat("call ", Call::Type_Name(type),
+                       " was not authenticated: ", answer->body));
   } else if (answer->status != 202 && answer->status != 200) {
     LOG(WARNING) << "call " << Call::Type_Name(type) << " was answered "
                  << answer->status << " " << answer->body;
@@ -375,6 +387,8 @@ std::optional<io::Endpoint> Driver::endpoint() const {
 }
 
 const std::string& Driver::stream_id() const { return core_->stream_id(); }
+
+std::string Driver::authorization() const { return core_->authorization(); }
 
 const FrameworkID& Driver::framework_id() const {
   return core_->framework_id();

@@ -8,6 +8,7 @@
 #ifndef QUORATE_CORE_SCHEDULER_SCHEDULER_H_
 #define QUORATE_CORE_SCHEDULER_SCHEDULER_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,6 +27,9 @@ struct DriverOptions {
   // With id to subscribe again as a known framework.
   mesos::v1::FrameworkInfo framework;
   api::MediaType media = api::MediaType::kProtobuf;
+  // Returns the value of the Authorization header, or an empty string. It is
+  // called for each request, so the secret may change. May be null.
+  std::function<std::string()> authorization = nullptr;
 };
 
 class Scheduler {
@@ -40,7 +44,9 @@ class Scheduler {
   // The stream broke, heartbeats stopped, a call was not answered, or another
   // master leads; the driver subscribes again by itself.
   virtual void OnDisconnected() = 0;
-  // The master refused for good (ERROR event, or 4xx on SUBSCRIBE).
+  // The master refused for good (ERROR event, or 4xx on SUBSCRIBE). A
+  // framework that has an ID keeps trying after a 401, because the master and
+  // the framework may learn of a new secret at different times.
   virtual void OnError(const std::string& message) = 0;
 };
 
@@ -70,6 +76,8 @@ class Driver {
   // not. For calls that are to travel on a connection of their own.
   std::optional<io::Endpoint> endpoint() const;
   const std::string& stream_id() const;
+  // The Authorization header for such calls, or empty.
+  std::string authorization() const;
 
  private:
   class Core;

@@ -12,12 +12,15 @@ constexpr size_t kMaxRefusalBytes = 4096;
 }  // namespace
 
 http::Request ApiRequest(absl::string_view path, api::MediaType media,
-                         std::string body) {
+                         std::string body, absl::string_view authorization) {
   http::Request request;
   request.method = "POST";
   request.target = std::string(path);
   request.headers.Set("Content-Type", api::MediaTypeName(media));
   request.headers.Set("Accept", api::MediaTypeName(media));
+  if (!authorization.empty()) {
+    request.headers.Set("Authorization", authorization);
+  }
   request.body = std::move(body);
   return request;
 }
@@ -25,11 +28,11 @@ http::Request ApiRequest(absl::string_view path, api::MediaType media,
 Subscription::Subscription(io::Environment& environment,
                            const io::Endpoint& server, absl::string_view path,
                            api::MediaType media, std::string body,
-                           Callbacks callbacks)
+                           Callbacks callbacks, absl::string_view authorization)
     : callbacks_(std::move(callbacks)),
       connection_(environment.clock(), environment.network(), server, {}) {
   connection_.SendForStream(
-      ApiRequest(path, media, std::move(body)),
+      ApiRequest(path, media, std::move(body), authorization),
       {.on_head = [this](const http::Response& head) { OnHead(head); },
        .on_data = [this](absl::string_view bytes) { OnData(bytes); },
        .on_closed = [this](const absl::Status& reason) { OnClosed(reason); }});

@@ -36,10 +36,10 @@ class Subscription {
   };
 
   // `environment` outlives the subscription. `body` is of type `media`, as the
-  // events will be.
+  // events will be. `authorization` is the value of that header, or empty.
   Subscription(io::Environment& environment, const io::Endpoint& server,
                absl::string_view path, api::MediaType media, std::string body,
-               Callbacks callbacks);
+               Callbacks callbacks, absl::string_view authorization = "");
 
   // From now on no callback runs; the connection stays open, so that the server
   // has no reason to think that nobody listens.
@@ -67,7 +67,8 @@ class Subscription {
 
 // A request with a message of one of the v1 APIs.
 http::Request ApiRequest(absl::string_view path, api::MediaType media,
-                         std::string body);
+                         std::string body,
+                         absl::string_view authorization = "");
 
 }  // namespace quorate::scheduler
 

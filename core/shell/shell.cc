@@ -6,11 +6,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/auth/security.h"
 #include "core/log/log_node.h"
 #include "core/shell/dispatcher.h"
 #include "core/store/backup_file.h"
 #include "core/store/candidate.h"
 #include "core/wire/port.h"
+#include "io/transport/transport.h"
 
 namespace quorate::shell {
 namespace {
@@ -64,6 +66,7 @@ class Shell::Core final : private store::Candidate::Listener,
       : environment_(environment),
         options_(std::move(options)),
         address_(absl::StrCat(options_.hostname, ":", options_.advertise.port)),
+        security_(environment, options_.security, options_.hostname),
         server_(environment.clock(), options_.http,
                 [this](http::Request request, http::Responder responder) {
                   Route(std::move(request), std::move(responder));
@@ -78,6 +81,10 @@ class Shell::Core final : private store::Candidate::Listener,
                     this) {}
 
   absl::Status Start(Shell& shell, const FrameworkFactory& new_framework) {
+    if (absl::Status secured = security_.Start(); !secured.ok()) return secured;
+    if (options_.security != nullptr && candidate_.log() != nullptr) {
+      candidate_.log()->SetAuthenticator(security_.links());
+    }
     auto framework = new_framework(environment_, shell);
     if (!framework.ok()) return framework.status();
     framework_ = *std::move(framework);
@@ -89,7 +96,8 @@ class Shell::Core final : private store::Candidate::Listener,
              },
          .on_link =
              [this](auto link) { candidate_.log()->Accept(std::move(link)); },
-         .handshake = [this](const auto& peer) { return Handshake(peer); }});
+         .handshake = [this](const auto& peer) { return Handshake(peer); },
+         .on_shortage = [this] { server_.ShedIdle(); }});
     if (!port.ok()) {
       return absl::Status(
           port.status().code(),
@@ -125,6 +133,7 @@ class Shell::Core final : private store::Candidate::Listener,
 
   const ShellOptions& options() const { return options_; }
   const std::string& address() const { return address_; }
+  const auth::Security& security() const { return security_; }
   Framework* framework() const { return framework_.get(); }
   Leader* leader() const { return leader_.get(); }
   const Term* term() const { return term_ ? &*term_ : nullptr; }
@@ -155,7 +164,32 @@ class Shell::Core final : private store::Candidate::Listener,
         store::DescribeLocation(options_.store)));
   }
 
+  // The frameworks have no ACLs, and their GET routes change nothing.
+  auth::Refusal Admit(http::Request& request, http::Responder& responder) {
+    const bool reads = request.method == "GET" || request.method == "HEAD";
+    auth::Realm realm =
+        reads ? auth::Realm::kReadOnly : auth::Realm::kReadWrite;
+    if (reads && request.path == kBackupPath) realm = auth::Realm::kBackup;
+    if (reads && request.path == "/ping") realm = auth::Realm::kPublic;
+    auth::HttpGuard& guard = security_.guard();
+    if (auto refusal = guard.Authenticate(realm, request)) return refusal;
+    if (realm == auth::Realm::kReadOnly) guard.WatchStream(request, responder);
+    if (reads) return std::nullopt;
+    if (auto refusal = guard.CheckSite(request)) return refusal;
+    return guard.Authorize(
+        request,
+        {.action = request.method, .object = request.path, .changes = true},
+        responder);
+  }
+
   void Route(http::Request request, http::Responder responder) {
+    if (const auth::Refusal refusal = Admit(request, responder)) {
+      http::Response response = Error(refusal->status, refusal->body);
+      if (const auto challenge = refusal->headers.Get("WWW-Authenticate")) {
+        response.headers.Set("WWW-Authenticate", *challenge);
+      }
+      return responder.Send(std::move(response));
+    }
     const auto local =
         local_routes_.find(RouteKey(request.method, request.path));
     if (local != local_routes_.end()) {
@@ -210,7 +244,8 @@ class Shell::Core final : private store::Candidate::Listener,
     term_.emplace(Term{epoch, store});
     responses_ = std::make_shared<TermResponses>(TermResponses{
         .leader_header = absl::StrCat("X-", options_.name, "-Leader"),
-        .leader_url = absl::StrCat("http://", address_),
+        .leader_url =
+            absl::StrCat(io::UrlPrefix(environment_.network()), address_),
         .after_end = std::nullopt});
     auto leader = framework_->Lead(*term_);
     if (!leader.ok()) {
@@ -267,6 +302,7 @@ class Shell::Core final : private store::Candidate::Listener,
   const ShellOptions options_;
   const std::string address_;
 
+  auth::Security security_;
   http::Server server_;
   store::Candidate candidate_;
   Dispatcher dispatcher_;
@@ -305,6 +341,10 @@ const Term* Shell::term() const { return core_->term(); }
 
 std::optional<std::string> Shell::leader_address() const {
   return core_->leader_address();
+}
+
+std::function<std::string()> Shell::MasterAuthorization() const {
+  return [core = core_.get()] { return core->security().Authorization(); };
 }
 
 std::map<std::string, double> Shell::metrics() const {

@@ -12,6 +12,7 @@
 #define QUORATE_CORE_SHELL_SHELL_H_
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,6 +25,10 @@
 #include "core/shell/framework.h"
 #include "core/store/options.h"
 #include "io/environment.h"
+
+namespace quorate::auth {
+struct Config;
+}
 
 namespace quorate::shell {
 
@@ -56,6 +61,9 @@ struct ShellOptions {
 
   // The effective flags by name, without passwords. Empty in the simulator.
   std::map<std::string, std::string> flags;
+
+  // With credentials, every route but /ping needs a password. May be null.
+  std::shared_ptr<const auth::Config> security;
 };
 
 class Shell {
@@ -85,6 +93,9 @@ class Shell {
   const std::string& address() const;
   // "hostname:port" of the leader, if one is known.
   std::optional<std::string> leader_address() const;
+
+  // For scheduler::DriverOptions::authorization. Valid as long as the shell.
+  std::function<std::string()> MasterAuthorization() const;
 
   // Null before Start.
   Framework* framework() const;

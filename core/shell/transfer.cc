@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/auth/config.h"
+#include "core/auth/credentials.h"
 #include "core/http/client.h"
 #include "core/json/value.h"
 #include "core/log/log_node.h"
@@ -137,16 +139,30 @@ class ZooKeeperRead final : public Transfer {
   store::ZooKeeperJournal journal_;
 };
 
+// A running instance hands out its state for the replicas' credential, or for
+// one of its HTTP credentials if those are not hashed.
+std::string BackupAuthorization(const ShellOptions& options) {
+  const auth::Config* config = options.security.get();
+  if (config == nullptr || !config->credentials) return "";
+  const auto credentials = auth::ParseCredentials(
+      config->replica_credential.value_or(*config->credentials).text);
+  return credentials.ok() ? auth::BasicAuthorization(credentials->front()) : "";
+}
+
 class Fetch final : public Transfer {
  public:
   Fetch(io::Environment& environment, std::string framework,
-        const io::Endpoint& endpoint, OnState done)
+        const io::Endpoint& endpoint, const std::string& authorization,
+        OnState done)
       : framework_(std::move(framework)),
         client_(environment.clock(), environment.network(), endpoint,
                 {.response_timeout = std::chrono::minutes(5),
                  .max_body_bytes = INT_MAX}) {
     http::Request request;
     request.target = std::string(kBackupPath);
+    if (!authorization.empty()) {
+      request.headers.Set("Authorization", authorization);
+    }
     client_.Send(std::move(request),
                  [this, done = std::move(done)](const auto& response) {
                    done(Decode(response));
@@ -198,7 +214,7 @@ std::unique_ptr<Transfer> FetchState(io::Environment& environment,
                                      const io::Endpoint& endpoint,
                                      OnState done) {
   return std::make_unique<Fetch>(environment, options.name, endpoint,
-                                 std::move(done));
+                                 BackupAuthorization(options), std::move(done));
 }
 
 std::unique_ptr<Transfer> WriteStore(
