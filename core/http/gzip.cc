@@ -55,30 +55,38 @@ bool IsRefused(absl::string_view parameters) {
 
 }  // namespace
 
-std::string Gzip(absl::string_view bytes) {
-  z_stream stream = {};
+GzipEncoder::GzipEncoder() : stream_(std::make_unique<z_stream>()) {
   // The fastest: bodies are large and the event loop waits.
-  CHECK_EQ(deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, kGzipWindowBits,
-                        kDefaultMemoryLevel, Z_DEFAULT_STRATEGY),
-           Z_OK);
+  CHECK_EQ(
+      deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED, kGzipWindowBits,
+                   kDefaultMemoryLevel, Z_DEFAULT_STRATEGY),
+      Z_OK);
+}
+
+GzipEncoder::~GzipEncoder() { deflateEnd(stream_.get()); }
+
+std::string GzipEncoder::Deflate(absl::string_view bytes, bool finish) {
   std::string out;
   size_t done = 0;
   int result = Z_OK;
-  while (result == Z_OK) {
-    SetInput(bytes, done, &stream);
-    const size_t given = stream.avail_in;
+  while (finish ? result != Z_STREAM_END : done < bytes.size()) {
+    SetInput(bytes, done, stream_.get());
+    const size_t given = stream_->avail_in;
     const size_t filled = out.size();
     out.resize(filled + kStepBytes);
-    stream.next_out = reinterpret_cast<Bytef*>(&out[filled]);
-    stream.avail_out = kStepBytes;
-    const bool last = done + given == bytes.size();
-    result = deflate(&stream, last ? Z_FINISH : Z_NO_FLUSH);
-    done += given - stream.avail_in;
-    out.erase(out.size() - stream.avail_out);
+    stream_->next_out = reinterpret_cast<Bytef*>(&out[filled]);
+    stream_->avail_out = kStepBytes;
+    const bool last = finish && done + given == bytes.size();
+    result = deflate(stream_.get(), last ? Z_FINISH : Z_NO_FLUSH);
+    CHECK(result == Z_OK || result == Z_STREAM_END) << "zlib: " << result;
+    done += given - stream_->avail_in;
+    out.erase(out.size() - stream_->avail_out);
   }
-  CHECK_EQ(result, Z_STREAM_END);
-  deflateEnd(&stream);
   return out;
+}
+
+std::string Gzip(absl::string_view bytes) {
+  return GzipEncoder().Finish(bytes);
 }
 
 absl::StatusOr<std::string> Gunzip(absl::string_view bytes, size_t max_bytes) {

@@ -4,15 +4,34 @@
 #define QUORATE_CORE_HTTP_GZIP_H_
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
+struct z_stream_s;
+
 namespace quorate::http {
 
 std::string Gzip(absl::string_view bytes);
+
+// Compresses one body piece by piece. Both methods return the next bytes of the
+// result, which may be none.
+class GzipEncoder {
+ public:
+  GzipEncoder();
+  ~GzipEncoder();
+
+  std::string Add(absl::string_view bytes) { return Deflate(bytes, false); }
+  std::string Finish(absl::string_view bytes) { return Deflate(bytes, true); }
+
+ private:
+  std::string Deflate(absl::string_view bytes, bool finish);
+
+  const std::unique_ptr<z_stream_s> stream_;
+};
 
 // InvalidArgument when `bytes` are not exactly one gzip stream;
 // ResourceExhausted when they unpack to more than `max_bytes`, of which no more

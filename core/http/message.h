@@ -5,6 +5,7 @@
 
 #include <initializer_list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +14,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "io/network.h"
+
+namespace quorate::auth {
+class Approver;
+}  // namespace quorate::auth
 
 namespace quorate::http {
 
@@ -53,6 +58,14 @@ struct Request {
   std::string path;
   std::map<std::string, std::string> query;
   io::Endpoint peer;
+  bool tls = false;
+  // The subject of the client's verified certificate, or empty.
+  std::string peer_identity;
+
+  // Filled in by authentication, never from the wire. Without a principal the
+  // request is anonymous; without an approver nothing is filtered.
+  std::optional<std::string> principal;
+  std::shared_ptr<const auth::Approver> approver;
 };
 
 struct Response {

@@ -28,8 +28,8 @@ void Router::Add(absl::string_view method, absl::string_view path,
   CHECK(added) << "two routes for " << method << " " << path;
 }
 
-const Router::Methods* Router::Find(absl::string_view path) const {
-  if (const Methods* methods = FindAsGiven(path)) return methods;
+const Router::Entry* Router::Find(absl::string_view path) const {
+  if (const Entry* entry = FindAsGiven(path)) return entry;
   if (!absl::ConsumePrefix(&path, "/") ||
       !absl::ConsumePrefix(&path, delegate_) ||
       (!path.empty() && path[0] != '/')) {
@@ -38,7 +38,7 @@ const Router::Methods* Router::Find(absl::string_view path) const {
   return FindAsGiven(path);
 }
 
-const Router::Methods* Router::FindAsGiven(absl::string_view path) const {
+const Router::Entry* Router::FindAsGiven(absl::string_view path) const {
   path = WithoutTrailingSlash(path);
   auto it = routes_.find(path);
   for (size_t slash = path.rfind('/');
@@ -46,14 +46,31 @@ const Router::Methods* Router::FindAsGiven(absl::string_view path) const {
        slash = path.rfind('/', slash - 1)) {
     it = routes_.find(absl::StrCat(path.substr(0, slash), "/*"));
   }
-  return it == routes_.end() ? nullptr : &it->second;
+  return it == routes_.end() ? nullptr : &*it;
+}
+
+std::optional<std::string> Router::Match(absl::string_view path) const {
+  const Entry* entry = Find(path);
+  if (entry == nullptr) return std::nullopt;
+  return entry->first;
+}
+
+std::vector<std::pair<std::string, std::string>> Router::routes() const {
+  std::vector<std::pair<std::string, std::string>> routes;
+  for (const auto& [pattern, methods] : routes_) {
+    for (const auto& method : methods) {
+      routes.emplace_back(method.first, pattern);
+    }
+  }
+  return routes;
 }
 
 void Router::Route(Request request, Responder responder) const {
-  const Methods* methods = Find(request.path);
-  if (methods == nullptr) {
+  const Entry* entry = Find(request.path);
+  if (entry == nullptr) {
     return responder.Send(Response::Text(404, "404 Not Found."));
   }
+  const Methods* methods = &entry->second;
   auto it = methods->find(request.method);
   if (it == methods->end() && request.method == "HEAD") {
     it = methods->find("GET");

@@ -5,7 +5,9 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/http/server.h"
@@ -26,10 +28,17 @@ class Router {
 
   void Route(Request request, Responder responder) const;
 
+  // The pattern that serves `path`, as it was added but without a trailing
+  // '/': "/quota/*", or "" for the root.
+  std::optional<std::string> Match(absl::string_view path) const;
+  // The method and the pattern of every route.
+  std::vector<std::pair<std::string, std::string>> routes() const;
+
  private:
   using Methods = std::map<std::string, Handler, std::less<>>;
-  const Methods* Find(absl::string_view path) const;
-  const Methods* FindAsGiven(absl::string_view path) const;
+  using Entry = std::pair<const std::string, Methods>;
+  const Entry* Find(absl::string_view path) const;
+  const Entry* FindAsGiven(absl::string_view path) const;
 
   std::string delegate_;
   std::map<std::string, Methods, std::less<>> routes_;

@@ -2,11 +2,47 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "core/http/session.h"
 
 namespace quorate::http {
+namespace {
+
+// Choosing takes a pass over all connections, so one pass sheds this fraction.
+constexpr size_t kShedOneIn = 16;
+
+// A subscriber has a stream and a second connection for its calls, which cannot
+// be recognized before its first call. Unused connections from a subscriber's
+// host therefore go last, and of those the newest first.
+std::vector<uint64_t> SheddingOrder(const ServerState& state) {
+  std::set<absl::string_view> subscribed_hosts;
+  for (const auto& [id, session] : state.sessions) {
+    if (session->is_streaming()) subscribed_hosts.insert(session->peer_ip());
+  }
+  std::vector<std::pair<io::Instant, uint64_t>> unrelated;
+  std::vector<uint64_t> doubtful;
+  for (const auto& [id, session] : state.sessions) {
+    if (!session->is_idle()) continue;
+    const bool subscribed = subscribed_hosts.contains(session->peer_ip());
+    if (subscribed && session->is_unused()) {
+      doubtful.push_back(id);
+    } else if (!subscribed || !session->carries_calls()) {
+      unrelated.emplace_back(session->idle_since(), id);
+    }
+  }
+  if (unrelated.empty()) return {doubtful.rbegin(), doubtful.rend()};
+  std::ranges::sort(unrelated);
+  std::vector<uint64_t> order;
+  order.reserve(unrelated.size());
+  for (const auto& [since, id] : unrelated) order.push_back(id);
+  return order;
+}
+
+}  // namespace
 
 Responder::Responder(std::unique_ptr<Sink> sink) : sink_(std::move(sink)) {}
 
@@ -36,6 +72,12 @@ std::unique_ptr<Stream> Responder::StartStream(int status, Headers headers,
       ->StartStream(status, std::move(headers), length);
 }
 
+std::unique_ptr<Stream> Responder::StartDocument(int status, Headers headers) {
+  CHECK(sink_ != nullptr) << "answered twice";
+  return std::exchange(sink_, nullptr)
+      ->StartDocument(status, std::move(headers));
+}
+
 Server::Server(io::Clock& clock, ServerOptions options, Handler handler)
     : state_(new ServerState{
           .clock = clock, .options = options, .handler = std::move(handler)}) {}
@@ -48,6 +90,7 @@ Server::~Server() {
 
 void Server::Adopt(std::unique_ptr<io::Connection> connection,
                    absl::string_view first_bytes) {
+  if (state_->sessions.size() >= state_->options.max_connections) ShedIdle();
   if (state_->sessions.size() >= state_->options.max_connections) {
     LOG_EVERY_N(WARNING, 1000)
         << "Refused a connection: " << state_->sessions.size() << " are open";
@@ -63,6 +106,20 @@ void Server::StreamBodies(std::function<bool(const Request&)> wanted,
                           StreamingHandler handler) {
   state_->wants_streamed_body = std::move(wanted);
   state_->streaming_handler = std::move(handler);
+}
+
+void Server::ShedIdle() {
+  std::vector<uint64_t> ids = SheddingOrder(*state_);
+  ids.resize(std::min(ids.size(), state_->sessions.size() / kShedOneIn + 1));
+  LOG_IF_EVERY_N(WARNING, !ids.empty(), 100)
+      << "closing " << ids.size() << " idle HTTP connections of "
+      << state_->sessions.size() << " to make room for new ones";
+  for (const uint64_t id : ids) state_->sessions.extract(id).mapped()->Stop();
+}
+
+void Server::SetExecutorRequests(
+    std::function<bool(const Request&)> is_allowed) {
+  state_->is_executor_request = std::move(is_allowed);
 }
 
 size_t Server::connections() const { return state_->sessions.size(); }

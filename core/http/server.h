@@ -17,7 +17,10 @@
 // clock; what is given to them then is dropped.
 //
 // A request body in gzip arrives unpacked; a response body worth it leaves in
-// gzip when the client accepts that. Streams never do.
+// gzip when the client accepts that. Of streams, only documents do.
+//
+// Idle connections stay open, because clients of Mesos take the loss of one for
+// the loss of their subscription. See Server::ShedIdle.
 
 #ifndef QUORATE_CORE_HTTP_SERVER_H_
 #define QUORATE_CORE_HTTP_SERVER_H_
@@ -28,6 +31,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "core/http/message.h"
@@ -48,9 +52,11 @@ struct ServerOptions {
   // While a body arrives, each such period must bring at least 1 KiB of it per
   // second, or its end.
   io::Duration body_timeout = std::chrono::seconds(30);
-  // Of a kept-alive connection without a request, or whose peer does not take
-  // the responses.
+  // Of a connection whose peer does not take the responses.
   io::Duration idle_timeout = std::chrono::minutes(5);
+  // Whether a GET with ?jsonp=NAME gets a successful JSON answer wrapped in a
+  // call of NAME.
+  bool jsonp = false;
 };
 
 // A response that is sent piece by piece: as chunks, unless its length was
@@ -91,6 +97,9 @@ class Responder {
     virtual void Send(Response response) = 0;
     virtual std::unique_ptr<Stream> StartStream(
         int status, Headers headers, std::optional<uint64_t> length) = 0;
+    virtual std::unique_ptr<Stream> StartDocument(int status, Headers headers) {
+      return StartStream(status, std::move(headers), std::nullopt);
+    }
   };
 
   explicit Responder(std::unique_ptr<Sink> sink);
@@ -105,6 +114,9 @@ class Responder {
   std::unique_ptr<Stream> StartStream(
       int status, Headers headers,
       std::optional<uint64_t> length = std::nullopt);
+  // A stream for a finite body that is produced in pieces. It gets gzip and
+  // JSONP as with Send, so a piece may be held back until a later one or Close.
+  std::unique_ptr<Stream> StartDocument(int status, Headers headers);
 
  private:
   std::unique_ptr<Sink> sink_;
@@ -143,7 +155,8 @@ class Server {
   ~Server();
 
   // Serves a connection whose first bytes were already read; the handler may
-  // run from inside. Drops it when there are max_connections already.
+  // run from inside. With max_connections open, idle ones make room for it; if
+  // there are none, it is dropped.
   void Adopt(std::unique_ptr<io::Connection> connection,
              absl::string_view first_bytes);
 
@@ -151,6 +164,14 @@ class Server {
   // headers have arrived. The connection is closed after the response.
   void StreamBodies(std::function<bool(const Request&)> wanted,
                     StreamingHandler handler);
+
+  // Closes some idle connections to free their descriptors, the longest idle
+  // first. It spares those on which a subscriber makes its calls.
+  void ShedIdle();
+
+  // Says which requests are served on a connection that TLS admits for
+  // executors only (io::ConnectionSecurity). The others get 403.
+  void SetExecutorRequests(std::function<bool(const Request&)> is_allowed);
 
   size_t connections() const;
 

@@ -431,8 +431,8 @@ TEST_F(ServerTest, TruncatedRequestsAreRefused) {
 
 TEST_F(ServerTest, RefusesMoreConnectionsThanAllowed) {
   NewServer({.max_connections = 2});
-  auto a = Connect();
-  auto b = Connect();
+  auto a = Connect("GET /busy");
+  auto b = Connect(Get("/busy"));
   auto c = Connect(Get("/now"));
   clock_.Run();
   EXPECT_TRUE(c->ended());
@@ -486,18 +486,15 @@ TEST_F(ServerTest, SlowBodiesEnd) {
   EXPECT_TRUE(absl::StartsWith(steady->Take(), "HTTP/1.1 200 "));
 }
 
-TEST_F(ServerTest, IdleConnectionsEnd) {
+TEST_F(ServerTest, IdleConnectionsStay) {
   auto silent = Connect();
   auto used = Connect();
   auto waiting = Connect(Get("/slow"));
   clock_.Advance(seconds(200));
   EXPECT_EQ(Exchange(*used, Get("/now")).empty(), false);
-  clock_.Advance(seconds(101));
-  EXPECT_TRUE(silent->ended());
-  EXPECT_EQ(silent->Take(), "");
+  clock_.Advance(seconds(86400));
+  EXPECT_FALSE(silent->ended());
   EXPECT_FALSE(used->ended());
-  clock_.Advance(seconds(200));
-  EXPECT_TRUE(used->ended());
   // A handler may take any time.
   EXPECT_FALSE(waiting->ended());
   TakeResponder().Send(Text("at last"));

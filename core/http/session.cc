@@ -1,12 +1,16 @@
 #include "core/http/session.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/http/gzip.h"
 #include "core/http/serialize.h"
+#include "io/transport/transport.h"
 
 namespace quorate::http {
 namespace {
@@ -34,12 +38,21 @@ ParserLimits LimitsOf(const ServerOptions& options) {
 
 // A proxy's form, "http://host:port/path", to the usual one.
 std::string OriginForm(std::string target) {
-  constexpr absl::string_view kScheme = "http://";
-  if (!absl::StartsWithIgnoreCase(target, kScheme)) return target;
-  const size_t path = target.find_first_of("/?", kScheme.size());
+  if (!absl::StartsWithIgnoreCase(target, "http://") &&
+      !absl::StartsWithIgnoreCase(target, "https://")) {
+    return target;
+  }
+  const size_t path = target.find_first_of("/?", target.find("//") + 2);
   if (path == std::string::npos) return "/";
   const std::string rest = target.substr(path);
   return rest[0] == '/' ? rest : "/" + rest;
+}
+
+// The name of a function, perhaps of an object: nothing that could hold code.
+bool IsCallback(absl::string_view name) {
+  return std::all_of(name.begin(), name.end(), [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '_' || c == '.' || c == '$';
+  });
 }
 
 bool HasRepeated(const Headers& headers, absl::string_view name) {
@@ -86,6 +99,8 @@ Session::Session(std::shared_ptr<ServerState> state, uint64_t id,
     : state_(std::move(state)),
       id_(id),
       connection_(std::move(connection)),
+      peer_(connection_->peer()),
+      idle_since_(state_->clock.Now()),
       parser_(Parser::Kind::kRequest, LimitsOf(state_->options)) {}
 
 void Session::Start(absl::string_view first_bytes) {
@@ -106,6 +121,16 @@ void Session::Stop() {
     exchange->on_writable = nullptr;
   }
   exchanges_.clear();
+}
+
+bool Session::is_idle() const {
+  return connection_ != nullptr && !reading_ &&
+         CurrentPhase() == Phase::kIdle && connection_->queued_bytes() == 0;
+}
+
+bool Session::is_streaming() const {
+  return !exchanges_.empty() &&
+         exchanges_.front()->state == Exchange::State::kStreaming;
 }
 
 void Session::OnData(absl::string_view bytes) {
@@ -237,31 +262,64 @@ void Session::OnHead(Head head) {
   continue_due_ = absl::EqualsIgnoreCase(expect, "100-continue") && has_body &&
                   head.minor_version > 0;
   if (!expect.empty() && !absl::EqualsIgnoreCase(expect, "100-continue")) {
-    return Fail(417, "only 100-continue can be expected");
+    return Fail(417, "Expect must be 100-continue");
   }
   const std::string coding =
       request_.headers.GetJoined("Content-Encoding").value_or("identity");
   is_gzip_ = absl::EqualsIgnoreCase(coding, "gzip") ||
              absl::EqualsIgnoreCase(coding, "x-gzip");
   if (has_body && !is_gzip_ && !absl::EqualsIgnoreCase(coding, "identity")) {
-    return Fail(415, "of the content encodings only gzip is known");
+    return Fail(415, "Content-Encoding must be gzip or identity");
   }
   absl::StatusOr<Target> target = ParseTarget(request_.target);
   if (!target.ok()) return Fail(400, target.status().message());
   request_.path = std::move(target->path);
   request_.query = std::move(target->query);
+  if (absl::Status status = ReadJsonp(); !status.ok()) {
+    return Fail(400, status.message());
+  }
+  const io::ConnectionSecurity& security = io::SecurityOf(*connection_);
+  request_.peer = peer_;
+  request_.tls = security.tls;
+  request_.peer_identity = security.peer_identity;
   ContinueIfDue();
   if (!is_gzip_ && state_->wants_streamed_body != nullptr &&
       state_->wants_streamed_body(request_)) {
+    if (!ExecutorOnly().empty()) return RefuseAsNotExecutor();
     return StartStreamedBody();
   }
   request_.body.reserve(
       std::min<uint64_t>(head.content_length, kMaxReservedBytes));
 }
 
+absl::Status Session::ReadJsonp() {
+  if (!state_->options.jsonp) return absl::OkStatus();
+  if (request_.method != "GET" && request_.method != "HEAD") {
+    return absl::OkStatus();
+  }
+  const auto callback = request_.query.find("jsonp");
+  if (callback == request_.query.end()) return absl::OkStatus();
+  if (!IsCallback(callback->second)) {
+    return absl::InvalidArgumentError(
+        "Expecting 'jsonp' to be the name of a function");
+  }
+  incoming_->jsonp = callback->second;
+  return absl::OkStatus();
+}
+
+const std::string& Session::ExecutorOnly() const {
+  return io::SecurityOf(*connection_).executor_only;
+}
+
+void Session::RefuseAsNotExecutor() {
+  const std::string reason = ExecutorOnly();
+  LOG(WARNING) << "refused a request for " << request_.path << " from "
+               << peer_.ToString() << ": " << reason;
+  Fail(403, reason);
+}
+
 void Session::StartStreamedBody() {
   parser_.LiftBodyLimit();
-  request_.peer = connection_->peer();
   streamed_ = std::exchange(incoming_, nullptr);
   streamed_->keep_alive = false;
   exchanges_.push_back(streamed_);
@@ -303,7 +361,10 @@ void Session::OnRequest() {
     }
     request_.body = *std::move(body);
   }
-  request_.peer = connection_->peer();
+  if (!ExecutorOnly().empty() &&
+      !(state_->is_executor_request && state_->is_executor_request(request_))) {
+    return RefuseAsNotExecutor();
+  }
   incoming_->request_body_bytes = request_.body.size();
   if (!incoming_->keep_alive) ignore_input_ = true;
   exchanges_.push_back(incoming_);
@@ -406,6 +467,7 @@ void Session::UpdatePhase() {
   if (phase == phase_ && requests_ == phase_request_) return;
   phase_ = phase;
   phase_request_ = requests_;
+  if (phase_ == Phase::kIdle) idle_since_ = state_->clock.Now();
   if (phase_ != Phase::kOthers) StartPhase();
 }
 
@@ -443,7 +505,7 @@ void Session::OnTimeout() {
       }
       return StartPhase();
     case Phase::kIdle:
-      if (progress == 0) return CloseGently();
+      if (progress == 0) return;
       break;
     case Phase::kLinger:
       break;

@@ -33,6 +33,7 @@ struct ServerState {
   bool stopped = false;  // The server is gone.
   std::function<bool(const Request&)> wants_streamed_body;
   StreamingHandler streaming_handler;
+  std::function<bool(const Request&)> is_executor_request;
 };
 
 // One request and its answer. Shared with the responder or stream, which may
@@ -47,6 +48,7 @@ struct Exchange {
   bool keep_alive = true;  // The connection is used after this exchange.
   bool announce_keep_alive = false;
   bool accepts_gzip = false;
+  std::string jsonp;  // The callback's name, or empty.
   size_t request_body_bytes = 0;
   std::optional<uint64_t> left;  // Of a stream whose length was told.
   std::string output;            // While other exchanges are in front.
@@ -65,6 +67,16 @@ class Session final : public io::Connection::Listener,
   void Start(absl::string_view first_bytes);
   // The server goes away: cuts the connection, without callbacks.
   void Stop();
+
+  // For the choice of connections to shed.
+  const std::string& peer_ip() const { return peer_.ip; }
+  bool is_idle() const;
+  io::Instant idle_since() const { return idle_since_; }
+  bool is_streaming() const;
+  bool is_unused() const { return requests_ == 0; }
+  // Whether a request was answered with 202, as the calls of subscribed
+  // schedulers and executors are.
+  bool carries_calls() const { return carries_calls_; }
 
   // For `exchange`, one of this session. None of these calls back.
   void Respond(Exchange& exchange, Response response);
@@ -94,6 +106,9 @@ class Session final : public io::Connection::Listener,
   void ReadPaused();
   void OnInputEnd();
   void OnHead(Head head);
+  absl::Status ReadJsonp();
+  const std::string& ExecutorOnly() const;
+  void RefuseAsNotExecutor();
   void OnRequest();
   void StartStreamedBody();
   void OnStreamedBody(absl::string_view bytes);
@@ -126,6 +141,9 @@ class Session final : public io::Connection::Listener,
   const std::shared_ptr<ServerState> state_;
   const uint64_t id_;
   std::unique_ptr<io::Connection> connection_;  // Null when cut.
+  const io::Endpoint peer_;
+  io::Instant idle_since_;
+  bool carries_calls_ = false;
 
   Parser parser_;
   // The request that is being read, from its head on.

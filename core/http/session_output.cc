@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/http/gzip.h"
 #include "core/http/serialize.h"
@@ -17,6 +18,60 @@ constexpr size_t kMaxJoinedBytes = 16 << 10;
 
 // Neither a length nor a body may follow these.
 bool HasNoBody(int status) { return status == 204 || status == 304; }
+
+// Changes the content type if the body is to be wrapped for JSONP.
+bool BecomesJsonp(const Exchange& exchange, int status, Headers& headers) {
+  if (exchange.jsonp.empty() || status != 200 ||
+      headers.Has("Content-Encoding") ||
+      !absl::StartsWith(headers.Get("Content-Type").value_or(""),
+                        "application/json")) {
+    return false;
+  }
+  headers.Set("Content-Type", "text/javascript");
+  return true;
+}
+
+// Adds the headers if the body is to be compressed.
+bool BecomesGzip(const Exchange& exchange, Headers& headers) {
+  if (!exchange.accepts_gzip || headers.Has("Content-Encoding")) return false;
+  headers.Add("Content-Encoding", "gzip");
+  headers.Add("Vary", "Accept-Encoding");
+  return true;
+}
+
+// Applies JSONP and gzip to what is written to another stream.
+class DocumentStream final : public Stream {
+ public:
+  DocumentStream(std::unique_ptr<Stream> stream, const std::string& jsonp,
+                 bool gzip)
+      : stream_(std::move(stream)), suffix_(jsonp.empty() ? "" : ")") {
+    if (gzip) gzip_.emplace();
+    if (!jsonp.empty()) Write(jsonp + "(");
+  }
+
+  bool Write(absl::string_view bytes) override {
+    if (closed_) return true;
+    return gzip_ ? stream_->Write(gzip_->Add(bytes)) : stream_->Write(bytes);
+  }
+  size_t queued_bytes() const override { return stream_->queued_bytes(); }
+  void OnWritable(std::function<void()> callback) override {
+    stream_->OnWritable(std::move(callback));
+  }
+  void Close() override {
+    if (std::exchange(closed_, true)) return;
+    stream_->Write(gzip_ ? gzip_->Finish(suffix_) : suffix_);
+    stream_->Close();
+  }
+  void OnClosed(std::function<void()> callback) override {
+    stream_->OnClosed(std::move(callback));
+  }
+
+ private:
+  const std::unique_ptr<Stream> stream_;
+  const std::string suffix_;
+  std::optional<GzipEncoder> gzip_;
+  bool closed_ = false;
+};
 
 class ExchangeStream final : public Stream {
  public:
@@ -98,6 +153,14 @@ class ExchangeSink final : public Responder::Sink {
     return std::make_unique<ExchangeStream>(exchange_, state_);
   }
 
+  std::unique_ptr<Stream> StartDocument(int status, Headers headers) override {
+    const bool jsonp = BecomesJsonp(*exchange_, status, headers);
+    const bool gzip = BecomesGzip(*exchange_, headers);
+    return std::make_unique<DocumentStream>(
+        StartStream(status, std::move(headers), std::nullopt),
+        jsonp ? exchange_->jsonp : "", gzip);
+  }
+
  private:
   const std::shared_ptr<Exchange> exchange_;
   const std::weak_ptr<ServerState> state_;
@@ -174,11 +237,13 @@ void Session::Respond(Exchange& exchange, Response response) {
     exchange.keep_alive = false;
     ignore_input_ = true;
   }
-  if (exchange.accepts_gzip && response.body.size() >= kMinGzipBytes &&
-      !response.headers.Has("Content-Encoding")) {
+  if (response.status == 202) carries_calls_ = true;
+  if (BecomesJsonp(exchange, response.status, response.headers)) {
+    response.body = absl::StrCat(exchange.jsonp, "(", response.body, ")");
+  }
+  if (response.body.size() >= kMinGzipBytes &&
+      BecomesGzip(exchange, response.headers)) {
     response.body = Gzip(response.body);
-    response.headers.Add("Content-Encoding", "gzip");
-    response.headers.Add("Vary", "Accept-Encoding");
   }
   std::string head = ResponseHead(exchange, response.status, response.headers);
   if (HasNoBody(response.status)) {

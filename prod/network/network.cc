@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/transport/transport.h"
 #include "prod/network/resolver.h"
 #include "prod/network/tcp_connection.h"
 #include "prod/runtime/descriptors.h"
@@ -77,7 +78,7 @@ void SetStreamOptions(int fd) {
   SetOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kSilentPeerMilliseconds);
 }
 
-class TcpAcceptor final : public io::Acceptor {
+class TcpAcceptor final : public io::LimitedAcceptor {
  public:
   TcpAcceptor(EventLoop* loop, UniqueFd fd, io::Network::OnAccepted on_accepted)
       : loop_(loop),
@@ -88,6 +89,9 @@ class TcpAcceptor final : public io::Acceptor {
         watch_(loop, fd_.get(), EPOLLIN, [this](uint32_t) { Accept(); }) {}
 
   io::Endpoint local() const override { return local_; }
+  void OnShortage(std::function<void()> callback) override {
+    on_shortage_ = std::move(callback);
+  }
 
  private:
   void Accept() {
@@ -128,8 +132,10 @@ class TcpAcceptor final : public io::Acceptor {
                                     " takes no connections for a moment"))
                .message();
     watch_.SetEvents(0);
-    resume_ =
-        loop_->RunAfter(kAcceptPause, [this] { watch_.SetEvents(EPOLLIN); });
+    resume_ = loop_->RunAfter(kAcceptPause, [this] {
+      watch_.SetEvents(EPOLLIN);
+      if (const auto on_shortage = on_shortage_) on_shortage();
+    });
     return true;
   }
 
@@ -137,6 +143,7 @@ class TcpAcceptor final : public io::Acceptor {
   const UniqueFd fd_;
   const io::Endpoint local_;
   const std::shared_ptr<io::Network::OnAccepted> on_accepted_;
+  std::function<void()> on_shortage_;
   FdWatch watch_;
   io::Timer resume_;
 };
