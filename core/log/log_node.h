@@ -9,12 +9,11 @@
 //     node.Append("hello", [](auto position) {...});
 //   });
 //
-// Every node hears each committed client entry in order, leader or not, so
-// that a standby is warm. The protocol is multi-Paxos with per-position
-// membership; docs/replicated-log.md explains it. Members are decided in the
-// log itself; an empty node that finds a formed log follows it as a learner,
-// and an empty node that finds none helps to form one when exactly 2*quorum-1
-// nodes see each other.
+// Every node, leader or not, receives each committed client entry in order, so
+// a standby's state is current. The protocol is multi-Paxos with per-position
+// membership; see docs/internals/replicated-log.md. The log itself records its
+// members. An empty node follows an existing log as a learner; if there is
+// none, exactly 2*quorum-1 empty nodes that reach each other form one.
 
 #ifndef QUORATE_CORE_LOG_LOG_NODE_H_
 #define QUORATE_CORE_LOG_LOG_NODE_H_
@@ -36,14 +35,15 @@ namespace quorate::log {
 
 class LogMessage;
 
-// Sees what a replica promises, votes for, proposes, learns and says: for the
-// simulator's checkers. Ids and hashes are 16 bytes.
+// Observes a replica's promises, votes, proposals, learned entries and
+// messages, for the simulator's checkers. Ids and hashes are 16 bytes.
 class LogObserver {
  public:
   virtual ~LogObserver() = default;
-  // The replica's disk is open: who it is.
+  // The replica has opened its disk and has this id.
   virtual void OnOpened(const std::string& /*member_id*/) {}
-  // It never votes again: found out now, or known when the disk was opened.
+  // The replica will never vote again. Called when it is quarantined, and when
+  // it opens a disk that was quarantined earlier.
   virtual void OnQuarantined(const std::string& /*reason*/) {}
   // This promise is durable.
   virtual void OnPromised(uint64_t /*round*/, const std::string& /*member*/) {}
@@ -56,13 +56,13 @@ class LogObserver {
                           const std::string& /*member*/,
                           const std::string& /*hash*/,
                           const std::vector<std::string>& /*members*/) {}
-  // This entry is learned, in order of positions; from the first on in each
-  // life of the process.
+  // This entry is learned. Each run of the process reports entries in order,
+  // starting with the first.
   virtual void OnLearned(uint64_t /*position*/, const std::string& /*entry*/) {}
-  // These vote from that position on.
+  // These members vote from that position on.
   virtual void OnConfig(uint64_t /*position*/,
                         const std::vector<std::string>& /*members*/) {}
-  // This message leaves now, be it for the replica itself.
+  // This message is sent now, possibly to the replica itself.
   virtual void OnSent(const LogMessage& /*message*/) {}
 };
 
@@ -74,19 +74,21 @@ struct LogOptions {
   int quorum = 1;
   // Whether an empty node may take part in forming a new cluster.
   bool auto_initialize = true;
-  // Where it is on record, outside of the log, which cluster this is: in words.
-  // Empty: nowhere. Otherwise nothing is formed or joined before CheckRecord.
+  // Describes, for messages, where the cluster id is recorded outside the log.
+  // If not empty, the node neither forms nor joins a log before CheckRecord is
+  // called.
   std::string record;
   // Where other members reach this one.
   io::Endpoint address;
-  // What this release speaks; another range only where releases are simulated.
+  // The protocol versions of this release. Only simulations of other releases
+  // change them.
   wire::Versions protocol;
-  // Not empty: newcomers have to show the same one.
+  // If not empty, a new replica must present the same token.
   std::string join_token;
-  // Whether tools may append, as `mesos-log append-loop` does: only where
-  // nobody has to understand every entry.
+  // Whether tools such as `mesos-log append-loop` may append. Enable it only if
+  // the listener accepts arbitrary entries.
   bool tools_append = false;
-  // Stands for leadership by itself, without Elect.
+  // Whether the node campaigns by itself, without calls to Elect.
   bool builtin_election = false;
   // Whether the leader changes the members by itself when all of them declare
   // another --quorum.
@@ -98,8 +100,8 @@ struct LogOptions {
   // A leader that a quorum has not answered for that long steps down.
   io::Duration check_quorum_timeout = std::chrono::seconds(2);
   io::Duration retry_interval = std::chrono::milliseconds(200);
-  // Without a leader's heartbeat for a random time between the two, a member
-  // stands for leadership (builtin_election).
+  // With builtin_election, a member campaigns after it has received no
+  // heartbeat for a random time between these two.
   io::Duration min_election_timeout = std::chrono::milliseconds(600);
   io::Duration max_election_timeout = std::chrono::milliseconds(900);
   // How long exactly 2*quorum-1 empty nodes must have seen each other.
@@ -119,7 +121,7 @@ struct LogOptions {
   io::Disk* disk = nullptr;
 };
 
-// And at most half of a segment of the journal.
+// The largest entry. It must also fit into half of a journal segment.
 inline constexpr size_t kMaxEntryBytes = 16 << 20;
 // Appends that wait to be proposed; more are refused.
 inline constexpr size_t kMaxQueuedAppends = 100000;
@@ -136,39 +138,39 @@ struct LogStatus {
     kFollowing,
     kElecting,
     kLeading,
-    kQuarantined,  // its disk is not what it promised with
+    kQuarantined,  // its disk was restored, cloned or has failed
   };
   State state = State::kOpening;
   uint64_t promised_round = 0;
   std::string promised_member;
   uint64_t epoch = 0;  // of the leader that this node knows or is; 0: none
-  std::string leader_address;        // empty: not known
-  std::string leader_id;             // the same
+  std::string leader_address;        // empty if unknown
+  std::string leader_id;             // empty if unknown
   uint64_t base = 0;                 // positions below are truncated
   uint64_t learned_upto = 0;         // every position below is learned
   std::vector<std::string> members;  // ids, sorted
   uint64_t config_position = 0;
-  bool voting = false;  // Its votes are given: the start handshake is over.
-  // In words, why there is no progress ("waiting for 1 more member: ...").
+  bool voting = false;  // The start handshake is over and it votes.
+  // Why the log makes no progress ("waiting for 1 more member: ..."), or empty.
   std::string explanation;
-  // What an operator does about it; empty: nothing more is known.
+  // What an operator can do about it, or empty.
   std::string remedy;
 
   struct Peer {
     std::string id;
     std::string address;
     bool member = false;
-    // Of the leader's view: "ok", "behind", "silent", "not voting",
-    // "disk full", "damaged", "learner"; of others' "up" or "silent".
+    // On the leader: "ok", "behind", "silent", "not voting", "disk full",
+    // "damaged" or "learner". On other replicas: "up" or "silent".
     std::string state;
-    io::Duration silent{};  // since it was heard
+    io::Duration silent{};  // since its last message
     uint64_t learned_upto = 0;
     int declared_quorum = 0;
     uint32_t protocol_version = 0;  // of the link to it; 0: there is none
   };
   std::vector<Peer> peers;
-  // Who answers where another replica was looked for, and is none of this log:
-  // another program, a replica of another log, an incompatible release.
+  // A peer address at which something other than a replica of this log answers:
+  // another program, a replica of another log, or an incompatible release.
   struct Refusal {
     std::string address;
     std::string reason;
@@ -180,7 +182,7 @@ struct LogStatus {
 };
 const char* ToString(LogStatus::State state);
 
-// The part of a LogStatus that costs nothing to ask for.
+// The fields of LogStatus that are cheap to read.
 struct LogProgress {
   absl::string_view member_id;  // until the node runs again
   LogStatus::State state = LogStatus::State::kOpening;
@@ -201,17 +203,17 @@ class LogNode {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // A client entry, chosen for ever. In order; appends that were written
-    // together share a position. From the base on, each once in a process'
-    // life.
+    // A client entry is committed. Entries arrive in order, starting at the
+    // base, and once in each run of the process. Appends that were written
+    // together share a position.
     virtual void OnCommitted(uint64_t position, absl::string_view payload) = 0;
-    // What is below was truncated before this node had it: whoever builds a
-    // state from the entries starts over with what follows. The snapshot that
-    // the truncation relied on is at or above `base`.
+    // The entries below `base` were truncated before this node received them.
+    // The listener must discard its state and rebuild it from the entries that
+    // follow; the snapshot that the truncation relied on is at or above `base`.
     virtual void OnBase(uint64_t /*base*/) {}
-    // After a successful Elect, or one by builtin_election: another has taken
-    // over, or a quorum is out of reach. Pending appends were answered Aborted
-    // before. Electing again is allowed.
+    // This node has lost leadership: another replica took over, or no quorum is
+    // reachable. Pending appends have already failed with Aborted. Elect may be
+    // called again.
     virtual void OnLostLeadership(const absl::Status& reason) = 0;
     // builtin_election only: this node leads, with that epoch.
     virtual void OnLeading(uint64_t /*epoch*/) {}
@@ -237,40 +239,46 @@ class LogNode {
   };
   using OnRead = std::function<void(absl::StatusOr<Range>)>;
 
-  // All arguments outlive the node. A disk failure ends the process
-  // (kExitDiskFailure): nothing can be promised any more.
+  // All arguments outlive the node. A disk failure ends the process with
+  // kExitDiskFailure, because the replica can no longer keep its promises.
   LogNode(io::Environment& environment, LogOptions options, Listener* listener);
   ~LogNode();
 
-  // Opens the disk and begins to answer.
+  // Authenticates the links to other replicas and from tools. Call it before
+  // Start; `authenticator` outlives the node.
+  void SetAuthenticator(wire::Authenticator* authenticator);
+
+  // Opens the disk and starts answering peers.
   void Start();
 
   // Where other members may be; replaces the earlier list. Votes are never
   // attributed to addresses.
   void SetPeers(const std::vector<io::Endpoint>& addresses);
 
-  // What the record says: the cluster's id, 16 bytes, or empty when there is
-  // none yet. Answers when the disk is open: FailedPrecondition, in words, when
-  // this replica's log is of another cluster; OK when it is of that one, or of
-  // none. May be told again; then only the last one is answered.
+  // Checks the cluster id that is recorded outside the log: 16 bytes, or empty
+  // if there is none yet. `done` runs once the disk is open, with
+  // FailedPrecondition if this replica belongs to another cluster and OK
+  // otherwise. If it is called again before that, only the last call is
+  // answered.
   void CheckRecord(std::string cluster_id, OnDone done);
 
-  // A link whose handshake said Purpose::kLog.
+  // Takes over a link whose handshake named Purpose::kLog.
   void Accept(std::unique_ptr<wire::Link> link);
   wire::Handshake MyHandshake() const;
 
-  // Tries until it leads: calls back with the epoch (the position of its own
-  // first entry) after every entry below has been delivered to OnCommitted.
-  // Whoever leads is deposed; a higher ballot in the way is answered, after a
-  // random pause, with a yet higher one: who should try is the caller's
-  // decision. FailedPrecondition, at once, when this replica is no member or
-  // quarantined. One election at a time; not with builtin_election.
+  // Campaigns until this node leads, deposing any current leader; after meeting
+  // a higher ballot it retries with a yet higher one after a random pause.
+  // `done` receives the epoch (the position of the node's first entry) once
+  // every earlier entry has been delivered to OnCommitted. It receives
+  // FailedPrecondition at once if this replica is not a member or is
+  // quarantined. Only one election may be pending. Do not call it with
+  // builtin_election.
   void Elect(OnElected done);
 
   // Gives up leadership, or an election under way, without OnLostLeadership
   // or OnElected; pending appends are answered Aborted.
   void Resign();
-  // As Resign, after asking the member that is furthest to stand at once.
+  // As Resign, but first asks the most up-to-date member to campaign at once.
   void TransferLeadership();
 
   // FailedPrecondition when not leading, InvalidArgument when too large,
@@ -279,9 +287,9 @@ class LogNode {
   // that wait share the next position, in order.
   void Append(std::string payload, OnAppended done);
 
-  // Gives up the entries below `to`, for ever and on every member. Whatever
-  // is needed to rebuild a state has to be in the log at or above `to`.
-  // OutOfRange when `to` is not a committed position; otherwise as Append.
+  // Permanently discards the entries below `to` on every member. Everything
+  // needed to rebuild the state must be at or above `to`. Fails with OutOfRange
+  // if `to` is not a committed position, and otherwise as Append.
   void Truncate(uint64_t to, OnAppended done);
 
   // Client entries of [from, to), from this node's disk; as many as fit into
@@ -295,8 +303,9 @@ class LogNode {
   // call, that this node leads. FailedPrecondition or Aborted otherwise.
   void Barrier(OnDone done);
 
-  // On the leader. Answers OK when the change is decided and the removed
-  // members may be stopped; otherwise says what is missing.
+  // Call this on the leader. `done` receives OK once the change is committed
+  // and the removed members may be stopped, or an error that names what is
+  // missing.
   void ChangeMembers(const MemberChange& change, OnDone done);
 
   LogStatus status() const;

@@ -50,7 +50,7 @@ class StandingDialer final : public Dialer, public Link::Listener {
 
   void Shake(std::unique_ptr<io::Connection> connection) {
     timer_ = clock_.RunAfter(options_.handshake_timeout, [this] {
-      Lose(absl::DeadlineExceededError("the peer does not shake hands"));
+      Lose(absl::DeadlineExceededError("the handshake timed out"));
     });
     link_ = std::make_unique<StreamLink>(std::move(connection));
     link_->Dial(mine_(), [this](const absl::Status& status) {
@@ -79,8 +79,9 @@ class StandingDialer final : public Dialer, public Link::Listener {
       link_.reset();
       Dial();
     });
-    const bool refused =
-        absl::IsFailedPrecondition(reason) || absl::IsInvalidArgument(reason);
+    const bool refused = absl::IsFailedPrecondition(reason) ||
+                         absl::IsInvalidArgument(reason) ||
+                         absl::IsUnauthenticated(reason);
     if (!up_) NoteRefusal(refused ? reason : absl::OkStatus());
     if (std::exchange(up_, false)) {
       listener_->OnDown(reason);

@@ -30,7 +30,9 @@ inline constexpr absl::string_view kGreeting = "QRT/1\n";
 inline constexpr size_t kMaxFrameBytes = 64 << 20;
 // A link that has more than this queued refuses further messages.
 inline constexpr size_t kMaxQueuedBytes = 128 << 20;
-inline constexpr uint32_t kProtocolVersion = 1;
+// Version 2 has the same frames as 1. It marks a master that understands the
+// registry entries for maintenance and draining.
+inline constexpr uint32_t kProtocolVersion = 2;
 inline constexpr uint32_t kOldestProtocolVersion = 1;
 
 enum class Purpose : uint32_t {
@@ -54,6 +56,8 @@ struct Versions {
 absl::StatusOr<uint32_t> CommonVersion(const Versions& mine,
                                        const Versions& peers);
 
+class Authenticator;
+
 struct Handshake {
   Purpose purpose = Purpose::kLog;
   Versions versions;
@@ -63,6 +67,13 @@ struct Handshake {
   std::string cluster_id;
   std::string node_id;   // Log member id or agent id; may be empty.
   io::Endpoint address;  // Where the sender itself can be reached.
+
+  // In this side's own handshake: authenticates the link, and outlives it.
+  // Without one, the link is anonymous.
+  Authenticator* authenticator = nullptr;
+  // In the peer's handshake on an established link: the principal whose secret
+  // both sides have proved to know. Empty if the link is anonymous.
+  std::string principal;
 };
 
 // One established link: both handshakes are done. Destroying it closes.
@@ -113,8 +124,9 @@ class Dialer {
     // this call.
     virtual void OnUnreachable(const absl::Status& /*reason*/) {}
     // There is no link because who answers at the endpoint is another program,
-    // or of another cluster or an incompatible version. Told once for each
-    // reason; OK when it holds no more.
+    // or of another cluster or an incompatible version, or because
+    // authentication failed. Told once for each reason; OK when it holds no
+    // more.
     virtual void OnRefused(const absl::Status& /*reason*/) {}
   };
 

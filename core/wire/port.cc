@@ -7,11 +7,13 @@
 
 #include "absl/strings/match.h"
 #include "core/wire/stream_link.h"
+#include "io/transport/transport.h"
 
 namespace quorate::wire {
 namespace {
 
 constexpr io::Duration kSilenceTimeout = std::chrono::seconds(10);
+constexpr io::Duration kRefusalLinger = std::chrono::seconds(1);
 constexpr size_t kMaxWaiting = 10000;
 
 class SharedPort final : public Port {
@@ -26,6 +28,9 @@ class SharedPort final : public Port {
         });
     if (!acceptor.ok()) return acceptor.status();
     acceptor_ = *std::move(acceptor);
+    if (auto* limited = dynamic_cast<io::LimitedAcceptor*>(acceptor_.get())) {
+      limited->OnShortage(callbacks_.on_shortage);
+    }
     return absl::OkStatus();
   }
 
@@ -53,12 +58,12 @@ class SharedPort final : public Port {
   };
 
   void OnAccepted(std::unique_ptr<io::Connection> connection) {
-    if (waiting_.size() >= kMaxWaiting) return;  // Closes it.
+    if (waiting_.size() >= kMaxWaiting) waiting_.erase(waiting_.begin());
     const uint64_t id = next_id_++;
     auto waiting = std::make_unique<Waiting>(this, id);
     waiting->connection = std::move(connection);
     waiting->timeout =
-        clock_.RunAfter(kSilenceTimeout, [this, id] { waiting_.erase(id); });
+        clock_.RunAfter(kSilenceTimeout, [this, id] { OnTimeout(id); });
     waiting->connection->Start(waiting.get());
     waiting_[id] = std::move(waiting);
   }
@@ -71,13 +76,30 @@ class SharedPort final : public Port {
         io::Duration::zero(), [this, id] { waiting_.erase(id); });
   }
 
+  // Mesos' client libraries open a connection long before they use it.
+  void OnTimeout(uint64_t id) {
+    Waiting& waiting = *waiting_.at(id);
+    if (waiting.link == nullptr && waiting.first.empty()) {
+      return BecomeHttp(waiting);
+    }
+    waiting_.erase(id);
+  }
+
   void Decide(uint64_t id) {
     Waiting& waiting = *waiting_.at(id);
     if (absl::StartsWith(waiting.first, kGreeting)) return BecomeLink(waiting);
     if (absl::StartsWith(kGreeting, waiting.first)) return;  // More to come.
+    if (waiting.first[0] != io::kTlsHandshakeByte) return BecomeHttp(waiting);
+    LOG_EVERY_N(INFO, 100) << "closing a TLS connection from "
+                           << waiting.connection->peer().ToString()
+                           << ": TLS is not enabled here (--ssl_enabled)";
+    Drop(id);
+  }
+
+  void BecomeHttp(Waiting& waiting) {
     auto connection = std::move(waiting.connection);
     std::string first = std::move(waiting.first);
-    Drop(id);
+    Drop(waiting.id);
     callbacks_.on_http(std::move(connection), std::move(first));
   }
 
@@ -93,6 +115,15 @@ class SharedPort final : public Port {
   void OnShaken(uint64_t id, const absl::Status& status) {
     auto found = waiting_.find(id);
     if (found == waiting_.end()) return;
+    if (absl::IsUnauthenticated(status)) {
+      LOG(WARNING) << "refused a link from "
+                   << found->second->link->peer_address().ToString() << ": "
+                   << status.message();
+      // Destroying the connection now would discard the refusal.
+      found->second->timeout =
+          clock_.RunAfter(kRefusalLinger, [this, id] { waiting_.erase(id); });
+      return;
+    }
     if (!status.ok()) {
       LOG(INFO) << "refused a link: " << status;
       return Drop(id);

@@ -16,8 +16,9 @@ namespace quorate::wire {
 
 // Looks at the first bytes of each connection: those of a link get the
 // handshake and go to `on_link`, everything else goes to `on_http` with the
-// bytes read so far. A connection that says nothing within 10 s is closed, and
-// at most 10,000 are kept waiting.
+// bytes read so far. A connection that stays silent for 10 s is taken for an
+// idle HTTP client. A handshake must end within 10 s, and at most 10,000
+// connections are kept waiting.
 class Port {
  public:
   struct Callbacks {
@@ -26,6 +27,9 @@ class Port {
     std::function<void(std::unique_ptr<Link>)> on_link;
     // What this side says of itself, for the purpose that the peer asks for.
     std::function<absl::StatusOr<Handshake>(const Handshake& peer)> handshake;
+    // Optional. The process is short of descriptors and should close idle
+    // connections.
+    std::function<void()> on_shortage;
   };
 
   virtual ~Port() = default;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/transport/transport.h"
 
 namespace quorate::wire {
 namespace {
@@ -24,8 +25,10 @@ StreamLink::~StreamLink() { *alive_ = false; }
 void StreamLink::Dial(const Handshake& mine, OnReady ready) {
   mine_ = mine;
   ready_ = std::move(ready);
-  connection_->Write(kGreeting);
-  connection_->Write(EncodeFrame(EncodeHandshake(mine)));
+  challenge_ =
+      std::make_unique<Challenge>(mine.authenticator, mine.purpose,
+                                  io::SecurityOf(*connection_).channel_binding);
+  WriteHandshakeFrame(challenge_->Offer(EncodeHandshake(mine)));
   connection_->Start(this);
 }
 
@@ -54,7 +57,8 @@ bool StreamLink::Send(absl::string_view payload) {
     return false;
   }
   if (closed_ || connection_->queued_bytes() > kMaxQueuedBytes) return false;
-  connection_->Write(EncodeFrame(payload));
+  connection_->Write(outgoing_ ? EncodeFrame(outgoing_->Sign(payload))
+                               : EncodeFrame(payload));
   return true;
 }
 
@@ -71,12 +75,18 @@ void StreamLink::OnData(absl::string_view bytes) {
 
 // Takes the peer's greeting off the front, as far as it has come.
 absl::Status StreamLink::Greet(absl::string_view* bytes) {
+  if (greeting_.empty() &&
+      absl::StartsWith(*bytes, io::kTlsRequiredStatusLine)) {
+    return absl::UnauthenticatedError(
+        "the peer requires TLS; set --ssl_enabled or LIBPROCESS_SSL_ENABLED");
+  }
   const size_t take =
       std::min(bytes->size(), kGreeting.size() - greeting_.size());
   greeting_.append(bytes->data(), take);
   bytes->remove_prefix(take);
   if (!absl::StartsWith(kGreeting, greeting_)) {
-    return absl::InvalidArgumentError("the peer is not one of ours");
+    return absl::InvalidArgumentError(
+        "the peer does not speak Quorate's protocol");
   }
   greeted_ = greeting_.size() == kGreeting.size();
   return absl::OkStatus();
@@ -90,21 +100,77 @@ void StreamLink::Drain() {
   while (!closed_ && (!shaken_ || listener_ != nullptr)) {
     absl::StatusOr<bool> next = decoder->Next(&payload);
     if (!next.ok() && !shaken_) {
-      return Close(absl::InvalidArgumentError(absl::StrCat(
-          "the peer is not one of ours: ", next.status().message())));
+      return Close(absl::InvalidArgumentError(
+          absl::StrCat("the peer does not speak Quorate's protocol: ",
+                       next.status().message())));
     }
     if (!next.ok()) return Close(next.status());
     if (!*next) return;
     if (shaken_) {
+      if (incoming_ && !incoming_->Verify(&payload)) {
+        return Close(absl::DataLossError("a frame with a wrong signature"));
+      }
       listener_->OnMessage(payload);
     } else {
-      absl::Status shaken = OnHandshake(payload);
+      absl::Status shaken = OnHandshakeFrame(payload);
       if (!*alive) return;
+      if (answer_ && absl::IsUnauthenticated(shaken)) {
+        WriteHandshakeFrame(EncodeRefusal(shaken.message()));
+      }
       if (!shaken.ok()) return Close(shaken);
-      BecomeReady(absl::OkStatus());
+      if (challenge_->done()) BecomeReady(absl::OkStatus());
     }
     if (!*alive) return;
   }
+}
+
+void StreamLink::WriteHandshakeFrame(absl::string_view payload) {
+  if (!std::exchange(has_greeted_, true)) connection_->Write(kGreeting);
+  connection_->Write(EncodeFrame(payload));
+}
+
+absl::Status StreamLink::OnHandshakeFrame(absl::string_view payload) {
+  if (!answer_) {
+    absl::Status refusal = CheckNotRefused(payload);
+    if (!refusal.ok()) return refusal;
+  }
+  return version_ == 0 ? OnHandshake(payload) : ContinueChallenge(payload);
+}
+
+absl::Status StreamLink::AnswerHandshake(absl::string_view payload) {
+  const io::ConnectionSecurity& security = io::SecurityOf(*connection_);
+  if (!security.executor_only.empty()) {
+    return absl::UnauthenticatedError(security.executor_only);
+  }
+  // A detector only learns the leader's address, as an HTTP client can.
+  if (!security.http_only.empty() && peer_.purpose != Purpose::kDetector) {
+    return absl::UnauthenticatedError(security.http_only);
+  }
+  auto mine = answer_(peer_);
+  if (!mine.ok()) return mine.status();
+  mine_ = *std::move(mine);
+  challenge_ = std::make_unique<Challenge>(mine_.authenticator, peer_.purpose,
+                                           security.channel_binding);
+  const auto answer = challenge_->Answer(payload, EncodeHandshake(mine_));
+  // Also to a peer of another version or cluster: it tells its operator why.
+  if (answer.ok()) WriteHandshakeFrame(*answer);
+  return answer.status();
+}
+
+absl::Status StreamLink::ContinueChallenge(absl::string_view payload) {
+  const absl::StatusOr<std::string> reply = challenge_->OnFrame(payload);
+  if (reply.ok() && !reply->empty()) WriteHandshakeFrame(*reply);
+  return reply.status();
+}
+
+void StreamLink::FinishChallenge() {
+  const std::unique_ptr<Challenge> challenge = std::move(challenge_);
+  peer_.principal = challenge->principal();
+  if (challenge->session_key().empty() || io::SecurityOf(*connection_).tls) {
+    return;
+  }
+  outgoing_.emplace(challenge->session_key(), /*from_dialer=*/!answer_);
+  incoming_.emplace(challenge->session_key(), /*from_dialer=*/!!answer_);
 }
 
 absl::Status StreamLink::OnHandshake(absl::string_view payload) {
@@ -112,12 +178,8 @@ absl::Status StreamLink::OnHandshake(absl::string_view payload) {
   if (!peer.ok()) return peer.status();
   peer_ = *std::move(peer);
   if (answer_) {
-    auto mine = answer_(peer_);
-    if (!mine.ok()) return mine.status();
-    mine_ = *std::move(mine);
-    // Also to a peer that is refused now: it tells its operator why.
-    connection_->Write(kGreeting);
-    connection_->Write(EncodeFrame(EncodeHandshake(mine_)));
+    absl::Status answered = AnswerHandshake(payload);
+    if (!answered.ok()) return answered;
   }
   auto version = CommonVersion(mine_.versions, peer_.versions);
   if (!version.ok()) return version.status();
@@ -128,13 +190,15 @@ absl::Status StreamLink::OnHandshake(absl::string_view payload) {
         absl::StrCat("the peer at ", connection_->peer().ToString(),
                      " belongs to another cluster"));
   }
-  return absl::OkStatus();
+  return answer_ ? absl::OkStatus() : ContinueChallenge(payload);
 }
 
 void StreamLink::BecomeReady(const absl::Status& status) {
   if (status.ok()) {
     shaken_ = true;
-    decoder_->set_max_frame_bytes(kMaxFrameBytes);
+    FinishChallenge();
+    decoder_->set_max_frame_bytes(kMaxFrameBytes +
+                                  (incoming_ ? FrameSigner::kTagBytes : 0));
     // Of the log, whose leader must hear in time that it still leads.
     if (peer_.purpose == Purpose::kLog) connection_->Prioritize();
     if (listener_ == nullptr) connection_->PauseReading();

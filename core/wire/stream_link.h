@@ -5,8 +5,10 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "core/wire/challenge.h"
 #include "core/wire/frame.h"
 #include "core/wire/link.h"
 #include "io/clock.h"
@@ -42,7 +44,12 @@ class StreamLink final : public Link, public io::Connection::Listener {
  private:
   void Drain();
   absl::Status Greet(absl::string_view* bytes);
+  absl::Status OnHandshakeFrame(absl::string_view payload);
   absl::Status OnHandshake(absl::string_view payload);
+  absl::Status AnswerHandshake(absl::string_view payload);
+  absl::Status ContinueChallenge(absl::string_view payload);
+  void WriteHandshakeFrame(absl::string_view payload);
+  void FinishChallenge();
   void BecomeReady(const absl::Status& status);
   void Close(const absl::Status& reason);
 
@@ -52,8 +59,12 @@ class StreamLink final : public Link, public io::Connection::Listener {
   OnReady ready_;
   Handshake mine_;
   Handshake peer_;
-  uint32_t version_ = 0;
-  std::string greeting_;  // Of the peer, as far as it has come.
+  uint32_t version_ = 0;  // Set once the peer's handshake is accepted.
+  std::unique_ptr<Challenge> challenge_;  // Until the link is ready.
+  // Of an authenticated link without TLS.
+  std::optional<FrameSigner> outgoing_, incoming_;
+  bool has_greeted_ = false;  // This side has.
+  std::string greeting_;      // Of the peer, as far as it has come.
   bool greeted_ = false;
   bool shaken_ = false;
   bool closed_ = false;

@@ -281,8 +281,16 @@ TEST_F(WireTest, ABadFrameEndsTheLink) {
   EXPECT_EQ(server_.log, "closed;");
 }
 
-TEST_F(WireTest, SilentConnectionsAreClosed) {
+TEST_F(WireTest, ASilentConnectionIsKeptForHttp) {
   auto peer = Connect();
+  clock_.Advance(seconds(11));
+  EXPECT_NE(http_, nullptr);
+  EXPECT_FALSE(peer->ended());
+}
+
+TEST_F(WireTest, AHandshakeMustEndInTime) {
+  auto peer = Connect();
+  peer->Send(kGreeting);
   clock_.Advance(seconds(9));
   EXPECT_FALSE(peer->ended());
   clock_.Advance(seconds(2));

@@ -58,7 +58,8 @@ wire::Handshake LogNode::Core::MyHandshake() const {
           .versions = options_.protocol,
           .cluster_id = cluster_id_,
           .node_id = me(),
-          .address = options_.address};
+          .address = options_.address,
+          .authenticator = authenticator_};
 }
 
 bool LogNode::Core::Votes(const MemberId& id) const {

@@ -44,6 +44,9 @@ class LogNode::Core final : public Peers::Listener,
   LogStatus status() const;
   LogProgress progress() const;
   size_t queued_appends() const { return appends_.size(); }
+  void SetAuthenticator(wire::Authenticator* authenticator) {
+    authenticator_ = authenticator;
+  }
   wire::Handshake MyHandshake() const;
   Peers& peers() { return peers_; }
   void CheckRecord(std::string cluster_id, OnDone done);
@@ -240,6 +243,7 @@ class LogNode::Core final : public Peers::Listener,
   LogNode::Listener* const listener_;
   std::unique_ptr<io::Random> random_;
   const uint64_t boot_nonce_;
+  wire::Authenticator* authenticator_ = nullptr;
   Peers peers_;
   std::vector<io::Endpoint> addresses_;
   Persistence persistence_;

@@ -30,7 +30,8 @@ absl::Status NotLeading() {
 
 void LogNode::Core::Elect(OnElected done) {
   CHECK(!elect_done_ && !leading_) << "one election at a time";
-  CHECK(!options_.builtin_election) << "it elects by itself";
+  CHECK(!options_.builtin_election)
+      << "Elect is not allowed with builtin_election";
   elect_done_ = std::move(done);
   if (ready_ && active()) {
     TryToLead();
@@ -147,7 +148,7 @@ void LogNode::Core::OnDeposed(const absl::Status& reason) {
   const bool led = std::exchange(leading_, false);
   FailAppends(
       absl::AbortedError("leadership of the log was lost; the entry "
-                         "may be in it or not"));
+                         "may or may not be committed"));
   FailRequests(absl::AbortedError("leadership of the log was lost"));
   if (led) {
     LOG(WARNING) << "no longer leading the log: " << reason;

@@ -43,7 +43,7 @@ void LogNode::Core::OnMessage(absl::string_view payload, MemberId* from) {
   if (!ready_ || failed_) return;
   LogMessage message;
   if (!ParseMessage(payload, &message)) {
-    LOG(WARNING) << "dropping what is no message of the log";
+    LOG(WARNING) << "dropping a malformed log message";
     return;
   }
   *from = message.from();
@@ -85,7 +85,8 @@ void LogNode::Core::OnOtherGeneration(const LogMessage& message) {
       << "replica " << ShortId(message.from()) << " at "
       << message.hello().address() << " belongs to generation "
       << message.generation() << " of this log, this one to generation "
-      << identity().generation() << ": only the highest may run";
+      << identity().generation()
+      << "; stop the replicas of the lower generation";
 }
 
 // Whether it comes from the latest life of that replica, and the only one.

@@ -22,6 +22,9 @@ void LogNode::CheckRecord(std::string cluster_id, OnDone done) {
 void LogNode::Accept(std::unique_ptr<wire::Link> link) {
   core_->peers().Accept(std::move(link));
 }
+void LogNode::SetAuthenticator(wire::Authenticator* authenticator) {
+  core_->SetAuthenticator(authenticator);
+}
 wire::Handshake LogNode::MyHandshake() const { return core_->MyHandshake(); }
 void LogNode::Elect(OnElected done) { core_->Elect(std::move(done)); }
 void LogNode::Resign() { core_->Resign(); }

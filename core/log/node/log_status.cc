@@ -63,7 +63,7 @@ Explanation LogNode::Core::Explain() const {
   switch (State()) {
     case LogStatus::State::kOpening:
       if (!persistence_.disk_full()) return {"opening the disk", ""};
-      return {"the disk is full: waits for space", "make space on its disk"};
+      return {"the disk is full; waiting for space", "make space on its disk"};
     case LogStatus::State::kQuarantined:
       return {absl::StrCat("does not vote any more: ", identity().reason()),
               ""};
@@ -106,12 +106,13 @@ std::string LogNode::Core::ExplainHandshake() const {
     unheard.push_back(ShortId(member));
   }
   if (unheard.empty()) {
-    return "does not vote yet: waits a moment for replicas that remember more "
-           "of it than its disk";
+    return "does not vote yet: waiting briefly for peers that may know a newer "
+           "state of this replica than its disk has";
   }
   return absl::StrCat(
-      "does not vote yet: after a start a majority of the members has to say "
-      "what it remembers of this one; waiting for ",
+      "does not vote yet: after a start, a majority of the members must "
+      "confirm "
+      "that its disk is not stale; waiting for ",
       absl::StrJoin(unheard, ", "));
 }
 
@@ -131,13 +132,13 @@ std::string LogNode::Core::ExplainFollowing() const {
       silent.push_back(ShortId(member));
     }
   }
-  return absl::StrCat(
-      "no member leads; to elect one takes ",
-      WriteQuorum(config().members_size()), " of ", config().members_size(),
-      ", and ",
-      silent.empty()
-          ? "all are here"
-          : absl::StrCat("nothing was heard of ", absl::StrJoin(silent, ", ")));
+  return absl::StrCat("no member leads; to elect one takes ",
+                      WriteQuorum(config().members_size()), " of ",
+                      config().members_size(), ", and ",
+                      silent.empty()
+                          ? "all of them are reachable"
+                          : absl::StrCat("no message was received from ",
+                                         absl::StrJoin(silent, ", ")));
 }
 
 LogStatus::Peer LogNode::Core::Describe(const MemberId& id,

@@ -114,6 +114,8 @@ void Peers::SetAddresses(const std::vector<io::Endpoint>& addresses) {
 }
 
 void Peers::Accept(std::unique_ptr<wire::Link> link) {
+  // A link is authenticated by the rules of the purpose that it has claimed.
+  if (link->peer().purpose != wire::Purpose::kLog) return;
   if (accepted_.size() >= kMaxAccepted) {
     LOG(WARNING) << "too many links of replicas; refusing one from "
                  << link->peer_address().ToString();

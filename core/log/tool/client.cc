@@ -81,7 +81,8 @@ void Client::Dial(const io::Endpoint& server) {
         environment_.clock(), *network_, server_,
         [this] {
           return wire::Handshake{.purpose = wire::Purpose::kLog,
-                                 .node_id = id_};
+                                 .node_id = id_,
+                                 .authenticator = options_.authenticator};
         },
         {.connect_timeout = options_.patience,
          .handshake_timeout = options_.patience},
@@ -143,6 +144,13 @@ void Client::Send() {
 void Client::OnDown(const absl::Status& reason) {
   last_problem_ = absl::StrCat(server_.ToString(), ": ", reason.message());
   TryNext();
+}
+
+// A refusal is as final as a closed port. The dialer may not be destroyed here.
+void Client::OnUnreachable(const absl::Status& reason) {
+  if (!absl::IsUnauthenticated(reason)) return;
+  refused_ = environment_.clock().RunAfter(
+      io::Duration::zero(), [this, reason] { OnNoLink(reason); });
 }
 
 void Client::OnMessage(absl::string_view payload) {

@@ -29,6 +29,8 @@ class Client final : public wire::Dialer::Listener {
     // For a change of the members, which takes its time, and for an append,
     // which outlasts the end of a leader.
     io::Duration long_timeout = std::chrono::seconds(90);
+    // May be null; outlives the client.
+    wire::Authenticator* authenticator = nullptr;
   };
   using OnReply = std::function<void(absl::StatusOr<log::AdminReply>)>;
 
@@ -44,6 +46,7 @@ class Client final : public wire::Dialer::Listener {
   void OnUp(const wire::Handshake& peer) override;
   void OnMessage(absl::string_view payload) override;
   void OnDown(const absl::Status& reason) override;
+  void OnUnreachable(const absl::Status& reason) override;
 
  private:
   class Network;
@@ -74,6 +77,7 @@ class Client final : public wire::Dialer::Listener {
   io::Timer patience_;
   io::Timer deadline_;
   io::Timer redial_;
+  io::Timer refused_;
   bool redialing_ = false;
 };
 

@@ -249,7 +249,7 @@ class BackupReader {
     if (!read.ok()) return read;
     if (magic != kBackupMagic) {
       return absl::InvalidArgumentError(
-          absl::StrCat(path, " is no backup of a log"));
+          absl::StrCat(path, " is not a backup of a log"));
     }
     reader->offset_ = kBackupMagic.size();
     return reader;
@@ -340,7 +340,7 @@ absl::StatusOr<std::string> ParseMemberId(absl::string_view text) {
   });
   if (id.size() == 2 * kIdBytes && hex) return absl::HexStringToBytes(id);
   return absl::InvalidArgumentError(
-      absl::StrCat("'", id, "' is no member's id, which has ", 2 * kIdBytes,
+      absl::StrCat("'", id, "' is not a member id, which has ", 2 * kIdBytes,
                    " hexadecimal digits"));
 }
 
@@ -374,7 +374,8 @@ absl::Status ApplyGenesis(io::Disk& disk, const std::string& directory,
       !genesis.ParseFromArray(
           bytes.data(), static_cast<int>(bytes.size() - kChecksumBytes))) {
     return absl::InvalidArgumentError(
-        "this is no genesis token; copy the whole line that 'mesos-log format "
+        "this is not a genesis token; copy the whole line that 'mesos-log "
+        "format "
         "--members=...' has printed");
   }
   auto storage = Inspect(disk, directory);

@@ -28,10 +28,13 @@ std::string Row(const std::string& id, bool votes, const std::string& state,
 }  // namespace
 
 StatusQuestion::StatusQuestion(io::Environment& environment,
-                               std::vector<io::Endpoint> servers, OnStatus done)
+                               std::vector<io::Endpoint> servers, OnStatus done,
+                               wire::Authenticator* authenticator)
     : environment_(environment),
       done_(std::move(done)),
-      client_(environment, {.servers = std::move(servers)}) {
+      authenticator_(authenticator),
+      client_(environment,
+              {.servers = std::move(servers), .authenticator = authenticator}) {
   log::AdminRequest request;
   request.mutable_status();
   client_.Ask(std::move(request), [this](auto reply) {
@@ -52,8 +55,9 @@ void StatusQuestion::AskLeader() {
     return done(WholeView(asked_, nullptr));
   }
   leader_client_ = std::make_unique<Client>(
-      environment_,
-      Client::Options{.servers = {*leader}, .timeout = kLeaderPatience});
+      environment_, Client::Options{.servers = {*leader},
+                                    .timeout = kLeaderPatience,
+                                    .authenticator = authenticator_});
   log::AdminRequest request;
   request.mutable_status();
   leader_client_->Ask(std::move(request), [this, done](auto reply) {

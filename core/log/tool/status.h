@@ -24,13 +24,15 @@ class StatusQuestion {
 
   // `environment` outlives it. `done` may destroy it.
   StatusQuestion(io::Environment& environment,
-                 std::vector<io::Endpoint> servers, OnStatus done);
+                 std::vector<io::Endpoint> servers, OnStatus done,
+                 wire::Authenticator* authenticator = nullptr);
 
  private:
   void AskLeader();
 
   io::Environment& environment_;
   const OnStatus done_;
+  wire::Authenticator* const authenticator_;
   Client client_;
   std::unique_ptr<Client> leader_client_;
   log::LogStatusProto asked_;
