@@ -119,6 +119,9 @@ class Decoder : public json::Handler {
       case FieldDescriptor::CPPTYPE_ENUM:
         return PutEnum(slot, text);
       case FieldDescriptor::CPPTYPE_BOOL:
+        if (text != "true" && text != "false") return Mismatch(*slot.field);
+        return Put(slot, &Reflection::SetBool, &Reflection::AddBool,
+                   text == "true");
       case FieldDescriptor::CPPTYPE_MESSAGE:
         return Mismatch(*slot.field);
       default:
@@ -221,11 +224,13 @@ class Decoder : public json::Handler {
       *slot = AddMapEntry(frame);
       return true;
     }
-    if (frame.kind == Frame::kMessage && frame.field->is_repeated()) {
-      Fail(absl::StrCat("Expecting a JSON ",
-                        frame.field->is_map() ? "object" : "array", " for '",
-                        Path(), "'"));
+    if (frame.kind == Frame::kMessage && frame.field->is_map()) {
+      Fail(absl::StrCat("Expecting a JSON object for '", Path(), "'"));
       return false;
+    }
+    // As in Mesos, a single value stands for an array of one.
+    if (frame.kind == Frame::kMessage && frame.field->is_repeated()) {
+      Clear(frame);
     }
     *slot = {frame.message, frame.field};
     return true;

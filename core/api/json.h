@@ -9,6 +9,8 @@
 //   the field is required. Bytes are base64.
 // * 64-bit integers are numbers. A number may also be given as a string, a
 //   double as "Infinity", "-Infinity" or "NaN".
+// * A bool may be given as "true" or "false", and a single value in place of an
+//   array of one.
 // * Maps are objects, written in the order of their keys.
 //   google.protobuf.Duration is {"seconds":600,"nanos":0}.
 // * Fields are written in the order of the .proto file if they are set, or if

@@ -296,6 +296,20 @@ TEST(ApiJsonTest, NullMeansUnsetAndUnknownIsIgnored) {
   EXPECT_EQ(task.limits().size(), 1);
 }
 
+TEST(ApiJsonTest, IsAsLenientAsMesos) {
+  mesos::v1::CommandInfo command;
+  EXPECT_EQ(Read(R"({"uris":[{"value":"a"}],"shell":"false","arguments":"x",
+                     "uris":{"value":"b","cache":"true"}})",
+                 &command),
+            "ok");
+  ASSERT_EQ(command.uris_size(), 1);
+  EXPECT_EQ(command.uris(0).value(), "b");
+  EXPECT_TRUE(command.uris(0).cache());
+  EXPECT_FALSE(command.shell());
+  ASSERT_EQ(command.arguments_size(), 1);
+  EXPECT_EQ(command.arguments(0), "x");
+}
+
 TEST(ApiJsonTest, LastOfRepeatedKeysCounts) {
   Call call;
   EXPECT_EQ(Read(R"({"framework_id":{"value":"a"},"framework_id":{"value":"b"},
@@ -392,8 +406,8 @@ TEST(ApiJsonTest, NamesWhatIsWrong) {
                  &call),
             "shape: Expecting a string for "
             "'accept.operations.launch.task_infos.name'");
-  EXPECT_EQ(Read(R"({"accept":{"operations":{}}})", &call),
-            "shape: Expecting a JSON array for 'accept.operations'");
+  EXPECT_EQ(Read(R"({"accept":{"operations":1}})", &call),
+            "shape: Expecting a JSON object for 'accept.operations'");
   EXPECT_EQ(Read(R"({"accept":[]})", &call),
             "shape: Expecting a JSON object for 'accept'");
   EXPECT_EQ(Read(R"({"accept":{"offer_ids":[[]]}})", &call),
@@ -406,7 +420,7 @@ TEST(ApiJsonTest, NamesWhatIsWrong) {
             "shape: Expecting a JSON object for 'limits'");
   EXPECT_EQ(Read(R"({"limits":{"cpus":1}})", &task),
             "shape: Expecting a JSON object for 'limits.cpus'");
-  EXPECT_EQ(Read(R"({"command":{"shell":"true"}})", &task),
+  EXPECT_EQ(Read(R"({"command":{"shell":"yes"}})", &task),
             "shape: Expecting true or false for 'command.shell'");
 }
 

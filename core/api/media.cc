@@ -10,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/api/json.h"
@@ -31,10 +32,31 @@ bool Names(absl::string_view media, MediaType type) {
   return absl::EqualsIgnoreCase(media, MediaTypeName(type));
 }
 
-// Whether `media`, an item of an Accept field, allows `type`.
-bool Allows(absl::string_view media, MediaType type) {
-  return media == "*/*" || absl::EqualsIgnoreCase(media, "application/*") ||
-         Names(media, type);
+// Whether an item of an Accept field has q=0.
+bool HasNoWeight(absl::string_view item) {
+  for (absl::string_view parameter : absl::StrSplit(item, ';')) {
+    parameter = absl::StripAsciiWhitespace(parameter);
+    double weight = 1;
+    if (absl::StartsWithIgnoreCase(parameter, "q=") &&
+        absl::SimpleAtod(parameter.substr(2), &weight) && weight <= 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// The most specific item that matches `type` decides (RFC 9110, 12.5.1).
+bool Allows(absl::string_view accept, MediaType type) {
+  for (const absl::string_view range :
+       {MediaTypeName(type), absl::string_view("application/*"),
+        absl::string_view("*/*")}) {
+    for (const absl::string_view item : absl::StrSplit(accept, ',')) {
+      if (absl::EqualsIgnoreCase(WithoutParameters(item), range)) {
+        return !HasNoWeight(item);
+      }
+    }
+  }
+  return false;
 }
 
 bool ParseProtobuf(absl::string_view body, Message* message) {
@@ -101,13 +123,9 @@ Negotiation NegotiateAccept(const std::optional<std::string>& accept) {
   if (!accept || absl::StripAsciiWhitespace(*accept).empty()) {
     return {.type = MediaType::kJson};
   }
-  bool protobuf = false;
-  for (absl::string_view item : absl::StrSplit(*accept, ',')) {
-    const absl::string_view media = WithoutParameters(item);
-    if (Allows(media, MediaType::kJson)) return {.type = MediaType::kJson};
-    protobuf = protobuf || Allows(media, MediaType::kProtobuf);
+  for (const MediaType type : {MediaType::kJson, MediaType::kProtobuf}) {
+    if (Allows(*accept, type)) return {.type = type};
   }
-  if (protobuf) return {.type = MediaType::kProtobuf};
   return {.http_status = 406,
           .error = absl::StrCat("Expecting 'Accept' to allow '",
                                 MediaTypeName(MediaType::kProtobuf), "' or '",

@@ -49,7 +49,7 @@ Negotiation NegotiateContentType(const std::optional<std::string>& content_type,
 
 // The type of the answer, from all Accept fields of the request joined by
 // commas; never kRecordIo. JSON if it is acceptable or nothing is asked for;
-// weights (q=) do not matter.
+// of the weights only q=0 matters, which excludes a type.
 Negotiation NegotiateAccept(const std::optional<std::string>& accept);
 
 // Replaces `message`, which is unspecified after an error. InvalidArgument with

@@ -74,6 +74,15 @@ TEST(MediaTest, AcceptPrefersJson) {
   EXPECT_EQ(Accept("text/html, */*; q=0.2"), "json");
 }
 
+TEST(MediaTest, AWeightOfZeroExcludesAType) {
+  EXPECT_EQ(Accept("application/json;q=0, application/x-protobuf"), "protobuf");
+  EXPECT_EQ(Accept("*/*, application/json; Q=0.000"), "protobuf");
+  EXPECT_EQ(Accept("*/*;q=0, application/json"), "json");
+  EXPECT_EQ(Accept("application/json;q=0.001"), "json");
+  EXPECT_EQ(Accept("application/json;q=0").substr(0, 3), "406");
+  EXPECT_EQ(Accept("*/*, application/*;q=0").substr(0, 3), "406");
+}
+
 TEST(MediaTest, AcceptRefuses) {
   const std::string refusal =
       "406 Expecting 'Accept' to allow 'application/x-protobuf' or "
