@@ -1,5 +1,8 @@
 #include "core/files/files.h"
 
+#include <rapidjson/encodings.h>
+#include <rapidjson/memorystream.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -16,6 +19,8 @@ namespace {
 using http::Request;
 using http::Responder;
 using http::Response;
+
+constexpr size_t kMaxCharacterBytes = 4;
 
 // `path` without slashes at its end.
 std::string Trimmed(absl::string_view path) {
@@ -58,11 +63,47 @@ std::string EntriesJson(const std::vector<Entry>& entries) {
   return text;
 }
 
-std::string ContentJson(const Content& content) {
+// The length of the UTF-8 character at the front of `bytes`; 0 if there is
+// none.
+size_t CharacterLength(absl::string_view bytes) {
+  rapidjson::MemoryStream stream(bytes.data(), bytes.size());
+  unsigned code_point = 0;
+  return rapidjson::UTF8<>::Decode(stream, &code_point) ? stream.Tell() : 0;
+}
+
+// Whether further bytes could make `bytes` one character.
+bool IsCutCharacter(absl::string_view bytes) {
+  for (const char* rest : {"\x80\x80\x80", "\xa0\x80\x80"}) {
+    if (CharacterLength(absl::StrCat(bytes, rest)) > bytes.size()) return true;
+  }
+  return false;
+}
+
+// Clients advance their offset by the bytes of each piece, so the text has one
+// byte for each byte that it covers: '?' stands for one that is not UTF-8. It
+// ends with a whole character, and exceeds `length` only to hold the first.
+// `bytes` must extend kMaxCharacterBytes - 1 past `length`, if the file does.
+std::string AsText(absl::string_view bytes, size_t length) {
+  std::string text;
+  while (text.size() < length && !bytes.empty()) {
+    const size_t size = CharacterLength(bytes);
+    if (!text.empty() && text.size() + size > length) break;
+    // The rest of the character may not be written yet.
+    if (size == 0 && bytes.size() < kMaxCharacterBytes &&
+        IsCutCharacter(bytes)) {
+      break;
+    }
+    text.append(size == 0 ? "?" : bytes.data(), std::max<size_t>(size, 1));
+    bytes.remove_prefix(std::max<size_t>(size, 1));
+  }
+  return text;
+}
+
+std::string ContentJson(const Content& content, size_t length) {
   std::string text;
   json::JsonWriter writer(&text);
   writer.StartObject();
-  writer.Key("data").String(content.data);
+  writer.Key("data").String(AsText(content.data, length));
   writer.Key("offset").Uint(content.offset);
   writer.EndObject();
   return text;
@@ -84,7 +125,7 @@ absl::StatusOr<std::vector<Entry>> ListDirectory(io::Disk& disk,
 }
 
 absl::StatusOr<Content> ReadRange(io::Disk& disk, const Location& location,
-                                  const Range& range) {
+                                  const Range& range, size_t extra_bytes) {
   auto file = OpenFile(disk, location);
   if (!file.ok()) return file.status();
   auto size = (*file)->Size();
@@ -92,8 +133,9 @@ absl::StatusOr<Content> ReadRange(io::Disk& disk, const Location& location,
   Content content;
   content.file_size = *size;
   content.offset = std::min(range.offset.value_or(*size), *size);
-  const uint64_t length = std::min(
-      {range.length, kMaxReadBytes, content.file_size - content.offset});
+  const uint64_t length =
+      std::min(std::min(range.length, kMaxReadBytes) + extra_bytes,
+               content.file_size - content.offset);
   if (length == 0) return content;
   const absl::Status read =
       (*file)->ReadAt(content.offset, length, &content.data);
@@ -196,11 +238,12 @@ class Files::Core {
         std::move(done));
   }
 
-  void Read(const std::string& path, const Range& range, OnContent done) {
+  void Read(const std::string& path, const Range& range, size_t extra_bytes,
+            OnContent done) {
     Run<Content>(
         path,
-        [range](io::Disk& disk, const Location& location) {
-          return ReadRange(disk, location, range);
+        [range, extra_bytes](io::Disk& disk, const Location& location) {
+          return ReadRange(disk, location, range, extra_bytes);
         },
         std::move(done));
   }
@@ -223,10 +266,12 @@ class Files::Core {
     }
     absl::StatusOr<Range> range = ParseRange(request.query);
     if (!range.ok()) return responder.Send(ErrorResponse(range.status()));
-    Read(path->second, *range,
-         [answer = Share(std::move(responder))](auto content) {
-           answer->Send(content.ok() ? Response::Json(ContentJson(*content))
-                                     : ErrorResponse(content.status()));
+    const size_t length = std::min(range->length, kMaxReadBytes);
+    Read(path->second, *range, kMaxCharacterBytes - 1,
+         [length, answer = Share(std::move(responder))](auto content) {
+           answer->Send(content.ok()
+                            ? Response::Json(ContentJson(*content, length))
+                            : ErrorResponse(content.status()));
          });
   }
 
@@ -302,7 +347,7 @@ void Files::Browse(const std::string& path, OnEntries done) {
 }
 
 void Files::Read(const std::string& path, const Range& range, OnContent done) {
-  core_->Read(path, range, std::move(done));
+  core_->Read(path, range, /*extra_bytes=*/0, std::move(done));
 }
 
 absl::StatusOr<Range> ParseRange(

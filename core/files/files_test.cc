@@ -320,6 +320,32 @@ TEST_F(FilesTest, ReadReturnsARange) {
             R"({"data":"o\n","offset":4})");
 }
 
+TEST_F(FilesTest, ThePiecesOfAUtf8FileAddUpToTheFile) {
+  const std::string text = "a\u00e9\u20ac\U0001F600z";
+  environment_.disk().AddFile("/work/run1/text", text);
+  for (int length = 1; length <= 6; ++length) {
+    std::string read;
+    for (size_t i = 0; i < text.size(); ++i) {
+      const std::string body =
+          Get(absl::StrCat("/files/read?path=/sandbox/text&length=", length,
+                           "&offset=", read.size()))
+              .body;
+      const size_t begin = std::string(R"({"data":")").size();
+      read += body.substr(begin, body.rfind(R"(","offset")") - begin);
+    }
+    EXPECT_EQ(read, text) << length;
+  }
+}
+
+TEST_F(FilesTest, ReadKeepsTheCountOfBytesThatAreNotUtf8) {
+  // Latin-1, a whole character, and one that is still being written.
+  environment_.disk().AddFile("/work/run1/mixed", "\xe9t \u20ac!\xe2\x82");
+  EXPECT_EQ(Get("/files/read?path=/sandbox/mixed&offset=0").body,
+            "{\"data\":\"?t \u20ac!\",\"offset\":0}");
+  EXPECT_EQ(Get("/files/read?path=/sandbox/mixed&offset=4").body,
+            R"({"data":"??!","offset":4})");
+}
+
 TEST_F(FilesTest, ReadWithoutOffsetTellsTheSize) {
   for (const char* offset : {"", "&offset=-1", "&offset=99"}) {
     EXPECT_EQ(
