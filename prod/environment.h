@@ -19,6 +19,7 @@
 #include "prod/event_loop.h"
 #include "prod/network/network.h"
 #include "prod/runtime/random.h"
+#include "prod/tls/options.h"
 #include "prod/zookeeper/coordination.h"
 
 namespace quorate::prod {
@@ -30,15 +31,18 @@ struct EnvironmentOptions {
   // Without them, containers use the supervisor beside this program, if there
   // is one, and no cgroups.
   std::optional<ContainerOptions> containers;
+  // Without them, the LIBPROCESS_SSL_* variables count.
+  std::optional<TlsOptions> tls;
 };
 
 class Environment final : public io::Environment {
  public:
-  // `loop` must outlive this.
+  // `loop` must outlive this. Ends the process with a message if the TLS
+  // settings cannot be used.
   Environment(EventLoop* loop, const EnvironmentOptions& options);
 
   io::Clock& clock() override { return *loop_; }
-  io::Network& network() override { return network_; }
+  io::Network& network() override { return tls_ ? *tls_ : network_; }
   io::Disk& disk() override { return disk_; }
   io::Random& random() override { return random_; }
   io::Coordination& coordination() override { return coordination_; }
@@ -60,6 +64,7 @@ class Environment final : public io::Environment {
   EventLoop* const loop_;
   std::optional<int> exit_code_;
   TcpNetwork network_;
+  const std::unique_ptr<io::Network> tls_;  // Over network_; may be null.
   PosixDisk disk_;
   SystemRandom random_;
   ZooKeeperCoordination coordination_;

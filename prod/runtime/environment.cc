@@ -3,17 +3,50 @@
 #include <glog/logging.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+
 #include "prod/runtime/descriptors.h"
+#include "prod/tls/flags.h"
+#include "prod/tls/network.h"
 
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/lsan_interface.h>
 #endif
 
 namespace quorate::prod {
+namespace {
+
+template <typename T>
+T ValueOrExit(absl::StatusOr<T> result) {
+  if (result.ok()) return *std::move(result);
+  std::fprintf(stderr, "%s: %s\n", program_invocation_short_name,
+               std::string(result.status().message()).c_str());
+  std::exit(io::kExitFailure);
+}
+
+std::unique_ptr<io::Network> TlsLayer(EventLoop* loop, io::Network& plain,
+                                      const std::optional<TlsOptions>& given) {
+  const TlsOptions options =
+      given ? *given : ValueOrExit(TlsOptionsFromEnvironment());
+  if (NeedsTlsNetwork(options)) {
+    return ValueOrExit(NewTlsNetwork(*loop, plain, options));
+  }
+  // Executors that outlived an agent with TLS go back to plain text.
+  const std::string& published = options.published_certificate;
+  PLOG_IF(WARNING, !published.empty() && unlink(published.c_str()) != 0 &&
+                       errno != ENOENT)
+      << "cannot remove " << published;
+  return nullptr;
+}
+
+}  // namespace
 
 Environment::Environment(EventLoop* loop, const EnvironmentOptions& options)
     : loop_(loop),
       network_(loop),
+      tls_(TlsLayer(loop, network_, options.tls)),
       coordination_(loop),
       containers_(loop, options.container_folder,
                   options.containers.value_or(

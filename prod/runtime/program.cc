@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "io/environment.h"
 #include "prod/runtime/descriptors.h"
+#include "prod/runtime/log_output.h"
 #include "prod/runtime/posix.h"
 
 extern char** environ;
@@ -56,15 +57,6 @@ absl::StatusOr<std::vector<std::string>> ListDirectory(
 std::vector<std::string>& FlagWarnings() {
   static auto& warnings = *new std::vector<std::string>;
   return warnings;
-}
-
-// Standard error has had them already.
-void CopyFlagWarningsToLogFile() {
-  const bool to_stderr = std::exchange(FLAGS_alsologtostderr, false);
-  const int threshold = std::exchange(FLAGS_stderrthreshold, google::FATAL);
-  for (const std::string& warning : FlagWarnings()) LOG(WARNING) << warning;
-  FLAGS_alsologtostderr = to_stderr;
-  FLAGS_stderrthreshold = threshold;
 }
 
 // The last component of argv[0].
@@ -139,9 +131,6 @@ std::string InitLogging(const std::string& program,
   FLAGS_minloglevel = flags.logging_level == "ERROR"     ? google::ERROR
                       : flags.logging_level == "WARNING" ? google::WARNING
                                                          : google::INFO;
-  FLAGS_logtostderr = !flags.log_dir.has_value() && !flags.quiet;
-  FLAGS_alsologtostderr = flags.log_dir.has_value() && !flags.quiet;
-  FLAGS_stderrthreshold = flags.quiet ? google::FATAL : google::INFO;
   FLAGS_logbufsecs = 0;
   std::string file;
   if (flags.log_dir.has_value()) {
@@ -158,13 +147,10 @@ std::string InitLogging(const std::string& program,
   // glog keeps the pointer.
   static std::string& name = *new std::string(program);
   google::InitGoogleLogging(name.c_str());
-  if (flags.log_dir.has_value()) {
-    CopyFlagWarningsToLogFile();
-  } else {
-    for (auto severity : {google::INFO, google::WARNING, google::ERROR}) {
-      google::SetLogDestination(severity, "");
-    }
-  }
+  EscapeLogOutput(/*to_files=*/flags.log_dir.has_value());
+  // Standard error has had these already.
+  for (const std::string& warning : FlagWarnings()) LOG(WARNING) << warning;
+  if (!flags.quiet) LogToStderr();
   return file;
 }
 

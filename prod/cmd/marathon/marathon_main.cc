@@ -4,9 +4,12 @@
 #include <utility>
 
 #include "core/marathon/marathon.h"
+#include "core/web/site.h"
+#include "io/transport/transport.h"
 #include "prod/cmd/marathon/marathon_flags.h"
-#include "prod/cmd/marathon/unverified_tls.h"
 #include "prod/shell/framework_main.h"
+#include "prod/tls/network.h"
+#include "prod/web/bundles.h"
 
 int main(int argc, char** argv) {
   using namespace quorate;
@@ -24,7 +27,14 @@ int main(int argc, char** argv) {
       argc, argv,
       [&](io::Environment& environment, shell::Shell& shell)
           -> absl::StatusOr<std::unique_ptr<shell::Framework>> {
-        auto made = prod::NewUnverifiedTlsNetwork(environment.network());
+        web::AddSite(prod::MarathonUi(), "/ui/",
+                     [&](absl::string_view path, http::Handler handler) {
+                       shell.AddLocalRoute("GET", path, std::move(handler));
+                     });
+        // HTTPS checks test that a task answers, and not who it is.
+        auto made = prod::NewTlsNetwork(
+            environment.clock(), io::WithoutTls(environment.network()),
+            {.enabled = true, .verify_server_cert = false});
         if (!made.ok()) return made.status();
         tls = *std::move(made);
         marathon::MarathonOptions options = flags.Options();
