@@ -1,0 +1,30 @@
+// What the operator decides about HAProxy's configuration.
+
+#ifndef QUORATE_CORE_HAPROXY_SETTINGS_H_
+#define QUORATE_CORE_HAPROXY_SETTINGS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace quorate::haproxy {
+
+// Addresses are valid IPv4 addresses. A port of 0 is turned off.
+struct Settings {
+  // The values of HAPROXY_GROUP to serve. "*" serves every app.
+  std::vector<std::string> groups = {"external"};
+  std::string bind_address = "0.0.0.0";
+  uint16_t http_port = 80;
+  uint16_t https_port = 443;  // Used only with certificates.
+  // Absolute paths of PEM files, without a single quote or a control character.
+  std::vector<std::string> certificates;
+  std::string stats_address = "127.0.0.1";
+  uint16_t stats_port = 9090;
+  uint32_t max_connections = 10000;
+
+  bool serves_https() const { return https_port != 0 && !certificates.empty(); }
+};
+
+}  // namespace quorate::haproxy
+
+#endif  // QUORATE_CORE_HAPROXY_SETTINGS_H_

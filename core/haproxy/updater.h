@@ -1,0 +1,64 @@
+// Brings a running HAProxy to the configuration that Marathon's apps call for.
+//
+// Servers are added and removed through the runtime API, which takes
+// milliseconds and also reaches requests that are being retried. Only a change
+// of ports or labels needs a reload.
+
+#ifndef QUORATE_CORE_HAPROXY_UPDATER_H_
+#define QUORATE_CORE_HAPROXY_UPDATER_H_
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/haproxy/config.h"
+#include "core/haproxy/haproxy.h"
+#include "core/haproxy/services.h"
+#include "core/haproxy/settings.h"
+#include "io/clock.h"
+
+namespace quorate::haproxy {
+
+class Updater {
+ public:
+  // Each reload leaves a worker process behind until its connections end.
+  static constexpr io::Duration kReloadPause = std::chrono::milliseconds(500);
+  // After a failed reload, and while a port is left out.
+  static constexpr io::Duration kRetryPause = std::chrono::seconds(5);
+  static constexpr io::Duration kSaveDelay = std::chrono::seconds(1);
+  // A reload drops the retired servers when there are more than this.
+  static constexpr size_t kMaxRetired = 2000;
+
+  // Leaves `haproxy` as it is until the first Update. `haproxy` must not call
+  // back after the updater is destroyed.
+  Updater(io::Clock& clock, Haproxy& haproxy, Settings settings);
+
+  // `services` must stay valid; call this again after each change to it.
+  void Update(const Services& services);
+
+ private:
+  void Step();
+  void Report(std::set<std::string> problems);
+  void Execute(std::vector<std::string> commands);
+  void Reload(Config wanted);
+
+  io::Clock& clock_;
+  Haproxy& haproxy_;
+  const Settings settings_;
+  const Services* services_ = nullptr;
+  std::optional<Config> running_;  // No value while it is not known.
+  std::set<std::string> problems_;
+  bool busy_ = false;
+  bool reload_paused_ = false;
+  std::optional<io::Instant> save_at_;  // Set while the file is out of date.
+  io::Timer reload_pause_;
+  io::Timer save_;
+  io::Timer retry_;
+};
+
+}  // namespace quorate::haproxy
+
+#endif  // QUORATE_CORE_HAPROXY_UPDATER_H_

@@ -1,0 +1,174 @@
+#include "prod/cmd/haproxy/haproxy_flags.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/auth/credentials.h"
+#include "core/haproxy/services.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+namespace {
+
+std::vector<std::string> Items(absl::string_view list) {
+  return absl::StrSplit(list, absl::ByAnyChar(", \n"), absl::SkipEmpty());
+}
+
+absl::Status Require(bool condition, absl::string_view message) {
+  return condition ? absl::OkStatus() : absl::InvalidArgumentError(message);
+}
+
+absl::StatusOr<MarathonUrl> ParseUrl(absl::string_view text) {
+  if (absl::StrContains(text, '@')) {
+    return absl::InvalidArgumentError(
+        "a URL must not hold a password; use --marathon_credentials");
+  }
+  absl::string_view rest = absl::StripSuffix(text, "/");
+  MarathonUrl url{.https = absl::ConsumePrefix(&rest, "https://")};
+  if (!url.https) absl::ConsumePrefix(&rest, "http://");
+  const size_t colon = rest.find(':');
+  url.host = std::string(rest.substr(0, colon));
+  uint32_t port = 8080;
+  const auto in_name = [](char c) {
+    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
+  };
+  if (url.host.empty() || !std::ranges::all_of(url.host, in_name) ||
+      (colon != rest.npos &&
+       !absl::SimpleAtoi(rest.substr(colon + 1), &port)) ||
+      port == 0 || port > 65535) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", text, "' is not of the form http[s]://HOST[:PORT]"));
+  }
+  url.port = static_cast<uint16_t>(port);
+  return url;
+}
+
+absl::Status CheckUrls(const std::string& list) {
+  absl::Status status = Require(!Items(list).empty(), "needs at least one URL");
+  for (const std::string& url : Items(list)) {
+    status.Update(ParseUrl(url).status());
+  }
+  return status;
+}
+
+absl::Status CheckAddress(const std::string& address) {
+  return Require(haproxy::IsIpv4Address(address),
+                 "must be an IPv4 address, such as 0.0.0.0");
+}
+
+absl::Status CheckCertificates(const std::string& list) {
+  for (const std::string& path : Items(list)) {
+    if (path.front() != '/' || absl::StrContains(path, '\'')) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", path, "' must be an absolute path without a single quote"));
+    }
+    if (access(path.c_str(), R_OK) != 0) return ErrnoStatus(errno, path);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void HaproxyFlags::AddTo(flags::FlagSet* flags) {
+  AddMarathonFlags(flags);
+  AddListenerFlags(flags);
+  flags
+      ->Add(&work_dir_, "work_dir",
+            "The directory for HAProxy's configuration and master socket.")
+      .Path()
+      .Required();
+  flags->Add(&program_, "haproxy", "The HAProxy program, version 2.6 or later.")
+      .ValueName("PROGRAM");
+  flags
+      ->Add(&settings_.max_connections, "max_connections",
+            "HAProxy's maxconn: further clients wait.")
+      .Check([](uint32_t count) {
+        return Require(count >= 1 && count <= 10'000'000,
+                       "must be between 1 and 10000000");
+      });
+}
+
+void HaproxyFlags::AddMarathonFlags(flags::FlagSet* flags) {
+  flags
+      ->Add(&marathons_, "marathon",
+            "The URLs of Marathon's instances, separated by commas. Any one of "
+            "them is enough. The default port is 8080.")
+      .ValueName("URLS")
+      .Check(CheckUrls);
+  flags
+      ->Add(&credentials_, "marathon_credentials",
+            "USER:PASSWORD for a Marathon with --http_credentials. Use "
+            "file:///path to keep it off the command line.")
+      .Secret()
+      .Check([](const std::string& text) {
+        return auth::ParseCredential(text).status();
+      });
+  flags
+      ->Add(&ca_file_, "marathon_ca_file",
+            "The CA certificates that verify https:// URLs. The default is the "
+            "system's.")
+      .FileName();
+  flags
+      ->Add(&groups_, "group",
+            "Serves the apps whose label HAPROXY_GROUP has one of these "
+            "comma-separated values. * serves every app.")
+      .ValueName("NAMES")
+      .Check([](const std::string& list) {
+        return Require(!Items(list).empty(), "needs at least one name");
+      });
+}
+
+void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
+  flags
+      ->Add(&settings_.bind_address, "bind_address",
+            "The address of the service ports and of the virtual hosts.")
+      .ValueName("IP")
+      .Check(CheckAddress);
+  flags->Add(&settings_.http_port, "http_port",
+             "The port of the virtual hosts. 0 turns it off.");
+  flags->Add(&settings_.https_port, "https_port",
+             "Their port with TLS, if there are --ssl_certs. 0 turns it off.");
+  flags
+      ->Add(&certificates_, "ssl_certs",
+            "PEM files, each with a certificate chain and its key, separated "
+            "by commas. The first one is for clients that name no known host.")
+      .ValueName("FILES")
+      .Check(CheckCertificates);
+  flags
+      ->Add(&settings_.stats_address, "stats_address",
+            "The address of HAProxy's statistics, which need no password.")
+      .ValueName("IP")
+      .Check(CheckAddress);
+  flags->Add(&settings_.stats_port, "stats_port",
+             "The port of /haproxy?stats and /_haproxy_health_check. 0 turns "
+             "it off.");
+}
+
+std::vector<MarathonUrl> HaproxyFlags::marathons() const {
+  std::vector<MarathonUrl> urls;
+  for (const std::string& url : Items(marathons_)) {
+    urls.push_back(ParseUrl(url).value());
+  }
+  return urls;
+}
+
+std::string HaproxyFlags::authorization() const {
+  if (!credentials_) return "";
+  return auth::BasicAuthorization(auth::ParseCredential(*credentials_).value());
+}
+
+haproxy::Settings HaproxyFlags::settings() const {
+  haproxy::Settings settings = settings_;
+  settings.groups = Items(groups_);
+  settings.certificates = Items(certificates_.value_or(""));
+  return settings;
+}
+
+}  // namespace quorate::prod

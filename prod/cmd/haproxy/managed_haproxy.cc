@@ -1,0 +1,246 @@
+#include "prod/cmd/haproxy/managed_haproxy.h"
+
+#include <fcntl.h>
+#include <glog/logging.h>
+
+#include <chrono>
+#include <csignal>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr io::Duration kPollInterval = std::chrono::milliseconds(10);
+constexpr io::Duration kLoadTimeout = std::chrono::seconds(60);
+constexpr io::Duration kStopTimeout = std::chrono::seconds(5);
+constexpr size_t kCommandLineBytes = 4096;
+
+// Each command's output ends with an empty line, and only `add server` prints
+// anything else when it succeeds.
+absl::Status CheckOutput(absl::string_view output, int commands) {
+  for (absl::string_view line : absl::StrSplit(output, '\n')) {
+    if (line.empty()) {
+      --commands;
+    } else if (line != "New server registered.") {
+      return absl::UnavailableError(absl::StrCat("HAProxy answered: ", line));
+    }
+  }
+  return commands < 0 ? absl::OkStatus()
+                      : absl::UnavailableError("HAProxy's answer is cut off");
+}
+
+}  // namespace
+
+ManagedHaproxy::ManagedHaproxy(EventLoop* loop, io::Environment& environment,
+                               std::string program, const std::string& work_dir)
+    : loop_(loop),
+      environment_(environment),
+      program_(std::move(program)),
+      work_dir_(work_dir),
+      config_path_(work_dir + "/haproxy.cfg"),
+      pid_path_(work_dir + "/haproxy.pid"),
+      directory_(open(work_dir.c_str(), O_PATH | O_CLOEXEC)),
+      socket_path_(
+          absl::StrCat("/proc/self/fd/", directory_.get(), "/master.sock")),
+      tools_(loop),
+      lane_(environment.NewLane("haproxy files")) {}
+
+void ManagedHaproxy::Start(std::string fallback,
+                           std::function<void()> on_ready) {
+  fallback_ = std::move(fallback);
+  on_ready_ = std::move(on_ready);
+  absl::StatusOr<std::string> saved =
+      environment_.disk().ReadFile(config_path_);
+  if (saved.ok()) {
+    SetLoaded(*std::move(saved));
+  } else if (!absl::IsNotFound(saved.status())) {
+    return Fail(saved.status());
+  }
+  auto adopted = MasterProcess::Adopt(loop_, environment_.disk(), pid_path_,
+                                      [this] { OnExit(); });
+  if (absl::IsNotFound(adopted.status())) {
+    return loaded_.empty() ? SpawnWithFallback() : Spawn();
+  }
+  if (!adopted.ok()) return Fail(adopted.status());
+  master_ = *std::move(adopted);
+  LOG(INFO) << "adopting the running HAProxy, pid " << master_->pid();
+  AwaitReady();
+}
+
+void ManagedHaproxy::SpawnWithFallback() {
+  SetLoaded(fallback_);
+  const absl::Status written =
+      environment_.disk().WriteFileDurably(config_path_, loaded_);
+  written.ok() ? Spawn() : Fail(written);
+}
+
+void ManagedHaproxy::Spawn() {
+  auto spawned = MasterProcess::Spawn(
+      loop_, environment_.disk(), pid_path_, work_dir_,
+      {program_, "-W", "-S", "unix@master.sock,mode,600", "-f", config_path_},
+      [this] { OnExit(); });
+  if (!spawned.ok()) return Fail(spawned.status());
+  master_ = *std::move(spawned);
+  LOG(INFO) << "started HAProxy, pid " << master_->pid();
+  AwaitReady();
+}
+
+void ManagedHaproxy::AwaitReady() {
+  AwaitReloads(0, loop_->Now() + kLoadTimeout, [this](const auto& counts) {
+    if (!counts.ok()) return Fail(counts.status());
+    std::exchange(on_ready_, nullptr)();
+  });
+}
+
+void ManagedHaproxy::Stop() {
+  if (std::exchange(stopping_, true)) return;
+  if (!master_) return OnExit();
+  master_->Signal(SIGUSR1);
+  hard_stop_ =
+      loop_->RunAfter(kStopTimeout, [this] { master_->Signal(SIGTERM); });
+}
+
+void ManagedHaproxy::OnExit() {
+  master_.reset();
+  job_.reset();
+  poll_.Cancel();
+  if (stopping_) return environment_.Exit(io::kExitOk, "stopped by a signal");
+  if (on_ready_ && loaded_ != fallback_) {
+    // For example, another program may have taken a service port meanwhile.
+    LOG(WARNING) << "HAProxy did not start with the saved configuration; "
+                 << "starting it without services until Marathon answers";
+    return SpawnWithFallback();
+  }
+  Fail(absl::UnavailableError(
+      on_ready_ ? "HAProxy did not start; see its messages above, and check "
+                  "--http_port, --https_port, --stats_port and --ssl_certs"
+                : "HAProxy has exited; restart marathon-haproxy to start it"));
+}
+
+void ManagedHaproxy::Fail(const absl::Status& status) {
+  environment_.Exit(io::kExitFailure, status.message());
+}
+
+// A reload that cannot bind one port fails as a whole, and HAProxy pauses the
+// other ports while it tries. Its check of a file does not notice that.
+absl::Status ManagedHaproxy::CanListen(const io::Endpoint& address) {
+  if (ports_.contains(address.port)) return absl::OkStatus();
+  return environment_.network()
+      .Listen(address, [](std::unique_ptr<io::Connection>) {})
+      .status();
+}
+
+void ManagedHaproxy::SetLoaded(std::string config) {
+  loaded_ = std::move(config);
+  ports_.clear();
+  for (absl::string_view line : absl::StrSplit(loaded_, '\n')) {
+    if (!absl::ConsumePrefix(&line, "  bind ")) continue;
+    const auto address = io::ParseEndpoint(line.substr(0, line.find(' ')));
+    if (address.ok()) ports_.insert(address->port);
+  }
+}
+
+void ManagedHaproxy::Write(const std::string& path, std::string text,
+                           Done done) {
+  const auto status = std::make_shared<absl::Status>();
+  lane_->Run(
+      [this, path, text = std::move(text), status] {
+        *status = environment_.disk().WriteFileDurably(path, text);
+      },
+      [status, done = std::move(done)] { done(*status); });
+}
+
+void ManagedHaproxy::Save(std::string config) {
+  loaded_ = config;
+  Write(config_path_, std::move(config), [](const absl::Status& status) {
+    LOG_IF(ERROR, !status.ok())
+        << "failed to save HAProxy's configuration: " << status.message();
+  });
+}
+
+void ManagedHaproxy::Load(std::string config, Done done) {
+  const ToolCall check{.arguments = {program_, "-c", "-f", "/dev/stdin"},
+                       .input = config};
+  job_ = tools_.Run(check, [this, config = std::move(config),
+                            done = std::move(done)](const ToolResult& result) {
+    if (!result.status.ok()) {
+      return done(absl::InvalidArgumentError(result.status.message()));
+    }
+    Write(config_path_, config, [=, this](const absl::Status& status) {
+      if (status.ok()) return Reload(config, done);
+      done(absl::InvalidArgumentError(status.message()));
+    });
+  });
+}
+
+// A signal sent during a reload may be lost, so this uses the master CLI, and
+// counts the reloads to learn the outcome.
+void ManagedHaproxy::Reload(const std::string& config, const Done& done) {
+  const io::Instant deadline = loop_->Now() + kLoadTimeout;
+  const OnCounts on_reloaded = [=, this](const auto& counts) {
+    if (!counts.ok()) return done(counts.status());
+    if (counts->failed > 0) {
+      Save(loaded_);
+      return done(absl::InvalidArgumentError("see HAProxy's messages above"));
+    }
+    SetLoaded(config);
+    done(absl::OkStatus());
+  };
+  AwaitReloads(0, deadline, [=, this](const auto& before) {
+    if (!before.ok()) return done(before.status());
+    job_ =
+        CallMasterCli(loop_, socket_path_, "reload",
+                      [=, this, next = before->total + 1](const auto& output) {
+                        if (!output.ok()) return done(output.status());
+                        AwaitReloads(next, deadline, on_reloaded);
+                      });
+  });
+}
+
+void ManagedHaproxy::AwaitReloads(int reloads, io::Instant deadline,
+                                  const OnCounts& done) {
+  job_ = CallMasterCli(
+      loop_, socket_path_, "show proc", [=, this](const auto& output) {
+        const absl::StatusOr<ReloadCounts> counts =
+            output.ok() ? ParseReloadCounts(*output) : output.status();
+        if (counts.ok() && counts->total >= reloads) return done(counts);
+        if (loop_->Now() >= deadline) {
+          return done(absl::DeadlineExceededError(
+              absl::StrCat("HAProxy has not loaded its configuration within a "
+                           "minute. ",
+                           counts.status().message())));
+        }
+        poll_ = loop_->RunAfter(kPollInterval, [=, this] {
+          AwaitReloads(reloads, deadline, done);
+        });
+      });
+}
+
+void ManagedHaproxy::Execute(std::vector<std::string> commands, Done done) {
+  commands_.assign(commands.begin(), commands.end());
+  SendCommands(done);
+}
+
+// "@1" is the newest worker. A worker's own socket is shared with its
+// predecessor for a moment after a reload, so it could reach the wrong one.
+void ManagedHaproxy::SendCommands(const Done& done) {
+  std::string line;
+  int count = 0;
+  for (; !commands_.empty() && line.size() < kCommandLineBytes; ++count) {
+    absl::StrAppend(&line, count > 0 ? ";" : "", "@1 ", commands_.front());
+    commands_.pop_front();
+  }
+  job_ =
+      CallMasterCli(loop_, socket_path_, line, [=, this](const auto& output) {
+        const absl::Status status =
+            output.ok() ? CheckOutput(*output, count) : output.status();
+        if (!status.ok() || commands_.empty()) return done(status);
+        SendCommands(done);
+      });
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,89 @@
+// Runs HAProxy in master-worker mode, with its files in one directory:
+//
+//   haproxy.cfg   the last configuration that was loaded
+//   haproxy.pid   the master process
+//   master.sock   the master CLI
+
+#ifndef QUORATE_PROD_CMD_HAPROXY_MANAGED_HAPROXY_H_
+#define QUORATE_PROD_CMD_HAPROXY_MANAGED_HAPROXY_H_
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/haproxy/haproxy.h"
+#include "io/environment.h"
+#include "io/job.h"
+#include "prod/cmd/haproxy/master_process.h"
+#include "prod/cmd/haproxy/master_socket.h"
+#include "prod/containers/tools/tool_runner.h"
+#include "prod/event_loop.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+
+// Ends the program through `environment` when HAProxy exits, so that the
+// service manager restarts both.
+class ManagedHaproxy final : public haproxy::Haproxy {
+ public:
+  ManagedHaproxy(EventLoop* loop, io::Environment& environment,
+                 std::string program, const std::string& work_dir);
+
+  // Adopts the HAProxy of an earlier run, or starts one with the saved
+  // configuration, or else with `fallback`. Calls `on_ready` when it serves.
+  void Start(std::string fallback, std::function<void()> on_ready);
+  // Gives open connections a few seconds to end, and then ends the program.
+  void Stop();
+
+  absl::Status CanListen(const io::Endpoint& address) override;
+  void Load(std::string config, Done done) override;
+  void Execute(std::vector<std::string> commands, Done done) override;
+  void Save(std::string config) override;
+
+ private:
+  using OnCounts = std::function<void(const absl::StatusOr<ReloadCounts>&)>;
+
+  void Spawn();
+  void SpawnWithFallback();
+  void AwaitReady();
+  void OnExit();
+  void Fail(const absl::Status& status);
+
+  void Write(const std::string& path, std::string text, Done done);
+  void Reload(const std::string& config, const Done& done);
+  // Polls the master until it has been through at least `reloads` reloads.
+  void AwaitReloads(int reloads, io::Instant deadline, const OnCounts& done);
+  void SendCommands(const Done& done);
+  void SetLoaded(std::string config);
+
+  EventLoop* const loop_;
+  io::Environment& environment_;
+  const std::string program_;
+  const std::string work_dir_;
+  const std::string config_path_;
+  const std::string pid_path_;
+  // The address of a UNIX socket is short, so it goes through a descriptor.
+  const UniqueFd directory_;
+  const std::string socket_path_;
+  ToolRunner tools_;
+
+  std::string fallback_;
+  std::function<void()> on_ready_;  // Null once it has been called.
+  bool stopping_ = false;
+  std::string loaded_;
+  std::set<uint16_t> ports_;  // Those of `loaded_`.
+  std::deque<std::string> commands_;
+  std::unique_ptr<MasterProcess> master_;
+  std::unique_ptr<io::Job> job_;
+  io::Timer poll_;
+  io::Timer hard_stop_;
+  std::unique_ptr<io::Lane> lane_;
+};
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_HAPROXY_MANAGED_HAPROXY_H_
