@@ -7,6 +7,7 @@
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/api.h"
 #include "core/shell/shell.h"
+#include "io/transport/transport.h"
 
 namespace quorate::marathon {
 namespace {
@@ -38,6 +39,7 @@ class Marathon final : public shell::Framework {
     EngineOptions& engine = options_.engine;
     engine.mesos_role = options_.rules.mesos_role;
     engine.gpu_resources = options_.rules.features.contains("gpu_resources");
+    engine.authorization = shell.MasterAuthorization();
     if (engine.hostname.empty()) engine.hostname = shell.options().hostname;
     AddLocalRoutes(shell, [&shell]() -> const Api* {
       auto* leader = static_cast<MarathonLeader*>(shell.leader());
@@ -49,7 +51,8 @@ class Marathon final : public shell::Framework {
       const shell::Term& term) override {
     EngineOptions options = options_.engine;
     if (options.webui_url.empty()) {
-      options.webui_url = "http://" + shell_.address();
+      options.webui_url =
+          io::UrlPrefix(environment_.network()) + shell_.address();
     }
     absl::StatusOr<std::unique_ptr<Engine>> engine = Engine::Recover(
         environment_, term.store, shell_.options().master, std::move(options),

@@ -56,6 +56,12 @@ absl::StatusOr<json::Value> Interpret(
                                                server.ToString(), ": ",
                                                response.status().message()));
   }
+  if (response->status == 401) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("Marathon at ", server.ToString(),
+                     " requires a valid user and password; set "
+                     "MESOS_CREDENTIAL or --credential"));
+  }
   absl::StatusOr<json::Value> body = json::Parse(response->body);
   if (!body.ok() && response->status < 500) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -74,11 +80,13 @@ absl::StatusOr<json::Value> Interpret(
 }  // namespace
 
 Client::Client(io::Clock& clock, io::Network& network,
-               std::vector<io::Endpoint> servers, io::Duration timeout)
+               std::vector<io::Endpoint> servers, io::Duration timeout,
+               std::string authorization)
     : clock_(clock),
       network_(network),
       servers_(std::move(servers)),
-      timeout_(timeout) {}
+      timeout_(timeout),
+      authorization_(std::move(authorization)) {}
 
 void Client::Read(http::Request request, Done done) {
   Attempt(std::move(request), servers_.size(), std::move(done));
@@ -95,6 +103,8 @@ void Client::Attempt(http::Request request, size_t attempts, Done done) {
         http::ClientOptions{.connect_timeout = timeout_,
                             .response_timeout = timeout_});
   }
+  if (!authorization_.empty())
+    request.headers.Set("Authorization", authorization_);
   request.headers.Set("Accept", "application/json");
   request.headers.Set("Content-Type", "application/json");
   connection_->Send(request,

@@ -22,8 +22,10 @@ class Client {
   using Done = std::function<void(const absl::StatusOr<json::Value>&)>;
 
   // `servers` is not empty. `timeout` applies to each attempt.
+  // `authorization` is the value of that header, or empty.
   Client(io::Clock& clock, io::Network& network,
-         std::vector<io::Endpoint> servers, io::Duration timeout);
+         std::vector<io::Endpoint> servers, io::Duration timeout,
+         std::string authorization = "");
 
   // Both pass the body of a 2xx response to `done`, and allow one request at a
   // time. Errors have a message for the user, possibly of several lines:
@@ -43,6 +45,7 @@ class Client {
   io::Network& network_;
   const std::vector<io::Endpoint> servers_;
   const io::Duration timeout_;
+  const std::string authorization_;
   size_t current_ = 0;
   std::unique_ptr<http::ClientConnection> connection_;
 };

@@ -17,6 +17,7 @@
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
 namespace {
@@ -39,6 +40,22 @@ absl::Status Locked(const std::set<std::string>& deployments) {
 absl::Status NoSuchDeployment(const std::string& id) {
   return absl::NotFoundError(
       absl::StrCat("DeploymentPlan ", id, " does not exist"));
+}
+
+// A request cannot change an app's shape, but restoring a group's version can,
+// if the app was deleted and created again since then.
+absl::Status KeepsVolumes(const Change& change) {
+  for (const auto& [id, spec] : change.specs) {
+    if (!spec.before || !spec.after || !HasPersistentVolumes(*spec.before) ||
+        ReservationShape(*spec.before) == ReservationShape(*spec.after)) {
+      continue;
+    }
+    return InvalidField(
+        "/",
+        absl::StrCat("this change would destroy the persistent volumes of ", id,
+                     "; delete the app first if that is intended"));
+  }
+  return absl::OkStatus();
 }
 
 bool IsComplete(const Workload& workload, const SpecChange& change) {
@@ -86,6 +103,7 @@ absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force) {
   State& state = context_.state;
   absl::StatusOr<Change> change = edit(state.catalog, NextVersion());
   if (!change.ok()) return change.status();
+  if (absl::Status kept = KeepsVolumes(*change); !kept.ok()) return kept;
   std::set<std::string> locks;
   for (const auto& [id, spec] : change->specs) {
     const Workload* workload = state.FindWorkload(id);
@@ -235,7 +253,8 @@ void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
   const std::string reason = absl::StrCat(
       spec.id, " was not deployed within ",
       spec.labels.at(kDeployDeadlineLabel), " s (", kDeployDeadlineLabel, "): ",
-      WaitReason(context_.state.WorkloadFor(spec.id), context_.clock.Now()));
+      WaitReason(context_.state, context_.state.WorkloadFor(spec.id),
+                 context_.clock.Now()));
   Fail(std::string(id), reason, RollsBack(spec));
 }
 

@@ -15,14 +15,17 @@
 #include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/killer.h"
 #include "core/marathon/engine/launcher.h"
+#include "core/marathon/engine/maintenance.h"
 #include "core/marathon/engine/offer_demand.h"
 #include "core/marathon/engine/reconciler.h"
+#include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/storage/load.h"
 #include "core/scheduler/scheduler.h"
 #include "io/environment.h"
+#include "io/transport/transport.h"
 
 namespace quorate::marathon {
 
@@ -42,18 +45,25 @@ class Engine::Core final : public scheduler::Scheduler {
         state(std::move(loaded)),
         journal(environment.clock(), store, [this] { OnEndOfTurn(); }),
         context{environment.clock(), random_, options, *state, journal},
-        driver(environment, {location, FrameworkInfoOf(options, *state)}, this),
+        driver(environment,
+               {.master = location,
+                .framework = FrameworkInfoOf(options, *state),
+                .authorization = options.authorization},
+               this),
         calls(context, driver),
         killer(context, calls),
         reconciler(context, calls),
         demand(context, calls, FrameworkInfoOf(options, *state)),
-        tracker(context, killer, environment.network()),
-        launcher(context, calls, demand, tracker),
+        tracker(context, killer, io::WithoutTls(environment.network())),
+        reservations(context, demand),
+        maintenance(context, calls, tracker),
+        launcher(context, calls, demand, tracker, reservations),
         deployer(context),
-        supervisor(context, tracker, launcher, deployer) {}
+        supervisor(context, tracker, reservations, launcher, deployer) {}
 
   void Start() {
     tracker.Recover();
+    reservations.Recover();
     deployer.Recover();
     for (const auto& [id, workload] : state->workloads) context.Touch(workload);
     // The record carries the format of the store, so it is written first.
@@ -81,6 +91,7 @@ class Engine::Core final : public scheduler::Scheduler {
   const EngineOptions options;
   const std::unique_ptr<State> state;
   std::string master;
+  const char* const url_prefix = io::UrlPrefix(environment_.network());
   int64_t status_updates = 0;
   Journal journal;
   Context context;
@@ -90,6 +101,8 @@ class Engine::Core final : public scheduler::Scheduler {
   Reconciler reconciler;
   OfferDemand demand;
   Tracker tracker;
+  Reservations reservations;
+  Maintenance maintenance;
   Launcher launcher;
   Deployer deployer;
   Supervisor supervisor;
@@ -113,14 +126,18 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   demand.OnSubscribed();
   reconciler.OnSubscribed();
   killer.OnSubscribed();
+  tracker.OnSubscribed();
 }
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
   if (event.has_offers()) {
     supervisor.Settle();
     launcher.OnOffers(event.offers());
+  } else if (event.has_inverse_offers()) {
+    maintenance.OnInverseOffers(event.inverse_offers());
   } else if (event.has_update()) {
     ++status_updates;
+    reservations.OnStatus(event.update().status());
     tracker.OnStatus(event.update().status());
     calls.Acknowledge(event.update().status());
   } else if (event.has_message()) {
@@ -183,6 +200,10 @@ const EngineOptions& Engine::options() const { return core_->options; }
 
 const std::string& Engine::master() const { return core_->master; }
 
+std::string Engine::master_url() const {
+  return master().empty() ? "" : absl::StrCat(core_->url_prefix, master(), "/");
+}
+
 absl::StatusOr<Submitted> Engine::Submit(const Edit& edit, bool force) {
   return core_->deployer.Submit(edit, force);
 }
@@ -204,6 +225,12 @@ void Engine::Kill(const std::vector<const Instance*>& instances) {
     task_ids.insert(each->tasks.front().id);
   for (const std::string& task_id : task_ids) {
     core_->tracker.Decommission(*core_->state->FindByTask(task_id));
+  }
+}
+
+void Engine::Wipe(const std::vector<std::string>& instance_ids) {
+  for (const std::string& id : instance_ids) {
+    core_->reservations.Release(id, "a request has wiped it");
   }
 }
 
@@ -247,7 +274,7 @@ void Engine::WhenDurable(std::function<void()> callback) {
 
 std::string Engine::WaitReason(const Workload& workload) const {
   std::string reason =
-      marathon::WaitReason(workload, core_->context.clock.Now());
+      marathon::WaitReason(state(), workload, core_->context.clock.Now());
   if (reason.empty() || !master().empty()) return reason;
   return absl::StrCat("Marathon is not connected to a Mesos master; ", reason);
 }
@@ -280,6 +307,7 @@ std::map<std::string, double> Engine::Metrics() const {
   add("instances.running.gauge", running);
   add("instances.queued.gauge", queued);
   add("instances.inflight-kills.gauge", core_->killer.size());
+  add("reservations.gauge", all.reservations.size());
   add("deployments.active.gauge", all.deployments.size());
   add("deployments.counter", core_->deployer.counters().started);
   add("deployments.dismissed.counter", core_->deployer.counters().dismissed);

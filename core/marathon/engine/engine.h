@@ -64,6 +64,8 @@ class Engine {
   const EngineOptions& options() const;
   // The address of the master ("host:port"). Empty while not subscribed.
   const std::string& master() const;
+  // The same as a URL.
+  std::string master_url() const;
 
   // Evaluates `edit`, applies its change and starts a deployment. An empty
   // change is a deployment that succeeds at once. Errors, which change nothing:
@@ -82,7 +84,10 @@ class Engine {
   // Kills instances of state(), which are then replaced. The pointers may be
   // invalid afterwards.
   void Kill(const std::vector<const Instance*>& instances);
-  // The same, but scales their apps and pods down. Errors as for Submit.
+  // Releases the reservations with these ids, which destroys their volumes. The
+  // caller also kills their instances. Other ids are ignored.
+  void Wipe(const std::vector<std::string>& instance_ids);
+  // Like Kill, but scales their apps and pods down. Errors as for Submit.
   absl::StatusOr<Submitted> KillAndScale(
       const std::vector<const Instance*>& instances, bool force);
 

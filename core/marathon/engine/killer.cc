@@ -12,11 +12,22 @@ constexpr io::Duration kLongestRetry = std::chrono::minutes(1);
 
 }  // namespace
 
-void Killer::Kill(const std::string& task_id, const std::string& agent_id) {
+void Killer::Kill(const std::string& task_id, const std::string& agent_id,
+                  io::Duration delay) {
   const auto [it, added] = targets_.try_emplace(task_id);
   if (!added) return;
   it->second.agent_id = agent_id;
-  Send(it->first, it->second, kFirstRetry);
+  if (delay == io::Duration::zero())
+    return Send(it->first, it->second, kFirstRetry);
+  it->second.delayed = true;
+  context_.journal.After([this, task_id, delay] {
+    const auto target = targets_.find(task_id);
+    if (target == targets_.end()) return;
+    target->second.retry = context_.clock.RunAfter(delay, [this, target] {
+      target->second.delayed = false;
+      Send(target->first, target->second, kFirstRetry);
+    });
+  });
 }
 
 void Killer::OnSubscribed() {
@@ -25,7 +36,7 @@ void Killer::OnSubscribed() {
 
 void Killer::Send(const std::string& task_id, Target& target,
                   io::Duration retry) {
-  if (!calls_.subscribed()) return;
+  if (target.delayed || !calls_.subscribed()) return;
   Call call;
   call.set_type(Call::KILL);
   call.mutable_kill()->mutable_task_id()->set_value(task_id);

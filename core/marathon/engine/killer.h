@@ -17,8 +17,10 @@ class Killer {
   Killer(Context& context, CallQueue& calls)
       : context_(context), calls_(calls) {}
 
-  // Does nothing if the task is already being killed.
-  void Kill(const std::string& task_id, const std::string& agent_id);
+  // Sends the first call `delay` after this turn has become durable. Does
+  // nothing if the task is already being killed.
+  void Kill(const std::string& task_id, const std::string& agent_id,
+            io::Duration delay = {});
   // Stops repeating the call.
   void Forget(const std::string& task_id) { targets_.erase(task_id); }
   void OnSubscribed();
@@ -28,6 +30,7 @@ class Killer {
  private:
   struct Target {
     std::string agent_id;
+    bool delayed = false;
     io::Timer retry;
   };
 

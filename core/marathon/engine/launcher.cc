@@ -8,6 +8,7 @@
 
 #include "core/marathon/health/monitor.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
 namespace {
@@ -25,8 +26,12 @@ bool Has(const Rejections& reasons, Rejection reason) {
 }  // namespace
 
 Launcher::Launcher(Context& context, CallQueue& calls, OfferDemand& demand,
-                   Tracker& tracker)
-    : context_(context), calls_(calls), demand_(demand), tracker_(tracker) {}
+                   Tracker& tracker, Reservations& reservations)
+    : context_(context),
+      calls_(calls),
+      demand_(demand),
+      tracker_(tracker),
+      reservations_(reservations) {}
 
 void Launcher::Want(Workload& workload) {
   const RunSpecPtr& spec = workload.active;
@@ -72,6 +77,7 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
     slots.push_back(
         {.offer = OpenOffer(std::make_shared<const mesos::v1::Offer>(offer),
                             context_.random.Next())});
+    reservations_.OnOffer(slots.back().offer, slots.back().operations());
     by_role[role].push_back(&slots.back());
   }
   const uint64_t end = next_turn_;
@@ -93,21 +99,18 @@ void Launcher::Serve(Candidate& candidate, Rotation& rotation) {
   int launched = 0;
   for (size_t misses = 0; launched < wanted && misses < rotation.size();) {
     Slot& slot = *rotation.front();
-    const Rejections reasons =
-        candidate.matcher.Check(slot.offer, workload.instances.spread(),
-                                {context_.clock.WallNow(), home_region_});
+    const Rejections reasons = TryLaunch(candidate, slot);
     if (reasons.any()) {
       RecordUnused(candidate, slot, reasons);
     } else {
-      Launch(candidate, slot);
       ++launched;
     }
     // The rest of a used offer is offered again, so it need not be tried
     // against the whole queue now.
     const bool used_up =
-        slot.launches() >= context_.options.max_instances_per_offer ||
-        (slot.launches() > 0 && (Has(reasons, Rejection::kInsufficientCpus) ||
-                                 Has(reasons, Rejection::kInsufficientMemory)));
+        slot.launches >= context_.options.max_instances_per_offer ||
+        (slot.launches > 0 && (Has(reasons, Rejection::kInsufficientCpus) ||
+                               Has(reasons, Rejection::kInsufficientMemory)));
     rotation.pop_front();
     if (!used_up) rotation.push_back(&slot);
     misses = reasons.none() ? 0 : misses + (used_up ? 0 : 1);
@@ -126,25 +129,66 @@ void Launcher::RecordUnused(Candidate& candidate, Slot& slot,
   workload.queue->offers.RecordUnused(
       slot.offer.agent()->id,
       {slot.offer.offer(), reasons, context_.clock.WallNow()});
-  if (Has(reasons, Rejection::kUnfulfilledConstraint) &&
+  if ((Has(reasons, Rejection::kUnfulfilledConstraint) ||
+       Has(reasons, Rejection::kNoCorrespondingReservationFound)) &&
       !candidate.refused_at) {
     candidate.refused_at = Placed(workload);
   }
 }
 
-void Launcher::Launch(Candidate& candidate, Slot& slot) {
+Rejections Launcher::TryLaunch(Candidate& candidate, Slot& slot) {
+  const Matcher& matcher = candidate.matcher;
+  const MatchContext context{context_.clock.WallNow(), home_region_};
+  if (HasPersistentVolumes(*matcher.spec()))
+    return TryResident(candidate, slot, context);
+  const Rejections reasons = matcher.Check(
+      slot.offer, candidate.workload->instances.spread(), context);
+  if (reasons.any()) return reasons;
+  Launch(candidate, slot,
+         InstanceId(matcher.spec()->id, context_.random.Uuid()),
+         matcher.Take(slot.offer));
+  return {};
+}
+
+Rejections Launcher::TryResident(Candidate& candidate, Slot& slot,
+                                 const MatchContext& context) {
+  const Matcher& matcher = candidate.matcher;
+  const RunSpec& spec = *matcher.spec();
+  Rejections reasons;
+  reasons.set(static_cast<size_t>(Rejection::kNoCorrespondingReservationFound));
+  for (const auto& [id, resources] : slot.offer.reserved()) {
+    if (!reservations_.IsWaiting(*candidate.workload, id)) continue;
+    reasons = matcher.CheckReserved(slot.offer, id, context);
+    if (reasons.any()) continue;
+    Launch(candidate, slot, id, matcher.TakeReserved(slot.offer, id));
+    return {};
+  }
+  const std::optional<Spread> spread =
+      reservations_.SpreadForAnother(*candidate.workload);
+  if (spread) reasons = matcher.Check(slot.offer, *spread, context);
+  if (reasons.any()) return reasons;
+  const std::string id = InstanceId(spec.id, context_.random.Uuid());
+  Allocation allocation = matcher.Take(slot.offer);
+  BuildReserve(spec, id, SettingsFor(spec), allocation, slot.operations());
+  Launch(candidate, slot, id, std::move(allocation));
+  return {};
+}
+
+void Launcher::Launch(Candidate& candidate, Slot& slot, std::string id,
+                      Allocation allocation) {
   Workload& workload = *candidate.workload;
   const RunSpecPtr& spec = candidate.matcher.spec();
   const AgentPtr& agent = slot.offer.agent();
   const io::WallTime now = context_.clock.WallNow();
-  Allocation allocation = candidate.matcher.Take(slot.offer);
+  const int incarnation =
+      allocation.volumes.empty() ? 1 : reservations_.OnLaunch(*spec, id, agent);
   Instance instance =
-      NewInstance(spec, agent, allocation, context_.random.Uuid(), now);
+      NewInstance(spec, agent, allocation, std::move(id), now, incarnation);
   instance.awaits_readiness = workload.deploying && NeedsReadiness(*spec);
   VLOG(1) << "launching " << instance.id << " on " << agent->hostname;
   BuildLaunch(tracker_.Add(std::move(instance)), std::move(allocation),
-              SettingsFor(*spec),
-              slot.accept.mutable_accept()->add_operations());
+              SettingsFor(*spec), slot.operations()->Add());
+  ++slot.launches;
   workload.queue->offers.RecordUsed(agent->id, now);
   slot.unused_by.reset();
   ++counters_.launches;
@@ -157,7 +201,8 @@ LaunchSettings Launcher::SettingsFor(const RunSpec& spec) const {
   return {.framework_id = context_.state.framework_id,
           .env_vars_prefix = options.env_vars_prefix,
           .bridge_name = options.mesos_bridge_name,
-          .enforce_role = group && group->enforce_role};
+          .enforce_role = group && group->enforce_role,
+          .principal = options.principal};
 }
 
 void Launcher::Answer(std::deque<Slot>& slots) {
@@ -165,14 +210,16 @@ void Launcher::Answer(std::deque<Slot>& slots) {
   for (Slot& slot : slots) {
     ++counters_.offers;
     const mesos::v1::OfferID& id = slot.offer.offer()->id();
-    if (slot.launches() == 0) {
+    if (slot.operations()->empty()) {
       *decline.mutable_decline()->add_offer_ids() = id;
       continue;
     }
     ++counters_.offers_used;
     slot.accept.set_type(Call::ACCEPT);
     *slot.accept.mutable_accept()->add_offer_ids() = id;
-    slot.accept.mutable_accept()->mutable_filters()->set_refuse_seconds(0);
+    // The master may refuse a release, which must not become a busy loop.
+    slot.accept.mutable_accept()->mutable_filters()->set_refuse_seconds(
+        slot.launches > 0 ? 0 : 1);
     calls_.Send(std::move(slot.accept));
   }
   if (!decline.has_decline()) return;

@@ -16,6 +16,7 @@
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/offer_demand.h"
+#include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/placement/matcher.h"
 #include "core/marathon/tasks/launch.h"
@@ -25,7 +26,7 @@ namespace quorate::marathon {
 class Launcher {
  public:
   Launcher(Context& context, CallQueue& calls, OfferDemand& demand,
-           Tracker& tracker);
+           Tracker& tracker, Reservations& reservations);
 
   // Launches workload.queue->count instances of workload.active as offers
   // arrive. The caller calls this or Withdraw after each change to `workload`.
@@ -47,7 +48,8 @@ class Launcher {
     Workload* workload = nullptr;
     Matcher matcher;
     uint64_t turn = 0;  // Its key in line_.
-    // The number of placed instances when a constraint first refused an offer.
+    // The number of placed instances when a constraint or a missing reservation
+    // first refused an offer.
     std::optional<int> refused_at;
   };
 
@@ -57,8 +59,11 @@ class Launcher {
     // The turn of the last candidate whose statistics list this offer as
     // unused.
     std::optional<uint64_t> unused_by;
+    int launches = 0;
 
-    int launches() const { return accept.accept().operations_size(); }
+    Operations* operations() {
+      return accept.mutable_accept()->mutable_operations();
+    }
   };
 
   // The offers of one role that may take more instances, least recently tried
@@ -67,7 +72,12 @@ class Launcher {
 
   void Serve(Candidate& candidate, Rotation& rotation);
   void RecordUnused(Candidate& candidate, Slot& slot, Rejections reasons);
-  void Launch(Candidate& candidate, Slot& slot);
+  // Both launch one instance, or return the reasons why they cannot.
+  Rejections TryLaunch(Candidate& candidate, Slot& slot);
+  Rejections TryResident(Candidate& candidate, Slot& slot,
+                         const MatchContext& context);
+  void Launch(Candidate& candidate, Slot& slot, std::string id,
+              Allocation allocation);
   LaunchSettings SettingsFor(const RunSpec& spec) const;
   void Answer(std::deque<Slot>& slots);
 
@@ -75,6 +85,7 @@ class Launcher {
   CallQueue& calls_;
   OfferDemand& demand_;
   Tracker& tracker_;
+  Reservations& reservations_;
   std::string home_region_;
   std::map<std::string, Candidate> candidates_;  // By id.
   // The order of service. A candidate that has launched goes to the end.

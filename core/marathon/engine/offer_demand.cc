@@ -66,7 +66,9 @@ void OfferDemand::Remove(const std::string& role) {
 }
 
 void OfferDemand::Revive(const std::string& role) {
-  roles_.at(role).needs_revive = true;
+  const auto it = roles_.find(role);
+  if (it == roles_.end()) return;
+  it->second.needs_revive = true;
   MarkChanged();
 }
 

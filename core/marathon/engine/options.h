@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -35,8 +36,9 @@ struct EngineOptions {
   int max_instances_per_offer = 100;
   io::Duration decline_offer_duration = std::chrono::seconds(120);
   io::Duration min_revive_offers_interval = std::chrono::milliseconds(250);
-  // An agent is not used from this long before its maintenance window.
-  io::Duration draining_time = std::chrono::seconds(0);
+  // From this long before its maintenance window, an agent gets no new
+  // instances, and its instances are moved.
+  io::Duration draining_time = std::chrono::minutes(5);
 
   io::Duration task_launch_timeout = std::chrono::minutes(5);
   io::Duration reconciliation_interval = std::chrono::minutes(10);
@@ -46,6 +48,8 @@ struct EngineOptions {
   // Makes the connections of HTTPS checks, and outlives the engine. If it is
   // null, those checks fail.
   io::Network* tls_network = nullptr;
+  // As in scheduler::DriverOptions.
+  std::function<std::string()> authorization = nullptr;
 };
 
 }  // namespace quorate::marathon

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/marathon/tasks/ids.h"
+
 namespace quorate::marathon {
 namespace {
 
@@ -38,17 +40,26 @@ bool Reconciler::AskAbout(bool only_unconfirmed) {
     call.set_type(Call::RECONCILE);
     calls_.Send(std::exchange(call, {}));
   };
+  const auto ask = [&](const std::string& task_id,
+                       const std::string& agent_id) {
+    Call::Reconcile::Task& asked = *call.mutable_reconcile()->add_tasks();
+    asked.mutable_task_id()->set_value(task_id);
+    asked.mutable_agent_id()->set_value(agent_id);
+    if (call.reconcile().tasks_size() >= kTasksPerCall) flush();
+  };
   for (const auto& [id, workload] : context_.state.workloads) {
     for (const auto& [instance_id, instance] : workload.instances.all()) {
       if (only_unconfirmed && instance.confirmed) continue;
       for (const Task& task : instance.tasks) {
-        if (IsTerminal(task.condition)) continue;
-        Call::Reconcile::Task& asked = *call.mutable_reconcile()->add_tasks();
-        asked.mutable_task_id()->set_value(task.id);
-        asked.mutable_agent_id()->set_value(instance.agent->id);
+        if (!IsTerminal(task.condition)) ask(task.id, instance.agent->id);
       }
-      if (call.reconcile().tasks_size() >= kTasksPerCall) flush();
     }
+  }
+  // Only this tells Marathon that the agent of an idle reservation is gone.
+  for (const auto& [id, reservation] : context_.state.reservations) {
+    const std::string task_id = TaskId(id, "", reservation.incarnation);
+    if (only_unconfirmed || context_.state.FindByTask(task_id)) continue;
+    ask(task_id, reservation.agent->id);
   }
   flush();
   return any;

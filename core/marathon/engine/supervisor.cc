@@ -26,6 +26,7 @@ void Supervisor::Evaluate(Workload& workload) {
        ChooseKills(workload.instances, workload.active.get(), mode)) {
     tracker_.Decommission(*victim);
   }
+  reservations_.Evaluate(workload);
   UpdateQueue(workload, mode);
   if (!workload.deployment_id.empty()) return deployer_.OnEvaluated(workload);
   if (!workload.active && workload.instances.all().empty()) {

@@ -11,6 +11,7 @@
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployer.h"
 #include "core/marathon/engine/launcher.h"
+#include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/planner/rollout.h"
 #include "io/clock.h"
@@ -19,10 +20,11 @@ namespace quorate::marathon {
 
 class Supervisor {
  public:
-  Supervisor(Context& context, Tracker& tracker, Launcher& launcher,
-             Deployer& deployer)
+  Supervisor(Context& context, Tracker& tracker, Reservations& reservations,
+             Launcher& launcher, Deployer& deployer)
       : context_(context),
         tracker_(tracker),
+        reservations_(reservations),
         launcher_(launcher),
         deployer_(deployer) {}
 
@@ -35,6 +37,7 @@ class Supervisor {
 
   Context& context_;
   Tracker& tracker_;
+  Reservations& reservations_;
   Launcher& launcher_;
   Deployer& deployer_;
   std::map<std::string, io::Timer> delays_;  // The back-off timers, by id.

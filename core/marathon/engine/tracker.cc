@@ -9,6 +9,7 @@
 #include "core/base/planted.h"
 #include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/status.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/tasks/ids.h"
 
@@ -22,6 +23,10 @@ using Type = Event::Type;
 // its next update waits for an acknowledgement. The launch timeout therefore
 // leaves this long after any report.
 constexpr io::Duration kTimeForNextUpdate = std::chrono::seconds(30);
+
+// A new master is silent about an agent that died during the failover until
+// --agent_reregister_timeout, ten minutes by default. Marathon waits this long.
+constexpr io::Duration kTimeToConfirm = std::chrono::seconds(15);
 
 // True if the task may be running, and a KILL call can reach it.
 bool IsKillable(Condition condition) {
@@ -43,7 +48,8 @@ std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
     case Condition::kKilled:
       return unhealthy ? std::optional(Ending::kUnhealthy) : std::nullopt;
     case Condition::kDropped:
-      return status.reason() == TaskStatus::REASON_INVALID_OFFERS
+      return status.reason() == TaskStatus::REASON_INVALID_OFFERS ||
+                     status.reason() == TaskStatus::REASON_AGENT_DRAINING
                  ? Ending::kLost
                  : Ending::kRefused;
     default:
@@ -87,7 +93,28 @@ void Tracker::Decommission(Instance& instance) {
   Follow(instance);
 }
 
+void Tracker::SetEvacuating(Instance& instance, bool evacuating) {
+  Update(instance, [&] { instance.evacuating = evacuating; });
+}
+
+void Tracker::OnSubscribed() {
+  confirmation_wait_ = context_.clock.RunAfter(kTimeToConfirm, [this] {
+    probes_decide_ = true;
+    for (auto& [id, workload] : context_.state.workloads) {
+      for (const Config config : {Config::kOutdated, Config::kCurrent}) {
+        for (Instance* instance :
+             workload.instances.bucket(config, Availability::kUnconfirmed)) {
+          if (instance->condition() == Condition::kRunning)
+            monitor_.Watch(*instance);
+        }
+      }
+    }
+  });
+}
+
 void Tracker::OnDisconnected() {
+  probes_decide_ = false;
+  confirmation_wait_.Cancel();
   for (auto& [id, workload] : context_.state.workloads) {
     for (const auto& [instance_id, stored] : workload.instances.all()) {
       Instance& instance = *workload.instances.Find(instance_id);
@@ -118,7 +145,10 @@ void Tracker::OnUnknownTask(const TaskStatus& status) {
     return killer_.Kill(task_id, status.agent_id().value());
   }
   const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
-  if (!parts || !IsTerminal(condition)) return;
+  if (!parts || !IsTerminal(condition) ||
+      context_.state.reservations.contains(parts->instance_id)) {
+    return;
+  }
   context_.Emit({.type = Type::kUnknownInstanceTerminated,
                  .id = parts->instance_id,
                  .text = parts->spec_id,
@@ -192,13 +222,14 @@ void Tracker::OnTaskEnded(const TaskStatus& status, const Instance& instance,
 void Tracker::OnHealth(Instance& instance, int check,
                        const std::optional<Verdict>& verdict, bool all_probed) {
   Task& task = instance.tasks.front();
+  const bool counts = instance.confirmed || probes_decide_;
   bool changed = false;
   Update(instance, [&] {
     instance.probed |= all_probed;
     if (!verdict) return;
     // Without a master, it may be Marathon that is cut off. Such failures show
     // in the results, but they do not add up to a kill.
-    if (!instance.confirmed) {
+    if (!counts) {
       for (HealthResult& result : task.health) result.consecutive_failures = 0;
     }
     changed = RecordResult(task, check, *verdict, context_.clock.WallNow());
@@ -218,7 +249,7 @@ void Tracker::OnHealth(Instance& instance, int check,
   }
   const int limit =
       instance.spec->app()->health_checks[check].max_consecutive_failures;
-  if (limit == 0 || !instance.confirmed ||
+  if (limit == 0 || !counts ||
       FindResult(task, check)->consecutive_failures < limit) {
     return;
   }
@@ -236,7 +267,10 @@ void Tracker::OnReadiness(Instance& instance, ReadinessResult result) {
     instance.awaits_readiness = !result.ready;
     instance.readiness = std::move(result);
   });
-  if (!instance.awaits_readiness) context_.journal.Save(instance);
+  if (instance.awaits_readiness) return;
+  context_.journal.Save(instance);
+  // Load balancers wait for readiness.
+  context_.Emit({.type = Type::kInstanceChanged}, instance);
 }
 
 void Tracker::Update(Instance& instance, const std::function<void()>& change) {
@@ -308,8 +342,15 @@ void Tracker::OnTimeout(Instance& instance) {
 }
 
 void Tracker::KillTasks(const Instance& instance) {
+  // Load balancers need time to stop using an instance.
+  const bool in_use =
+      instance.condition() == Condition::kRunning &&
+      instance.healthy().value_or(!HasHealthChecks(*instance.spec));
+  const io::Duration delay =
+      in_use ? DrainTimeOf(*instance.spec) : io::Duration::zero();
   for (const Task& task : instance.tasks) {
-    if (IsKillable(task.condition)) killer_.Kill(task.id, instance.agent->id);
+    if (IsKillable(task.condition))
+      killer_.Kill(task.id, instance.agent->id, delay);
   }
 }
 

@@ -33,8 +33,11 @@ class Tracker final : private HealthMonitor::Listener {
   // which destroys `instance`; its tasks are killed if they return.
   void Decommission(Instance& instance);
 
+  void SetEvacuating(Instance& instance, bool evacuating);
+
   // A task that belongs to no instance is killed.
   void OnStatus(const mesos::v1::TaskStatus& status);
+  void OnSubscribed();
   // Makes every instance unconfirmed.
   void OnDisconnected();
 
@@ -64,6 +67,10 @@ class Tracker final : private HealthMonitor::Listener {
   Prober prober_;
   HealthMonitor monitor_;
   std::unordered_map<std::string, io::Timer> timeouts_;  // By instance id.
+  // The subscription is old enough that an instance which is still unconfirmed
+  // is judged by Marathon's own health checks.
+  bool probes_decide_ = false;
+  io::Timer confirmation_wait_;
 };
 
 }  // namespace quorate::marathon

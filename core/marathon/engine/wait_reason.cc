@@ -2,6 +2,7 @@
 
 #include <array>
 #include <chrono>
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -45,6 +46,19 @@ std::string QueueReason(const Workload& workload, io::Instant now) {
                 OfferReasons(workload.queue->offers), ")");
 }
 
+std::set<std::string> HostsOfIdleVolumes(const State& state,
+                                         const Workload& workload) {
+  constexpr size_t kMaxHosts = 10;
+  std::set<std::string> hosts;
+  for (const Reservation* each : state.ReservationsOf(workload.id)) {
+    if (each->goal == Reservation::Goal::kRun && hosts.size() < kMaxHosts &&
+        workload.instances.Find(each->id) == nullptr) {
+      hosts.insert(each->agent->hostname);
+    }
+  }
+  return hosts;
+}
+
 // `instance` stands for the others of its bucket.
 std::string ProblemOf(const Instance& instance) {
   const Condition condition = instance.condition();
@@ -65,7 +79,8 @@ std::string ProblemOf(const Instance& instance) {
 
 }  // namespace
 
-std::string WaitReason(const Workload& workload, io::Instant now) {
+std::string WaitReason(const State& state, const Workload& workload,
+                       io::Instant now) {
   if (!workload.deployment_id.empty() && !workload.deploying) {
     return "its deployment is at another step";
   }
@@ -73,6 +88,11 @@ std::string WaitReason(const Workload& workload, io::Instant now) {
   std::vector<std::string> parts;
   if (workload.queue && workload.active) {
     parts.push_back(QueueReason(workload, now));
+    const std::set<std::string> hosts = HostsOfIdleVolumes(state, workload);
+    if (!hosts.empty()) {
+      parts.push_back(
+          StrCat("their volumes are on ", absl::StrJoin(hosts, ", ")));
+    }
   }
   for (const Config config : {Config::kCurrent, Config::kOutdated}) {
     if (config == Config::kOutdated && workload.replacing) continue;
@@ -88,6 +108,10 @@ std::string WaitReason(const Workload& workload, io::Instant now) {
   }
   if (const int count = instances.Count(Availability::kUnconfirmed)) {
     parts.push_back(StrCat(InstancesAre(count), " being reconciled"));
+  }
+  if (const int count = instances.Count(Availability::kLeaving)) {
+    parts.push_back(
+        StrCat(InstancesAre(count), " due to move for maintenance"));
   }
   if (const int count = instances.Count(Availability::kStopping)) {
     parts.push_back(StrCat(InstancesAre(count), " stopping"));

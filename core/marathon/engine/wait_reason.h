@@ -5,13 +5,14 @@
 
 #include <string>
 
-#include "core/marathon/state/workload.h"
+#include "core/marathon/state/state.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
 
 // Empty if nothing is outstanding.
-std::string WaitReason(const Workload& workload, io::Instant now);
+std::string WaitReason(const State& state, const Workload& workload,
+                       io::Instant now);
 
 }  // namespace quorate::marathon
 

@@ -58,15 +58,17 @@ http::Response DeleteDeployment(const Call& call) {
 }
 
 http::Response ListQueue(const Call& call) {
-  const bool with_offers =
-      std::ranges::count(call.query.All("embed"), "lastUnusedOffers") > 0;
+  const std::vector<std::string> embed = call.query.All("embed");
+  const QueueEmbeds embeds{
+      .offers = std::ranges::count(embed, "lastUnusedOffers") > 0,
+      .constraints = std::ranges::count(embed, "unfulfilledConstraints") > 0};
   std::vector<const Workload*> queued;
   for (const auto& [id, workload] : call.state().workloads) {
     if (workload.queue) queued.push_back(&workload);
   }
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("queue", queued, [&](const Workload* one, ObjectWriter& item) {
-      WriteQueueItem(*one, call.clock.Now(), with_offers, item);
+      WriteQueueItem(*one, call.clock.Now(), embeds, item);
     });
   });
 }

@@ -30,6 +30,8 @@ http::Response ListAppTasks(const Call& call);
 http::Response KillTasks(const Call& call);
 http::Response KillAppTasks(const Call& call);
 http::Response KillAppTask(const Call& call);
+http::Response ListServices(const Call& call);
+http::Response ListReservations(const Call& call);
 
 // groups.cc
 http::Response GetGroup(const Call& call);

@@ -73,6 +73,8 @@ constexpr Route kRoutes[] = {
     {"GET", "/v2/quorate/apps", h::ListSummaries},
     {"GET", "/v2/quorate/apps{id}", h::ListSummaries},
     {"GET", "/v2/quorate/deployments/{name}", h::GetProgress},
+    {"GET", "/v2/quorate/services", h::ListServices},
+    {"GET", "/v2/quorate/reservations", h::ListReservations},
 
     {"GET", "/v2/info", h::GetInfo},
     {"GET", "/v2/leader", h::GetLeader},

@@ -33,10 +33,7 @@ void PutConfig(const Call& call, ObjectWriter& info) {
   out.Put("mesos_user", engine.mesos_user);
   out.Put("mesos_bridge_name", engine.mesos_bridge_name);
   out.PutIfSet("webui_url", engine.webui_url);
-  if (!call.engine.master().empty()) {
-    out.Put("mesos_leader_ui_url",
-            absl::StrCat("http://", call.engine.master(), "/"));
-  }
+  out.PutIfSet("mesos_leader_ui_url", call.engine.master_url());
   out.Put("features", std::vector<std::string>(call.rules.features.begin(),
                                                call.rules.features.end()));
   out.PutIfSet("default_network_name", call.rules.default_network_name);

@@ -1,7 +1,9 @@
 #include "core/marathon/views/tasks.h"
 
+#include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +15,9 @@
 #include "core/marathon/json/field.h"
 #include "core/marathon/requests/group_edits.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/names.h"
+#include "core/marathon/tasks/ids.h"
+#include "core/marathon/views/services.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -56,19 +61,92 @@ http::Response TasksOf(const Call& call, const std::vector<RunSpecPtr>& apps) {
   return TaskList(instances);
 }
 
-// `response` is rendered before the kill, which invalidates the instances.
-http::Response Kill(const Call& call, const Instances& instances,
-                    http::Response response) {
-  if (!call.query.Flag("scale")) {
-    call.engine.Kill(instances);
+std::string LastTaskId(const Reservation& reservation) {
+  return TaskId(reservation.id, "", reservation.incarnation);
+}
+
+// The instances that a request wants killed. With wipe=true, they include
+// resident instances that do not run, shown as their last task.
+class Targets {
+ public:
+  explicit Targets(const Call& call)
+      : call_(call), wipe_(call.query.Flag("wipe")) {}
+
+  // Null if there is no such task.
+  const Instance* Find(const std::string& task_id) {
+    const State& state = call_.state();
+    if (const Instance* instance = state.FindByTask(task_id)) return instance;
+    const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
+    if (!wipe_ || !parts) return nullptr;
+    const auto it = state.reservations.find(parts->instance_id);
+    if (it == state.reservations.end() || LastTaskId(it->second) != task_id ||
+        it->second.goal == Reservation::Goal::kRelease) {
+      return nullptr;
+    }
+    const Reservation& reservation = it->second;
+    const RunSpecPtr spec = call_.catalog().FindSpec(reservation.spec_id);
+    if (!spec) return nullptr;
+    return &stopped_.emplace_back(
+        Instance{.id = reservation.id,
+                 .spec = spec,
+                 .agent = reservation.agent,
+                 .staged_at = reservation.created_at,
+                 .tasks = {{.id = task_id, .condition = Condition::kKilled}}});
+  }
+
+  Instances AllOf(const std::string& app_id) {
+    Instances instances = InstancesOf(call_.state(), app_id);
+    for (const Reservation* each : call_.state().ReservationsOf(app_id)) {
+      const Instance* instance = Find(LastTaskId(*each));
+      if (instance && IsStopped(instance)) instances.push_back(instance);
+    }
+    return instances;
+  }
+
+  // `response` is rendered before the kill, which invalidates the instances.
+  http::Response Kill(Instances instances, http::Response response) const {
+    Engine& engine = call_.engine;
+    if (call_.query.Flag("scale")) {
+      if (wipe_)
+        return MessageResponse(
+            400, "You cannot use scale and wipe at the same time.");
+      return Acknowledge(
+          call_, engine.KillAndScale(instances, call_.query.Flag("force")));
+    }
+    if (wipe_) {
+      std::vector<std::string> ids;
+      for (const Instance* instance : instances) ids.push_back(instance->id);
+      engine.Wipe(ids);
+    }
+    std::erase_if(instances, IsStopped);
+    engine.Kill(instances);
     return response;
   }
-  if (call.query.Flag("wipe")) {
-    return MessageResponse(400,
-                           "You cannot use scale and wipe at the same time.");
+
+ private:
+  static bool IsStopped(const Instance* instance) {
+    return IsTerminal(instance->condition());
   }
-  return Acknowledge(
-      call, call.engine.KillAndScale(instances, call.query.Flag("force")));
+
+  const Call& call_;
+  const bool wipe_;
+  std::deque<Instance> stopped_;
+};
+
+void WriteReservation(const State& state, const Reservation& reservation,
+                      ObjectWriter& out) {
+  constexpr absl::string_view kGoalNames[] = {"run", "keep", "release"};
+  const std::string task_id = LastTaskId(reservation);
+  out.Put("instanceId", reservation.id).Put("appId", reservation.spec_id);
+  out.Put("taskId", task_id).Put("inUse", state.FindByTask(task_id) != nullptr);
+  out.Put("host", reservation.agent->hostname)
+      .Put("slaveId", reservation.agent->id);
+  out.Put("role", reservation.role).Put("createdAt", reservation.created_at);
+  out.Put("goal", NameOf(reservation.goal, kGoalNames));
+  const RunSpecPtr spec = state.catalog.FindSpec(reservation.spec_id);
+  if (spec && reservation.goal != Reservation::Goal::kRelease) {
+    PutLocalVolumes(*spec, reservation.id, out);
+  }
 }
 
 }  // namespace
@@ -96,9 +174,10 @@ http::Response KillTasks(const Call& call) {
   Field(call.body, problems)["ids"].Required().Read(ids);
   if (!problems.empty())
     return ErrorResponse(problems.ToStatus("Invalid JSON"));
+  Targets targets(call);
   std::map<std::string, const Instance*> by_id;
   for (const std::string& id : ids) {
-    const Instance* instance = call.state().FindByTask(id);
+    const Instance* instance = targets.Find(id);
     if (instance == nullptr) {
       return MessageResponse(
           400, absl::StrCat("Task '", id, "' does not exist; none was killed"));
@@ -107,34 +186,61 @@ http::Response KillTasks(const Call& call) {
   }
   Instances instances;
   for (const auto& [id, instance] : by_id) instances.push_back(instance);
-  return Kill(call, instances, TaskList(instances));
+  return targets.Kill(instances, TaskList(instances));
 }
 
 http::Response KillAppTasks(const Call& call) {
   if (const auto app = FindApp(call); !app.ok()) {
     return ErrorResponse(app.status());
   }
-  Instances instances = InstancesOf(call.state(), call.id);
+  Targets targets(call);
+  Instances instances = targets.AllOf(call.id);
   const std::string host = call.query.Last("host").value_or("*");
   std::erase_if(instances, [&](const Instance* instance) {
     return host != "*" && instance->agent->hostname != host;
   });
-  return Kill(call, instances, TaskList(instances));
+  return targets.Kill(instances, TaskList(instances));
 }
 
 http::Response KillAppTask(const Call& call) {
   if (const auto app = FindApp(call); !app.ok()) {
     return ErrorResponse(app.status());
   }
-  const Instance* instance = call.state().FindByTask(call.name);
+  Targets targets(call);
+  const Instance* instance = targets.Find(call.name);
   if (instance == nullptr || instance->spec->id != call.id) {
     return MessageResponse(
         404, absl::StrCat("Task '", call.name, "' does not exist"));
   }
-  return Kill(call, {instance}, ObjectResponse([&](ObjectWriter& out) {
-                ObjectWriter task = out.Object("task");
-                WriteTask(instance, task);
-              }));
+  return targets.Kill({instance}, ObjectResponse([&](ObjectWriter& out) {
+                        ObjectWriter task = out.Object("task");
+                        WriteTask(instance, task);
+                      }));
+}
+
+http::Response ListServices(const Call& call) {
+  const std::vector<std::string> ids = call.query.All("id");
+  std::vector<RunSpecPtr> apps;
+  if (ids.empty()) apps = AppsBelow(call, kRootId);
+  for (const std::string& id : std::set(ids.begin(), ids.end())) {
+    const RunSpecPtr spec = call.catalog().FindSpec(id);
+    if (spec && spec->app()) apps.push_back(spec);
+  }
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("services", apps,
+                [&](const RunSpecPtr& app, ObjectWriter& item) {
+                  WriteService(call.state(), *app, item);
+                });
+  });
+}
+
+http::Response ListReservations(const Call& call) {
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("reservations", call.state().reservations,
+                [&](const auto& entry, ObjectWriter& item) {
+                  WriteReservation(call.state(), entry.second, item);
+                });
+  });
 }
 
 }  // namespace quorate::marathon::handlers

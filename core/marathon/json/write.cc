@@ -73,17 +73,6 @@ void WriteNetwork(const NetworkSpec& network, ObjectWriter& out) {
   out.PutIfSet("labels", network.labels);
 }
 
-std::vector<std::vector<absl::string_view>> ConstraintArrays(
-    const std::vector<Constraint>& constraints) {
-  std::vector<std::vector<absl::string_view>> arrays;
-  for (const Constraint& constraint : constraints) {
-    arrays.push_back(
-        {constraint.field, NameOf(constraint.op, kConstraintOpNames)});
-    if (constraint.value) arrays.back().emplace_back(*constraint.value);
-  }
-  return arrays;
-}
-
 void PutPersistent(const VolumeSpec& volume, ObjectWriter& out) {
   if (!volume.persistent) return;
   const PersistentVolume& persistent = *volume.persistent;
@@ -348,6 +337,17 @@ void WritePod(const RunSpec& spec, const Pod& pod, ObjectWriter& out) {
 }
 
 }  // namespace
+
+std::vector<std::vector<absl::string_view>> ConstraintArrays(
+    const std::vector<Constraint>& constraints) {
+  std::vector<std::vector<absl::string_view>> arrays;
+  for (const Constraint& constraint : constraints) {
+    arrays.push_back(
+        {constraint.field, NameOf(constraint.op, kConstraintOpNames)});
+    if (constraint.value) arrays.back().emplace_back(*constraint.value);
+  }
+  return arrays;
+}
 
 void WriteAppHealthCheck(const HealthCheckSpec& check, ObjectWriter& out) {
   out.Put("protocol", NameOf(check.protocol, kHealthProtocolNames));

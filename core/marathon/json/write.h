@@ -7,6 +7,7 @@
 #define QUORATE_CORE_MARATHON_JSON_WRITE_H_
 
 #include <string>
+#include <vector>
 
 #include "core/marathon/json/object.h"
 #include "core/marathon/spec/run_spec.h"
@@ -21,6 +22,10 @@ void WriteVersionInfo(const RunSpec& spec, ObjectWriter& out);
 
 // Writes the members of an entry of an app's `healthChecks`.
 void WriteAppHealthCheck(const HealthCheckSpec& check, ObjectWriter& out);
+
+// As an app's `constraints` are written.
+std::vector<std::vector<absl::string_view>> ConstraintArrays(
+    const std::vector<Constraint>& constraints);
 
 // The object that WriteSpec fills.
 std::string SpecToJson(const RunSpec& spec);

@@ -57,7 +57,9 @@ bool Constraints::Compiled::Allows(const Agent& agent,
                                    const Spread& spread) const {
   const std::string* value = agent.Field(constraint.field);
   if (value == nullptr) return constraint.op == Op::kUnlike;
-  const Counts& counts = spread.at(constraint.field);
+  const Counts none;
+  const auto placed = spread.find(constraint.field);
+  const Counts& counts = placed == spread.end() ? none : placed->second;
   const auto group = counts.find(*value);
   const int here = group == counts.end() ? 0 : group->second;
   const std::string wanted = constraint.value.value_or("");

@@ -5,11 +5,14 @@
 #include <utility>
 
 #include "core/base/planted.h"
+#include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
 namespace {
 
 AcceptedRoles RolesOf(const RunSpec& spec, const MatchSettings& settings) {
+  // Only unreserved resources can be reserved for an instance.
+  if (HasPersistentVolumes(spec)) return {"*"};
   if (!spec.accepted_resource_roles.empty()) {
     return spec.accepted_resource_roles;
   }
@@ -19,17 +22,42 @@ AcceptedRoles RolesOf(const RunSpec& spec, const MatchSettings& settings) {
   return {"*", spec.role};
 }
 
-bool IsInMaintenance(const mesos::v1::Offer& offer, io::WallTime now,
-                     io::Duration draining_time) {
-  if (!offer.has_unavailability()) return false;
-  const mesos::v1::Unavailability& window = offer.unavailability();
-  const int64_t start = std::max<int64_t>(0, window.start().nanoseconds());
-  const int64_t elapsed = now.time_since_epoch().count() - start;
-  return elapsed >= -draining_time.count() &&
-         (!window.has_duration() || elapsed < window.duration().nanoseconds());
+Rejections If(bool applies, Rejection reason) {
+  return Rejections().set(static_cast<size_t>(reason), applies);
+}
+
+const mesos::v1::Resource* FindVolume(const OpenOffer& offer,
+                                      const std::string& instance_id,
+                                      const VolumeSpec& volume) {
+  const std::string id = VolumeId(instance_id, volume);
+  for (const mesos::v1::Resource& resource : offer.reserved().at(instance_id)) {
+    if (resource.disk().persistence().id() == id) return &resource;
+  }
+  return nullptr;
+}
+
+// A resident instance then has the same ports in each incarnation.
+void SortDynamicPorts(const std::vector<DeclaredPort>& declared,
+                      std::vector<int>& ports) {
+  std::set<int> dynamic;
+  for (size_t i = 0; i < ports.size(); ++i) {
+    if (declared[i].host_port == 0) dynamic.insert(ports[i]);
+  }
+  auto next = dynamic.begin();
+  for (size_t i = 0; i < ports.size(); ++i) {
+    if (declared[i].host_port == 0) ports[i] = *next++;
+  }
 }
 
 }  // namespace
+
+bool IsInMaintenance(const mesos::v1::Unavailability& window, io::WallTime now,
+                     io::Duration lead_time) {
+  const int64_t start = std::max<int64_t>(0, window.start().nanoseconds());
+  const int64_t elapsed = now.time_since_epoch().count() - start;
+  return elapsed >= -lead_time.count() &&
+         (!window.has_duration() || elapsed < window.duration().nanoseconds());
+}
 
 Matcher::Matcher(RunSpecPtr spec, MatchSettings settings)
     : spec_(std::move(spec)),
@@ -37,6 +65,7 @@ Matcher::Matcher(RunSpecPtr spec, MatchSettings settings)
       launchable_(LaunchObstacle(*spec_).empty()),
       roles_(RolesOf(*spec_, settings_)),
       constraints_(spec_->constraints),
+      volumes_(*spec_),
       ports_(DeclaredPorts(*spec_)) {
   std::erase_if(ports_,
                 [](const DeclaredPort& port) { return !port.host_port; });
@@ -72,31 +101,50 @@ Matcher::Scalars Matcher::Add(const ResourceSpec& resources) {
 
 Rejections Matcher::Check(const OpenOffer& offer, const Spread& spread,
                           const MatchContext& context) const {
-  Rejections reasons;
-  const auto reject = [&](Rejection reason, bool applies) {
-    reasons[static_cast<size_t>(reason)] = applies;
-  };
+  return CheckAgent(offer, spread, context) | CheckAmounts(offer) |
+         If(!offer.HasRole(roles_), Rejection::kUnfulfilledRole) |
+         If(!launchable_, Rejection::kNoCorrespondingReservationFound) |
+         If(!volumes_.Fits(offer, total_.disk), Rejection::kInsufficientDisk) |
+         If(settings_.reserve_gpu_agents && total_.gpus == 0 &&
+                offer.Millis("gpus", roles_) > 0,
+            Rejection::kDeclinedScarceResources);
+}
+
+Rejections Matcher::CheckReserved(const OpenOffer& offer,
+                                  const std::string& instance_id,
+                                  const MatchContext& context) const {
+  const bool complete =
+      CheckAmounts(offer.ReservedFor(instance_id)).none() &&
+      std::ranges::all_of(PersistentVolumesOf(*spec_), [&](const auto* volume) {
+        return FindVolume(offer, instance_id, *volume) != nullptr;
+      });
+  return CheckAgent(offer, {}, context) |
+         If(!complete || !launchable_,
+            Rejection::kNoCorrespondingReservationFound);
+}
+
+Rejections Matcher::CheckAgent(const OpenOffer& offer, const Spread& spread,
+                               const MatchContext& context) const {
   const Agent& agent = *offer.agent();
-  const int64_t gpus = offer.Millis("gpus", roles_);
-  reject(Rejection::kUnfulfilledRole, !offer.HasRole(roles_));
-  reject(Rejection::kUnfulfilledConstraint,
-         !(IsInRegion(agent, context.home_region) &&
-           constraints_.Allow(agent, spread)) &&
-             !Planted(Bug::kMarathonIgnoresConstraints));
-  reject(Rejection::kNoCorrespondingReservationFound, !launchable_);
-  reject(Rejection::kAgentMaintenance,
-         IsInMaintenance(*offer.offer(), context.now, settings_.draining_time));
-  reject(Rejection::kInsufficientCpus,
-         offer.Millis("cpus", roles_) < total_.cpus);
-  reject(Rejection::kInsufficientMemory,
-         offer.Millis("mem", roles_) < total_.mem);
-  reject(Rejection::kInsufficientDisk,
-         offer.Millis("disk", roles_) < total_.disk);
-  reject(Rejection::kInsufficientGpus, gpus < total_.gpus);
-  reject(Rejection::kInsufficientPorts, !HasPorts(offer));
-  reject(Rejection::kDeclinedScarceResources,
-         settings_.reserve_gpu_agents && gpus > 0 && total_.gpus == 0);
-  return reasons;
+  const bool allowed = (IsInRegion(agent, context.home_region) &&
+                        constraints_.Allow(agent, spread)) ||
+                       Planted(Bug::kMarathonIgnoresConstraints);
+  return If(!allowed, Rejection::kUnfulfilledConstraint) |
+         If(offer.offer()->has_unavailability() &&
+                IsInMaintenance(offer.offer()->unavailability(), context.now,
+                                settings_.draining_time),
+            Rejection::kAgentMaintenance);
+}
+
+Rejections Matcher::CheckAmounts(const OpenOffer& offer) const {
+  const auto lacks = [&](absl::string_view name, int64_t millis) {
+    return offer.Millis(name, roles_) < millis;
+  };
+  return If(lacks("cpus", total_.cpus), Rejection::kInsufficientCpus) |
+         If(lacks("mem", total_.mem), Rejection::kInsufficientMemory) |
+         If(lacks("disk", total_.disk), Rejection::kInsufficientDisk) |
+         If(lacks("gpus", total_.gpus), Rejection::kInsufficientGpus) |
+         If(!HasPorts(offer), Rejection::kInsufficientPorts);
 }
 
 bool Matcher::IsInRegion(const Agent& agent, absl::string_view home) const {
@@ -118,6 +166,22 @@ bool Matcher::HasPorts(const OpenOffer& offer) const {
 }
 
 Allocation Matcher::Take(OpenOffer& offer) const {
+  Allocation allocation = TakeAmounts(offer);
+  allocation.volumes = volumes_.Take(offer);
+  return allocation;
+}
+
+Allocation Matcher::TakeReserved(const OpenOffer& offer,
+                                 const std::string& instance_id) const {
+  OpenOffer part = offer.ReservedFor(instance_id);
+  Allocation allocation = TakeAmounts(part);
+  for (const VolumeSpec* volume : PersistentVolumesOf(*spec_)) {
+    *allocation.volumes.Add() = *FindVolume(offer, instance_id, *volume);
+  }
+  return allocation;
+}
+
+Allocation Matcher::TakeAmounts(OpenOffer& offer) const {
   Allocation allocation;
   allocation.tasks.resize(tasks_.size());
   for (size_t i = 0; i < tasks_.size(); ++i) {
@@ -136,6 +200,9 @@ Allocation Matcher::Take(OpenOffer& offer) const {
     const int number = port.host_port.value_or(0);
     task.host_ports.push_back(
         number != 0 ? number : offer.TakePort(0, roles_, &task.resources));
+  }
+  if (spec_->app() && HasPersistentVolumes(*spec_)) {
+    SortDynamicPorts(ports_, allocation.tasks.front().host_ports);
   }
   return allocation;
 }

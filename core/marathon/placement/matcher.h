@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "core/marathon/placement/constraints.h"
 #include "core/marathon/placement/open_offer.h"
+#include "core/marathon/placement/volume_matcher.h"
 #include "core/marathon/spec/run_spec.h"
 #include "core/marathon/state/offer_statistics.h"
 #include "core/marathon/state/ports.h"
@@ -25,6 +26,7 @@ struct Allocation {
   };
   std::vector<ForTask> tasks;
   ResourceList executor;  // Empty for the command executor.
+  ResourceList volumes;   // One for each persistent volume.
 };
 
 // What matching depends on besides the definition and the offer.
@@ -45,6 +47,10 @@ struct MatchContext {
   absl::string_view home_region;
 };
 
+// True from `lead_time` before the maintenance window until its end.
+bool IsInMaintenance(const mesos::v1::Unavailability& window, io::WallTime now,
+                     io::Duration lead_time);
+
 class Matcher {
  public:
   Matcher(RunSpecPtr spec, MatchSettings settings);
@@ -57,6 +63,14 @@ class Matcher {
   // Requires that Check found no reason.
   Allocation Take(OpenOffer& offer) const;
 
+  // The same for a launch on what `offer` has reserved for `instance_id`. The
+  // agent is fixed, so constraints do not count the other instances.
+  Rejections CheckReserved(const OpenOffer& offer,
+                           const std::string& instance_id,
+                           const MatchContext& context) const;
+  Allocation TakeReserved(const OpenOffer& offer,
+                          const std::string& instance_id) const;
+
  private:
   struct Scalars {
     int64_t cpus = 0;  // All in thousandths.
@@ -66,6 +80,10 @@ class Matcher {
   };
 
   Scalars Add(const ResourceSpec& resources);
+  Rejections CheckAgent(const OpenOffer& offer, const Spread& spread,
+                        const MatchContext& context) const;
+  Rejections CheckAmounts(const OpenOffer& offer) const;
+  Allocation TakeAmounts(OpenOffer& offer) const;
   void TakeScalars(const Scalars& scalars, OpenOffer& offer,
                    ResourceList* taken) const;
   bool HasPorts(const OpenOffer& offer) const;
@@ -76,6 +94,7 @@ class Matcher {
   bool launchable_;
   AcceptedRoles roles_;
   Constraints constraints_;
+  VolumeMatcher volumes_;
   std::vector<DeclaredPort> ports_;  // Only those that need a host port.
   std::vector<Scalars> tasks_;
   Scalars executor_;

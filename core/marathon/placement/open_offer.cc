@@ -100,6 +100,14 @@ Resource& AddLike(const Resource& like, ResourceList* list) {
 
 }  // namespace
 
+absl::string_view ReservationLabel(const Resource& resource,
+                                   absl::string_view key) {
+  for (const auto& label : resource.reservation().labels().labels()) {
+    if (label.key() == key) return label.value();
+  }
+  return "";
+}
+
 bool OpenOffer::Entry::Is(absl::string_view name,
                           const AcceptedRoles& roles) const {
   return resource->name() == name &&
@@ -110,11 +118,39 @@ OpenOffer::OpenOffer(std::shared_ptr<const mesos::v1::Offer> offer,
                      uint64_t seed)
     : offer_(std::move(offer)), agent_(AgentOf(*offer_)), seed_(seed) {
   for (const Resource& resource : offer_->resources()) {
-    if (!IsUsable(resource)) continue;
-    entries_.push_back({&resource, RoleOf(resource), AmountOf(resource)});
+    const absl::string_view owner =
+        ReservationLabel(resource, kInstanceIdLabel);
+    if (!owner.empty()) {
+      *reserved_[std::string(owner)].Add() = resource;
+    } else if (IsUsable(resource)) {
+      entries_.push_back({&resource, RoleOf(resource), AmountOf(resource)});
+    } else if (resource.disk().has_source() && RoleOf(resource) == "*" &&
+               !resource.has_revocable()) {
+      disks_.push_back({&resource, AmountOf(resource).millis});
+    }
   }
   std::ranges::stable_partition(
       entries_, [](const Entry& entry) { return entry.role != "*"; });
+}
+
+OpenOffer OpenOffer::ReservedFor(const std::string& instance_id) const {
+  OpenOffer part;
+  part.offer_ = offer_;
+  part.agent_ = agent_;
+  for (const Resource& resource : reserved_.at(instance_id)) {
+    if (resource.has_disk()) continue;
+    // The instance may use all of it, whichever roles it accepts.
+    part.entries_.push_back({&resource, "*", AmountOf(resource)});
+  }
+  return part;
+}
+
+void OpenOffer::TakeDisk(size_t index, int64_t millis, ResourceList* taken) {
+  Disk& disk = disks_.at(index);
+  CHECK_GE(disk.millis_left, millis);
+  disk.millis_left -= millis;
+  Resource& part = *taken->Add() = *disk.resource;
+  part.mutable_scalar()->set_value(Amount{.millis = millis}.scalar());
 }
 
 bool OpenOffer::HasRole(const AcceptedRoles& roles) const {

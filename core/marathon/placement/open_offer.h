@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MARATHON_PLACEMENT_OPEN_OFFER_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -20,9 +21,17 @@ using ResourceList = google::protobuf::RepeatedPtrField<mesos::v1::Resource>;
 // The roles whose reservations may be used; "*" is for unreserved resources.
 using AcceptedRoles = std::vector<std::string>;
 
-// Leaves out what an ordinary task must not use: volumes, whole disks,
-// revocable resources, and reservations that a framework has labelled as its
-// own.
+// Marathon's labels on the resources that it reserves for an instance.
+inline constexpr char kFrameworkIdLabel[] = "marathon_framework_id";
+inline constexpr char kInstanceIdLabel[] = "marathon_task_id";
+
+// Empty if the resource's reservation has no such label.
+absl::string_view ReservationLabel(const mesos::v1::Resource& resource,
+                                   absl::string_view key);
+
+// The methods for scalars and ports leave out what an ordinary task must not
+// use: volumes, whole disks, revocable resources, and reservations that a
+// framework has labelled as its own.
 class OpenOffer {
  public:
   // `seed` decides where in the offered ranges dynamic ports begin, so that a
@@ -33,6 +42,22 @@ class OpenOffer {
     return offer_;
   }
   const AgentPtr& agent() const { return agent_; }
+
+  // The offered resources that are reserved for instances, by instance id.
+  const std::map<std::string, ResourceList>& reserved() const {
+    return reserved_;
+  }
+  // The part of the offer that is reserved for one key of reserved(). It must
+  // not outlive this offer.
+  OpenOffer ReservedFor(const std::string& instance_id) const;
+
+  // An unreserved PATH or MOUNT disk.
+  struct Disk {
+    const mesos::v1::Resource* resource = nullptr;
+    int64_t millis_left = 0;
+  };
+  const std::vector<Disk>& disks() const { return disks_; }
+  void TakeDisk(size_t index, int64_t millis, ResourceList* taken);
 
   // True if any of the offered resources has one of the roles.
   bool HasRole(const AcceptedRoles& roles) const;
@@ -49,8 +74,10 @@ class OpenOffer {
   int TakePort(int port, const AcceptedRoles& roles, ResourceList* taken);
 
  private:
+  OpenOffer() = default;
+
   struct Entry {
-    const mesos::v1::Resource* resource = nullptr;  // Points into offer_.
+    const mesos::v1::Resource* resource = nullptr;
     std::string role;
     Amount left;
 
@@ -62,7 +89,9 @@ class OpenOffer {
   std::shared_ptr<const mesos::v1::Offer> offer_;
   AgentPtr agent_;
   std::vector<Entry> entries_;
-  uint64_t seed_;
+  std::map<std::string, ResourceList> reserved_;
+  std::vector<Disk> disks_;
+  uint64_t seed_ = 0;
   uint64_t last_port_ = 0;
 };
 

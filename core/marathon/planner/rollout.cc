@@ -104,6 +104,19 @@ void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
   take(Availability::kAvailable, spare);
 }
 
+// Like an outdated instance, one that leaves its agent goes as soon as the
+// minimum capacity can do without it.
+void ChooseLeaving(const InstanceSet& instances, const RunSpec& spec,
+                   Victims& victims) {
+  int spare = instances.Count(Availability::kAvailable) +
+              instances.Count(Availability::kLeaving) -
+              CapacityOf(spec).minimum_healthy;
+  for (const Config config : {Config::kOutdated, Config::kCurrent}) {
+    spare -= Take(instances.bucket(config, Availability::kLeaving),
+                  spec.kill_selection, spare, victims);
+  }
+}
+
 }  // namespace
 
 Capacity CapacityOf(const RunSpec& spec) {
@@ -130,7 +143,8 @@ int LaunchesNeeded(const InstanceSet& instances, const RunSpec& spec,
                                             : instances.Live());
   if (Planted(Bug::kMarathonIgnoresOverCapacity)) return std::max(0, missing);
   const int room = CapacityOf(spec).maximum - instances.Live() -
-                   instances.Count(Availability::kStopping);
+                   instances.Count(Availability::kStopping) -
+                   instances.Count(Availability::kLeaving);
   return std::max(0, std::min(missing, room));
 }
 
@@ -142,7 +156,7 @@ std::vector<Instance*> ChooseKills(const InstanceSet& instances,
       for (const Availability availability :
            {Availability::kFailing, Availability::kPending,
             Availability::kUnconfirmed, Availability::kAvailable,
-            Availability::kInactive}) {
+            Availability::kInactive, Availability::kLeaving}) {
         std::ranges::copy(instances.bucket(config, availability),
                           std::back_inserter(victims));
       }
@@ -155,6 +169,8 @@ std::vector<Instance*> ChooseKills(const InstanceSet& instances,
     ChooseExcess(instances, *spec, {Config::kCurrent}, victims);
     if (victims.empty()) ChooseOutdated(instances, *spec, victims);
   }
+  if (spec != nullptr && victims.empty())
+    ChooseLeaving(instances, *spec, victims);
   return victims;
 }
 

@@ -18,7 +18,8 @@ namespace quorate::marathon {
 struct Capacity {
   // A kill never leaves fewer available instances than this.
   int minimum_healthy = 0;
-  // A launch never makes the live and stopping instances more than this.
+  // A launch never makes the live, leaving and stopping instances more than
+  // this.
   int maximum = 0;
 };
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/residency.h"
 #include "core/marathon/validation/validate.h"
 
 namespace quorate::marathon {
@@ -52,6 +53,14 @@ void Admission::Admit(RunSpec& spec, const std::string& path) {
                  "files");
   } else {
     Validate(spec, context_.rules, path, invalid_);
+  }
+  if (invalid_.empty() && stored && stored->app() &&
+      ReservationShape(*stored) != ReservationShape(spec)) {
+    invalid_.Add(path,
+                 "persistent volumes cannot be added to an app, and an app "
+                 "that has them cannot change them, its role, its resources or "
+                 "its host ports, because these are reserved; create another "
+                 "app and copy the data");
   }
   if (invalid_.empty()) Report(draft_.Put(spec), path);
 }

@@ -10,6 +10,17 @@ namespace quorate::marathon {
 namespace {
 
 constexpr int kMaxValue = 100'000'000;
+constexpr int kMaxDrainSeconds = 3600;
+constexpr io::Duration kDrainTimeBehindHaproxy = std::chrono::seconds(3);
+
+std::optional<int> ParseDrainSeconds(absl::string_view text) {
+  int value = 0;
+  if (!absl::SimpleAtoi(text, &value) || value < 0 ||
+      value > kMaxDrainSeconds) {
+    return std::nullopt;
+  }
+  return value;
+}
 
 std::optional<int> ParsePositive(absl::string_view text) {
   int value = 0;
@@ -40,6 +51,17 @@ FailurePolicy FailurePolicyOf(const RunSpec& spec) {
   return policy;
 }
 
+io::Duration DrainTimeOf(const RunSpec& spec) {
+  if (const std::optional<int> seconds =
+          ParseDrainSeconds(LabelValue(spec.labels, kDrainLabel))) {
+    return std::chrono::seconds(*seconds);
+  }
+  const auto label = spec.labels.lower_bound("HAPROXY_");
+  return label != spec.labels.end() && label->first.starts_with("HAPROXY_")
+             ? kDrainTimeBehindHaproxy
+             : io::Duration::zero();
+}
+
 void ValidatePolicyLabels(const Labels& labels, absl::string_view path,
                           Problems& problems) {
   for (const auto& [name, value] : labels) {
@@ -47,14 +69,19 @@ void ValidatePolicyLabels(const Labels& labels, absl::string_view path,
     if (name == kDeployDeadlineLabel || name == kMaxFailuresLabel) {
       if (ParsePositive(value)) continue;
       error = absl::StrCat("must be a whole number from 1 to ", kMaxValue);
+    } else if (name == kDrainLabel) {
+      if (ParseDrainSeconds(value)) continue;
+      error =
+          absl::StrCat("must be a whole number from 0 to ", kMaxDrainSeconds);
     } else if (name == kDeployOnFailureLabel) {
       if (value == "rollback" || value == "stop") continue;
       error = "must be 'rollback' or 'stop'";
     } else if (absl::StartsWithIgnoreCase(name, "QUORATE_DEPLOY_") ||
+               absl::StartsWithIgnoreCase(name, "QUORATE_DRAIN") ||
                absl::StartsWithIgnoreCase(name, "QUORATE_MAX_")) {
-      error =
-          absl::StrCat("is not a known label; use ", kDeployDeadlineLabel, ", ",
-                       kDeployOnFailureLabel, " or ", kMaxFailuresLabel);
+      error = absl::StrCat("is not a known label; use ", kDeployDeadlineLabel,
+                           ", ", kDeployOnFailureLabel, ", ", kDrainLabel,
+                           " or ", kMaxFailuresLabel);
     } else {
       continue;
     }

@@ -17,6 +17,7 @@ inline constexpr char kDeployDeadlineLabel[] =
     "QUORATE_DEPLOY_DEADLINE_SECONDS";
 inline constexpr char kDeployOnFailureLabel[] = "QUORATE_DEPLOY_ON_FAILURE";
 inline constexpr char kMaxFailuresLabel[] = "QUORATE_MAX_FAILURES";
+inline constexpr char kDrainLabel[] = "QUORATE_DRAIN_SECONDS";
 inline constexpr char kSingleInstanceLabel[] = "MARATHON_SINGLE_INSTANCE_APP";
 
 struct FailurePolicy {
@@ -30,6 +31,11 @@ struct FailurePolicy {
 
 // Reads the labels of a validated definition.
 FailurePolicy FailurePolicyOf(const RunSpec& spec);
+
+// How long an instance keeps running after it has been withdrawn from load
+// balancers. Without the label it is 3 s for a definition that has HAPROXY_*
+// labels, and 0 for any other.
+io::Duration DrainTimeOf(const RunSpec& spec);
 
 // Reports malformed values and misspelled names among the policy labels.
 void ValidatePolicyLabels(const Labels& labels, absl::string_view path,

@@ -76,9 +76,8 @@ std::vector<std::string> PortNames(const RunSpec& spec) {
 }
 
 std::string LaunchObstacle(const RunSpec& spec) {
-  if (HasPersistentVolumes(spec)) {
-    return "persistent volumes need reservations, which the master does not "
-           "support; use a host volume with a hostname constraint instead";
+  if (spec.pod() && HasPersistentVolumes(spec)) {
+    return "pods cannot have persistent volumes; use an app instead";
   }
   if (HasVolume(spec, VolumeSpec::Kind::kExternal)) {
     return "external volumes need a volume driver, which the agents do not "

@@ -96,7 +96,8 @@ Availability Instance::availability() const {
     if (!health.has_value()) return Availability::kPending;
     if (!*health) return Availability::kFailing;
   }
-  return awaits_readiness ? Availability::kPending : Availability::kAvailable;
+  if (awaits_readiness) return Availability::kPending;
+  return evacuating ? Availability::kLeaving : Availability::kAvailable;
 }
 
 }  // namespace quorate::marathon

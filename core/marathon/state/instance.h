@@ -1,7 +1,8 @@
 // One running copy of an app or a pod, and the Mesos tasks that it consists of.
 //
 // An instance exists from the decision to launch it until its last task ends or
-// it is expunged. It is never relaunched: a replacement has a new id.
+// it is expunged. A replacement has a new id, unless it runs on the same
+// Reservation.
 
 #ifndef QUORATE_CORE_MARATHON_STATE_INSTANCE_H_
 #define QUORATE_CORE_MARATHON_STATE_INSTANCE_H_
@@ -112,6 +113,7 @@ enum class Availability : uint8_t {
   kAvailable,    // Running, healthy and ready.
   kInactive,     // Unreachable for longer than inactiveAfterSeconds.
   kStopping,     // Decommissioned, but its tasks have not ended.
+  kLeaving,      // Available, but on an agent that is due for maintenance.
 };
 
 struct Instance {
@@ -129,6 +131,9 @@ struct Instance {
   // A deployment launched it, and its readiness check has not passed yet.
   bool awaits_readiness = false;
   std::optional<ReadinessResult> readiness;  // Not stored.
+
+  // Its agent is due for maintenance. Not stored: the master repeats that.
+  bool evacuating = false;
 
   // False until the master has reported on it during this subscription.
   bool confirmed = true;

@@ -103,7 +103,7 @@ void InstanceSet::Index(Instance& instance, int delta) {
     CHECK_EQ(members.erase(&instance), 1u)
         << instance.id << " was changed outside Update";
   }
-  if (!current || instance.inactive) return;
+  if (!current || instance.inactive || instance.evacuating) return;
   for (auto& [field, counts] : spread_) {
     const std::string* value = instance.agent->Field(field);
     if (value != nullptr && (counts[*value] += delta) == 0) {

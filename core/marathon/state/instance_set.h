@@ -56,12 +56,12 @@ class InstanceSet {
   int Live(Config config) const;
   int Live() const;
 
-  // Covers the current instances that are not inactive, and the fields of the
-  // current constraints.
+  // Covers the current instances that are neither inactive nor evacuating, and
+  // the fields of the current constraints.
   const Spread& spread() const { return spread_; }
 
  private:
-  static constexpr size_t kAvailabilities = 6;
+  static constexpr size_t kAvailabilities = 7;
 
   void Index(Instance& instance, int delta);
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/marathon/spec/id.h"
+
 namespace quorate::marathon {
 
 const Workload* State::FindWorkload(absl::string_view id) const {
@@ -33,6 +35,22 @@ const DeploymentOutcome* State::FindOutcome(
     return outcome.id == deployment_id;
   });
   return it == outcomes.end() ? nullptr : &*it;
+}
+
+std::vector<const Reservation*> State::ReservationsOf(
+    absl::string_view id) const {
+  std::vector<const Reservation*> found;
+  if (reservations.empty()) return found;
+  const std::string prefix = UnderscoredId(id) + ".instance-";
+  for (auto it = reservations.lower_bound(prefix);
+       it != reservations.end() && it->first.starts_with(prefix); ++it) {
+    if (it->second.spec_id == id &&
+        it->second.goal != Reservation::Goal::kRelease) {
+      found.push_back(&it->second);
+    }
+  }
+  std::ranges::stable_sort(found, {}, &Reservation::created_at);
+  return found;
 }
 
 Workload& State::WorkloadFor(const std::string& id) {

@@ -9,10 +9,12 @@
 #include <map>
 #include <string>
 #include <unordered_map>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "core/marathon/catalog/catalog.h"
 #include "core/marathon/state/deployment.h"
+#include "core/marathon/state/reservation.h"
 #include "core/marathon/state/workload.h"
 
 namespace quorate::marathon {
@@ -27,6 +29,8 @@ class State {
   const Instance* FindByTask(const std::string& task_id) const;
   Instance* FindByTask(const std::string& task_id);
   const DeploymentOutcome* FindOutcome(absl::string_view deployment_id) const;
+  // The reservations of an app that are not being released, oldest first.
+  std::vector<const Reservation*> ReservationsOf(absl::string_view id) const;
 
   // Creates the workload if it does not exist.
   Workload& WorkloadFor(const std::string& id);
@@ -42,7 +46,9 @@ class State {
   // Every id of catalog.specs() has one.
   std::map<std::string, Workload, std::less<>> workloads;
   std::map<std::string, Deployment, std::less<>>
-      deployments;                         // Running, by id.
+      deployments;  // Running, by id.
+  // By id. One that is being released may outlive its workload.
+  std::map<std::string, Reservation, std::less<>> reservations;
   std::deque<DeploymentOutcome> outcomes;  // Oldest first.
   std::deque<ChangePtr> changes;  // The latest --zk_max_versions, oldest first.
 

@@ -250,6 +250,41 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
   return instance;
 }
 
+std::string EncodeReservation(const Reservation& reservation) {
+  records::Reservation record;
+  record.set_spec_id(reservation.spec_id);
+  record.set_role(reservation.role);
+  record.set_shape(reservation.shape);
+  Write(*reservation.agent, record.mutable_agent());
+  record.set_created_at(Nanos(reservation.created_at));
+  record.set_goal(static_cast<uint32_t>(reservation.goal));
+  record.set_incarnation(reservation.incarnation);
+  record.set_has_data(reservation.has_data);
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<Reservation> DecodeReservation(std::string id,
+                                              const std::string& bytes) {
+  using Goal = Reservation::Goal;
+  records::Reservation record;
+  // A default for one of these would have the volumes destroyed.
+  if (!record.ParseFromString(bytes) || !record.has_spec_id() ||
+      !record.has_shape() || !record.has_has_data() ||
+      record.goal() > static_cast<uint32_t>(Goal::kRelease)) {
+    return Malformed();
+  }
+  return Reservation{
+      .id = std::move(id),
+      .spec_id = record.spec_id(),
+      .role = record.role(),
+      .shape = record.shape(),
+      .agent = std::make_shared<const Agent>(Read(record.agent())),
+      .created_at = Time(record.created_at()),
+      .goal = static_cast<Goal>(record.goal()),
+      .incarnation = record.incarnation(),
+      .has_data = record.has_data()};
+}
+
 std::string EncodePlan(const DeploymentPlan& plan) {
   records::Plan record;
   record.set_change(EncodeChange(*plan.change));

@@ -31,6 +31,10 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
                                         const std::string& bytes,
                                         const State& state);
 
+std::string EncodeReservation(const Reservation& reservation);
+absl::StatusOr<Reservation> DecodeReservation(std::string id,
+                                              const std::string& bytes);
+
 std::string EncodePlan(const DeploymentPlan& plan);
 absl::StatusOr<DeploymentPlan> DecodePlan(std::string id,
                                           const std::string& bytes);

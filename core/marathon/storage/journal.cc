@@ -64,6 +64,15 @@ void Journal::Delete(const Instance& instance) {
   Erase(StrCat(keys::kInstance, instance.id));
 }
 
+void Journal::Save(const Reservation& reservation) {
+  Put(StrCat(keys::kReservation, reservation.id),
+      EncodeReservation(reservation));
+}
+
+void Journal::Delete(const Reservation& reservation) {
+  Erase(StrCat(keys::kReservation, reservation.id));
+}
+
 void Journal::Save(const Change& change) {
   Put(KeyOf(change), EncodeChange(change));
 }

@@ -38,6 +38,8 @@ class Journal {
   void Delete(const Workload& workload);
   void Save(const Instance& instance);
   void Delete(const Instance& instance);
+  void Save(const Reservation& reservation);
+  void Delete(const Reservation& reservation);
   void Save(const Change& change);
   void Delete(const Change& change);
   void Save(const DeploymentPlan& plan);

@@ -17,6 +17,8 @@ inline constexpr absl::string_view kInstance = "instance:";  // Instance id.
 inline constexpr absl::string_view kChange = "change:";      // Version.
 inline constexpr absl::string_view kPlan = "plan:";          // Deployment id.
 inline constexpr absl::string_view kOutcome = "outcome:";    // Deployment id.
+// Instance id.
+inline constexpr absl::string_view kReservation = "reservation:";
 // Deployment id. The value is the index of the running step, in decimal.
 inline constexpr absl::string_view kStep = "step:";
 

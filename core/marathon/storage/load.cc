@@ -63,6 +63,12 @@ class Loader {
     return absl::OkStatus();
   }
 
+  Status ReadReservation(const std::string& name, const std::string& bytes) {
+    absl::StatusOr<Reservation> reservation = DecodeReservation(name, bytes);
+    if (reservation.ok()) state_.reservations[name] = *reservation;
+    return reservation.status();
+  }
+
   Status ReadChange(const std::string&, const std::string& bytes) {
     absl::StatusOr<Change> change = DecodeChange(bytes);
     if (!change.ok()) return change.status();
@@ -117,6 +123,7 @@ absl::Status LoadState(const store::State& stored, State& state) {
       {keys::kSpec, &Loader::ReadSpec},
       {keys::kWorkload, &Loader::ReadWorkload},
       {keys::kInstance, &Loader::ReadInstance},
+      {keys::kReservation, &Loader::ReadReservation},
       {keys::kChange, &Loader::ReadChange},
       {keys::kPlan, &Loader::ReadPlan},
       {keys::kStep, &Loader::ReadStep},

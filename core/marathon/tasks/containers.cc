@@ -110,9 +110,10 @@ void SetExternalSource(const ExternalVolume& external, Volume::Source* source) {
   if (external.size) add_option("size", std::to_string(*external.size));
 }
 
-// Definitions with persistent volumes are not launched (see LaunchObstacle).
 void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
                const std::string& path, bool read_only, ContainerInfo* info) {
+  // A persistent volume is one of the task's resources instead.
+  if (volume.persistent) return;
   Volume& out = *info->add_volumes();
   out.set_container_path(path);
   out.set_mode(read_only ? Volume::RO : Volume::RW);

@@ -17,9 +17,10 @@ std::string InstanceId(absl::string_view spec_id, absl::string_view uuid) {
   return absl::StrCat(UnderscoredId(spec_id), kMarker, uuid);
 }
 
-std::string TaskId(absl::string_view instance_id, absl::string_view container) {
+std::string TaskId(absl::string_view instance_id, absl::string_view container,
+                   int incarnation) {
   return absl::StrCat(instance_id, ".", container.empty() ? "_app" : container,
-                      ".1");
+                      ".", incarnation);
 }
 
 std::string PodExecutorId(absl::string_view instance_id) {

@@ -13,9 +13,10 @@ namespace quorate::marathon {
 // "shop_db.instance-<uuid>" for "/shop/db".
 std::string InstanceId(absl::string_view spec_id, absl::string_view uuid);
 
-// "<instance id>._app.1" for an app, whose `container` is empty, and
-// "<instance id>.<container>.1" for a pod.
-std::string TaskId(absl::string_view instance_id, absl::string_view container);
+// "<instance id>._app.<incarnation>" for an app, whose `container` is empty,
+// and "<instance id>.<container>.<incarnation>" for a pod.
+std::string TaskId(absl::string_view instance_id, absl::string_view container,
+                   int incarnation = 1);
 
 // "instance-shop_db.<uuid>".
 std::string PodExecutorId(absl::string_view instance_id);

@@ -137,6 +137,7 @@ void BuildAppTask(const Launch& launch, Allocation& allocation,
   const RunSpec& spec = launch.spec;
   const App& app = *spec.app();
   SetCommon(launch, 0, allocation, task);
+  task->mutable_resources()->MergeFrom(allocation.volumes);
   task->set_name(ReversedId(spec.id));
   CommandInfo* command = task->mutable_command();
   SetProgram(app.cmd, app.args, app.container && app.container->image, command);
@@ -202,16 +203,17 @@ void BuildPod(const Launch& launch, Allocation& allocation,
 }  // namespace
 
 Instance NewInstance(RunSpecPtr spec, AgentPtr agent,
-                     const Allocation& allocation, const std::string& uuid,
-                     io::WallTime now) {
-  Instance instance{.id = InstanceId(spec->id, uuid),
+                     const Allocation& allocation, std::string id,
+                     io::WallTime now, int incarnation) {
+  Instance instance{.id = std::move(id),
                     .spec = std::move(spec),
                     .agent = std::move(agent),
                     .staged_at = now};
   const Pod* pod = instance.spec->pod();
   for (size_t i = 0; i < allocation.tasks.size(); ++i) {
     instance.tasks.push_back(
-        {.id = TaskId(instance.id, pod ? pod->containers[i].name : ""),
+        {.id = TaskId(instance.id, pod ? pod->containers[i].name : "",
+                      incarnation),
          .updated_at = now,
          .host_ports = allocation.tasks[i].host_ports});
   }

@@ -16,12 +16,13 @@ struct LaunchSettings {
   std::string env_vars_prefix;
   std::string bridge_name;    // The CNI network for "container/bridge".
   bool enforce_role = false;  // The setting of the top-level group.
+  std::string principal;
 };
 
 // A new instance of `spec` with the host ports of `allocation`.
 Instance NewInstance(RunSpecPtr spec, AgentPtr agent,
-                     const Allocation& allocation, const std::string& uuid,
-                     io::WallTime now);
+                     const Allocation& allocation, std::string id,
+                     io::WallTime now, int incarnation = 1);
 
 // LAUNCH for an app, and LAUNCH_GROUP for a pod.
 void BuildLaunch(const Instance& instance, Allocation allocation,

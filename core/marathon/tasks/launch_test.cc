@@ -8,12 +8,16 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/placement/matcher.h"
 #include "core/marathon/tasks/ids.h"
+#include "core/marathon/tasks/reserve.h"
 #include "core/marathon/testing/test_catalog.h"
 #include "core/resources/attributes.h"
+#include "core/resources/operations.h"
 #include "core/resources/resources.h"
 
 namespace quorate::marathon {
@@ -91,7 +95,8 @@ class LaunchTest : public testing::Test {
     OpenOffer offer(std::make_shared<Offer>(NewOffer(resources)), 0);
     const Allocation allocation = Matcher(spec(), settings_).Take(offer);
     Offer::Operation operation;
-    BuildLaunch(NewInstance(spec(), offer.agent(), allocation, kUuid, {}),
+    BuildLaunch(NewInstance(spec(), offer.agent(), allocation,
+                            InstanceId(spec()->id, kUuid), {}),
                 allocation, {.framework_id = "F", .bridge_name = "bridge0"},
                 &operation);
     EXPECT_TRUE(operation.IsInitialized());
@@ -262,6 +267,97 @@ TEST_F(LaunchTest, BuildsATaskGroup) {
             "volumes/tmp");
   EXPECT_EQ(Variables(log)["EP_HOST_SQL"], "31000");
   EXPECT_EQ(Variables(log)["A"] + Variables(log)["B"], "podown");
+}
+
+class ResidentTest : public LaunchTest {
+ protected:
+  void DefineVolumes(const std::vector<std::string>& persistent) {
+    std::string volumes;
+    for (size_t i = 0; i < persistent.size(); ++i) {
+      absl::StrAppend(&volumes, i > 0 ? "," : "", "{'containerPath': 'v", i,
+                      "', 'mode': 'RW', 'persistent': {", persistent[i], "}}");
+    }
+    Define(absl::StrCat("'cmd': 'run', 'disk': 10, 'ports': [0, 0], ",
+                        "'container': {'type': 'MESOS', 'volumes': [", volumes, "]}"));
+  }
+
+  // With MOUNT disks /m50 and /m70 and the PATH disk /p50, of those sizes.
+  static Offer OfferWithDisks() {
+    Offer offer = NewOffer(kPlenty);
+    for (const auto& [root, size] : {std::pair{"/m70", 70}, {"/m50", 50}, {"/p50", 50}}) {
+      mesos::v1::Resource& disk = *offer.add_resources();
+      disk.set_name("disk");
+      disk.set_type(mesos::v1::Value::SCALAR);
+      disk.mutable_scalar()->set_value(size);
+      auto& source = *disk.mutable_disk()->mutable_source();
+      source.set_type(root[1] == 'm' ? source.MOUNT : source.PATH);
+      root[1] == 'm' ? source.mutable_mount()->set_root(root) : source.mutable_path()->set_root(root);
+    }
+    return offer;
+  }
+
+  // As the master would offer the resources afterwards.
+  static OpenOffer Apply(const OpenOffer& before, const Operations& operations) {
+    Resources total = Resources::FromProto(before.offer()->resources()).value();
+    for (const Offer::Operation& operation : operations) {
+      total = ApplyOperation(total, operation).value();
+    }
+    const auto after = std::make_shared<Offer>(*before.offer());
+    after->clear_resources();
+    total.ToProto(after->mutable_resources(), Resources::Form::kClassic);
+    return OpenOffer(after, 0);
+  }
+};
+
+TEST_F(ResidentTest, AReservationServesItsInstanceAloneAndIsFreedWhole) {
+  DefineVolumes({"'size': 90", "'type': 'mount', 'size': 20", "'type': 'path', 'size': 30"});
+  const std::string id = InstanceId(spec()->id, kUuid);
+  const Matcher matcher(spec(), settings_);
+  OpenOffer offer(std::make_shared<Offer>(OfferWithDisks()), /*seed=*/1);
+  ASSERT_EQ(Reasons(*offer.offer()), "");
+  Allocation first = matcher.Take(offer);
+  EXPECT_EQ(first.volumes[1].disk().source().mount().root(), "/m50");
+  Operations reserve;
+  BuildReserve(*spec(), id, {.framework_id = "F", .principal = "p"}, first, &reserve);
+
+  const OpenOffer reserved = Apply(offer, reserve);
+  EXPECT_EQ(Reasons(*reserved.offer()), "InsufficientDisk InsufficientPorts ");
+  ASSERT_TRUE(matcher.CheckReserved(reserved, id, {}).none());
+  const Allocation second = matcher.TakeReserved(reserved, id);
+  EXPECT_EQ(second.tasks[0].host_ports, first.tasks[0].host_ports);
+  EXPECT_EQ(Text(second.tasks[0].resources), Text(first.tasks[0].resources));
+  EXPECT_EQ(Text(second.volumes), Text(first.volumes));
+  EXPECT_EQ(second.volumes[0].disk().persistence().id(), absl::StrCat("shop_db#v0#", kUuid));
+
+  reserve.RemoveLast();
+  EXPECT_TRUE(matcher.CheckReserved(Apply(offer, reserve), id, {}).any());
+
+  Operations release;
+  BuildRelease(reserved.reserved().at(id), &release);
+  EXPECT_EQ(Text(Apply(reserved, release).offer()->resources()), Text(offer.offer()->resources()));
+}
+
+TEST_F(ResidentTest, AVolumeNeedsADiskOfItsKind) {
+  const std::string mount = "'type': 'mount', 'size': 10";
+  for (const std::vector<std::string>& volumes : {
+           std::vector<std::string>{"'size': 91"},
+           {"'type': 'path', 'size': 30", "'type': 'path', 'size': 21"},
+           {mount, mount, mount},
+           {mount + ", 'maxSize': 49"},
+           {mount + ", 'profileName': 'fast'"},
+           {mount + ", 'constraints': [['path', 'UNLIKE', '/m.*']]"}}) {
+    ASSERT_EQ(catalog_.PutGroup("/shop", "{'apps': []}"), "ok");
+    DefineVolumes(volumes);
+    EXPECT_EQ(Reasons(OfferWithDisks()), "InsufficientDisk ") << volumes[0];
+  }
+}
+
+TEST_F(ResidentTest, AnUpdateCannotChangeWhatIsReserved) {
+  DefineVolumes({"'size': 90"});
+  for (const char* change : {"{'mem': 256}", "{'ports': [0]}", "{'container': {'type': 'MESOS'}}"}) {
+    EXPECT_NE(catalog_.PutApp("/shop/db", change), "ok") << change;
+  }
+  EXPECT_EQ(catalog_.PutApp("/shop/db", "{'cmd': 'new', 'ports': [81, 82]}"), "ok");
 }
 
 }  // namespace

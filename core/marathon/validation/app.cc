@@ -4,6 +4,7 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/marathon/validation/parts.h"
@@ -58,6 +59,22 @@ void ValidatePortMappings(const AppContainer& container, const Scope& scope) {
   });
 }
 
+// It names a directory in the sandbox, and is a part of the volume's id.
+void ValidateVolumeName(const std::string& path, const Scope& scope) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
+  };
+  const auto is_namesake = [&](const VolumeSpec& other) {
+    return other.container_path == path;
+  };
+  scope.Check(path.size() <= 100 && std::ranges::all_of(path, is_plain) &&
+                  path != "." && path != "..",
+              "must be a name of at most 100 letters, digits, '.', '_' and '-' "
+              "in a persistent volume, and must not contain '/'");
+  scope.Check(std::ranges::count_if(VolumesOf(scope.spec()), is_namesake) == 1,
+              "is used twice; each volume needs its own path");
+}
+
 void ValidateVolume(const VolumeSpec& volume, const Scope& scope) {
   scope["containerPath"].NotEmpty(volume.container_path);
   if (volume.kind == VolumeSpec::Kind::kHost) {
@@ -65,8 +82,7 @@ void ValidateVolume(const VolumeSpec& volume, const Scope& scope) {
   } else if (volume.kind == VolumeSpec::Kind::kSecret) {
     ValidateSecretName(volume.secret, scope["secret"]);
   } else if (volume.persistent) {
-    scope["containerPath"].Check(!absl::StrContains(volume.container_path, '/'),
-                                 "must not contain '/' in a persistent volume");
+    ValidateVolumeName(volume.container_path, scope["containerPath"]);
     scope["mode"].Check(!volume.read_only, "must be RW in a persistent volume");
     ValidatePersistentVolume(*volume.persistent, scope["persistent"]);
   } else if (volume.external) {

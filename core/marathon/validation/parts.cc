@@ -203,6 +203,11 @@ void ValidateNetworkNames(const std::vector<std::string>& names,
 
 void ValidateAcceptedRoles(const Scope& scope) {
   const RunSpec& spec = scope.spec();
+  scope.Check(!HasPersistentVolumes(spec) ||
+                  spec.accepted_resource_roles.empty() ||
+                  std::ranges::count(spec.accepted_resource_roles, "*") > 0,
+              "must include '*' with persistent volumes, because only "
+              "unreserved resources can be reserved for an instance");
   for (const std::string& role : spec.accepted_resource_roles) {
     scope.Check(role == "*" || role == spec.role,
                 absl::StrCat("may hold only '*' and the definition's own role "

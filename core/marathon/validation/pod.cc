@@ -111,7 +111,9 @@ void ValidateVolume(const VolumeSpec& volume, Seen& seen, const Scope& scope) {
   } else if (volume.kind == VolumeSpec::Kind::kSecret) {
     ValidateSecretName(volume.secret, scope["secret"]);
   } else if (volume.persistent) {
-    ValidatePersistentVolume(*volume.persistent, scope["persistent"]);
+    scope["persistent"].Check(
+        false,
+        "is not supported in a pod; use an app with a persistent volume");
   }
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/marathon/json/diff.h"
+#include "core/marathon/json/write.h"
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/views/apps.h"
 #include "core/marathon/views/offers.h"
@@ -124,8 +125,8 @@ void WriteDryRun(const State& state, const Change& change, ObjectWriter& out) {
   out.Put("lockedBy", std::vector<std::string>(locks.begin(), locks.end()));
 }
 
-void WriteQueueItem(const Workload& workload, io::Instant now, bool with_offers,
-                    ObjectWriter& out) {
+void WriteQueueItem(const Workload& workload, io::Instant now,
+                    QueueEmbeds embeds, ObjectWriter& out) {
   const QueueEntry& entry = *workload.queue;
   const OfferStatistics& offers = entry.offers;
   const io::Duration delay = workload.backoff.TimeLeft(now);
@@ -145,8 +146,15 @@ void WriteQueueItem(const Workload& workload, io::Instant now, bool with_offers,
     PutSummary("rejectSummaryLaunchAttempt", offers.SummaryOfLaunchAttempt(),
                summary);
   }
-  if (with_offers) {
-    out.PutEach("lastUnusedOffers", offers.last_unused, WriteUnusedOffer);
+  if (embeds.offers) {
+    out.PutEach("lastUnusedOffers", offers.last_unused,
+                [&](const auto& unused, ObjectWriter& item) {
+                  WriteUnusedOffer(unused, item);
+                  if (!embeds.constraints) return;
+                  item.Put("unfulfilledConstraints",
+                           ConstraintArrays(UnfulfilledConstraints(
+                               workload, unused.second)));
+                });
   }
   ObjectWriter spec = out.Object(workload.active->app() ? "app" : "pod");
   WriteVersionedSpec(*workload.active, spec);

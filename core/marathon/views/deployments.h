@@ -18,9 +18,14 @@ void WriteDeployment(const State& state, const Deployment& deployment,
 // What `change`, which has not been applied, would do.
 void WriteDryRun(const State& state, const Change& change, ObjectWriter& out);
 
+struct QueueEmbeds {
+  bool offers = false;
+  bool constraints = false;  // In each offer, those that its agent fails.
+};
+
 // An item of GET /v2/queue. `workload` has a queue entry.
-void WriteQueueItem(const Workload& workload, io::Instant now, bool with_offers,
-                    ObjectWriter& out);
+void WriteQueueItem(const Workload& workload, io::Instant now,
+                    QueueEmbeds embeds, ObjectWriter& out);
 
 }  // namespace quorate::marathon
 

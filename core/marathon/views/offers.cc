@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "core/api/mesos.pb.h"
+#include "core/marathon/placement/constraints.h"
+#include "core/marathon/placement/open_offer.h"
 
 namespace quorate::marathon {
 namespace {
@@ -42,6 +44,19 @@ void WriteOffer(const v1::Offer& offer, ObjectWriter& out) {
   out.Put("hostname", offer.hostname());
   out.PutEach("resources", offer.resources(), WriteResource);
   out.PutEach("attributes", offer.attributes(), WriteAttribute);
+}
+
+std::vector<Constraint> UnfulfilledConstraints(const Workload& workload,
+                                               const UnusedOffer& unused) {
+  if (!unused.reasons[static_cast<size_t>(Rejection::kUnfulfilledConstraint)])
+    return {};
+  const OpenOffer offer(unused.offer, /*seed=*/0);
+  std::vector<Constraint> failed = workload.active->constraints;
+  std::erase_if(failed, [&](const Constraint& constraint) {
+    return Constraints({constraint})
+        .Allow(*offer.agent(), workload.instances.spread());
+  });
+  return failed;
 }
 
 }  // namespace quorate::marathon

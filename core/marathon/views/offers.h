@@ -3,7 +3,10 @@
 #ifndef QUORATE_CORE_MARATHON_VIEWS_OFFERS_H_
 #define QUORATE_CORE_MARATHON_VIEWS_OFFERS_H_
 
+#include <vector>
+
 #include "core/marathon/json/object.h"
+#include "core/marathon/state/workload.h"
 
 namespace mesos::v1 {
 class Offer;
@@ -12,6 +15,10 @@ class Offer;
 namespace quorate::marathon {
 
 void WriteOffer(const mesos::v1::Offer& offer, ObjectWriter& out);
+
+// The constraints that the agent of `unused` fails now. `workload` is queued.
+std::vector<Constraint> UnfulfilledConstraints(const Workload& workload,
+                                               const UnusedOffer& unused);
 
 }  // namespace quorate::marathon
 

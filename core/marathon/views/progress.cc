@@ -29,6 +29,20 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
   return spec->instances == 0 ? "Suspended" : "Running";
 }
 
+// Of one instance.
+void PutResources(const RunSpec& spec, ObjectWriter& out) {
+  ResourceSpec total =
+      spec.app() ? spec.app()->resources
+                 : spec.executor_resources.value_or(kDefaultExecutorResources);
+  if (const Pod* pod = spec.pod()) {
+    for (const PodContainer& container : pod->containers) {
+      total.cpus += container.resources.cpus;
+      total.mem += container.resources.mem;
+    }
+  }
+  out.Put("cpus", total.cpus).Put("mem", total.mem);
+}
+
 }  // namespace
 
 void WriteSummary(const Engine& engine, const Workload& workload,
@@ -41,6 +55,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   if (spec) {
     out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
     out.Put("hasHealthChecks", HasHealthChecks(*spec));
+    PutResources(*spec, out);
   }
   out.Put("staged", counts.staged).Put("running", counts.running);
   out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);

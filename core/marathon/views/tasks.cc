@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/names.h"
+#include "core/marathon/spec/residency.h"
 #include "core/marathon/state/ports.h"
 
 namespace quorate::marathon {
@@ -44,7 +45,8 @@ void WriteTaskWith(const Instance& instance,
                 item.PutIfSet("lastFailureCause", result.last_failure_cause);
               });
   if (task.check) PutCheckResult(*task.check, out);
-  out.Put("localVolumes", std::vector<int>()).Put("role", instance.spec->role);
+  PutLocalVolumes(*instance.spec, instance.id, out);
+  out.Put("role", instance.spec->role);
   out.PutIfSet("region", instance.agent->region);
   out.PutIfSet("zone", instance.agent->zone);
 }
@@ -114,6 +116,17 @@ void PutIpAddresses(const Task& task, ObjectWriter& out) {
                 item.Put("ipAddress", ip);
                 item.Put("protocol",
                          NameOf(absl::StrContains(ip, ':'), kIpProtocolNames));
+              });
+}
+
+void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
+                     ObjectWriter& out) {
+  out.PutEach("localVolumes", PersistentVolumesOf(spec),
+              [&](const VolumeSpec* volume, ObjectWriter& item) {
+                const std::string id = VolumeId(instance_id, *volume);
+                item.Put("runSpecId", spec.id).Put("persistenceId", id);
+                item.Put("containerPath", volume->container_path);
+                item.Put("uuid", id.substr(id.rfind('#') + 1));
               });
 }
 

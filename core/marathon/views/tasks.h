@@ -31,6 +31,8 @@ void WriteEmbeddedTask(const Instance* instance, ObjectWriter& out);
 void WriteTask(const Instance* instance, ObjectWriter& out);
 
 void PutIpAddresses(const Task& task, ObjectWriter& out);
+void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
+                     ObjectWriter& out);
 void PutLastTaskFailure(const Workload& workload, ObjectWriter& out);
 
 // Writes the member `readinessCheckResults`.

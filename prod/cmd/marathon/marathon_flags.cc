@@ -73,20 +73,6 @@ void AddUnsupported(flags::FlagSet* flags) {
       flags->AddUnsupported(std::move(flag));
     }
   };
-  const std::string no_tls =
-      "Marathon has no TLS and no authentication; bind it to a private "
-      "--http_address behind a reverse proxy that has them";
-  add({"http_credentials", "https_port", "https_address", "ssl_keystore_path",
-       "ssl_keystore_password", "ssl_truststore_path",
-       "ssl_truststore_password"},
-      {.reason = no_tls});
-  add({"disable_http"},
-      {.reason = no_tls, .is_boolean = true, .harmless = {"false"}});
-  const std::string no_login = "the master does not authenticate frameworks";
-  add({"mesos_authentication_secret", "mesos_authentication_secret_file"},
-      {.reason = no_login});
-  add({"mesos_authentication"},
-      {.reason = no_login, .is_boolean = true, .harmless = {"false"}});
   add({"plugin_dir", "plugin_conf"},
       {.reason = "JVM plugins cannot be loaded; agents resolve secrets from "
                  "--secrets_dir"});
@@ -213,7 +199,8 @@ void MarathonFlags::AddLaunchFlags(flags::FlagSet* flags) {
   flags
       ->Add(
           &draining_seconds_, "draining_seconds",
-          "How long before its maintenance window an agent gets no new tasks.")
+          "How long before its maintenance window an agent gets no new tasks, "
+          "and its instances begin to move to other agents.")
       .ValueName("SECONDS")
       .Check(Between(0, kMaxSeconds));
 }

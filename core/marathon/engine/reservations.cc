@@ -1,0 +1,236 @@
+#include "core/marathon/engine/reservations.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <ranges>
+#include <vector>
+
+#include "core/base/planted.h"
+#include "core/marathon/engine/status.h"
+#include "core/marathon/spec/residency.h"
+#include "core/marathon/tasks/ids.h"
+
+namespace quorate::marathon {
+namespace {
+
+using mesos::v1::TaskStatus;
+
+bool MayHaveStarted(const TaskStatus& status) {
+  switch (ConditionOf(status.state())) {
+    case Condition::kStarting:
+    case Condition::kRunning:
+    case Condition::kKilling:
+    case Condition::kFinished:
+      return true;
+    case Condition::kFailed:
+    case Condition::kKilled:
+      // Updates arrive in order, but a reconciliation may overtake them.
+      return !status.has_uuid();
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+void Reservations::Recover() {
+  for (const auto& [id, reservation] : context_.state.reservations) {
+    if (reservation.goal == Goal::kRelease) TrackReleased(reservation);
+  }
+}
+
+void Reservations::Evaluate(const Workload& workload) {
+  const State& state = context_.state;
+  auto reservations = state.ReservationsOf(workload.id);
+  if (reservations.empty()) return;
+  // An app can change its shape only by being deleted and created again.
+  const std::string shape =
+      workload.active ? ReservationShape(*workload.active) : "";
+  for (const Reservation* each : reservations) {
+    if (each->shape != shape) {
+      Release(each->id, "its app was deleted");
+    } else if (!each->has_data && InstanceOn(*each) == nullptr) {
+      Release(each->id, "its first task never started");
+    }
+  }
+  if (!workload.active) return;
+  reservations = state.ReservationsOf(workload.id);
+  int64_t excess =
+      std::ranges::count(reservations, Goal::kRun, &Reservation::goal) -
+      workload.active->instances;
+  for (const Reservation* each : reservations) {
+    if (excess >= 0 || each->goal != Goal::kKeep) continue;
+    SetGoal(each->id, Goal::kRun);
+    ++excess;
+  }
+  for (const Reservation* each : std::views::reverse(reservations)) {
+    if (excess <= 0 || each->goal != Goal::kRun) continue;
+    const Instance* instance = InstanceOn(*each);
+    if (instance != nullptr && !instance->decommissioned) continue;
+    SetGoal(each->id, Goal::kKeep);
+    --excess;
+  }
+}
+
+bool Reservations::IsWaiting(const Workload& workload,
+                             const std::string& id) const {
+  const auto it = context_.state.reservations.find(id);
+  return it != context_.state.reservations.end() &&
+         it->second.spec_id == workload.id && it->second.goal == Goal::kRun &&
+         InstanceOn(it->second) == nullptr &&
+         !Planted(Bug::kMarathonLeavesVolume);
+}
+
+std::optional<Spread> Reservations::SpreadForAnother(
+    const Workload& workload) const {
+  const auto reservations = context_.state.ReservationsOf(workload.id);
+  if (std::ssize(reservations) >= workload.active->instances &&
+      !Planted(Bug::kMarathonLeavesVolume)) {
+    return std::nullopt;
+  }
+  Spread spread;
+  for (const Constraint& constraint : workload.active->constraints) {
+    spread.try_emplace(constraint.field);
+  }
+  for (auto& [field, counts] : spread) {
+    for (const Reservation* each : reservations) {
+      if (const std::string* value = each->agent->Field(field))
+        ++counts[*value];
+    }
+  }
+  return spread;
+}
+
+int Reservations::OnLaunch(const RunSpec& spec, const std::string& id,
+                           const AgentPtr& agent) {
+  const auto [it, added] = context_.state.reservations.try_emplace(id);
+  Reservation& reservation = it->second;
+  if (added) {
+    LOG(INFO) << "reserving resources and volumes for " << id << " on "
+              << agent->hostname;
+    reservation = {.id = id,
+                   .spec_id = spec.id,
+                   .role = spec.role,
+                   .shape = ReservationShape(spec),
+                   .created_at = context_.clock.WallNow()};
+  }
+  // An agent that registers with a new id keeps its volumes.
+  reservation.agent = agent;
+  ++reservation.incarnation;
+  context_.journal.Save(reservation);
+  return reservation.incarnation;
+}
+
+void Reservations::OnStatus(const TaskStatus& status) {
+  auto& all = context_.state.reservations;
+  if (all.empty()) return;
+  const auto parts = ParseTaskId(status.task_id().value());
+  const auto it = parts ? all.find(parts->instance_id) : all.end();
+  if (it == all.end()) return;
+  Reservation& reservation = it->second;
+  if (status.state() == mesos::v1::TASK_GONE_BY_OPERATOR &&
+      status.agent_id().value() == reservation.agent->id) {
+    LOG(WARNING) << "giving up the volumes of " << reservation.id
+                 << ": their agent " << reservation.agent->hostname
+                 << " was marked as gone";
+    return Forget(reservation);
+  }
+  if (reservation.goal == Goal::kRelease) {
+    // Resources that a task uses are not offered.
+    if (!IsTerminal(ConditionOf(status.state()))) {
+      released_[reservation.agent->id][reservation.id].reset();
+    }
+  } else if (!reservation.has_data && MayHaveStarted(status)) {
+    reservation.has_data = true;
+    context_.journal.Save(reservation);
+  }
+}
+
+void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
+  const State& state = context_.state;
+  for (const auto& [id, resources] : offer.reserved()) {
+    const auto known = state.reservations.find(id);
+    if (known != state.reservations.end()) {
+      if (known->second.goal == Goal::kRelease)
+        BuildRelease(resources, operations);
+    } else if (ReservationLabel(resources[0], kFrameworkIdLabel) ==
+                   state.framework_id &&
+               reported_.insert(id).second) {
+      LOG(WARNING)
+          << offer.agent()->hostname
+          << " has resources reserved for the unknown instance " << id
+          << "; if its data is not needed, free them with the master's "
+          << "/destroy-volumes and /unreserve";
+    }
+  }
+  const auto here = released_.find(offer.agent()->id);
+  if (here == released_.end()) return;
+  const io::Instant now = context_.clock.Now();
+  std::vector<const Reservation*> gone;
+  for (auto& [id, absent_since] : here->second) {
+    const Reservation& reservation = state.reservations.at(id);
+    if (reservation.role != offer.offer()->allocation_info().role()) continue;
+    if (offer.reserved().contains(id) || InstanceOn(reservation) != nullptr) {
+      absent_since.reset();
+    } else if (!absent_since) {
+      absent_since = now;
+    } else if (now - *absent_since >= kForgetAfter) {
+      gone.push_back(&reservation);
+    }
+  }
+  for (const Reservation* reservation : gone) Forget(*reservation);
+}
+
+void Reservations::Release(const std::string& id, absl::string_view reason) {
+  const auto it = context_.state.reservations.find(id);
+  if (it == context_.state.reservations.end() ||
+      it->second.goal == Goal::kRelease)
+    return;
+  LOG(INFO) << "releasing the resources and volumes of " << id << " on "
+            << it->second.agent->hostname << ": " << reason;
+  SetGoal(id, Goal::kRelease);
+  TrackReleased(it->second);
+  Touch(it->second);
+}
+
+void Reservations::SetGoal(const std::string& id, Goal goal) {
+  Reservation& reservation = context_.state.reservations.at(id);
+  reservation.goal = goal;
+  context_.journal.Save(reservation);
+}
+
+void Reservations::TrackReleased(const Reservation& reservation) {
+  released_[reservation.agent->id].try_emplace(reservation.id);
+  demand_.Add(reservation.role);
+}
+
+void Reservations::Forget(const Reservation& reservation) {
+  if (reservation.goal == Goal::kRelease) {
+    const auto here = released_.find(reservation.agent->id);
+    here->second.erase(reservation.id);
+    if (here->second.empty()) released_.erase(here);
+    demand_.Remove(reservation.role);
+  } else {
+    // The app may now reserve on an agent whose offer was declined.
+    demand_.Revive(reservation.role);
+    Touch(reservation);
+  }
+  context_.journal.Delete(reservation);
+  auto& all = context_.state.reservations;
+  all.erase(all.find(reservation.id));
+}
+
+void Reservations::Touch(const Reservation& reservation) {
+  if (const Workload* workload =
+          context_.state.FindWorkload(reservation.spec_id)) {
+    context_.Touch(*workload);
+  }
+}
+
+const Instance* Reservations::InstanceOn(const Reservation& reservation) const {
+  const Workload* workload = context_.state.FindWorkload(reservation.spec_id);
+  return workload ? workload->instances.Find(reservation.id) : nullptr;
+}
+
+}  // namespace quorate::marathon

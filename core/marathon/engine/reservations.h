@@ -1,0 +1,78 @@
+// Decides which reservations of resident apps run, rest or are released.
+//
+// A volume is destroyed only if the store has a record that says so. Resources
+// with Marathon's labels but without a record, as after restoring an old
+// backup, are reported and left alone.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_RESERVATIONS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_RESERVATIONS_H_
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/api/mesos.pb.h"
+#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/offer_demand.h"
+#include "core/marathon/placement/open_offer.h"
+#include "core/marathon/tasks/reserve.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class Reservations {
+ public:
+  // An offer may be partial, and an operation may be lost. A released
+  // reservation is therefore forgotten only when its agent's offers have lacked
+  // it for this long.
+  static constexpr io::Duration kForgetAfter = std::chrono::minutes(5);
+
+  Reservations(Context& context, OfferDemand& demand)
+      : context_(context), demand_(demand) {}
+
+  void Recover();
+
+  // Gives the goal kRun to as many reservations as the app has `instances`, as
+  // far as they exist, and releases those of a deleted app.
+  void Evaluate(const Workload& workload);
+
+  // True if the reservation `id` belongs to `workload` and waits for a launch.
+  bool IsWaiting(const Workload& workload, const std::string& id) const;
+  // No value if the app has a reservation for each of its instances. Otherwise
+  // the spread of its reservations, which the next one must fit.
+  std::optional<Spread> SpreadForAnother(const Workload& workload) const;
+  // Records a launch, and the reservation if it is new. Returns the
+  // incarnation.
+  int OnLaunch(const RunSpec& spec, const std::string& id,
+               const AgentPtr& agent);
+
+  void OnStatus(const mesos::v1::TaskStatus& status);
+  // Appends the operations that free the released reservations in `offer`.
+  void OnOffer(const OpenOffer& offer, Operations* operations);
+
+  // The volumes are destroyed once no task uses them.
+  void Release(const std::string& id, absl::string_view reason);
+
+ private:
+  using Goal = Reservation::Goal;
+
+  void SetGoal(const std::string& id, Goal goal);
+  void TrackReleased(const Reservation& reservation);
+  void Forget(const Reservation& reservation);
+  void Touch(const Reservation& reservation);
+  const Instance* InstanceOn(const Reservation& reservation) const;
+
+  Context& context_;
+  OfferDemand& demand_;
+  // The released reservations by agent id and id, each with the time since
+  // which offers have lacked it.
+  std::map<std::string, std::map<std::string, std::optional<io::Instant>>>
+      released_;
+  std::set<std::string> reported_;  // Labels without a record.
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_RESERVATIONS_H_

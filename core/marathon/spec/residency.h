@@ -1,0 +1,28 @@
+// Resident apps: those with persistent volumes. Each instance has resources and
+// volumes that are reserved for it on one agent.
+
+#ifndef QUORATE_CORE_MARATHON_SPEC_RESIDENCY_H_
+#define QUORATE_CORE_MARATHON_SPEC_RESIDENCY_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::marathon {
+
+// In the order of the definition.
+std::vector<const VolumeSpec*> PersistentVolumesOf(const RunSpec& spec);
+
+// A text that is equal for two apps if an instance of one can run on what was
+// reserved for the other. Empty for an app that is not resident. It is stored.
+std::string ReservationShape(const RunSpec& spec);
+
+// The Mesos persistence id of one volume of an instance, in Marathon's format:
+// "shop_db#data#<the instance's uuid>".
+std::string VolumeId(absl::string_view instance_id, const VolumeSpec& volume);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_SPEC_RESIDENCY_H_

@@ -1,0 +1,38 @@
+// The resources and persistent volumes that are reserved for one instance of a
+// resident app. A reservation outlives its tasks: each launch on it makes an
+// Instance with the same id and the next incarnation.
+
+#ifndef QUORATE_CORE_MARATHON_STATE_RESERVATION_H_
+#define QUORATE_CORE_MARATHON_STATE_RESERVATION_H_
+
+#include <cstdint>
+#include <string>
+
+#include "core/marathon/state/instance.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+struct Reservation {
+  // The numbers are stored.
+  enum class Goal : uint8_t {
+    kRun = 0,      // It is one of the app's `instances`.
+    kKeep = 1,     // The app was scaled down; scaling up uses it again.
+    kRelease = 2,  // Its volumes are to be destroyed. This goal is final.
+  };
+
+  std::string id;  // The instance id, which also labels the resources.
+  std::string spec_id;
+  std::string role;
+  std::string shape;  // See ReservationShape.
+  AgentPtr agent;
+  io::WallTime created_at;
+  Goal goal = Goal::kRun;
+  int incarnation = 0;  // The number of launches.
+  // A task has started on it. Until then, the volumes may not even exist.
+  bool has_data = false;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_STATE_RESERVATION_H_

@@ -1,0 +1,28 @@
+// The offer operations that make and undo the reservation of an instance.
+
+#ifndef QUORATE_CORE_MARATHON_TASKS_RESERVE_H_
+#define QUORATE_CORE_MARATHON_TASKS_RESERVE_H_
+
+#include <string>
+
+#include "core/api/mesos.pb.h"
+#include "core/marathon/placement/matcher.h"
+#include "core/marathon/tasks/launch.h"
+
+namespace quorate::marathon {
+
+using Operations =
+    google::protobuf::RepeatedPtrField<mesos::v1::Offer::Operation>;
+
+// Appends a RESERVE of all of `allocation` and a CREATE of its volumes, and
+// changes `allocation` into their result, on which a launch can follow.
+void BuildReserve(const RunSpec& spec, const std::string& instance_id,
+                  const LaunchSettings& settings, Allocation& allocation,
+                  Operations* operations);
+
+// Appends a DESTROY of the volumes in `reserved`, and an UNRESERVE of it all.
+void BuildRelease(const ResourceList& reserved, Operations* operations);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_TASKS_RESERVE_H_

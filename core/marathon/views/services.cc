@@ -1,0 +1,86 @@
+#include "core/marathon/views/services.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
+#include "core/marathon/state/ports.h"
+#include "core/marathon/views/tasks.h"
+
+namespace quorate::marathon {
+namespace {
+
+struct Endpoint {
+  const Instance* instance = nullptr;
+  const std::string* ip = nullptr;
+  int port = 0;
+};
+
+absl::string_view StateOf(const Instance& instance) {
+  if (instance.decommissioned) return "stopping";
+  const std::optional<bool> healthy = instance.healthy();
+  if (healthy == false) return "unhealthy";
+  const bool passed = healthy.has_value() || !HasHealthChecks(*instance.spec);
+  return passed && !instance.awaits_readiness ? "serving" : "starting";
+}
+
+// The port of an instance that serves wanted[index]: the one with that service
+// port, or else the one at the same position if it has only been renumbered.
+std::optional<size_t> PortFor(const std::vector<int>& own,
+                              const std::vector<int>& wanted, size_t index) {
+  if (index < own.size() && own[index] == wanted[index]) return index;
+  const auto same = std::ranges::find(own, wanted[index]);
+  if (same != own.end()) return same - own.begin();
+  if (index < own.size() && std::ranges::count(wanted, own[index]) == 0)
+    return index;
+  return std::nullopt;
+}
+
+// No value for a container that has neither a host port nor an IPv4 address.
+std::optional<Endpoint> EndpointOf(const Instance& instance,
+                                   const BoundPort& port) {
+  if (port.host) return Endpoint{&instance, &instance.agent->ip, *port.host};
+  for (const std::string& ip : instance.tasks.front().ip_addresses) {
+    if (!absl::StrContains(ip, ':'))
+      return Endpoint{&instance, &ip, port.container};
+  }
+  return std::nullopt;
+}
+
+void WriteEndpoint(const Endpoint& endpoint, ObjectWriter& out) {
+  out.Put("taskId", endpoint.instance->tasks.front().id);
+  out.Put("ip", *endpoint.ip).Put("port", endpoint.port);
+  out.Put("state", StateOf(*endpoint.instance));
+}
+
+}  // namespace
+
+void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
+  const std::vector<int> wanted = ServicePorts(app);
+  std::vector<std::vector<Endpoint>> endpoints(wanted.size());
+  for (const Instance* instance : InstancesOf(state, app.id)) {
+    if (instance->condition() != Condition::kRunning) continue;
+    const std::vector<int> own = ServicePorts(*instance->spec);
+    const std::vector<BoundPort> ports = BoundPorts(*instance);
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      const std::optional<size_t> port = PortFor(own, wanted, i);
+      const auto endpoint =
+          port ? EndpointOf(*instance, ports[*port]) : std::nullopt;
+      if (endpoint) endpoints[i].push_back(*endpoint);
+    }
+  }
+  out.Put("id", app.id).Put("labels", app.labels);
+  size_t index = 0;
+  out.PutEach(
+      "ports", DeclaredPorts(app),
+      [&](const DeclaredPort& port, ObjectWriter& item) {
+        item.Put("servicePort", wanted[index]).PutIfSet("name", port.name);
+        item.Put("protocol", absl::StrJoin(port.protocols, ","));
+        item.PutEach("endpoints", endpoints[index++], WriteEndpoint);
+      });
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,18 @@
+// What a load balancer needs to know about an app.
+
+#ifndef QUORATE_CORE_MARATHON_VIEWS_SERVICES_H_
+#define QUORATE_CORE_MARATHON_VIEWS_SERVICES_H_
+
+#include "core/marathon/json/object.h"
+#include "core/marathon/state/state.h"
+
+namespace quorate::marathon {
+
+// The labels of `app`, and for each of its ports the address and the state of
+// every running instance. Each instance is judged by the ports and checks of
+// its own version, so an upgrade that changes them keeps the old ones serving.
+void WriteService(const State& state, const RunSpec& app, ObjectWriter& out);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_VIEWS_SERVICES_H_
