@@ -4,19 +4,37 @@
 #ifndef QUORATE_CORE_MASTER_HTTP_CALLS_H_
 #define QUORATE_CORE_MASTER_HTTP_CALLS_H_
 
+#include <functional>
 #include <optional>
 
 #include "core/http/server.h"
+#include "core/master/http/dispatch.h"
 
 namespace google::protobuf {
 class Message;
 }
 
+namespace mesos::v1::master {
+class Response;
+}
+
 namespace quorate::master {
+
+// The refusal of a request with another method.
+std::optional<http::Response> RequirePost(const http::Request& request);
 
 // Fills `call`, or says how to refuse the request.
 std::optional<http::Response> ParseCall(const http::Request& request,
                                         google::protobuf::Message* call);
+
+http::Response EncodeReply(api::MediaType type,
+                           const mesos::v1::master::Response& reply);
+
+// The handler of an operator call that is answered at once. The reply already
+// has the type of the call.
+Dispatch::OperatorHandler ReadCall(
+    std::function<void(const http::Request&, mesos::v1::master::Response&)>
+        fill);
 
 }  // namespace quorate::master
 

@@ -1,15 +1,14 @@
 #include "core/master/http/endpoints.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
-#include "core/api/media.h"
-#include "core/master/http/views.h"
-#include "core/master/roles/role_views.h"
+#include "core/master/http/framework_metrics.h"
+#include "core/master/http/operator_routes.h"
+#include "core/master/http/process_routes.h"
+#include "core/master/http/state_routes.h"
+#include "core/monitoring/monitoring.h"
 
 namespace quorate::master {
 namespace {
@@ -21,31 +20,6 @@ using http::Response;
 
 constexpr char kDelegate[] = "/master";
 
-// The name of a function, perhaps of an object: nothing that could hold code.
-bool IsCallback(absl::string_view name) {
-  return std::all_of(name.begin(), name.end(), [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '_' || c == '.' || c == '$';
-  });
-}
-
-Response JsonResponse(const Request& request, std::string json) {
-  auto callback = request.query.find("jsonp");
-  if (callback == request.query.end() || callback->second.empty()) {
-    return Response::Json(std::move(json));
-  }
-  if (!IsCallback(callback->second)) {
-    return Response::Text(400,
-                          "Expecting 'jsonp' to be the name of a function");
-  }
-  return Response::Ok(absl::StrCat(callback->second, "(", json, ")"),
-                      "text/javascript");
-}
-
-std::string Parameter(const Request& request, const std::string& key) {
-  auto it = request.query.find(key);
-  return it == request.query.end() ? "" : it->second;
-}
-
 Response Redirection(const mesos::v1::MasterInfo& leader,
                      absl::string_view target) {
   const std::string& host =
@@ -55,54 +29,29 @@ Response Redirection(const mesos::v1::MasterInfo& leader,
                        absl::StrCat("//", host, ":", leader.port(), target)}}};
 }
 
-// Of "/quota/eng" or "/master/quota/eng".
-std::string RoleIn(absl::string_view path) {
-  constexpr absl::string_view kBefore = "/quota/";
-  path.remove_prefix(path.find(kBefore) + kBefore.size());
-  return std::string(absl::StripSuffix(path, "/"));
-}
-
-// Answers with what the view says.
-Handler Viewing(std::function<std::string(const Request&)> view) {
-  return [view = std::move(view)](Request request, Responder responder) {
-    responder.Send(JsonResponse(request, view(request)));
-  };
-}
-
-// The bodies of these two are JSON, whatever their Content-Type says.
-void PutWeights(OperatorApi& operators, const Request& request,
-                Responder responder) {
-  mesos::v1::master::Call::UpdateWeights update;
-  // The JSON reader skips a byte-order mark only at the start of a document.
-  const absl::string_view list =
-      absl::StripPrefix(request.body, "\xEF\xBB\xBF");
-  const absl::Status parsed =
-      api::ParseBody(api::MediaType::kJson,
-                     absl::StrCat(R"({"weight_infos":)", list, "}"), &update);
-  if (!parsed.ok()) {
-    return responder.Send(Response::Text(400, parsed.message()));
-  }
-  operators.UpdateWeights(update.weight_infos(), std::move(responder));
-}
-
-void PostQuota(OperatorApi& operators, const Request& request,
-               Responder responder) {
-  mesos::v1::quota::QuotaRequest quota;
-  const absl::Status parsed =
-      api::ParseBody(api::MediaType::kJson, request.body, &quota);
-  if (!parsed.ok()) {
-    return responder.Send(Response::Text(400, parsed.message()));
-  }
-  operators.SetQuota(quota, std::move(responder));
-}
-
 bool IsUnder(absl::string_view path, absl::string_view prefix) {
   return absl::StartsWith(path, prefix) &&
          (path.size() == prefix.size() || path[prefix.size()] == '/' ||
           path[prefix.size()] == '?');
 }
 
+bool IsFromUi(const Request& request) {
+  return absl::StartsWith(request.path, "/ui/") ||
+         request.headers.Has("Quorate-UI");
+}
+
 }  // namespace
+
+struct Endpoints::Parts {
+  Parts(Context& context, const Standing& standing, Dispatch& dispatch)
+      : process(context, dispatch),
+        state(context, standing, dispatch),
+        framework_metrics(context) {}
+
+  ProcessRoutes process;
+  StateRoutes state;
+  FrameworkMetrics framework_metrics;
+};
 
 Endpoints::Endpoints(Context& context, const Standing& standing,
                      QuorumView quorum, LeaderProxy* proxy,
@@ -112,110 +61,132 @@ Endpoints::Endpoints(Context& context, const Standing& standing,
       standing_(standing),
       quorum_(std::move(quorum)),
       proxy_(proxy),
+      scheduler_api_(scheduler_api),
       operator_api_(operator_api) {
-  router_.Add("*", "/api/v1/scheduler",
-              Leading([&scheduler_api](Request request, Responder responder) {
-                scheduler_api.Handle(request, std::move(responder));
-              }));
-  router_.Add("*", "/api/v1",
-              Leading([&operator_api](Request request, Responder responder) {
-                operator_api.Handle(request, std::move(responder));
-              }));
-  router_.Add("*", "/teardown",
-              Leading([this](Request request, Responder responder) {
-                TearDown(request, std::move(responder));
-              }));
-  router_.Add("*", "/health",
-              [](Request, Responder responder) { responder.Send(Response{}); });
-  router_.Add("*", "/quorum", [this](Request request, Responder responder) {
-    responder.Send(Quorum(request));
-  });
-  router_.Add("*", "/redirect", [this](Request, Responder responder) {
-    responder.Send(RedirectToRoot());
-  });
-  files.AddRoutes(router_);
-  AddViews();
-  AddRoles();
+  AddApis();
+  AddLeadership();
+  AddFiles(files);
+  AddOperatorRoutes(context, operator_api, *this);
+  parts_ = std::make_unique<Parts>(context, standing, *this);
+  scheduler_api.SetFrameworkMetrics(&parts_->framework_metrics);
 }
+
+Endpoints::~Endpoints() { scheduler_api_.SetFrameworkMetrics(nullptr); }
 
 void Endpoints::Route(Request request, Responder responder) const {
   router_.Route(std::move(request), std::move(responder));
 }
 
-void Endpoints::AddViews() {
-  AddLocal("/version", [](const Request&) { return VersionJson(); });
-  AddLocal("/flags",
-           [this](const Request&) { return FlagsJson(context_.options); });
-  AddLocal("/metrics/snapshot",
-           [this](const Request&) { return context_.metrics.ToJson(); });
-  const View state = [this](const Request&) {
-    return StateJson(context_, standing_.leader);
+void Endpoints::CheckInvariants() const { parts_->state.CheckInvariants(); }
+
+void Endpoints::AddRoute(RouteInfo route, Handler handler) {
+  // The router copies its handler for each request.
+  auto entry = std::make_shared<const std::pair<RouteInfo, Handler>>(
+      route, std::move(handler));
+  router_.Add(route.method, route.path,
+              [this, entry](Request request, Responder responder) {
+                Serve(entry->first, entry->second, std::move(request),
+                      std::move(responder));
+              });
+  routes_.push_back(std::move(route));
+}
+
+void Endpoints::AddOperatorCall(mesos::v1::master::Call_Type type,
+                                std::string help, OperatorHandler handler) {
+  operator_api_.AddCall(type, std::move(help), std::move(handler));
+}
+
+void Endpoints::AddSchedulerCall(mesos::v1::scheduler::Call_Type type,
+                                 SchedulerHandler handler) {
+  scheduler_api_.AddCall(type, std::move(handler));
+}
+
+void Endpoints::SetGate(Gate* gate) {
+  gate_ = gate;
+  operator_api_.SetGate(gate);
+  scheduler_api_.SetGate(gate);
+}
+
+std::vector<mesos::v1::master::Call_Type> Endpoints::operator_calls() const {
+  std::vector<mesos::v1::master::Call_Type> types;
+  for (const auto& [type, call] : operator_api_.calls()) types.push_back(type);
+  return types;
+}
+
+void Endpoints::AddApis() {
+  AddRoute({"*", "/api/v1/scheduler", Scope::kLeader,
+            "The scheduler API. POST one `scheduler.Call`."},
+           [this](Request request, Responder responder) {
+             scheduler_api_.Handle(request, std::move(responder));
+           });
+  AddRoute({"*", "/api/v1", Scope::kLeader,
+            "The operator API. POST one `master.Call`."},
+           [this](Request request, Responder responder) {
+             operator_api_.Handle(request, std::move(responder));
+           });
+  const Handler help = [this](Request request, Responder responder) {
+    responder.Send(Help(request));
   };
-  AddLeading("/state", state);
-  // An older name, still asked for.
-  AddLeading("/state.json", state);
-  AddLeading("/state-summary",
-             [this](const Request&) { return StateSummaryJson(context_); });
-  AddLeading("/slaves", [this](const Request& request) {
-    return AgentsJson(context_, Parameter(request, "slave_id"));
-  });
-  AddLeading("/frameworks", [this](const Request& request) {
-    return FrameworksJson(context_, Parameter(request, "framework_id"));
-  });
-  const Handler tasks = Leading([this](Request request, Responder responder) {
-    responder.Send(Tasks(request));
-  });
-  router_.Add("*", "/tasks", tasks);
-  router_.Add("*", "/tasks.json", tasks);
+  AddRoute({"GET", "/help", Scope::kLocal,
+            "Lists the routes and operator calls; as JSON with `format=json`."},
+           help);
+  AddRoute({"GET", "/help/*", Scope::kLocal,
+            "Describes the routes below one path, or one call."},
+           help);
 }
 
-void Endpoints::AddRoles() {
-  AddLeading("/roles", [this](const Request&) { return RolesJson(context_); });
-  const auto add_view = [this](absl::string_view path, View view) {
-    router_.Add("GET", path, Leading(Viewing(std::move(view))));
+void Endpoints::AddLeadership() {
+  AddRoute({"*", "/quorum", Scope::kLocal,
+            "This master's view of the replicated log and its members, with "
+            "advice. Answers 503 without a quorum."},
+           [this](Request, Responder responder) { responder.Send(Quorum()); });
+  AddRoute({"*", "/redirect", Scope::kLocal,
+            "Redirects to the leader with 307. Answers 503 without a leader."},
+           [this](Request, Responder responder) {
+             responder.Send(RedirectToRoot());
+           });
+}
+
+void Endpoints::AddFiles(files::Files& files) {
+  static constexpr struct {
+    const char* path;
+    const char* help;
+  } kRoutes[] = {
+      {"/files/browse", "Lists the directory `path`."},
+      {"/files/read",
+       "Reads up to 64 KiB of the file `path`, given `offset` and `length`. "
+       "The master's log is `/master/log`."},
+      {"/files/download", "Sends the whole file `path`."},
+      {"/files/debug", "Maps virtual paths to real ones."},
   };
-  add_view("/weights",
-           [this](const Request&) { return WeightsJson(context_); });
-  add_view("/quota", [this](const Request&) { return QuotaJson(context_); });
-  router_.Add("PUT", "/weights",
-              Leading([this](Request request, Responder responder) {
-                PutWeights(operator_api_, request, std::move(responder));
-              }));
-  router_.Add("POST", "/quota",
-              Leading([this](Request request, Responder responder) {
-                PostQuota(operator_api_, request, std::move(responder));
-              }));
-  router_.Add("DELETE", "/quota/*",
-              Leading([this](Request request, Responder responder) {
-                operator_api_.RemoveQuota(RoleIn(request.path),
-                                          std::move(responder));
-              }));
+  files.AddRoutes(files_router_);
+  for (const auto& [path, help] : kRoutes) {
+    AddRoute({"*", path, Scope::kLocal, help},
+             [this](Request request, Responder responder) {
+               files_router_.Route(std::move(request), std::move(responder));
+             });
+  }
 }
 
-void Endpoints::AddLocal(absl::string_view path, View view) {
-  router_.Add("*", path, Viewing(std::move(view)));
-}
-
-void Endpoints::AddLeading(absl::string_view path, View view) {
-  router_.Add("*", path, Leading(Viewing(std::move(view))));
-}
-
-Handler Endpoints::Leading(Handler handler) const {
-  return [this, handler = std::move(handler)](Request request,
-                                              Responder responder) {
-    switch (standing_.phase) {
-      case Standing::Phase::kLeading:
-        return handler(std::move(request), std::move(responder));
-      case Standing::Phase::kRecovering:
-        return responder.Send(
-            Response::Text(503, "Master has not finished recovery"));
-      case Standing::Phase::kFollowing:
-        return Elsewhere(std::move(request), std::move(responder));
+void Endpoints::Serve(const RouteInfo& route, const Handler& handler,
+                      Request request, Responder responder) const {
+  if (gate_ != nullptr) {
+    if (auto refusal = gate_->CheckRoute(route, request, responder)) {
+      return responder.Send(*std::move(refusal));
     }
-  };
+  }
+  if (route.scope == Scope::kLocal ||
+      standing_.phase == Standing::Phase::kLeading) {
+    return handler(std::move(request), std::move(responder));
+  }
+  if (standing_.phase == Standing::Phase::kRecovering) {
+    return responder.Send(
+        Response::Text(503, "Master has not finished recovery"));
+  }
+  Elsewhere(std::move(request), std::move(responder));
 }
 
-// A master that follows and is told that it leads hears of its own former life.
+// A follower may find its own previous incarnation announced as the leader.
 const mesos::v1::MasterInfo* Endpoints::Leader() const {
   if (!standing_.leader) return nullptr;
   if (standing_.phase == Standing::Phase::kFollowing) {
@@ -227,9 +198,11 @@ const mesos::v1::MasterInfo* Endpoints::Leader() const {
 
 void Endpoints::Elsewhere(Request request, Responder responder) const {
   const mesos::v1::MasterInfo* known = Leader();
-  if (proxy_ != nullptr && known != nullptr) {
+  LeaderProxy* proxy = proxy_;
+  if (proxy == nullptr && IsFromUi(request)) proxy = ui_proxy_;
+  if (proxy != nullptr && known != nullptr) {
     if (auto leader = AddressOf(*known); leader.ok()) {
-      return proxy_->Forward(*leader, std::move(request), std::move(responder));
+      return proxy->Forward(*leader, std::move(request), std::move(responder));
     }
   }
   responder.Send(Redirect(request));
@@ -250,43 +223,29 @@ Response Endpoints::RedirectToRoot() const {
   return Redirection(*leader, "");
 }
 
-// Everybody answers for itself: who asks it may reach nobody else.
-Response Endpoints::Quorum(const Request& request) const {
+// Every master answers for itself: the client may reach no other.
+Response Endpoints::Quorum() const {
   const QuorumReport report = quorum_();
-  Response response = JsonResponse(request, QuorumJson(report));
-  if (response.status == 200 &&
-      report.health == QuorumReport::Health::kUnavailable) {
+  Response response = Response::Json(QuorumJson(report));
+  if (report.health == QuorumReport::Health::kUnavailable) {
     response.status = 503;
   }
   return response;
 }
 
-Response Endpoints::Tasks(const Request& request) const {
-  const absl::StatusOr<TaskQuery> query = ParseTaskQuery(request.query);
-  if (!query.ok()) return Response::Text(400, query.status().message());
-  return JsonResponse(request, TasksJson(context_, *query));
-}
-
-void Endpoints::TearDown(const Request& request, Responder responder) {
-  if (request.method != "POST") {
-    Response refusal = Response::Text(
-        405, absl::StrCat("405 Method Not Allowed. Expecting one of { 'POST' "
-                          "}, but received '",
-                          request.method, "'."));
-    refusal.headers.Set("Allow", "POST");
-    return responder.Send(std::move(refusal));
+Response Endpoints::Help(const Request& request) const {
+  std::vector<monitoring::HelpEntry> entries;
+  for (const RouteInfo& route : routes_) {
+    entries.push_back(
+        {route.method, route.path,
+         absl::StrCat(route.help,
+                      route.scope == Scope::kLeader ? " Leader only." : "")});
   }
-  const absl::StatusOr<http::Target> form =
-      http::ParseTarget(absl::StrCat("/?", request.body));
-  if (!form.ok()) {
-    return responder.Send(Response::Text(400, form.status().message()));
+  for (const auto& [type, call] : operator_api_.calls()) {
+    entries.push_back(
+        {"", mesos::v1::master::Call::Type_Name(type), call.help});
   }
-  auto id = form->query.find("frameworkId");
-  if (id == form->query.end()) {
-    return responder.Send(
-        Response::Text(400, "Expecting 'frameworkId=value' in the body"));
-  }
-  operator_api_.TearDown(id->second, std::move(responder));
+  return monitoring::HelpResponse(request, std::move(entries));
 }
 
 }  // namespace quorate::master

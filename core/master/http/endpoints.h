@@ -1,14 +1,17 @@
-// All that the master answers over HTTP. What only the leader knows is
-// redirected to it by the others, or passed on.
+// The master's HTTP routes. A master that does not lead redirects or forwards
+// the requests that only the leader can answer.
 
 #ifndef QUORATE_CORE_MASTER_HTTP_ENDPOINTS_H_
 #define QUORATE_CORE_MASTER_HTTP_ENDPOINTS_H_
 
 #include <functional>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "core/files/files.h"
 #include "core/http/router.h"
+#include "core/master/http/dispatch.h"
 #include "core/master/http/operator_api.h"
 #include "core/master/http/proxy.h"
 #include "core/master/http/scheduler_api.h"
@@ -18,43 +21,65 @@
 
 namespace quorate::master {
 
-class Endpoints {
+class Endpoints final : public Dispatch {
  public:
   using QuorumView = std::function<QuorumReport()>;
 
-  // Without `proxy`, which may be null, what only the leader knows is
-  // redirected.
+  // Without `proxy`, which may be null, requests for the leader are redirected.
   Endpoints(Context& context, const Standing& standing, QuorumView quorum,
             LeaderProxy* proxy, SchedulerApi& scheduler_api,
             OperatorApi& operator_api, files::Files& files);
+  ~Endpoints() override;
 
   void Route(http::Request request, http::Responder responder) const;
+  const http::Router& router() const { return router_; }
+
+  // Requests of the web UI are always forwarded through `proxy`, because a
+  // browser may be unable to resolve the leader's name.
+  void SetUiProxy(LeaderProxy* proxy) { ui_proxy_ = proxy; }
+
+  // Ends the process if the cached state differs from the cluster, which means
+  // that a change was not reported to its observers.
+  void CheckInvariants() const;
+
+  void AddRoute(RouteInfo route, http::Handler handler) override;
+  void AddOperatorCall(mesos::v1::master::Call_Type type, std::string help,
+                       OperatorHandler handler) override;
+  void AddSchedulerCall(mesos::v1::scheduler::Call_Type type,
+                        SchedulerHandler handler) override;
+  void SetGate(Gate* gate) override;
+  std::vector<RouteInfo> routes() const override { return routes_; }
+  std::vector<mesos::v1::master::Call_Type> operator_calls() const override;
 
  private:
-  // Answers with JSON, or with JSONP when the query asks for it.
-  using View = std::function<std::string(const http::Request&)>;
+  // The components that register the built-in routes.
+  struct Parts;
 
-  void AddLocal(absl::string_view path, View view);
-  void AddLeading(absl::string_view path, View view);
-  // For this master when it leads.
-  http::Handler Leading(http::Handler handler) const;
-  // Who else leads, as far as is known; null for nobody.
+  void AddApis();
+  void AddLeadership();
+  void AddFiles(files::Files& files);
+  void Serve(const RouteInfo& route, const http::Handler& handler,
+             http::Request request, http::Responder responder) const;
+  // Null if no other master is known to lead.
   const mesos::v1::MasterInfo* Leader() const;
   void Elsewhere(http::Request request, http::Responder responder) const;
   http::Response Redirect(const http::Request& request) const;
   http::Response RedirectToRoot() const;
-  void AddViews();
-  void AddRoles();
-  http::Response Quorum(const http::Request& request) const;
-  http::Response Tasks(const http::Request& request) const;
-  void TearDown(const http::Request& request, http::Responder responder);
+  http::Response Quorum() const;
+  http::Response Help(const http::Request& request) const;
 
   Context& context_;
   const Standing& standing_;
   const QuorumView quorum_;
   LeaderProxy* const proxy_;
+  LeaderProxy* ui_proxy_ = nullptr;
+  Gate* gate_ = nullptr;
+  SchedulerApi& scheduler_api_;
   OperatorApi& operator_api_;
   http::Router router_{"master"};
+  http::Router files_router_{"master"};
+  std::vector<RouteInfo> routes_;
+  std::unique_ptr<Parts> parts_;
 };
 
 }  // namespace quorate::master

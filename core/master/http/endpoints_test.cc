@@ -133,14 +133,6 @@ TEST_F(EndpointsTest, SmallViews) {
   EXPECT_EQ(Json("/metrics/snapshot")["master/slaves_active"].AsDouble(-1), 0);
 }
 
-TEST_F(EndpointsTest, JsonpForOldPages) {
-  http::Response response = master_.Get("/version?jsonp=a.b_1");
-  EXPECT_EQ(response.headers.Get("Content-Type"), "text/javascript");
-  EXPECT_TRUE(absl::StartsWith(response.body, R"(a.b_1({"build_date":)"));
-  EXPECT_TRUE(absl::EndsWith(response.body, "})"));
-  EXPECT_EQ(master_.Get("/version?jsonp=alert(1)//").status, 400);
-}
-
 TEST_F(EndpointsTest, StateOfAnEmptyCluster) {
   EXPECT_EQ(
       master_.Get("/state").body,
@@ -281,6 +273,79 @@ TEST_F(RunningTaskTest, Metrics) {
   EXPECT_EQ(metrics["master/slave_registrations"].AsDouble(), 1);
 }
 
+TEST_F(RunningTaskTest, MetricsOfFrameworksRolesAndEnds) {
+  master_.Send(testing::MarkGone(agent_.id()));
+  agent_.Break();
+  TestAgent other(master_, "10.0.0.3");
+  other.Register("cpus:4;mem:1024");
+  const json::Value metrics = Json("/metrics/snapshot");
+  const std::pair<const char*, double> of_framework[] = {
+      {"subscribed", 1},
+      {"calls", 2},
+      {"calls/subscribe", 1},
+      {"calls/accept", 1},
+      {"events/subscribed", 1},
+      {"events/update", 4},
+      {"offers/sent", 2},
+      {"offers/accepted", 1},
+      {"operations/launch", 1},
+      {"tasks/active/task_running", 0},
+      {"tasks/terminal/task_lost", 1},
+      {"roles/*/suppressed", 0}};
+  for (const auto& [name, value] : of_framework) {
+    EXPECT_EQ(
+        metrics[absl::StrCat("master/frameworks/test/M1-0000/", name)].AsDouble(
+            -1),
+        value)
+        << name;
+  }
+  EXPECT_EQ(metrics["master/task_lost/source_master/"
+                    "reason_agent_removed_by_operator"]
+                .AsDouble(),
+            1);
+  EXPECT_EQ(metrics["allocator/mesos/roles/*/shares/dominant"].AsDouble(), 1);
+  EXPECT_EQ(
+      metrics["allocator/mesos/resources/cpus/offered_or_allocated"].AsDouble(),
+      4);
+  EXPECT_EQ(metrics["master/cpus_used"].AsDouble(-1), 0);
+  EXPECT_TRUE(absl::StrContains(
+      master_.Get("/metrics").body,
+      "\nmesos_master_frameworks_calls_by_type{framework_name=\"test\","
+      "framework_id=\"M1-0000\",type=\"accept\"} 1.0\n"));
+}
+
+TEST_F(EndpointsTest, TheLoggingLevelIsRaisedForATime) {
+  EXPECT_EQ(AnswerTo(master_.Get("/logging/toggle")), "200 0\n");
+  for (const char* query :
+       {"level=1", "duration=1secs", "level=-1&duration=1secs",
+        "level=1&duration=1", "level=1&duration=999weeks",
+        "level=3000000000&duration=1secs"}) {
+    EXPECT_EQ(master_.Get(absl::StrCat("/logging/toggle?", query)).status, 400)
+        << query;
+  }
+  EXPECT_EQ(master_.Get("/logging/toggle?level=1&duration=5secs").status, 200);
+  EXPECT_EQ(Call(R"({"type":"SET_LOGGING_LEVEL","set_logging_level":)"
+                 R"({"level":2,"duration":{"nanoseconds":10000000000}}})"),
+            "200 ");
+  master_.Run(seconds(9));
+  EXPECT_EQ(
+      CallType("GET_LOGGING_LEVEL"),
+      R"(200 {"type":"GET_LOGGING_LEVEL","get_logging_level":{"level":2}})");
+  master_.Run(seconds(1));
+  EXPECT_EQ(master_.Get("/logging/toggle").body, "0\n");
+}
+
+TEST_F(EndpointsTest, HelpListsRoutesAndCalls) {
+  const std::string all = master_.Get("/help").body;
+  EXPECT_TRUE(absl::StrContains(all, "\nPUT /weights\n")) << all;
+  EXPECT_TRUE(absl::StrContains(all, "\nPOST /api/v1 SUBSCRIBE\n")) << all;
+  for (const char* path : {"/help/flags", "/master/help/master/flags/"}) {
+    EXPECT_EQ(master_.Get(path).body, "/flags\n    The values of all flags.\n");
+  }
+  EXPECT_EQ(Json("/help/files?format=json")["routes"].items().size(), 4);
+  EXPECT_EQ(master_.Get("/help/nothing").status, 404);
+}
+
 TEST_F(RunningTaskTest, Teardown) {
   EXPECT_EQ(AnswerTo(master_.Get("/teardown")),
             "405 405 Method Not Allowed. Expecting one of { 'POST' }, but "
@@ -323,7 +388,6 @@ TEST_F(EndpointsTest, BadOperatorCalls) {
                                    {"Accept", "text/html"}})),
             "406 Expecting 'Accept' to allow 'application/x-protobuf' or "
             "'application/json'");
-  EXPECT_TRUE(absl::StartsWith(CallType("GET_LOGGING_LEVEL"), "501 "));
   EXPECT_TRUE(absl::StartsWith(CallType("UNKNOWN"), "501 "));
 }
 

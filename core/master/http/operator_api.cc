@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
+#include "core/auth/view_filter.h"
 #include "core/master/http/calls.h"
-#include "core/master/http/proto_views.h"
 #include "core/master/roles/role_views.h"
 #include "core/master/state/events.h"
 #include "core/master/tasks/validation.h"
@@ -14,14 +14,10 @@
 namespace quorate::master {
 namespace {
 
+using http::Request;
+using http::Responder;
 using http::Response;
 using Reply = mesos::v1::master::Response;
-
-Response Encode(api::MediaType type, const Reply& reply) {
-  if (type == api::MediaType::kJson) return Response::Json(ReplyJson(reply));
-  return Response::Ok(api::SerializeBody(type, reply),
-                      api::MediaTypeName(type));
-}
 
 Response FileError(const absl::Status& status) {
   switch (status.code()) {
@@ -57,7 +53,10 @@ OperatorApi::OperatorApi(Context& context, Agents& agents,
       agents_(agents),
       frameworks_(frameworks),
       roles_(roles),
-      files_(files) {}
+      files_(files) {
+  AddChanges();
+  AddReads();
+}
 
 void OperatorApi::Handle(const http::Request& request,
                          http::Responder responder) {
@@ -76,46 +75,89 @@ void OperatorApi::Handle(const http::Request& request,
   if (!accept.type) {
     return responder.Send(Response::Text(accept.http_status, accept.error));
   }
-  if (Change(call, responder)) return;
-  if (call.type() == Call::LIST_FILES) {
-    return ListFiles(call, *accept.type, std::move(responder));
+  if (gate_ != nullptr) {
+    if (auto refusal = gate_->CheckOperatorCall(request, call, responder)) {
+      return responder.Send(*std::move(refusal));
+    }
   }
-  if (call.type() == Call::READ_FILE) {
-    return ReadFile(call, *accept.type, std::move(responder));
-  }
-  Reply reply;
-  if (!Answer(call, &reply)) {
+  const auto registered = calls_.find(call.type());
+  if (registered == calls_.end()) {
     return responder.Send(Response::Text(
         501, absl::StrCat("Calls of type ", Call::Type_Name(call.type()),
                           " are not supported by this version")));
   }
-  responder.Send(Encode(*accept.type, reply));
+  registered->second.handler(request, call, *accept.type, std::move(responder));
 }
 
-bool OperatorApi::Change(const Call& call, http::Responder& responder) {
-  switch (call.type()) {
-    case Call::TEARDOWN:
-      TearDown(call.teardown().framework_id().value(), std::move(responder));
-      return true;
-    case Call::MARK_AGENT_GONE:
-      MarkAgentGone(call.mark_agent_gone().agent_id().value(),
-                    std::move(responder));
-      return true;
-    case Call::UPDATE_WEIGHTS:
-      UpdateWeights(call.update_weights().weight_infos(), std::move(responder));
-      return true;
-    case Call::UPDATE_QUOTA:
-      UpdateQuota(call.update_quota(), std::move(responder));
-      return true;
-    case Call::SET_QUOTA:
-      SetQuota(call.set_quota().quota_request(), std::move(responder));
-      return true;
-    case Call::REMOVE_QUOTA:
-      RemoveQuota(call.remove_quota().role(), std::move(responder));
-      return true;
-    default:
-      return false;
-  }
+void OperatorApi::AddCall(Call::Type type, std::string help,
+                          Dispatch::OperatorHandler handler) {
+  calls_[type] = {std::move(help), std::move(handler)};
+}
+
+void OperatorApi::AddChanges() {
+  const auto add = [this](Call::Type type, const char* help, auto change) {
+    AddCall(
+        type, help,
+        [change](const Request&, const Call& call, api::MediaType,
+                 Responder responder) { change(call, std::move(responder)); });
+  };
+  add(Call::TEARDOWN, "Removes a framework and kills its tasks.",
+      [this](const Call& call, Responder responder) {
+        TearDown(call.teardown().framework_id().value(), std::move(responder));
+      });
+  add(Call::MARK_AGENT_GONE, "Declares that an agent will never return.",
+      [this](const Call& call, Responder responder) {
+        MarkAgentGone(call.mark_agent_gone().agent_id().value(),
+                      std::move(responder));
+      });
+  add(Call::UPDATE_WEIGHTS, "Sets the weights of roles.",
+      [this](const Call& call, Responder responder) {
+        UpdateWeights(call.update_weights().weight_infos(),
+                      std::move(responder));
+      });
+  add(Call::UPDATE_QUOTA, "Sets the guarantees and limits of roles.",
+      [this](const Call& call, Responder responder) {
+        UpdateQuota(call.update_quota(), std::move(responder));
+      });
+  add(Call::SET_QUOTA, "Sets one role's quota. Deprecated: use UPDATE_QUOTA.",
+      [this](const Call& call, Responder responder) {
+        SetQuota(call.set_quota().quota_request(), std::move(responder));
+      });
+  add(Call::REMOVE_QUOTA,
+      "Removes one role's quota. Deprecated: use UPDATE_QUOTA.",
+      [this](const Call& call, Responder responder) {
+        RemoveQuota(call.remove_quota().role(), std::move(responder));
+      });
+}
+
+void OperatorApi::AddReads() {
+  AddCall(Call::GET_ROLES, "Each role with its weight and resources.",
+          ReadCall([this](const Request& request, Reply& reply) {
+            FillRoles(context_, reply.mutable_get_roles(),
+                      auth::ViewFilter(request));
+          }));
+  AddCall(Call::GET_WEIGHTS, "The weights other than 1.",
+          ReadCall([this](const Request& request, Reply& reply) {
+            // Mesos omits the field if there are no weights.
+            if (WeightsOf(context_).empty()) return;
+            FillWeights(context_, reply.mutable_get_weights(),
+                        auth::ViewFilter(request));
+          }));
+  AddCall(Call::GET_QUOTA, "The quotas of all roles.",
+          ReadCall([this](const Request& request, Reply& reply) {
+            FillQuota(context_, reply.mutable_get_quota()->mutable_status(),
+                      auth::ViewFilter(request));
+          }));
+  AddCall(Call::LIST_FILES, "Lists a directory.",
+          [this](const Request&, const Call& call, api::MediaType accept,
+                 Responder responder) {
+            ListFiles(call, accept, std::move(responder));
+          });
+  AddCall(Call::READ_FILE, "Reads up to 64 KiB of a file.",
+          [this](const Request&, const Call& call, api::MediaType accept,
+                 Responder responder) {
+            ReadFile(call, accept, std::move(responder));
+          });
 }
 
 void OperatorApi::TearDown(const std::string& framework_id,
@@ -163,106 +205,6 @@ void OperatorApi::RemoveQuota(const std::string& role,
   roles_.RemoveQuota(role, RoleAnswer(std::move(responder), 400));
 }
 
-bool OperatorApi::Answer(const Call& call, Reply* reply) const {
-  return AnswerAboutMaster(call.type(), reply) ||
-         AnswerAboutCluster(call.type(), reply) ||
-         AnswerAboutRoles(call.type(), reply);
-}
-
-bool OperatorApi::AnswerAboutMaster(Call::Type type, Reply* reply) const {
-  switch (type) {
-    case Call::GET_HEALTH:
-      reply->set_type(Reply::GET_HEALTH);
-      reply->mutable_get_health()->set_healthy(true);
-      return true;
-    case Call::GET_VERSION:
-      reply->set_type(Reply::GET_VERSION);
-      FillVersion(reply->mutable_get_version()->mutable_version_info());
-      return true;
-    case Call::GET_FLAGS:
-      reply->set_type(Reply::GET_FLAGS);
-      for (const auto& [name, value] : context_.options.flags) {
-        mesos::v1::Flag& flag = *reply->mutable_get_flags()->add_flags();
-        flag.set_name(name);
-        flag.set_value(value);
-      }
-      return true;
-    case Call::GET_METRICS:
-      reply->set_type(Reply::GET_METRICS);
-      for (const auto& [name, value] : context_.metrics.Snapshot()) {
-        mesos::v1::Metric& metric =
-            *reply->mutable_get_metrics()->add_metrics();
-        metric.set_name(name);
-        metric.set_value(value);
-      }
-      return true;
-    case Call::GET_MASTER:
-      reply->set_type(Reply::GET_MASTER);
-      FillMaster(context_, reply->mutable_get_master());
-      return true;
-    default:
-      return false;
-  }
-}
-
-bool OperatorApi::AnswerAboutCluster(Call::Type type, Reply* reply) const {
-  switch (type) {
-    case Call::GET_AGENTS:
-      reply->set_type(Reply::GET_AGENTS);
-      FillAgents(context_, reply->mutable_get_agents());
-      return true;
-    case Call::GET_FRAMEWORKS:
-      reply->set_type(Reply::GET_FRAMEWORKS);
-      FillFrameworks(context_, reply->mutable_get_frameworks());
-      return true;
-    case Call::GET_EXECUTORS:
-      reply->set_type(Reply::GET_EXECUTORS);
-      FillExecutors(context_, reply->mutable_get_executors());
-      return true;
-    case Call::GET_TASKS:
-      reply->set_type(Reply::GET_TASKS);
-      FillTasks(context_, reply->mutable_get_tasks());
-      return true;
-    case Call::GET_STATE: {
-      reply->set_type(Reply::GET_STATE);
-      auto& state = *reply->mutable_get_state();
-      FillTasks(context_, state.mutable_get_tasks());
-      FillExecutors(context_, state.mutable_get_executors());
-      FillFrameworks(context_, state.mutable_get_frameworks());
-      FillAgents(context_, state.mutable_get_agents());
-      return true;
-    }
-    case Call::GET_OPERATIONS:
-      reply->set_type(Reply::GET_OPERATIONS);
-      reply->mutable_get_operations();
-      return true;
-    default:
-      return false;
-  }
-}
-
-bool OperatorApi::AnswerAboutRoles(Call::Type type, Reply* reply) const {
-  switch (type) {
-    case Call::GET_ROLES:
-      reply->set_type(Reply::GET_ROLES);
-      FillRoles(context_, reply->mutable_get_roles());
-      return true;
-    case Call::GET_WEIGHTS:
-      reply->set_type(Reply::GET_WEIGHTS);
-      // Without any, clients know no such field.
-      if (!WeightsOf(context_).empty()) {
-        FillWeights(context_, reply->mutable_get_weights());
-      }
-      return true;
-    case Call::GET_QUOTA:
-      reply->set_type(Reply::GET_QUOTA);
-      FillQuota(context_, reply->mutable_get_quota()->mutable_status());
-      return true;
-    default:
-      return false;
-  }
-}
-
 void OperatorApi::ListFiles(const Call& call, api::MediaType type,
                             http::Responder responder) {
   auto answer = std::make_shared<http::Responder>(std::move(responder));
@@ -281,7 +223,7 @@ void OperatorApi::ListFiles(const Call& call, api::MediaType type,
       info.set_uid(entry.info.user);
       info.set_gid(entry.info.group);
     }
-    answer->Send(Encode(type, reply));
+    answer->Send(EncodeReply(type, reply));
   });
 }
 
@@ -296,7 +238,7 @@ void OperatorApi::ReadFile(const Call& call, api::MediaType type,
     reply.set_type(Reply::READ_FILE);
     reply.mutable_read_file()->set_size(content->file_size);
     reply.mutable_read_file()->set_data(content->data);
-    answer->Send(Encode(type, reply));
+    answer->Send(EncodeReply(type, reply));
   });
 }
 

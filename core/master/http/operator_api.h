@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MASTER_HTTP_OPERATOR_API_H_
 #define QUORATE_CORE_MASTER_HTTP_OPERATOR_API_H_
 
+#include <map>
 #include <string>
 
 #include "core/api/master.pb.h"
@@ -11,6 +12,7 @@
 #include "core/http/server.h"
 #include "core/master/agents/agents.h"
 #include "core/master/frameworks/frameworks.h"
+#include "core/master/http/dispatch.h"
 #include "core/master/roles/role_settings.h"
 #include "core/master/state/context.h"
 
@@ -18,11 +20,23 @@ namespace quorate::master {
 
 class OperatorApi {
  public:
+  struct Registered {
+    std::string help;
+    Dispatch::OperatorHandler handler;
+  };
+  using Calls = std::map<mesos::v1::master::Call::Type, Registered>;
+
   OperatorApi(Context& context, Agents& agents, Frameworks& frameworks,
               RoleSettings& roles, files::Files& files);
 
   // This master leads.
   void Handle(const http::Request& request, http::Responder responder);
+
+  // As in Dispatch.
+  void AddCall(mesos::v1::master::Call::Type type, std::string help,
+               Dispatch::OperatorHandler handler);
+  void SetGate(Gate* gate) { gate_ = gate; }
+  const Calls& calls() const { return calls_; }
 
   // By id, and also before it has subscribed with this master. Answers when
   // that is durable; with 400 when there is no such framework.
@@ -38,16 +52,8 @@ class OperatorApi {
  private:
   using Call = mesos::v1::master::Call;
 
-  // What can be said at once; false for a call that is not supported.
-  bool Answer(const Call& call, mesos::v1::master::Response* reply) const;
-  bool AnswerAboutMaster(Call::Type type,
-                         mesos::v1::master::Response* reply) const;
-  bool AnswerAboutCluster(Call::Type type,
-                          mesos::v1::master::Response* reply) const;
-  bool AnswerAboutRoles(Call::Type type,
-                        mesos::v1::master::Response* reply) const;
-  // False when it is no change of anything.
-  bool Change(const Call& call, http::Responder& responder);
+  void AddChanges();
+  void AddReads();
   void UpdateQuota(const Call::UpdateQuota& call, http::Responder responder);
   void MarkAgentGone(const std::string& agent_id, http::Responder responder);
   void ListFiles(const Call& call, api::MediaType type,
@@ -60,6 +66,8 @@ class OperatorApi {
   Frameworks& frameworks_;
   RoleSettings& roles_;
   files::Files& files_;
+  Gate* gate_ = nullptr;
+  Calls calls_;
 };
 
 }  // namespace quorate::master

@@ -1,83 +1,24 @@
 #include "core/master/http/proto_views.h"
 
+#include <glog/logging.h>
+
 #include <string>
 
 #include "core/api/json.h"
+#include "core/build/git_sha.h"
 #include "core/json/writer.h"
-#include "core/master/state/events.h"
+#include "core/master/snapshot/direct.h"
 
 namespace quorate::master {
 namespace {
 
 using mesos::v1::master::Response;
 
-constexpr Resources::Form kForm = Resources::Form::kClassic;
-
-void FillAgent(const Context& context, const Agent& agent,
-               Response::GetAgents::Agent* out) {
-  *out->mutable_agent_info() = agent.info;
-  out->set_active(agent.connected());
-  out->set_deactivated(false);
-  out->set_version(agent.version);
-  out->set_pid(agent.pid());
-  *out->mutable_registered_time() = MakeTime(agent.registered_time);
-  if (agent.reregistered_time) {
-    *out->mutable_reregistered_time() = MakeTime(*agent.reregistered_time);
-  }
-  agent.total.ToProto(out->mutable_total_resources(), kForm);
-  context.cluster.UsedOn(agent).ToProto(out->mutable_allocated_resources(),
-                                        kForm);
-  context.cluster.OfferedOn(agent).ToProto(out->mutable_offered_resources(),
-                                           kForm);
-  for (const std::string& name : agent.capabilities) {
-    mesos::v1::AgentInfo::Capability::Type type;
-    if (mesos::v1::AgentInfo::Capability::Type_Parse(name, &type)) {
-      out->add_capabilities()->set_type(type);
-    }
-  }
-}
-
-void FillOffer(const Offer& offer, mesos::v1::Offer* out,
-               const Context& context) {
-  const Agent& agent = *context.cluster.FindAgent(offer.agent_id);
-  out->mutable_id()->set_value(offer.id);
-  out->mutable_framework_id()->set_value(offer.framework_id);
-  out->mutable_agent_id()->set_value(offer.agent_id);
-  out->set_hostname(agent.info.hostname());
-  out->mutable_allocation_info()->set_role(offer.role);
-  offer.allocated().ToProto(out->mutable_resources(), kForm);
-}
-
-void FillFramework(const Context& context, const Framework& framework,
-                   Response::GetFrameworks::Framework* out) {
-  *out->mutable_framework_info() = framework.info;
-  out->set_active(framework.connected());
-  out->set_connected(framework.connected());
-  out->set_recovered(framework.recovered);
-  *out->mutable_registered_time() = MakeTime(framework.registered_time);
-  *out->mutable_reregistered_time() =
-      MakeTime(framework.reregistered_time.value_or(framework.registered_time));
-  if (framework.unregistered_time) {
-    *out->mutable_unregistered_time() = MakeTime(*framework.unregistered_time);
-  }
-  for (const std::string& id : framework.offers) {
-    FillOffer(context.cluster.offers().at(id), out->add_offers(), context);
-  }
-  context.cluster.UsedBy(framework).ToProto(out->mutable_allocated_resources(),
-                                            kForm);
-  context.cluster.OfferedTo(framework).ToProto(out->mutable_offered_resources(),
-                                               kForm);
-  out->mutable_offer_constraints();
-}
-
-void FillTasksOf(const Framework& framework, Response::GetTasks* out) {
-  for (const auto& [id, task] : framework.tasks) *out->add_tasks() = task.info;
-  for (const Task& task : framework.unreachable_tasks) {
-    *out->add_unreachable_tasks() = task.info;
-  }
-  for (const Task& task : framework.completed_tasks) {
-    *out->add_completed_tasks() = task.info;
-  }
+Response Answer(const Context& context, Query::Kind kind) {
+  Response response;
+  CHECK(response.ParsePartialFromString(AnswerDirectly(
+      context, {.kind = kind, .encoding = Encoding::kProtobuf})));
+  return response;
 }
 
 template <typename Message>
@@ -163,6 +104,7 @@ void FillVersion(mesos::v1::VersionInfo* info) {
   info->set_build_date(kBuildDate);
   info->set_build_time(kBuildTime);
   info->set_build_user(kBuildUser);
+  if (const std::string sha = GitSha(); !sha.empty()) info->set_git_sha(sha);
 }
 
 void FillMaster(const Context& context, Response::GetMaster* master) {
@@ -174,43 +116,22 @@ void FillMaster(const Context& context, Response::GetMaster* master) {
 }
 
 void FillAgents(const Context& context, Response::GetAgents* agents) {
-  for (const auto& [id, agent] : context.cluster.agents()) {
-    FillAgent(context, *agent, agents->add_agents());
-  }
-  for (const auto& [id, recovered] : context.cluster.recovered_agents()) {
-    *agents->add_recovered_agents() = recovered.info;
-  }
+  agents->MergeFrom(Answer(context, Query::Kind::kAgents).get_agents());
 }
 
 void FillFrameworks(const Context& context,
                     Response::GetFrameworks* frameworks) {
-  for (const auto& [id, framework] : context.cluster.frameworks()) {
-    FillFramework(context, *framework, frameworks->add_frameworks());
-  }
-  for (const auto& framework : context.cluster.completed_frameworks()) {
-    FillFramework(context, *framework, frameworks->add_completed_frameworks());
-  }
+  frameworks->MergeFrom(
+      Answer(context, Query::Kind::kFrameworks).get_frameworks());
 }
 
-void FillExecutors(const Context& context, Response::GetExecutors* out) {
-  for (const auto& [agent_id, agent] : context.cluster.agents()) {
-    for (const auto& [framework_id, executors] : agent->executors) {
-      for (const auto& [id, executor] : executors) {
-        auto& added = *out->add_executors();
-        *added.mutable_executor_info() = executor.info;
-        added.mutable_agent_id()->set_value(agent_id);
-      }
-    }
-  }
+void FillExecutors(const Context& context, Response::GetExecutors* executors) {
+  executors->MergeFrom(
+      Answer(context, Query::Kind::kExecutors).get_executors());
 }
 
-void FillTasks(const Context& context, Response::GetTasks* out) {
-  for (const auto& [id, framework] : context.cluster.frameworks()) {
-    FillTasksOf(*framework, out);
-  }
-  for (const auto& framework : context.cluster.completed_frameworks()) {
-    FillTasksOf(*framework, out);
-  }
+void FillTasks(const Context& context, Response::GetTasks* tasks) {
+  tasks->MergeFrom(Answer(context, Query::Kind::kTasks).get_tasks());
 }
 
 }  // namespace quorate::master

@@ -1,4 +1,7 @@
 // The master's state as v1 messages, for the operator API. Pure.
+//
+// The functions about the cluster build the whole answer at once. The master's
+// calls use StateReads instead.
 
 #ifndef QUORATE_CORE_MASTER_HTTP_PROTO_VIEWS_H_
 #define QUORATE_CORE_MASTER_HTTP_PROTO_VIEWS_H_

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
 #include "core/master/http/calls.h"
+#include "core/master/http/framework_metrics.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
 #include "core/master/tasks/accept.h"
@@ -48,16 +49,20 @@ void SchedulerApi::Handle(const http::Request& request,
         400,
         absl::StrCat("Failed to validate scheduler::Call: ", valid.message())));
   }
-  if (call.type() == Call::SUBSCRIBE) {
-    return Subscribe(request, call, std::move(responder));
-  }
+  const bool subscribes = call.type() == Call::SUBSCRIBE;
   Framework* const known =
-      context_.cluster.FindFramework(call.framework_id().value());
-  if (auto refusal = Refusal(request, call, known)) {
-    return responder.Send(*std::move(refusal));
+      subscribes ? nullptr
+                 : context_.cluster.FindFramework(call.framework_id().value());
+  std::optional<Response> refusal;
+  if (gate_ != nullptr) {
+    refusal = gate_->CheckSchedulerCall(request, call, known, responder);
   }
+  if (!refusal && !subscribes) refusal = Refusal(request, call, known);
+  if (refusal) return responder.Send(*std::move(refusal));
+  if (subscribes) return Subscribe(request, call, std::move(responder));
   Framework& framework = *known;
   CountCall(call.type());
+  if (metrics_ != nullptr) metrics_->CountCall(framework, call);
   if (call.type() == Call::TEARDOWN) {
     return TearDown(framework, std::move(responder));
   }
@@ -66,6 +71,11 @@ void SchedulerApi::Handle(const http::Request& request,
   }
   Perform(framework, call);
   responder.Send({.status = 202});
+}
+
+void SchedulerApi::AddCall(Call::Type type,
+                           Dispatch::SchedulerHandler handler) {
+  handlers_[type] = std::move(handler);
 }
 
 void SchedulerApi::TearDown(Framework& framework, http::Responder responder) {
@@ -145,6 +155,9 @@ std::optional<Response> SchedulerApi::Refusal(const http::Request& request,
 }
 
 void SchedulerApi::Perform(Framework& framework, Call& call) {
+  if (auto added = handlers_.find(call.type()); added != handlers_.end()) {
+    return added->second(framework, call);
+  }
   switch (call.type()) {
     case Call::ACCEPT:
       return Accept(context_, offers_, tasks_, framework,
@@ -225,6 +238,8 @@ void SchedulerApi::CountCall(Call::Type type) {
       {Call::SUPPRESS, "master/messages_suppress_offers"},
       {Call::KILL, "master/messages_kill_task"},
       {Call::ACKNOWLEDGE, "master/messages_status_update_acknowledgement"},
+      {Call::ACKNOWLEDGE_OPERATION_STATUS,
+       "master/messages_operation_status_update_acknowledgement"},
       {Call::RECONCILE, "master/messages_reconcile_tasks"},
       {Call::RECONCILE_OPERATIONS, "master/messages_reconcile_operations"},
       {Call::MESSAGE, "master/messages_framework_to_executor"},

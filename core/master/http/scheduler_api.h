@@ -3,17 +3,21 @@
 #ifndef QUORATE_CORE_MASTER_HTTP_SCHEDULER_API_H_
 #define QUORATE_CORE_MASTER_HTTP_SCHEDULER_API_H_
 
+#include <map>
 #include <optional>
 
 #include "core/api/local_message.h"
 #include "core/api/scheduler.pb.h"
 #include "core/http/server.h"
 #include "core/master/frameworks/frameworks.h"
+#include "core/master/http/dispatch.h"
 #include "core/master/offers/offers.h"
 #include "core/master/state/context.h"
 #include "core/master/tasks/tasks.h"
 
 namespace quorate::master {
+
+class FrameworkMetrics;
 
 class SchedulerApi {
  public:
@@ -22,6 +26,13 @@ class SchedulerApi {
 
   // This master leads.
   void Handle(const http::Request& request, http::Responder responder);
+
+  // As in Dispatch.
+  void AddCall(mesos::v1::scheduler::Call::Type type,
+               Dispatch::SchedulerHandler handler);
+  void SetGate(Gate* gate) { gate_ = gate; }
+  // Calls are counted there; null for none.
+  void SetFrameworkMetrics(FrameworkMetrics* metrics) { metrics_ = metrics; }
 
  private:
   using Call = mesos::v1::scheduler::Call;
@@ -46,6 +57,9 @@ class SchedulerApi {
   Offers& offers_;
   Tasks& tasks_;
   Frameworks& frameworks_;
+  Gate* gate_ = nullptr;
+  FrameworkMetrics* metrics_ = nullptr;
+  std::map<Call::Type, Dispatch::SchedulerHandler> handlers_;
   api::ReusedMessage<Call> call_;  // That is handled.
 };
 

@@ -1,5 +1,8 @@
 // The master's state as JSON: /state, /slaves, /frameworks, /tasks, ... in the
 // classic form that UIs, service discovery and monitoring read. Pure.
+//
+// These functions build the whole answer at once. The master's routes use
+// StateReads instead, which produces the same text in slices.
 
 #ifndef QUORATE_CORE_MASTER_HTTP_VIEWS_H_
 #define QUORATE_CORE_MASTER_HTTP_VIEWS_H_
@@ -9,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/master/snapshot/query.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
@@ -21,14 +25,6 @@ std::string AgentsJson(const Context& context, const std::string& agent_id);
 std::string FrameworksJson(const Context& context,
                            const std::string& framework_id);
 
-// Which tasks of all, newest first unless `ascending`.
-struct TaskQuery {
-  size_t limit = 100;
-  size_t offset = 0;
-  bool ascending = false;
-  std::string framework_id;  // Empty: of all.
-  std::string task_id;
-};
 // InvalidArgument with the text of a 400 answer. A negative limit means none.
 absl::StatusOr<TaskQuery> ParseTaskQuery(
     const std::map<std::string, std::string>& query);

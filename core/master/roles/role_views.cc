@@ -26,25 +26,12 @@ void Consume(const std::string& role, const std::string& resource,
   }
 }
 
-std::string ReservedTo(const mesos::v1::Resource& resource) {
-  if (resource.reservations().empty()) return "";
-  return resource.reservations().rbegin()->role();
-}
-
-Protos ToProtos(const Resources& resources) {
-  Protos protos;
-  resources.ToProto(&protos, Resources::Form::kRefined);
-  return protos;
-}
-
 class RoleSurvey {
  public:
   explicit RoleSurvey(const Context& context) : context_(context) {
     AddSettings();
     AddFrameworks();
-    AddAllocated();
-    AddOffered();
-    AddReserved();
+    AddAgents();
     for (auto& [name, consumed] : consumed_) {
       roles_[name].consumed = std::move(consumed);
     }
@@ -70,46 +57,46 @@ class RoleSurvey {
     }
   }
 
-  void AddAllocated() {
-    Resources used;
+  // Agent::held has the sums that are needed, so no task is visited.
+  void AddAgents() {
+    struct Held {
+      allocator::ScalarVector all;
+      allocator::ScalarVector unreserved;
+    };
+    std::map<std::string, Held> held;
     for (const auto& [id, agent] : context_.cluster.agents()) {
-      used += context_.cluster.UsedOn(*agent);
+      for (const allocator::Holding& holding : agent->held) {
+        Held& sum = held[holding.role];
+        sum.all += holding.all;
+        sum.unreserved += holding.unreserved;
+      }
+      if (agent->total.HasReservations()) AddReserved(agent->total);
     }
-    for (const mesos::v1::Resource& resource : ToProtos(used)) {
-      if (!resource.has_scalar()) continue;
-      const int64_t amount = ToMillis(resource.scalar().value());
-      const std::string& role = resource.allocation_info().role();
-      roles_[role].allocated[resource.name()] += amount;
-      // What is reserved counts as such.
-      if (!ReservedTo(resource).empty()) continue;
-      Consume(role, resource.name(), amount, &consumed_);
-    }
-  }
-
-  void AddOffered() {
-    Resources offered;
+    std::map<std::string, Held> offered;
     for (const auto& [id, offer] : context_.cluster.offers()) {
-      offered += offer.allocated();
+      Held& sum = offered[offer.role];
+      sum.all += allocator::ScalarVector(offer.resources);
+      sum.unreserved += allocator::ScalarVector::Unreserved(offer.resources);
     }
-    for (const mesos::v1::Resource& resource : ToProtos(offered)) {
-      if (!resource.has_scalar()) continue;
-      roles_[resource.allocation_info().role()].offered[resource.name()] +=
-          ToMillis(resource.scalar().value());
+    for (auto& [role, sum] : held) {
+      const Held& in_offers = offered[role];
+      roles_[role].offered = in_offers.all.ToScalars();
+      roles_[role].allocated = (sum.all -= in_offers.all).ToScalars();
+      // Reserved resources count whether they are allocated or not.
+      for (const auto& [name, amount] :
+           (sum.unreserved -= in_offers.unreserved).ToScalars()) {
+        Consume(role, name, amount, &consumed_);
+      }
     }
   }
 
-  void AddReserved() {
-    Resources total;
-    for (const auto& [id, agent] : context_.cluster.agents()) {
-      total += agent->total;
-    }
-    for (const mesos::v1::Resource& resource : ToProtos(total)) {
-      const std::string role = ReservedTo(resource);
-      if (role.empty() || !resource.has_scalar()) continue;
-      const int64_t amount = ToMillis(resource.scalar().value());
-      roles_[role].reserved[resource.name()] += amount;
-      Consume(role, resource.name(), amount, &consumed_);
-    }
+  void AddReserved(const Resources& total) {
+    total.VisitScalars([this](const std::string& name, const std::string& role,
+                              int64_t amount) {
+      if (role == "*") return;
+      roles_[role].reserved[name] += amount;
+      Consume(role, name, amount, &consumed_);
+    });
   }
 
   const Context& context_;
@@ -124,15 +111,6 @@ void WriteQuantities(JsonWriter& writer, absl::string_view key,
     writer.Key(name).Double(ToScalar(thousandths));
   }
   writer.EndObject();
-}
-
-Quantities ToQuantities(
-    const google::protobuf::RepeatedPtrField<Registry::Quantity>& stored) {
-  Quantities quantities;
-  for (const Registry::Quantity& quantity : stored) {
-    quantities[quantity.resource()] = quantity.thousandths();
-  }
-  return quantities;
 }
 
 Quantities Sum(Quantities a, const Quantities& b) {
@@ -175,17 +153,27 @@ const std::map<std::string, double>& WeightsOf(const Context& context) {
   return state.weights_are_set() ? state.weights() : context.options.weights;
 }
 
+Quantities ToQuantities(
+    const google::protobuf::RepeatedPtrField<Registry::Quantity>& stored) {
+  Quantities quantities;
+  for (const Registry::Quantity& quantity : stored) {
+    quantities[quantity.resource()] = quantity.thousandths();
+  }
+  return quantities;
+}
+
 std::map<std::string, RoleView> ViewRoles(const Context& context) {
   return RoleSurvey(context).Take();
 }
 
-std::string RolesJson(const Context& context) {
+std::string RolesJson(const Context& context, const auth::ViewFilter& filter) {
   const auto& quotas = context.registry->state().quotas();
   std::string text;
   JsonWriter writer(&text);
   writer.StartObject();
   writer.Key("roles").StartArray();
   for (const auto& [name, role] : ViewRoles(context)) {
+    if (!filter.Role(name)) continue;
     auto quota = quotas.find(name);
     WriteRole(writer, name, role,
               quota == quotas.end() ? Registry::Quota() : quota->second);
@@ -195,11 +183,13 @@ std::string RolesJson(const Context& context) {
   return text;
 }
 
-std::string WeightsJson(const Context& context) {
+std::string WeightsJson(const Context& context,
+                        const auth::ViewFilter& filter) {
   std::string text;
   JsonWriter writer(&text);
   writer.StartArray();
   for (const auto& [role, weight] : WeightsOf(context)) {
+    if (!filter.Role(role)) continue;
     writer.StartObject();
     writer.Key("role").String(role);
     writer.Key("weight").Double(weight);
@@ -209,15 +199,17 @@ std::string WeightsJson(const Context& context) {
   return text;
 }
 
-std::string QuotaJson(const Context& context) {
+std::string QuotaJson(const Context& context, const auth::ViewFilter& filter) {
   mesos::v1::quota::QuotaStatus status;
-  FillQuota(context, &status);
+  FillQuota(context, &status, filter);
   return api::MessageToJson(status);
 }
 
 void FillRoles(const Context& context,
-               mesos::v1::master::Response::GetRoles* roles) {
+               mesos::v1::master::Response::GetRoles* roles,
+               const auth::ViewFilter& filter) {
   for (const auto& [name, role] : ViewRoles(context)) {
+    if (!filter.Role(name)) continue;
     mesos::v1::Role& added = *roles->add_roles();
     added.set_name(name);
     added.set_weight(role.weight);
@@ -231,16 +223,20 @@ void FillRoles(const Context& context,
 }
 
 void FillWeights(const Context& context,
-                 mesos::v1::master::Response::GetWeights* weights) {
+                 mesos::v1::master::Response::GetWeights* weights,
+                 const auth::ViewFilter& filter) {
   for (const auto& [role, weight] : WeightsOf(context)) {
+    if (!filter.Role(role)) continue;
     mesos::v1::WeightInfo& info = *weights->add_weight_infos();
     info.set_role(role);
     info.set_weight(weight);
   }
 }
 
-void FillQuota(const Context& context, mesos::v1::quota::QuotaStatus* status) {
+void FillQuota(const Context& context, mesos::v1::quota::QuotaStatus* status,
+               const auth::ViewFilter& filter) {
   for (const auto& [role, quota] : context.registry->state().quotas()) {
+    if (!filter.Quota(role)) continue;
     mesos::v1::quota::QuotaInfo& info = *status->add_infos();
     mesos::v1::quota::QuotaConfig& config = *status->add_configs();
     info.set_role(role);

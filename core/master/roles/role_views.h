@@ -10,6 +10,7 @@
 #include <string>
 
 #include "core/api/master.pb.h"
+#include "core/auth/view_filter.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
@@ -20,6 +21,10 @@ const std::map<std::string, double>& WeightsOf(const Context& context);
 
 // Scalar resources by name, in thousandths.
 using Quantities = std::map<std::string, int64_t>;
+
+Quantities ToQuantities(
+    const google::protobuf::RepeatedPtrField<registry::Registry::Quantity>&
+        stored);
 
 struct RoleView {
   double weight = 1;
@@ -36,15 +41,21 @@ struct RoleView {
 std::map<std::string, RoleView> ViewRoles(const Context& context);
 
 // /roles, /weights and /quota.
-std::string RolesJson(const Context& context);
-std::string WeightsJson(const Context& context);
-std::string QuotaJson(const Context& context);
+std::string RolesJson(const Context& context,
+                      const auth::ViewFilter& filter = {});
+std::string WeightsJson(const Context& context,
+                        const auth::ViewFilter& filter = {});
+std::string QuotaJson(const Context& context,
+                      const auth::ViewFilter& filter = {});
 
 void FillRoles(const Context& context,
-               mesos::v1::master::Response::GetRoles* roles);
+               mesos::v1::master::Response::GetRoles* roles,
+               const auth::ViewFilter& filter = {});
 void FillWeights(const Context& context,
-                 mesos::v1::master::Response::GetWeights* weights);
-void FillQuota(const Context& context, mesos::v1::quota::QuotaStatus* status);
+                 mesos::v1::master::Response::GetWeights* weights,
+                 const auth::ViewFilter& filter = {});
+void FillQuota(const Context& context, mesos::v1::quota::QuotaStatus* status,
+               const auth::ViewFilter& filter = {});
 
 }  // namespace quorate::master
 

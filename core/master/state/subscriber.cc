@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/api/scheduler.pb.h"
@@ -13,6 +14,15 @@ namespace quorate::master {
 
 using mesos::v1::scheduler::Event;
 
+namespace {
+
+// Of an UPDATE event in JSON.
+constexpr size_t kTypicalEventBytes = 300;
+
+static_assert(Event::Type_ARRAYSIZE <= Subscriber::Counts().events.size());
+
+}  // namespace
+
 Subscriber::Subscriber(io::Clock& clock, api::MediaType type,
                        std::string stream_id,
                        std::unique_ptr<http::Stream> stream,
@@ -23,15 +33,57 @@ Subscriber::Subscriber(io::Clock& clock, api::MediaType type,
       on_lost_(std::move(on_lost)),
       stream_(std::move(stream)) {
   stream_->OnClosed([this] { Lose(); });
+  stream_->OnWritable([this] {
+    blocked_ = false;
+    if (!producing_) SendSlice();
+  });
 }
 
 void Subscriber::Send(const Event& event) {
   if (lost_) return;
   const std::string record =
       http::EncodeRecord(api::SerializeBody(type_, event));
-  stream_->Write(record);
+  blocked_ = !stream_->Write(record);
   written_ += record.size();
-  if (stream_->queued_bytes() > kMaxSubscriberQueueBytes) CutOff();
+  if (counts_ != nullptr) {
+    ++counts_->events[event.type()];
+    counts_->offers += event.offers().offers_size();
+  }
+  if (queued_bytes() > kMaxSubscriberQueueBytes) CutOff();
+}
+
+void Subscriber::Produce(size_t events, std::function<bool()> step) {
+  if (lost_) return;
+  // Even an empty series takes memory while it waits.
+  ++events;
+  // One series is always accepted, however long it is.
+  if (series_.empty()) events = std::min(events, kEventsPerTurn);
+  series_.push_back({events, std::move(step)});
+  expected_bytes_ += events * kTypicalEventBytes;
+  written_ += events * kTypicalEventBytes;
+  if (queued_bytes() > kMaxSubscriberQueueBytes) CutOff();
+  if (!producing_) SendSlice();
+}
+
+void Subscriber::SendSlice() {
+  producing_ = true;
+  for (size_t left = kEventsPerTurn; !series_.empty() && !blocked_ && !lost_;
+       --left) {
+    if (left == 0) {
+      slice_timer_ =
+          clock_.RunAfter(io::Duration::zero(), [this] { SendSlice(); });
+      return;
+    }
+    Series& series = series_.front();
+    const bool has_more = series.step();
+    const size_t done =
+        has_more ? std::min<size_t>(series.events, 1) : series.events;
+    series.events -= done;
+    expected_bytes_ -= done * kTypicalEventBytes;
+    written_ -= done * kTypicalEventBytes;
+    if (!has_more) series_.pop_front();
+  }
+  producing_ = false;
 }
 
 void Subscriber::StartHeartbeats() {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/master/state/events.h"
+#include "core/master/state/subscriber.h"
 
 namespace quorate::master {
 namespace {
@@ -106,15 +107,58 @@ void Answer(Context& context, Framework& framework, const Asked& asked) {
   SendUpdate(framework, MakeStatus(context, status));
 }
 
-// A master that was stopped may not know yet that another one leads, and has
-// launched what it does not know.
+// A master that was paused may not know yet that another one leads and has
+// launched the tasks that it does not know.
 void AnswerWhenLeading(Context& context, const Framework& framework,
                        std::vector<Asked> unknown) {
   context.registry->Confirm(
-      [&context, id = framework.id, unknown = std::move(unknown)] {
+      [&context, id = framework.id, unknown = std::move(unknown)]() mutable {
         Framework* framework = context.cluster.FindFramework(id);
-        if (framework == nullptr) return;
-        for (const Asked& asked : unknown) Answer(context, *framework, asked);
+        if (framework == nullptr || !framework->connected()) return;
+        const size_t count = unknown.size();
+        framework->subscriber->Produce(
+            count, [&context, framework, unknown = std::move(unknown),
+                    next = size_t{0}]() mutable {
+              Answer(context, *framework, unknown[next++]);
+              return next < unknown.size();
+            });
+      });
+}
+
+// Each task is reported with the state that it has when its turn comes, so the
+// answers never contradict the updates that are sent in between.
+void ReconcileAll(Context& context, Framework& framework) {
+  framework.subscriber->Produce(
+      framework.tasks.size(),
+      [&context, &framework, last = std::string()]() mutable {
+        const auto next = framework.tasks.upper_bound(last);
+        if (next == framework.tasks.end()) return false;
+        last = next->first;
+        if (!IsTerminal(KnownState(next->second))) {
+          SendKnown(context, framework, next->second);
+        }
+        return true;
+      });
+}
+
+void ReconcileListed(Context& context, Framework& framework,
+                     std::vector<Asked> listed) {
+  const size_t count = listed.size();
+  framework.subscriber->Produce(
+      count, [&context, &framework, listed = std::move(listed),
+              unknown = std::vector<Asked>(), next = size_t{0}]() mutable {
+        Asked& asked = listed[next++];
+        const auto known = framework.tasks.find(asked.task_id);
+        if (known != framework.tasks.end()) {
+          SendKnown(context, framework, known->second);
+        } else {
+          unknown.push_back(std::move(asked));
+        }
+        if (next < listed.size()) return true;
+        if (!unknown.empty()) {
+          AnswerWhenLeading(context, framework, std::move(unknown));
+        }
+        return false;
       });
 }
 
@@ -127,22 +171,14 @@ void ReconcileTask(Context& context, Framework& framework,
 
 void Reconcile(Context& context, Framework& framework,
                const Call::Reconcile& call) {
-  std::vector<Asked> unknown;
+  if (!framework.connected()) return;
+  if (call.tasks().empty()) return ReconcileAll(context, framework);
+  std::vector<Asked> listed;
+  listed.reserve(call.tasks_size());
   for (const Call::Reconcile::Task& task : call.tasks()) {
-    auto known = framework.tasks.find(task.task_id().value());
-    if (known != framework.tasks.end()) {
-      SendKnown(context, framework, known->second);
-    } else {
-      unknown.push_back({task.task_id().value(), task.agent_id().value()});
-    }
+    listed.push_back({task.task_id().value(), task.agent_id().value()});
   }
-  if (!unknown.empty()) {
-    AnswerWhenLeading(context, framework, std::move(unknown));
-  }
-  if (call.tasks_size() > 0) return;
-  for (const auto& [id, task] : framework.tasks) {
-    if (!IsTerminal(KnownState(task))) SendKnown(context, framework, task);
-  }
+  ReconcileListed(context, framework, std::move(listed));
 }
 
 void ReconcileOperations(Context& context, Framework& framework,

@@ -13,7 +13,7 @@ namespace quorate::master {
 // Without tasks: one update for each of the framework's that is not terminal.
 // Otherwise one for each that is asked for; none for a task whose agent may
 // still come back and tell. What the master does not know is answered when it
-// is sure to lead.
+// is sure to lead. Long answers are sent in slices, with back-pressure.
 void Reconcile(Context& context, Framework& framework,
                const mesos::v1::scheduler::Call::Reconcile& call);
 
@@ -21,8 +21,8 @@ void Reconcile(Context& context, Framework& framework,
 void ReconcileTask(Context& context, Framework& framework,
                    const std::string& task_id, const std::string& agent_id);
 
-// This master starts no operations, so it knows of none; it tells what became
-// of the agents that they name.
+// For operations that the master does not know: it reports what became of the
+// agents that they name.
 void ReconcileOperations(
     Context& context, Framework& framework,
     const mesos::v1::scheduler::Call::ReconcileOperations& call);

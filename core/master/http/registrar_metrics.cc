@@ -1,0 +1,45 @@
+#include "core/master/http/registrar_metrics.h"
+
+#include <chrono>
+
+#include "core/master/leadership/leadership.h"
+
+namespace quorate::master {
+
+RegistrarMetrics::RegistrarMetrics(Context& context, Leadership& leadership)
+    : registry_(leadership),
+      clock_(context.clock()),
+      store_time_(std::make_shared<metrics::Timer*>(&context.metrics.AddTimer(
+          "registrar/state_store_ms",
+          "Time from a change of the registry until it is durable, including "
+          "its wait for earlier changes."))) {
+  context.metrics.AddGauge(
+      "registrar/queued_operations",
+      "Changes of the registry that wait to be written.", [&leadership] {
+        return static_cast<double>(leadership.registrar().queued());
+      });
+  for (const std::string name : {"log/ensemble_size", "log/recovered"}) {
+    context.metrics.AddGauge(
+        "registrar/" + name, "Mesos' name for " + name + ".",
+        [&leadership, name] {
+          return leadership.log().status().metrics.at(name);
+        });
+  }
+}
+
+void RegistrarMetrics::Apply(registry::Operation operation, OnApplied done) {
+  registry_.Apply(std::move(operation),
+                  [&clock = clock_, start = clock_.Now(),
+                   store_time = std::weak_ptr(store_time_),
+                   done = std::move(done)](const absl::Status& outcome) {
+                    if (const auto timer = store_time.lock();
+                        timer && IsDurable(outcome)) {
+                      const std::chrono::duration<double, std::milli> time =
+                          clock.Now() - start;
+                      (*timer)->Record(time.count());
+                    }
+                    done(outcome);
+                  });
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,44 @@
+// The registrar/* metrics. This object stands between the master and its
+// registry, and times the writes.
+
+#ifndef QUORATE_CORE_MASTER_HTTP_REGISTRAR_METRICS_H_
+#define QUORATE_CORE_MASTER_HTTP_REGISTRAR_METRICS_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/master/state/context.h"
+
+namespace quorate::master {
+
+class Leadership;
+
+class RegistrarMetrics final : public RegistryWriter {
+ public:
+  // Both outlive this object.
+  RegistrarMetrics(Context& context, Leadership& leadership);
+
+  void Apply(registry::Operation operation, OnApplied done) override;
+  void Confirm(std::function<void()> done) override {
+    registry_.Confirm(std::move(done));
+  }
+  const registry::RegistryState& state() const override {
+    return registry_.state();
+  }
+  std::vector<std::string> MembersWithoutMaintenance() const override {
+    return registry_.MembersWithoutMaintenance();
+  }
+
+ private:
+  RegistryWriter& registry_;
+  io::Clock& clock_;
+  // Writes hold it weakly: the registry outlives this object.
+  const std::shared_ptr<metrics::Timer*> store_time_;
+};
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_HTTP_REGISTRAR_METRICS_H_

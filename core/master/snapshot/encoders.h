@@ -1,0 +1,87 @@
+// The encodings of single agents, tasks, executors, offers and frameworks: the
+// classic JSON of /state, and the messages of the v1 operator API. Pure.
+
+#ifndef QUORATE_CORE_MASTER_SNAPSHOT_ENCODERS_H_
+#define QUORATE_CORE_MASTER_SNAPSHOT_ENCODERS_H_
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/api/master.pb.h"
+#include "core/auth/view_filter.h"
+#include "core/master/snapshot/records.h"
+#include "core/master/state/context.h"
+
+namespace quorate::master {
+
+// Classic JSON. The functions append to `out`. An element begins with a comma,
+// and so does each of a sequence of members.
+namespace classic {
+
+using StateCounts = std::array<int64_t, mesos::v1::TaskState_ARRAYSIZE>;
+
+void AppendTask(const Task& task, std::string* out);
+void AppendExecutor(const std::string& framework_id,
+                    const std::string& agent_id, const Executor& executor,
+                    std::string* out);
+void AppendOffer(const Offer& offer, std::string* out);
+
+// These two leave the object open.
+void EncodeAgent(const Cluster& cluster, const Agent& agent, Detail detail,
+                 AgentRecord* record);
+void EncodeRecoveredAgent(const std::string& id,
+                          const mesos::v1::AgentInfo& info,
+                          AgentRecord* record);
+// The text of an agent with reservations, without those of hidden roles.
+std::string FilteredAgent(const AgentRecord& agent,
+                          const auth::ViewFilter& filter);
+
+// The members that /state and /state-summary share.
+std::string FrameworkSummary(const Snapshot::FrameworkView& framework);
+// The further members of /state, before and after the framework's lists.
+std::string FrameworkDetails(const Snapshot::FrameworkView& framework);
+std::string FrameworkTrailer(const Snapshot::FrameworkView& framework);
+std::string Counts(const StateCounts& counts);
+
+// The members of /state before "slaves".
+std::string StateHeader(const Context& context, const Snapshot& snapshot,
+                        const std::optional<mesos::v1::MasterInfo>& leader,
+                        const auth::ViewFilter& filter);
+// The members of /state-summary before "slaves".
+std::string SummaryHeader(const Context& context);
+
+std::string FlagsObject(const MasterOptions& options);
+std::string VersionObject();
+
+}  // namespace classic
+
+namespace v1 {
+
+using AgentMessage = mesos::v1::master::Response::GetAgents::Agent;
+using FrameworkMessage = mesos::v1::master::Response::GetFrameworks::Framework;
+
+// Appends `resources` with both forms of a reservation, as Mesos' endpoints do:
+// old clients read `role`, and only `reservations` can express a refinement.
+void AppendResources(const Resources& resources, Resources::Protos* out);
+
+void FillAgent(const Cluster& cluster, const Agent& agent, AgentMessage* out);
+bool HasReservations(const AgentMessage& agent);
+// Removes the reservations of hidden roles.
+void FilterAgent(const auth::ViewFilter& filter, AgentMessage* agent);
+// Without offers and resources.
+void FillFramework(const Framework& framework, FrameworkMessage* out);
+void FillOffer(const Agent& agent, const Offer& offer, mesos::v1::Offer* out);
+
+// Appends `message` as an element of the repeated field with that number.
+void AppendElement(Encoding encoding, int field,
+                   const google::protobuf::Message& message, std::string* out);
+// The tag of a field that holds a message, and the length of that message.
+std::string FieldPrefix(int field, size_t length);
+
+}  // namespace v1
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_SNAPSHOT_ENCODERS_H_
