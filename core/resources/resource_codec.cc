@@ -88,6 +88,18 @@ absl::Status RefineClassicForm(Resource& resource) {
   return absl::OkStatus();
 }
 
+// The endpoints print both forms, and operators paste that into requests.
+bool FormsAgree(const Resource& resource) {
+  Resource classic = resource;
+  classic.clear_reservation();
+  if (!ToClassicForm(classic)) return false;
+  if (resource.has_role() && resource.role() != classic.role()) return false;
+  return !resource.has_reservation() ||
+         (classic.has_reservation() &&
+          resource.reservation().SerializeAsString() ==
+              classic.reservation().SerializeAsString());
+}
+
 absl::Status CheckReservations(const Resource& resource) {
   const std::string* outer = nullptr;
   for (const Reservation& reservation : resource.reservations()) {
@@ -244,7 +256,12 @@ absl::StatusOr<Resource> IdentityOf(const Resource& resource) {
     absl::Status status = RefineClassicForm(identity);
     if (!status.ok()) return status;
   } else if (identity.has_role() || identity.has_reservation()) {
-    return Invalid("'reservations' excludes 'role' and 'reservation'");
+    if (!FormsAgree(identity)) {
+      return Invalid(
+          "'role' and 'reservation' contradict 'reservations'; use one form");
+    }
+    identity.clear_role();
+    identity.clear_reservation();
   }
   absl::Status status = CheckIdentity(identity);
   if (!status.ok()) return status;

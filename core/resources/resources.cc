@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -36,11 +37,30 @@ std::string ReservationsText(const Resource& identity) {
       });
 }
 
+// As in Mesos, the order of labels, the creator of a volume and the place where
+// a task mounts it do not tell identities apart.
+std::string ComparisonKey(Resource identity) {
+  if (identity.disk().has_persistence()) {
+    identity.mutable_disk()->clear_volume();
+    identity.mutable_disk()->mutable_persistence()->clear_principal();
+  }
+  for (auto& reservation : *identity.mutable_reservations()) {
+    if (reservation.labels().labels_size() < 2) continue;
+    auto& labels = *reservation.mutable_labels()->mutable_labels();
+    std::sort(labels.pointer_begin(), labels.pointer_end(),
+              [](const mesos::v1::Label* a, const mesos::v1::Label* b) {
+                return std::tie(a->key(), a->value()) <
+                       std::tie(b->key(), b->value());
+              });
+  }
+  return api::SerializeBody(api::MediaType::kProtobuf, identity);
+}
+
 }  // namespace
 
 struct Resources::Identity {
   Resource proto;     // In the refined form.
-  std::string bytes;  // `proto` serialized: equal for equal identities.
+  std::string bytes;  // Equal for equal identities.
   std::string role;   // Of the innermost reservation; "*" if unreserved.
   bool whole;         // Neither merged nor split.
 };
@@ -48,7 +68,7 @@ struct Resources::Identity {
 std::shared_ptr<const Resources::Identity> Resources::MakeIdentity(
     Resource identity) {
   auto made = std::make_shared<Identity>();
-  made->bytes = api::SerializeBody(api::MediaType::kProtobuf, identity);
+  made->bytes = ComparisonKey(identity);
   made->role = ReservationRole(identity);
   made->whole = IsWhole(identity);
   made->proto = std::move(identity);
@@ -287,6 +307,21 @@ void Resources::Allocate(absl::string_view role) {
 }
 
 void Resources::Unallocate() { Allocate(""); }
+
+Resources Resources::Select(
+    const std::function<bool(const Resource& identity)>& keep) const {
+  Resources selected;
+  for (const Entry& entry : entries_) {
+    if (keep(entry.identity->proto)) selected.entries_.push_back(entry);
+  }
+  return selected;
+}
+
+bool Resources::HasReservations() const {
+  return std::any_of(entries_.begin(), entries_.end(), [](const Entry& entry) {
+    return !entry.identity->proto.reservations().empty();
+  });
+}
 
 Resources Resources::Unreserved() const {
   Resources unreserved;

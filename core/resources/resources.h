@@ -11,7 +11,8 @@
 // disk, provider. Amounts of one identity are kept as one, amounts of different
 // identities never mix: cpus reserved to "eng" do not satisfy a request for
 // unreserved cpus. Persistent volumes and whole disks (MOUNT, BLOCK, RAW) are
-// neither merged nor split.
+// neither merged nor split. A volume is identified by its id: each task may
+// mount it at another path.
 //
 // Reservations are kept as a stack, outermost role first, as the API has them
 // since reservation refinement; the older form is converted on the way in and
@@ -66,7 +67,7 @@ class Resources {
 
   Resources() = default;
 
-  // Takes both forms, but not both in one resource. Amounts of zero vanish.
+  // Takes both forms; in one resource they must agree. Amounts of zero vanish.
   // InvalidArgument for an empty name, a value that is not of the type stated,
   // negative, NaN, infinite or above kMaxScalar, a range that is backwards or
   // overlaps another, an item given twice, an invalid role, and for shared
@@ -115,6 +116,13 @@ class Resources {
   // Removes such marks.
   void Unallocate();
 
+  // The amounts whose identity satisfies `keep`. The identity is in the refined
+  // form, without amount and allocation mark.
+  Resources Select(
+      const std::function<bool(const mesos::v1::Resource& identity)>& keep)
+      const;
+
+  bool HasReservations() const;
   Resources Unreserved() const;
   // By the role of the innermost reservation.
   std::map<std::string, Resources> Reserved() const;

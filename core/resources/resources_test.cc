@@ -190,10 +190,10 @@ TEST(ResourcesTest, RefinedReservationsHaveNoClassicForm) {
 }
 
 TEST(ResourcesTest, RefusesMixedOrImpossibleReservations) {
-  EXPECT_EQ(JsonError(Cpu(R"("role":"eng","reservations":[
+  EXPECT_EQ(JsonError(Cpu(R"("role":"ops","reservations":[
                 {"type":"STATIC","role":"eng"}])")),
-            "resource 'cpus': 'reservations' excludes 'role' and "
-            "'reservation'");
+            "resource 'cpus': 'role' and 'reservation' contradict "
+            "'reservations'; use one form");
   EXPECT_EQ(JsonError(Cpu(R"("reservation":{"principal":"p"})")),
             "resource 'cpus': a dynamic reservation needs a role other than "
             "'*'");
