@@ -219,8 +219,9 @@ void Registrar::GiveUpOldEntries() {
             << " bytes, at position " << assembly_position_ << " of the log";
   log_->Truncate(assembly_position_, [](absl::StatusOr<uint64_t> truncated) {
     if (truncated.ok()) return;
-    LOG(INFO) << "the log was not truncated; after the next snapshot it may: "
-              << truncated.status();
+    LOG(INFO)
+        << "failed to truncate the log; retrying after the next snapshot: "
+        << truncated.status();
   });
 }
 

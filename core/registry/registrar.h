@@ -67,6 +67,11 @@ class RegistryState {
   const std::map<std::string, Registry::Quota>& quotas() const {
     return quotas_;
   }
+  // By agent id.
+  const std::map<std::string, Registry::Deactivation>& deactivations() const {
+    return deactivations_;
+  }
+  const Registry::Maintenance& maintenance() const { return maintenance_; }
   // The latest to introduce itself.
   const std::optional<mesos::v1::MasterInfo>& master() const { return master_; }
   Registry ToProto() const;
@@ -91,6 +96,9 @@ class RegistryState {
   absl::Status Forget(const ForgetFramework& forget);
   absl::Status Update(const UpdateWeights& update);
   absl::Status Update(const UpdateQuotas& update);
+  absl::Status Deactivate(const DeactivateAgent& deactivate);
+  absl::Status MarkDrained(const std::string& id);
+  absl::Status Reactivate(const std::string& id);
 
   std::optional<mesos::v1::MasterInfo> master_;
   std::map<std::string, Registry::Agent> admitted_;  // by agent id
@@ -102,6 +110,8 @@ class RegistryState {
   std::map<std::string, double> weights_;
   bool weights_are_set_ = false;
   std::map<std::string, Registry::Quota> quotas_;
+  std::map<std::string, Registry::Deactivation> deactivations_;
+  Registry::Maintenance maintenance_;
 };
 
 // Puts the parts of a snapshot together again. Pure.

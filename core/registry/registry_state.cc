@@ -53,7 +53,7 @@ Registry::Agent Admitted(const Message& operation) {
 absl::StatusOr<Batch> ParseBatch(absl::string_view entry) {
   Batch batch;
   if (!batch.ParseFromArray(entry.data(), static_cast<int>(entry.size()))) {
-    return absl::DataLossError("no registry of this release wrote this");
+    return absl::DataLossError("the entry is not a valid registry entry");
   }
   const size_t bytes = batch.ByteSizeLong();
   batch.DiscardUnknownFields();
@@ -96,6 +96,15 @@ absl::Status RegistryState::Apply(const Operation& operation) {
       return Update(operation.update_weights());
     case Operation::kUpdateQuotas:
       return Update(operation.update_quotas());
+    case Operation::kDeactivateAgent:
+      return Deactivate(operation.deactivate_agent());
+    case Operation::kMarkAgentDrained:
+      return MarkDrained(operation.mark_agent_drained().id().value());
+    case Operation::kReactivateAgent:
+      return Reactivate(operation.reactivate_agent().id().value());
+    case Operation::kUpdateMaintenance:
+      maintenance_ = operation.update_maintenance();
+      return absl::OkStatus();
     case Operation::KIND_NOT_SET:
       break;
   }
@@ -146,11 +155,14 @@ absl::Status RegistryState::MarkGone(const MarkAgentGone& mark) {
   }
   if (admitted_.erase(id) + unreachable_.erase(id) == 0) return Unknown(id);
   gone_[id] = mark.timestamp();
+  deactivations_.erase(id);
   return absl::OkStatus();
 }
 
 absl::Status RegistryState::Remove(const std::string& id) {
-  return admitted_.erase(id) != 0 ? absl::OkStatus() : Unknown(id);
+  if (admitted_.erase(id) == 0) return Unknown(id);
+  deactivations_.erase(id);
+  return absl::OkStatus();
 }
 
 absl::Status RegistryState::Update(const UpdateAgent& update) {
@@ -164,7 +176,9 @@ absl::Status RegistryState::Update(const UpdateAgent& update) {
 absl::Status RegistryState::Forget(const Prune& prune) {
   size_t forgotten = 0;
   for (const mesos::v1::AgentID& id : prune.unreachable()) {
-    forgotten += unreachable_.erase(id.value());
+    if (unreachable_.erase(id.value()) == 0) continue;
+    deactivations_.erase(id.value());
+    ++forgotten;
   }
   for (const mesos::v1::AgentID& id : prune.gone()) {
     forgotten += gone_.erase(id.value());
@@ -230,6 +244,44 @@ absl::Status RegistryState::Update(const UpdateQuotas& update) {
   return absl::OkStatus();
 }
 
+absl::Status RegistryState::Deactivate(const DeactivateAgent& deactivate) {
+  const std::string& id = deactivate.id().value();
+  if (admitted_.count(id) + unreachable_.count(id) == 0) return Unknown(id);
+  Registry::Deactivation& entry = deactivations_[id];
+  *entry.mutable_id() = deactivate.id();
+  if (!deactivate.has_drain()) return absl::OkStatus();
+  if (entry.drain_info().state() != mesos::v1::DRAINING) {
+    entry.mutable_drain_start_time()->set_nanoseconds(
+        deactivate.timestamp().nanoseconds());
+  }
+  entry.mutable_drain_info()->set_state(mesos::v1::DRAINING);
+  *entry.mutable_drain_info()->mutable_config() = deactivate.drain();
+  return absl::OkStatus();
+}
+
+absl::Status RegistryState::MarkDrained(const std::string& id) {
+  const auto entry = deactivations_.find(id);
+  if (entry == deactivations_.end() ||
+      entry->second.drain_info().state() != mesos::v1::DRAINING) {
+    return absl::NotFoundError(absl::StrCat("agent ", id, " is not draining"));
+  }
+  entry->second.mutable_drain_info()->set_state(mesos::v1::DRAINED);
+  return absl::OkStatus();
+}
+
+absl::Status RegistryState::Reactivate(const std::string& id) {
+  const auto entry = deactivations_.find(id);
+  if (entry == deactivations_.end()) {
+    return absl::NotFoundError(
+        absl::StrCat("agent ", id, " is not deactivated"));
+  }
+  if (entry->second.drain_info().state() == mesos::v1::DRAINING) {
+    return absl::AlreadyExistsError(absl::StrCat("agent ", id, " is draining"));
+  }
+  deactivations_.erase(entry);
+  return absl::OkStatus();
+}
+
 Registry RegistryState::ToProto() const {
   Registry registry;
   if (master_) *registry.mutable_master() = *master_;
@@ -257,6 +309,12 @@ Registry RegistryState::ToProto() const {
   }
   if (weights_are_set_) registry.set_weights_are_set(true);
   for (const auto& [role, quota] : quotas_) *registry.add_quotas() = quota;
+  for (const auto& [id, entry] : deactivations_) {
+    *registry.add_deactivations() = entry;
+  }
+  if (maintenance_.schedule().windows_size() > 0) {
+    *registry.mutable_maintenance() = maintenance_;
+  }
   return registry;
 }
 
@@ -291,6 +349,13 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
   for (Registry::Quota& quota : *whole.mutable_quotas()) {
     *parts.RoomFor(quota.ByteSizeLong()).add_quotas() = std::move(quota);
   }
+  for (Registry::Deactivation& entry : *whole.mutable_deactivations()) {
+    *parts.RoomFor(entry.ByteSizeLong()).add_deactivations() = std::move(entry);
+  }
+  if (whole.has_maintenance()) {
+    *parts.RoomFor(maintenance_.ByteSizeLong()).mutable_maintenance() =
+        maintenance_;
+  }
   return parts.Finish();
 }
 
@@ -320,6 +385,10 @@ void RegistryState::Add(const Snapshot& snapshot) {
   for (const Registry::Quota& quota : part.quotas()) {
     quotas_[quota.role()] = quota;
   }
+  for (const Registry::Deactivation& entry : part.deactivations()) {
+    deactivations_[entry.id().value()] = entry;
+  }
+  if (part.has_maintenance()) maintenance_ = part.maintenance();
 }
 
 std::optional<RegistryState> SnapshotAssembly::Add(const Snapshot& part) {

@@ -30,6 +30,11 @@ std::string KeyOf(const registry::Registry::Quota& quota) {
   return absl::StrCat("quota of ", quota.role());
 }
 constexpr char kAnyWeight[] = "weights";
+constexpr char kSchedule[] = "maintenance schedule";
+
+std::string DeactivationKey(const std::string& agent_id) {
+  return absl::StrCat("deactivation of ", agent_id);
+}
 
 // Durable facts; anything else is unknown, or was not tried.
 bool IsFact(absl::StatusCode code) {
@@ -89,6 +94,7 @@ absl::StatusCode RegistryModel::MarkGone(const registry::MarkAgentGone& mark) {
   const std::string& id = mark.id().value();
   if (Is(id, Kind::kGone)) return kKnown;
   if (known_.count(id) == 0) return kUnknown;
+  Erase(DeactivationKey(id));
   Put(id, Kind::kGone, mark.timestamp().SerializeAsString());
   return absl::StatusCode::kOk;
 }
@@ -96,7 +102,9 @@ absl::StatusCode RegistryModel::MarkGone(const registry::MarkAgentGone& mark) {
 absl::StatusCode RegistryModel::Prune(const registry::Prune& prune) {
   bool any = false;
   for (const mesos::v1::AgentID& id : prune.unreachable()) {
-    any = Erase(id.value(), Kind::kUnreachable) || any;
+    if (!Erase(id.value(), Kind::kUnreachable)) continue;
+    Erase(DeactivationKey(id.value()));
+    any = true;
   }
   for (const mesos::v1::AgentID& id : prune.gone()) {
     any = Erase(id.value(), Kind::kGone) || any;
@@ -147,12 +155,95 @@ absl::StatusCode RegistryModel::Set(const registry::UpdateQuotas& update) {
   return absl::StatusCode::kOk;
 }
 
+absl::StatusCode RegistryModel::Set(
+    const registry::Registry::Maintenance& maintenance) {
+  Erase(kSchedule);
+  if (maintenance.schedule().windows_size() > 0) {
+    Put(kSchedule, Kind::kMaintenance, maintenance.SerializeAsString());
+  }
+  return absl::StatusCode::kOk;
+}
+
+absl::StatusCode RegistryModel::Remove(const std::string& id) {
+  if (!Erase(id, Kind::kAdmitted)) return kUnknown;
+  Erase(DeactivationKey(id));
+  return absl::StatusCode::kOk;
+}
+
+registry::Registry::Deactivation RegistryModel::DeactivationOf(
+    const std::string& id) const {
+  registry::Registry::Deactivation entry;
+  const auto found = known_.find(DeactivationKey(id));
+  if (found != known_.end()) entry.ParseFromString(found->second.bytes);
+  return entry;
+}
+
+absl::StatusCode RegistryModel::Deactivate(
+    const registry::DeactivateAgent& deactivate) {
+  const std::string& id = deactivate.id().value();
+  if (!Is(id, Kind::kAdmitted) && !Is(id, Kind::kUnreachable)) return kUnknown;
+  registry::Registry::Deactivation entry = DeactivationOf(id);
+  *entry.mutable_id() = deactivate.id();
+  if (deactivate.has_drain()) {
+    if (entry.drain_info().state() != mesos::v1::DRAINING) {
+      entry.mutable_drain_start_time()->set_nanoseconds(
+          deactivate.timestamp().nanoseconds());
+    }
+    entry.mutable_drain_info()->set_state(mesos::v1::DRAINING);
+    *entry.mutable_drain_info()->mutable_config() = deactivate.drain();
+  }
+  Put(DeactivationKey(id), Kind::kDeactivation, entry.SerializeAsString());
+  return absl::StatusCode::kOk;
+}
+
+absl::StatusCode RegistryModel::MarkDrained(const std::string& id) {
+  registry::Registry::Deactivation entry = DeactivationOf(id);
+  if (entry.drain_info().state() != mesos::v1::DRAINING) return kUnknown;
+  entry.mutable_drain_info()->set_state(mesos::v1::DRAINED);
+  Put(DeactivationKey(id), Kind::kDeactivation, entry.SerializeAsString());
+  return absl::StatusCode::kOk;
+}
+
+absl::StatusCode RegistryModel::Reactivate(const std::string& id) {
+  if (DeactivationOf(id).drain_info().state() == mesos::v1::DRAINING) {
+    return kKnown;
+  }
+  return Erase(DeactivationKey(id), Kind::kDeactivation) ? absl::StatusCode::kOk
+                                                         : kUnknown;
+}
+
 absl::StatusCode RegistryModel::Apply(const Operation& operation) {
   switch (operation.kind_case()) {
     case Operation::kUpdateMaster:
       Put("", Kind::kMaster,
           operation.update_master().info().SerializeAsString());
       return absl::StatusCode::kOk;
+    case Operation::kUpdateFramework:
+      return Update(operation.update_framework());
+    case Operation::kEndFramework:
+      return End(operation.end_framework());
+    case Operation::kMarkAgentGone:
+      return MarkGone(operation.mark_agent_gone());
+    case Operation::kPrune:
+      return Prune(operation.prune());
+    case Operation::kForgetFramework: {
+      const std::string key = KeyOf(operation.forget_framework().id());
+      registered_.erase(key);
+      return Erase(key, Kind::kFramework) ? absl::StatusCode::kOk : kUnknown;
+    }
+    case Operation::kUpdateWeights:
+      return Set(operation.update_weights());
+    case Operation::kUpdateQuotas:
+      return Set(operation.update_quotas());
+    case Operation::kUpdateMaintenance:
+      return Set(operation.update_maintenance());
+    default:
+      return ApplyToAgent(operation);
+  }
+}
+
+absl::StatusCode RegistryModel::ApplyToAgent(const Operation& operation) {
+  switch (operation.kind_case()) {
     case Operation::kAdmitAgent: {
       const mesos::v1::AgentInfo& info = operation.admit_agent().info();
       return known_.count(info.id().value()) != 0
@@ -175,37 +266,23 @@ absl::StatusCode RegistryModel::Apply(const Operation& operation) {
           mark.timestamp().SerializeAsString());
       return absl::StatusCode::kOk;
     }
-    case Operation::kRemoveAgent: {
-      const std::string& id = operation.remove_agent().id().value();
-      return Erase(id, Kind::kAdmitted) ? absl::StatusCode::kOk : kUnknown;
-    }
+    case Operation::kRemoveAgent:
+      return Remove(operation.remove_agent().id().value());
     case Operation::kUpdateAgent: {
       const mesos::v1::AgentInfo& info = operation.update_agent().info();
       return Is(info.id().value(), Kind::kAdmitted)
                  ? Admit(info, operation.update_agent().address())
                  : kUnknown;
     }
-    case Operation::kUpdateFramework:
-      return Update(operation.update_framework());
-    case Operation::kEndFramework:
-      return End(operation.end_framework());
-    case Operation::kMarkAgentGone:
-      return MarkGone(operation.mark_agent_gone());
-    case Operation::kPrune:
-      return Prune(operation.prune());
-    case Operation::kForgetFramework: {
-      const std::string key = KeyOf(operation.forget_framework().id());
-      registered_.erase(key);
-      return Erase(key, Kind::kFramework) ? absl::StatusCode::kOk : kUnknown;
-    }
-    case Operation::kUpdateWeights:
-      return Set(operation.update_weights());
-    case Operation::kUpdateQuotas:
-      return Set(operation.update_quotas());
-    case Operation::KIND_NOT_SET:
-      break;
+    case Operation::kDeactivateAgent:
+      return Deactivate(operation.deactivate_agent());
+    case Operation::kMarkAgentDrained:
+      return MarkDrained(operation.mark_agent_drained().id().value());
+    case Operation::kReactivateAgent:
+      return Reactivate(operation.reactivate_agent().id().value());
+    default:
+      return absl::StatusCode::kUnimplemented;
   }
-  return absl::StatusCode::kUnimplemented;
 }
 
 uint64_t RegistryModel::DigestOf(const registry::RegistryState& state) {
@@ -242,6 +319,14 @@ uint64_t RegistryModel::DigestOf(const registry::RegistryState& state) {
   }
   for (const auto& quota : proto.quotas()) {
     digest += Fold(KeyOf(quota), Kind::kQuota, quota.SerializeAsString());
+  }
+  for (const auto& entry : proto.deactivations()) {
+    digest += Fold(DeactivationKey(entry.id().value()), Kind::kDeactivation,
+                   entry.SerializeAsString());
+  }
+  if (proto.has_maintenance()) {
+    digest += Fold(kSchedule, Kind::kMaintenance,
+                   proto.maintenance().SerializeAsString());
   }
   return digest;
 }
@@ -316,8 +401,8 @@ void RegistryWitness::Write(const Place& place, const Operation& operation) {
   Equal& equal = equal_[bytes];
   if (++equal.unclaimed > equal.open.size() || *equal.open.begin() >= place) {
     world_.Fail(absl::StrCat("position ", place.first,
-                             " holds an operation that nobody has asked for, "
-                             "or not so often, or only later: ",
+                             " holds an operation that was not requested, "
+                             "requested fewer times, or requested only later: ",
                              operation.ShortDebugString()));
   }
 }

@@ -59,6 +59,8 @@ class RegistryModel {
     kEnded,
     kWeight,
     kQuota,
+    kDeactivation,
+    kMaintenance,
   };
   struct Known {
     Kind kind = Kind::kAdmitted;
@@ -79,6 +81,14 @@ class RegistryModel {
   absl::StatusCode End(const registry::EndFramework& end);
   absl::StatusCode Set(const registry::UpdateWeights& update);
   absl::StatusCode Set(const registry::UpdateQuotas& update);
+  absl::StatusCode Set(const registry::Registry::Maintenance& maintenance);
+  absl::StatusCode Remove(const std::string& id);
+  absl::StatusCode Deactivate(const registry::DeactivateAgent& deactivate);
+  absl::StatusCode MarkDrained(const std::string& id);
+  absl::StatusCode Reactivate(const std::string& id);
+  // Empty if the agent is active.
+  registry::Registry::Deactivation DeactivationOf(const std::string& id) const;
+  absl::StatusCode ApplyToAgent(const registry::Operation& operation);
 
   // By agent id; the master's is empty. By framework id and by role, with a
   // prefix.
