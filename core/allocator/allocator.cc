@@ -4,21 +4,24 @@
 #include <utility>
 
 #include "core/allocator/limits.h"
+#include "core/api/mesos.pb.h"
 
 namespace quorate::allocator {
 namespace {
 
-bool IsWorthOffering(const ScalarVector& amounts) {
-  static const int64_t min_cpus = ToMillis(kMinOfferedCpus);
-  static const int64_t min_mem = ToMillis(kMinOfferedMem);
-  return amounts.cpus() >= min_cpus || amounts.mem() >= min_mem;
+using Reason = Verdict::Reason;
+
+bool Meets(const ScalarVector& amounts, const Minimums& minimums) {
+  for (const ScalarVector& minimum : minimums) {
+    if (amounts.Covers(minimum)) return !amounts.empty();
+  }
+  return minimums.empty() && !amounts.empty();
 }
 
-io::Duration RefusalDuration(double seconds) {
-  if (!(seconds >= 0)) return kDefaultRefusal;
-  const std::chrono::duration<double> wanted(seconds);
-  if (wanted > kMaxRefusal) return kMaxRefusal;
-  return std::chrono::duration_cast<io::Duration>(wanted);
+Resources WithoutRefinements(const Resources& resources) {
+  return resources.Select([](const mesos::v1::Resource& identity) {
+    return identity.reservations_size() < 2;
+  });
 }
 
 // Whether a part of some resources has lost what nothing can run without.
@@ -36,6 +39,20 @@ bool FitsInto(const ScalarVector& amounts, const Scalars& room) {
 }
 
 }  // namespace
+
+io::Duration RefusalDuration(double seconds) {
+  if (!(seconds >= 0)) return kDefaultRefusal;
+  const std::chrono::duration<double> wanted(seconds);
+  if (wanted > kMaxRefusal) return kMaxRefusal;
+  return std::chrono::duration_cast<io::Duration>(wanted);
+}
+
+Minimums DefaultMinimums() {
+  Minimums minimums(2);
+  minimums[0].Add("cpus", ToMillis(kMinOfferedCpus));
+  minimums[1].Add("mem", ToMillis(kMinOfferedMem));
+  return minimums;
+}
 
 // -----------------------------------------------------------------------------
 // Takers
@@ -95,13 +112,19 @@ void Allocator::Withhold(Agent& agent) {
   if (!std::exchange(agent.is_withheld, true)) withheld_.push_back(&agent);
 }
 
-void Allocator::SetSupply(Supply supply) {
+void Allocator::SetSupply(const Supply& supply) {
+  SetSupplyFrom({supply.agent_id, supply.available, supply.has_gpus,
+                 supply.total, supply.held, supply.is_remote});
+}
+
+void Allocator::SetSupplyFrom(SupplyRef supply) {
   Agent& agent = AgentOf(supply.agent_id);
   agent.has_supply = true;
   if (agent.has_gpus != supply.has_gpus) {
     SetLeft(agent, Resources());
     agent.has_gpus = supply.has_gpus;
   }
+  agent.is_remote = supply.is_remote;
   SetLeft(agent, std::move(supply.available));
   SetTotal(agent, supply.total);
   SetHeld(agent, supply.held);
@@ -121,7 +144,9 @@ void Allocator::RemoveSupply(const std::string& agent_id) {
 
 void Allocator::SetLeft(Agent& agent, Resources left) {
   agent.left = std::move(left);
-  agent.has_reservations = !agent.left.Reserved().empty();
+  agent.has_reservations = agent.left.HasReservations();
+  agent.has_refinements =
+      agent.has_reservations && WithoutRefinements(agent.left) != agent.left;
   quotas_.RemoveFree(agent.free, agent.has_gpus);
   agent.all = ScalarVector(agent.left);
   agent.free =
@@ -137,6 +162,7 @@ void Allocator::SetTotal(Agent& agent, const Resources& total) {
     sum += all;
     tree_.SetTotal(sum);
   }
+  if (agent.reserved.empty() && !total.HasReservations()) return;
   std::map<std::string, ScalarVector> reserved;
   for (const auto& [role, resources] : total.Reserved()) {
     reserved[std::string(TopLevel(role))] += ScalarVector(resources);
@@ -274,17 +300,24 @@ void Allocator::UpdateLine(const std::vector<Demand>& demands) {
   const std::vector<uint32_t> before = std::exchange(line_, {});
   for (uint32_t taker : before) is_in_line_[taker] = 0;
   bool any_new = false;
+  const bool had_own_minimums = std::exchange(any_own_minimums_, false);
   for (const Demand& demand : demands) {
     Taker& taker = TakerOf(demand.framework_id, demand.role);
-    any_new |= !taker.node.in_line || (demand.takes_gpus && !taker.takes_gpus);
+    any_new |= !taker.node.in_line || demand != taker.demand;
+    any_own_minimums_ |= demand.requirements && demand.requirements->minimums;
     taker.is_known = true;
-    taker.takes_gpus = demand.takes_gpus;
+    taker.demand = demand;
     tree_.Join(taker.node);
     is_in_line_[taker.node.taker] = 1;
     line_.push_back(taker.node.taker);
   }
   for (uint32_t taker : before) {
     if (is_in_line_[taker] == 0) tree_.Leave(takers_[taker]->node);
+  }
+  if (any_own_minimums_ && !had_own_minimums) {
+    // Agents with less than the allocator's minimums are not among the open.
+    // tidy-allow(iteration-order): Run sorts the touched agents
+    for (const auto& [id, agent] : agents_) Touch(*agent);
   }
   if (!any_new) return;
   for (Agent* agent : std::exchange(open_, {})) {
@@ -314,9 +347,12 @@ std::vector<Grant> Allocator::Run(const std::vector<Demand>& demands,
   UpdateLine(demands);
   TouchWithheld(now);
   tree_.Settle();
-  std::sort(
-      touched_.begin(), touched_.end(),
-      [](const Agent* a, const Agent* b) { return a->number < b->number; });
+  const auto older = [](const Agent* a, const Agent* b) {
+    return a->number < b->number;
+  };
+  if (!std::is_sorted(touched_.begin(), touched_.end(), older)) {
+    std::sort(touched_.begin(), touched_.end(), older);
+  }
   std::vector<Grant> grants;
   grants.reserve(touched_.size());
   if (quotas_.LacksAny()) {
@@ -325,9 +361,8 @@ std::vector<Grant> Allocator::Run(const std::vector<Demand>& demands,
   for (Agent* agent : touched_) Serve(*agent, Stage::kAll, &grants);
   CloseTouched();
   // A quota may have room for the rest of these by the next run.
-  for (const Grant& grant : grants) {
-    Agent& agent = AgentOf(grant.agent_id);
-    if (IsWorthOffering(agent.all)) Touch(agent);
+  for (Agent* agent : std::exchange(partly_granted_, {})) {
+    if (IsWorthOffering(agent->all)) Touch(*agent);
   }
   if (!withheld_.empty()) quotas_.Mark();
   return grants;
@@ -344,6 +379,28 @@ void Allocator::CloseTouched() {
     if (agent->is_withheld) std::erase(withheld_, agent);
     agents_.erase(std::string(agent->id));
   }
+}
+
+bool Allocator::IsWorthOffering(const ScalarVector& amounts) const {
+  return any_own_minimums_ ? !amounts.empty()
+                           : Meets(amounts, options_.minimums);
+}
+
+bool Allocator::Satisfies(const ScalarVector& amounts,
+                          const Demand& demand) const {
+  const Requirements* own = demand.requirements.get();
+  return Meets(amounts, own != nullptr && own->minimums ? *own->minimums
+                                                        : options_.minimums);
+}
+
+Reason Allocator::Exclusion(const Demand& demand, const Agent& agent) {
+  if (agent.has_gpus && !demand.takes_gpus) return Reason::kGpus;
+  if (agent.is_remote && !demand.takes_remote) return Reason::kRemoteRegion;
+  const Requirements* own = demand.requirements.get();
+  if (own != nullptr && own->accepts && !own->accepts(agent.id)) {
+    return Reason::kConstraints;
+  }
+  return Reason::kEligible;
 }
 
 void Allocator::Serve(Agent& agent, Stage stage, std::vector<Grant>* grants) {
@@ -380,22 +437,36 @@ bool Allocator::ServeRole(const ShareTree::Node& role, Agent& agent,
 bool Allocator::ServeFrameworks(const ShareTree::Node& frameworks, Agent& agent,
                                 Stage stage, std::vector<Grant>* grants) {
   const std::string& role = frameworks.parent->name;
-  const View& view = ViewOf(role, agent);
-  if (!view.is_worth_offering) return false;
-  if (stage == Stage::kGuarantees &&
-      !quotas_.Helps(TopLevel(role), ScalarVector::Unreserved(*view.offer))) {
-    return false;
+  const View* const whole = &ViewOf(role, agent, /*refinements=*/true);
+  if (!IsUseful(*whole, role, stage)) return false;
+  const View* classic = whole;
+  if (agent.has_refinements) {
+    classic = &ViewOf(role, agent, /*refinements=*/false);
+    if (!IsUseful(*classic, role, stage)) classic = nullptr;
   }
   for (const ShareTree::Node* framework : frameworks.line) {
     const uint32_t index = framework->taker;
-    if (view.refused_by[index] == view.serial) continue;
+    // A refusal of the whole covers each part.
+    if (whole->refused_by[index] == whole->serial) continue;
     Taker& taker = *takers_[index];
-    if (agent.has_gpus && !taker.takes_gpus) continue;
+    const View* view = taker.demand.takes_refinements ? whole : classic;
+    if (view == nullptr || view->refused_by[index] == view->serial ||
+        !Satisfies(view->amounts, taker.demand) ||
+        Exclusion(taker.demand, agent) != Reason::kEligible) {
+      continue;
+    }
     grants->push_back(
-        {taker.framework_id, role, agent.id, Take(agent, taker, view)});
+        {taker.framework_id, role, agent.id, Take(agent, taker, *view)});
     return true;
   }
   return false;
+}
+
+bool Allocator::IsUseful(const View& view, const std::string& role,
+                         Stage stage) const {
+  return IsWorthOffering(view.amounts) &&
+         (stage == Stage::kAll ||
+          quotas_.Helps(TopLevel(role), ScalarVector::Unreserved(*view.offer)));
 }
 
 Allocator::View& Allocator::NewView(Agent& agent, const Resources* offer,
@@ -403,7 +474,7 @@ Allocator::View& Allocator::NewView(Agent& agent, const Resources* offer,
   if (used_views_ == views_.size()) views_.emplace_back();
   View& view = views_[used_views_++];
   view.offer = offer;
-  view.is_worth_offering = IsWorthOffering(amounts);
+  view.amounts = amounts;
   view.serial = ++view_serial_;
   view.refused_by.resize(takers_.size());
   view.refusing = 0;
@@ -427,7 +498,8 @@ Resources Allocator::Cut(const std::string& role, const Resources& whole,
   return part;
 }
 
-Allocator::View& Allocator::ViewOf(const std::string& role, Agent& agent) {
+Allocator::View& Allocator::ViewOf(const std::string& role, Agent& agent,
+                                   bool refinements) {
   static const Scalars kNoBounds;
   const Scalars& room = quotas_.any()
                             ? quotas_.RoomOf(TopLevel(role), agent.has_gpus)
@@ -436,6 +508,7 @@ Allocator::View& Allocator::ViewOf(const std::string& role, Agent& agent) {
   if (fits && !agent.has_reservations) return views_.front();
   if (!fits) Withhold(agent);
   Resources part = agent.left.VisibleTo(role);
+  if (!refinements) part = WithoutRefinements(part);
   if (!fits) part = Cut(role, part, room);
   for (size_t i = 0; i < used_views_; ++i) {
     if (*views_[i].offer == part) return views_[i];
@@ -455,6 +528,7 @@ Resources Allocator::Take(Agent& agent, Taker& taker, const View& view) {
   } else {
     taken = *view.offer;
     agent.left -= taken;
+    partly_granted_.push_back(&agent);
     all = ScalarVector(taken);
     unreserved = ScalarVector::Unreserved(taken);
   }
@@ -479,6 +553,76 @@ Resources Allocator::Take(Agent& agent, Taker& taker, const View& view) {
   held->all += all;
   held->unreserved += unreserved;
   return taken;
+}
+
+// -----------------------------------------------------------------------------
+// Explanations
+
+Verdict Allocator::Explain(const Demand& demand, const std::string& agent_id,
+                           const Resources& offered) const {
+  const auto known = agents_.find(agent_id);
+  if (known == agents_.end()) return {Reason::kNothingFree};
+  const Agent& agent = *known->second;
+  const Reason excluded = Exclusion(demand, agent);
+  if (excluded != Reason::kEligible) return {excluded};
+  const Verdict now = ExplainFree(demand, agent, agent.left, true);
+  if (offered.empty() || now.reason == Reason::kEligible ||
+      now.reason == Reason::kQuotaLimit) {
+    return now;
+  }
+  // Offers count against quotas, so quotas say nothing about their return.
+  const Verdict later = ExplainFree(demand, agent, agent.left + offered, false);
+  if (later.reason != Reason::kEligible) return later;
+  return now.reason == Reason::kQuotaHeadroom
+             ? now
+             : Verdict{Reason::kOfferedToOthers};
+}
+
+Verdict Allocator::ExplainFree(const Demand& demand, const Agent& agent,
+                               const Resources& free, bool with_quotas) const {
+  const auto suffices = [&](const Resources& part) {
+    return Satisfies(ScalarVector(part), demand);
+  };
+  if (const ScalarVector all(free); !Satisfies(all, demand)) {
+    return {all.cpus() == 0 && all.mem() == 0 ? Reason::kNothingFree
+                                              : Reason::kBelowMinimum};
+  }
+  Resources part = free.VisibleTo(demand.role);
+  if (!demand.takes_refinements) part = WithoutRefinements(part);
+  if (!suffices(part)) return {Reason::kReservedForOthers};
+  if (with_quotas && quotas_.any()) {
+    const auto cut = [&](const Scalars& room) {
+      return FitsInto(agent.free, room) ? part : Cut(demand.role, part, room);
+    };
+    const absl::string_view top = TopLevel(demand.role);
+    Resources allowed = cut(quotas_.RoomOf(top, agent.has_gpus));
+    if (!suffices(allowed)) {
+      return {suffices(cut(quotas_.RoomUnderLimits(top)))
+                  ? Reason::kQuotaHeadroom
+                  : Reason::kQuotaLimit};
+    }
+    part = std::move(allowed);
+  }
+  const auto roles = takers_by_framework_.find(demand.framework_id);
+  if (roles == takers_by_framework_.end()) return {};
+  const auto taker = roles->second.find(demand.role);
+  if (taker == roles->second.end()) return {};
+  const auto until = agent.refusals.RefusedUntil(taker->second, part);
+  return until ? Verdict{Reason::kFiltered, *until} : Verdict{};
+}
+
+std::map<std::string, size_t> Allocator::RefusalsByRole() const {
+  std::vector<size_t> counts(takers_.size());
+  for (const auto& [end, agent] : ends_) {
+    agent->refusals.VisitTakers([&counts](uint32_t taker) { ++counts[taker]; });
+  }
+  std::map<std::string, size_t> by_role;
+  for (size_t i = 0; i < takers_.size(); ++i) {
+    if (takers_[i] != nullptr && takers_[i]->is_known) {
+      by_role[takers_[i]->role] += counts[i];
+    }
+  }
+  return by_role;
 }
 
 }  // namespace quorate::allocator

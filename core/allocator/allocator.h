@@ -28,10 +28,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
+#include "core/allocator/demand.h"
 #include "core/allocator/holdings.h"
 #include "core/allocator/quota.h"
 #include "core/allocator/quota_book.h"
@@ -52,15 +54,18 @@ struct Supply {
   // Shares are parts of the sum of these.
   Resources total;
   Holdings held;
+  // In another region than the masters.
+  bool is_remote = false;
 };
 
-// A framework that wants offers for a role.
-struct Demand {
-  std::string framework_id;
-  std::string role;
-  bool takes_gpus = false;
-
-  friend bool operator==(const Demand&, const Demand&) = default;
+// The same, for a caller that keeps `total` and `held` itself.
+struct SupplyRef {
+  const std::string& agent_id;
+  Resources available;
+  bool has_gpus;
+  const Resources& total;
+  const Holdings& held;
+  bool is_remote;
 };
 
 struct Grant {
@@ -70,13 +75,18 @@ struct Grant {
   Resources resources;  // Without allocation marks.
 };
 
+// `seconds` as in v1 Filters: negative or NaN means the default; at most a
+// year.
+io::Duration RefusalDuration(double seconds);
+
 class Allocator {
  public:
   struct Options {
     // Between regular runs. A refusal outlives the next one.
     io::Duration interval = std::chrono::seconds(1);
+    Minimums minimums = DefaultMinimums();
   };
-  explicit Allocator(Options options) : options_(options) {}
+  explicit Allocator(Options options) : options_(std::move(options)) {}
   Allocator(const Allocator&) = delete;
   Allocator& operator=(const Allocator&) = delete;
 
@@ -97,7 +107,8 @@ class Allocator {
 
   // What there is of the agent from now on. A grant changes that until it is
   // set again.
-  void SetSupply(Supply supply);
+  void SetSupply(const Supply& supply);
+  void SetSupplyFrom(SupplyRef supply);
   // The agent is not there any more. Refusals of it stay.
   void RemoveSupply(const std::string& agent_id);
 
@@ -121,7 +132,14 @@ class Allocator {
   // `demands` are all that there are, each once.
   std::vector<Grant> Run(const std::vector<Demand>& demands, io::Instant now);
 
+  // The first obstacle between a demand and an agent. `offered` is what the
+  // agent has in offers to others, which may come back.
+  Verdict Explain(const Demand& demand, const std::string& agent_id,
+                  const Resources& offered) const;
+
   size_t refusals() const { return refusals_; }
+  // For each role that is in line or refuses something.
+  std::map<std::string, size_t> RefusalsByRole() const;
   // Frameworks, once for each role that is not forgotten.
   size_t takers() const { return takers_.size() - free_takers_.size(); }
 
@@ -132,7 +150,7 @@ class Allocator {
   struct Taker {
     std::string framework_id;
     std::string role;
-    bool takes_gpus = false;
+    Demand demand;  // As of the last time that it was in line.
     // In line or refusing at some time, and not forgotten since.
     bool is_known = false;
     size_t held_agents = 0;
@@ -153,7 +171,9 @@ class Allocator {
     uint64_t number;  // Older ones have lower numbers.
     bool has_supply = false;
     bool has_gpus = false;
+    bool is_remote = false;
     bool has_reservations = false;  // In `left`.
+    bool has_refinements = false;
     bool is_touched = false;
     bool is_withheld = false;
     bool is_open = false;
@@ -171,7 +191,7 @@ class Allocator {
   struct View {
     const Resources* offer;  // The agent's `left`, or `part`.
     Resources part;
-    bool is_worth_offering;
+    ScalarVector amounts;
     // refused_by[taker] == serial: no other view has the same.
     uint64_t serial = 0;
     std::vector<uint64_t> refused_by;
@@ -198,6 +218,14 @@ class Allocator {
   void TouchWithheld(io::Instant now);
   void CloseTouched();
 
+  // Whether these amounts could satisfy any demand, or this one.
+  bool IsWorthOffering(const ScalarVector& amounts) const;
+  bool Satisfies(const ScalarVector& amounts, const Demand& demand) const;
+  // kEligible, or why the demand gets nothing of this agent, whatever is free.
+  static Verdict::Reason Exclusion(const Demand& demand, const Agent& agent);
+  Verdict ExplainFree(const Demand& demand, const Agent& agent,
+                      const Resources& free, bool with_quotas) const;
+
   void Serve(Agent& agent, Stage stage, std::vector<Grant>* grants);
   // These return whether something was granted.
   bool ServeNext(Agent& agent, Stage stage, std::vector<Grant>* grants);
@@ -208,7 +236,8 @@ class Allocator {
   // Good until something is granted.
   View& NewView(Agent& agent, const Resources* offer,
                 const ScalarVector& amounts);
-  View& ViewOf(const std::string& role, Agent& agent);
+  View& ViewOf(const std::string& role, Agent& agent, bool refinements);
+  bool IsUseful(const View& view, const std::string& role, Stage stage) const;
   // What a quota leaves of an offer; empty if that is of no use.
   Resources Cut(const std::string& role, const Resources& whole,
                 const Scalars& room) const;
@@ -222,6 +251,8 @@ class Allocator {
   absl::flat_hash_map<std::string, std::unique_ptr<Agent>> agents_;
   uint64_t next_agent_ = 0;
   std::vector<Agent*> touched_;
+  // Of which a part was granted in this run, and something is left.
+  std::vector<Agent*> partly_granted_;
   // Of which something was left, at some time since somebody new came.
   std::vector<Agent*> open_;
   // Of which a quota kept something from somebody.
@@ -241,6 +272,7 @@ class Allocator {
   std::vector<Demand> demands_;
   std::vector<uint32_t> line_;
   bool line_is_old_ = false;
+  bool any_own_minimums_ = false;  // Among the demands.
 
   std::deque<View> views_;  // The first `used_views_` are those of now.
   size_t used_views_ = 0;

@@ -116,8 +116,7 @@ const Scalars& QuotaBook::RoomOf(absl::string_view role, bool has_gpus) const {
   return rooms[std::string(key)] = ComputeRoom(key, free_[has_gpus]);
 }
 
-Scalars QuotaBook::ComputeRoom(absl::string_view role,
-                               const ScalarVector& free) const {
+Scalars QuotaBook::RoomUnderLimits(absl::string_view role) const {
   Scalars room;
   const auto quota = quotas_.find(role);
   if (quota != quotas_.end() && !Planted(Bug::kLimitExceeded)) {
@@ -126,6 +125,12 @@ Scalars QuotaBook::ComputeRoom(absl::string_view role,
       room[name] = std::max<int64_t>(0, limit - consumed.Get(name));
     }
   }
+  return room;
+}
+
+Scalars QuotaBook::ComputeRoom(absl::string_view role,
+                               const ScalarVector& free) const {
+  Scalars room = RoomUnderLimits(role);
   if (Planted(Bug::kHeadroomGranted)) return room;
   const auto lacking = lacking_.find(role);
   const bool has_own =

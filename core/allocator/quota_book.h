@@ -50,6 +50,8 @@ class QuotaBook {
   // without GPUs; as much as there is of what is not named. Good until
   // something changes.
   const Scalars& RoomOf(absl::string_view role, bool has_gpus) const;
+  // The same by the role's limits alone, without the guarantees of others.
+  Scalars RoomUnderLimits(absl::string_view role) const;
 
   // Whether any role may have more, or lacks something else, than at the last
   // Mark.

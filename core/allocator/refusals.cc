@@ -65,6 +65,18 @@ bool Refusals::Forget(uint32_t taker) {
   return true;
 }
 
+std::optional<io::Instant> Refusals::RefusedUntil(
+    uint32_t taker, const Resources& offer) const {
+  std::optional<io::Instant> until;
+  for (const Refusal& refusal : refusals_) {
+    if (refusal.taker == taker && (!until || *until < refusal.until) &&
+        patterns_[refusal.pattern].refused.Contains(offer)) {
+      until = refusal.until;
+    }
+  }
+  return until;
+}
+
 bool Refusals::DropExpired(io::Instant now) {
   next_end_ = io::Instant::max();
   const size_t dropped =

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -37,6 +38,15 @@ class Refusals {
     for (const Refusal& refusal : refusals_) {
       if (patterns_[refusal.pattern].holds_all) visit(refusal.taker);
     }
+  }
+
+  // When the last refusal of `taker` ends that covers all of `offer`.
+  std::optional<io::Instant> RefusedUntil(uint32_t taker,
+                                          const Resources& offer) const;
+  // Calls visit(taker) once for each refusal.
+  template <typename Visit>
+  void VisitTakers(const Visit& visit) const {
+    for (const Refusal& refusal : refusals_) visit(refusal.taker);
   }
 
   bool empty() const { return refusals_.empty(); }

@@ -13,7 +13,11 @@ constexpr size_t kCommonNames = std::size(kCommon);
 
 // kCommonNames if it is none of them.
 size_t CommonIndex(absl::string_view name) {
-  return std::find(kCommon, kCommon + kCommonNames, name) - kCommon;
+  // Unrolled, so that each comparison is with a constant.
+  if (name == kCommon[0]) return 0;
+  if (name == kCommon[1]) return 1;
+  if (name == kCommon[2]) return 2;
+  return name == kCommon[3] ? 3 : kCommonNames;
 }
 
 // Where it is in a list by name, or would be.
@@ -77,6 +81,15 @@ ScalarVector& ScalarVector::operator-=(const ScalarVector& other) {
   for (size_t i = 0; i < kCommonNames; ++i) common_[i] -= other.common_[i];
   for (const auto& [name, millis] : other.others_) Add(name, -millis);
   return *this;
+}
+
+bool ScalarVector::Covers(const ScalarVector& other) const {
+  for (size_t i = 0; i < kCommonNames; ++i) {
+    if (common_[i] < other.common_[i]) return false;
+  }
+  return std::all_of(
+      other.others_.begin(), other.others_.end(),
+      [this](const auto& entry) { return Get(entry.first) >= entry.second; });
 }
 
 Scalars ScalarVector::ToScalars() const {

@@ -30,6 +30,8 @@ class ScalarVector {
   ScalarVector& operator-=(const ScalarVector& other);
   friend bool operator==(const ScalarVector&, const ScalarVector&) = default;
   bool empty() const { return *this == ScalarVector(); }
+  // Whether this has at least as much of each resource that `other` has.
+  bool Covers(const ScalarVector& other) const;
 
   // Without what is 0.
   Scalars ToScalars() const;
