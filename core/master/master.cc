@@ -9,28 +9,38 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/allocator/limits.h"
+#include "core/auth/security.h"
 #include "core/base/planted.h"
 #include "core/election/announcer.h"
 #include "core/election/news.pb.h"
 #include "core/files/files.h"
 #include "core/http/server.h"
 #include "core/master/agents/agents.h"
+#include "core/master/auth/master_gate.h"
 #include "core/master/frameworks/frameworks.h"
 #include "core/master/http/endpoints.h"
 #include "core/master/http/master_metrics.h"
 #include "core/master/http/operator_api.h"
 #include "core/master/http/proxy.h"
+#include "core/master/http/registrar_metrics.h"
 #include "core/master/http/scheduler_api.h"
 #include "core/master/leadership/leadership.h"
 #include "core/master/leadership/problem_log.h"
+#include "core/master/maintenance/maintenance.h"
 #include "core/master/offers/offers.h"
+#include "core/master/operations/operation_api.h"
+#include "core/master/operations/operations.h"
 #include "core/master/roles/role_settings.h"
 #include "core/master/state/context.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
 #include "core/master/tasks/tasks.h"
+#include "core/master/ui/backend.h"
+#include "core/master/why/why.h"
 #include "core/wire/port.h"
+#include "io/transport/transport.h"
 
 namespace quorate::master {
 namespace {
@@ -74,6 +84,11 @@ MasterInfo MakeInfo(const MasterOptions& options, const std::string& id,
                           MasterInfo::Capability::QUOTA_V2}) {
     info.add_capabilities()->set_type(capability);
   }
+  if (!options.region.empty()) {
+    auto& domain = *info.mutable_domain()->mutable_fault_domain();
+    domain.mutable_region()->set_name(options.region);
+    domain.mutable_zone()->set_name(options.zone);
+  }
   return info;
 }
 
@@ -92,7 +107,9 @@ struct Office {
          uint32_t ip, Leadership& leadership, LeaderProxy* proxy,
          files::Files& files)
       : context(environment, options),
+        registrar(context, leadership),
         offers(context),
+        operations(context, offers),
         tasks(context),
         frameworks(context, offers, tasks),
         agents(context, offers, tasks, frameworks),
@@ -101,12 +118,17 @@ struct Office {
         operator_api(context, agents, frameworks, roles, files),
         endpoints(
             context, leadership.standing(),
-            [this, &leadership] {
-              return MakeQuorumReport(leadership.log().status(),
-                                      leadership.standing(), context.info);
-            },
-            proxy, scheduler_api, operator_api, files) {
-    context.registry = &leadership;
+            [this, &leadership] { return Report(leadership); }, proxy,
+            scheduler_api, operator_api, files),
+        maintenance(context, offers, tasks, agents, endpoints),
+        ui(context,
+           [this, &leadership] { return QuorumJson(Report(leadership)); }) {
+    AddOperationApi(endpoints, context, operations);
+    AddWhyRoute(endpoints, context, offers);
+    ui.AddRoutes(UiRoutes(Scope::kLocal), UiRoutes(Scope::kLeader));
+    context.url_scheme = std::string(
+        absl::StripSuffix(io::UrlPrefix(environment.network()), "://"));
+    context.registry = &registrar;
     context.info = MakeInfo(options, environment.random().Uuid(), ip);
     RegisterMetrics(context, [&leadership] {
       return leadership.standing().phase == Standing::Phase::kLeading;
@@ -118,8 +140,24 @@ struct Office {
     }
   }
 
+  QuorumReport Report(Leadership& leadership) const {
+    return MakeQuorumReport(leadership.log().status(), leadership.standing(),
+                            context.info);
+  }
+
+  ui::Backend::AddRoute UiRoutes(Scope scope) {
+    return [this, scope](absl::string_view path, http::Handler handler) {
+      endpoints.AddRoute(
+          {"GET", std::string(path), scope, "Part of the web UI."},
+          std::move(handler));
+    };
+  }
+
   Context context;
+  RegistrarMetrics registrar;
+  MasterGate gate{context};
   Offers offers;
+  Operations operations;
   Tasks tasks;
   Frameworks frameworks;
   Agents agents;
@@ -127,6 +165,8 @@ struct Office {
   SchedulerApi scheduler_api;
   OperatorApi operator_api;
   Endpoints endpoints;
+  Maintenance maintenance;
+  ui::Backend ui;
 };
 
 class Master::Core final : public Leadership::Listener {
@@ -134,11 +174,12 @@ class Master::Core final : public Leadership::Listener {
   Core(io::Environment& environment, MasterOptions options)
       : environment_(environment),
         options_(Completed(std::move(options))),
+        security_(environment, options_.security, options_.hostname),
         leadership_(environment, options_, this),
         announcer_(environment.clock()),
         proxy_(environment.clock(), environment.network(), options_.advertise),
         files_(environment),
-        server_(environment.clock(), {},
+        server_(environment.clock(), {.jsonp = true},
                 [this](http::Request request, http::Responder responder) {
                   office_->endpoints.Route(std::move(request),
                                            std::move(responder));
@@ -152,6 +193,8 @@ class Master::Core final : public Leadership::Listener {
     const absl::StatusOr<uint32_t> ip = NetworkOrder(options_.advertise.ip);
     if (!ip.ok()) return ip.status();
     ip_ = *ip;
+    if (absl::Status secured = security_.Start(); !secured.ok()) return secured;
+    leadership_.log().SetAuthenticator(Authenticator());
     start_time_ = environment_.clock().WallNow();
     OpenOffice();
     auto port = wire::OpenPort(
@@ -162,7 +205,8 @@ class Master::Core final : public Leadership::Listener {
                server_.Adopt(std::move(connection), first);
              },
          .on_link = [this](auto link) { OnLink(std::move(link)); },
-         .handshake = [this](const auto& peer) { return Introduce(peer); }});
+         .handshake = [this](const auto& peer) { return Introduce(peer); },
+         .on_shortage = [this] { server_.ShedIdle(); }});
     if (!port.ok()) return port.status();
     port_ = *std::move(port);
     LOG(INFO) << "master " << id() << " at " << options_.advertise.ToString();
@@ -194,6 +238,7 @@ class Master::Core final : public Leadership::Listener {
   void CheckInvariants() const {
     cluster().CheckInvariants();
     office_->frameworks.CheckInvariants();
+    office_->endpoints.CheckInvariants();
   }
   bool leads() const {
     return leadership_.standing().phase == Standing::Phase::kLeading;
@@ -201,11 +246,18 @@ class Master::Core final : public Leadership::Listener {
   uint64_t epoch() const { return leadership_.standing().epoch; }
 
  private:
+  wire::Authenticator* Authenticator() {
+    return options_.security == nullptr ? nullptr : security_.links();
+  }
+
   void OpenOffice() {
     office_ = std::make_unique<Office>(
         environment_, options_, ip_, leadership_,
         options_.proxy_to_leader ? &proxy_ : nullptr, files_);
     office_->context.start_time = start_time_;
+    office_->context.security = &security_;
+    office_->endpoints.SetGate(&office_->gate);
+    office_->endpoints.SetUiProxy(&proxy_);
   }
 
   // Empty in normal operation, where a report is not worth its cost.
@@ -234,6 +286,7 @@ class Master::Core final : public Leadership::Listener {
     mine.cluster_id = leadership_.ClusterId();
     mine.node_id = id();
     mine.address = options_.advertise;
+    mine.authenticator = Authenticator();
     return mine;
   }
 
@@ -256,7 +309,9 @@ class Master::Core final : public Leadership::Listener {
     context.reign.set_generation(leadership_.Generation());
     context.reign.set_epoch(epoch + (Planted(Bug::kEpochAhead) ? 1 : 0));
     office_->frameworks.Start();
+    office_->maintenance.Start();
     office_->agents.Start();
+    office_->ui.OnLeading();
     // Last: it begins to make offers.
     office_->roles.Start();
   }
@@ -269,10 +324,25 @@ class Master::Core final : public Leadership::Listener {
     });
   }
 
+  // Which agents are remote must not depend on which master leads.
+  void ExitUnlessSameRegion(const MasterInfo& leader) {
+    const std::string& region = leader.domain().fault_domain().region().name();
+    if (region.empty() || options_.region.empty() ||
+        region == options_.region) {
+      return;
+    }
+    environment_.Exit(
+        io::kExitFailure,
+        absl::StrCat("the leading master is in region '", region,
+                     "' and this one in '", options_.region,
+                     "'; give all masters the same region in --domain"));
+  }
+
   void OnLeaderKnown() override {
     const Standing& standing = leadership_.standing();
     election::LeaderNews news;
     if (standing.leader) {
+      ExitUnlessSameRegion(*standing.leader);
       *news.mutable_leader() = *standing.leader;
       auto leader = AddressOf(*standing.leader);
       if (leader.ok()) proxy_.OnLeader(*leader);
@@ -289,6 +359,7 @@ class Master::Core final : public Leadership::Listener {
   const MasterOptions options_;
   uint32_t ip_ = 0;
   io::WallTime start_time_;
+  auth::Security security_;
   Leadership leadership_;
   election::Announcer announcer_;
   LeaderProxy proxy_;

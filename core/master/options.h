@@ -3,7 +3,9 @@
 #ifndef QUORATE_CORE_MASTER_OPTIONS_H_
 #define QUORATE_CORE_MASTER_OPTIONS_H_
 
+#include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,11 +15,20 @@
 #include "core/wire/link.h"
 #include "io/environment.h"
 
+namespace quorate::auth {
+struct Config;
+}
+namespace quorate::io {
+class System;
+}
 namespace quorate::log {
 class LogObserver;
 }
 namespace quorate::registry {
 class RegistryObserver;
+}
+namespace quorate::web {
+struct Bundle;
 }
 
 namespace quorate::master {
@@ -92,6 +103,28 @@ struct MasterOptions {
   // --registry=in_memory: the disk, empty at the start, that holds a log with
   // this master as its only member. Outlives the master; null otherwise.
   io::Disk* in_memory_disk = nullptr;
+
+  // The fault domain of this master; both empty if it has none.
+  std::string region;
+  std::string zone;
+  bool require_agent_domain = false;
+  // An offer holds at least all of one of these, in thousandths by resource
+  // name. If the list is empty, any amount is offered.
+  std::vector<std::map<std::string, int64_t>> min_allocatable_resources = {
+      {{"cpus", 10}}, {{"mem", 32000}}};
+
+  size_t max_operator_event_stream_subscribers = 1000;
+  bool publish_per_framework_metrics = true;
+  // How much of a large response is produced in one turn of the event loop, and
+  // the pause between turns.
+  size_t read_slice_bytes = 512 << 10;
+  io::Duration read_slice_pause{};
+  // For the system/* metrics; outlives the master; may be null.
+  const io::System* system = nullptr;
+  // The files of the web UI; outlives the master. Null serves none.
+  const web::Bundle* web_ui = nullptr;
+  // Credentials and ACLs. Null allows everything.
+  std::shared_ptr<const auth::Config> security;
 };
 
 }  // namespace quorate::master

@@ -30,6 +30,8 @@ class Agents::Connection final : public AgentPeer, public wire::Link::Listener {
   uint64_t id() const { return id_; }
   // Where the agent itself can be reached.
   io::Endpoint address() const { return link_->peer().address; }
+  // Empty if the link is anonymous.
+  const std::string& principal() const { return link_->peer().principal; }
   // Empty until it is registered.
   const std::string& agent_id() const { return agent_id_; }
   void set_agent_id(std::string id) { agent_id_ = std::move(id); }

@@ -10,8 +10,10 @@
 #include "core/base/planted.h"
 #include "core/master/agents/agent_connection.h"
 #include "core/master/agents/agents.h"
+#include "core/master/operations/operations.h"
 #include "core/master/state/limits.h"
 #include "core/master/tasks/validation.h"
+#include "core/resources/operations.h"
 
 namespace quorate::master {
 namespace {
@@ -30,11 +32,42 @@ int64_t PingTimeoutNs(const MasterOptions& options) {
       .count();
 }
 
-// Allocated to nobody, whatever the agent's --resources say.
-Resources TotalOf(const mesos::v1::AgentInfo& info) {
-  Resources total = *Resources::FromProto(info.resources());
+// With reservations and volumes; allocated to nobody, whatever the agent's
+// --resources say.
+template <typename Message>
+Resources TotalOf(const Message& message) {
+  Resources total = *Resources::FromProto(message.total_resources().empty()
+                                              ? message.agent_info().resources()
+                                              : message.total_resources());
   total.Unallocate();
   return total;
+}
+
+template <typename Message>
+absl::Status ValidateResources(const Message& message) {
+  absl::Status valid = ValidateAgentInfo(message.agent_info()).status();
+  if (!valid.ok()) return valid;
+  if (message.total_resources_size() > kMaxResourcesPerAgent) {
+    return absl::InvalidArgumentError("The agent has too many resources");
+  }
+  return Resources::FromProto(message.total_resources()).status();
+}
+
+// A master without a region cannot tell which agents are remote.
+absl::Status CheckDomain(const mesos::v1::AgentInfo& info,
+                         const MasterOptions& options) {
+  const bool has_domain = info.domain().has_fault_domain();
+  if (has_domain && options.region.empty()) {
+    return absl::FailedPreconditionError(
+        "The agent has a fault domain, but the master has none; start all "
+        "masters with --domain");
+  }
+  if (!has_domain && options.require_agent_domain) {
+    return absl::FailedPreconditionError(
+        "The master runs with --require_agent_domain; start the agent with "
+        "--domain");
+  }
+  return absl::OkStatus();
 }
 
 template <typename Message>
@@ -82,11 +115,21 @@ void Agents::Refuse(Connection& connection, absl::string_view reason) {
 // asks for that. The next link is asked for that only.
 bool Agents::AsksForOneThing(Connection& connection, const std::string& id) {
   if (connection.Claim(id)) return true;
-  constexpr absl::string_view kReason = "it asks for two ids over one link";
-  LOG(WARNING) << "hanging up on the agent at "
+  constexpr absl::string_view kReason =
+      "it tried to register under two IDs on one link";
+  LOG(WARNING) << "closing the link of the agent at "
                << connection.address().ToString() << ": " << kReason;
   connection.Break(absl::FailedPreconditionError(kReason));
   return false;
+}
+
+absl::Status Agents::AskListeners(const mesos::v1::AgentInfo& info,
+                                  const io::Endpoint& address) const {
+  for (const AgentListener* listener : listeners_) {
+    absl::Status welcome = listener->CheckAgent(info, address);
+    if (!welcome.ok()) return welcome;
+  }
+  return absl::OkStatus();
 }
 
 bool Agents::full() const {
@@ -105,13 +148,15 @@ void Agents::OnRegister(Connection& connection,
   }
   if (!IsSupported(wanted.version())) {
     LOG(WARNING) << "ignoring the agent at " << connection.address().ToString()
-                 << ", of version " << wanted.version();
+                 << ": its version " << wanted.version()
+                 << " is older than 1.0.0";
     return;
   }
-  const absl::StatusOr<Resources> total =
-      ValidateAgentInfo(wanted.agent_info());
-  if (!total.ok()) return Refuse(connection, total.status().message());
   const io::Endpoint address = connection.address();
+  absl::Status valid = ValidateResources(wanted);
+  if (valid.ok()) valid = CheckDomain(wanted.agent_info(), context_.options);
+  if (valid.ok()) valid = AskListeners(wanted.agent_info(), address);
+  if (!valid.ok()) return Refuse(connection, valid.message());
   const bool pending = registering_.count(address) > 0;
   if (!pending && full()) {
     return Refuse(connection, "There are too many agents");
@@ -195,7 +240,8 @@ void Agents::Register(const io::Endpoint& address, const std::string& id) {
   mesos::v1::AgentInfo info =
       registration.message.register_agent().agent_info();
   info.mutable_id()->set_value(id);
-  Agent& agent = Add(info, *FindConnection(registration.connection));
+  Agent& agent = Add(info, TotalOf(registration.message.register_agent()),
+                     *FindConnection(registration.connection));
   Describe(registration.message.register_agent(), agent);
   ++context_.metrics.AddCounter("master/slave_registrations");
   LOG(INFO) << "agent " << agent.id << " at " << agent.address.ToString()
@@ -204,6 +250,7 @@ void Agents::Register(const io::Endpoint& address, const std::string& id) {
   SendRegistered(agent);
   // Not before: it listens to no master that has not registered it.
   Ping(agent.id);
+  for (AgentListener* listener : listeners_) listener->OnAgentRegistered(agent);
   offers_.Poke();
 }
 
@@ -218,13 +265,14 @@ void Agents::RemoveUnheard(const std::string& id) {
                            });
 }
 
-Agent& Agents::Add(const mesos::v1::AgentInfo& info, Connection& connection) {
+Agent& Agents::Add(const mesos::v1::AgentInfo& info, Resources total,
+                   Connection& connection) {
   auto agent = std::make_unique<Agent>();
   agent->id = info.id().value();
   agent->info = info;
   agent->address = connection.address();
   agent->registered_time = context_.clock().WallNow();
-  agent->total = TotalOf(info);
+  agent->total = std::move(total);
   Agent& added = context_.cluster.AddAgent(std::move(agent));
   Attach(added, connection);
   return added;
@@ -259,12 +307,10 @@ void Agents::SendReregistered(Agent& agent) {
   agent.peer->Send(message);
 }
 
-void Agents::OnReregister(Connection& connection,
-                          const wire::AgentMessage& message) {
+void Agents::OnReregister(Connection& connection, wire::AgentMessage message) {
   ++context_.metrics.AddCounter("master/messages_reregister_slave");
   const wire::ReregisterAgent& wanted = message.reregister_agent();
-  const mesos::v1::AgentInfo& info = wanted.agent_info();
-  const std::string& id = info.id().value();
+  const std::string id = wanted.agent_info().id().value();
   if (RefuseReregistration(connection, wanted) ||
       !AsksForOneThing(connection, id)) {
     return;
@@ -278,8 +324,8 @@ void Agents::OnReregister(Connection& connection,
     LOG(WARNING) << "ignoring agent " << id << ": there are too many agents";
     return;
   }
-  reregistering_[id] = {connection.id(), connection.address(), message,
-                        connection.fingerprint()};
+  reregistering_[id] = {connection.id(), connection.address(),
+                        std::move(message), connection.fingerprint()};
   if (pending) return;
   // Nobody takes it for lost while the registry is told.
   CancelUnreachable(id);
@@ -332,7 +378,8 @@ bool Agents::RefuseReregistration(Connection& connection,
   const mesos::v1::AgentInfo& info = message.agent_info();
   const std::string& id = info.id().value();
   absl::Status valid = ValidateId("Agent", id);
-  if (valid.ok()) valid = ValidateAgentInfo(info).status();
+  if (valid.ok()) valid = ValidateResources(message);
+  if (valid.ok()) valid = AskListeners(info, connection.address());
   if (!valid.ok()) {
     Refuse(connection, valid.message());
     return true;
@@ -345,6 +392,11 @@ bool Agents::RefuseReregistration(Connection& connection,
   if (!IsSupported(message.version())) {
     LOG(WARNING) << "ignoring agent " << id << " of version "
                  << message.version();
+    return true;
+  }
+  // Told to shut down, it would kill its tasks for a mistake in the flags.
+  if (valid = CheckDomain(info, context_.options); !valid.ok()) {
+    LOG(WARNING) << "ignoring agent " << id << ": " << valid.message();
     return true;
   }
   const Agent* agent = context_.cluster.FindAgent(id);
@@ -374,14 +426,16 @@ void Agents::OnReadmitted(const std::string& id) {
   }
   Agent* agent = context_.cluster.FindAgent(id);
   const bool is_new = agent == nullptr;
+  const bool is_first = is_new || agent->peer != connection;
   if (is_new) {
-    agent = &Add(message.agent_info(), *connection);
+    agent = &Add(message.agent_info(), TotalOf(message), *connection);
     ForgetRecovered(id);
   } else {
     Attach(*agent, *connection);
     context_.cluster.SetAddress(*agent, connection->address());
+    Refresh(*agent, message, is_first);
   }
-  Readmit(*agent, message);
+  Readmit(*agent, message, is_first);
   if (is_new) Ping(id);
   connection->set_done(registration.fingerprint);
 }
@@ -398,23 +452,34 @@ bool Agents::AnswerAgain(Connection& connection) {
   return true;
 }
 
-void Agents::Readmit(Agent& agent, const wire::ReregisterAgent& message) {
-  ++context_.metrics.AddCounter("master/slave_reregistrations");
+void Agents::Refresh(Agent& agent, const wire::ReregisterAgent& message,
+                     bool is_first) {
   agent.info = message.agent_info();
+  Resources total = TotalOf(message);
+  // A repetition may predate the operations that were sent on its link.
+  if (is_first ? total == agent.total
+               : WithoutOperations(total) == WithoutOperations(agent.total)) {
+    return;
+  }
+  offers_.RescindAll(agent);
+  offers_.Forget(agent);
+  context_.cluster.SetTotal(agent, std::move(total));
+}
+
+void Agents::Readmit(Agent& agent, const wire::ReregisterAgent& message,
+                     bool is_first) {
+  ++context_.metrics.AddCounter("master/slave_reregistrations");
   agent.reregistered_time = context_.clock().WallNow();
   Describe(message, agent);
-  Resources total = TotalOf(agent.info);
-  if (total != agent.total) {
-    offers_.RescindAll(agent);
-    offers_.Forget(agent);
-    context_.cluster.SetTotal(agent, std::move(total));
-  }
+  context_.cluster.NoteChange(agent);
   LOG(INFO) << "agent " << agent.id << " at " << agent.address.ToString()
             << " (" << agent.info.hostname() << ") is registered again with "
             << message.tasks_size() << " tasks";
   SendReregistered(agent);
   RecoverFrameworks(agent, message);
   tasks_.OnReregistered(agent, message);
+  if (is_first) context_.operations->OnRegistered(agent, message);
+  for (AgentListener* listener : listeners_) listener->OnAgentRegistered(agent);
   // What it runs may be more than was known when the offers were made.
   if (!agent.total.Contains(agent.used + agent.offered)) {
     offers_.RescindAll(agent);

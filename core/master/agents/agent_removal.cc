@@ -10,6 +10,7 @@
 #include "core/base/planted.h"
 #include "core/master/agents/agent_connection.h"
 #include "core/master/agents/agents.h"
+#include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
 #include "core/master/state/limits.h"
 
@@ -24,6 +25,17 @@ constexpr int kMaxForgottenAtOnce = 10000;
 
 absl::Status Unknown(const std::string& id) {
   return absl::NotFoundError(absl::StrCat("No agent has the id ", id));
+}
+
+mesos::v1::OperationState OperationStateOf(mesos::v1::TaskState loss) {
+  switch (loss) {
+    case mesos::v1::TASK_UNREACHABLE:
+      return mesos::v1::OPERATION_UNREACHABLE;
+    case mesos::v1::TASK_GONE_BY_OPERATOR:
+      return mesos::v1::OPERATION_GONE_BY_OPERATOR;
+    default:
+      return mesos::v1::OPERATION_UNKNOWN;
+  }
 }
 
 // Those that are older than allowed, or more than allowed; oldest first.
@@ -82,6 +94,7 @@ void Agents::AddRecovered(const Entry& entry, io::Timer timer) {
   recovered_at_.erase({recovered.address, id});
   recovered = {entry.info(), entry.address(), std::move(timer)};
   recovered_at_.emplace(recovered.address, id);
+  context_.cluster.Notify(&ClusterObserver::OnRecoveredAgentChanged, id);
 }
 
 bool Agents::ForgetRecovered(const std::string& id) {
@@ -90,6 +103,7 @@ bool Agents::ForgetRecovered(const std::string& id) {
   auto known = recovered.find(id);
   if (known == recovered.end()) return false;
   recovered_at_.erase({known->second.address, id});
+  context_.cluster.Notify(&ClusterObserver::OnRecoveredAgentChanged, id);
   recovered.erase(known);
   return true;
 }
@@ -157,7 +171,7 @@ void Agents::MarkUnreachable(const std::string& id, const std::string& reason) {
   }
   if (scheduled_.count(id) == 0) return;
   LOG(WARNING) << "agent " << id << " " << reason
-               << "; it waits to be marked unreachable, as "
+               << "; a rate limit delays marking it unreachable, together with "
                << removals_.waiting() + unreachables_.waiting() - 1
                << " others";
 }
@@ -166,7 +180,8 @@ void Agents::CancelUnreachable(const std::string& id) {
   if (scheduled_.erase(id) == 0) return;
   if (!removals_.Cancel(id)) unreachables_.Cancel(id);
   ++context_.metrics.AddCounter("master/slave_unreachable_canceled");
-  LOG(INFO) << "agent " << id << " is not marked unreachable any more";
+  LOG(INFO) << "agent " << id
+            << " is no longer scheduled to be marked unreachable";
 }
 
 void Agents::WriteUnreachable(const std::string& id,
@@ -231,7 +246,8 @@ void Agents::MarkGone(const std::string& id, OnMarked done) {
     return done(absl::UnavailableError(absl::StrCat(
         "Agent ", id, " is being marked or removed already; try again")));
   }
-  LOG(WARNING) << "marking agent " << id << " gone, as an operator wants";
+  LOG(WARNING) << "marking agent " << id
+               << " gone at the request of an operator";
   CancelUnreachable(id);
   registry::Operation operation;
   auto& mark = *operation.mutable_mark_agent_gone();
@@ -278,6 +294,8 @@ absl::string_view Agents::WordsOf(Removal removal) {
       return "unregistered";
     case Removal::kRegisteredAnew:
       return "registered anew";
+    case Removal::kMachineDown:
+      return "was shut down for maintenance";
   }
   LOG(FATAL) << static_cast<int>(removal);
 }
@@ -285,11 +303,18 @@ absl::string_view Agents::WordsOf(Removal removal) {
 absl::string_view Agents::MetricOf(Removal removal) {
   switch (removal) {
     case Removal::kUnregistered:
+    case Removal::kMachineDown:
       return "master/slave_removals/reason_unregistered";
     case Removal::kRegisteredAnew:
       return "master/slave_removals/reason_registered";
   }
   LOG(FATAL) << static_cast<int>(removal);
+}
+
+void Agents::ShutDownForMaintenance(Agent& agent, absl::string_view reason) {
+  if (leaving_.count(agent.id) > 0) return;
+  Refuse(*static_cast<Connection*>(agent.peer), reason);
+  RemoveFromRegistry(agent.id, Removal::kMachineDown);
 }
 
 void Agents::RemoveFromRegistry(const std::string& id, Removal removal) {
@@ -324,6 +349,7 @@ void Agents::Remove(Agent& agent, const Tasks::Loss& loss) {
   context_.cluster.SetPeer(agent, nullptr);
   offers_.RescindAll(agent);
   tasks_.Lose(agent, loss);
+  context_.operations->OnAgentLost(agent, OperationStateOf(loss.state));
   for (const auto& [framework_id, framework] : context_.cluster.frameworks()) {
     SendAgentFailure(*framework, id);
   }
@@ -355,20 +381,22 @@ void Agents::CollectGarbage() {
     prune.add_gone()->set_value(id);
   }
   if (prune.unreachable_size() + prune.gone_size() == 0) return;
-  LOG(INFO) << "forgetting " << prune.unreachable_size() << " unreachable and "
+  LOG(INFO) << "pruning " << prune.unreachable_size() << " unreachable and "
             << prune.gone_size() << " gone agents";
   const auto forgotten = prune.unreachable();
-  context_.registry->Apply(
-      std::move(operation), [this, forgotten](const absl::Status& done) {
-        if (done.ok()) {
-          for (const auto& id : forgotten) {
-            context_.cluster.ForgetUnreachable(id.value());
-          }
-        } else if (!absl::IsNotFound(done)) {
-          // Those that are back already need not be forgotten.
-          LOG(WARNING) << "they are forgotten later: " << done.message();
-        }
-      });
+  context_.registry->Apply(std::move(operation), [this, forgotten](
+                                                     const absl::Status& done) {
+    if (done.ok()) {
+      for (const auto& id : forgotten) {
+        context_.cluster.ForgetUnreachable(id.value());
+      }
+    } else if (!absl::IsNotFound(done)) {
+      // Those that are back already need not be forgotten.
+      LOG(WARNING) << "failed to prune unreachable and gone agents from the "
+                      "registry; retrying at the next --registry_gc_interval: "
+                   << done.message();
+    }
+  });
 }
 
 }  // namespace quorate::master

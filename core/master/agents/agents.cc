@@ -6,12 +6,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/master/agents/agent_connection.h"
+#include "core/master/auth/checks.h"
+#include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
 #include "core/master/state/limits.h"
 
 namespace quorate::master {
+namespace {
 
-using mesos::v1::TaskStatus;
+constexpr char kValidMessages[] = "master/valid_executor_to_framework_messages";
+constexpr char kInvalidMessages[] =
+    "master/invalid_executor_to_framework_messages";
+
+}  // namespace
 
 Agents::Agents(Context& context, Offers& offers, Tasks& tasks,
                Frameworks& frameworks)
@@ -24,6 +31,11 @@ Agents::Agents(Context& context, Offers& offers, Tasks& tasks,
                     context.options.agent_unreachable_rate_limit) {
   context_.metrics.AddGauge("master/recovery_slaves_withheld",
                             [this] { return static_cast<double>(withheld_); });
+  context_.metrics.AddCounter(
+      kValidMessages, "Messages of executors that reached their framework.");
+  context_.metrics.AddCounter(
+      kInvalidMessages,
+      "Messages of executors for an unknown or disconnected framework.");
 }
 
 Agents::~Agents() {
@@ -57,12 +69,28 @@ void Agents::Accept(std::unique_ptr<wire::Link> link) {
   connection->Start();
 }
 
+// The agent is not told to shut down: a mistake in the ACLs must kill no task.
+bool Agents::IsAuthorized(Connection& connection,
+                          const mesos::v1::AgentInfo& info) {
+  const absl::Status allowed =
+      AuthorizeAgent(context_, connection.principal(), info);
+  if (allowed.ok()) return true;
+  LOG(WARNING) << "closing the link of the agent at "
+               << connection.address().ToString() << ": " << allowed.message();
+  connection.Break(allowed);
+  return false;
+}
+
 void Agents::OnMessage(Connection& connection, wire::AgentMessage message) {
   switch (message.kind_case()) {
     case wire::AgentMessage::kRegisterAgent:
+      if (!IsAuthorized(connection, message.register_agent().agent_info()))
+        return;
       return OnRegister(connection, message);
     case wire::AgentMessage::kReregisterAgent:
-      return OnReregister(connection, message);
+      if (!IsAuthorized(connection, message.reregister_agent().agent_info()))
+        return;
+      return OnReregister(connection, std::move(message));
     default:
       break;
   }
@@ -88,6 +116,9 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
       }
       return tasks_.OnStatusUpdate(agent,
                                    std::move(*message.mutable_status_update()));
+    case wire::AgentMessage::kOperationStatusUpdate:
+      return context_.operations->OnStatus(agent,
+                                           message.operation_status_update());
     case wire::AgentMessage::kExecutorExited:
       ++context_.metrics.AddCounter("master/messages_exited_executor");
       return OnExecutorExited(agent, message.executor_exited());
@@ -96,7 +127,9 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
       const wire::FrameworkMessage& from = message.executor_message();
       Framework* framework =
           context_.cluster.FindFramework(from.framework_id().value());
-      if (framework == nullptr) return;
+      const bool valid = framework != nullptr && framework->connected();
+      ++context_.metrics.AddCounter(valid ? kValidMessages : kInvalidMessages);
+      if (!valid) return;
       return SendMessage(*framework, agent.id, from.executor_id().value(),
                          from.data());
     }
@@ -106,7 +139,7 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
     default:
       ++context_.metrics.AddCounter("master/dropped_messages");
       LOG(WARNING) << "agent " << agent.id
-                   << " sends what only a master sends: "
+                   << " sent a message of unexpected kind "
                    << message.kind_case();
   }
 }

@@ -21,6 +21,7 @@
 #include "core/master/agents/rate_limiter.h"
 #include "core/master/frameworks/frameworks.h"
 #include "core/master/offers/offers.h"
+#include "core/master/state/agent_listener.h"
 #include "core/master/state/context.h"
 #include "core/master/tasks/tasks.h"
 #include "core/wire/link.h"
@@ -49,6 +50,12 @@ class Agents {
   using OnMarked = std::function<void(const absl::Status&)>;
   void MarkGone(const std::string& id, OnMarked done);
 
+  // Tells a connected agent to shut down, and removes it from the registry.
+  void ShutDownForMaintenance(Agent& agent, absl::string_view reason);
+
+  // `listener` outlives all registrations.
+  void AddListener(AgentListener* listener) { listeners_.push_back(listener); }
+
   // A link whose handshake said Purpose::kAgent.
   void Accept(std::unique_ptr<wire::Link> link);
   // Links whose agents have yet to be registered.
@@ -57,7 +64,7 @@ class Agents {
  private:
   class Connection;
   // Why an agent is taken out of the registry.
-  enum class Removal { kUnregistered, kRegisteredAnew };
+  enum class Removal { kUnregistered, kRegisteredAnew, kMachineDown };
   static absl::string_view WordsOf(Removal removal);
   static absl::string_view MetricOf(Removal removal);
   // An answer of the registry that a registration waits for. Of several
@@ -74,7 +81,7 @@ class Agents {
   // Messages, by connection.
   void OnMessage(Connection& connection, wire::AgentMessage message);
   void OnRegister(Connection& connection, const wire::AgentMessage& message);
-  void OnReregister(Connection& connection, const wire::AgentMessage& message);
+  void OnReregister(Connection& connection, wire::AgentMessage message);
   // The agent of that connection has not heard yet that it is registered
   // again. Many repeat themselves when a leader has many to readmit, and each
   // time costs it as much as the first one. False when it is not registered.
@@ -84,6 +91,8 @@ class Agents {
   void OnExecutorExited(Agent& agent, const wire::ExecutorExited& message);
   void OnUnregister(Agent& agent);
   void OnClosed(Connection& connection, const absl::Status& reason);
+  // Otherwise the link is closed.
+  bool IsAuthorized(Connection& connection, const mesos::v1::AgentInfo& info);
   // Else it is hung up on.
   bool AsksForOneThing(Connection& connection, const std::string& id);
 
@@ -105,7 +114,11 @@ class Agents {
   void OnReturnWritten(const std::string& id, const Entry& written,
                        const absl::Status& outcome);
   void OnReadmitted(const std::string& id);
-  void Readmit(Agent& agent, const wire::ReregisterAgent& message);
+  // `is_first`: no message of this link has registered the agent before.
+  void Refresh(Agent& agent, const wire::ReregisterAgent& message,
+               bool is_first);
+  void Readmit(Agent& agent, const wire::ReregisterAgent& message,
+               bool is_first);
   void RecoverFrameworks(Agent& agent, const wire::ReregisterAgent& message);
   void SendReregistered(Agent& agent);
 
@@ -113,7 +126,10 @@ class Agents {
   Connection* FindConnection(uint64_t id);
   // There are as many agents as may be, with those that are being admitted.
   bool full() const;
-  Agent& Add(const mesos::v1::AgentInfo& info, Connection& connection);
+  Agent& Add(const mesos::v1::AgentInfo& info, Resources total,
+             Connection& connection);
+  absl::Status AskListeners(const mesos::v1::AgentInfo& info,
+                            const io::Endpoint& address) const;
   void Attach(Agent& agent, Connection& connection);
   void Refuse(Connection& connection, absl::string_view reason);
 
@@ -144,6 +160,7 @@ class Agents {
   Offers& offers_;
   Tasks& tasks_;
   Frameworks& frameworks_;
+  std::vector<AgentListener*> listeners_;
 
   uint64_t next_agent_ = 0;
   uint64_t last_connection_ = 0;

@@ -10,6 +10,8 @@
 #include "absl/strings/str_format.h"
 #include "core/api/media.h"
 #include "core/base/planted.h"
+#include "core/master/offers/constraints.h"
+#include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
@@ -22,6 +24,7 @@ namespace {
 using mesos::v1::FrameworkInfo;
 using mesos::v1::scheduler::Call;
 
+constexpr int kMaxMinimumsPerRole = 100;
 constexpr char kRemoved[] = "Framework has been removed";
 
 std::vector<std::string> ToVector(
@@ -29,13 +32,29 @@ std::vector<std::string> ToVector(
   return {roles.begin(), roles.end()};
 }
 
+absl::Status ValidateMinimums(const FrameworkInfo& info) {
+  for (const auto& entry : info.offer_filters()) {
+    if (entry.second.min_allocatable_resources().quantities_size() >
+        kMaxMinimumsPerRole) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'min_allocatable_resources' may list at most ",
+                       kMaxMinimumsPerRole, " quantities for a role"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 // Of a framework that subscribes or changes. One that agents tell of may have
 // roles with longer names.
-absl::Status ValidateNew(const FrameworkInfo& info,
-                         const std::vector<std::string>& suppressed_roles,
-                         bool root_submissions) {
-  absl::Status valid =
-      ValidateFrameworkInfo(info, suppressed_roles, root_submissions);
+template <typename SubscribeOrUpdate>
+absl::Status ValidateNew(const SubscribeOrUpdate& call, bool root_submissions) {
+  const FrameworkInfo& info = call.framework_info();
+  absl::Status valid = ValidateFrameworkInfo(
+      info, ToVector(call.suppressed_roles()), root_submissions);
+  if (valid.ok()) valid = ValidateMinimums(info);
+  if (valid.ok()) {
+    valid = CompileConstraints(call.offer_constraints(), info).status();
+  }
   size_t longest = info.role().size();
   for (const std::string& role : info.roles()) {
     longest = std::max(longest, role.size());
@@ -219,11 +238,7 @@ void Frameworks::Accept(Waiting waiting) {
   }
   framework->suppressed_roles = {call.suppressed_roles().begin(),
                                  call.suppressed_roles().end()};
-  if (call.offer_constraints().role_constraints_size() > 0) {
-    LOG(WARNING) << "framework " << id
-                 << " has offer constraints; they are not supported yet, so it "
-                    "is offered agents that it does not want";
-  }
+  offers_.SetRequirements(*framework, call.offer_constraints());
   LOG(INFO) << "framework " << id << " ('"
             << absl::CHexEscape(framework->info.name()) << "') is subscribed";
   Subscription& subscription = waiting.subscription;
@@ -308,8 +323,7 @@ void Frameworks::Write(const FrameworkInfo& info, OnDone done) {
 
 absl::Status Frameworks::Check(const Call::Subscribe& call) const {
   const FrameworkInfo& info = call.framework_info();
-  absl::Status valid = ValidateNew(info, ToVector(call.suppressed_roles()),
-                                   context_.options.root_submissions);
+  absl::Status valid = ValidateNew(call, context_.options.root_submissions);
   if (!valid.ok()) return valid;
   const std::string& id = info.id().value();
   if (context_.registry->state().HasEnded(id)) {
@@ -321,7 +335,9 @@ absl::Status Frameworks::Check(const Call::Subscribe& call) const {
           kMaxFrameworks) {
     return absl::ResourceExhaustedError("There are too many frameworks");
   }
-  if (known != nullptr && known->info.principal() != info.principal()) {
+  // It may gain one, so that authentication can be switched on.
+  if (known != nullptr && !known->info.principal().empty() &&
+      known->info.principal() != info.principal()) {
     return absl::InvalidArgumentError(
         "The principal of a framework must not change");
   }
@@ -356,6 +372,9 @@ void Frameworks::SetInfo(Framework& framework, const FrameworkInfo& info) {
   bytes_ -= framework.info.ByteSizeLong();
   framework.info = info;
   bytes_ += framework.info.ByteSizeLong();
+  // Observers first learn of a new framework from AddFramework.
+  if (context_.cluster.FindFramework(framework.id) == nullptr) return;
+  context_.cluster.Notify(&ClusterObserver::OnFrameworkChanged, framework);
 }
 
 void Frameworks::FailOver(Framework& framework, const FrameworkInfo& info) {
@@ -395,7 +414,7 @@ void Frameworks::OnDisconnected(const std::string& framework_id) {
   Framework* framework = context_.cluster.FindFramework(framework_id);
   if (framework == nullptr || !framework->connected()) return;
   LOG(INFO) << "framework " << framework_id
-            << " is disconnected; it is removed in "
+            << " is disconnected; removing it unless it subscribes within "
             << framework->info.failover_timeout() << " seconds";
   context_.cluster.SetSubscriber(*framework, nullptr);
   offers_.DiscardAll(*framework);
@@ -420,7 +439,8 @@ void Frameworks::AwaitReturn(Framework& framework, io::Duration timeout) {
 void Frameworks::OnTimeout(const std::string& id) {
   const Framework* gone = context_.cluster.FindFramework(id);
   if (gone == nullptr) return;
-  LOG(INFO) << "framework " << id << " did not come back";
+  LOG(INFO) << "framework " << id
+            << " did not subscribe within its failover timeout";
   Remove(*gone, [this, id](const absl::Status& removed) {
     if (removed.ok()) return;
     LOG(WARNING) << "framework " << id
@@ -434,8 +454,7 @@ void Frameworks::Update(Framework& framework,
   Call::UpdateFramework call = wanted;
   call.mutable_framework_info()->DiscardUnknownFields();
   const FrameworkInfo& info = call.framework_info();
-  absl::Status valid = ValidateNew(info, ToVector(call.suppressed_roles()),
-                                   context_.options.root_submissions);
+  absl::Status valid = ValidateNew(call, context_.options.root_submissions);
   if (!valid.ok()) return done(valid);
   if (info.user() != framework.info.user() ||
       info.checkpoint() != framework.info.checkpoint() ||
@@ -470,6 +489,7 @@ void Frameworks::Change(Framework& framework,
   SetInfo(framework, call.framework_info());
   framework.suppressed_roles = {call.suppressed_roles().begin(),
                                 call.suppressed_roles().end()};
+  offers_.SetRequirements(framework, call.offer_constraints());
   offers_.RescindForeign(framework);
   offers_.Poke();
 }
@@ -516,6 +536,7 @@ void Frameworks::Complete(Framework& framework) {
     if (agent->connected()) ShutDownOn(*agent, id);
   }
   tasks_.EndAll(framework);
+  context_.operations->OnFrameworkRemoved(framework);
   offers_.DiscardAll(framework);
   offers_.Forget(framework);
   if (framework.connected()) {
@@ -535,8 +556,12 @@ void Frameworks::Recover(const FrameworkInfo& told) {
   absl::Status valid = ValidateFrameworkInfo(info, {}, true);
   if (valid.ok()) valid = CheckRoom(info);
   if (!valid.ok()) {
-    LOG(WARNING) << "little is kept of what an agent says of framework "
-                 << info.id().value() << ": " << valid.message();
+    LOG(WARNING)
+        << "an agent reported an invalid or oversized FrameworkInfo for "
+        << info.id().value()
+        << "; keeping only id, name, user, principal, checkpoint and "
+           "failover_timeout: "
+        << valid.message();
     info = EssenceOf(told);
     info.set_checkpoint(told.checkpoint());
     if (FailoverTimeout(told) > io::Duration::zero()) {
@@ -545,7 +570,7 @@ void Frameworks::Recover(const FrameworkInfo& told) {
   }
   LOG(INFO) << "framework " << info.id().value() << " ('"
             << absl::CHexEscape(info.name())
-            << "') is known from an agent; it has yet to subscribe";
+            << "') was reported by an agent and has not subscribed yet";
   Framework& framework = Add(info, context_.clock().WallNow());
   framework.recovered = true;
   AwaitReturn(framework, RecoveryTimeout(info));

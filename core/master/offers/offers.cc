@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "core/api/local_message.h"
 #include "core/base/logging.h"
 #include "core/base/planted.h"
+#include "core/master/offers/constraints.h"
 #include "core/master/offers/whitelist.h"
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
@@ -25,13 +27,52 @@ using mesos::v1::scheduler::Event;
 // many tasks end together, is offered together.
 constexpr io::Duration kRest = std::chrono::milliseconds(5);
 
+constexpr char kRuns[] = "allocator/mesos/allocation_runs";
+constexpr char kRunTime[] = "allocator/mesos/allocation_run_ms";
+constexpr char kRunLatency[] = "allocator/mesos/allocation_run_latency_ms";
+
+double ToMilliseconds(io::Duration duration) {
+  return std::chrono::duration<double, std::milli>(duration).count();
+}
+
+allocator::Minimums MinimumsOf(const MasterOptions& options) {
+  allocator::Minimums minimums;
+  for (const auto& amounts : options.min_allocatable_resources) {
+    minimums.emplace_back();
+    for (const auto& [name, millis] : amounts)
+      minimums.back().Add(name, millis);
+  }
+  return minimums;
+}
+
+allocator::Minimums MinimumsOf(const mesos::v1::OfferFilters& filters) {
+  allocator::Minimums minimums;
+  for (const auto& amounts : filters.min_allocatable_resources().quantities()) {
+    minimums.emplace_back();
+    for (const auto& entry : amounts.quantities()) {
+      minimums.back().Add(
+          entry.first,
+          ToMillis(std::min(entry.second.value(), Resources::kMaxScalar)));
+    }
+  }
+  return minimums;
+}
+
+bool IsRemote(const Agent& agent, const MasterOptions& options) {
+  const mesos::v1::DomainInfo& domain = agent.info.domain();
+  return domain.has_fault_domain() &&
+         domain.fault_domain().region().name() != options.region;
+}
+
 }  // namespace
 
 Offers::Offers(Context& context)
     : context_(context),
       allocator_(
           std::make_unique<allocator::Allocator>(allocator::Allocator::Options{
-              .interval = context.options.allocation_interval})) {
+              .interval = context.options.allocation_interval,
+              .minimums = MinimumsOf(context.options)})) {
+  AddMetrics();
   context_.cluster.OnAvailable([this] { Poke(); });
   if (context.options.whitelist.empty()) return;
   whitelist_ = std::make_unique<Whitelist>(
@@ -43,6 +84,22 @@ Offers::Offers(Context& context)
 
 Offers::~Offers() = default;
 
+void Offers::AddMetrics() {
+  metrics::Metrics& metrics = context_.metrics;
+  metrics.AddCounter(kRuns, "Allocation cycles.");
+  metrics.AddTimer(kRunTime, "The duration of an allocation cycle.");
+  metrics.AddTimer(kRunLatency,
+                   "The time from a change to the allocation that it causes.");
+  metrics.AddFamily(
+      "allocator/mesos/offer_filters/roles/{role}/active",
+      metrics::Kind::kGauge, "Offer filters of the role.",
+      [this](const metrics::Metrics::Emit& emit) {
+        for (const auto& [role, count] : allocator_->RefusalsByRole()) {
+          emit({role}, static_cast<double>(count));
+        }
+      });
+}
+
 void Offers::Start() {
   started_ = true;
   Run();
@@ -50,6 +107,7 @@ void Offers::Start() {
 
 void Offers::Poke() {
   if (!started_ || std::exchange(poked_, true)) return;
+  poke_time_ = context_.clock().Now();
   poke_timer_ = context_.clock().RunAfter(
       last_run_ + kRest - context_.clock().Now(), [this] { Run(); });
 }
@@ -65,8 +123,12 @@ void Offers::SetQuota(const std::string& role, const allocator::Quota& quota) {
 }
 
 void Offers::Run() {
-  poked_ = false;
   last_run_ = context_.clock().Now();
+  ++context_.metrics.AddCounter(kRuns);
+  context_.metrics.AddTimer(kRunLatency)
+      .Record(std::exchange(poked_, false)
+                  ? ToMilliseconds(last_run_ - poke_time_)
+                  : 0);
   std::map<std::string, std::vector<const Offer*>> made;  // By framework.
   UpdateSupplies();
   for (allocator::Grant& grant :
@@ -79,6 +141,8 @@ void Offers::Run() {
   for (const auto& [framework_id, offers] : made) {
     Send(*context_.cluster.FindFramework(framework_id), offers);
   }
+  context_.metrics.AddTimer(kRunTime).Record(
+      ToMilliseconds(context_.clock().Now() - last_run_));
   interval_timer_ = context_.clock().RunAfter(
       context_.options.allocation_interval, [this] { Run(); });
 }
@@ -100,14 +164,15 @@ void Offers::UpdateSupplies() {
   for (const Agent* agent : cluster.ChangedSince(seen_changes_)) {
     // What is on a disconnected agent counts for those who have it.
     const bool gives =
-        agent->connected() &&
-        (whitelist_ == nullptr || whitelist_->Allows(agent->info.hostname()));
-    allocator_->SetSupply(
+        agent->connected() && IsWhitelisted(*agent) &&
+        (!agent->deactivated || Planted(Bug::kDrainedAgentOffered));
+    allocator_->SetSupplyFrom(
         {.agent_id = agent->id,
          .available = gives ? Cluster::Available(*agent) : Resources(),
          .has_gpus = agent->total.Scalar("gpus") > 0,
          .total = agent->total,
-         .held = agent->held});
+         .held = agent->held,
+         .is_remote = IsRemote(*agent, context_.options)});
   }
   seen_changes_ = cluster.changes();
 }
@@ -119,14 +184,70 @@ std::vector<allocator::Demand> Offers::Demands() const {
     if (framework->reregistered_time && Planted(Bug::kReturnedUnserved)) {
       continue;
     }
-    const bool takes_gpus =
-        framework->Has(FrameworkInfo::Capability::GPU_RESOURCES);
     for (std::string& role : framework->roles()) {
       if (framework->suppressed_roles.count(role) > 0) continue;
-      demands.push_back({id, std::move(role), takes_gpus});
+      demands.push_back(DemandOf(*framework, std::move(role)));
     }
   }
   return demands;
+}
+
+allocator::Demand Offers::DemandOf(const Framework& framework,
+                                   std::string role) const {
+  using Capability = FrameworkInfo::Capability;
+  allocator::Demand demand{
+      .framework_id = framework.id,
+      .role = std::move(role),
+      .takes_gpus = framework.Has(Capability::GPU_RESOURCES),
+      .takes_remote = framework.Has(Capability::REGION_AWARE),
+      .takes_refinements = framework.Has(Capability::RESERVATION_REFINEMENT)};
+  const auto roles = requirements_.find(framework.id);
+  if (roles == requirements_.end()) return demand;
+  const auto own = roles->second.find(demand.role);
+  if (own != roles->second.end()) demand.requirements = own->second;
+  return demand;
+}
+
+bool Offers::IsWhitelisted(const Agent& agent) const {
+  return whitelist_ == nullptr || whitelist_->Allows(agent.info.hostname());
+}
+
+const allocator::Allocator& Offers::CurrentAllocator() {
+  UpdateSupplies();
+  return *allocator_;
+}
+
+void Offers::SetRequirements(
+    Framework& framework,
+    const mesos::v1::scheduler::OfferConstraints& constraints) {
+  auto predicates = CompileConstraints(constraints, framework.info);
+  CHECK(predicates.ok()) << predicates.status();
+  framework.offer_constraints.reset();
+  if (!predicates->empty()) {
+    framework.offer_constraints =
+        std::make_shared<mesos::v1::scheduler::OfferConstraints>(constraints);
+  }
+  context_.cluster.Notify(&ClusterObserver::OnFrameworkChanged, framework);
+  requirements_.erase(framework.id);
+  const auto& filters = framework.info.offer_filters();
+  for (const std::string& role : framework.roles()) {
+    allocator::Requirements own;
+    if (const auto filter = filters.find(role);
+        filter != filters.end() &&
+        filter->second.has_min_allocatable_resources()) {
+      own.minimums = MinimumsOf(filter->second);
+    }
+    if (auto predicate = predicates->extract(role); !predicate.empty()) {
+      own.accepts = [this, holds = std::move(predicate.mapped())](
+                        const std::string& agent_id) {
+        const Agent* agent = context_.cluster.FindAgent(agent_id);
+        return agent != nullptr && holds(agent->info);
+      };
+    }
+    if (!own.minimums && !own.accepts) continue;
+    requirements_[framework.id][role] =
+        std::make_shared<allocator::Requirements>(std::move(own));
+  }
 }
 
 Offer& Offers::Make(allocator::Grant grant) {
@@ -154,12 +275,9 @@ void Offers::Describe(const Offer& offer, const Framework& framework,
       api::Borrow(framework.info.id()));
   proto.mutable_agent_id()->set_value(offer.agent_id);
   proto.set_hostname(agent.info.hostname());
-  mesos::v1::URL& url = *proto.mutable_url();
-  url.set_scheme("http");
-  url.mutable_address()->set_hostname(agent.info.hostname());
-  url.mutable_address()->set_ip(agent.address.ip);
-  url.mutable_address()->set_port(agent.address.port);
-  url.set_path("/slave(1)");
+  FillUrl(context_, agent, proto.mutable_url());
+  if (agent.unavailability)
+    *proto.mutable_unavailability() = *agent.unavailability;
   *proto.mutable_attributes() = agent.info.attributes();
   if (agent.info.has_domain()) *proto.mutable_domain() = agent.info.domain();
 
@@ -228,6 +346,13 @@ void Offers::RescindAll(Agent& agent) {
   for (const std::string& id : ids) Rescind(id);
 }
 
+void Offers::Reconsider(Agent& agent) {
+  RescindAll(agent);
+  allocator_->ForgetAgent(agent.id);
+  context_.cluster.NoteChange(agent);
+  Poke();
+}
+
 void Offers::RescindAll() {
   std::vector<std::string> ids;
   for (const auto& [id, offer] : context_.cluster.offers()) ids.push_back(id);
@@ -241,6 +366,7 @@ void Offers::Discard(const std::string& offer_id) {
 void Offers::DiscardAll(Framework& framework) {
   const std::set<std::string> ids = framework.offers;
   for (const std::string& id : ids) Discard(id);
+  framework.inverse_offers.clear();
 }
 
 void Offers::RescindForeign(Framework& framework) {
@@ -257,6 +383,7 @@ size_t Offers::refusals() const { return allocator_->refusals(); }
 
 void Offers::Forget(const Framework& framework) {
   allocator_->ForgetFramework(framework.id);
+  requirements_.erase(framework.id);
 }
 
 void Offers::Forget(const Agent& agent) {

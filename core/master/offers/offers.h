@@ -5,6 +5,7 @@
 #define QUORATE_CORE_MASTER_OFFERS_OFFERS_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,6 +18,7 @@ namespace quorate::allocator {
 class Allocator;
 struct Demand;
 struct Grant;
+struct Requirements;
 }  // namespace quorate::allocator
 
 namespace quorate::master {
@@ -58,6 +60,24 @@ class Offers {
   void Discard(const std::string& offer_id);
   void DiscardAll(Framework& framework);
 
+  // Whether the agent may be offered, or what its offers say, has changed:
+  // rescinds its offers and forgets the refusals of it.
+  void Reconsider(Agent& agent);
+
+  // Takes over the framework's offer filters and its offer constraints, which
+  // CompileConstraints has accepted. Outstanding offers stay.
+  void SetRequirements(
+      Framework& framework,
+      const mesos::v1::scheduler::OfferConstraints& constraints);
+
+  // For explaining why a framework gets no offers.
+  bool started() const { return started_; }
+  bool IsWhitelisted(const Agent& agent) const;
+  allocator::Demand DemandOf(const Framework& framework,
+                             std::string role) const;
+  // Brought up to date with the cluster.
+  const allocator::Allocator& CurrentAllocator();
+
   // Offers of roles that the framework has no more.
   void RescindForeign(Framework& framework);
 
@@ -68,6 +88,7 @@ class Offers {
   void Forget(const Agent& agent);
 
  private:
+  void AddMetrics();
   void Run();
   void UpdateSupplies();
   std::vector<allocator::Demand> Demands() const;
@@ -81,6 +102,10 @@ class Offers {
   Context& context_;
   const std::unique_ptr<allocator::Allocator> allocator_;
   std::unique_ptr<Whitelist> whitelist_;  // Null without --whitelist.
+  // By framework and role; only for those that have any.
+  using ByRole =
+      std::map<std::string, std::shared_ptr<const allocator::Requirements>>;
+  std::map<std::string, ByRole> requirements_;
   uint64_t next_offer_ = 0;
   // What the allocation knows of the cluster: as of so many changes.
   uint64_t seen_changes_ = 0;
@@ -88,6 +113,7 @@ class Offers {
   io::Instant last_run_;
   io::Timer interval_timer_;
   bool poked_ = false;
+  io::Instant poke_time_;
   io::Timer poke_timer_;
 };
 

@@ -314,7 +314,7 @@ absl::Status RoleSettings::CheckLimits(
           "Role '", quota.role(), "' has ", ToText(consumed->second), " of '",
           limit.resource(), "', more than the limit of ",
           ToText(limit.thousandths()),
-          ": end some of its tasks, or say 'force': then it keeps what it has "
+          ": end some of its tasks, or set 'force': then it keeps what it has "
           "and gets no more"));
     }
   }

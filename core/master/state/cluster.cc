@@ -27,7 +27,19 @@ std::string Agent::pid() const {
   return absl::StrCat("slave(1)@", address.ToString());
 }
 
+bool Agent::Has(absl::string_view capability) const {
+  return std::find(capabilities.begin(), capabilities.end(), capability) !=
+         capabilities.end();
+}
+
+void Task::ToProto(mesos::v1::Task* out) const {
+  *out = info;
+  out->clear_resources();
+  resources.ToProto(out->mutable_resources());
+}
+
 void TasksByAge::Add(Task task, size_t max) {
+  task.serial = ++last_serial_;
   Remove(task.id());
   const auto added = tasks_.insert(tasks_.end(), std::move(task));
   by_id_[added->id()] = added;
@@ -99,6 +111,14 @@ bool IsTerminal(TaskState state) {
 Cluster::Cluster() = default;
 Cluster::~Cluster() = default;
 
+void Cluster::AddObserver(ClusterObserver* observer) {
+  observers_.push_back(observer);
+}
+
+void Cluster::RemoveObserver(ClusterObserver* observer) {
+  std::erase(observers_, observer);
+}
+
 Agent* Cluster::FindAgent(const std::string& id) const {
   auto it = agents_.find(id);
   return it == agents_.end() ? nullptr : it->second.get();
@@ -131,6 +151,7 @@ Agent& Cluster::AddAgent(std::unique_ptr<Agent> agent) {
   CHECK(agents_.emplace(added.id, std::move(agent)).second) << added.id;
   agents_by_address_[added.address] = added.id;
   added.place = agents_by_change_.insert(agents_by_change_.end(), &added);
+  Notify(&ClusterObserver::OnAgentAdded, added);
   NoteChange(added);
   return added;
 }
@@ -138,6 +159,7 @@ Agent& Cluster::AddAgent(std::unique_ptr<Agent> agent) {
 void Cluster::RemoveAgent(Agent& agent) {
   CHECK(agent.tasks.empty() && agent.offers.empty()) << agent.id;
   CHECK(!agent.connected()) << agent.id;
+  Notify(&ClusterObserver::OnAgentRemoved, agent);
   for (const auto& [id, framework] : frameworks_) {
     framework->agents_with_others.erase(agent.id);
   }
@@ -151,6 +173,7 @@ void Cluster::SetAddress(Agent& agent, const io::Endpoint& address) {
   ForgetAddress(agent);
   agent.address = address;
   agents_by_address_[address] = agent.id;
+  Notify(&ClusterObserver::OnAgentChanged, agent);
 }
 
 void Cluster::SetPeer(Agent& agent, AgentPeer* peer) {
@@ -168,12 +191,14 @@ void Cluster::SetSubscriber(Framework& framework,
                             std::unique_ptr<Subscriber> subscriber) {
   framework.subscriber = std::move(subscriber);
   ++changes_;
+  Notify(&ClusterObserver::OnFrameworkChanged, framework);
 }
 
 void Cluster::NoteChange(Agent& agent) {
   agent.changed = ++changes_;
   agents_by_change_.splice(agents_by_change_.end(), agents_by_change_,
                            agent.place);
+  Notify(&ClusterObserver::OnAgentChanged, agent);
 }
 
 std::vector<const Agent*> Cluster::ChangedSince(uint64_t changes) const {
@@ -202,11 +227,13 @@ Framework& Cluster::AddFramework(std::unique_ptr<Framework> framework) {
   Framework& added = *framework;
   CHECK(frameworks_.emplace(added.id, std::move(framework)).second) << added.id;
   ++changes_;
+  Notify(&ClusterObserver::OnFrameworkAdded, added);
   return added;
 }
 
 void Cluster::CompleteFramework(Framework& framework, size_t max_completed) {
   CHECK(framework.tasks.empty() && framework.offers.empty()) << framework.id;
+  Notify(&ClusterObserver::OnFrameworkRemoved, framework);
   AddCompleted(std::move(frameworks_.extract(framework.id).mapped()),
                max_completed);
 }
@@ -227,6 +254,7 @@ Task& Cluster::AddTask(Task task) {
   CHECK(added) << framework_id << " " << id;
   agent.tasks[framework_id].insert(id);
   Task& made = it->second;
+  ++framework.task_counts[made.info.state()];
   if (!IsTerminal(made.info.state())) {
     Use(agent, framework_id, made.role, made.resources);
   }
@@ -234,11 +262,15 @@ Task& Cluster::AddTask(Task task) {
 }
 
 void Cluster::SetTaskState(Task& task, TaskState state) {
+  if (state == task.info.state()) return;
+  const std::string& framework_id = task.info.framework_id().value();
+  Framework& framework = *CHECK_NOTNULL(FindFramework(framework_id));
+  --framework.task_counts[task.info.state()];
+  ++framework.task_counts[state];
   const bool was_terminal = IsTerminal(task.info.state());
   task.info.set_state(state);
   if (IsTerminal(state) == was_terminal) return;
   Agent& agent = *CHECK_NOTNULL(FindAgent(task.agent_id()));
-  const std::string& framework_id = task.info.framework_id().value();
   if (was_terminal) {
     Use(agent, framework_id, task.role, task.resources);
   } else {
@@ -246,7 +278,8 @@ void Cluster::SetTaskState(Task& task, TaskState state) {
   }
 }
 
-void Cluster::Detach(const Task& task) {
+void Cluster::Detach(Framework& framework, const Task& task) {
+  --framework.task_counts[task.info.state()];
   Agent& agent = *CHECK_NOTNULL(FindAgent(task.agent_id()));
   const std::string& framework_id = task.info.framework_id().value();
   auto it = agent.tasks.find(framework_id);
@@ -256,27 +289,31 @@ void Cluster::Detach(const Task& task) {
   if (!IsTerminal(task.info.state())) {
     Free(agent, framework_id, task.role, task.resources);
   }
+  Notify(&ClusterObserver::OnWorkloadChanged, agent);
 }
 
 void Cluster::CompleteTask(Framework& framework, Task& task,
                            size_t max_completed) {
   auto node = framework.tasks.extract(task.id());
   CHECK(!node.empty());
-  Detach(node.mapped());
+  Detach(framework, node.mapped());
   framework.completed_tasks.Add(std::move(node.mapped()), max_completed);
+  Notify(&ClusterObserver::OnTaskHistoryChanged, framework);
 }
 
 void Cluster::MoveToUnreachable(Framework& framework, Task& task) {
   auto node = framework.tasks.extract(task.id());
   CHECK(!node.empty());
-  Detach(node.mapped());
+  Detach(framework, node.mapped());
   framework.unreachable_tasks.Add(std::move(node.mapped()),
                                   kMaxUnreachableTasksPerFramework);
+  Notify(&ClusterObserver::OnTaskHistoryChanged, framework);
 }
 
 void Cluster::DropUnreachable(Framework& framework,
                               const std::string& task_id) {
   framework.unreachable_tasks.Remove(task_id);
+  Notify(&ClusterObserver::OnTaskHistoryChanged, framework);
 }
 
 void Cluster::ForgetUnreachable(const std::string& agent_id) {
@@ -284,7 +321,9 @@ void Cluster::ForgetUnreachable(const std::string& agent_id) {
     TasksByAge& tasks = framework->unreachable_tasks;
     for (auto next = tasks.begin(); next != tasks.end();) {
       const Task& task = *next++;
-      if (task.agent_id() == agent_id) tasks.Remove(task.id());
+      if (task.agent_id() != agent_id) continue;
+      tasks.Remove(task.id());
+      Notify(&ClusterObserver::OnTaskHistoryChanged, *framework);
     }
   }
 }
@@ -295,7 +334,9 @@ void Cluster::CompleteUnreachable(Framework& framework,
   std::optional<Task> task = framework.unreachable_tasks.Remove(task_id);
   if (!task) return;
   task->info.set_state(state);
+  Notify(&ClusterObserver::OnTaskUpdated, *task);
   framework.completed_tasks.Add(*std::move(task), max_completed);
+  Notify(&ClusterObserver::OnTaskHistoryChanged, framework);
 }
 
 void Cluster::AddExecutor(Agent& agent, const std::string& framework_id,
@@ -304,6 +345,7 @@ void Cluster::AddExecutor(Agent& agent, const std::string& framework_id,
   RemoveExecutor(agent, framework_id, id);
   Executor& added = agent.executors[framework_id][id] = std::move(executor);
   Use(agent, framework_id, added.role, added.resources);
+  Notify(&ClusterObserver::OnWorkloadChanged, agent);
 }
 
 void Cluster::RemoveExecutor(Agent& agent, const std::string& framework_id,
@@ -314,6 +356,7 @@ void Cluster::RemoveExecutor(Agent& agent, const std::string& framework_id,
   if (node.empty()) return;
   Free(agent, framework_id, node.mapped().role, node.mapped().resources);
   if (it->second.empty()) agent.executors.erase(it);
+  Notify(&ClusterObserver::OnWorkloadChanged, agent);
 }
 
 void Cluster::RemoveExecutors(Agent& agent, const std::string& framework_id) {
@@ -475,13 +518,16 @@ void Cluster::CheckInvariants() const {
   }
   for (const auto& [id, framework] : frameworks_) {
     CHECK(framework->connected() || framework->offers.empty()) << id;
+    decltype(framework->task_counts) counts{};
     for (const auto& [task_id, task] : framework->tasks) {
+      ++counts[task.info.state()];
       auto agent = agents_.find(task.agent_id());
       CHECK(agent != agents_.end()) << task_id << " on " << task.agent_id();
       auto tasks = agent->second->tasks.find(id);
       CHECK(tasks != agent->second->tasks.end()) << task_id;
       CHECK_EQ(tasks->second.count(task_id), 1) << task_id;
     }
+    CHECK(counts == framework->task_counts) << id;
   }
   for (const auto& [id, offer] : offers_) {
     CHECK_EQ(agents_.at(offer.agent_id)->offers.count(id), 1) << id;

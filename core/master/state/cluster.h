@@ -8,6 +8,7 @@
 #ifndef QUORATE_CORE_MASTER_STATE_CLUSTER_H_
 #define QUORATE_CORE_MASTER_STATE_CLUSTER_H_
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -23,10 +24,15 @@
 #include "absl/strings/string_view.h"
 #include "core/allocator/holdings.h"
 #include "core/api/mesos.pb.h"
+#include "core/master/state/observer.h"
 #include "core/resources/resources.h"
 #include "core/wire/agent.pb.h"
 #include "io/clock.h"
 #include "io/network.h"
+
+namespace mesos::v1::scheduler {
+class OfferConstraints;
+}
 
 namespace quorate::wire {
 class AgentMessage;
@@ -60,12 +66,17 @@ class AgentPeer {
 };
 
 struct Task {
-  // As the operator API shows it. `state` is the newest known,
+  // Without `resources`, to save memory. `state` is the newest known,
   // `status_update_state` that of the newest update that was forwarded.
   mesos::v1::Task info;
   Resources resources;  // Allocated to a role.
   std::string role;
   wire::Launch launch;
+  // Unique within the TasksByAge that holds the task; 0 elsewhere.
+  uint64_t serial = 0;
+
+  // As the operator API shows it.
+  void ToProto(mesos::v1::Task* out) const;
 
   const std::string& id() const { return info.task_id().value(); }
   const std::string& agent_id() const { return info.agent_id().value(); }
@@ -97,6 +108,7 @@ class TasksByAge {
   std::list<Task> tasks_;
   // By the ids that these have.
   absl::flat_hash_map<absl::string_view, std::list<Task>::iterator> by_id_;
+  uint64_t last_serial_ = 0;
 };
 
 struct Executor {
@@ -113,6 +125,7 @@ struct Agent {
   std::vector<std::string> capabilities;
   io::WallTime registered_time;
   std::optional<io::WallTime> reregistered_time;
+  // With dynamic reservations and volumes, also those of pending operations.
   Resources total;
 
   // Null when disconnected. Set by Cluster.
@@ -143,6 +156,19 @@ struct Agent {
   // When any of this, or who holds it, last changed: Cluster::changes.
   uint64_t changed = 0;
   std::list<const Agent*>::iterator place;  // By that.
+
+  // By UUID: pending, or terminal and not yet acknowledged by the framework.
+  std::map<std::string, mesos::v1::Operation> operations;
+
+  // As the registry has it. A deactivated agent is not offered; a draining or
+  // drained agent is also deactivated.
+  bool deactivated = false;
+  std::optional<mesos::v1::DrainInfo> drain_info;
+  std::optional<io::WallTime> drain_start_time;
+  // Set if the agent's machine is in the maintenance schedule.
+  std::optional<mesos::v1::Unavailability> unavailability;
+
+  bool Has(absl::string_view capability) const;
 };
 
 // An agent of the registry that has not registered with this master yet.
@@ -173,6 +199,13 @@ struct Framework {
   // Agents that have sent updates of others, since it subscribed.
   std::set<std::string> agents_with_others;
   std::set<std::string> offers;
+
+  // How many of `tasks` are in each state.
+  std::array<uint32_t, mesos::v1::TaskState_ARRAYSIZE> task_counts{};
+  // Null if it has none.
+  std::shared_ptr<const mesos::v1::scheduler::OfferConstraints>
+      offer_constraints;
+  std::map<std::string, mesos::v1::InverseOffer> inverse_offers;  // By id.
 
   Framework();
   ~Framework();
@@ -206,6 +239,23 @@ class Cluster {
   void OnAvailable(std::function<void()> callback) {
     on_available_ = std::move(callback);
   }
+
+  // An observer is removed before it is destroyed.
+  void AddObserver(ClusterObserver* observer);
+  void RemoveObserver(ClusterObserver* observer);
+  // Cluster notifies observers of its own changes. Code that changes a field
+  // directly calls this: Notify(&ClusterObserver::OnTaskUpdated, task).
+  template <typename Method, typename... Arguments>
+  void Notify(Method method, const Arguments&... arguments) {
+    ++notifications_;
+    for (ClusterObserver* observer : observers_) {
+      (observer->*method)(arguments...);
+    }
+  }
+  // Notifies observers, and makes the next allocation look at the agent.
+  void NoteChange(Agent& agent);
+  // Rises with every change that operators can see.
+  uint64_t revision() const { return changes_ + notifications_; }
 
   const std::map<std::string, std::unique_ptr<Agent>>& agents() const {
     return agents_;
@@ -295,7 +345,6 @@ class Cluster {
 
  private:
   void ForgetAddress(const Agent& agent);
-  void NoteChange(Agent& agent);
   // A task that is not terminal, or an executor, takes these from now on,
   void Use(Agent& agent, const std::string& framework_id,
            const std::string& role, const Resources& resources);
@@ -307,7 +356,7 @@ class Cluster {
   void VisitUses(const Agent& agent, const Visit& visit) const;
   void CheckSums(const Agent& agent) const;
   // Unlinks the task from its agent.
-  void Detach(const Task& task);
+  void Detach(Framework& framework, const Task& task);
 
   std::map<std::string, std::unique_ptr<Agent>> agents_;
   std::map<io::Endpoint, std::string> agents_by_address_;
@@ -318,6 +367,8 @@ class Cluster {
   std::function<void()> on_available_;
   uint64_t changes_ = 0;
   std::list<const Agent*> agents_by_change_;  // The latest last.
+  std::vector<ClusterObserver*> observers_;
+  uint64_t notifications_ = 0;
 };
 
 }  // namespace quorate::master

@@ -5,6 +5,8 @@
 
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/api/mesos.pb.h"
@@ -17,7 +19,13 @@
 #include "core/wire/agent.pb.h"
 #include "io/environment.h"
 
+namespace quorate::auth {
+class Security;
+}
+
 namespace quorate::master {
+
+class Operations;
 
 // The registry, as the leader writes it.
 class RegistryWriter {
@@ -35,6 +43,11 @@ class RegistryWriter {
   // leads; otherwise not at all.
   virtual void Confirm(std::function<void()> done) = 0;
   virtual const registry::RegistryState& state() const = 0;
+  // The addresses of the members that are known to run a release which exits
+  // when it reads an entry about maintenance or draining.
+  virtual std::vector<std::string> MembersWithoutMaintenance() const {
+    return {};
+  }
 
   // Whether an outcome is a durable fact.
   static bool IsDurable(const absl::Status& outcome) {
@@ -62,6 +75,12 @@ struct Context {
   RegistryWriter* registry = nullptr;
 
   Cluster cluster;
+  // Set by the constructor of Operations, before the master leads.
+  Operations* operations = nullptr;
+  // Null allows everything.
+  auth::Security* security = nullptr;
+  // Of the URLs of masters and agents: "http" or "https".
+  std::string url_scheme = "http";
 };
 
 }  // namespace quorate::master

@@ -26,6 +26,14 @@ TaskStatus MakeStatus(Context& context, const MasterStatus& from) {
   return status;
 }
 
+void FillUrl(const Context& context, const Agent& agent, mesos::v1::URL* url) {
+  url->set_scheme(context.url_scheme);
+  url->mutable_address()->set_hostname(agent.info.hostname());
+  url->mutable_address()->set_ip(agent.address.ip);
+  url->mutable_address()->set_port(agent.address.port);
+  url->set_path("/slave(1)");
+}
+
 mesos::v1::TimeInfo MakeTime(io::WallTime time) {
   mesos::v1::TimeInfo info;
   info.set_nanoseconds(time.time_since_epoch().count());

@@ -26,6 +26,9 @@ struct MasterStatus {
 };
 mesos::v1::TaskStatus MakeStatus(Context& context, const MasterStatus& status);
 
+// Where the agent serves HTTP, for offers and inverse offers.
+void FillUrl(const Context& context, const Agent& agent, mesos::v1::URL* url);
+
 mesos::v1::TimeInfo MakeTime(io::WallTime time);
 io::WallTime ToWallTime(const mesos::v1::TimeInfo& time);
 

@@ -2,20 +2,26 @@
 
 #include <glog/logging.h>
 
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/base/planted.h"
+#include "core/master/auth/checks.h"
+#include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
 #include "core/master/tasks/validation.h"
+#include "core/resources/operations.h"
 
 namespace quorate::master {
 namespace {
 
-using mesos::v1::OperationStatus;
 using mesos::v1::TaskInfo;
 using mesos::v1::TaskStatus;
 using mesos::v1::scheduler::Call;
@@ -60,7 +66,8 @@ class Acceptance {
     for (const mesos::v1::OfferID& id : call_.offer_ids()) {
       const std::string& value = id.value();
       const Offer* offer = context_.cluster.FindOffer(value);
-      if (offer == nullptr || offer->framework_id != framework_.id) {
+      if (offer == nullptr || (offer->framework_id != framework_.id &&
+                               !Planted(Bug::kForeignOfferAccepted))) {
         return absl::InvalidArgumentError(
             absl::StrCat("Offer ", value, " is no longer valid"));
       }
@@ -126,11 +133,20 @@ class Acceptance {
       case Operation::LAUNCH_GROUP:
         return LaunchGroup(operation);
       default:
-        return RefuseOperation(
-            operation,
-            absl::StrCat("Operation ", Operation::Type_Name(operation.type()),
-                         " is not supported yet"));
+        return Convert(operation);
     }
+  }
+
+  void Convert(const Operation& operation) {
+    if (!offered_) offered_ = remaining_;
+    absl::Status applied =
+        AuthorizeOperation(context_, framework_.info, *agent_, operation);
+    if (applied.ok()) {
+      applied = context_.operations->ApplyOffered(
+          framework_, *agent_, first_.role, operation, remaining_);
+    }
+    if (!applied.ok())
+      RefuseOperation(operation, std::string(applied.message()));
   }
 
   void Launch(Operation& operation) {
@@ -171,6 +187,8 @@ class Acceptance {
     for (TaskInfo& info : *group.mutable_tasks()) {
       if (!info.has_executor()) *info.mutable_executor() = executor;
       Normalize(info);
+      absl::Status allowed = AuthorizeTask(context_, framework_.info, info);
+      if (!allowed.ok()) return allowed;
     }
     return ValidateTaskGroup(group, executor, framework_, *agent_, remaining_,
                              context_.options.root_submissions);
@@ -188,13 +206,21 @@ class Acceptance {
     }
     for (const TaskInfo& info : group.tasks()) {
       RefuseTask(info, mesos::v1::TASK_ERROR,
-                 TaskStatus::REASON_TASK_GROUP_INVALID,
+                 absl::IsPermissionDenied(demands.status())
+                     ? TaskStatus::REASON_TASK_GROUP_UNAUTHORIZED
+                     : TaskStatus::REASON_TASK_GROUP_INVALID,
                  std::string(demands.status().message()));
     }
   }
 
   void LaunchTask(TaskInfo& info) {
     Normalize(info);
+    const absl::Status allowed = AuthorizeTask(context_, framework_.info, info);
+    if (!allowed.ok()) {
+      return RefuseTask(info, mesos::v1::TASK_ERROR,
+                        TaskStatus::REASON_TASK_UNAUTHORIZED,
+                        std::string(allowed.message()));
+    }
     absl::StatusOr<TaskDemand> demand =
         ValidateTask(info, framework_, *agent_, remaining_,
                      context_.options.root_submissions);
@@ -205,6 +231,9 @@ class Acceptance {
     }
     // Both may name the same port.
     remaining_ -= demand->task + demand->executor;
+    if (Planted(Bug::kVolumeSharedByTasks)) {
+      remaining_ += PersistentVolumes(demand->task);
+    }
     tasks_.Launch(framework_, *agent_, info, *std::move(demand), first_.role);
   }
 
@@ -213,25 +242,39 @@ class Acceptance {
     LOG(WARNING) << "not launching task "
                  << absl::CHexEscape(task.task_id().value()) << " of framework "
                  << framework_.id << ": " << absl::CHexEscape(message);
-    SendUpdate(framework_,
-               MakeStatus(context_, {.task_id = task.task_id().value(),
-                                     .agent_id = task.agent_id().value(),
-                                     .state = state,
-                                     .reason = reason,
-                                     .message = message}));
+    TaskStatus status =
+        MakeStatus(context_, {.task_id = task.task_id().value(),
+                              .agent_id = task.agent_id().value(),
+                              .state = state,
+                              .reason = reason,
+                              .message = message});
+    ++context_.metrics.AddCounter(absl::StrCat(
+        "master/tasks_", absl::AsciiStrToLower(absl::StripPrefix(
+                             mesos::v1::TaskState_Name(state), "TASK_"))));
+    context_.cluster.Notify(&ClusterObserver::OnTaskEnded, framework_, status);
+    SendUpdate(framework_, std::move(status));
   }
 
   void RefuseOperation(const Operation& operation, const std::string& message) {
-    LOG(WARNING) << "framework " << framework_.id << ": " << message;
-    if (!operation.has_id()) return;
-    OperationStatus status;
-    *status.mutable_operation_id() = operation.id();
-    status.set_state(mesos::v1::OPERATION_ERROR);
-    status.set_message(message);
-    SendOperationStatus(framework_, status);
+    context_.operations->Refuse(framework_, operation, message);
+  }
+
+  // The filters do not apply to what the operations have produced: a framework
+  // that reserves resources wants them offered.
+  void DropConverted() {
+    Resources::Protos protos;
+    remaining_.ToProto(&protos);
+    remaining_ = Resources();
+    for (mesos::v1::Resource& resource : protos) {
+      Resources::Protos one;
+      *one.Add() = std::move(resource);
+      const absl::StatusOr<Resources> part = Resources::FromProto(one);
+      if (part.ok() && offered_->Contains(*part)) remaining_ += *part;
+    }
   }
 
   void DeclineRest() {
+    if (offered_) DropConverted();
     if (!remaining_.empty()) {
       remaining_.Unallocate();
       offers_.Refuse(first_, remaining_, call_.filters().refuse_seconds());
@@ -247,6 +290,8 @@ class Acceptance {
   Offer first_;  // Whose role and agent all have.
   Agent* agent_ = nullptr;
   Resources remaining_;
+  // What was left before the first operation that converts resources.
+  std::optional<Resources> offered_;
 };
 
 }  // namespace

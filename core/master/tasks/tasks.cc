@@ -24,6 +24,8 @@ using mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 
 constexpr size_t kUuidBytes = 16;
+// What executors give a task without a kill policy.
+constexpr io::Duration kDefaultGracePeriod = std::chrono::seconds(3);
 
 Task NewTask(const std::string& framework_id, const TaskInfo& info,
              Resources resources, const std::string& role) {
@@ -39,7 +41,6 @@ Task NewTask(const std::string& framework_id, const TaskInfo& info,
   }
   *record.mutable_agent_id() = info.agent_id();
   record.set_state(mesos::v1::TASK_STAGING);
-  task.resources.ToProto(record.mutable_resources());
   if (info.has_labels()) *record.mutable_labels() = info.labels();
   if (info.has_discovery()) *record.mutable_discovery() = info.discovery();
   if (info.has_container()) *record.mutable_container() = info.container();
@@ -71,7 +72,8 @@ Resources ResourcesOf(const Resources::Protos& protos,
                       const std::string& role) {
   absl::StatusOr<Resources> resources = Resources::FromProto(protos);
   if (!resources.ok()) {
-    LOG(ERROR) << "an agent runs something with invalid resources: "
+    LOG(ERROR) << "an agent reported a task or executor with invalid "
+                  "resources, which are counted as none: "
                << resources.status();
     return Resources();
   }
@@ -156,7 +158,8 @@ void Tasks::Run(Framework& framework, Agent& agent, const TaskInfo& task,
   }
   Task added = NewTask(framework.id, task, std::move(demand.task), role);
   added.launch = launch;
-  context_.cluster.AddTask(std::move(added));
+  context_.cluster.Notify(&ClusterObserver::OnTaskAdded,
+                          context_.cluster.AddTask(std::move(added)));
   LOG_IF(INFO, LogsInfo()) << "launching task " << task.task_id().value()
                            << " of framework " << framework.id << " on agent "
                            << agent.id;
@@ -178,6 +181,7 @@ void Tasks::Kill(Framework& framework, const Call::Kill& call) {
     return;
   }
   if (!agent.connected()) {
+    if (Planted(Bug::kPendingKillDropped)) return;
     LOG_IF(INFO, LogsInfo())
         << "killing task " << id << " of framework " << framework.id
         << " when agent " << agent.id << " is back";
@@ -185,6 +189,40 @@ void Tasks::Kill(Framework& framework, const Call::Kill& call) {
     return;
   }
   SendKill(agent, framework.id, id, call.kill_policy());
+}
+
+void Tasks::KillAllOn(Agent& agent, const mesos::v1::DrainConfig& config) {
+  for (const auto& [framework_id, ids] : agent.tasks) {
+    const Framework& framework = *context_.cluster.FindFramework(framework_id);
+    for (const std::string& id : ids) {
+      const mesos::v1::Task& task = framework.tasks.at(id).info;
+      if (IsTerminal(task.state())) continue;
+      const int64_t grace =
+          task.kill_policy().has_grace_period()
+              ? task.kill_policy().grace_period().nanoseconds()
+              : kDefaultGracePeriod.count();
+      mesos::v1::KillPolicy policy;
+      if (config.has_max_grace_period() &&
+          config.max_grace_period().nanoseconds() < grace) {
+        *policy.mutable_grace_period() = config.max_grace_period();
+      }
+      SendKill(agent, framework_id, id, policy);
+    }
+  }
+}
+
+void Tasks::ShutDownIdleExecutorsOn(Agent& agent) {
+  for (const auto& [framework_id, executors] : agent.executors) {
+    if (agent.tasks.count(framework_id) > 0) continue;
+    for (const auto& [id, executor] : executors) {
+      wire::AgentMessage message;
+      wire::ShutdownExecutor& shutdown = *message.mutable_shutdown_executor();
+      *shutdown.mutable_reign() = context_.reign;
+      shutdown.mutable_framework_id()->set_value(framework_id);
+      shutdown.mutable_executor_id()->set_value(id);
+      agent.peer->Send(message);
+    }
+  }
 }
 
 void Tasks::SendKill(Agent& agent, const std::string& framework_id,
@@ -277,12 +315,13 @@ void Tasks::OnStatusUpdate(Agent& agent, wire::StatusUpdate update) {
     LOG_IF(INFO, LogsInfo())
         << "task " << task.id() << " of framework " << framework->id << " is "
         << mesos::v1::TaskState_Name(latest);
-    if (IsTerminal(latest)) CountTerminal(latest);
+    if (IsTerminal(latest)) CountTerminal(*framework, latest, status);
     context_.cluster.SetTaskState(task, latest);
   }
   task.info.set_status_update_state(status.state());
   task.info.set_status_update_uuid(status.uuid());
   RecordStatus(task.info, std::move(status));
+  context_.cluster.Notify(&ClusterObserver::OnTaskUpdated, task);
 }
 
 void Tasks::Complete(Framework& framework, Task& task) {
@@ -290,7 +329,8 @@ void Tasks::Complete(Framework& framework, Task& task) {
       framework, task, context_.options.max_completed_tasks_per_framework);
 }
 
-void Tasks::CountTerminal(TaskState state) {
+void Tasks::CountTerminal(const Framework& framework, TaskState state,
+                          const TaskStatus& status) {
   static constexpr struct {
     TaskState state;
     const char* name;
@@ -305,9 +345,13 @@ void Tasks::CountTerminal(TaskState state) {
       {mesos::v1::TASK_GONE_BY_OPERATOR, "master/tasks_gone_by_operator"},
   };
   for (const auto& [counted, name] : kNames) {
-    if (counted == state) {
-      ++context_.metrics.AddCounter(name);
-    }
+    if (counted != state) continue;
+    ++context_.metrics.AddCounter(name);
+    // The source and reason of an earlier update say nothing about the end.
+    TaskStatus end;
+    end.set_state(state);
+    context_.cluster.Notify(&ClusterObserver::OnTaskEnded, framework,
+                            status.state() == state ? status : end);
   }
 }
 
@@ -319,9 +363,10 @@ void Tasks::End(Framework& framework, Task& task, TaskStatus::Reason reason,
                                               .state = mesos::v1::TASK_KILLED,
                                               .reason = reason,
                                               .message = message});
-    CountTerminal(mesos::v1::TASK_KILLED);
+    CountTerminal(framework, mesos::v1::TASK_KILLED, status);
     context_.cluster.SetTaskState(task, mesos::v1::TASK_KILLED);
     RecordStatus(task.info, std::move(status));
+    context_.cluster.Notify(&ClusterObserver::OnTaskUpdated, task);
   }
   Complete(framework, task);
 }
@@ -348,9 +393,10 @@ void Tasks::LoseTask(Framework& framework, Task& task, const Loss& loss) {
   LOG(WARNING) << "task " << task.id() << " of framework " << framework.id
                << " is " << mesos::v1::TaskState_Name(state) << ": "
                << loss.message;
-  CountTerminal(state);
+  CountTerminal(framework, state, status);
   context_.cluster.SetTaskState(task, state);
   RecordStatus(task.info, status);
+  context_.cluster.Notify(&ClusterObserver::OnTaskUpdated, task);
   SendUpdate(framework, std::move(status));
   if (loss.state == mesos::v1::TASK_UNREACHABLE) {
     context_.cluster.MoveToUnreachable(framework, task);
@@ -417,7 +463,8 @@ void Tasks::Readmit(Agent& agent, Framework& framework,
     Displace(framework, it->second);
     it = framework.tasks.end();
   }
-  if (it == framework.tasks.end()) {
+  const bool is_new = it == framework.tasks.end();
+  if (is_new) {
     const std::string role = RoleOf(listed.task_info().resources(), framework);
     Task task =
         NewTask(framework.id, listed.task_info(),
@@ -436,6 +483,9 @@ void Tasks::Readmit(Agent& agent, Framework& framework,
     task.info.set_status_update_state(listed.status_update_state());
     task.info.set_status_update_uuid(listed.status_update_uuid());
   }
+  context_.cluster.Notify(
+      is_new ? &ClusterObserver::OnTaskAdded : &ClusterObserver::OnTaskUpdated,
+      task);
   if (framework.unreachable_tasks.Find(id) == nullptr) return;
   context_.cluster.DropUnreachable(framework, id);
   if (IsTerminal(listed.state())) return;
@@ -453,7 +503,7 @@ void Tasks::Dismiss(Agent& agent, Framework& framework,
   const std::string& id = listed.task_info().task_id().value();
   LOG(WARNING) << "agent " << agent.id << " has a task " << id
                << " of framework " << framework.id
-               << ", which has launched another one since";
+               << ", which has since launched another task with that ID";
   if (!IsTerminal(listed.state())) SendKill(agent, framework.id, id, {});
 }
 
@@ -525,12 +575,13 @@ void Tasks::GiveUpUnreachable(const std::string& agent_id, const Loss& loss) {
           context_.options.max_completed_tasks_per_framework);
       // The others were told TASK_LOST.
       if (state != loss.state) continue;
-      CountTerminal(state);
-      SendUpdate(*framework, MakeStatus(context_, {.task_id = id,
-                                                   .agent_id = agent_id,
-                                                   .state = state,
-                                                   .reason = loss.reason,
-                                                   .message = loss.message}));
+      TaskStatus status = MakeStatus(context_, {.task_id = id,
+                                                .agent_id = agent_id,
+                                                .state = state,
+                                                .reason = loss.reason,
+                                                .message = loss.message});
+      CountTerminal(*framework, state, status);
+      SendUpdate(*framework, std::move(status));
     }
   }
 }

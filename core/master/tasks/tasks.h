@@ -61,6 +61,10 @@ class Tasks {
   // Those that are unreachable, and were on that agent, will not come back.
   void GiveUpUnreachable(const std::string& agent_id, const Loss& loss);
 
+  // These two drain a connected agent that cannot drain itself.
+  void KillAllOn(Agent& agent, const mesos::v1::DrainConfig& config);
+  void ShutDownIdleExecutorsOn(Agent& agent);
+
   // The framework is removed: its tasks count as killed, without updates.
   void EndAll(Framework& framework);
 
@@ -77,7 +81,8 @@ class Tasks {
   // The same, and without an update. If it has not ended, it counts as killed.
   void End(Framework& framework, Task& task,
            mesos::v1::TaskStatus::Reason reason, const std::string& message);
-  void CountTerminal(mesos::v1::TaskState state);
+  void CountTerminal(const Framework& framework, mesos::v1::TaskState state,
+                     const mesos::v1::TaskStatus& status);
   // Nobody has to hear that update any more.
   void SendAcknowledgement(Agent& agent, const std::string& framework_id,
                            const mesos::v1::TaskID& task_id,

@@ -12,6 +12,7 @@
 #include "core/api/scheduler.pb.h"
 #include "core/api/task_validation.h"
 #include "core/master/state/limits.h"
+#include "core/resources/operations.h"
 #include "core/resources/roles.h"
 
 namespace quorate::master {
@@ -290,6 +291,9 @@ absl::Status ValidateTaskInfo(const TaskInfo& task, const Framework& framework,
   if (task.max_completion_time().nanoseconds() < 0) {
     return Invalid("'max_completion_time' must not be negative");
   }
+  valid = ValidateVolumeMounts(task.resources());
+  if (valid.ok()) valid = ValidateVolumeMounts(task.executor().resources());
+  if (!valid.ok()) return valid;
   return api::ValidateEnvironmentAndChecks(task);
 }
 

@@ -8,6 +8,8 @@
 #include "core/api/media.h"
 #include "core/http/recordio.h"
 #include "core/master/http/master_metrics.h"
+#include "core/master/operations/operation_api.h"
+#include "core/master/why/why.h"
 
 namespace quorate::master::testing {
 namespace {
@@ -151,6 +153,7 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
       context_(environment_, options_),
       registry_(environment_.clock()),
       offers_(context_),
+      operations_(context_, offers_),
       tasks_(context_),
       frameworks_(context_, offers_, tasks_),
       agents_(context_, offers_, tasks_, frameworks_),
@@ -161,7 +164,10 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
       endpoints_(
           context_, standing_,
           [this] { return MakeQuorumReport(log_, standing_, context_.info); },
-          nullptr, scheduler_api_, operator_api_, files_) {
+          nullptr, scheduler_api_, operator_api_, files_),
+      maintenance_(context_, offers_, tasks_, agents_, endpoints_) {
+  AddOperationApi(endpoints_, context_, operations_);
+  AddWhyRoute(endpoints_, context_, offers_);
   registry_.mutable_state() = registry;
   context_.registry = &registry_;
   context_.info.set_id(id);
@@ -187,6 +193,7 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
     return standing_.phase == Standing::Phase::kLeading;
   });
   frameworks_.Start();
+  maintenance_.Start();
   agents_.Start();
   roles_.Start();
 }
@@ -195,6 +202,7 @@ void Harness::Run(io::Duration time) {
   environment_.clock().Advance(time);
   context_.cluster.CheckInvariants();
   frameworks_.CheckInvariants();
+  endpoints_.CheckInvariants();
 }
 
 std::shared_ptr<Answer> Harness::Ask(http::Request request,
@@ -320,6 +328,9 @@ void TestAgent::Register(const std::string& resources) {
   wire::AgentMessage message;
   *message.mutable_register_agent()->mutable_agent_info() = info;
   message.mutable_register_agent()->set_version(kVersion);
+  for (const std::string& capability : capabilities) {
+    message.mutable_register_agent()->add_capabilities(capability);
+  }
   Send(message);
   for (const wire::AgentMessage& answer : ends_->sent) {
     if (!answer.has_agent_registered()) continue;
@@ -333,6 +344,9 @@ void TestAgent::Reregister() {
   *message.mutable_reregister_agent() = listing;
   *message.mutable_reregister_agent()->mutable_agent_info() = info;
   message.mutable_reregister_agent()->set_version(kVersion);
+  for (const std::string& capability : capabilities) {
+    message.mutable_reregister_agent()->add_capabilities(capability);
+  }
   Send(message);
 }
 
@@ -393,6 +407,7 @@ http::Response TestFramework::Subscribe() {
   for (const std::string& role : suppressed_roles) {
     call.mutable_subscribe()->add_suppressed_roles(role);
   }
+  *call.mutable_subscribe()->mutable_offer_constraints() = offer_constraints;
   if (info.has_id()) *call.mutable_framework_id() = info.id();
   stream_ = std::make_shared<StreamEnd>();
   http::Response response =

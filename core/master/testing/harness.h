@@ -30,7 +30,9 @@
 #include "core/master/http/operator_api.h"
 #include "core/master/http/scheduler_api.h"
 #include "core/master/leadership/standing.h"
+#include "core/master/maintenance/maintenance.h"
 #include "core/master/offers/offers.h"
+#include "core/master/operations/operations.h"
 #include "core/master/roles/role_settings.h"
 #include "core/master/state/context.h"
 #include "core/master/tasks/tasks.h"
@@ -80,6 +82,12 @@ class FakeRegistry final : public RegistryWriter {
   void Depose() { deposed_ = true; }
   // From now on it does not hold what it is told of frameworks.
   void Distort() { distorted_ = true; }
+  std::vector<std::string> MembersWithoutMaintenance() const override {
+    return older_members_;
+  }
+  void SetOlderMembers(std::vector<std::string> addresses) {
+    older_members_ = std::move(addresses);
+  }
   // Operations so far.
   int asked() const { return asked_; }
 
@@ -98,6 +106,7 @@ class FakeRegistry final : public RegistryWriter {
   bool distorted_ = false;
   bool deposed_ = false;
   int asked_ = 0;
+  std::vector<std::string> older_members_;
   std::deque<Pending> pending_;
   io::Timer timer_;
 };
@@ -137,6 +146,7 @@ class Harness {
   FakeRegistry& registry() { return registry_; }
   Agents& agents() { return agents_; }
   RoleSettings& roles() { return roles_; }
+  Endpoints& endpoints() { return endpoints_; }
 
   http::Response Send(http::Request request);
   http::Response Get(const std::string& target);
@@ -155,6 +165,7 @@ class Harness {
   Standing standing_;
   log::LogStatus log_;
   Offers offers_;
+  Operations operations_;
   Tasks tasks_;
   Frameworks frameworks_;
   Agents agents_;
@@ -163,6 +174,7 @@ class Harness {
   SchedulerApi scheduler_api_;
   OperatorApi operator_api_;
   Endpoints endpoints_;
+  Maintenance maintenance_;
 };
 
 // The operator's call.
@@ -199,6 +211,8 @@ class TestAgent {
   mesos::v1::AgentInfo info;
   // What it lists when it registers again.
   wire::ReregisterAgent listing;
+  // None by default, like an agent of the first release.
+  std::vector<std::string> capabilities;
 
  private:
   class FakeLink;
@@ -244,6 +258,7 @@ class TestFramework {
 
   mesos::v1::FrameworkInfo info;
   std::vector<std::string> suppressed_roles;
+  mesos::v1::scheduler::OfferConstraints offer_constraints;
   std::string stream_id;
 
  private:

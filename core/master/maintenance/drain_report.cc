@@ -1,0 +1,159 @@
+#include "core/master/maintenance/drain_report.h"
+
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/auth/view_filter.h"
+#include "core/json/writer.h"
+#include "core/master/state/context.h"
+
+namespace quorate::master {
+namespace {
+
+using json::JsonWriter;
+
+// The report lists so many tasks of an agent, and in all; it counts the rest.
+constexpr size_t kMaxTasksPerAgent = 100;
+constexpr size_t kMaxTasks = 10000;
+
+double ToSeconds(int64_t nanoseconds) {
+  return static_cast<double>(nanoseconds) / 1e9;
+}
+
+class Report {
+ public:
+  Report(const Context& context, const auth::ViewFilter& filter)
+      : context_(context), state_(context.registry->state()), filter_(filter) {
+    writer_.StartObject().Key("agents").StartArray();
+  }
+
+  void Add(const std::string& id) {
+    const Agent* agent = context_.cluster.FindAgent(id);
+    const auto admitted = state_.admitted().find(id);
+    writer_.StartObject().Key("agent_id").String(id);
+    writer_.Key("hostname")
+        .String(admitted == state_.admitted().end()
+                    ? ""
+                    : admitted->second.info().hostname());
+    WriteState(id);
+    writer_.Key("connected").Bool(agent != nullptr && agent->connected());
+    writer_.Key("operations")
+        .Uint(agent == nullptr ? 0 : agent->operations.size());
+    WriteWorkload(agent);
+    writer_.EndObject();
+  }
+
+  std::string Finish() {
+    writer_.EndArray().EndObject();
+    return std::move(text_);
+  }
+
+ private:
+  void WriteState(const std::string& id) {
+    const auto entry = state_.deactivations().find(id);
+    writer_.Key("state");
+    if (entry == state_.deactivations().end()) {
+      writer_.String(state_.gone().count(id) > 0 ? "GONE" : "ACTIVE");
+    } else if (!entry->second.has_drain_info()) {
+      writer_.String("DEACTIVATED");
+    } else {
+      const mesos::v1::DrainInfo& info = entry->second.drain_info();
+      writer_.String(mesos::v1::DrainState_Name(info.state()));
+      writer_.Key("start_time")
+          .Double(ToSeconds(entry->second.drain_start_time().nanoseconds()));
+      if (info.config().has_max_grace_period()) {
+        writer_.Key("max_grace_period_seconds")
+            .Double(ToSeconds(info.config().max_grace_period().nanoseconds()));
+      }
+    }
+    writer_.Key("mark_gone")
+        .Bool(entry != state_.deactivations().end() &&
+              entry->second.drain_info().config().mark_gone());
+  }
+
+  void WriteWorkload(const Agent* agent) {
+    size_t tasks = 0, executors = 0;
+    writer_.Key("tasks").StartArray();
+    if (agent != nullptr) {
+      for (const auto& [framework_id, ids] : agent->tasks) {
+        const Framework& framework =
+            *context_.cluster.FindFramework(framework_id);
+        for (const std::string& id : ids) {
+          if (++tasks > kMaxTasksPerAgent || listed_ >= kMaxTasks) continue;
+          WriteTask(framework, framework.tasks.at(id));
+        }
+      }
+      for (const auto& [id, some] : agent->executors) executors += some.size();
+    }
+    writer_.EndArray();
+    writer_.Key("task_count").Uint(tasks).Key("executors").Uint(executors);
+  }
+
+  void WriteTask(const Framework& framework, const Task& task) {
+    if (!filter_.Task(task.info, framework.info)) return;
+    ++listed_;
+    writer_.StartObject();
+    writer_.Key("framework_id").String(framework.id);
+    writer_.Key("framework_connected").Bool(framework.connected());
+    writer_.Key("task_id").String(task.id());
+    writer_.Key("name").String(task.info.name());
+    writer_.Key("state").String(mesos::v1::TaskState_Name(task.info.state()));
+    writer_.EndObject();
+  }
+
+  const Context& context_;
+  const registry::RegistryState& state_;
+  const auth::ViewFilter& filter_;
+  std::string text_;
+  JsonWriter writer_{&text_};
+  size_t listed_ = 0;
+};
+
+absl::StatusOr<std::string> Resolve(const registry::RegistryState& state,
+                                    const std::string& agent) {
+  if (state.admitted().count(agent) + state.unreachable().count(agent) +
+          state.gone().count(agent) >
+      0) {
+    return agent;
+  }
+  constexpr size_t kMaxNamed = 10;
+  std::vector<std::string> ids;
+  for (const auto& [id, entry] : state.admitted()) {
+    if (ids.size() < kMaxNamed &&
+        absl::EqualsIgnoreCase(entry.info().hostname(), agent)) {
+      ids.push_back(id);
+    }
+  }
+  if (ids.size() == 1) return ids.front();
+  if (ids.empty()) {
+    return absl::NotFoundError(
+        "No agent has this ID or host name; /slaves lists the agents");
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("Several agents have this host name; use one of the IDs ",
+                   absl::StrJoin(ids, ", ")));
+}
+
+}  // namespace
+
+std::string DrainsJson(const Context& context, const auth::ViewFilter& filter) {
+  Report report(context, filter);
+  for (const auto& [id, entry] : context.registry->state().deactivations()) {
+    report.Add(id);
+  }
+  return report.Finish();
+}
+
+absl::StatusOr<std::string> DrainJson(const Context& context,
+                                      const auth::ViewFilter& filter,
+                                      const std::string& agent) {
+  absl::StatusOr<std::string> id = Resolve(context.registry->state(), agent);
+  if (!id.ok()) return id;
+  Report report(context, filter);
+  report.Add(*id);
+  return report.Finish();
+}
+
+}  // namespace quorate::master

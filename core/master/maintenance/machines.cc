@@ -1,0 +1,153 @@
+#include "core/master/maintenance/machines.h"
+
+#include <glog/logging.h>
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace quorate::master {
+namespace {
+
+using mesos::v1::Unavailability;
+
+constexpr size_t kMaxPendingChanges = 100;
+
+constexpr char kMachineDown[] =
+    "The machine is down for maintenance; bring it up with /machine/up, then "
+    "start the agent";
+
+bool IsSame(const std::optional<Unavailability>& a,
+            const std::optional<Unavailability>& b) {
+  if (!a || !b) return !a && !b;
+  return a->SerializeAsString() == b->SerializeAsString();
+}
+
+}  // namespace
+
+absl::Status CheckMastersSupportMaintenance(const Context& context) {
+  const std::vector<std::string> older =
+      context.registry->MembersWithoutMaintenance();
+  if (older.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "The masters at ", absl::StrJoin(older, ", "),
+      " run a release without maintenance and draining, and would exit on "
+      "reading this change; upgrade all masters first"));
+}
+
+Machines::Machines(Context& context, Offers& offers, Agents& agents,
+                   InverseOffers& inverse_offers)
+    : context_(context),
+      offers_(offers),
+      agents_(agents),
+      inverse_offers_(inverse_offers) {
+  agents_.AddListener(this);
+}
+
+void Machines::Start() { FollowRegistry(); }
+
+void Machines::Change(Edit edit, OnDone done) {
+  if (changes_.size() >= kMaxPendingChanges) {
+    return done(absl::UnavailableError(
+        "Too many changes of the schedule wait for the registry; try again"));
+  }
+  changes_.push_back({std::move(edit), std::move(done)});
+  if (changes_.size() == 1) WriteNext();
+}
+
+void Machines::WriteNext() {
+  if (changes_.empty()) return;
+  absl::StatusOr<MaintenanceState> after =
+      changes_.front().edit(context_.registry->state().maintenance());
+  if (!after.ok()) return Finish(after.status());
+  const absl::Status supported = CheckMastersSupportMaintenance(context_);
+  if (!supported.ok()) return Finish(supported);
+  registry::Operation operation;
+  *operation.mutable_update_maintenance() = *std::move(after);
+  context_.registry->Apply(
+      std::move(operation), [this](const absl::Status& outcome) {
+        if (!outcome.ok()) {
+          return Finish(absl::UnavailableError(absl::StrCat(
+              "The registry cannot be changed now: ", outcome.message(),
+              "; try again")));
+        }
+        FollowRegistry();
+        LOG(INFO) << "the maintenance schedule has " << index_.machines().size()
+                  << " machines, of which "
+                  << context_.registry->state().maintenance().down_size()
+                  << " are down";
+        Finish(outcome);
+      });
+}
+
+// `done` may add a change, which must find this one still in the queue.
+void Machines::Finish(const absl::Status& outcome) {
+  const OnDone done = std::move(changes_.front().done);
+  done(outcome);
+  changes_.pop_front();
+  WriteNext();
+}
+
+void Machines::FollowRegistry() {
+  index_ = MachineIndex(context_.registry->state().maintenance());
+  for (const auto& [id, agent] : context_.cluster.agents()) ApplyTo(*agent);
+}
+
+absl::Status Machines::CheckAgent(const mesos::v1::AgentInfo& info,
+                                  const io::Endpoint& address) const {
+  const auto* machine = index_.Find(info.hostname(), address.ip);
+  if (machine == nullptr || !machine->is_down) return absl::OkStatus();
+  return absl::FailedPreconditionError(kMachineDown);
+}
+
+void Machines::OnAgentRegistered(Agent& agent) { ApplyTo(agent); }
+
+// A disconnected agent of a machine that is down may still run its tasks, so
+// it is not removed: it becomes unreachable, or is refused when it returns.
+void Machines::ApplyTo(Agent& agent) {
+  const auto* machine = index_.Find(agent.info.hostname(), agent.address.ip);
+  std::optional<Unavailability> unavailability;
+  if (machine != nullptr) unavailability = machine->unavailability;
+  if (!IsSame(agent.unavailability, unavailability)) {
+    agent.unavailability = std::move(unavailability);
+    offers_.Reconsider(agent);
+    inverse_offers_.Reset(agent);
+  }
+  if (machine != nullptr && machine->is_down && agent.connected()) {
+    agents_.ShutDownForMaintenance(agent, kMachineDown);
+  }
+}
+
+mesos::v1::maintenance::ClusterStatus Machines::Status() const {
+  using Machine = MachineIndex::Machine;
+  std::map<MachineIndex::Key, std::vector<InverseOffers::Status>> answers;
+  for (const auto& [id, agent] : context_.cluster.agents()) {
+    if (!agent->unavailability) continue;
+    const Machine& machine =
+        *CHECK_NOTNULL(index_.Find(agent->info.hostname(), agent->address.ip));
+    for (InverseOffers::Status& status : inverse_offers_.StatusesOf(id)) {
+      answers[{machine.id.hostname(), machine.id.ip()}].push_back(
+          std::move(status));
+    }
+  }
+  mesos::v1::maintenance::ClusterStatus status;
+  for (const auto& [key, machine] : index_.machines()) {
+    if (machine.is_down) {
+      *status.add_down_machines() = machine.id;
+      continue;
+    }
+    auto& draining = *status.add_draining_machines();
+    *draining.mutable_id() = machine.id;
+    for (InverseOffers::Status& answer : answers[key]) {
+      *draining.add_statuses() = std::move(answer);
+    }
+  }
+  return status;
+}
+
+}  // namespace quorate::master

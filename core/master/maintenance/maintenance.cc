@@ -1,0 +1,218 @@
+#include "core/master/maintenance/maintenance.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/json.h"
+#include "core/auth/view_filter.h"
+#include "core/master/maintenance/drain_report.h"
+#include "core/master/maintenance/drains.h"
+#include "core/master/maintenance/machines.h"
+#include "core/master/operations/replies.h"
+
+namespace quorate::master {
+namespace {
+
+using http::Request;
+using http::Responder;
+using mesos::v1::master::Call;
+using Reply = mesos::v1::master::Response;
+using SchedulerCall = mesos::v1::scheduler::Call;
+
+constexpr int64_t kMaxGraceSeconds = int64_t{365} * 24 * 3600;
+
+absl::Status MissingBody(const Call& call) {
+  return absl::InvalidArgumentError(absl::StrCat(
+      "Failed to validate master::Call: Expecting '",
+      absl::AsciiStrToLower(Call::Type_Name(call.type())), "' to be present"));
+}
+
+absl::StatusOr<MaintenanceState> Edit(const Call& call,
+                                      const MaintenanceState& state) {
+  if (call.type() == Call::START_MAINTENANCE && call.has_start_maintenance()) {
+    return WithMachinesDown(state, call.start_maintenance().machines());
+  }
+  if (call.type() == Call::STOP_MAINTENANCE && call.has_stop_maintenance()) {
+    return WithMachinesUp(state, call.stop_maintenance().machines());
+  }
+  if (call.type() == Call::UPDATE_MAINTENANCE_SCHEDULE &&
+      call.has_update_maintenance_schedule()) {
+    return WithSchedule(state, call.update_maintenance_schedule().schedule());
+  }
+  return MissingBody(call);
+}
+
+absl::StatusOr<mesos::v1::DrainConfig> ConfigOf(const Call::DrainAgent& call) {
+  mesos::v1::DrainConfig config;
+  config.set_mark_gone(call.mark_gone());
+  if (!call.has_max_grace_period()) return config;
+  const auto& period = call.max_grace_period();
+  if (period.seconds() < 0 || period.nanos() < 0 ||
+      period.seconds() > kMaxGraceSeconds) {
+    return absl::InvalidArgumentError(
+        "'max_grace_period' must be between 0 and 365 days");
+  }
+  config.mutable_max_grace_period()->set_nanoseconds(
+      period.seconds() * 1000000000 + period.nanos());
+  return config;
+}
+
+void ChangeAgent(Drains& drains, const Call& call, Drains::OnDone done) {
+  if (call.type() == Call::DEACTIVATE_AGENT && call.has_deactivate_agent()) {
+    return drains.Deactivate(call.deactivate_agent().agent_id().value(),
+                             std::move(done));
+  }
+  if (call.type() == Call::REACTIVATE_AGENT && call.has_reactivate_agent()) {
+    return drains.Reactivate(call.reactivate_agent().agent_id().value(),
+                             std::move(done));
+  }
+  if (call.type() != Call::DRAIN_AGENT || !call.has_drain_agent()) {
+    return done(MissingBody(call));
+  }
+  const auto config = ConfigOf(call.drain_agent());
+  if (!config.ok()) return done(config.status());
+  drains.Drain(call.drain_agent().agent_id().value(), *config, std::move(done));
+}
+
+http::Response ReportDrains(const Context& context, const Request& request) {
+  const auth::ViewFilter filter(request);
+  const auto agent = request.query.find("agent_id");
+  if (agent == request.query.end()) {
+    return http::Response::Json(DrainsJson(context, filter));
+  }
+  absl::StatusOr<std::string> json = DrainJson(context, filter, agent->second);
+  if (json.ok()) return http::Response::Json(*std::move(json));
+  return http::Response::Text(absl::IsNotFound(json.status()) ? 404 : 400,
+                              json.status().message());
+}
+
+}  // namespace
+
+Maintenance::Maintenance(Context& context, Offers& offers, Tasks& tasks,
+                         Agents& agents, Dispatch& dispatch)
+    : context_(context),
+      inverse_offers_(std::make_unique<InverseOffers>(context)),
+      machines_(std::make_unique<Machines>(context, offers, agents,
+                                           *inverse_offers_)),
+      drains_(std::make_unique<Drains>(context, offers, tasks, agents)) {
+  AddScheduleChanges(dispatch);
+  AddScheduleViews(dispatch);
+  AddInverseOfferCalls(dispatch);
+  AddDrainCalls(dispatch);
+}
+
+Maintenance::~Maintenance() = default;
+
+void Maintenance::Start() { machines_->Start(); }
+
+void Maintenance::AddScheduleChanges(Dispatch& dispatch) {
+  static constexpr struct {
+    Call::Type type;
+    const char* path;
+    const char* help;
+  } kCalls[] = {
+      {Call::UPDATE_MAINTENANCE_SCHEDULE, "/maintenance/schedule",
+       "Replaces the maintenance schedule."},
+      {Call::START_MAINTENANCE, "/machine/down",
+       "Takes scheduled machines down: their agents are shut down and "
+       "refused."},
+      {Call::STOP_MAINTENANCE, "/machine/up",
+       "Brings machines up again and takes them out of the schedule."},
+  };
+  const auto change = [this](const Request&, const Call& call, api::MediaType,
+                             Responder responder) {
+    machines_->Change(
+        [call](const MaintenanceState& state) { return Edit(call, state); },
+        ReplyWithOutcome(std::move(responder)));
+  };
+  for (const auto& [type, path, help] : kCalls) {
+    dispatch.AddOperatorCall(type, help, change);
+    AddClassicRoute(dispatch, path, help, change);
+  }
+}
+
+void Maintenance::AddScheduleViews(Dispatch& dispatch) {
+  constexpr char kSchedule[] = "Shows the maintenance schedule.";
+  constexpr char kStatus[] =
+      "Lists the machines that are draining or down, with the frameworks' "
+      "answers to inverse offers.";
+  const auto schedule = [this] {
+    return context_.registry->state().maintenance().schedule();
+  };
+  dispatch.AddRoute(
+      {"GET", "/maintenance/schedule", Scope::kLeader, kSchedule},
+      [schedule](const Request&, Responder responder) {
+        responder.Send(http::Response::Json(api::MessageToJson(schedule())));
+      });
+  dispatch.AddRoute({"GET", "/maintenance/status", Scope::kLeader, kStatus},
+                    [this](const Request&, Responder responder) {
+                      responder.Send(http::Response::Json(
+                          api::MessageToJson(machines_->Status())));
+                    });
+  dispatch.AddOperatorCall(
+      Call::GET_MAINTENANCE_SCHEDULE, kSchedule,
+      [schedule](const Request&, const Call&, api::MediaType accept,
+                 Responder responder) {
+        Reply reply;
+        reply.set_type(Reply::GET_MAINTENANCE_SCHEDULE);
+        *reply.mutable_get_maintenance_schedule()->mutable_schedule() =
+            schedule();
+        responder.Send(EncodeReply(accept, reply));
+      });
+  dispatch.AddOperatorCall(
+      Call::GET_MAINTENANCE_STATUS, kStatus,
+      [this](const Request&, const Call&, api::MediaType accept,
+             Responder responder) {
+        Reply reply;
+        reply.set_type(Reply::GET_MAINTENANCE_STATUS);
+        *reply.mutable_get_maintenance_status()->mutable_status() =
+            machines_->Status();
+        responder.Send(EncodeReply(accept, reply));
+      });
+}
+
+void Maintenance::AddInverseOfferCalls(Dispatch& dispatch) {
+  dispatch.AddSchedulerCall(SchedulerCall::ACCEPT_INVERSE_OFFERS,
+                            [this](Framework& framework, SchedulerCall& call) {
+                              const auto& accept = call.accept_inverse_offers();
+                              inverse_offers_->Answer(
+                                  framework, accept.inverse_offer_ids(),
+                                  InverseOffers::Status::ACCEPT,
+                                  accept.filters());
+                            });
+  dispatch.AddSchedulerCall(
+      SchedulerCall::DECLINE_INVERSE_OFFERS,
+      [this](Framework& framework, SchedulerCall& call) {
+        const auto& decline = call.decline_inverse_offers();
+        inverse_offers_->Answer(framework, decline.inverse_offer_ids(),
+                                InverseOffers::Status::DECLINE,
+                                decline.filters());
+      });
+}
+
+void Maintenance::AddDrainCalls(Dispatch& dispatch) {
+  const auto change = [this](const Request&, const Call& call, api::MediaType,
+                             Responder responder) {
+    ChangeAgent(*drains_, call, ReplyWithOutcome(std::move(responder)));
+  };
+  dispatch.AddOperatorCall(Call::DRAIN_AGENT,
+                           "Stops offering an agent and kills its tasks.",
+                           change);
+  dispatch.AddOperatorCall(Call::DEACTIVATE_AGENT,
+                           "Stops offering an agent; its tasks keep running.",
+                           change);
+  dispatch.AddOperatorCall(Call::REACTIVATE_AGENT,
+                           "Offers a deactivated or drained agent again.",
+                           change);
+  dispatch.AddRoute(
+      {"GET", "/maintenance/drains", Scope::kLeader,
+       "Lists deactivated, draining and drained agents with their remaining "
+       "tasks. ?agent_id= selects one agent by ID or host name."},
+      [this](const Request& request, Responder responder) {
+        responder.Send(ReportDrains(context_, request));
+      });
+}
+
+}  // namespace quorate::master

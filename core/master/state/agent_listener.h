@@ -1,0 +1,28 @@
+// For components that take part in the registration and removal of agents.
+
+#ifndef QUORATE_CORE_MASTER_STATE_AGENT_LISTENER_H_
+#define QUORATE_CORE_MASTER_STATE_AGENT_LISTENER_H_
+
+#include "absl/status/status.h"
+#include "core/master/state/cluster.h"
+
+namespace quorate::master {
+
+class AgentListener {
+ public:
+  virtual ~AgentListener() = default;
+
+  // An error tells the agent to shut down, with that message.
+  virtual absl::Status CheckAgent(const mesos::v1::AgentInfo&,
+                                  const io::Endpoint&) const {
+    return absl::OkStatus();
+  }
+
+  // The agent has registered, and the master has taken over its tasks. Called
+  // before any new offer of it is made.
+  virtual void OnAgentRegistered(Agent&) {}
+};
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_STATE_AGENT_LISTENER_H_
