@@ -1,0 +1,58 @@
+// Sends requests to the leading master, and finds it again after a failure.
+
+#ifndef QUORATE_CORE_CLI_LEADER_LEADER_CLIENT_H_
+#define QUORATE_CORE_CLI_LEADER_LEADER_CLIENT_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/cli/survey.h"
+#include "core/cli/zookeeper_masters.h"
+#include "core/election/election.h"
+#include "core/http/client.h"
+#include "io/environment.h"
+
+namespace quorate::cli {
+
+class LeaderClient {
+ public:
+  struct Options {
+    election::MasterLocation masters;
+    io::Duration timeout = std::chrono::seconds(5);  // For each server.
+    std::string authorization;  // The header's value, or empty.
+  };
+  // Gets the body of a 2xx response. Unavailable if there is no leader or no
+  // response, or the master no longer leads: the request may be repeated. Any
+  // other error has the text of the refusal.
+  using OnBody = std::function<void(const absl::StatusOr<std::string>&)>;
+
+  // `environment` outlives the client.
+  LeaderClient(io::Environment& environment, Options options);
+
+  // One request at a time; `done` may send the next.
+  void Send(http::Request request, OnBody done);
+
+ private:
+  void FindLeader();
+  void AskMasters(const std::vector<io::Endpoint>& masters);
+  void OnSurvey(const std::vector<Testimony>& reports);
+  void Transmit();
+  void OnResponse(const absl::StatusOr<http::Response>& response);
+  void Finish(absl::StatusOr<std::string> outcome);
+
+  io::Environment& environment_;
+  Options options_;
+  http::Request request_;
+  OnBody done_;
+  std::unique_ptr<ZooKeeperMasters> zookeeper_;
+  std::unique_ptr<Survey> survey_;
+  std::unique_ptr<http::ClientConnection> leader_;
+  io::Timer finish_timer_;
+};
+
+}  // namespace quorate::cli
+
+#endif  // QUORATE_CORE_CLI_LEADER_LEADER_CLIENT_H_

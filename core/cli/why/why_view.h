@@ -1,0 +1,18 @@
+// What `mesos why` prints.
+
+#ifndef QUORATE_CORE_CLI_WHY_WHY_VIEW_H_
+#define QUORATE_CORE_CLI_WHY_WHY_VIEW_H_
+
+#include <string>
+#include <vector>
+
+#include "core/json/value.h"
+
+namespace quorate::cli {
+
+// `report` is the master's answer to /why.
+std::vector<std::string> WhyLines(const json::Value& report);
+
+}  // namespace quorate::cli
+
+#endif  // QUORATE_CORE_CLI_WHY_WHY_VIEW_H_

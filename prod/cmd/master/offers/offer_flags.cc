@@ -1,0 +1,81 @@
+#include "prod/cmd/master/offers/offer_flags.h"
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/master/options.h"
+#include "core/resources/domain/domain.h"
+#include "core/resources/resources.h"
+
+namespace quorate::options {
+namespace {
+
+using Minimums = std::vector<std::map<std::string, int64_t>>;
+
+absl::StatusOr<Minimums> ParseMinimums(absl::string_view text) {
+  Minimums minimums;
+  for (absl::string_view part :
+       absl::StrSplit(text, '|', absl::SkipWhitespace())) {
+    const absl::StatusOr<Resources> amounts = Resources::ParseText(part);
+    if (!amounts.ok()) return amounts.status();
+    if (!amounts->HasOnlyScalars() || amounts->HasReservations()) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", part,
+          "' must name scalars without a role, as in cpus:1;mem:32"));
+    }
+    auto& minimum = minimums.emplace_back();
+    amounts->VisitScalars(
+        [&minimum](const std::string& name, const std::string&,
+                   int64_t millis) { minimum[name] += millis; });
+  }
+  return minimums;
+}
+
+}  // namespace
+
+void OfferFlags::AddTo(flags::FlagSet* flags) {
+  flags
+      ->Add(
+          &domain, "domain",
+          "The master's region and zone, as "
+          R"({"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}. )"
+          "All masters must be in one region. Agents in other regions are "
+          "offered only to REGION_AWARE frameworks.")
+      .ValueName("JSON")
+      .Check(
+          [](const std::string& text) { return ParseDomain(text).status(); });
+  flags->Add(&require_agent_domain, "require_agent_domain",
+             "Whether agents without --domain are refused.");
+  flags
+      ->Add(
+          &min_allocatable_resources, "min_allocatable_resources",
+          "The smallest offer. It holds all of at least one of the "
+          "alternatives that | separates: disk:1|cpus:1;mem:32. If empty, any "
+          "amount is offered. A framework can set its own in offer_filters.")
+      .ValueName("RESOURCES|...")
+      .Check(
+          [](const std::string& text) { return ParseMinimums(text).status(); });
+}
+
+absl::Status OfferFlags::ApplyTo(master::MasterOptions* options) const {
+  absl::StatusOr<Minimums> minimums = ParseMinimums(min_allocatable_resources);
+  if (!minimums.ok()) return minimums.status();
+  options->min_allocatable_resources = *std::move(minimums);
+  options->require_agent_domain = require_agent_domain;
+  if (!domain) {
+    if (!require_agent_domain) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "--require_agent_domain needs --domain: a master without a domain "
+        "refuses agents that have one");
+  }
+  const absl::StatusOr<mesos::v1::DomainInfo> parsed = ParseDomain(*domain);
+  if (!parsed.ok()) return parsed.status();
+  options->region = parsed->fault_domain().region().name();
+  options->zone = parsed->fault_domain().zone().name();
+  return absl::OkStatus();
+}
+
+}  // namespace quorate::options
