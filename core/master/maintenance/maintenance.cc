@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
 #include "core/auth/view_filter.h"
+#include "core/master/http/calls.h"
 #include "core/master/maintenance/drain_report.h"
 #include "core/master/maintenance/drains.h"
 #include "core/master/maintenance/machines.h"

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/view_filter.h"
+#include "core/master/http/calls.h"
 #include "core/master/operations/operations.h"
 #include "core/master/operations/replies.h"
 #include "core/master/tasks/reconciliation.h"

@@ -21,12 +21,6 @@ std::function<void(const absl::Status&)> ReplyWithOutcome(
   };
 }
 
-http::Response EncodeReply(api::MediaType type,
-                           const mesos::v1::master::Response& reply) {
-  return http::Response::Ok(api::SerializeBody(type, reply),
-                            api::MediaTypeName(type));
-}
-
 void AddClassicRoute(Dispatch& dispatch, std::string path, std::string help,
                      Dispatch::OperatorHandler handler) {
   dispatch.AddRoute(

@@ -17,9 +17,6 @@ namespace quorate::master {
 std::function<void(const absl::Status&)> ReplyWithOutcome(
     http::Responder responder, int success = 200);
 
-http::Response EncodeReply(api::MediaType type,
-                           const mesos::v1::master::Response& reply);
-
 // Registers `handler` for POST to a path that ClassicCall knows.
 void AddClassicRoute(Dispatch& dispatch, std::string path, std::string help,
                      Dispatch::OperatorHandler handler);
