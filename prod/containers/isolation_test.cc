@@ -20,6 +20,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "io/guarded_path.h"
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/containers/containers.h"
 #include "prod/disk/disk.h"
@@ -480,6 +481,38 @@ TEST_P(NamespacesTest, MountsAreVisibleOnlyInside) {
   const auto missing =
       Launch(Spec("b", "true", {.mounts = {{source + "x", target}}}));
   EXPECT_TRUE(absl::StrContains(missing.status().message(), source + "x"));
+}
+
+// Another task has replaced a directory since the agent checked it.
+TEST_P(NamespacesTest, GuardedPathsFollowNoLinks) {
+  for (const char* name : {"/real", "/target", "/outside", "/outside/sub"}) {
+    mkdir((folder_ + name).c_str(), 0755);
+  }
+  Touch("real/file");
+  ASSERT_EQ(symlink("outside", (folder_ + "/link").c_str()), 0);
+  const auto guard = [this](const char* path) {
+    return io::Guard({folder_, path});
+  };
+  EXPECT_EQ(Run(Spec("a", "ls target",
+                     {.mounts = {{guard("real"), guard("target")}}})),
+            "file\n");
+  int i = 0;
+  for (const char* path : {"link", "link/sub"}) {
+    std::vector<io::ContainerSpec> specs = {
+        Spec("", "true", {.mounts = {{guard(path), guard("target")}}}),
+        Spec("", "true", {.mounts = {{guard("real"), guard(path)}}}),
+        Spec("", "true",
+             {.mounts = {{guard(path), folder_ + "/target"}}, .runtime = true}),
+        Spec("", "true"), Spec("", "true")};
+    specs[3].directory = guard(path);
+    specs[4].stdout_path = guard(path) + "/stdout";
+    for (io::ContainerSpec& spec : specs) {
+      spec.id = absl::StrCat("b", i++);
+      EXPECT_TRUE(
+          absl::StrContains(Launch(spec).status().message(), "symbolic links"))
+          << spec.id;
+    }
+  }
 }
 
 TEST_P(NamespacesTest, CapabilitiesApplyToRootAndToOtherUsers) {

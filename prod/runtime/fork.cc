@@ -15,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "io/guarded_path.h"
 #include "prod/runtime/fork_plan.h"
 #include "prod/runtime/process.h"
 
@@ -75,6 +76,9 @@ absl::StatusOr<Identity> LookUp(const std::string& user) {
 // inside another container's sandbox, whose user could redirect it to /etc.
 UniqueFd OpenDirectorySafely(const std::string& path) {
   constexpr int kFlags = O_PATH | O_CLOEXEC;
+  if (io::ParseGuarded(path).has_value()) {
+    return UniqueFd(OpenGuarded(path.c_str(), kFlags | O_DIRECTORY));
+  }
   UniqueFd current(open(absl::StartsWith(path, "/") ? "/" : ".", kFlags));
   for (absl::string_view part : absl::StrSplit(path, '/', absl::SkipEmpty())) {
     const std::string name(part);
@@ -165,7 +169,11 @@ absl::Status PlanIsolation(ForkPlan* plan) {
     isolation.pid = isolation.ipc = Namespace::kHost;
     isolation.network_namespace.clear();
     isolation.hostname.clear();
-    isolation.mounts.clear();
+    // A runtime mounts by path. It only gets the mounts that move a guarded
+    // source to a place where no task can replace it.
+    std::erase_if(isolation.mounts, [&isolation](const io::Mount& mount) {
+      return !isolation.runtime || !io::ParseGuarded(mount.source).has_value();
+    });
   }
   if (isolation.runtime) {
     isolation.enter_parent = false;
@@ -312,8 +320,9 @@ absl::Status ToStatus(const LaunchFailure& failure, const Command& command) {
       return ErrnoStatus(error, "cannot set up the container's namespaces");
     case LaunchFailure::kMount: {
       const io::Mount& mount = command.isolation->mounts.at(failure.index);
-      return ErrnoStatus(error, absl::StrCat("cannot mount ", mount.source,
-                                             " at ", mount.target));
+      return ErrnoStatus(
+          error, absl::StrCat("cannot mount ", io::Unguard(mount.source),
+                              " at ", io::Unguard(mount.target)));
     }
     case LaunchFailure::kRlimit:
       return RlimitStatus(error, command.isolation->rlimits.at(failure.index));

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <linux/openat2.h>
 #include <linux/securebits.h>
 #include <sched.h>
 #include <sys/fsuid.h>
@@ -15,8 +16,11 @@
 #include <unistd.h>
 
 #include <charconv>
+#include <climits>
 #include <csignal>
+#include <string_view>
 
+#include "io/guarded_path.h"
 #include "prod/runtime/descriptors.h"
 #include "prod/runtime/fork_plan.h"
 #include "prod/runtime/supervision.h"
@@ -66,7 +70,7 @@ void Redirect(const ForkPlan& plan, int target, const char* path, int flags,
   // Opening a FIFO would block, while this process still holds the launcher's
   // sockets and locks.
   const int fd =
-      given >= 0 ? given : open(path, flags | O_NOCTTY | O_NONBLOCK, 0644);
+      given >= 0 ? given : OpenGuarded(path, flags | O_NOCTTY | O_NONBLOCK);
   if (fd < 0 || (given < 0 && fcntl(fd, F_SETFL, flags) != 0)) Fail(plan, step);
   if (fd == target) return;
   if (dup2(fd, target) < 0) Fail(plan, step);
@@ -102,6 +106,26 @@ void OpenStandardStreams(const ForkPlan& plan) {
   }
 }
 
+// Works on descriptors, so that each path is resolved exactly once.
+bool Bind(const io::Mount& bind) {
+  const int source = OpenGuarded(bind.source.c_str(), O_PATH);
+  if (source < 0) return false;
+  const int target = OpenGuarded(bind.target.c_str(), O_PATH);
+  if (target < 0) return false;
+  const int tree =
+      open_tree(source, "", OPEN_TREE_CLONE | AT_RECURSIVE | AT_EMPTY_PATH);
+  mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+  if (tree < 0 ||
+      (bind.read_only && mount_setattr(tree, "", AT_RECURSIVE | AT_EMPTY_PATH,
+                                       &read_only, sizeof(read_only)) != 0) ||
+      move_mount(tree, "", target, "",
+                 MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0) {
+    return false;
+  }
+  for (const int fd : {source, target, tree}) close(fd);
+  return true;
+}
+
 void MountFileSystems(const ForkPlan& plan) {
   const io::Isolation& isolation = plan.isolation;
   // The host's mounts still arrive here, but nothing propagates back, so the
@@ -116,15 +140,7 @@ void MountFileSystems(const ForkPlan& plan) {
     Fail(plan, LaunchFailure::kNamespaces);
   }
   for (size_t i = 0; i < isolation.mounts.size(); ++i) {
-    const io::Mount& bind = isolation.mounts[i];
-    mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
-    if (mount(bind.source.c_str(), bind.target.c_str(), nullptr,
-              MS_BIND | MS_REC, nullptr) != 0 ||
-        (bind.read_only &&
-         mount_setattr(AT_FDCWD, bind.target.c_str(), AT_RECURSIVE, &read_only,
-                       sizeof(read_only)) != 0)) {
-      Fail(plan, LaunchFailure::kMount, i);
-    }
+    if (!Bind(isolation.mounts[i])) Fail(plan, LaunchFailure::kMount, i);
   }
 }
 
@@ -227,7 +243,8 @@ void DropPrivileges(const ForkPlan& plan) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != *parent) _exit(kFailedExit);
   }
-  if (chdir(plan.command.directory.c_str()) != 0) {
+  const int directory = OpenGuarded(plan.command.directory.c_str(), O_PATH);
+  if (directory < 0 || fchdir(directory) != 0) {
     Fail(plan, LaunchFailure::kDirectory);
   }
   close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
@@ -285,6 +302,32 @@ void ReportMainPid(const ForkPlan& plan) {
 }
 
 }  // namespace
+
+int OpenGuarded(const char* path, int flags) {
+  const mode_t mode = (flags & O_CREAT) != 0 ? 0644 : 0;
+  const std::string_view text = path;
+  const size_t guard = text.rfind(io::kPathGuard);
+  if (guard == text.npos) return open(path, flags, mode);
+  char root[PATH_MAX] = {};
+  if (guard >= sizeof(root)) {
+    errno = ENAMETOOLONG;
+    return -1;
+  }
+  text.copy(root, guard);
+  const int directory = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (directory < 0) return -1;
+  const char* const relative = path + guard + io::kPathGuard.size();
+  const open_how how = {.flags = static_cast<uint64_t>(flags),
+                        .mode = mode,
+                        .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
+  const auto fd = static_cast<int>(syscall(SYS_openat2, directory,
+                                           *relative == '\0' ? "." : relative,
+                                           &how, sizeof(how)));
+  const int error = errno;
+  close(directory);
+  errno = error;
+  return fd;
+}
 
 pid_t RawFork(int flags) {
   // The other arguments are all null, so their order, which differs between

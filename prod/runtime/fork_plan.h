@@ -45,6 +45,10 @@ struct ForkPlan {
   int main_pid = -1;
 };
 
+// Like open(2), for a path that may be guarded (io/guarded_path.h). A new file
+// gets mode 0644. Async-signal-safe.
+int OpenGuarded(const char* path, int flags);
+
 // Like fork(2), without the C library's handlers; `flags` are CLONE_NEW*.
 pid_t RawFork(int flags);
 

@@ -7,6 +7,7 @@
 #include "core/agent/images/image_step.h"
 #include "core/agent/provisioning/disk_queue.h"
 #include "core/agent/runtime/seccomp.h"
+#include "io/guarded_path.h"
 
 namespace quorate::agent {
 namespace {
@@ -19,6 +20,17 @@ bool IsTerminalDevice(const std::string& path) {
          path == "/dev/console";
 }
 
+absl::Status MakeMountPoint(io::Disk& disk, const io::Mount& pin) {
+  const auto source = disk.Stat(io::Unguard(pin.source));
+  if (!source.ok()) return source.status();
+  if (source->type == io::FileInfo::Type::kDirectory) {
+    return disk.MakeDirectories(pin.target);
+  }
+  const absl::Status made =
+      disk.MakeDirectories(pin.target.substr(0, pin.target.rfind('/')));
+  return made.ok() ? WriteFile(disk, pin.target, "") : made;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
@@ -29,6 +41,9 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
   absl::Status status = ApplyImage(*image, options, &plan);
   if (status.ok()) status = AddDevices(&plan);
   if (status.ok()) status = AddSeccomp(host, &plan);
+  for (const io::Mount& pin : plan.pins) {
+    status.Update(MakeMountPoint(disk_, pin));
+  }
   if (!status.ok()) return status;
 
   const auto user = Resolve(ChooseUser(plan, *image), plan.parameters.groups);

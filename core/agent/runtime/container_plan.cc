@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/agent/provisioning/launches.h"
+#include "io/guarded_path.h"
 
 namespace quorate::agent {
 namespace {
@@ -98,18 +99,24 @@ void PlanMounts(const Launch& launch, const RuntimeOptions& options,
                 const io::RuntimeHost& host, ContainerPlan* plan) {
   std::vector<io::Mount>& mounts = plan->oci.mounts;
   const io::SandboxPath sandbox = SandboxOf(launch);
-  mounts.push_back({launch.config.sandbox, options.sandbox_directory});
+  mounts.push_back({io::Guard(sandbox), options.sandbox_directory});
   plan->writable.push_back(sandbox);
   for (io::Mount mount : launch.isolation.mounts) {
+    mount.target = io::Unguard(mount.target);
     absl::string_view rest = mount.target;
     if (absl::ConsumePrefix(&rest, launch.config.sandbox + "/")) {
       mount.target = absl::StrCat(options.sandbox_directory, "/", rest);
     }
-    rest = mount.source;
-    if (!mount.read_only && absl::ConsumePrefix(&rest, sandbox.root + "/")) {
-      plan->writable.push_back({sandbox.root, std::string(rest)});
+    const auto source = io::ParseGuarded(mount.source);
+    if (!mount.read_only && source.has_value()) {
+      plan->writable.push_back(*source);
     }
     mounts.push_back(std::move(mount));
+  }
+  // The root of a guarded path is trusted.
+  for (io::Mount& mount : mounts) {
+    const auto source = io::ParseGuarded(mount.source);
+    if (source && source->relative.empty()) mount.source = source->root;
   }
   if (plan->init) mounts.push_back({host.init_program, kInitPath, true});
   plan->oci.tmpfs = plan->parameters.tmpfs;
@@ -219,6 +226,14 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
                                                 : options.seccomp_profile_name);
   }
   return plan;
+}
+
+void PinMounts(const std::string& directory, ContainerPlan* plan) {
+  for (io::Mount& mount : plan->oci.mounts) {
+    if (!io::ParseGuarded(mount.source).has_value()) continue;
+    const std::string pin = absl::StrCat(directory, "/", plan->pins.size());
+    plan->pins.push_back({std::exchange(mount.source, pin), pin});
+  }
 }
 
 absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,

@@ -32,11 +32,19 @@ struct ContainerPlan {
   bool init = false;            // Starts the command through kInitPath.
   // The sandbox and the volumes in it, where the container's user must write.
   std::vector<io::SandboxPath> writable;
+  // Mounted before the runtime starts; see PinMounts.
+  std::vector<io::Mount> pins;
 };
 
 absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
                                             const RuntimeOptions& options,
                                             const io::RuntimeHost& host);
+
+// The runtime follows symbolic links in the source of a mount, and a task can
+// put one into a sandbox at any time. Each guarded source (io/guarded_path.h)
+// is therefore first mounted in `directory`, and the runtime takes it from
+// there.
+void PinMounts(const std::string& directory, ContainerPlan* plan);
 
 // Sets the arguments and the working directory, and adds the image's variables.
 absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,

@@ -71,6 +71,8 @@ void RuntimeStep::Run(Launch& launch, Done done) {
   auto plan = PlanContainer(launch, options_.runtime, *host);
   if (!plan.ok()) return done(plan.status());
   const std::string bundle = options_.BundleDir(launch.config.id);
+  PinMounts(bundle + "/pins", &*plan);
+  launch.isolation.mounts = plan->pins;
   queue_.Run(
       [this, bundle, plan = *std::move(plan), host = *host](io::Disk& disk) {
         return BundleWriter(disk, *runtime_, bundle)

@@ -137,7 +137,7 @@ class StdioStep final : public LaunchStep {
                       absl::StrCat(options_.max_log_bytes),
                       absl::StrCat(options_.max_log_files),
                       SandboxSuffix(launch.config)};
-    spec.directory = launch.config.sandbox;
+    spec.directory = launch.spec.directory;
     spec.stdout_path = spec.stderr_path = "/dev/null";
     // The sandbox of a container with an image passes to the image's user, who
     // is not known yet. Its relay keeps the agent's rights.

@@ -1,6 +1,7 @@
 #include "prod/containers/volumes/posix_volumes.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -48,7 +49,63 @@ class PosixVolumes final : public io::Volumes {
   }
 };
 
+absl::Status RemoveIfLink(int directory, const std::string& name) {
+  struct stat info;
+  if (fstatat(directory, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
+    return errno == ENOENT ? absl::OkStatus() : ErrnoStatus(errno, name);
+  }
+  if (!S_ISLNK(info.st_mode) || unlinkat(directory, name.c_str(), 0) == 0) {
+    return absl::OkStatus();
+  }
+  return ErrnoStatus(errno, name);
+}
+
+class PosixVolumeLinks final : public io::VolumeLinks {
+ public:
+  absl::Status SetOwner(const std::string& directory,
+                        const std::string& user) override {
+    const auto owner = FindOtherUser(user);
+    if (!owner.ok() || !owner->has_value()) return owner.status();
+    if (chown(directory.c_str(), (*owner)->uid, (*owner)->gid) == 0) {
+      return absl::OkStatus();
+    }
+    return ErrnoStatus(errno, "chown " + directory);
+  }
+
+  absl::Status Link(const io::SandboxPath& link, const std::string& directory,
+                    const std::string& user) override {
+    const auto owner = FindOtherUser(user);
+    if (!owner.ok()) return owner.status();
+    const auto root = OpenInSandbox({link.root, ""}, O_PATH);
+    if (!root.ok()) return root.status();
+    const std::filesystem::path relative = link.relative;
+    const auto parent = MakeDirectoriesBeneath(
+        root->get(), relative.parent_path().native(), *owner);
+    if (!parent.ok()) return parent.status();
+    const std::string name = relative.filename();
+    const absl::Status removed = RemoveIfLink(parent->get(), name);
+    if (!removed.ok() ||
+        symlinkat(directory.c_str(), parent->get(), name.c_str()) == 0) {
+      return removed;
+    }
+    return ErrnoStatus(errno, link.ToString());
+  }
+
+  absl::Status Unlink(const io::SandboxPath& link) override {
+    const std::filesystem::path relative = link.relative;
+    const auto parent = OpenInSandbox({link.root, relative.parent_path()},
+                                      O_PATH | O_DIRECTORY);
+    if (absl::IsNotFound(parent.status())) return absl::OkStatus();
+    if (!parent.ok()) return parent.status();
+    return RemoveIfLink(parent->get(), relative.filename());
+  }
+};
+
 }  // namespace
+
+std::unique_ptr<io::VolumeLinks> NewPosixVolumeLinks() {
+  return std::make_unique<PosixVolumeLinks>();
+}
 
 std::unique_ptr<io::Volumes> NewPosixVolumes() {
   return std::make_unique<PosixVolumes>();
