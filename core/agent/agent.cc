@@ -2,29 +2,39 @@
 
 #include <glog/logging.h>
 
+#include <functional>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/auth/agent_gate.h"
 #include "core/agent/checkpoint/store.h"
+#include "core/agent/commands/commands.h"
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/containerizer/requirements.h"
+#include "core/agent/drain/drain.h"
 #include "core/agent/executors/executors.h"
 #include "core/agent/http/endpoints.h"
 #include "core/agent/http/executor_api.h"
+#include "core/agent/http/metrics.h"
 #include "core/agent/http/views.h"
 #include "core/agent/nested/nested_api.h"
+#include "core/agent/operations/operations.h"
+#include "core/agent/operations/volume_users.h"
 #include "core/agent/recovery/recovery.h"
 #include "core/agent/registration/registration.h"
 #include "core/agent/sandboxes/sandboxes.h"
 #include "core/agent/secrets/secrets_step.h"
 #include "core/agent/stdio/stdio_step.h"
+#include "core/agent/transport/executor_requests.h"
 #include "core/base/version.h"
 #include "core/files/files.h"
 #include "core/http/router.h"
 #include "core/http/server.h"
 #include "core/metrics/metrics.h"
+#include "core/monitoring/monitoring.h"
 #include "core/resources/attributes.h"
+#include "core/resources/domain/domain.h"
 #include "core/wire/port.h"
 
 namespace quorate::agent {
@@ -65,21 +75,34 @@ class Agent::Core final : private Registration::Listener,
   const std::string& id() const { return info_.id().value(); }
   const Registration& registration() const { return registration_; }
   const Workload& workload() const { return executors_.workload(); }
-  const Resources& total() const { return total_; }
+  const Resources& total() const { return operations_.total(); }
   std::vector<QueueSize> queues() const;
   void CheckInvariants() const { executors_.CheckInvariants(); }
 
  private:
+  Executors::Context ExecutorsContext();
+  Operations::Context OperationsContext();
+  Commands::Context CommandsContext();
+  Endpoints::Context EndpointsContext();
+
   absl::Status ParseOptions();
   absl::Status OpenPort();
   void AddRoutes();
   void AddMetrics();
   Snapshot MakeSnapshot() const;
+  std::string UserOfContainer(const std::string& id) const {
+    const Launch* launch = containerizer_.Find(id);
+    return launch == nullptr ? "" : launch->config.user;
+  }
+  std::optional<Executor::Cause> Screen(const Framework& framework,
+                                        const mesos::v1::TaskInfo& task) const;
+  void OnOperationDone(bool failed);
   void Unregister();
   // Ends all executors and the process; another start begins as a new agent.
   void Retire(int exit_code, const std::string& message);
 
   // Recovery::Listener
+  absl::Status OnMachineRead(const RecoveredMachine& machine) override;
   void OnReconnecting() override;
   void OnRecovered(Registration::Identity identity) override;
   void OnRecoveryFailed(io::ExitCode code, const std::string& why) override {
@@ -88,8 +111,9 @@ class Agent::Core final : private Registration::Listener,
 
   // Registration::Listener
   void Describe(wire::ReregisterAgent* message) override;
+  bool CanDescribe() const override { return !operations_.busy(); }
   void OnRegistered(const std::string& agent_id) override;
-  void OnDisconnected() override { executors_.OnMasterDown(); }
+  void OnDisconnected() override;
   void OnMessage(wire::AgentMessage message) override;
 
   io::Environment& environment_;
@@ -98,8 +122,8 @@ class Agent::Core final : private Registration::Listener,
   const io::Instant started_;
   io::Endpoint self_;
   AgentInfo info_;  // With id once it is registered.
-  Resources total_;
 
+  auth::Security security_;
   Store store_;
   files::Files files_;
   metrics::Metrics metrics_;
@@ -108,11 +132,16 @@ class Agent::Core final : private Registration::Listener,
   Consoles consoles_;
   Containerizer containerizer_;
   Executors executors_;
+  Operations operations_;
+  Drain drain_;
+  Commands commands_;
   Recovery recovery_;
+  std::optional<io::Duration> recovery_time_;
   bool recovering_ = true;
   bool retiring_ = false;
   io::Timer farewell_;
 
+  AgentGate gate_;
   ExecutorApi executor_api_;
   NestedApi nested_api_;
   Endpoints endpoints_;
@@ -126,50 +155,86 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
       options_(std::move(options)),
       start_time_(environment.clock().WallNow()),
       started_(environment.clock().Now()),
+      security_(environment, options_.security, options_.hostname),
       store_(environment, options_.work_dir),
       files_(environment),
       registration_(environment, options_, store_, this),
       sandboxes_(environment, options_, store_, metrics_),
       containerizer_(environment, options_.isolation,
                      store_.paths().Meta() + "/nested",
-                     LaunchSteps(options_, consoles_)),
-      executors_({.environment = environment,
-                  .options = options_,
-                  .store = store_,
-                  .containerizer = containerizer_,
-                  .sandboxes = sandboxes_,
-                  .files = files_,
-                  .metrics = metrics_,
-                  .send =
-                      [this](const wire::AgentMessage& message) {
-                        registration_.Send(message);
-                      },
-                  .agent_info = info_}),
+                     LaunchSteps(options_, consoles_), options_.work_dir),
+      executors_(ExecutorsContext()),
+      operations_(OperationsContext()),
+      drain_(environment.clock(), store_, executors_),
+      commands_(CommandsContext()),
       recovery_(environment, options_, info_, store_, executors_, this),
+      gate_(security_,
+            {.workload = executors_.workload(),
+             .user_of = std::bind_front(&Core::UserOfContainer, this)},
+            [this] { return recovering_ || containerizer_.recovering(); }),
       executor_api_(executors_),
-      nested_api_({.environment = environment,
-                   .containerizer = containerizer_,
-                   .workload = executors_.workload(),
-                   .files = files_,
-                   .consoles = consoles_,
-                   .agent_ip = options_.advertise.ip}),
-      endpoints_(
-          {.clock = environment.clock(),
+      nested_api_(
+          {.environment = environment,
            .containerizer = containerizer_,
-           .nested = nested_api_,
+           .workload = executors_.workload(),
            .files = files_,
-           .metrics = metrics_,
-           .snapshot = [this] { return MakeSnapshot(); },
-           .recovering =
-               [this] { return recovering_ || containerizer_.recovering(); }}),
+           .consoles = consoles_,
+           .agent_ip = options_.advertise.ip,
+           .admit_input = std::bind_front(&AgentGate::AdmitInput, &gate_)}),
+      endpoints_(EndpointsContext()),
       router_("slave(1)"),
-      server_(environment.clock(), {},
+      server_(environment.clock(), {.jsonp = true},
               [this](http::Request request, http::Responder responder) {
-                router_.Route(std::move(request), std::move(responder));
+                gate_.Route(router_, std::move(request), std::move(responder));
               }) {}
+
+Executors::Context Agent::Core::ExecutorsContext() {
+  return {.environment = environment_,
+          .options = options_,
+          .store = store_,
+          .containerizer = containerizer_,
+          .sandboxes = sandboxes_,
+          .files = files_,
+          .metrics = metrics_,
+          .send = std::bind_front(&Registration::Send, &registration_),
+          .agent_info = info_,
+          .screen = std::bind_front(&Core::Screen, this),
+          .amend = std::bind_front(&Drain::Amend, &drain_)};
+}
+
+Operations::Context Agent::Core::OperationsContext() {
+  return {.environment = environment_,
+          .store = store_,
+          .workload = executors_.workload(),
+          .send = std::bind_front(&Registration::Send, &registration_),
+          .on_done = std::bind_front(&Core::OnOperationDone, this)};
+}
+
+Commands::Context Agent::Core::CommandsContext() {
+  return {.executors = executors_,
+          .operations = operations_,
+          .drain = drain_,
+          .shut_down = [this](const std::string& reason) {
+            Retire(io::kExitFailure,
+                   "the master refuses this agent: " + reason);
+          }};
+}
+
+Endpoints::Context Agent::Core::EndpointsContext() {
+  return {.clock = environment_.clock(),
+          .containerizer = containerizer_,
+          .nested = nested_api_,
+          .files = files_,
+          .metrics = metrics_,
+          .snapshot = [this] { return MakeSnapshot(); },
+          .recovering =
+              [this] { return recovering_ || containerizer_.recovering(); }};
+}
 
 absl::Status Agent::Core::Start() {
   absl::Status status = ParseOptions();
+  if (status.ok()) status = security_.Start();
+  if (options_.security) registration_.SetAuthenticator(security_.links());
   if (status.ok()) {
     status =
         CheckSupported(options_.isolation, environment_.containers().Support());
@@ -187,8 +252,13 @@ absl::Status Agent::Core::ParseOptions() {
   auto resources =
       Resources::ParseText(options_.resources, options_.default_role);
   if (!resources.ok()) return resources.status();
-  total_ = *std::move(resources);
-  total_.ToProto(info_.mutable_resources());
+  resources->ToProto(info_.mutable_resources());
+  operations_.Configure(*std::move(resources));
+  if (!options_.domain.empty()) {
+    auto domain = ParseDomain(options_.domain);
+    if (!domain.ok()) return domain.status();
+    *info_.mutable_domain() = *std::move(domain);
+  }
   info_.set_hostname(options_.hostname);
   return ParseAttributes(options_.attributes, info_.mutable_attributes());
 }
@@ -205,7 +275,8 @@ absl::Status Agent::Core::OpenPort() {
        .handshake =
            [](const wire::Handshake&) -> absl::StatusOr<wire::Handshake> {
          return absl::PermissionDeniedError("an agent accepts no links");
-       }});
+       },
+       .on_shortage = [this] { server_.ShedIdle(); }});
   if (!port.ok()) return port.status();
   port_ = *std::move(port);
   self_ = options_.advertise;
@@ -215,6 +286,7 @@ absl::Status Agent::Core::OpenPort() {
 }
 
 void Agent::Core::AddRoutes() {
+  server_.SetExecutorRequests(IsExecutorRequest);
   endpoints_.AddRoutes(router_);
   endpoints_.AddStreamedCalls(server_);
   router_.Add("POST", "/api/v1/executor",
@@ -236,7 +308,25 @@ void Agent::Core::AddMetrics() {
   });
   metrics_.AddGauge("slave/recovery_errors",
                     [this] { return static_cast<double>(recovery_.errors()); });
-  AddGauges(executors_.workload(), total_, &metrics_);
+  metrics_.AddFamily(
+      "slave/recovery_time_secs", metrics::Kind::kGauge,
+      "Duration of the recovery at start; absent until it ends.",
+      [this](const metrics::Metrics::Emit& emit) {
+        if (!recovery_time_.has_value()) return;
+        emit({}, std::chrono::duration<double>(*recovery_time_).count());
+      });
+  metrics_.AddGauge("slave/draining",
+                    [this] { return drain_.record().has_value() ? 1.0 : 0.0; });
+  metrics_.AddGauge("slave/operations_unacknowledged", [this] {
+    return static_cast<double>(operations_.unacknowledged().size());
+  });
+  metrics_.AddGauge("slave/volume_deletions_pending", [this] {
+    return static_cast<double>(operations_.pending_deletions());
+  });
+  AddGauges(executors_.workload(), operations_.total(), &metrics_);
+  containerizer_.AddMetrics(metrics_);
+  monitoring::AddSystemMetrics(options_.system, metrics_);
+  DescribeMetrics(&metrics_);
 }
 
 Snapshot Agent::Core::MakeSnapshot() const {
@@ -246,11 +336,20 @@ Snapshot Agent::Core::MakeSnapshot() const {
           .workload = executors_.workload(),
           .self = self_,
           .start_time = start_time_,
-          .master_hostname = leader.has_value() ? leader->hostname() : ""};
+          .master_hostname = leader.has_value() ? leader->hostname() : "",
+          .total = &operations_.total(),
+          .operations = &operations_.unacknowledged(),
+          .drain = drain_.record().has_value() ? &*drain_.record() : nullptr};
 }
 
 // -----------------------------------------------------------------------------
 // Beginning and end
+
+absl::Status Agent::Core::OnMachineRead(const RecoveredMachine& machine) {
+  if (machine.drain.has_value()) drain_.Restore(*machine.drain);
+  if (!machine.resources.has_value()) return absl::OkStatus();
+  return operations_.Restore(*machine.resources);
+}
 
 void Agent::Core::OnReconnecting() {
   executor_api_.SetOpen(true);
@@ -262,6 +361,9 @@ void Agent::Core::OnRecovered(Registration::Identity identity) {
     return Retire(io::kExitOk, "cleaned up what the previous agent ran");
   }
   recovering_ = false;
+  recovery_time_ = environment_.clock().Now() - started_;
+  operations_.OnRecovered(identity.agent_id);
+  drain_.Resume();
   if (!identity.agent_id.empty()) {
     info_.mutable_id()->set_value(identity.agent_id);
   }
@@ -283,6 +385,7 @@ void Agent::Core::Retire(int exit_code, const std::string& message) {
   if (std::exchange(retiring_, true)) return;
   LOG(WARNING) << "ending all executors: " << message;
   registration_.Stop();
+  commands_.RefuseNewWork();
   executors_.ShutDown([this, exit_code, message] {
     store_.Write([](Checkpoints& checkpoints) { return checkpoints.Forget(); },
                  [this, exit_code, message] {
@@ -304,48 +407,41 @@ void Agent::Core::Describe(wire::ReregisterAgent* message) {
     message->add_capabilities(name);
   }
   executors_.AddTo(message);
+  operations_.AddTo(message);
 }
 
 void Agent::Core::OnRegistered(const std::string& agent_id) {
   info_.mutable_id()->set_value(agent_id);
   executors_.SetAgentId(agent_id);
   executors_.OnMasterUp();
+  operations_.OnMasterUp(agent_id);
   // It had asked before it was told to end.
   if (retiring_) Unregister();
 }
 
+void Agent::Core::OnDisconnected() {
+  commands_.Clear();
+  operations_.OnMasterDown();
+  executors_.OnMasterDown();
+}
+
 void Agent::Core::OnMessage(wire::AgentMessage message) {
-  switch (message.kind_case()) {
-    case wire::AgentMessage::kRunTask:
-      if (!retiring_) {
-        executors_.RunTask(std::move(*message.mutable_run_task()));
-      }
-      return;
-    case wire::AgentMessage::kKillTask:
-      return executors_.KillTask(message.kill_task());
-    case wire::AgentMessage::kStatusUpdateAcknowledgement:
-      return executors_.Acknowledge(message.status_update_acknowledgement());
-    case wire::AgentMessage::kShutdownFramework:
-      return executors_.ShutDownFramework(
-          message.shutdown_framework().framework_id().value());
-    case wire::AgentMessage::kShutdownExecutor:
-      return executors_.ShutDownExecutor(
-          message.shutdown_executor().framework_id().value(),
-          message.shutdown_executor().executor_id().value());
-    case wire::AgentMessage::kReconcileTasks:
-      return executors_.Reconcile(message.reconcile_tasks());
-    case wire::AgentMessage::kFrameworkMessage:
-      return executors_.SendMessage(message.framework_message());
-    case wire::AgentMessage::kFrameworkReturned:
-      return executors_.OnFrameworkReturned(
-          message.framework_returned().framework_id().value());
-    case wire::AgentMessage::kShutdownAgent:
-      return Retire(io::kExitFailure,
-                    absl::StrCat("the master refuses this agent: ",
-                                 message.shutdown_agent().message()));
-    default:
-      return;
+  // The registration reconciles the messages that are dropped.
+  if (!commands_.Add(std::move(message))) registration_.Reconnect();
+}
+
+void Agent::Core::OnOperationDone(bool failed) {
+  if (failed) registration_.Reconnect();
+  commands_.Continue();
+}
+
+std::optional<Executor::Cause> Agent::Core::Screen(
+    const Framework& framework, const mesos::v1::TaskInfo& task) const {
+  if (drain_.record().has_value()) {
+    return Executor::Cause{mesos::v1::TaskStatus::REASON_AGENT_DRAINING,
+                           "The agent is draining"};
   }
+  return CheckTaskVolumes(workload(), total(), framework, task);
 }
 
 // -----------------------------------------------------------------------------
@@ -380,6 +476,7 @@ std::vector<QueueSize> Agent::queues() const { return core_->queues(); }
 std::vector<QueueSize> Agent::Core::queues() const {
   std::vector<QueueSize> queues = executors_.queues();
   queues.push_back(registration_.queue());
+  queues.push_back(commands_.queue());
   return queues;
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,6 +14,14 @@
 #include "core/election/election.h"
 #include "core/wire/link.h"
 #include "io/environment.h"
+
+namespace quorate::auth {
+struct Config;
+}
+
+namespace quorate::io {
+class System;
+}
 
 namespace quorate::agent {
 
@@ -74,6 +83,12 @@ struct AgentOptions {
   // A task's stdout and stderr are rotated at this size; 0: never.
   uint64_t container_log_max_bytes = 0;
   int container_log_max_files = 5;
+
+  std::string domain;  // --domain, as JSON. Empty: none.
+  // For the system/* metrics. Outlives the agent; may be null.
+  const io::System* system = nullptr;
+  // Null: no authentication and no authorization.
+  std::shared_ptr<const auth::Config> security;
 };
 
 }  // namespace quorate::agent

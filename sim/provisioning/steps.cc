@@ -73,6 +73,26 @@ class Volumes final : public io::Volumes, private Backend {
   }
 };
 
+class VolumeLinks final : public io::VolumeLinks, private Backend {
+ public:
+  using Backend::Backend;
+
+  absl::Status SetOwner(const std::string&, const std::string&) override {
+    return absl::OkStatus();  // Simulated files have no owners.
+  }
+
+  absl::Status Link(const io::SandboxPath& link, const std::string& directory,
+                    const std::string&) override {
+    const absl::Status made = disk_.MakeDirectories(DirName(link.ToString()));
+    return made.ok() ? disk_.Symlink(directory, link.ToString()) : made;
+  }
+
+  absl::Status Unlink(const io::SandboxPath& link) override {
+    if (!disk_.ReadLink(link.ToString()).ok()) return absl::OkStatus();
+    return disk_.Remove(link.ToString());
+  }
+};
+
 class Networks final : public io::ContainerNetworks, private Backend {
  public:
   using Backend::Backend;
@@ -224,6 +244,10 @@ void AddProvisioningSteps(Host& host, Remote& remote,
       .runtime =
           [&](auto& env) {
             return std::make_unique<Runtime>(host, env, remote);
+          },
+      .volume_links =
+          [&](auto& env) {
+            return std::make_unique<VolumeLinks>(host, env, remote);
           }};
   agent::AddProvisioningSteps(std::move(options), backends,
                               &agent->launch_steps);

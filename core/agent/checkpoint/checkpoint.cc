@@ -127,6 +127,20 @@ absl::Status Checkpoints::Lock() {
   return absl::OkStatus();
 }
 
+absl::Status Checkpoints::WriteResources(absl::string_view record) {
+  return WriteFile(paths_.MetaResources(), "reservations", record);
+}
+
+absl::Status Checkpoints::WriteDrain(const DrainRecord& record) {
+  return WriteFile(paths_.Meta(), "drain", EncodeRecord(record));
+}
+
+absl::Status Checkpoints::RemoveDrain() {
+  const absl::Status removed = disk_.Remove(paths_.MetaDrain());
+  if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+  return disk_.SyncDirectory(paths_.Meta());
+}
+
 absl::Status Checkpoints::WriteBootId(absl::string_view boot_id) {
   return WriteFile(paths_.Meta(), "boot_id", boot_id);
 }

@@ -4,6 +4,8 @@
 //   meta/boot_id
 //   meta/address                 where the machine was
 //   meta/lock
+//   meta/resources/reservations  outlasts the agent's id
+//   meta/drain
 //   meta/slaves/latest -> <agent id>
 //   meta/slaves/<agent id>/slave.info
 //   meta/slaves/<agent id>/reign
@@ -54,6 +56,11 @@ class Paths {
   const std::string& work_dir() const { return work_dir_; }
   std::string Meta() const { return work_dir_ + "/meta"; }
   std::string MetaAgents() const { return Meta() + "/slaves"; }
+  std::string MetaResources() const { return Meta() + "/resources"; }
+  std::string MetaReservations() const {
+    return MetaResources() + "/reservations";
+  }
+  std::string MetaDrain() const { return Meta() + "/drain"; }
   std::string MetaAgent(absl::string_view agent_id) const;
   std::string MetaFrameworks(absl::string_view agent_id) const;
   std::string MetaRuns(absl::string_view agent_id) const;
@@ -80,6 +87,13 @@ struct RecoveredAgent {
   std::vector<std::string> errors;
 };
 
+// What is stored for the machine, whichever id its agent has.
+struct RecoveredMachine {
+  std::optional<ResourcesRecord> resources;
+  std::optional<DrainRecord> drain;
+  std::vector<std::string> errors;  // As in RecoveredAgent.
+};
+
 class Checkpoints {
  public:
   // `disk` outlives the object.
@@ -97,6 +111,14 @@ class Checkpoints {
   // otherwise what the file described is given up for good and listed in
   // errors. FailedPrecondition: an earlier version has left tasks.
   absl::StatusOr<std::optional<RecoveredAgent>> Recover(bool strict);
+
+  // Damage is treated as by Recover. Giving up reservations deletes no volume.
+  absl::StatusOr<RecoveredMachine> RecoverMachine(bool strict);
+
+  // Takes what EncodeRecord has made of a ResourcesRecord.
+  absl::Status WriteResources(absl::string_view record);
+  absl::Status WriteDrain(const DrainRecord& record);
+  absl::Status RemoveDrain();
 
   absl::Status WriteBootId(absl::string_view boot_id);
   absl::Status WriteAgent(const AgentRecord& record);

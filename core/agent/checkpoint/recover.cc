@@ -53,17 +53,22 @@ class Reader {
   std::map<std::string, std::vector<RecoveredExecutor>> runs_;  // by framework
 };
 
-absl::Status Reader::GiveUp(const std::string& path,
-                            const absl::Status& damage) {
+absl::Status GiveUpDamaged(const std::string& path, const absl::Status& damage,
+                           bool strict, std::vector<std::string>* errors) {
   const std::string error =
       absl::StrCat(path, " is damaged: ", damage.message());
-  if (strict_) {
+  if (strict) {
     return absl::DataLossError(absl::StrCat(
         error, ". Start with --no-strict to give up what it describes"));
   }
   LOG(ERROR) << error;
-  recovered_.errors.push_back(error);
+  errors->push_back(error);
   return absl::OkStatus();
+}
+
+absl::Status Reader::GiveUp(const std::string& path,
+                            const absl::Status& damage) {
+  return GiveUpDamaged(path, damage, strict_, &recovered_.errors);
 }
 
 absl::StatusOr<bool> Reader::ReadRecord(const std::string& path,
@@ -216,7 +221,38 @@ absl::Status Reader::Secure(const std::string& path,
   return status.ok() ? (*file)->Sync() : status;
 }
 
+// Reads a file of one record that need not exist.
+template <typename Record>
+absl::Status ReadOptional(io::Disk& disk, const std::string& path, bool strict,
+                          std::optional<Record>* record,
+                          std::vector<std::string>* errors) {
+  const auto content = disk.ReadFile(path);
+  if (absl::IsNotFound(content.status())) return absl::OkStatus();
+  if (!content.ok()) return content.status();
+  const absl::Status decoded = DecodeRecord(*content, &record->emplace());
+  if (!decoded.ok()) {
+    record->reset();
+    absl::Status status = GiveUpDamaged(path, decoded, strict, errors);
+    if (status.ok()) status = disk.Rename(path, path + ".damaged");
+    if (!status.ok()) return status;
+  }
+  // The previous process may have died between its rename and its sync.
+  return disk.SyncDirectory(path.substr(0, path.rfind('/')));
+}
+
 }  // namespace
+
+absl::StatusOr<RecoveredMachine> Checkpoints::RecoverMachine(bool strict) {
+  RecoveredMachine machine;
+  absl::Status status = ReadOptional(disk_, paths_.MetaReservations(), strict,
+                                     &machine.resources, &machine.errors);
+  if (status.ok()) {
+    status = ReadOptional(disk_, paths_.MetaDrain(), strict, &machine.drain,
+                          &machine.errors);
+  }
+  if (!status.ok()) return status;
+  return machine;
+}
 
 absl::StatusOr<std::optional<RecoveredAgent>> Checkpoints::Recover(
     bool strict) {

@@ -98,7 +98,7 @@ absl::Status Parse(absl::string_view payload,
                              static_cast<int>(payload.size()))) {
     return absl::OkStatus();
   }
-  return absl::DataLossError("a record is not one of a run");
+  return absl::DataLossError("a record is not a valid RunRecord");
 }
 
 }  // namespace

@@ -12,8 +12,10 @@
 #include "core/agent/containerizer/initial_launch.h"
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/containerizer/orphans.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/containerizer/requirements.h"
 #include "core/base/planted.h"
+#include "core/metrics/metrics.h"
 
 namespace quorate::agent {
 namespace {
@@ -55,9 +57,11 @@ struct Containerizer::Container {
 Containerizer::Containerizer(io::Environment& environment,
                              IsolationOptions options,
                              const std::string& record_directory,
-                             const std::vector<LaunchStepFactory>& steps)
+                             const std::vector<LaunchStepFactory>& steps,
+                             std::string work_dir)
     : environment_(environment),
       options_(options),
+      work_dir_(std::move(work_dir)),
       orphans_(std::make_unique<Orphans>(environment)),
       steps_(MakeSteps(environment, steps)),
       files_(environment, record_directory),
@@ -67,6 +71,16 @@ Containerizer::Containerizer(io::Environment& environment,
             }) {}
 
 Containerizer::~Containerizer() = default;
+
+void Containerizer::AddMetrics(metrics::Metrics& metrics) {
+  metrics.AddFamily("containerizer/mesos/container_destroy_errors",
+                    metrics::Kind::kCounter,
+                    "Failures to release what an ended container held.",
+                    [this](const metrics::Metrics::Emit& emit) {
+                      emit({}, static_cast<double>(steps_.cleanup_errors()));
+                    });
+  steps_.AddMetrics(metrics);
+}
 
 Containerizer::Container* Containerizer::Lookup(const std::string& id) const {
   const auto it = containers_.find(id);
@@ -306,6 +320,7 @@ void Containerizer::Watch(Container& container) {
   if (options_.disk && container.launch.parent == nullptr) {
     disk_.Add(container.id(), container.launch.config.sandbox);
   }
+  WatchVolumes(container);
   environment_.containers().Wait(
       container.id(), [this, &container, alive = std::weak_ptr<bool>(alive_)](
                           const io::ContainerExit& exit) {
@@ -465,6 +480,7 @@ void Containerizer::Update(const std::string& id,
   if (before.has_value() && now.memory_bytes.has_value()) {
     now.memory_bytes = std::max(before, now.memory_bytes);
   }
+  WatchVolumes(*container);
   if (container->phase != Phase::kRunning || now == io::ContainerLimits()) {
     return;
   }
@@ -475,6 +491,19 @@ void Containerizer::Update(const std::string& id,
               .message = absl::StrCat("Failed to update the container's "
                                       "limits: ",
                                       updated.message())});
+}
+
+void Containerizer::SetVolumes(const std::string& id,
+                               std::vector<mesos::v1::Resource> volumes,
+                               const LaunchStep::Done& done) {
+  Container* const container = Lookup(id);
+  // An executor can be quicker than the report that its process has started.
+  if (container == nullptr || container->phase < Phase::kStarting ||
+      container->phase > Phase::kRunning) {
+    return done(NotRunning(id));
+  }
+  container->launch.config.volumes.swap(volumes);
+  steps_.UpdateVolumes(container->launch, volumes, done);
 }
 
 std::optional<Termination> Containerizer::Limitation(const std::string& id) {
@@ -491,11 +520,41 @@ std::optional<Termination> Containerizer::Limitation(const std::string& id) {
   return container->termination;
 }
 
-void Containerizer::OnDiskMeasured(const std::string& id, uint64_t bytes) {
+void Containerizer::WatchVolumes(const Container& container) {
+  if (!options_.disk || container.launch.parent != nullptr ||
+      container.phase != Phase::kRunning) {
+    return;
+  }
+  std::set<std::string> directories;
+  for (const mesos::v1::Resource& volume : container.launch.config.resources) {
+    if (!IsPersistentVolume(volume)) continue;
+    directories.insert(VolumeDirectory(work_dir_, volume));
+  }
+  disk_.SetVolumes(container.id(), directories);
+}
+
+std::optional<uint64_t> Containerizer::VolumeUsage(
+    const std::string& id, const mesos::v1::Resource& volume) const {
+  return disk_.Used(
+      DiskWatcher::VolumeKey(id, VolumeDirectory(work_dir_, volume)));
+}
+
+void Containerizer::OnDiskMeasured(const std::string& key, uint64_t bytes) {
+  if (!options_.enforce_disk_quota) return;
+  const std::string id = DiskWatcher::ContainerOf(key);
   Container& container = *Lookup(id);
-  const std::optional<uint64_t> quota = DiskQuota(container.launch.config);
-  if (options_.enforce_disk_quota && quota.has_value() && bytes > *quota) {
-    DestroyFor(container, OverDiskQuota(container.launch.config, bytes));
+  const ContainerConfig& config = container.launch.config;
+  const std::optional<uint64_t> quota = DiskQuota(config);
+  if (key == id && quota.has_value() && bytes > *quota) {
+    return DestroyFor(container, OverDiskQuota(config, bytes));
+  }
+  for (const mesos::v1::Resource& volume : config.resources) {
+    // The file system of a MOUNT disk enforces its size.
+    if (!IsPersistentVolume(volume) || IsMountDisk(volume)) continue;
+    const uint64_t used = VolumeUsage(id, volume).value_or(0);
+    if (used > VolumeQuota(volume)) {
+      return DestroyFor(container, OverVolumeQuota(volume, used));
+    }
   }
 }
 
@@ -525,8 +584,19 @@ absl::StatusOr<mesos::v1::ResourceStatistics> Containerizer::Statistics(
   }
   const auto usage = environment_.containers().Usage(id);
   if (!usage.ok()) return usage.status();
-  return ToStatistics(container->launch.config, *usage, disk_.Used(id),
-                      environment_.clock().WallNow());
+  const ContainerConfig& config = container->launch.config;
+  mesos::v1::ResourceStatistics statistics = ToStatistics(
+      config, *usage, disk_.Used(id), environment_.clock().WallNow());
+  for (const mesos::v1::Resource& volume : config.resources) {
+    if (!IsPersistentVolume(volume)) continue;
+    mesos::v1::DiskStatistics& disk = *statistics.add_disk_statistics();
+    if (volume.disk().has_source())
+      *disk.mutable_source() = volume.disk().source();
+    *disk.mutable_persistence() = volume.disk().persistence();
+    disk.set_limit_bytes(VolumeQuota(volume));
+    if (const auto used = VolumeUsage(id, volume)) disk.set_used_bytes(*used);
+  }
+  return statistics;
 }
 
 }  // namespace quorate::agent

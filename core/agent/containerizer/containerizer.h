@@ -41,11 +41,15 @@ class Containerizer {
   using OnEnded = std::function<void(const Termination&)>;
 
   // `environment` outlives the containerizer. Nested containers are recorded in
-  // `record_directory`.
+  // `record_directory`. `work_dir` locates persistent volumes.
   Containerizer(io::Environment& environment, IsolationOptions options,
                 const std::string& record_directory,
-                const std::vector<LaunchStepFactory>& steps);
+                const std::vector<LaunchStepFactory>& steps,
+                std::string work_dir = "");
   ~Containerizer();
+
+  // `metrics` outlives the containerizer.
+  void AddMetrics(metrics::Metrics& metrics);
 
   // Call once, before anything else. Adopts `executors`, which must be among
   // `running`, and their nested containers. Destroys all other containers and
@@ -85,6 +89,12 @@ class Containerizer {
   // the new limits cannot be applied.
   void Update(const std::string& id, std::vector<mesos::v1::Resource> resources,
               std::map<std::string, double> limits);
+
+  // Replaces the persistent volumes in the sandbox of a running container.
+  // `done` may run before the call returns.
+  void SetVolumes(const std::string& id,
+                  std::vector<mesos::v1::Resource> volumes,
+                  const LaunchStep::Done& done);
 
   // The limit that a container has exceeded, if any; it is then being
   // destroyed. Asks the kernel, so the answer is never late.
@@ -143,10 +153,15 @@ class Containerizer {
   void Forget(const std::string& id);
 
   void DestroyFor(Container& container, Termination cause);
-  void OnDiskMeasured(const std::string& id, uint64_t bytes);
+  void WatchVolumes(const Container& container);
+  // Absent before the first measurement.
+  std::optional<uint64_t> VolumeUsage(const std::string& id,
+                                      const mesos::v1::Resource& volume) const;
+  void OnDiskMeasured(const std::string& key, uint64_t bytes);
 
   io::Environment& environment_;
   const IsolationOptions options_;
+  const std::string work_dir_;
   std::map<std::string, std::unique_ptr<Container>> containers_;
   bool recovering_ = true;
   uint64_t ends_ = 0;  // Orders the ended containers.

@@ -17,6 +17,23 @@ void DiskWatcher::Add(const std::string& id, std::string sandbox) {
   if (!std::exchange(started_, true)) MeasureAfter("");
 }
 
+void DiskWatcher::Remove(const std::string& id) {
+  sandboxes_.erase(id);
+  SetVolumes(id, {});
+}
+
+void DiskWatcher::SetVolumes(const std::string& id,
+                             const std::set<std::string>& directories) {
+  auto it = sandboxes_.lower_bound(VolumeKey(id, "/"));
+  while (it != sandboxes_.end() && ContainerOf(it->first) == id) {
+    it = directories.contains(it->second.path) ? std::next(it)
+                                               : sandboxes_.erase(it);
+  }
+  for (const std::string& directory : directories) {
+    Add(VolumeKey(id, directory), directory);
+  }
+}
+
 std::optional<uint64_t> DiskWatcher::Used(const std::string& id) const {
   const auto it = sandboxes_.find(id);
   return it == sandboxes_.end() ? std::nullopt : it->second.bytes;
@@ -41,8 +58,8 @@ void DiskWatcher::MeasureAfter(const std::string& previous_id) {
           it->second.bytes = *bytes;
           on_measured_(id, *bytes);
         } else if (it != sandboxes_.end()) {
-          LOG(WARNING) << "failed to measure the sandbox of container " << id
-                       << ": " << bytes.status();
+          LOG(WARNING) << "failed to measure " << it->second.path << ": "
+                       << bytes.status();
         }
         MeasureAfter(id);
       });

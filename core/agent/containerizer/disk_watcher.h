@@ -1,4 +1,4 @@
-// Measures sandboxes for disk/du, one at a time.
+// Measures sandboxes and persistent volumes for disk/du, one at a time.
 
 #ifndef QUORATE_CORE_AGENT_CONTAINERIZER_DISK_WATCHER_H_
 #define QUORATE_CORE_AGENT_CONTAINERIZER_DISK_WATCHER_H_
@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "io/environment.h"
@@ -23,7 +24,21 @@ class DiskWatcher {
               OnMeasured on_measured);
 
   void Add(const std::string& id, std::string sandbox);
-  void Remove(const std::string& id) { sandboxes_.erase(id); }
+  // Also removes the volumes of the container.
+  void Remove(const std::string& id);
+
+  // Replaces the volume directories that are measured for a container. Each is
+  // reported under VolumeKey.
+  void SetVolumes(const std::string& id,
+                  const std::set<std::string>& directories);
+  // `directory` is absolute, and a container id has no '/'.
+  static std::string VolumeKey(const std::string& id,
+                               const std::string& directory) {
+    return id + directory;
+  }
+  static std::string ContainerOf(const std::string& key) {
+    return key.substr(0, key.find('/'));
+  }
 
   // The latest measurement; absent before the first.
   std::optional<uint64_t> Used(const std::string& id) const;

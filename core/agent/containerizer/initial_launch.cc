@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "absl/strings/strip.h"
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/containerizer/privileges.h"
+#include "io/guarded_path.h"
 
 namespace quorate::agent {
 namespace {
@@ -21,6 +23,18 @@ void AddVariables(const ContainerConfig& config, Variables* variables) {
     if (variable.type() == mesos::v1::Environment::Variable::SECRET) continue;
     (*variables)[variable.name()] = variable.value();
   }
+}
+
+// The sandbox of a nested container lies in its executor's, where another task
+// could replace it with a symbolic link.
+std::string GuardedSandbox(const ContainerConfig& config, const Launch* top) {
+  if (top == nullptr) return config.sandbox;
+  while (top->parent != nullptr) top = top->parent;
+  absl::string_view relative = config.sandbox;
+  if (!absl::ConsumePrefix(&relative, top->config.sandbox + "/")) {
+    return config.sandbox;
+  }
+  return io::Guard({top->config.sandbox, std::string(relative)});
 }
 
 io::ContainerSpec SpecOf(const ContainerConfig& config, const Launch* parent) {
@@ -42,9 +56,9 @@ io::ContainerSpec SpecOf(const ContainerConfig& config, const Launch* parent) {
     AddVariables(parent->config, &spec.environment);
   }
   AddVariables(config, &spec.environment);
-  spec.directory = config.sandbox;
-  spec.stdout_path = config.sandbox + "/stdout";
-  spec.stderr_path = config.sandbox + "/stderr";
+  spec.directory = GuardedSandbox(config, parent);
+  spec.stdout_path = spec.directory + "/stdout";
+  spec.stderr_path = spec.directory + "/stderr";
   spec.user = config.user;
   return spec;
 }

@@ -19,6 +19,10 @@
 #include "io/containers.h"
 #include "io/isolation.h"
 
+namespace quorate::metrics {
+class Metrics;
+}
+
 namespace quorate::agent {
 
 // What a framework or an operator asks of one container.
@@ -44,6 +48,9 @@ struct ContainerConfig {
   // For kDebug: the command is a program of the host, such as a TCP probe, and
   // joins only the parent's network namespace.
   bool network_only = false;
+  // The persistent volumes among `resources` that appear in this container's
+  // own sandbox. The others belong to its nested containers.
+  std::vector<mesos::v1::Resource> volumes;
 };
 
 // A container on its way through the steps, and afterwards until its cleanup.
@@ -72,6 +79,7 @@ enum class Feature {
   kSeccompProfile,
   kSecrets,  // Environment variables of type SECRET.
   kTerminal,
+  kPersistentVolumes,
 };
 
 class LaunchStep {
@@ -109,6 +117,17 @@ class LaunchStep {
 
   // The process has started, or a restarted agent has found it running.
   virtual void OnStarted(const Launch&) {}
+
+  // `config.volumes` of a running container have changed from `before`. The
+  // step must not use `launch` after it has returned.
+  virtual void UpdateVolumes(const Launch& /*launch*/,
+                             const std::vector<mesos::v1::Resource>& /*before*/,
+                             Done done) {
+    done(absl::OkStatus());
+  }
+
+  // Called at most once, before Recover. `metrics` outlives the step.
+  virtual void AddMetrics(metrics::Metrics& /*metrics*/) {}
 
   // Called once if Prepare was called, even if it failed, and for recovered
   // containers. No process of the container or of its children is left. An

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 
 namespace quorate::agent {
 namespace {
@@ -58,7 +59,9 @@ bool IsChild(const ContainerConfig& config) {
 double Requested(const ContainerConfig& config, absl::string_view name) {
   double sum = 0;
   for (const mesos::v1::Resource& resource : config.resources) {
-    if (resource.name() == name) sum += resource.scalar().value();
+    if (resource.name() == name && !IsPersistentVolume(resource)) {
+      sum += resource.scalar().value();
+    }
   }
   // Scalars have three decimals; this removes the error of the summation.
   return std::round(sum * 1000) / 1000;
@@ -119,6 +122,20 @@ Termination OverDiskQuota(const ContainerConfig& config, uint64_t used_bytes) {
       absl::StrCat("Disk usage (", MegabytesText(used_bytes),
                    ") exceeds quota (",
                    MegabytesText(DiskQuota(config).value_or(0)), ")"));
+}
+
+uint64_t VolumeQuota(const mesos::v1::Resource& volume) {
+  return Bytes(volume.scalar().value());
+}
+
+Termination OverVolumeQuota(const mesos::v1::Resource& volume,
+                            uint64_t used_bytes) {
+  return Exceeded(
+      TaskStatus::REASON_CONTAINER_LIMITATION_DISK, "disk", used_bytes,
+      absl::StrCat("Disk usage (", MegabytesText(used_bytes),
+                   ") of persistent volume '", volume.disk().persistence().id(),
+                   "' exceeds quota (", MegabytesText(VolumeQuota(volume)),
+                   ")"));
 }
 
 mesos::v1::ResourceStatistics ToStatistics(const ContainerConfig& config,

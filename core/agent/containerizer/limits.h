@@ -31,6 +31,12 @@ std::optional<uint64_t> DiskQuota(const ContainerConfig& config);
 Termination OutOfMemory(const Launch& launch, uint64_t peak_bytes);
 Termination OverDiskQuota(const ContainerConfig& config, uint64_t used_bytes);
 
+// A persistent volume has its own quota, and does not count toward the
+// sandbox's.
+uint64_t VolumeQuota(const mesos::v1::Resource& volume);
+Termination OverVolumeQuota(const mesos::v1::Resource& volume,
+                            uint64_t used_bytes);
+
 mesos::v1::ResourceStatistics ToStatistics(const ContainerConfig& config,
                                            const io::ContainerUsage& usage,
                                            std::optional<uint64_t> disk_bytes,

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/limits.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/containerizer/privileges.h"
 
 namespace quorate::agent {
@@ -84,9 +85,10 @@ absl::Status CheckLimits(const ContainerConfig& config,
     }
   }
   for (const mesos::v1::Resource& resource : config.resources) {
-    if (resource.disk().has_volume()) {
-      return absl::UnimplementedError(
-          "this agent cannot mount persistent volumes");
+    if (resource.disk().has_volume() && !IsPersistentVolume(resource)) {
+      return absl::InvalidArgumentError(
+          "a disk resource with a volume needs disk.persistence; create it "
+          "with the CREATE operation");
     }
   }
   return absl::OkStatus();
@@ -169,6 +171,10 @@ absl::Status CheckFeatures(const ContainerConfig& config,
        "apply a named seccomp profile"},
       {Feature::kSecrets, HasSecrets(config.command), "deliver secrets"},
       {Feature::kTerminal, container.has_tty_info(), "provide a terminal"},
+      {Feature::kPersistentVolumes,
+       std::any_of(config.resources.begin(), config.resources.end(),
+                   IsPersistentVolume),
+       "mount persistent volumes"},
   };
   for (const auto& [feature, used, action] : features) {
     if (!used || provided.count(feature) > 0) continue;

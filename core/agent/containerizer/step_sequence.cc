@@ -50,12 +50,35 @@ void StepSequence::OnStarted(const Launch& launch) {
   for (const auto& step : steps_) step->OnStarted(launch);
 }
 
+void StepSequence::UpdateVolumes(const Launch& launch,
+                                 const std::vector<mesos::v1::Resource>& before,
+                                 const LaunchStep::Done& done) {
+  if (steps_.empty()) return done(absl::OkStatus());
+  struct Join {
+    size_t pending;
+    absl::Status status;
+  };
+  const auto join = std::make_shared<Join>(Join{steps_.size(), {}});
+  for (const auto& step : steps_) {
+    step->UpdateVolumes(launch, before,
+                        [join, done](const absl::Status& status) {
+                          join->status.Update(status);
+                          if (--join->pending == 0) done(join->status);
+                        });
+  }
+}
+
+void StepSequence::AddMetrics(metrics::Metrics& metrics) {
+  for (const auto& step : steps_) step->AddMetrics(metrics);
+}
+
 void StepSequence::Cleanup(const Launch& launch, Progress& progress,
                            std::function<void()> done) {
   if (progress.entered == 0) return done();
   steps_[--progress.entered]->Cleanup(
       launch, [this, &launch, &progress,
                done = std::move(done)](const absl::Status& status) {
+        cleanup_errors_ += status.ok() ? 0 : 1;
         LOG_IF(ERROR, !status.ok())
             << "failed to clean up after container " << launch.config.id
             << "; the agent retries at its next start: " << status;

@@ -35,6 +35,12 @@ class StepSequence {
   void Prepare(Launch& launch, Progress& progress, LaunchStep::Done done);
   void Cancel(const Launch& launch, Progress& progress);
   void OnStarted(const Launch& launch);
+  // Reports the first error.
+  void UpdateVolumes(const Launch& launch,
+                     const std::vector<mesos::v1::Resource>& before,
+                     const LaunchStep::Done& done);
+  void AddMetrics(metrics::Metrics& metrics);
+  uint64_t cleanup_errors() const { return cleanup_errors_; }
   // Undoes the entered steps, last first.
   void Cleanup(const Launch& launch, Progress& progress,
                std::function<void()> done);
@@ -46,6 +52,7 @@ class StepSequence {
 
   std::vector<std::unique_ptr<LaunchStep>> steps_;
   std::set<Feature> features_;
+  uint64_t cleanup_errors_ = 0;
 };
 
 }  // namespace quorate::agent

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/executors/executors.h"
 #include "core/agent/executors/launching.h"
 #include "core/api/local_message.h"
@@ -36,7 +37,7 @@ void Executors::Subscribe(Executor& executor, const Call::Subscribe& call,
   executor.stream = std::move(stream);
   executor.stream->OnClosed([&executor] {
     LOG_IF(INFO, LogsInfo())
-        << "executor '" << executor.id() << "' has left its stream";
+        << "executor '" << executor.id() << "' closed its subscription";
     executor.stream.reset();
   });
   LOG_IF(INFO, LogsInfo()) << "executor '" << executor.id() << "' of framework "
@@ -89,7 +90,9 @@ void Executors::AdoptTasks(Executor& executor, const Call::Subscribe& call) {
     if (workload_.FindTask(framework.id(), task_id).task != nullptr) {
       refuse("the framework has launched it again, with another executor");
     } else if (!listing_.Admit(workload_, framework.info, info)) {
-      refuse("the agent could not tell a new master of so much");
+      refuse(
+          "the agent's tasks would exceed the size limit of a registration "
+          "message");
     } else {
       Task& task = executor.tasks[task_id];
       task.info = info;
@@ -162,7 +165,10 @@ absl::Status Executors::Update(Executor& executor, TaskStatus status) {
     status.set_timestamp(io::ToUnixSeconds(clock_.WallNow()));
   }
   AddContainerStatus(executor, &status);
-  if (!known) AddLimitation(executor, &status);
+  if (!known) {
+    AddLimitation(executor, &status);
+    Amend(executor, &status);
+  }
   const mesos::v1::TaskState state = status.state();
   const auto shared = std::make_shared<const TaskStatus>(std::move(status));
   // First the task: without a checkpoint to wait for, the update is forwarded
@@ -231,6 +237,7 @@ void Executors::ForwardMessage(const Executor& executor,
   forwarded.mutable_framework_id()->set_value(executor.run->framework_id);
   forwarded.mutable_executor_id()->set_value(executor.id());
   forwarded.set_data(data);
+  ++(master_listens_ ? valid_messages_ : invalid_messages_);
   context_.send(message);
 }
 
@@ -243,7 +250,7 @@ void Executors::Send(Executor& executor, const Event& event) {
       http::EncodeRecord(api::SerializeBody(executor.media, event)));
   if (executor.stream->queued_bytes() <= kMaxStreamBytes) return;
   LOG(WARNING) << "executor '" << executor.id()
-               << "' does not read its events; cutting its stream";
+               << "' does not read its events; closing its subscription";
   executor.stream.reset();
 }
 
@@ -285,6 +292,8 @@ void Executors::SendQueued(Executor& executor) {
     };
     if (ids.size() < group_size || !std::ranges::all_of(ids, is_durable))
       return;
+    // A custom executor launches the containers of a group itself.
+    if (group_size == 0 && !AttachVolumes(executor, first)) return;
     api::LocalMessage<Event> local;
     Event& event = *local;
     event.set_type(group_size > 0 ? Event::LAUNCH_GROUP : Event::LAUNCH);
@@ -302,6 +311,39 @@ void Executors::SendQueued(Executor& executor) {
     }
     Send(executor, event);
   }
+}
+
+bool Executors::AttachVolumes(Executor& executor, const Task& task) {
+  if (IsBuiltIn(executor) || task.has_volumes_attached ||
+      std::ranges::none_of(task.info.resources(), IsPersistentVolume)) {
+    return true;
+  }
+  if (std::exchange(executor.attaching_volumes, true)) return false;
+  std::vector<mesos::v1::Resource> volumes = SandboxVolumes(executor);
+  AppendVolumes(task.info.resources(), &volumes);
+  context_.containerizer.SetVolumes(
+      executor.run->container_id, std::move(volumes),
+      [this, run = executor.run, id = task.id(),
+       launch = task.launch.SerializeAsString()](const absl::Status& status) {
+        Executor* const owner = workload_.FindRun(*run);
+        if (owner == nullptr) return;
+        owner->attaching_volumes = false;
+        const auto it = owner->tasks.find(id);
+        // It may have been killed, and its id used again.
+        if (it != owner->tasks.end() &&
+            it->second.phase == Task::Phase::kQueued &&
+            it->second.launch.SerializeAsString() == launch) {
+          it->second.has_volumes_attached = status.ok();
+          if (!status.ok()) {
+            KillQueued(*owner, it->second,
+                       {mesos::v1::TASK_FAILED,
+                        TaskStatus::REASON_CONTAINER_UPDATE_FAILED,
+                        std::string(status.message())});
+          }
+        }
+        if (Executor* const live = workload_.FindRun(*run)) SendQueued(*live);
+      });
+  return false;
 }
 
 void Executors::SendKill(Executor& executor, Task& task,

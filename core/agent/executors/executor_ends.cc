@@ -204,7 +204,7 @@ void Executors::RestoreExecutor(Framework& framework,
   if (framework.executors.count(id) > 0) {
     // The older run has ended on disk before the newer one begins.
     LOG(ERROR) << "giving up run " << recovered.container_id << " of executor '"
-               << id << "', which has another";
+               << id << "', because another run of it was recovered";
     return;
   }
   framework.executors[id] = std::make_unique<Executor>();

@@ -4,10 +4,12 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/records.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/executors/launching.h"
 #include "core/api/local_message.h"
 #include "core/api/media.h"
@@ -48,6 +50,10 @@ Executors::Executors(Context context)
       terminated_(context_.metrics.AddCounter("slave/executors_terminated")),
       launch_errors_(
           context_.metrics.AddCounter("slave/container_launch_errors")),
+      valid_messages_(
+          context_.metrics.AddCounter("slave/valid_framework_messages")),
+      invalid_messages_(
+          context_.metrics.AddCounter("slave/invalid_framework_messages")),
       updates_(context_.environment, context_.store, this,
                context_.options.update_observer),
       runner_(context_.containerizer, context_.store, this) {}
@@ -102,7 +108,8 @@ bool Executors::Admit(wire::RunTask message,
   const Task* known =
       workload_.FindTask(framework.id(), task.task_id().value()).task;
   if (known != nullptr && known->phase != Task::Phase::kTerminated) {
-    LOG(WARNING) << "task '" << task.task_id().value() << "' is here already";
+    LOG(WARNING) << "task '" << task.task_id().value()
+                 << "' is already running; ignoring its launch";
     return false;
   }
   if (known != nullptr) {
@@ -111,7 +118,8 @@ bool Executors::Admit(wire::RunTask message,
     Refuse(
         framework, message,
         {DroppedState(framework.info), TaskStatus::REASON_EXECUTOR_TERMINATED,
-         "The task of that id is not over yet"});
+         "The previous task with this id is not acknowledged yet; retry or use "
+         "a new id"});
     return false;
   }
   LOG_IF(INFO, LogsInfo()) << "launching task '" << task.task_id().value()
@@ -142,20 +150,31 @@ Executor* Executors::ExecutorFor(Framework& framework,
     // That a former task was dropped. Whoever hears of it only now would take
     // it for the end of this one.
     updates_.Remove(stream);
-    return drop("The end of the task's former run is not acknowledged");
+    return drop(
+        "The last update of the previous task with this id was not "
+        "acknowledged; retry or use a new id");
   }
   if (refusal.has_value()) return refuse(*refusal);
+  if (const auto cause =
+          context_.screen ? context_.screen(framework, task) : std::nullopt) {
+    return refuse(
+        {DroppedState(framework.info), cause->reason, cause->message});
+  }
   if (!listing_.Admit(workload_, framework.info, task)) {
     return refuse({DroppedState(framework.info),
                    TaskStatus::REASON_CONTAINER_LAUNCH_FAILED,
-                   "The agent could not tell a new master of so much"});
+                   "The agent's tasks would exceed the size limit of a "
+                   "registration message; launch the task on another agent or "
+                   "make its TaskInfo smaller"});
   }
   const auto it = framework.executors.find(ExecutorIdOf(task));
   if (it != framework.executors.end()) {
     Executor& executor = *it->second;
     if (executor.generated) {
       // It runs one task only. The framework has used the task's id again.
-      return drop("The executor of the task's former run is still there");
+      return drop(
+          "The executor of the previous task with this id is still running; "
+          "retry or use a new id");
     }
     if (executor.state == Executor::State::kRegistering ||
         executor.state == Executor::State::kRunning) {
@@ -281,6 +300,25 @@ void Executors::Resize(const Executor& executor) {
   context_.containerizer.Update(executor.run->container_id,
                                 ContainerResources(executor),
                                 ContainerLimits(executor));
+  if (IsBuiltIn(executor)) return;
+  // Removes the links of the tasks that have ended.
+  const agent::Launch* launch =
+      context_.containerizer.Find(executor.run->container_id);
+  if (launch == nullptr) return;
+  std::vector<mesos::v1::Resource> kept = launch->config.volumes;
+  const auto is_unused =
+      [used = ContainerResources(executor)](const auto& volume) {
+        return std::ranges::none_of(used, [&volume](const auto& resource) {
+          return IsSameVolume(resource, volume);
+        });
+      };
+  if (std::erase_if(kept, is_unused) == 0) return;
+  context_.containerizer.SetVolumes(
+      executor.run->container_id, std::move(kept),
+      [](const absl::Status& status) {
+        LOG_IF(WARNING, !status.ok() && !absl::IsNotFound(status))
+            << "failed to unlink a persistent volume: " << status;
+      });
 }
 
 absl::StatusOr<ContainerConfig> Executors::ConfigOf(const Run& run) {
@@ -422,7 +460,9 @@ void Executors::Reconcile(const wire::ReconcileTasks& message) {
 void Executors::SendMessage(const wire::FrameworkMessage& message) {
   Executor* executor = workload_.FindExecutor(message.framework_id().value(),
                                               message.executor_id().value());
-  if (executor == nullptr) return;
+  if (executor == nullptr || executor->stream == nullptr)
+    return ++invalid_messages_;
+  ++valid_messages_;
   Event event;
   event.set_type(Event::MESSAGE);
   event.mutable_message()->set_data(message.data());
@@ -486,12 +526,18 @@ void Executors::TellExited(const std::string& framework_id,
   untold_exits_.push_back(std::move(message));
 }
 
+void Executors::Amend(const Executor& executor, TaskStatus* status) const {
+  if (context_.amend == nullptr) return;
+  context_.amend(*workload_.FindFramework(executor.run->framework_id), status);
+}
+
 void Executors::Report(Executor& executor, Task& task, const Verdict& verdict) {
   const std::shared_ptr<TaskStatus> status = MakeStatus(task.id(), verdict);
   status->mutable_executor_id()->set_value(executor.id());
+  Amend(executor, status.get());
   std::erase(executor.queue, task.id());
   task.Add(status);
-  CountEnd(verdict.state);
+  CountEnd(status->state());
   const absl::Status taken =
       updates_.Take(executor.run->framework_id, executor.id(), status,
                     executor.checkpointed ? executor.run : nullptr);

@@ -44,6 +44,12 @@ class Executors final : private Updates::Listener, private Runner::Listener {
     // Dropped when no master listens; what matters is repeated.
     std::function<void(const wire::AgentMessage&)> send;
     const mesos::v1::AgentInfo& agent_info;
+    // Why a task must be dropped instead of launched, if so. May be null.
+    std::function<std::optional<Executor::Cause>(const Framework&,
+                                                 const mesos::v1::TaskInfo&)>
+        screen;
+    // Edits each new status of a task before it is recorded. May be null.
+    std::function<void(const Framework&, mesos::v1::TaskStatus*)> amend;
   };
 
   explicit Executors(Context context);
@@ -74,6 +80,7 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   absl::Status Update(Executor& executor, mesos::v1::TaskStatus status);
   // One that was not valid.
   void CountInvalidUpdate() { ++invalid_updates_; }
+  void CountInvalidMessage() { ++invalid_messages_; }
   void ForwardMessage(const Executor& executor, const std::string& data);
 
   // A master listens, or does no longer.
@@ -146,6 +153,8 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   // Talking to executors.
   void Send(Executor& executor, const Event& event);
   void SendQueued(Executor& executor);
+  // False while the persistent volumes of the task are being attached.
+  bool AttachVolumes(Executor& executor, const Task& task);
   void SendKill(Executor& executor, Task& task,
                 const mesos::v1::KillPolicy& policy);
   void SendHeartbeats(Executor& executor);
@@ -173,6 +182,7 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   void AddContainerStatus(const Executor& executor,
                           mesos::v1::TaskStatus* status) const;
   void AddLimitation(const Executor& executor, mesos::v1::TaskStatus* status);
+  void Amend(const Executor& executor, mesos::v1::TaskStatus* status) const;
   void CountEnd(mesos::v1::TaskState state);
   void TellExited(const std::string& framework_id,
                   const std::string& executor_id, wire::ExecutorExited exited);
@@ -212,6 +222,8 @@ class Executors final : private Updates::Listener, private Runner::Listener {
   metrics::Counter& invalid_updates_;
   metrics::Counter& terminated_;
   metrics::Counter& launch_errors_;
+  metrics::Counter& valid_messages_;
+  metrics::Counter& invalid_messages_;
 
   Updates updates_;
   Runner runner_;

@@ -4,7 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/api/task_validation.h"
+#include "core/auth/token.h"
 #include "core/flags/values.h"
 
 namespace quorate::agent {
@@ -91,6 +93,11 @@ Variables MakeEnvironment(const AgentOptions& options, const io::Endpoint& self,
     env["MESOS_SUBSCRIPTION_BACKOFF_MAX"] =
         flags::ValueToText(options.executor_reregistration_timeout);
   }
+  if (auto token = auth::ExecutorToken(
+          options.security.get(), {executor.run->framework_id, executor.id(),
+                                   executor.run->container_id})) {
+    env[auth::kExecutorTokenVariable] = *std::move(token);
+  }
   return env;
 }
 
@@ -105,6 +112,7 @@ ContainerConfig ConfigOf(const AgentOptions& options, const ExecutorInfo& info,
                        : info.command();
   config.container = info.container();
   config.resources = {info.resources().begin(), info.resources().end()};
+  AppendVolumes(info.resources(), &config.volumes);
   return config;
 }
 
@@ -125,6 +133,7 @@ ContainerConfig ConfigOf(const TaskInfo& task, const ExecutorInfo& executor) {
     config.command.set_value(executor.executor_id().value());
   }
   config.resources = {task.resources().begin(), task.resources().end()};
+  AppendVolumes(task.resources(), &config.volumes);
   // tidy-allow(iteration-order): the destination is sorted
   for (const auto& [name, limit] : task.limits()) {
     config.limits[name] = limit.value();
@@ -214,6 +223,12 @@ ContainerConfig MakeContainerConfig(const AgentOptions& options,
   if (options.switch_user) config.user = executor.user;
   config.environment = MakeEnvironment(options, self, executor);
   config.resources = ContainerResources(executor);
+  config.volumes = SandboxVolumes(executor);
+  if (config.container.has_docker() || config.container.mesos().has_image()) {
+    // Mounts cannot be added later, so the queued tasks get theirs now.
+    config.volumes.clear();
+    AppendVolumes(config.resources, &config.volumes);
+  }
   config.limits = ContainerLimits(executor);
   if (executor.generated && !executor.tasks.empty()) {
     const TaskInfo& task = executor.tasks.begin()->second.info;
@@ -231,6 +246,20 @@ std::vector<mesos::v1::Resource> ContainerResources(const Executor& executor) {
                      task.info.resources().end());
   }
   return resources;
+}
+
+std::vector<mesos::v1::Resource> SandboxVolumes(const Executor& executor) {
+  std::vector<mesos::v1::Resource> volumes;
+  AppendVolumes(executor.info.resources(), &volumes);
+  for (const auto& [id, task] : executor.tasks) {
+    if (task.phase == Task::Phase::kTerminated || task.launch.group_size() > 0)
+      continue;
+    const bool included = executor.generated
+                              ? !api::NeedsOwnContainer(task.info)
+                              : task.phase == Task::Phase::kLaunched;
+    if (included) AppendVolumes(task.info.resources(), &volumes);
+  }
+  return volumes;
 }
 
 std::map<std::string, double> ContainerLimits(const Executor& executor) {

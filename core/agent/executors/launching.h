@@ -49,6 +49,10 @@ ContainerConfig MakeContainerConfig(const AgentOptions& options,
 
 // Of the executor and its live tasks together.
 std::vector<mesos::v1::Resource> ContainerResources(const Executor& executor);
+// The persistent volumes in the executor's own sandbox: its own, and those of
+// the tasks that run in its container. A custom executor gets the volumes of a
+// queued task just before the task.
+std::vector<mesos::v1::Resource> SandboxVolumes(const Executor& executor);
 // Has a limit for a resource if any live task does. The others count with
 // their requests.
 std::map<std::string, double> ContainerLimits(const Executor& executor);

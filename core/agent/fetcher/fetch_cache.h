@@ -40,6 +40,8 @@ class FetchCache {
   // `discard` removes the file as soon as possible, because it was unusable.
   void Release(const std::string& container_id, bool discard = false);
 
+  uint64_t used_bytes() const { return bytes_; }
+
  private:
   static constexpr size_t kMaxFiles = 4096;
 

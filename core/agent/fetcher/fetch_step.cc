@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/provisioning/launches.h"
+#include "core/metrics/metrics.h"
 
 namespace quorate::agent {
 
@@ -47,6 +48,27 @@ void FetchStep::Cancel(const Launch& launch) {
 
 void FetchStep::Recover(const std::vector<Launch*>&, Done done) {
   cache_.Clear(std::move(done));
+}
+
+void FetchStep::AddMetrics(metrics::Metrics& metrics) {
+  const auto add_count = [&metrics](const char* name, const char* help,
+                                    const uint64_t& count) {
+    metrics.AddFamily(name, metrics::Kind::kCounter, help,
+                      [&count](const metrics::Metrics::Emit& emit) {
+                        emit({}, static_cast<double>(count));
+                      });
+  };
+  add_count("containerizer/fetcher/task_fetches_succeeded",
+            "Containers whose URIs were all fetched.", succeeded_);
+  add_count("containerizer/fetcher/task_fetches_failed",
+            "Containers of which a URI could not be fetched.", failed_);
+  metrics.AddGauge("containerizer/fetcher/cache_size_total_bytes",
+                   "Capacity of the fetcher's cache.", [this] {
+                     return static_cast<double>(options_.cache_bytes);
+                   });
+  metrics.AddGauge("containerizer/fetcher/cache_size_used_bytes",
+                   "Size of the files in the fetcher's cache.",
+                   [this] { return static_cast<double>(cache_.used_bytes()); });
 }
 
 io::FetchSource FetchStep::SourceOf(const Fetch& fetch) const {
@@ -93,6 +115,7 @@ void FetchStep::OnFetched(const std::string& id, const absl::Status& status) {
 }
 
 void FetchStep::Finish(const std::string& id, const absl::Status& status) {
+  if (!absl::IsCancelled(status)) ++(status.ok() ? succeeded_ : failed_);
   const auto node = fetches_.extract(id);
   node.mapped().job.reset();
   cache_.Release(id);

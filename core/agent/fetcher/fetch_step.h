@@ -30,6 +30,7 @@ class FetchStep final : public LaunchStep {
   void Prepare(Launch& launch, Done done) override;
   void Cancel(const Launch& launch) override;
   void Recover(const std::vector<Launch*>& live, Done done) override;
+  void AddMetrics(metrics::Metrics& metrics) override;
 
  private:
   struct Fetch {
@@ -50,6 +51,8 @@ class FetchStep final : public LaunchStep {
   const std::unique_ptr<io::Fetcher> fetcher_;
   FetchCache cache_;
   std::map<std::string, Fetch> fetches_;  // By container.
+  uint64_t succeeded_ = 0;
+  uint64_t failed_ = 0;
 };
 
 }  // namespace quorate::agent

@@ -19,10 +19,12 @@ struct Entry {
 
 std::vector<Entry> RunningContainers(const Workload& workload,
                                      const Containerizer& containerizer,
-                                     bool show_nested) {
+                                     bool show_nested,
+                                     const auth::ViewFilter& filter) {
   std::map<std::string, const Executor*> executors;
   for (const auto& [framework_id, framework] : workload.frameworks()) {
     for (const auto& [id, executor] : framework->executors) {
+      if (!filter.Container(executor->info, framework->info)) continue;
       executors[executor->run->container_id] = executor.get();
     }
   }
@@ -54,11 +56,13 @@ void WriteUsage(const Entry& entry, const Containerizer& containerizer,
 
 std::string ContainersJson(const Workload& workload,
                            const Containerizer& containerizer,
-                           const std::string& container_id) {
+                           const std::string& container_id,
+                           const auth::ViewFilter& filter) {
   std::string text;
   JsonWriter writer(&text);
   writer.StartArray();
-  for (const Entry& entry : RunningContainers(workload, containerizer, false)) {
+  for (const Entry& entry :
+       RunningContainers(workload, containerizer, false, filter)) {
     const std::string& id = entry.launch.config.id;
     if (!container_id.empty() && id != container_id) continue;
     writer.StartObject();
@@ -73,11 +77,13 @@ std::string ContainersJson(const Workload& workload,
 }
 
 std::string StatisticsJson(const Workload& workload,
-                           const Containerizer& containerizer) {
+                           const Containerizer& containerizer,
+                           const auth::ViewFilter& filter) {
   std::string text;
   JsonWriter writer(&text);
   writer.StartArray();
-  for (const Entry& entry : RunningContainers(workload, containerizer, false)) {
+  for (const Entry& entry :
+       RunningContainers(workload, containerizer, false, filter)) {
     writer.StartObject();
     WriteUsage(entry, containerizer, writer);
     writer.EndObject();
@@ -88,9 +94,10 @@ std::string StatisticsJson(const Workload& workload,
 
 void FillContainers(const Workload& workload,
                     const Containerizer& containerizer, bool show_nested,
-                    mesos::v1::agent::Response::GetContainers* answer) {
+                    mesos::v1::agent::Response::GetContainers* answer,
+                    const auth::ViewFilter& filter) {
   for (const auto& [executor, launch] :
-       RunningContainers(workload, containerizer, show_nested)) {
+       RunningContainers(workload, containerizer, show_nested, filter)) {
     auto& container = *answer->add_containers();
     container.mutable_framework_id()->set_value(executor.run->framework_id);
     *container.mutable_executor_id() = executor.info.executor_id();

@@ -8,22 +8,26 @@
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/state/model.h"
 #include "core/api/agent.pb.h"
+#include "core/auth/view_filter.h"
 
 namespace quorate::agent {
 
 // GET /containers. With a `container_id` that is not empty, only that one.
 std::string ContainersJson(const Workload& workload,
                            const Containerizer& containerizer,
-                           const std::string& container_id);
+                           const std::string& container_id,
+                           const auth::ViewFilter& filter = {});
 
 // GET /monitor/statistics
 std::string StatisticsJson(const Workload& workload,
-                           const Containerizer& containerizer);
+                           const Containerizer& containerizer,
+                           const auth::ViewFilter& filter = {});
 
 // GET_CONTAINERS
 void FillContainers(const Workload& workload,
                     const Containerizer& containerizer, bool show_nested,
-                    mesos::v1::agent::Response::GetContainers* answer);
+                    mesos::v1::agent::Response::GetContainers* answer,
+                    const auth::ViewFilter& filter = {});
 
 }  // namespace quorate::agent
 

@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/agent/http/container_views.h"
+#include "core/agent/http/help.h"
 #include "core/base/version.h"
+#include "core/build/git_sha.h"
 
 namespace quorate::agent {
 namespace {
@@ -27,6 +29,9 @@ absl::Status Validate(const Call& call) {
   if (!call.has_type()) return missing("type");
   if (call.type() == Call::GET_METRICS && !call.has_get_metrics()) {
     return missing("get_metrics");
+  }
+  if (call.type() == Call::SET_LOGGING_LEVEL && !call.has_set_logging_level()) {
+    return missing("set_logging_level");
   }
   if (call.type() == Call::LIST_FILES && !call.has_list_files()) {
     return missing("list_files");
@@ -73,35 +78,63 @@ void Endpoints::AddRoutes(http::Router& router) {
   Add(router, "/version", VersionJson);
   Add(router, "/flags",
       [this] { return FlagsJson(context_.snapshot().options.flags); });
-  Add(router, "/metrics/snapshot",
-      [this] { return context_.metrics.ToJson(); });
+  AddMonitoringRoutes(router);
   router.Add("GET", "/containers",
              [this](const Request& request, Responder responder) {
                const auto id = request.query.find("container_id");
                responder.Send(http::Response::Json(ContainersJson(
                    context_.snapshot().workload, context_.containerizer,
-                   id == request.query.end() ? "" : id->second)));
+                   id == request.query.end() ? "" : id->second,
+                   auth::ViewFilter(request))));
              });
   for (const char* path : {"/monitor/statistics", "/monitor/statistics.json"}) {
-    Add(router, path, [this] {
-      return StatisticsJson(context_.snapshot().workload,
-                            context_.containerizer);
-    });
+    router.Add("GET", path,
+               [this](const Request& request, Responder responder) {
+                 responder.Send(http::Response::Json(StatisticsJson(
+                     context_.snapshot().workload, context_.containerizer,
+                     auth::ViewFilter(request))));
+               });
   }
   // Old tools know it by the second name.
   for (const char* path : {"/state", "/state.json"}) {
-    router.Add("GET", path, [this](const Request&, Responder responder) {
-      if (context_.recovering()) {
-        return responder.Send(http::Response::Text(503, kRecovering));
-      }
-      responder.Send(http::Response::Json(StateJson(context_.snapshot())));
-    });
+    router.Add(
+        "GET", path, [this](const Request& request, Responder responder) {
+          if (context_.recovering()) {
+            return responder.Send(http::Response::Text(503, kRecovering));
+          }
+          responder.Send(http::Response::Json(
+              StateJson(context_.snapshot(), auth::ViewFilter(request))));
+        });
   }
   router.Add("POST", "/api/v1",
              [this](const Request& request, Responder responder) {
                HandleApi(request, std::move(responder));
              });
   context_.files.AddRoutes(router);
+}
+
+void Endpoints::AddMonitoringRoutes(http::Router& router) {
+  Add(router, "/metrics/snapshot",
+      [this] { return context_.metrics.ToJson(); });
+  router.Add("GET", "/metrics", [this](const Request&, Responder responder) {
+    responder.Send(monitoring::PrometheusResponse(context_.metrics));
+  });
+  router.Add("GET", "/system/stats.json",
+             [this](const Request&, Responder responder) {
+               responder.Send(monitoring::SystemStatsResponse(
+                   context_.snapshot().options.system));
+             });
+  for (const char* method : {"GET", "POST"}) {
+    router.Add(method, "/logging/toggle",
+               [this](const Request& request, Responder responder) {
+                 responder.Send(logging_.Toggle(request));
+               });
+  }
+  for (const char* path : {"/help", "/help/*"}) {
+    router.Add("GET", path, [](const Request& request, Responder responder) {
+      responder.Send(monitoring::HelpResponse(request, HelpEntries()));
+    });
+  }
 }
 
 void Endpoints::AddStreamedCalls(http::Server& server) {
@@ -154,20 +187,28 @@ void Endpoints::HandleApi(const Request& request, Responder responder) {
   if (call.type() == Call::READ_FILE) {
     return ReadFile(call.read_file(), *output.type, std::move(responder));
   }
+  if (call.type() == Call::SET_LOGGING_LEVEL) {
+    const Call::SetLoggingLevel& wanted = call.set_logging_level();
+    status = logging_.Set(wanted.level(),
+                          io::Duration(wanted.duration().nanoseconds()));
+    return status.ok() ? responder.Send(http::Response())
+                       : refuse(400, status.message());
+  }
+  // The two enumerations name what they share alike.
   Response response;
-  if (!Answer(call, &response)) {
+  Response::Type type;
+  if (!Response::Type_Parse(Call::Type_Name(call.type()), &type) ||
+      !(Answer(call, &response) ||
+        AnswerView(call, auth::ViewFilter(request), &response))) {
     return refuse(
         501, absl::StrCat(Call::Type_Name(call.type()), " is not implemented"));
   }
+  response.set_type(type);
   Send(response, *output.type, responder);
 }
 
 bool Endpoints::Answer(const Call& call, Response* response) const {
   const Snapshot snapshot = context_.snapshot();
-  // The two enumerations name what they share alike.
-  Response::Type type;
-  if (!Response::Type_Parse(Call::Type_Name(call.type()), &type)) return false;
-  response->set_type(type);
   switch (call.type()) {
     case Call::GET_HEALTH:
       response->mutable_get_health()->set_healthy(true);
@@ -178,6 +219,8 @@ bool Endpoints::Answer(const Call& call, Response* response) const {
       version.set_build_date(kBuildDate);
       version.set_build_time(kBuildTime);
       version.set_build_user(kBuildUser);
+      if (const std::string sha = GitSha(); !sha.empty())
+        version.set_git_sha(sha);
       return true;
     }
     case Call::GET_FLAGS:
@@ -194,28 +237,48 @@ bool Endpoints::Answer(const Call& call, Response* response) const {
         metric.set_value(value);
       }
       return true;
+    case Call::GET_LOGGING_LEVEL:
+      response->mutable_get_logging_level()->set_level(logging_.level());
+      return true;
+    case Call::GET_RESOURCE_PROVIDERS:
+      response->mutable_get_resource_providers();
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool Endpoints::AnswerView(const Call& call, const auth::ViewFilter& filter,
+                           Response* response) const {
+  const Snapshot snapshot = context_.snapshot();
+  switch (call.type()) {
     case Call::GET_AGENT:
-      *response->mutable_get_agent()->mutable_agent_info() = snapshot.info;
+      FillAgent(snapshot, response->mutable_get_agent(), filter);
+      return true;
+    case Call::GET_OPERATIONS:
+      FillOperations(snapshot, response->mutable_get_operations(), filter);
       return true;
     case Call::GET_TASKS:
-      FillTasks(snapshot.workload, response->mutable_get_tasks());
+      FillTasks(snapshot.workload, response->mutable_get_tasks(), filter);
       return true;
     case Call::GET_EXECUTORS:
-      FillExecutors(snapshot.workload, response->mutable_get_executors());
+      FillExecutors(snapshot.workload, response->mutable_get_executors(),
+                    filter);
       return true;
     case Call::GET_FRAMEWORKS:
-      FillFrameworks(snapshot.workload, response->mutable_get_frameworks());
+      FillFrameworks(snapshot.workload, response->mutable_get_frameworks(),
+                     filter);
       return true;
     case Call::GET_CONTAINERS:
       FillContainers(snapshot.workload, context_.containerizer,
                      call.get_containers().show_nested(),
-                     response->mutable_get_containers());
+                     response->mutable_get_containers(), filter);
       return true;
     case Call::GET_STATE: {
       auto& state = *response->mutable_get_state();
-      FillTasks(snapshot.workload, state.mutable_get_tasks());
-      FillExecutors(snapshot.workload, state.mutable_get_executors());
-      FillFrameworks(snapshot.workload, state.mutable_get_frameworks());
+      FillTasks(snapshot.workload, state.mutable_get_tasks(), filter);
+      FillExecutors(snapshot.workload, state.mutable_get_executors(), filter);
+      FillFrameworks(snapshot.workload, state.mutable_get_frameworks(), filter);
       return true;
     }
     default:

@@ -13,6 +13,7 @@
 #include "core/files/files.h"
 #include "core/http/router.h"
 #include "core/metrics/metrics.h"
+#include "core/monitoring/monitoring.h"
 
 namespace quorate::agent {
 
@@ -30,7 +31,8 @@ class Endpoints {
     std::function<bool()> recovering;
   };
 
-  explicit Endpoints(Context context) : context_(std::move(context)) {}
+  explicit Endpoints(Context context)
+      : context_(std::move(context)), logging_(context_.clock) {}
 
   void AddRoutes(http::Router& router);
   // Takes the calls whose bodies are streams, which no router sees.
@@ -42,15 +44,20 @@ class Endpoints {
 
   void Add(http::Router& router, const std::string& path,
            std::function<std::string()> body);
+  void AddMonitoringRoutes(http::Router& router);
   void HandleApi(const http::Request& request, http::Responder responder);
   // False for a call that is not implemented.
   bool Answer(const Call& call, Response* response) const;
+  // The same for calls whose answer depends on the caller.
+  bool AnswerView(const Call& call, const auth::ViewFilter& filter,
+                  Response* response) const;
   void ListFiles(const std::string& path, api::MediaType media,
                  http::Responder responder);
   void ReadFile(const Call::ReadFile& call, api::MediaType media,
                 http::Responder responder);
 
   const Context context_;
+  monitoring::LoggingLevel logging_;
 };
 
 }  // namespace quorate::agent

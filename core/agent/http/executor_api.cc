@@ -97,6 +97,7 @@ void ExecutorApi::Handle(const http::Request& request,
   status = ValidateCall(call);
   if (!status.ok()) {
     if (call.type() == Call::UPDATE) executors_.CountInvalidUpdate();
+    if (call.type() == Call::MESSAGE) executors_.CountInvalidMessage();
     return refuse(400, absl::StrCat("Failed to validate executor::Call: ",
                                     status.message()));
   }

@@ -1,20 +1,24 @@
 #include "core/agent/http/views.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
 #include "core/base/version.h"
+#include "core/build/git_sha.h"
 #include "core/json/writer.h"
 #include "core/resources/attributes.h"
+#include "core/resources/operations.h"
+#include "core/resources/resource_codec.h"
 #include "core/resources/resources.h"
 
 namespace quorate::agent {
 namespace {
 
+using auth::ViewFilter;
 using json::JsonWriter;
 using mesos::v1::FrameworkInfo;
-using mesos::v1::TaskState;
 using mesos::v1::TaskStatus;
 using mesos::v1::agent::Response;
 
@@ -25,38 +29,39 @@ Resources ToResources(const Resources::Protos& protos) {
 }
 
 void WriteFull(const Resources& resources, JsonWriter& writer) {
+  // As in Mesos, these endpoints write both forms of reservations, as far as
+  // the classic one can express them.
   Resources::Protos protos;
-  resources.ToProto(&protos, Resources::Form::kClassic);
+  resources.ToProto(&protos);
+  for (mesos::v1::Resource& resource : protos) {
+    mesos::v1::Resource classic = resource;
+    if (!ToClassicForm(classic)) continue;
+    classic.mutable_reservations()->Swap(resource.mutable_reservations());
+    resource = std::move(classic);
+  }
   writer.StartArray();
   for (const auto& resource : protos) api::WriteMessage(resource, writer);
   writer.EndArray();
 }
 
-void WriteByRole(const Resources& resources,
+void WriteByRole(const Resources& resources, const ViewFilter& filter,
                  const std::function<void(const Resources&)>& write,
                  JsonWriter& writer) {
   writer.StartObject();
   for (const auto& [role, part] : resources.Reserved()) {
+    if (!filter.Role(role)) continue;
     writer.Key(role);
     write(part);
   }
   writer.EndObject();
 }
 
-Resources Allocated(const Workload& workload) {
-  Resources used;
-  for (const auto& [id, framework] : workload.frameworks()) {
-    for (const auto& [executor_id, executor] : framework->executors) {
-      used += executor->Used();
-    }
-  }
-  used.Unallocate();
-  return used;
-}
-
-void WriteResources(const Snapshot& snapshot, JsonWriter& writer) {
-  const Resources total = ToResources(snapshot.info.resources());
-  const Resources used = Allocated(snapshot.workload);
+void WriteResources(const Snapshot& snapshot, const ViewFilter& filter,
+                    JsonWriter& writer) {
+  const Resources total = snapshot.total != nullptr
+                              ? *snapshot.total
+                              : ToResources(snapshot.info.resources());
+  const Resources used = snapshot.workload.Used();
   const auto summary = [&writer](const Resources& resources) {
     resources.WriteSummary(writer);
   };
@@ -66,15 +71,15 @@ void WriteResources(const Snapshot& snapshot, JsonWriter& writer) {
   writer.Key("resources");
   summary(total);
   writer.Key("reserved_resources");
-  WriteByRole(total, summary, writer);
+  WriteByRole(total, filter, summary, writer);
   writer.Key("unreserved_resources");
   summary(total.Unreserved());
   writer.Key("reserved_resources_full");
-  WriteByRole(total, full, writer);
+  WriteByRole(total, filter, full, writer);
   writer.Key("unreserved_resources_full");
   full(total.Unreserved());
   writer.Key("reserved_resources_allocated");
-  WriteByRole(used, summary, writer);
+  WriteByRole(used, filter, summary, writer);
   writer.Key("unreserved_resources_allocated");
   summary(used.Unreserved());
 }
@@ -105,7 +110,27 @@ void WriteStatus(const TaskStatus& status, JsonWriter& writer) {
   writer.EndObject();
 }
 
-void WriteTask(const Executor& executor, const Task& task, JsonWriter& writer) {
+// What the caller may see of one framework.
+struct FrameworkView {
+  const ViewFilter& filter;
+  const FrameworkInfo& info;
+
+  bool Shows(const Executor& executor) const {
+    // A generated executor runs as the user of its task.
+    return filter.Executor(executor.info, info) &&
+           filter.ExecutorOfUser(executor.user);
+  }
+  bool Shows(const Task& task) const {
+    const mesos::v1::CommandInfo& command =
+        task.info.has_command() ? task.info.command()
+                                : task.info.executor().command();
+    return filter.TaskOfUser(command.user(), info);
+  }
+};
+
+void WriteTask(const FrameworkView& view, const Executor& executor,
+               const Task& task, JsonWriter& writer) {
+  if (!view.Shows(task)) return;
   const mesos::v1::TaskInfo& info = task.info;
   writer.StartObject();
   writer.Key("id").String(task.id());
@@ -138,14 +163,16 @@ void WriteTask(const Executor& executor, const Task& task, JsonWriter& writer) {
   writer.EndObject();
 }
 
-void WriteTasks(const Executor& executor, Task::Phase phase,
-                JsonWriter& writer) {
+void WriteTasks(const FrameworkView& view, const Executor& executor,
+                Task::Phase phase, JsonWriter& writer) {
   for (const auto& [id, task] : executor.tasks) {
-    if (task.phase == phase) WriteTask(executor, task, writer);
+    if (task.phase == phase) WriteTask(view, executor, task, writer);
   }
 }
 
-void WriteExecutor(const Executor& executor, JsonWriter& writer) {
+void WriteExecutor(const FrameworkView& view, const Executor& executor,
+                   JsonWriter& writer) {
+  if (!view.Shows(executor)) return;
   Resources used = executor.Used();
   if (executor.state == Executor::State::kTerminated) {
     used = ToResources(executor.info.resources());
@@ -167,22 +194,25 @@ void WriteExecutor(const Executor& executor, JsonWriter& writer) {
     writer.EndArray();
   }
   writer.Key("tasks").StartArray();
-  WriteTasks(executor, Task::Phase::kLaunched, writer);
+  WriteTasks(view, executor, Task::Phase::kLaunched, writer);
   writer.EndArray();
   writer.Key("queued_tasks").StartArray();
-  WriteTasks(executor, Task::Phase::kQueued, writer);
+  WriteTasks(view, executor, Task::Phase::kQueued, writer);
   writer.EndArray();
   writer.Key("completed_tasks").StartArray();
   for (const Task& task : executor.completed) {
-    WriteTask(executor, task, writer);
+    WriteTask(view, executor, task, writer);
   }
-  WriteTasks(executor, Task::Phase::kTerminated, writer);
+  WriteTasks(view, executor, Task::Phase::kTerminated, writer);
   writer.EndArray();
   writer.EndObject();
 }
 
-void WriteFramework(const Framework& framework, JsonWriter& writer) {
+void WriteFramework(const Framework& framework, const ViewFilter& filter,
+                    JsonWriter& writer) {
   const FrameworkInfo& info = framework.info;
+  if (!filter.Framework(info)) return;
+  const FrameworkView view{filter, info};
   writer.StartObject();
   writer.Key("id").String(framework.id());
   writer.Key("name").String(info.name());
@@ -200,12 +230,12 @@ void WriteFramework(const Framework& framework, JsonWriter& writer) {
   }
   writer.Key("executors").StartArray();
   for (const auto& [id, executor] : framework.executors) {
-    WriteExecutor(*executor, writer);
+    WriteExecutor(view, *executor, writer);
   }
   writer.EndArray();
   writer.Key("completed_executors").StartArray();
   for (const auto& executor : framework.completed) {
-    WriteExecutor(*executor, writer);
+    WriteExecutor(view, *executor, writer);
   }
   writer.EndArray();
   writer.EndObject();
@@ -246,17 +276,33 @@ void WriteVersion(JsonWriter& writer) {
   writer.Key("build_date").String(kBuildDate);
   writer.Key("build_time").Double(kBuildTime);
   writer.Key("build_user").String(kBuildUser);
+  if (const std::string sha = GitSha(); !sha.empty())
+    writer.Key("git_sha").String(sha);
+}
+
+void WriteDomainAndDrain(const Snapshot& snapshot, JsonWriter& writer) {
+  if (snapshot.info.has_domain()) {
+    writer.Key("domain");
+    api::WriteMessage(snapshot.info.domain(), writer);
+  }
+  if (snapshot.drain == nullptr) return;
+  writer.Key("drain_config");
+  api::WriteMessage(snapshot.drain->config(), writer);
+  writer.Key("estimated_drain_start_time_seconds")
+      .Double(static_cast<double>(snapshot.drain->start_time().nanoseconds()) /
+              1e9);
 }
 
 }  // namespace
 
 const std::vector<std::string>& Capabilities() {
   static const auto& capabilities = *new std::vector<std::string>{
-      "MULTI_ROLE", "HIERARCHICAL_ROLE", "RESERVATION_REFINEMENT"};
+      "MULTI_ROLE",    "HIERARCHICAL_ROLE",        "RESERVATION_REFINEMENT",
+      "RESIZE_VOLUME", "AGENT_OPERATION_FEEDBACK", "AGENT_DRAINING"};
   return capabilities;
 }
 
-std::string StateJson(const Snapshot& snapshot) {
+std::string StateJson(const Snapshot& snapshot, const ViewFilter& filter) {
   std::string text;
   JsonWriter writer(&text);
   writer.StartObject();
@@ -268,7 +314,8 @@ std::string StateJson(const Snapshot& snapshot) {
   writer.Key("capabilities").StartArray();
   for (const std::string& name : Capabilities()) writer.String(name);
   writer.EndArray();
-  WriteResources(snapshot, writer);
+  WriteDomainAndDrain(snapshot, writer);
+  WriteResources(snapshot, filter, writer);
   writer.Key("resource_providers").StartArray().EndArray();
   writer.Key("attributes");
   WriteAttributes(snapshot.info.attributes(), writer);
@@ -276,19 +323,21 @@ std::string StateJson(const Snapshot& snapshot) {
     writer.Key("master_hostname").String(snapshot.master_hostname);
   }
   const auto log_dir = snapshot.options.flags.find("log_dir");
-  if (log_dir != snapshot.options.flags.end()) {
-    writer.Key("log_dir").String(log_dir->second);
+  if (filter.Flags()) {
+    if (log_dir != snapshot.options.flags.end()) {
+      writer.Key("log_dir").String(log_dir->second);
+    }
+    writer.Key("flags");
+    WriteFlags(snapshot.options.flags, writer);
   }
-  writer.Key("flags");
-  WriteFlags(snapshot.options.flags, writer);
   writer.Key("frameworks").StartArray();
   for (const auto& [id, framework] : snapshot.workload.frameworks()) {
-    WriteFramework(*framework, writer);
+    WriteFramework(*framework, filter, writer);
   }
   writer.EndArray();
   writer.Key("completed_frameworks").StartArray();
   for (const auto& framework : snapshot.workload.completed()) {
-    WriteFramework(*framework, writer);
+    WriteFramework(*framework, filter, writer);
   }
   writer.EndArray();
   writer.EndObject();
@@ -317,19 +366,23 @@ std::string VersionJson() {
 // -----------------------------------------------------------------------------
 // Operator API
 
-void FillTasks(const Workload& workload, Response::GetTasks* answer) {
-  ForEachLive(workload, [answer](const Framework&, const Executor& executor) {
-    for (const auto& [id, task] : executor.tasks) {
-      mesos::v1::Task* entry = task.phase == Task::Phase::kQueued
-                                   ? answer->add_queued_tasks()
-                               : task.phase == Task::Phase::kLaunched
-                                   ? answer->add_launched_tasks()
-                                   : answer->add_terminated_tasks();
-      *entry = ToApi(executor, task);
-    }
-  });
-  const auto add = [answer](const Framework&, const Executor& executor) {
+void FillTasks(const Workload& workload, Response::GetTasks* answer,
+               const ViewFilter& filter) {
+  ForEachLive(
+      workload, [&](const Framework& framework, const Executor& executor) {
+        for (const auto& [id, task] : executor.tasks) {
+          if (!FrameworkView{filter, framework.info}.Shows(task)) continue;
+          mesos::v1::Task* entry = task.phase == Task::Phase::kQueued
+                                       ? answer->add_queued_tasks()
+                                   : task.phase == Task::Phase::kLaunched
+                                       ? answer->add_launched_tasks()
+                                       : answer->add_terminated_tasks();
+          *entry = ToApi(executor, task);
+        }
+      });
+  const auto add = [&](const Framework& framework, const Executor& executor) {
     for (const Task& task : executor.completed) {
+      if (!FrameworkView{filter, framework.info}.Shows(task)) continue;
       *answer->add_completed_tasks() = ToApi(executor, task);
     }
   };
@@ -337,76 +390,62 @@ void FillTasks(const Workload& workload, Response::GetTasks* answer) {
   ForEachCompleted(workload, add);
 }
 
-void FillExecutors(const Workload& workload, Response::GetExecutors* answer) {
-  ForEachLive(workload, [answer](const Framework&, const Executor& executor) {
-    *answer->add_executors()->mutable_executor_info() = executor.info;
-  });
-  ForEachCompleted(workload, [answer](const Framework&,
-                                      const Executor& executor) {
+void FillExecutors(const Workload& workload, Response::GetExecutors* answer,
+                   const ViewFilter& filter) {
+  ForEachLive(
+      workload, [&](const Framework& framework, const Executor& executor) {
+        if (!FrameworkView{filter, framework.info}.Shows(executor)) return;
+        *answer->add_executors()->mutable_executor_info() = executor.info;
+      });
+  ForEachCompleted(workload, [&](const Framework& framework,
+                                 const Executor& executor) {
+    if (!FrameworkView{filter, framework.info}.Shows(executor)) return;
     *answer->add_completed_executors()->mutable_executor_info() = executor.info;
   });
 }
 
-void FillFrameworks(const Workload& workload, Response::GetFrameworks* answer) {
+void FillFrameworks(const Workload& workload, Response::GetFrameworks* answer,
+                    const ViewFilter& filter) {
   for (const auto& [id, framework] : workload.frameworks()) {
+    if (!filter.Framework(framework->info)) continue;
     *answer->add_frameworks()->mutable_framework_info() = framework->info;
   }
   for (const auto& framework : workload.completed()) {
+    if (!filter.Framework(framework->info)) continue;
     *answer->add_completed_frameworks()->mutable_framework_info() =
         framework->info;
   }
 }
 
-// -----------------------------------------------------------------------------
-// Metrics
+void FillAgent(const Snapshot& snapshot, Response::GetAgent* answer,
+               const ViewFilter& filter) {
+  *answer->mutable_agent_info() = snapshot.info;
+  answer->mutable_agent_info()->clear_resources();
+  for (const mesos::v1::Resource& resource : snapshot.info.resources()) {
+    if (filter.Resource(resource))
+      *answer->mutable_agent_info()->add_resources() = resource;
+  }
+  if (snapshot.drain == nullptr) return;
+  *answer->mutable_drain_config() = snapshot.drain->config();
+  *answer->mutable_estimated_drain_start_time() = snapshot.drain->start_time();
+}
 
-void AddGauges(const Workload& workload, const Resources& total,
-               metrics::Metrics* metrics) {
-  metrics->AddGauge("slave/frameworks_active", [&workload] {
-    return static_cast<double>(workload.frameworks().size());
-  });
-  for (const Executor::State state :
-       {Executor::State::kRegistering, Executor::State::kRunning,
-        Executor::State::kTerminating}) {
-    metrics->AddGauge(
-        absl::StrCat("slave/executors_", StateName(state)), [&workload, state] {
-          double count = 0;
-          ForEachLive(workload, [&](const Framework&, const Executor& e) {
-            count += e.state == state;
-          });
-          return count;
-        });
-  }
-  const std::map<std::string, TaskState> live = {
-      {"staging", mesos::v1::TASK_STAGING},
-      {"starting", mesos::v1::TASK_STARTING},
-      {"running", mesos::v1::TASK_RUNNING},
-      {"killing", mesos::v1::TASK_KILLING}};
-  for (const auto& [name, state] : live) {
-    metrics->AddGauge("slave/tasks_" + name, [&workload, state = state] {
-      double count = 0;
-      ForEachLive(workload, [&](const Framework&, const Executor& e) {
-        for (const auto& [id, task] : e.tasks) count += task.state == state;
-      });
-      return count;
-    });
-  }
-  for (const char* name : {"cpus", "gpus", "mem", "disk"}) {
-    const auto used = [&workload, name] {
-      return Allocated(workload).Scalar(name);
-    };
-    metrics->AddGauge(absl::StrCat("slave/", name, "_total"),
-                      [&total, name] { return total.Scalar(name); });
-    metrics->AddGauge(absl::StrCat("slave/", name, "_used"), used);
-    metrics->AddGauge(absl::StrCat("slave/", name, "_percent"),
-                      [&total, name, used] {
-                        const double all = total.Scalar(name);
-                        return all > 0 ? used() / all : 0;
-                      });
-  }
-  // Known from the start, so that monitoring sees them at 0.
-  for (const char* name : {"failed", "finished", "gone", "killed", "lost"}) {
-    metrics->AddCounter(absl::StrCat("slave/tasks_", name));
+void FillOperations(const Snapshot& snapshot, Response::GetOperations* answer,
+                    const ViewFilter& filter) {
+  if (snapshot.operations == nullptr) return;
+  // The agent may not know the framework of an operation, so the roles decide.
+  const auto is_visible = [&filter](const Resources& resources) {
+    return std::ranges::all_of(
+        resources.Reserved(),
+        [&filter](const auto& entry) { return filter.Role(entry.first); });
+  };
+  for (const mesos::v1::Operation& operation : *snapshot.operations) {
+    const absl::StatusOr<Conversion> conversion =
+        ConversionOf(operation.info());
+    if (filter.all() || (conversion.ok() && is_visible(conversion->consumed) &&
+                         is_visible(conversion->converted))) {
+      *answer->add_operations() = operation;
+    }
   }
 }
 

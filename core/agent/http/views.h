@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_AGENT_HTTP_VIEWS_H_
 #define QUORATE_CORE_AGENT_HTTP_VIEWS_H_
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -13,6 +14,7 @@
 #include "core/agent/state/model.h"
 #include "core/api/agent.pb.h"
 #include "core/api/mesos.pb.h"
+#include "core/auth/view_filter.h"
 #include "core/metrics/metrics.h"
 #include "core/resources/resources.h"
 #include "io/clock.h"
@@ -27,13 +29,18 @@ struct Snapshot {
   io::Endpoint self;
   io::WallTime start_time;
   std::string master_hostname;  // Empty when no master leads.
+  // With reservations and volumes. Null: those of `info`.
+  const Resources* total = nullptr;
+  const std::deque<mesos::v1::Operation>* operations = nullptr;
+  const DrainRecord* drain = nullptr;  // Null unless the agent drains.
 };
 
 // What this agent can do, as AgentInfo::Capability names it.
 const std::vector<std::string>& Capabilities();
 
 // GET /state
-std::string StateJson(const Snapshot& snapshot);
+std::string StateJson(const Snapshot& snapshot,
+                      const auth::ViewFilter& filter = {});
 // GET /flags
 std::string FlagsJson(const std::map<std::string, std::string>& flags);
 // GET /version
@@ -41,11 +48,20 @@ std::string VersionJson();
 
 // Answers of POST /api/v1.
 void FillTasks(const Workload& workload,
-               mesos::v1::agent::Response::GetTasks* answer);
+               mesos::v1::agent::Response::GetTasks* answer,
+               const auth::ViewFilter& filter = {});
 void FillExecutors(const Workload& workload,
-                   mesos::v1::agent::Response::GetExecutors* answer);
+                   mesos::v1::agent::Response::GetExecutors* answer,
+                   const auth::ViewFilter& filter = {});
 void FillFrameworks(const Workload& workload,
-                    mesos::v1::agent::Response::GetFrameworks* answer);
+                    mesos::v1::agent::Response::GetFrameworks* answer,
+                    const auth::ViewFilter& filter = {});
+void FillAgent(const Snapshot& snapshot,
+               mesos::v1::agent::Response::GetAgent* answer,
+               const auth::ViewFilter& filter);
+void FillOperations(const Snapshot& snapshot,
+                    mesos::v1::agent::Response::GetOperations* answer,
+                    const auth::ViewFilter& filter);
 
 // Gauges over the workload and the agent's resources. All arguments outlive
 // `metrics`' last snapshot.

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/credentials.h"
 #include "core/agent/provisioning/launches.h"
+#include "core/metrics/metrics.h"
 
 namespace quorate::agent {
 namespace {
@@ -198,8 +199,18 @@ void ImageStep::Cleanup(const Launch& launch, Done done) {
       [this, id](io::Disk& disk) { return RemoveBundle(disk, id); },
       [this, id, done = std::move(done)](const absl::Status& removed) {
         store_.Release(id);
+        removal_errors_ += removed.ok() ? 0 : 1;
         done(removed);
       });
+}
+
+void ImageStep::AddMetrics(metrics::Metrics& metrics) {
+  metrics.AddFamily("containerizer/mesos/provisioner/remove_container_errors",
+                    metrics::Kind::kCounter,
+                    "Failures to remove the root file system of a container.",
+                    [this](const metrics::Metrics::Emit& emit) {
+                      emit({}, static_cast<double>(removal_errors_));
+                    });
 }
 
 void ImageStep::Recover(const std::vector<Launch*>& live, Done done) {

@@ -37,6 +37,7 @@ class ImageStep final : public LaunchStep {
   void Cancel(const Launch& launch) override;
   void Cleanup(const Launch& launch, Done done) override;
   void Recover(const std::vector<Launch*>& live, Done done) override;
+  void AddMetrics(metrics::Metrics& metrics) override;
 
  private:
   // Loads the images of the surviving containers, then opens the store. It is
@@ -51,6 +52,7 @@ class ImageStep final : public LaunchStep {
   const std::unique_ptr<io::Images> backend_;
   std::set<std::string> survivors_;        // Of the restart, with an image.
   std::map<std::string, Done> acquiring_;  // Launches that can be cancelled.
+  uint64_t removal_errors_ = 0;
   ImageStore store_;
   DiskQueue queue_;
   DiskQueue removal_queue_;  // A container can leave many files.

@@ -82,12 +82,16 @@ void Attachments::AttachOutput(const std::string& id, OutputFormat format,
 
 void Attachments::AttachInput(api::MediaType media,
                               std::unique_ptr<http::RequestBody> body,
-                              Responder responder) {
+                              Responder responder, Admit admit) {
   const uint64_t key = next_key_++;
   inputs_[key] = std::make_unique<InputAttachment>(
       environment_.clock(), media, std::move(body), std::move(responder),
       InputAttachment::Callbacks{
-          .find = [this](const auto& id) { return FindInput(id); },
+          .find = [this, admit = std::move(admit)](
+                      const auto& id) -> InputAttachment::Target {
+            if (auto refusal = admit(id)) return *std::move(refusal);
+            return FindInput(id);
+          },
           .on_finished = [this, key] { inputs_.erase(key); }});
 }
 

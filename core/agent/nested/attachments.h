@@ -4,8 +4,10 @@
 #define QUORATE_CORE_AGENT_NESTED_ATTACHMENTS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/agent/containerizer/containerizer.h"
@@ -38,9 +40,12 @@ class Attachments {
   void AttachOutput(const std::string& id, OutputFormat format,
                     http::Responder responder);
 
+  // Returns the refusal, or nothing to let the input reach that container.
+  using Admit = std::function<std::optional<http::Response>(
+      const mesos::v1::ContainerID&)>;
   void AttachInput(api::MediaType media,
                    std::unique_ptr<http::RequestBody> body,
-                   http::Responder responder);
+                   http::Responder responder, Admit admit);
 
  private:
   void StartSession(const std::string& id, OutputFormat format,

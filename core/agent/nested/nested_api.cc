@@ -178,7 +178,12 @@ void NestedApi::HandleStream(const http::Request& request,
         "Expecting 'Message-Content-Type' of application/json or "
         "application/x-protobuf"));
   }
-  attachments_->AttachInput(*input.type, std::move(body), std::move(responder));
+  attachments_->AttachInput(
+      *input.type, std::move(body), std::move(responder),
+      [this, request](const ContainerID& id) -> std::optional<Response> {
+        if (!context_.admit_input) return std::nullopt;
+        return context_.admit_input(request, id);
+      });
 }
 
 bool NestedApi::AddWaiter(Waiters& waiters, const std::string& id,

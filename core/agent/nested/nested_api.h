@@ -4,8 +4,10 @@
 #ifndef QUORATE_CORE_AGENT_NESTED_NESTED_API_H_
 #define QUORATE_CORE_AGENT_NESTED_NESTED_API_H_
 
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +44,10 @@ class NestedApi {
     files::Files& files;
     Consoles& consoles;
     std::string agent_ip;
+    // May refuse ATTACH_CONTAINER_INPUT once its container is known.
+    std::function<std::optional<http::Response>(const http::Request&,
+                                                const mesos::v1::ContainerID&)>
+        admit_input = nullptr;
   };
 
   explicit NestedApi(Context context);

@@ -5,7 +5,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/api/task_validation.h"
+#include "core/auth/token.h"
 
 namespace quorate::agent {
 namespace {
@@ -65,6 +67,28 @@ absl::Status CheckContainer(const NestedRequest& request,
       "tasks");
 }
 
+// The caller names the resources, so it could name another task's volume.
+absl::Status CheckVolumes(const NestedRequest& request,
+                          const Executor& executor) {
+  std::vector<mesos::v1::Resource> held;
+  AppendVolumes(executor.info.resources(), &held);
+  for (const auto& [id, task] : executor.tasks) {
+    if (task.phase == Task::Phase::kTerminated) continue;
+    AppendVolumes(task.info.resources(), &held);
+  }
+  for (const mesos::v1::Resource& wanted : request.call.resources()) {
+    const auto is_wanted = [&wanted](const mesos::v1::Resource& volume) {
+      return IsSameVolume(volume, wanted);
+    };
+    if (!IsPersistentVolume(wanted) || std::ranges::any_of(held, is_wanted))
+      continue;
+    return absl::PermissionDeniedError(absl::StrCat(
+        "Persistent volume '", wanted.disk().persistence().id(),
+        "' belongs neither to the executor nor to one of its tasks"));
+  }
+  return absl::OkStatus();
+}
+
 // The variables of the task that a session joins.
 mesos::v1::Environment TaskVariables(const Launch& parent,
                                      const Executor& executor) {
@@ -99,6 +123,7 @@ void MakeTask(const NestedRequest& request, const Launch& parent,
                     call.container_id().value());
   }
   config->resources = {call.resources().begin(), call.resources().end()};
+  AppendVolumes(call.resources(), &config->volumes);
   // tidy-allow(iteration-order): the destination is ordered
   for (const auto& [name, limit] : call.limits()) {
     config->limits[name] = limit.value();
@@ -146,6 +171,7 @@ absl::StatusOr<ContainerConfig> MakeNestedConfig(const NestedRequest& request,
   const auto& call = request.call;
   absl::Status valid = api::ValidateCommand(call.command(), call.container());
   if (valid.ok()) valid = CheckContainer(request, executor);
+  if (valid.ok()) valid = CheckVolumes(request, executor);
   if (!valid.ok()) return valid;
   auto user = UserFor(call.command().user(), parent, executor);
   if (!user.ok()) return user.status();
@@ -154,6 +180,7 @@ absl::StatusOr<ContainerConfig> MakeNestedConfig(const NestedRequest& request,
                          .command = call.command(),
                          .container = call.container(),
                          .environment = parent.config.environment};
+  config.environment.erase(auth::kExecutorTokenVariable);
   if (request.session) {
     MakeSession(request, parent, executor, &config);
   } else {

@@ -4,6 +4,7 @@
 #include "core/agent/images/image_step.h"
 #include "core/agent/networks/network_step.h"
 #include "core/agent/runtime/runtime_step.h"
+#include "core/agent/volumes/persistent_volume_step.h"
 #include "core/agent/volumes/volume_step.h"
 
 namespace quorate::agent {
@@ -29,8 +30,15 @@ void AddProvisioningSteps(ProvisioningOptions options,
   }
   steps->push_back(FactoryOf<FetchStep>(options.fetcher, backends.fetcher));
   steps->push_back(FactoryOf<ImageStep>(options, backends.images));
-  steps->push_back(
-      FactoryOf<VolumeStep>(options.runtime_dir, backends.volumes));
+  if (backends.volume_links != nullptr) {
+    steps->push_back(FactoryOf<PersistentVolumeStep>(options.work_dir,
+                                                     backends.volume_links));
+  }
+  steps->push_back([options,
+                    backend = backends.volumes](io::Environment& environment) {
+    return std::make_unique<VolumeStep>(environment, options.runtime_dir,
+                                        backend(environment), options.work_dir);
+  });
   steps->push_back(FactoryOf<NetworkStep>(options, backends.networks));
   steps->push_back(FactoryOf<RuntimeStep>(options, backends.runtime));
 }

@@ -14,6 +14,7 @@
 #include "io/environment.h"
 #include "io/fetcher.h"
 #include "io/images.h"
+#include "io/volume_links.h"
 #include "io/volumes.h"
 
 namespace quorate::agent {
@@ -28,6 +29,8 @@ struct ProvisioningBackends {
   Factory<io::Volumes> volumes;
   Factory<io::ContainerNetworks> networks;
   Factory<io::ContainerRuntime> runtime;
+  // May be null; persistent volumes are then refused.
+  Factory<io::VolumeLinks> volume_links;
 };
 
 // Appends to AgentOptions::launch_steps. The fetcher's cache and the image

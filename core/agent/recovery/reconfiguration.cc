@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/resources/attributes.h"
+#include "core/resources/domain/domain.h"
 #include "core/resources/resources.h"
 
 namespace quorate::agent {
@@ -86,6 +87,13 @@ absl::Status CheckReconfiguration(const AgentInfo& before, const AgentInfo& now,
   if (!AllowsAttributes(before.attributes(), now.attributes(), policy)) {
     report("attributes", AttributesToText(before.attributes()),
            AttributesToText(now.attributes()));
+  }
+  // An agent without a domain counts as local, and may gain one.
+  const bool gains_domain =
+      policy == Reconfiguration::kAdditive && !before.has_domain();
+  if (!gains_domain &&
+      before.domain().SerializeAsString() != now.domain().SerializeAsString()) {
+    report("domain", DomainToText(before.domain()), DomainToText(now.domain()));
   }
   if (differences.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -97,19 +97,25 @@ Recovery::Recovery(io::Environment& environment, const AgentOptions& options,
 void Recovery::Start() {
   using Read = absl::StatusOr<std::optional<RecoveredAgent>>;
   auto read = std::make_shared<Read>(std::nullopt);
+  auto machine = std::make_shared<RecoveredMachine>();
   store_.Try(
-      [read, &options = options_,
+      [read, machine, &options = options_,
        &disk = environment_.disk()](Checkpoints& checkpoints) {
         const absl::Status locked = checkpoints.Lock();
         *read =
             locked.ok() ? checkpoints.Recover(options.strict) : Read(locked);
         if (!read->ok()) return absl::OkStatus();
+        auto stored = checkpoints.RecoverMachine(options.strict);
+        if (stored.ok()) *machine = *std::move(stored);
         const absl::Status status =
-            ForgetIfCopied(disk, options, checkpoints, &**read);
+            stored.ok() ? ForgetIfCopied(disk, options, checkpoints, &**read)
+                        : stored.status();
         if (!status.ok()) *read = status;
         return absl::OkStatus();
       },
-      [this, read](const absl::Status&) { OnRead(std::move(*read)); });
+      [this, read, machine](const absl::Status&) {
+        OnRead(std::move(*read), *machine);
+      });
 }
 
 // Of a disk that fails, or is full, the message need not say where.
@@ -125,11 +131,15 @@ void Recovery::OnUnreadable(const absl::Status& why) {
                    why.message()));
 }
 
-void Recovery::OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read) {
+void Recovery::OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read,
+                      const RecoveredMachine& machine) {
   if (!read.ok()) return OnUnreadable(read.status());
+  const absl::Status fits = listener_->OnMachineRead(machine);
+  if (!fits.ok()) return OnUnreadable(fits);
+  errors_ = static_cast<int>(machine.errors.size());
   recovered_ = *std::move(read);
   if (recovered_.has_value()) {
-    errors_ = static_cast<int>(recovered_->errors.size());
+    errors_ += static_cast<int>(recovered_->errors.size());
     rebooted_ =
         !options_.boot_id.empty() && recovered_->boot_id != options_.boot_id;
     const absl::Status compatible =

@@ -22,6 +22,10 @@ class Recovery {
   class Listener {
    public:
     virtual ~Listener() = default;
+    // Called first. An error keeps the agent from starting.
+    virtual absl::Status OnMachineRead(const RecoveredMachine&) {
+      return absl::OkStatus();
+    }
     // Executors may subscribe from now on.
     virtual void OnReconnecting() = 0;
     // The agent knows what it runs. `identity` is empty for a new agent.
@@ -47,7 +51,8 @@ class Recovery {
   enum class Step { kReading, kListing, kReconnecting, kDone };
 
   void OnUnreadable(const absl::Status& why);
-  void OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read);
+  void OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read,
+              const RecoveredMachine& machine);
   void OnListed(const absl::StatusOr<std::vector<io::ContainerInfo>>& running);
   void Finish();
   void Secure();

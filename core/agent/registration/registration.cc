@@ -21,6 +21,7 @@ using std::chrono::seconds;
 constexpr io::Duration kMaxBackoff = minutes(1);
 constexpr io::Duration kMinPingTimeout = seconds(1);
 constexpr io::Duration kMaxPingTimeout = std::chrono::hours(24);
+constexpr io::Duration kDescribeRetry = std::chrono::milliseconds(20);
 constexpr size_t kMaxDeferred = 100000;
 
 auto Age(const wire::Reign& reign) {
@@ -54,6 +55,12 @@ const wire::Reign* ReignOf(const wire::AgentMessage& message) {
       return &message.framework_message().reign();
     case wire::AgentMessage::kFrameworkReturned:
       return &message.framework_returned().reign();
+    case wire::AgentMessage::kApplyOperation:
+      return &message.apply_operation().reign();
+    case wire::AgentMessage::kAcknowledgeOperationStatus:
+      return &message.acknowledge_operation_status().reign();
+    case wire::AgentMessage::kDrainAgent:
+      return &message.drain_agent().reign();
     default:
       return nullptr;
   }
@@ -149,6 +156,7 @@ void Registration::Dial(const MasterInfo& master) {
         mine.cluster_id = identity_.cluster_id;
         mine.node_id = identity_.agent_id;
         mine.address = self_;
+        mine.authenticator = authenticator_;
         return mine;
       },
       wire::Dialer::Options{}, random_->Next(), this);
@@ -163,6 +171,16 @@ void Registration::HangUp() {
   deferred_.clear();
   if (was_registered) listener_->OnDisconnected();
   dialer_.reset();
+}
+
+void Registration::Reconnect() {
+  if (!registered()) return;
+  OnDown(absl::AbortedError("the agent reconnects to report its resources"));
+  // The caller may be a callback of the dialer.
+  register_ = environment_.clock().RunAfter(io::Duration::zero(), [this] {
+    HangUp();
+    Dial(MasterInfo(dialed_));
+  });
 }
 
 void Registration::OnUp(const wire::Handshake& master) {
@@ -192,6 +210,11 @@ void Registration::OnDown(const absl::Status& reason) {
 
 void Registration::Register() {
   if (stopped_) return;
+  if (!listener_->CanDescribe()) {
+    register_ =
+        environment_.clock().RunAfter(kDescribeRetry, [this] { Register(); });
+    return;
+  }
   wire::AgentMessage message;
   wire::ReregisterAgent description;
   listener_->Describe(&description);
@@ -201,6 +224,8 @@ void Registration::Register() {
     registration.set_version(description.version());
     registration.mutable_capabilities()->Swap(
         description.mutable_capabilities());
+    registration.mutable_total_resources()->Swap(
+        description.mutable_total_resources());
   } else {
     // It may have got its id over a link that broke before it was durable.
     description.mutable_agent_info()->mutable_id()->set_value(
@@ -221,7 +246,7 @@ absl::Status Registration::CheckId(const std::string& agent_id) const {
   if (identity_.agent_id.empty()) return ValidateId(agent_id);
   if (agent_id == identity_.agent_id) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("it calls this agent '", agent_id, "'"));
+      absl::StrCat("it assigned this agent the different id '", agent_id, "'"));
 }
 
 absl::Status Registration::CheckReign(const wire::Reign& reign) const {
@@ -230,8 +255,8 @@ absl::Status Registration::CheckReign(const wire::Reign& reign) const {
   }
   if (Age(reign) < Age(newest_) && !Planted(Bug::kEpochIgnored)) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "its epoch ", reign.epoch(), " is over: this agent has obeyed epoch ",
-        newest_.epoch()));
+        "stale epoch ", reign.epoch(),
+        "; this agent has already accepted epoch ", newest_.epoch()));
   }
   return absl::OkStatus();
 }
@@ -243,7 +268,7 @@ void Registration::OnAnswer(const std::string& agent_id,
   absl::Status checked = CheckId(agent_id);
   if (checked.ok()) checked = CheckReign(reign);
   if (!checked.ok()) {
-    LOG(ERROR) << "not obeying the master at " << dialed_.address().ip() << ":"
+    LOG(ERROR) << "ignoring master " << dialed_.address().ip() << ":"
                << dialed_.address().port() << ": " << checked.message();
     return;
   }
@@ -308,7 +333,7 @@ void Registration::OnMessage(absl::string_view payload) {
   wire::AgentMessage message;
   if (!message.ParseFromArray(payload.data(),
                               static_cast<int>(payload.size()))) {
-    LOG(ERROR) << "the master sent what is not a message";
+    LOG(ERROR) << "ignoring a malformed message from the master";
     return;
   }
   if (message.has_agent_registered()) {
@@ -349,7 +374,8 @@ void Registration::OnPing(const wire::Ping& ping) {
   pong.mutable_pong();
   Send(pong);
   if (ping.connected()) return;
-  LOG(WARNING) << "the master has lost this agent; registering again";
+  LOG(WARNING)
+      << "the master lists this agent as disconnected; registering again";
   listener_->OnDisconnected();
   phase_ = Phase::kRegistering;
   ++attempt_;
@@ -360,7 +386,8 @@ void Registration::OnPing(const wire::Ping& ping) {
 
 void Registration::ArmPingTimeout() {
   ping_timer_ = environment_.clock().RunAfter(ping_timeout_, [this] {
-    LOG(WARNING) << "the master is silent; looking for the leader anew";
+    LOG(WARNING) << "no ping from the master within the timeout; detecting the "
+                    "leader again";
     HangUp();
     Detect();
   });

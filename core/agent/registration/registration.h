@@ -35,6 +35,8 @@ class Registration final : private wire::Dialer::Listener {
     virtual ~Listener() = default;
     // What this agent is and runs, for (re)registration.
     virtual void Describe(wire::ReregisterAgent* message) = 0;
+    // While this is false, the agent does not ask to be registered.
+    virtual bool CanDescribe() const { return true; }
     virtual void OnRegistered(const std::string& agent_id) = 0;
     // After OnRegistered: no master listens any more.
     virtual void OnDisconnected() = 0;
@@ -53,10 +55,18 @@ class Registration final : private wire::Dialer::Listener {
   Registration(io::Environment& environment, const AgentOptions& options,
                Store& store, Listener* listener);
 
+  // Call it before Start. `authenticator` outlives the object.
+  void SetAuthenticator(wire::Authenticator* authenticator) {
+    authenticator_ = authenticator;
+  }
+
   // `self`: where this agent is reached.
   void Start(const io::Endpoint& self, Identity identity);
   // Asks no master any more to be registered, whatever becomes of the link.
   void Stop();
+
+  // Replaces the link and registers again. Does nothing unless registered.
+  void Reconnect();
 
   // Dropped unless registered.
   void Send(const wire::AgentMessage& message);
@@ -112,6 +122,7 @@ class Registration final : private wire::Dialer::Listener {
   std::unique_ptr<wire::Dialer> dialer_;
 
   bool stopped_ = false;
+  wire::Authenticator* authenticator_ = nullptr;
   Phase phase_ = Phase::kIdle;
   // Of persisting: an older one's end means nothing to a newer link.
   uint64_t attempt_ = 0;

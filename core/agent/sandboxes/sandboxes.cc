@@ -110,6 +110,9 @@ Sandboxes::Sandboxes(io::Environment& environment, const AgentOptions& options,
       lane_(environment.NewLane("sandboxes")) {
   metrics.AddGauge("gc/path_removals_pending",
                    [this] { return static_cast<double>(kept_.size()); });
+  metrics.AddGauge("slave/executor_directory_max_allowed_age_secs", [this] {
+    return std::chrono::duration<double>(KeepFor(used_)).count();
+  });
 }
 
 void Sandboxes::Start(Known known) {
@@ -138,7 +141,8 @@ void Sandboxes::Survey() {
       },
       [this, result] {
         AddFound(result->found);
-        DeleteSome(KeepFor(result->used));
+        used_ = result->used;
+        DeleteSome(KeepFor(used_));
       });
 }
 

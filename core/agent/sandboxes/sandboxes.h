@@ -93,6 +93,7 @@ class Sandboxes {
   metrics::Counter& succeeded_;
   metrics::Counter& failed_;
   Known known_;
+  double used_ = 0;  // The share of the disk, at the latest survey.
   std::multimap<io::Instant, std::string> kept_;  // By the end of their runs.
   std::map<std::string, size_t> frameworks_;      // How many of each are kept.
   io::Timer timer_;

@@ -142,6 +142,17 @@ std::unique_ptr<Framework> Workload::CompleteFramework(const std::string& id) {
   return forgotten;
 }
 
+Resources Workload::Used() const {
+  Resources used;
+  for (const auto& [id, framework] : frameworks_) {
+    for (const auto& [executor_id, executor] : framework->executors) {
+      used += executor->Used();
+    }
+  }
+  used.Unallocate();
+  return used;
+}
+
 std::set<std::string> Workload::Containers() const {
   std::set<std::string> ids;
   const auto add = [&ids](const Framework& framework) {

@@ -56,6 +56,8 @@ struct Task {
   bool missing = false;
   // A kill that the executor has not been told, for want of a stream.
   std::optional<mesos::v1::KillPolicy> kill;
+  // Its persistent volumes are in the sandbox of its custom executor.
+  bool has_volumes_attached = false;
 
   const std::string& id() const { return info.task_id().value(); }
   void Add(std::shared_ptr<const mesos::v1::TaskStatus> status);
@@ -94,7 +96,8 @@ struct Executor {
 
   std::unique_ptr<http::Stream> stream;
   api::MediaType media = api::MediaType::kJson;
-  io::Timer deadline;  // To register, or to end by itself.
+  bool attaching_volumes = false;  // For the first task of `queue`.
+  io::Timer deadline;              // To register, or to end by itself.
   io::Timer heartbeat;
   io::Timer comparison;  // Of its tasks with those that it says it has.
 
@@ -148,6 +151,9 @@ class Workload {
   std::unique_ptr<Executor> CompleteExecutor(Framework& framework,
                                              const std::string& executor_id);
   std::unique_ptr<Framework> CompleteFramework(const std::string& id);
+
+  // By all executors and live tasks, without allocation marks.
+  Resources Used() const;
 
   // Of all executors, also of those that are over.
   std::set<std::string> Containers() const;

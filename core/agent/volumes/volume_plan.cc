@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/provisioning/disk_queue.h"
 #include "core/agent/provisioning/docker_parameters.h"
 #include "core/agent/provisioning/launches.h"
@@ -101,6 +102,25 @@ absl::StatusOr<VolumePlan> PlanVolume(const Volume& volume,
   return plan;
 }
 
+bool IsAtOrBelow(const std::string& path, const std::string& directory) {
+  return absl::StartsWith(path + "/", directory + "/");
+}
+
+absl::StatusOr<std::string> TargetOf(const mesos::v1::Resource& persistent) {
+  const Volume& volume = persistent.disk().volume();
+  if (volume.mode() == Volume::RO) {
+    return absl::UnimplementedError("its mode must be RW");
+  }
+  absl::StatusOr<std::string> target = NormalizePath(volume.container_path());
+  if (target.ok() && (target->empty() || IsAbsolute(*target))) {
+    return absl::InvalidArgumentError(
+        "its container_path must be a path inside the sandbox; to use an "
+        "absolute path, add a container volume whose host_path is that "
+        "relative path");
+  }
+  return target;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(
@@ -135,6 +155,47 @@ absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(
     return std::ranges::count(plan.target, '/');
   });
   return plans;
+}
+
+absl::StatusOr<std::vector<VolumePlan>> PlanPersistentVolumes(
+    const std::string& work_dir,
+    const std::vector<mesos::v1::Resource>& resources) {
+  std::vector<VolumePlan> plans;
+  for (const mesos::v1::Resource& volume : resources) {
+    if (!IsPersistentVolume(volume)) continue;
+    absl::StatusOr<std::string> target = TargetOf(volume);
+    const auto overlaps = [&target](const VolumePlan& other) {
+      return IsAtOrBelow(*target, other.target) ||
+             IsAtOrBelow(other.target, *target);
+    };
+    if (target.ok() && std::ranges::any_of(plans, overlaps)) {
+      target = absl::InvalidArgumentError(
+          "its container_path overlaps that of another persistent volume");
+    }
+    if (!target.ok()) {
+      return Annotate(absl::StrCat("Cannot mount persistent volume '",
+                                   volume.disk().persistence().id(), "'"),
+                      target.status());
+    }
+    plans.push_back({.source = VolumeDirectory(work_dir, volume),
+                     .target = *std::move(target)});
+  }
+  return plans;
+}
+
+std::optional<io::SandboxPath> FindInPersistentVolume(
+    const std::string& work_dir,
+    const std::vector<mesos::v1::Resource>& resources,
+    const std::string& path) {
+  for (const mesos::v1::Resource& volume : resources) {
+    if (!IsPersistentVolume(volume)) continue;
+    const absl::StatusOr<std::string> target = TargetOf(volume);
+    if (!target.ok() || !IsAtOrBelow(path, *target)) continue;
+    return io::SandboxPath{
+        VolumeDirectory(work_dir, volume),
+        path.substr(std::min(target->size() + 1, path.size()))};
+  }
+  return std::nullopt;
 }
 
 }  // namespace quorate::agent

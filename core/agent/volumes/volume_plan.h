@@ -1,13 +1,16 @@
-// Validates ContainerInfo.volumes and the Docker parameter `volume`.
+// Validates ContainerInfo.volumes, the Docker parameter `volume`, and the paths
+// of persistent volumes.
 
 #ifndef QUORATE_CORE_AGENT_VOLUMES_VOLUME_PLAN_H_
 #define QUORATE_CORE_AGENT_VOLUMES_VOLUME_PLAN_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
+#include "io/sandbox_path.h"
 
 namespace quorate::agent {
 
@@ -28,6 +31,18 @@ struct VolumePlan {
 
 absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(
     const ContainerConfig& config);
+
+// One plan of kind kHost for each persistent volume among `resources`. Their
+// targets are relative, and none lies inside another.
+absl::StatusOr<std::vector<VolumePlan>> PlanPersistentVolumes(
+    const std::string& work_dir,
+    const std::vector<mesos::v1::Resource>& resources);
+
+// Where `path`, which is relative to the sandbox of a container with
+// `resources`, lies in one of its persistent volumes. Absent if it does not.
+std::optional<io::SandboxPath> FindInPersistentVolume(
+    const std::string& work_dir,
+    const std::vector<mesos::v1::Resource>& resources, const std::string& path);
 
 }  // namespace quorate::agent
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/provisioning/launches.h"
 #include "core/agent/volumes/volume_plan.h"
+#include "io/guarded_path.h"
 
 namespace quorate::agent {
 namespace {
@@ -21,6 +22,10 @@ struct Owner {
   io::SandboxPath parent_sandbox;
   std::string secrets_dir;
   bool has_image = false;
+  // A source in a sandbox may lie in one of these persistent volumes.
+  std::string work_dir;
+  std::vector<mesos::v1::Resource> resources;
+  std::vector<mesos::v1::Resource> parent_resources;
 };
 
 // Blocks.
@@ -32,7 +37,8 @@ class MountMaker {
   absl::StatusOr<io::Mount> Make(const VolumePlan& plan) {
     const absl::StatusOr<std::string> source = MakeSource(plan);
     if (!source.ok()) return source.status();
-    const absl::StatusOr<std::string> real = disk_.RealPath(*source);
+    const absl::StatusOr<std::string> real =
+        disk_.RealPath(io::Unguard(*source));
     if (!real.ok()) return real.status();
     const absl::StatusOr<io::FileInfo> info = disk_.Stat(*real);
     if (!info.ok()) return info.status();
@@ -53,16 +59,25 @@ class MountMaker {
           return plan.source;
         return Result(disk_.MakeDirectories(plan.source), plan.source);
       case Source::kSandbox:
-        return InSandbox(owner_.sandbox.Child(plan.source), Kind::kDirectory);
+        return MakeSourceIn(owner_.sandbox, owner_.resources, plan.source);
       case Source::kParentSandbox:
-        return InSandbox(owner_.parent_sandbox.Child(plan.source),
-                         Kind::kDirectory);
+        return MakeSourceIn(owner_.parent_sandbox, owner_.parent_resources,
+                            plan.source);
       case Source::kSecret:
         break;
     }
     const std::string name = absl::StrCat(secrets_++);
     return Result(volumes_.WriteSecret(owner_.secrets_dir, name, plan.source),
                   absl::StrCat(owner_.secrets_dir, "/", name));
+  }
+
+  absl::StatusOr<std::string> MakeSourceIn(
+      const io::SandboxPath& sandbox,
+      const std::vector<mesos::v1::Resource>& resources,
+      const std::string& path) {
+    return InSandbox(FindInPersistentVolume(owner_.work_dir, resources, path)
+                         .value_or(sandbox.Child(path)),
+                     Kind::kDirectory);
   }
 
   absl::StatusOr<std::string> MakeTarget(const std::string& target, Kind kind) {
@@ -79,7 +94,7 @@ class MountMaker {
   absl::StatusOr<std::string> InSandbox(const io::SandboxPath& path,
                                         Kind kind) {
     return Result(volumes_.MakeInSandbox(path, kind, owner_.user),
-                  path.ToString());
+                  io::Guard(path));
   }
 
   static absl::StatusOr<std::string> Result(const absl::Status& status,
@@ -98,8 +113,10 @@ class MountMaker {
 
 VolumeStep::VolumeStep(io::Environment& environment,
                        const std::string& runtime_dir,
-                       std::unique_ptr<io::Volumes> volumes)
+                       std::unique_ptr<io::Volumes> volumes,
+                       std::string work_dir)
     : secrets_dir_(runtime_dir + "/secret-volumes"),
+      work_dir_(std::move(work_dir)),
       volumes_(std::move(volumes)),
       queue_(environment, "volumes") {}
 
@@ -111,12 +128,16 @@ void VolumeStep::Prepare(Launch& launch, Done done) {
   using Mounts = absl::StatusOr<std::vector<io::Mount>>;
   auto plans = PlanVolumes(launch.config);
   if (!plans.ok() || plans->empty()) return done(plans.status());
+  const Launch& parent = launch.parent ? *launch.parent : launch;
   const Owner owner{
       .user = launch.config.user,
       .sandbox = SandboxOf(launch),
-      .parent_sandbox = SandboxOf(launch.parent ? *launch.parent : launch),
+      .parent_sandbox = SandboxOf(parent),
       .secrets_dir = absl::StrCat(secrets_dir_, "/", launch.config.id),
-      .has_image = HasImage(launch.config.container)};
+      .has_image = HasImage(launch.config.container),
+      .work_dir = work_dir_,
+      .resources = launch.config.resources,
+      .parent_resources = parent.config.resources};
   queue_.Run(
       [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
         MountMaker maker(disk, *volumes_, owner);

@@ -19,8 +19,9 @@ namespace quorate::agent {
 class VolumeStep final : public LaunchStep {
  public:
   // Secrets are kept below `runtime_dir`, which is normally in memory.
+  // `work_dir` locates persistent volumes.
   VolumeStep(io::Environment& environment, const std::string& runtime_dir,
-             std::unique_ptr<io::Volumes> volumes);
+             std::unique_ptr<io::Volumes> volumes, std::string work_dir = "");
 
   Stage stage() const override { return Stage::kVolumes; }
   std::set<Feature> features() const override { return {Feature::kVolumes}; }
@@ -31,6 +32,7 @@ class VolumeStep final : public LaunchStep {
 
  private:
   const std::string secrets_dir_;
+  const std::string work_dir_;
   const std::unique_ptr<io::Volumes> volumes_;
   DiskQueue queue_;
 };

@@ -16,9 +16,11 @@
 #include "core/election/master_url.h"
 #include "core/json/value.h"
 #include "core/resources/attributes.h"
+#include "core/resources/domain/domain.h"
 #include "core/resources/resource_flag.h"
 #include "core/resources/roles.h"
 #include "prod/options/mesos_flags.h"
+#include "prod/system/linux_system.h"
 
 namespace quorate::options {
 namespace {
@@ -130,11 +132,11 @@ void AddExecutorFlags(AgentFlags* values, flags::FlagSet* flags) {
   flags
       ->Add(&values->recover, "recover",
             "What a restarted agent does with the executors of its previous "
-            "life: reconnect to them, or cleanup: kill them and exit.")
+            "run: reconnect keeps them; cleanup kills them and exits.")
       .Check(CheckRecover);
   flags->Add(&values->strict, "strict",
              "Whether damaged checkpoints keep the agent from starting; "
-             "otherwise what is damaged is given up.");
+             "otherwise the agent discards them.");
   flags->Add(&values->switch_user, "switch_user",
              "Whether tasks run as the user that their framework names.");
   flags
@@ -153,6 +155,19 @@ void AddExecutorFlags(AgentFlags* values, flags::FlagSet* flags) {
       .Check(CheckPolicy);
 }
 
+void AddDomainFlag(AgentFlags* values, flags::FlagSet* flags) {
+  flags
+      ->Add(
+          &values->domain, "domain",
+          "The agent's region and zone, as "
+          R"({"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}. )"
+          "The masters need a domain too. An agent outside their region is "
+          "offered only to REGION_AWARE frameworks.")
+      .ValueName("JSON")
+      .Check(
+          [](const std::string& text) { return ParseDomain(text).status(); });
+}
+
 void AddSandboxFlags(AgentFlags* values, flags::FlagSet* flags) {
   flags->Add(&values->gc_delay, "gc_delay",
              "How long the sandbox of an executor that has ended is kept at "
@@ -164,8 +179,7 @@ void AddSandboxFlags(AgentFlags* values, flags::FlagSet* flags) {
       .Check(CheckHeadroom);
   flags
       ->Add(&values->disk_watch_interval, "disk_watch_interval",
-            "How often it is looked how full the disk is, and which sandboxes "
-            "are to be deleted.")
+            "How often the agent checks disk usage and deletes old sandboxes.")
       .Check(CheckInterval);
 }
 
@@ -178,9 +192,9 @@ flags::Program AgentProgram() {
       .synopsis = "mesos-agent --master=URL --work_dir=PATH [flags]",
       .description =
           "The agent offers this machine's resources to the leading master "
-          "and runs what frameworks launch on them. It keeps what it must "
-          "not forget below --work_dir: restarted with the same directory it "
-          "finds its tasks again and keeps them running.\n\n"
+          "and runs what frameworks launch on them. It checkpoints its "
+          "state in --work_dir. Restarted with the same directory, it recovers "
+          "its tasks, reservations and persistent volumes.\n\n"
           "SIGUSR1 ends the agent and its tasks; SIGTERM ends only the "
           "agent.",
       .version = "1.12.0",
@@ -199,8 +213,9 @@ void AgentFlags::AddTo(flags::FlagSet* flags) {
       .FileAlias("zk")
       .Redact(election::WithoutPassword)
       .Check(CheckMaster);
-  flags->Add(&zk_session_timeout, "zk_session_timeout",
-             "After how long without ZooKeeper the leader counts as unknown.");
+  flags->Add(
+      &zk_session_timeout, "zk_session_timeout",
+      "The ZooKeeper session timeout, after which the leader is unknown.");
   flags
       ->Add(&work_dir, "work_dir",
             "Directory of sandboxes and checkpoints. It must survive restarts.")
@@ -209,12 +224,13 @@ void AgentFlags::AddTo(flags::FlagSet* flags) {
       .Check(CheckAbsolutePath);
   flags
       ->Add(&runtime_dir, "runtime_dir",
-            "Directory of what need not survive a reboot.")
+            "Directory for state that need not survive a reboot.")
       .Path()
       .Check(CheckAbsolutePath);
   flags
       ->Add(&launcher_dir, "launcher_dir",
-            "Directory of mesos-executor. Without it, that of this program.")
+            "Directory of mesos-executor. The default is this program's "
+            "directory.")
       .Path()
       .Check(CheckAbsolutePath);
   flags
@@ -225,20 +241,23 @@ void AgentFlags::AddTo(flags::FlagSet* flags) {
       .JoinsDirectory()
       .Check(CheckResources);
   flags
-      ->Add(&attributes, "attributes",
-            "What frameworks may choose agents by, as rack:abc;level:10.")
+      ->Add(
+          &attributes, "attributes",
+          "Attributes by which frameworks choose agents, as rack:abc;level:10.")
       .JoinsDirectory()
       .Check(CheckAttributes);
   flags
       ->Add(&default_role, "default_role",
-            "Role of --resources that name none.")
+            "The role of the --resources that name no role.")
       .Check([](const std::string& role) { return ValidateRole(role); });
   flags->Add(&registration_backoff_factor, "registration_backoff_factor",
-             "Registration is first tried after a random time up to this, "
-             "then at doubling distances up to a minute.");
+             "The maximum random delay before the first registration attempt. "
+             "It doubles with each retry, up to a minute.");
+  AddDomainFlag(this, flags);
   AddExecutorFlags(this, flags);
   AddSandboxFlags(this, flags);
   flags->AddConfigFlags();
+  security.AddTo(flags);
   AddMesosFlags(MesosProgram::kAgent, flags);
 }
 
@@ -331,6 +350,8 @@ absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
   options.strict = values.strict;
   options.reconnect = values.recover == "reconnect";
   options.switch_user = values.switch_user;
+  options.domain = values.domain.value_or("");
+  options.system = prod::LinuxSystem();
   options.boot_id = machine.boot_id;
   options.flags = flags.Effective();
   options.additive_reconfiguration =
@@ -344,10 +365,12 @@ absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
 }
 
 std::vector<std::string> AgentWarnings(const agent::AgentOptions& options) {
-  std::vector<std::string> warnings =
-      AddressWarnings({options.bind, options.advertise, options.hostname},
-                      "read the sandboxes of all tasks on this machine and run "
-                      "commands in their containers");
+  std::vector<std::string> warnings = AddressWarnings(
+      {options.bind, options.advertise, options.hostname},
+      options.security && options.security->authenticates()
+          ? ""
+          : "read the sandboxes of all tasks on this machine and run "
+            "commands in their containers");
   // As it was given: the completed value has lost its unknown fields.
   if (const auto given = options.flags.find("resources");
       given != options.flags.end()) {

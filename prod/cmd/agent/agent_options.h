@@ -11,6 +11,7 @@
 #include "core/agent/agent.h"
 #include "core/flags/flags.h"
 #include "prod/options/common.h"
+#include "prod/security/flags.h"
 
 namespace quorate::options {
 
@@ -38,6 +39,8 @@ struct AgentFlags {
   bool switch_user = true;
   std::optional<std::string> executor_environment_variables;
   std::string reconfiguration_policy = "equal";
+  std::optional<std::string> domain;
+  prod::SecurityFlags security{prod::SecurityFlags::kAgent};
 
   void AddTo(flags::FlagSet* flags);
 };

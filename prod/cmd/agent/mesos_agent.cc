@@ -14,6 +14,7 @@
 #include "prod/event_loop.h"
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
+#include "prod/tls/flags.h"
 
 namespace quorate {
 namespace {
@@ -50,6 +51,8 @@ int main(int argc, char** argv) {
   task_flags.AddTo(&flags);
   options::ProvisioningFlags provisioning_flags;
   provisioning_flags.AddTo(&flags);
+  prod::TlsFlags tls(prod::TlsFlags::kAgent);
+  tls.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
   auto machine = flags.check_requested()
                      ? options::MeasureMachine(values.work_dir)
@@ -61,7 +64,11 @@ int main(int argc, char** argv) {
   if (!options.ok()) {
     prod::FailUsage("mesos-agent", options.status().message());
   }
-  const auto warnings = options::AgentWarnings(*options);
+  options->security = ValueOrFail(values.security.ToConfig(
+      {.work_dir = options->work_dir, .dry_run = flags.check_requested()}));
+  auto warnings = options::AgentWarnings(*options);
+  values.security.AddWarnings(*options->security, options->bind,
+                              tls.Options().enabled, &warnings);
   if (flags.check_requested()) CheckIsolationFlags(isolation_flags);
   prod::ExitIfCheckingConfig(
       flags,
@@ -76,8 +83,11 @@ int main(int argc, char** argv) {
   prod::EventLoop loop;
   prod::SystemdNotifier systemd(&loop, prod::EnvironmentVariables());
   prod::Environment environment(
-      &loop, {.container_folder = options->runtime_dir + "/containers",
-              .containers = std::move(containers)});
+      &loop,
+      {.container_folder = options->runtime_dir + "/containers",
+       .containers = std::move(containers),
+       .tls = tls.AgentOptions(options->work_dir, options->bind.port,
+                               &options->executor_environment_variables)});
   options->isolation =
       ValueOrFail(isolation_flags.Resolve(environment.containers()));
   task_flags.ApplyTo(&*options);
@@ -88,7 +98,7 @@ int main(int argc, char** argv) {
   loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1}, [&](int signal) {
     if (signal == SIGUSR1) return agent.ShutDown();
     systemd.Stopping();
-    environment.Exit(io::kExitOk, "told to stop; tasks go on");
+    environment.Exit(io::kExitOk, "stopping on a signal; tasks keep running");
   });
   if (absl::Status started = agent.Start(); !started.ok()) {
     environment.Exit(io::kExitFailure, started.message());

@@ -349,6 +349,7 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
     return prod::NewSkopeoImages(loop, programs);
   };
   backends.volumes = [](auto&) { return prod::NewPosixVolumes(); };
+  backends.volume_links = [](auto&) { return prod::NewPosixVolumeLinks(); };
   backends.networks =
       [loop, plugins = flags::SplitList(cni_plugins_dir_, ":")](auto&) {
         return prod::NewCniNetworks(loop, plugins);
