@@ -3,6 +3,11 @@
 #include <utility>
 
 namespace quorate::web {
+namespace {
+
+constexpr char kEvent[] = "event: changed\ndata: {}\n\n";
+
+}  // namespace
 
 void ChangeStream::Subscribe(http::Responder responder) {
   if (subscribers_.size() >= kMaxSubscribers) {
@@ -17,7 +22,7 @@ void ChangeStream::Subscribe(http::Responder responder) {
                                   {"Cache-Control", "no-store"},
                                   {"X-Accel-Buffering", "no"}});
   subscriber.stream->OnClosed([this, id] { subscribers_.erase(id); });
-  Flush(subscriber, /*heartbeat=*/false);
+  subscriber.stream->Write(kEvent);
   if (subscribers_.size() > 1) return;
   changed_ = false;
   next_heartbeat_ = clock_.Now() + kHeartbeat;
@@ -41,7 +46,7 @@ void ChangeStream::Tick() {
 void ChangeStream::Flush(Subscriber& subscriber, bool heartbeat) {
   if (subscriber.stream->queued_bytes() > 0) return;
   if (std::exchange(subscriber.stale, false)) {
-    subscriber.stream->Write("event: changed\ndata: {}\n\n");
+    subscriber.stream->Write(kEvent);
   } else if (heartbeat) {
     subscriber.stream->Write(":\n\n");
   }

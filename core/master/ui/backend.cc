@@ -1,24 +1,157 @@
 #include "core/master/ui/backend.h"
 
+#include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "core/json/value.h"
+#include "core/master/state/context.h"
+#include "core/master/ui/agent_proxy.h"
+#include "core/master/ui/queries.h"
+#include "core/master/ui/usage.h"
+#include "core/master/ui/views.h"
+#include "core/web/change_stream.h"
+#include "core/web/site.h"
+
 namespace quorate::master::ui {
+namespace {
+
+using http::Request;
+using http::Responder;
+using http::Response;
+
+constexpr io::Duration kWatchInterval = std::chrono::milliseconds(250);
+
+// The parts of a quorum report that do not change merely because time passes.
+// The log position also stands for quotas, weights and maintenance schedules.
+std::string DigestOf(const std::string& report) {
+  const json::Value quorum = json::Parse(report).value();
+  std::string digest = absl::StrCat(quorum["status"].AsString(), " ",
+                                    quorum["problems"].items().size());
+  for (const json::Value& master : quorum["masters"].items()) {
+    absl::StrAppend(&digest, " ", master["state"].AsString(),
+                    master["learned_upto"].AsUint());
+  }
+  return digest;
+}
+
+}  // namespace
 
 class Backend::Core {
  public:
-  std::function<std::string()> quorum;
+  Core(Context& context, std::function<std::string()> quorum)
+      : context_(context),
+        quorum_(std::move(quorum)),
+        changes_(context.clock()),
+        usage_(context),
+        queries_(context, [this] { changes_.Notify(); }) {}
+
+  void AddRoutes(const AddRoute& local, const AddRoute& leading) {
+    if (const web::Bundle* bundle = context_.options.web_ui) {
+      web::AddSite(*bundle, "/", local);
+    }
+    leading("/ui/events", [this](const Request&, Responder responder) {
+      Subscribe(std::move(responder));
+    });
+    AddViews(leading);
+    for (const auto& [path, table] :
+         {std::pair("/ui/agents", &Snapshot::agents),
+          std::pair("/ui/frameworks", &Snapshot::frameworks),
+          std::pair("/ui/offers", &Snapshot::offers),
+          std::pair("/ui/tasks", &Snapshot::tasks)}) {
+      leading(path,
+              [this, table = table](const Request& request, Responder to) {
+                queries_.Serve(table, request, std::move(to));
+              });
+    }
+    for (const absl::string_view path : AgentProxy::kPaths) {
+      leading(absl::StrCat("/ui/agent", path),
+              [this, path](const Request& request, Responder responder) {
+                Forward(path, request, std::move(responder));
+              });
+    }
+  }
+
+  void OnLeading() {
+    if (context_.options.web_ui != nullptr) usage_.Record();
+  }
+
+ private:
+  void AddViews(const AddRoute& leading) {
+    const auto add = [&](absl::string_view path, auto view) {
+      leading(path, [view](const Request& request, Responder responder) {
+        responder.Send(view(request));
+      });
+    };
+    add("/ui/quorum",
+        [this](const Request&) { return Response::Json(quorum_()); });
+    add("/ui/summary", [this](const Request&) {
+      return Response::Json(usage_.SummaryJson());
+    });
+    add("/ui/history", [this](const Request&) {
+      return Response::Json(usage_.HistoryJson());
+    });
+    add("/ui/agent", [this](const Request& request) {
+      return AgentView(context_, request);
+    });
+    add("/ui/framework", [this](const Request& request) {
+      return FrameworkView(context_, request);
+    });
+    add("/ui/task",
+        [this](const Request& request) { return TaskView(context_, request); });
+  }
+
+  void Subscribe(Responder responder) {
+    if (changes_.subscribers() == 0) Watch();
+    changes_.Subscribe(std::move(responder));
+  }
+
+  // Compares counters instead of observing every change, so the cost is
+  // constant, and nil while no page is open.
+  void Watch() {
+    std::pair state(RevisionOf(context_), DigestOf(quorum_()));
+    if (usage_.TakeOutdated() || state != watched_) changes_.Notify();
+    watched_ = std::move(state);
+    watch_timer_ = context_.clock().RunAfter(kWatchInterval, [this] {
+      if (changes_.subscribers() > 0) Watch();
+    });
+  }
+
+  // The caller names an agent, never an address.
+  void Forward(absl::string_view path, const Request& request,
+               Responder responder) {
+    const Agent* agent =
+        context_.cluster.FindAgent(Parameter(request, "agent_id"));
+    if (agent == nullptr) {
+      return responder.Send(Response::Text(
+          410,
+          "No agent with this ID is registered, so its files cannot be read. "
+          "If the agent is restarting, try again."));
+    }
+    if (!proxy_) {
+      proxy_.emplace(context_.clock(), context_.environment.network());
+    }
+    proxy_->Forward(agent->address, path, request, std::move(responder));
+  }
+
+  Context& context_;
+  const std::function<std::string()> quorum_;
+  web::ChangeStream changes_;
+  Usage usage_;
+  Queries queries_;
+  std::optional<AgentProxy> proxy_;  // Created on first use.
+  std::pair<Revision, std::string> watched_;
+  io::Timer watch_timer_;
 };
 
-Backend::Backend(Context&, std::function<std::string()> quorum)
-    : core_(new Core{std::move(quorum)}) {}
+Backend::Backend(Context& context, std::function<std::string()> quorum)
+    : core_(std::make_unique<Core>(context, std::move(quorum))) {}
 Backend::~Backend() = default;
 
-void Backend::AddRoutes(const AddRoute&, const AddRoute& leading) {
-  leading("/ui/quorum", [this](const http::Request&, http::Responder to) {
-    to.Send(http::Response::Json(core_->quorum()));
-  });
+void Backend::AddRoutes(const AddRoute& local, const AddRoute& leading) {
+  core_->AddRoutes(local, leading);
 }
 
-void Backend::OnLeading() {}
+void Backend::OnLeading() { core_->OnLeading(); }
 
 }  // namespace quorate::master::ui

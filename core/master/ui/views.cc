@@ -1,0 +1,166 @@
+#include "core/master/ui/views.h"
+
+#include <utility>
+
+#include "core/api/json.h"
+#include "core/auth/view_filter.h"
+#include "core/json/writer.h"
+#include "core/master/state/context.h"
+#include "core/resources/attributes.h"
+
+namespace quorate::master::ui {
+namespace {
+
+using http::Response;
+using json::JsonWriter;
+
+const Task* FindAnyTask(const Framework& framework, const std::string& id) {
+  if (const auto it = framework.tasks.find(id); it != framework.tasks.end()) {
+    return &it->second;
+  }
+  const Task* unreachable = framework.unreachable_tasks.Find(id);
+  return unreachable != nullptr ? unreachable
+                                : framework.completed_tasks.Find(id);
+}
+
+void WriteResources(const Resources& resources, const auth::ViewFilter& filter,
+                    JsonWriter& out) {
+  Resources::Protos protos;
+  resources.ToProto(&protos);
+  out.StartArray();
+  for (const mesos::v1::Resource& resource : protos) {
+    if (filter.Resource(resource)) api::WriteMessage(resource, out);
+  }
+  out.EndArray();
+}
+
+Response AbsentAgent(const Context& context, const std::string& id) {
+  const registry::RegistryState& registry = context.registry->state();
+  if (context.cluster.recovered_agents().contains(id)) {
+    return Response::Text(404,
+                          "This agent has not registered with the new leader "
+                          "yet. It appears here as soon as it does.");
+  }
+  if (registry.unreachable().contains(id)) {
+    return Response::Text(404,
+                          "This agent is unreachable. Check its machine, its "
+                          "network and the mesos-agent service.");
+  }
+  return Response::Text(404, registry.gone().contains(id)
+                                 ? "This agent was marked as gone."
+                                 : "The master knows no agent with this ID.");
+}
+
+}  // namespace
+
+absl::string_view StateOf(const Agent& agent) {
+  if (agent.drain_info) {
+    return agent.drain_info->state() == mesos::v1::DRAINED ? "drained"
+                                                           : "draining";
+  }
+  if (!agent.connected()) return "disconnected";
+  return agent.deactivated ? "deactivated" : "active";
+}
+
+absl::string_view StateOf(const Cluster& cluster, const Framework& framework) {
+  if (cluster.FindFramework(framework.id) != &framework) return "completed";
+  if (framework.connected()) return "active";
+  return framework.recovered ? "recovering" : "disconnected";
+}
+
+std::optional<double> SinceOf(const Framework& framework) {
+  const io::WallTime time = framework.unregistered_time.value_or(
+      framework.reregistered_time.value_or(framework.registered_time));
+  if (time == io::WallTime()) return std::nullopt;
+  return io::ToUnixSeconds(time);
+}
+
+absl::string_view HostnameOf(const Cluster& cluster, const std::string& agent) {
+  const Agent* found = cluster.FindAgent(agent);
+  return found == nullptr ? absl::string_view() : found->info.hostname();
+}
+
+const Framework* FindAnyFramework(const Cluster& cluster,
+                                  const std::string& id) {
+  const Framework* framework = cluster.FindFramework(id);
+  return framework != nullptr ? framework : cluster.FindCompleted(id);
+}
+
+std::string Parameter(const http::Request& request, const std::string& key) {
+  const auto it = request.query.find(key);
+  return it == request.query.end() ? "" : it->second;
+}
+
+Response AgentView(const Context& context, const http::Request& request) {
+  const std::string id = Parameter(request, "id");
+  const Agent* agent = context.cluster.FindAgent(id);
+  if (agent == nullptr) return AbsentAgent(context, id);
+  const auth::ViewFilter filter(request);
+  std::string text;
+  JsonWriter out(&text);
+  out.StartObject().Key("id").String(id).Key("state").String(StateOf(*agent));
+  out.Key("hostname").String(agent->info.hostname());
+  out.Key("address").String(agent->address.ToString());
+  out.Key("version").String(agent->version);
+  out.Key("connected").Bool(agent->connected());
+  out.Key("since").Double(io::ToUnixSeconds(agent->registered_time));
+  WriteAttributes(agent->info.attributes(), out.Key("attributes"));
+  WriteResources(agent->total, filter, out.Key("resources"));
+  WriteResources(agent->used, filter, out.Key("used"));
+  WriteResources(agent->offered, filter, out.Key("offered"));
+  if (agent->info.has_domain()) {
+    api::WriteMessage(agent->info.domain(), out.Key("domain"));
+  }
+  if (agent->unavailability) {
+    api::WriteMessage(*agent->unavailability, out.Key("unavailability"));
+  }
+  out.EndObject();
+  return Response::Json(std::move(text));
+}
+
+Response FrameworkView(const Context& context, const http::Request& request) {
+  const Framework* framework =
+      FindAnyFramework(context.cluster, Parameter(request, "id"));
+  if (framework == nullptr ||
+      !auth::ViewFilter(request).Framework(framework->info)) {
+    return Response::Text(404, "The master knows no framework with this ID.");
+  }
+  std::string text;
+  JsonWriter out(&text);
+  out.StartObject().Key("id").String(framework->id);
+  out.Key("state").String(StateOf(context.cluster, *framework));
+  if (const auto since = SinceOf(*framework)) out.Key("since").Double(*since);
+  out.Key("roles").StartArray();
+  for (const std::string& role : framework->roles()) out.String(role);
+  out.EndArray();
+  api::WriteMessage(framework->info, out.Key("info"));
+  out.EndObject();
+  return Response::Json(std::move(text));
+}
+
+Response TaskView(const Context& context, const http::Request& request) {
+  const Framework* framework =
+      FindAnyFramework(context.cluster, Parameter(request, "framework_id"));
+  const Task* task = framework == nullptr
+                         ? nullptr
+                         : FindAnyTask(*framework, Parameter(request, "id"));
+  if (task == nullptr ||
+      !auth::ViewFilter(request).Task(task->info, framework->info)) {
+    return Response::Text(404,
+                          "The master knows no task with this ID. It keeps "
+                          "only the most recently ended tasks, and a new "
+                          "leader may not know those.");
+  }
+  mesos::v1::Task proto;
+  task->ToProto(&proto);
+  std::string text;
+  JsonWriter out(&text);
+  out.StartObject().Key("framework").String(framework->info.name());
+  out.Key("hostname").String(HostnameOf(context.cluster, task->agent_id()));
+  out.Key("role").String(task->role);
+  api::WriteMessage(proto, out.Key("task"));
+  out.EndObject();
+  return Response::Json(std::move(text));
+}
+
+}  // namespace quorate::master::ui
