@@ -12,6 +12,7 @@
 #include "core/chronos/leader.h"
 #include "core/json/writer.h"
 #include "core/shell/shell.h"
+#include "io/transport/transport.h"
 
 namespace quorate::chronos {
 namespace {
@@ -24,7 +25,8 @@ class Chronos final : public shell::Framework {
           ChronosOptions options)
       : environment_(environment), shell_(shell), options_(std::move(options)) {
     if (options_.webhook) {
-      notifier_.emplace(environment.clock(), environment.network(),
+      notifier_.emplace(environment.clock(),
+                        io::WithoutTls(environment.network()),
                         *options_.webhook);
     }
     AddRoute("/ping", &Chronos::Ping);

@@ -9,10 +9,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/version.h"
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/views.h"
 #include "core/json/writer.h"
 #include "core/shell/shell.h"
+#include "io/transport/transport.h"
 
 namespace quorate::chronos {
 namespace {
@@ -27,9 +29,11 @@ constexpr io::Duration kRefusalDelay = std::chrono::seconds(5);
 
 scheduler::DriverOptions DriverOptionsOf(const Leader::Process& process) {
   scheduler::DriverOptions driver{.master = process.shell.options().master};
+  driver.authorization = process.shell.MasterAuthorization();
   driver.framework.set_user(process.options.defaults.user);
   driver.framework.set_hostname(process.shell.options().hostname);
-  driver.framework.set_webui_url("http://" + process.shell.address());
+  driver.framework.set_webui_url(io::UrlPrefix(process.environment.network()) +
+                                 process.shell.address());
   return driver;
 }
 
@@ -40,7 +44,8 @@ Leader::Leader(const Process& process, store::Store& store)
       store_(store),
       engine_(process.options.runs, process.counters),
       session_(process.environment, process.options.mesos,
-               DriverOptionsOf(process), engine_, *this) {}
+               DriverOptionsOf(process), engine_, *this),
+      changes_(process.environment.clock()) {}
 
 absl::Status Leader::Start() {
   const absl::Status recovered = engine_.Recover(store_.state());
@@ -52,8 +57,16 @@ absl::Status Leader::Start() {
 }
 
 void Leader::Serve(http::Request request, http::Responder responder) {
+  const std::optional<absl::string_view> path = ApiPath(request.path);
+  if (request.method == "GET" && path == "/events") {
+    return changes_.Subscribe(std::move(responder));
+  }
+  if (request.method == "GET" && path == "/info") {
+    return responder.Send(http::Response::Json(InfoJson()));
+  }
   http::Response response =
-      HandleRequest(request, process_.options.defaults, Advance(), engine_);
+      HandleRequest(request, process_.options.defaults, Advance(), engine_,
+                    io::UrlPrefix(process_.environment.network()));
   // A job that has just been posted may be due at once.
   Advance();
   // Reads wait as well, so that no client sees what a failover could undo.
@@ -77,6 +90,7 @@ Millis Leader::Advance() {
 
 void Leader::Commit(std::function<void()> then) {
   store::Transaction changes = engine_.table().TakeChanges();
+  if (!changes.empty()) changes_.Notify();
   Outbox outbox = engine_.TakeOutbox();
   std::vector<std::string> bodies;
   if (process_.notifier != nullptr) {
@@ -122,6 +136,23 @@ void Leader::OnRejected(const std::string& message) {
   abdication_timer_ = process_.environment.clock().RunAfter(
       replaced ? io::Duration() : kRefusalDelay,
       [this, reason] { process_.shell.Abdicate(reason); });
+}
+
+std::string Leader::InfoJson() const {
+  std::string text;
+  json::JsonWriter out(&text);
+  out.StartObject().Key("version").String(kVersion);
+  out.Key("cluster").String(process_.options.cluster_name);
+  out.Key("leader").String(process_.shell.address());
+  out.Key("subscribed").Bool(session_.subscribed());
+  out.Key("frameworkId").String(engine_.table().framework_id());
+  if (!session_.master().empty()) {
+    out.Key("masterUrl")
+        .String(absl::StrCat(io::UrlPrefix(process_.environment.network()),
+                             session_.master(), "/"));
+  }
+  out.EndObject();
+  return text;
 }
 
 std::string Leader::NotificationJson(const Notification& notification) const {

@@ -12,6 +12,7 @@
 #include "core/chronos/options.h"
 #include "core/shell/framework.h"
 #include "core/store/store.h"
+#include "core/web/change_stream.h"
 #include "io/environment.h"
 
 namespace quorate::chronos {
@@ -46,12 +47,14 @@ class Leader final : public shell::Leader, private Session::Host {
 
   Millis WallNow() const;
   void ArmWakeTimer();
+  std::string InfoJson() const;
   std::string NotificationJson(const Notification& notification) const;
 
   const Process process_;
   store::Store& store_;
   Engine engine_;
   Session session_;
+  web::ChangeStream changes_;
 
   std::optional<Millis> armed_for_;
   io::Timer wake_timer_;

@@ -34,6 +34,7 @@ struct Call {
   const JobDefaults& defaults;
   Millis now;
   Engine& engine;
+  absl::string_view url_prefix;
   std::string segment;  // The part of the path that the wildcard matched.
   Job* job = nullptr;   // The job that `segment` names, for a {job} route.
 
@@ -126,7 +127,9 @@ Result SearchJobs(const Call& call) {
 }
 
 Result Summary(const Call& call) {
-  return http::Response::Json(SummaryJson(call.engine.table()));
+  const absl::StatusOr<int> recent = call.QueryInt("recent", 0, kMaxLimit);
+  if (!recent.ok()) return recent.status();
+  return http::Response::Json(SummaryJson(call.engine.table(), *recent));
 }
 
 Result GetJob(const Call& call) {
@@ -174,11 +177,36 @@ Result NextRuns(const Call& call) {
   return http::Response::Json(NextRunsJson(*call.job, *limit));
 }
 
+Result Preview(const Call& call) {
+  const absl::StatusOr<int> limit = call.QueryInt("limit", 10, kMaxPreview);
+  if (!limit.ok()) return limit.status();
+  const std::string interval = call.Query("schedule");
+  const std::string cron = call.Query("cron");
+  if (interval.empty() == cron.empty()) {
+    return absl::InvalidArgumentError("pass either 'schedule' or 'cron'");
+  }
+  const auto invalid = [](absl::string_view key, const absl::Status& cause) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", key, "': ", cause.message()));
+  };
+  const std::string zone = call.Query("scheduleTimeZone");
+  if (const auto found = FindTimeZone(zone); !found.ok()) {
+    return invalid("scheduleTimeZone", found.status());
+  }
+  const absl::StatusOr<Schedule> schedule =
+      cron.empty() ? Schedule::FromIso8601(interval, zone, call.now)
+                   : Schedule::FromCron(cron, zone, call.now);
+  if (!schedule.ok()) {
+    return invalid(cron.empty() ? "schedule" : "cron", schedule.status());
+  }
+  return http::Response::Json(PreviewJson(*schedule, *limit));
+}
+
 Result Runs(const Call& call) {
   const absl::StatusOr<int> limit =
       call.QueryInt("limit", kMaxLimit, kMaxLimit);
   if (!limit.ok()) return limit.status();
-  return http::Response::Json(RunsJson(*call.job, *limit));
+  return http::Response::Json(RunsJson(*call.job, *limit, call.url_prefix));
 }
 
 Result JobStatistics(const Call& call) {
@@ -222,6 +250,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/job/{job}/next", NextRuns},
     {"GET", "/job/{job}/runs", Runs},
     {"DELETE", "/task/kill/{job}", KillTasks},
+    {"GET", "/preview", Preview},
     {"GET", "/stats/{figure}", Ranking},
     {"GET", "/graph/dot", Dot},
     {"GET", "/graph/csv", Csv},
@@ -281,18 +310,23 @@ http::Response Dispatch(absl::string_view path, Call call) {
 
 }  // namespace
 
-http::Response HandleRequest(const http::Request& request,
-                             const JobDefaults& defaults, Millis now,
-                             Engine& engine) {
-  absl::string_view path = request.path;
+std::optional<absl::string_view> ApiPath(absl::string_view path) {
   absl::ConsumeSuffix(&path, "/");
   absl::ConsumePrefix(&path, "/v1");
-  if (!absl::ConsumePrefix(&path, "/scheduler")) {
+  if (!absl::ConsumePrefix(&path, "/scheduler")) return std::nullopt;
+  return path;
+}
+
+http::Response HandleRequest(const http::Request& request,
+                             const JobDefaults& defaults, Millis now,
+                             Engine& engine, absl::string_view url_prefix) {
+  const std::optional<absl::string_view> path = ApiPath(request.path);
+  if (!path) {
     return ErrorResponse(
         404, absl::StrCat("there is no endpoint ", Quoted(request.path),
                           "; the API is below /v1/scheduler"));
   }
-  return Dispatch(path, {request, defaults, now, engine});
+  return Dispatch(*path, {request, defaults, now, engine, url_prefix});
 }
 
 http::Response ErrorResponse(int status, absl::string_view message) {

@@ -3,6 +3,8 @@
 #ifndef QUORATE_CORE_CHRONOS_HTTP_API_H_
 #define QUORATE_CORE_CHRONOS_HTTP_API_H_
 
+#include <optional>
+
 #include "absl/strings/string_view.h"
 #include "core/chronos/engine/engine.h"
 #include "core/chronos/options.h"
@@ -12,10 +14,14 @@ namespace quorate::chronos {
 
 // Applies the request to an engine that has advanced to `now`. The caller sends
 // the response when the engine's changes are durable. A request that is refused
-// changes nothing.
+// changes nothing. `url_prefix` begins the URLs of agents.
 http::Response HandleRequest(const http::Request& request,
                              const JobDefaults& defaults, Millis now,
-                             Engine& engine);
+                             Engine& engine,
+                             absl::string_view url_prefix = "http://");
+
+// "/jobs" for "/v1/scheduler/jobs/". Absent for a path outside the API.
+std::optional<absl::string_view> ApiPath(absl::string_view path);
 
 // {"message": message, "status": "Bad Request"}
 http::Response ErrorResponse(int status, absl::string_view message);

@@ -37,6 +37,49 @@ TEST(ApiTest, JobReadsBackWithDefaultsAndProperTypes) {
       "'errorsSinceLastSuccess':0,'lastSuccess':'','lastError':''}");
 }
 
+TEST(ApiTest, PreviewListsDueTimesAndStoresNothing) {
+  TestEngine e;
+  const store::State before = e.stored();
+  EXPECT_EQ(e.Call("GET", "/preview?schedule=R2/2030-01-01T00:00:00Z/P1D").body,
+            R"({"next":["2030-01-01T00:00:00.000Z",)"
+            R"("2030-01-02T00:00:00.000Z"]})");
+  EXPECT_EQ(
+      e.Call("GET",
+             "/preview?cron=0+12+*+*+*&scheduleTimeZone=Asia/Tokyo&limit=1")
+          .body,
+      R"({"next":["2027-01-01T12:00:00.000+09:00"]})");
+  EXPECT_EQ(e.stored(), before);
+}
+
+TEST(ApiTest, PreviewNamesTheParameterThatIsWrong) {
+  TestEngine e;
+  for (const auto& [query, message] :
+       {std::pair("", "either"),
+        std::pair("cron=@daily&schedule=R//P1D", "either"),
+        std::pair("cron=61+*+*+*+*", "'cron': "),
+        std::pair("schedule=soon", "'schedule': "),
+        std::pair("cron=@daily&scheduleTimeZone=Mars", "'scheduleTimeZone': "),
+        std::pair("cron=@daily&limit=1001", "'limit': ")}) {
+    const http::Response response =
+        e.Call("GET", std::string("/preview?") + query);
+    EXPECT_EQ(response.status, 400) << query;
+    EXPECT_TRUE(absl::StrContains(response.body, message)) << response.body;
+  }
+}
+
+TEST(ApiTest, SummaryListsRecentOutcomesOnlyOnRequest) {
+  TestEngine e;
+  e.Post("{'name':'a','schedule':'R/2030-1-1/P1D'}");
+  e.Call("PUT", "/job/a");
+  e.Launch();
+  e.Report("a", mesos::v1::TASK_FINISHED);
+  e.Call("PUT", "/job/a");
+  EXPECT_FALSE(
+      absl::StrContains(e.Call("GET", "/jobs/summary").body, "recent"));
+  EXPECT_TRUE(absl::StrContains(e.Call("GET", "/jobs/summary?recent=5").body,
+                                R"("recent":["queued","succeeded"])"));
+}
+
 TEST(ApiTest, PostingBackWhatWasReadStoresTheSame) {
   TestEngine e;
   e.Post(

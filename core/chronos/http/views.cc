@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdint>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -60,17 +61,23 @@ absl::string_view Activity(const Job& job) {
   return job.open_runs.empty() ? "idle" : "queued";
 }
 
-std::vector<const Run*> NewestFirst(const Job& job) {
+std::vector<const Run*> NewestFirst(const Job& job, size_t limit = SIZE_MAX) {
   std::vector<const Run*> runs;
   for (const auto& [number, run] : job.history) runs.push_back(&run);
   for (const auto& [number, run] : job.open_runs) runs.push_back(&run);
   std::sort(runs.begin(), runs.end(), [](const Run* a, const Run* b) {
     return a->number() > b->number();
   });
+  runs.resize(std::min(runs.size(), limit));
   return runs;
 }
 
-void WriteAttempt(const Attempt& attempt, JsonWriter& out) {
+std::string OutcomeOf(const Run& run) {
+  return absl::AsciiStrToLower(Run::State_Name(run.state()));
+}
+
+void WriteAttempt(const Attempt& attempt, absl::string_view url_prefix,
+                  JsonWriter& out) {
   const std::string sandbox =
       absl::StrCat("/frameworks/", attempt.framework_id(), "/executors/",
                    attempt.task_id(), "/runs/latest");
@@ -86,12 +93,12 @@ void WriteAttempt(const Attempt& attempt, JsonWriter& out) {
   out.Key("ended").String(TimeText(attempt.ended_ms()));
   out.Key("sandbox").StartObject().Key("path").String(sandbox);
   out.Key("url").String(
-      absl::StrCat("http://", attempt.agent_address(),
+      absl::StrCat(url_prefix, attempt.agent_address(),
                    "/files/browse?path=", http::PercentEncode(sandbox)));
   out.EndObject().EndObject();
 }
 
-void WriteRun(const Run& run, JsonWriter& out) {
+void WriteRun(const Run& run, absl::string_view url_prefix, JsonWriter& out) {
   out.StartObject().Key("number").Uint(run.number());
   out.Key("trigger").String(
       absl::AsciiStrToLower(Run::Trigger_Name(run.trigger())));
@@ -100,13 +107,14 @@ void WriteRun(const Run& run, JsonWriter& out) {
     out.Key("count").Int(run.range_count());
     out.Key("lastDue").String(FormatTime(run.range_last_ms()));
   }
-  out.Key("outcome").String(
-      absl::AsciiStrToLower(Run::State_Name(run.state())));
+  out.Key("outcome").String(OutcomeOf(run));
   out.Key("reason").String(run.reason());
   out.Key("ended").String(TimeText(run.ended_ms()));
   if (!run.arguments().empty()) out.Key("arguments").String(run.arguments());
   out.Key("attempts").StartArray();
-  for (const Attempt& attempt : run.attempts()) WriteAttempt(attempt, out);
+  for (const Attempt& attempt : run.attempts()) {
+    WriteAttempt(attempt, url_prefix, out);
+  }
   out.EndArray().EndObject();
 }
 
@@ -158,7 +166,7 @@ std::string JobsJson(const std::vector<const Job*>& jobs) {
   return text;
 }
 
-std::string SummaryJson(const JobTable& table) {
+std::string SummaryJson(const JobTable& table, size_t recent) {
   std::string text;
   JsonWriter out(&text);
   out.StartObject().Key("jobs").StartArray();
@@ -175,7 +183,25 @@ std::string SummaryJson(const JobTable& table) {
     out.Key("cron").String(job.definition.cron());
     out.Key("nextRun").String(TimeText(job.NextDue().value_or(0)));
     out.Key("missedCount").Int(job.state.missed_count());
+    if (recent > 0) {
+      out.Key("recent").StartArray();
+      for (const Run* run : NewestFirst(job, recent)) {
+        out.String(OutcomeOf(*run));
+      }
+      out.EndArray();
+    }
     out.EndObject();
+  }
+  out.EndArray().EndObject();
+  return text;
+}
+
+std::string PreviewJson(const Schedule& schedule, int limit) {
+  std::string text;
+  JsonWriter out(&text);
+  out.StartObject().Key("next").StartArray();
+  for (const Millis time : schedule.Preview(schedule.Begin(), limit)) {
+    out.String(FormatTime(time, schedule.zone()));
   }
   out.EndArray().EndObject();
   return text;
@@ -202,16 +228,17 @@ std::string NextRunsJson(const Job& job, int limit) {
   return text;
 }
 
-std::string RunsJson(const Job& job, size_t limit) {
-  std::vector<const Run*> runs = NewestFirst(job);
-  runs.resize(std::min(runs.size(), limit));
+std::string RunsJson(const Job& job, size_t limit,
+                     absl::string_view url_prefix) {
   std::string text;
   JsonWriter out(&text);
   out.StartObject().Key("name").String(job.name());
   out.Key("missedCount").Int(job.state.missed_count());
   out.Key("lostCount").Int(job.state.lost_count());
   out.Key("runs").StartArray();
-  for (const Run* run : runs) WriteRun(*run, out);
+  for (const Run* run : NewestFirst(job, limit)) {
+    WriteRun(*run, url_prefix, out);
+  }
   out.EndArray().EndObject();
   return text;
 }

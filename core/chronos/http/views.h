@@ -18,10 +18,14 @@ void WriteCounters(const Job& job, json::JsonWriter& out);
 
 std::string JobJson(const Job& job);
 std::string JobsJson(const std::vector<const Job*>& jobs);
-std::string SummaryJson(const JobTable& table);
+// If `recent` is not 0, each job lists the outcomes of that many runs.
+std::string SummaryJson(const JobTable& table, size_t recent);
+// The first `limit` due times of a schedule that has just been posted.
+std::string PreviewJson(const Schedule& schedule, int limit);
 std::string NextRunsJson(const Job& job, int limit);
 // The newest `limit` runs, newest first.
-std::string RunsJson(const Job& job, size_t limit);
+std::string RunsJson(const Job& job, size_t limit,
+                     absl::string_view url_prefix);
 
 // Durations of recent successful runs in seconds, and the stored attempts.
 std::string JobStatisticsJson(const Job& job);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "core/base/logging.h"
 #include "core/base/planted.h"
 #include "core/chronos/mesos/matching.h"
@@ -69,7 +70,10 @@ void Session::Start() {
 }
 
 void Session::OnSubscribed(const mesos::v1::FrameworkID& id,
-                           const mesos::v1::MasterInfo& /*master*/) {
+                           const mesos::v1::MasterInfo& master) {
+  master_ = absl::StrCat(
+      master.hostname().empty() ? master.address().ip() : master.hostname(),
+      ":", master.port());
   engine_.ledger().set_subscribed_at(host_.Advance());
   if (engine_.table().framework_id() != id.value()) {
     engine_.table().set_framework_id(id.value());

@@ -48,6 +48,8 @@ class Session final : private scheduler::Scheduler {
   void Kill(const TaskRef& task);
 
   bool subscribed() const { return driver_ && driver_->subscribed(); }
+  // "host:port" of the master that last accepted the subscription, or empty.
+  const std::string& master() const { return master_; }
 
  private:
   using Call = mesos::v1::scheduler::Call;
@@ -76,6 +78,7 @@ class Session final : private scheduler::Scheduler {
   Host& host_;
 
   std::unique_ptr<scheduler::Driver> driver_;
+  std::string master_;
   uint64_t subscription_ = 0;  // Changes whenever a subscription ends.
   bool suppressed_ = false;
   // Agenda::arrivals() when the master's offer filters were last cleared.

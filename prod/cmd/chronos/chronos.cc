@@ -2,8 +2,11 @@
 
 #include "core/chronos/chronos.h"
 
+#include "core/shell/shell.h"
+#include "core/web/site.h"
 #include "prod/cmd/chronos/chronos_flags.h"
 #include "prod/shell/framework_main.h"
+#include "prod/web/bundles.h"
 
 int main(int argc, char** argv) {
   using quorate::prod::FrameworkProgram;
@@ -19,6 +22,10 @@ int main(int argc, char** argv) {
   quorate::prod::ChronosFlags own;
   own.AddTo(program.flags());
   program.Run(argc, argv, [&own](auto& environment, auto& shell) {
+    quorate::web::AddSite(quorate::prod::ChronosUi(), "/",
+                          [&shell](auto path, const auto& handler) {
+                            shell.AddLocalRoute("GET", path, handler);
+                          });
     return quorate::chronos::NewFactory(own.ToOptions())(environment, shell);
   });
 }

@@ -43,12 +43,10 @@ void AddUnsupportedFlags(flags::FlagSet& flags) {
                            "min_revive_offers_interval"}) {
     flags.AddUnsupported({name, Unsupported::kWarn, "it is not needed"});
   }
-  for (const char* name :
-       {"http_credentials", "ssl_keystore_path", "ssl_keystore_password",
-        "mesos_authentication_secret_file"}) {
+  for (const char* name : {"ssl_keystore_path", "ssl_keystore_password"}) {
     flags.AddUnsupported({name, Unsupported::kRefuse,
-                          "Chronos has no authentication or TLS; restrict "
-                          "access with a firewall or a proxy"});
+                          "Java keystores are not read; convert the keystore "
+                          "to PEM files and use the LIBPROCESS_SSL variables"});
   }
   flags.AddUnsupported({"mesos_checkpoint", Unsupported::kWarn,
                         "checkpointing is always on, because without it a "
