@@ -1,7 +1,7 @@
 #!/bin/bash
 # The checks of `./dev lint`, and `./dev fmt`. Run from the repository's root.
 #
-# usage: lint.sh [format|build|shell|python|links|tidy|clang-tidy]...   (all by default)
+# usage: lint.sh [format|build|shell|python|web|links|tidy|clang-tidy]...   (all by default)
 #        lint.sh fix
 set -euo pipefail
 
@@ -20,6 +20,7 @@ ours() {
 cpp() { ours '*.cc' '*.h'; }
 build_files() { ours WORKSPACE '*BUILD.bazel' '*.bzl'; }
 scripts() { ours dev .ci/run '*.sh'; }
+web_scripts() { ours 'prod/web/*.ts' 'prod/web/*.tsx' '*/web/*.js' '*/web/*.mjs'; }
 # The Python files that predate the checks are exempt.
 python_files() { ours '*.py' | grep -vxFf .ci/lint/python_exempt.txt || true; }
 
@@ -40,11 +41,31 @@ buildifier() {
   echo "$tool"
 }
 
+# web_tool NAME ARGUMENT...: runs a tool of prod/web/package.json, after
+# installing the pinned versions if they are not there yet.
+web_tool() {
+  local modules=prod/web/node_modules
+  if ! cmp -s prod/web/package-lock.json $modules/.installed; then
+    echo "Fetching the tools of the web UI" >&2
+    (cd prod/web && npm ci --ignore-scripts --no-audit --no-fund >&2) ||
+      return 1
+    cp prod/web/package-lock.json $modules/.installed
+  fi
+  "$modules/.bin/$1" "${@:2}"
+}
+
+prettier() {
+  local files
+  mapfile -t files < <(web_scripts; ours 'prod/web/*.css')
+  web_tool prettier --print-width=100 --log-level=warn "$1" "${files[@]}"
+}
+
 fix() {
   local tool
   cpp | xargs -r -P 2 -n 20 clang-format-19 -i
   tool=$(buildifier)
   build_files | xargs -r "$tool" -mode=fix -lint=fix -warnings="$WARNINGS"
+  prettier --write
 }
 
 check_format() {
@@ -81,20 +102,30 @@ check_python() {
   return "$status"
 }
 
+check_web() {
+  local status=0 files
+  mapfile -t files < <(web_scripts)
+  web_tool tsc --strict --project prod/web || status=1
+  web_tool eslint --config prod/web/eslint.config.js --max-warnings=0 \
+    "${files[@]}" || status=1
+  prettier --check || status=1
+  return "$status"
+}
+
 check_links() { ours '*.md' | xargs -r python3 .ci/lint/links.py; }
 check_tidy() { .ci/lint/tidy.py; }
 check_clang_tidy() { .ci/lint/clang_tidy.py; }
 
 main() {
   local name bad=() names=("$@")
-  [ $# -gt 0 ] || names=(format build shell python links tidy clang-tidy)
+  [ $# -gt 0 ] || names=(format build shell python web links tidy clang-tidy)
   for name in "${names[@]}"; do
     case $name in
       fix)
         fix
         return
         ;;
-      format | build | shell | python | links | tidy | clang-tidy) ;;
+      format | build | shell | python | web | links | tidy | clang-tidy) ;;
       *)
         echo "lint: no check named $name" >&2
         exit 2

@@ -1,4 +1,45 @@
 import { render } from "preact";
-import "../style/base.css";
+import { follow } from "../lib/events";
+import { useRoute } from "../lib/route";
+import { NotFound, Notice } from "../ui/parts";
+import { Shell } from "../ui/shell";
+import { API, useInfo } from "./api";
+import "./chronos.css";
+import { EditPage, NewJobPage } from "./edit";
+import { GraphPage } from "./graph";
+import { JobPage } from "./job";
+import { JobsPage } from "./jobs";
 
-render(<h1>Quorate</h1>, document.body);
+function Content() {
+  const [section = "jobs", name, part] = useRoute().path;
+  if (section === "graph") return <GraphPage />;
+  if (section === "new") return <NewJobPage />;
+  if (section !== "jobs") return <NotFound />;
+  if (name === undefined) return <JobsPage />;
+  return part === "edit" ? <EditPage name={name} /> : <JobPage name={name} />;
+}
+
+function App() {
+  const info = useInfo();
+  return (
+    <Shell
+      product="Chronos"
+      cluster={info?.cluster}
+      masterUrl={info?.masterUrl}
+      sections={[
+        { path: "jobs", label: "Jobs", icon: "clock" },
+        { path: "graph", label: "Dependencies", icon: "graph" },
+      ]}
+    >
+      {info?.subscribed === false && (
+        <Notice tone="warn" title="Chronos is not connected to a master">
+          <p>Runs that become due wait until it is. If this lasts, check the masters.</p>
+        </Notice>
+      )}
+      <Content />
+    </Shell>
+  );
+}
+
+void follow(`${API}/events`, 12_000);
+render(<App />, document.body);

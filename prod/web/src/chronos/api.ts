@@ -1,0 +1,112 @@
+/** What Chronos sends, and the URLs of its pages. */
+
+import { HttpError, send, webUrl } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href } from "../lib/route";
+import { Problem } from "../ui/editor";
+
+export const API = "v1/scheduler";
+
+export interface Summary {
+  name: string;
+  /** "success", "failure" or "fresh". */
+  status: string;
+  /** "idle", "queued" or "N running". */
+  state: string;
+  schedule: string;
+  cron: string;
+  parents: string[];
+  disabled: boolean;
+  nextRun: string;
+  /** The outcomes of the latest runs, newest first. */
+  recent: string[];
+}
+
+export interface Job {
+  name?: string;
+  description?: string;
+  command?: string;
+  schedule?: string;
+  cron?: string;
+  scheduleTimeZone?: string;
+  parents?: string[];
+  epsilon?: string;
+  owner?: string;
+  runAsUser?: string;
+  disabled?: boolean;
+  concurrent?: boolean;
+  retries?: number;
+  maxCompletionTime?: number;
+  cpus?: number;
+  mem?: number;
+  disk?: number;
+  container?: { image?: string };
+  environmentVariables?: { name: string; value: string }[];
+  constraints?: string[][];
+  successCount?: number;
+  errorCount?: number;
+}
+
+export interface Attempt {
+  taskId: string;
+  agentId: string;
+  host: string;
+  state: string;
+  message: string;
+  launched: string;
+  started: string;
+  ended: string;
+  sandbox: { path: string };
+}
+
+export interface Run {
+  number: number;
+  trigger: string;
+  due: string;
+  /** Set if the entry stands for several due times that were all missed. */
+  count?: number;
+  outcome: string;
+  reason: string;
+  ended: string;
+  attempts: Attempt[];
+}
+
+interface Info {
+  cluster: string;
+  subscribed: boolean;
+  frameworkId: string;
+  masterUrl?: string;
+}
+
+export const jobUrl = (name: string) => `${API}/job/${encodeURIComponent(name)}`;
+export const jobLink = (name: string) => href(["jobs", name]);
+
+export function useSummaries() {
+  const { data, error } = useLive<{ jobs: Summary[] }>(`${API}/jobs/summary?recent=12`, {
+    gap: 500,
+  });
+  return { data: data?.jobs, error };
+}
+
+export function useInfo(): Info | undefined {
+  const info = useLive<Info>(`${API}/info`, { every: 5000, gap: 3000 }).data;
+  return info && { ...info, masterUrl: webUrl(info.masterUrl) };
+}
+
+export function saveJob(job: Job): Promise<void> {
+  return send("POST", `${API}/${job.parents?.length ? "dependency" : "iso8601"}`, job);
+}
+
+/** Chronos reports one problem, as "'container.image': what is wrong". */
+export function problemsOf(error: HttpError): Problem[] {
+  const [, path, field, message] = /^'((\w+)[^']*)': (.*)$/s.exec(error.message) ?? [];
+  return path && field && message ? [{ field, path, message }] : [];
+}
+
+/** What the job is doing, or else how its last run ended. */
+export function statusOf(job: Summary): string {
+  if (job.state.endsWith("running")) return "running";
+  if (job.state === "queued") return "queued";
+  if (job.disabled) return "disabled";
+  return job.recent[0] ?? "new";
+}

@@ -1,0 +1,71 @@
+import { get, HttpError, toError } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href, navigate } from "../lib/route";
+import { toast } from "../ui/actions";
+import { Editor } from "../ui/editor";
+import { Page, When } from "../ui/parts";
+import { Job, jobLink, jobUrl, problemsOf, saveJob } from "./api";
+import { fitsForm, FORM_FIELDS, JobForm } from "./form";
+
+const SHARED = { formFields: FORM_FIELDS, fitsForm, problemsOf };
+const JOBS = { label: "Jobs", href: href(["jobs"]) };
+const COUNTERS = /^(successCount|errorCount|errorsSinceLastSuccess|lastSuccess|lastError)$/;
+
+async function save(job: Job): Promise<void> {
+  // Chronos would take a job without any trigger as one to run once, now.
+  if (job.parents?.length === 0 && !job.schedule && !job.cron) {
+    throw new HttpError("'parents': name at least one job", 400);
+  }
+  await saveJob(job);
+  toast(`Saved ${job.name}`);
+  navigate(jobLink(job.name ?? ""));
+}
+
+/** Posting a job replaces one of the same name, so this looks first. */
+async function create(job: Job): Promise<void> {
+  const exists = await get(jobUrl(job.name ?? "")).then(
+    () => true,
+    (thrown) => {
+      if (toError(thrown).transient) throw thrown;
+      return false;
+    },
+  );
+  if (exists) throw new HttpError("'name': a job with this name exists; choose another", 409);
+  await save(job);
+}
+
+export function NewJobPage() {
+  const scheduleTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return (
+    <Page title="New Job" crumbs={[JOBS]}>
+      <Editor<Job>
+        {...SHARED}
+        initial={{ name: "", command: "", cron: "0 * * * *", scheduleTimeZone }}
+        form={(draft) => <JobForm draft={draft} isNew />}
+        verb="Create"
+        cancel={JOBS.href}
+        save={create}
+      />
+    </Page>
+  );
+}
+
+export function EditPage({ name }: { name: string }) {
+  const loaded = useLive<Job>(jobUrl(name), { gap: Infinity });
+  return (
+    <Page title="Edit" crumbs={[JOBS, { label: name, href: jobLink(name) }]}>
+      <When loaded={loaded}>
+        {(job) => (
+          <Editor<Job>
+            {...SHARED}
+            initial={Object.fromEntries(Object.entries(job).filter(([key]) => !COUNTERS.test(key)))}
+            form={(draft) => <JobForm draft={draft} />}
+            verb="Save"
+            cancel={jobLink(name)}
+            save={(edited) => (edited.name === name ? save(edited) : create(edited))}
+          />
+        )}
+      </When>
+    </Page>
+  );
+}

@@ -1,0 +1,134 @@
+import dagre from "@dagrejs/dagre";
+import { useMemo } from "preact/hooks";
+import * as format from "../lib/format";
+import { href, useParam } from "../lib/route";
+import { Card, Empty, Page, Search, When } from "../ui/parts";
+import { jobLink, statusOf, Summary, useSummaries } from "./api";
+import { runTone } from "./status";
+
+type Edge = [parent: string, child: string];
+
+const NODE = { width: 190, height: 48 };
+const MAX_LABEL = 22;
+/** The layout of more would block the page for seconds. */
+const MAX_EDGES = 400;
+
+/** The edges of the graphs in which a job's name contains `text`. */
+function edgesAround(jobs: Summary[], text: string): Edge[] {
+  const edges = jobs.flatMap((job) => job.parents.map((parent): Edge => [parent, job.name]));
+  const neighbours = new Map(jobs.map((job) => [job.name, [...job.parents]]));
+  for (const [parent, child] of edges) neighbours.get(parent)?.push(child);
+  const found = new Set([...neighbours.keys()].filter((name) => name.toLowerCase().includes(text)));
+  // A set's iterator also visits what is added meanwhile.
+  for (const name of found) neighbours.get(name)?.forEach((other) => found.add(other));
+  return edges.filter(([parent]) => found.has(parent));
+}
+
+function layOut(edges: Edge[]) {
+  const graph = new dagre.graphlib.Graph();
+  graph.setGraph({ rankdir: "LR", nodesep: 20, ranksep: 64, marginx: 20, marginy: 20 });
+  // The prefix keeps a name such as "constructor" from meeting dagre's plain objects.
+  for (const name of edges.flat()) graph.setNode(`:${name}`, { ...NODE });
+  for (const [parent, child] of edges) graph.setEdge(`:${parent}`, `:${child}`, {});
+  dagre.layout(graph);
+  const paths = graph.edges().map((edge) => {
+    const [from, to] = [graph.node(edge.v), graph.node(edge.w)];
+    const bends = graph.edge(edge).points.slice(2, -2);
+    let last = { x: from.x + NODE.width / 2, y: from.y };
+    let path = `M${last.x},${last.y}`;
+    for (const next of [...bends, { x: to.x - NODE.width / 2 - 6, y: to.y }]) {
+      const middle = (last.x + next.x) / 2;
+      path += `C${middle},${last.y} ${middle},${next.y} ${next.x},${next.y}`;
+      last = next;
+    }
+    return path;
+  });
+  const nodes = graph.nodes().map((key) => ({ name: key.slice(1), at: graph.node(key) }));
+  return { width: graph.graph().width, height: graph.graph().height, nodes, paths };
+}
+
+function Picture({ jobs, edges }: { jobs: Summary[]; edges: Edge[] }) {
+  // A change of status must not move the nodes.
+  const shape = JSON.stringify(edges);
+  const { width, height, nodes, paths } = useMemo(
+    () => layOut(JSON.parse(shape) as Edge[]),
+    [shape],
+  );
+  const statuses = new Map(jobs.map((job) => [job.name, statusOf(job)]));
+  return (
+    <div class="graph" tabIndex={0}>
+      <svg width={width} height={height} role="group" aria-label="Dependency graph">
+        <marker
+          id="arrow"
+          viewBox="0 0 8 8"
+          refX="2"
+          refY="4"
+          markerWidth="5"
+          markerHeight="5"
+          orient="auto"
+        >
+          <path d="M0 0 8 4 0 8z" />
+        </marker>
+        {paths.map((path) => (
+          <path class="edge" d={path} marker-end="url(#arrow)" />
+        ))}
+        {nodes.map(({ name, at }) => {
+          const status = statuses.get(name) ?? "";
+          return (
+            <a
+              key={name}
+              href={jobLink(name)}
+              class={runTone(status)}
+              aria-label={`${name}: ${status}`}
+            >
+              <title>{name}</title>
+              <g transform={`translate(${at.x - NODE.width / 2},${at.y - NODE.height / 2})`}>
+                <rect {...NODE} rx="8" />
+                <text x="14" y="21">
+                  {name.length > MAX_LABEL ? `${name.slice(0, MAX_LABEL - 1)}…` : name}
+                </text>
+                <text x="14" y="38" class="state">
+                  {format.sentence(status)}
+                </text>
+              </g>
+            </a>
+          );
+        })}
+      </svg>
+    </div>
+  );
+}
+
+function Graph({ jobs, search }: { jobs: Summary[]; search: string }) {
+  const edges = edgesAround(jobs, search.toLowerCase());
+  if (edges.length > MAX_EDGES) {
+    return (
+      <Empty title={`${format.number(edges.length)} dependencies are too many to draw`}>
+        Filter by a job's name to see the jobs that are connected to it.
+      </Empty>
+    );
+  }
+  if (edges.length > 0) return <Picture jobs={jobs} edges={edges} />;
+  return (
+    <Empty title={search ? "No such job has dependencies" : "No job depends on another"}>
+      <a href={href(["new"])}>Create a job</a> that runs after other jobs.
+    </Empty>
+  );
+}
+
+export function GraphPage() {
+  const [search, setSearch] = useParam("q");
+  const tools = (
+    <>
+      <span class="muted">A job runs when all jobs that point to it have succeeded.</span>
+      <Search label="Filter by job" value={search} onChange={setSearch} />
+    </>
+  );
+  return (
+    <Page title="Dependencies">
+      <Card tools={tools}>
+        <When loaded={useSummaries()}>{(jobs) => <Graph jobs={jobs} search={search} />}</When>
+      </Card>
+    </Page>
+  );
+}

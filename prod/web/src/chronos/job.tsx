@@ -1,0 +1,156 @@
+import * as format from "../lib/format";
+import { get, send } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href, navigate } from "../lib/route";
+import { ask, Button, perform } from "../ui/actions";
+import { Icon } from "../ui/icons";
+import { Card, Facts, Notice, Page, Time, useNow, When } from "../ui/parts";
+import { API, Job, jobLink, jobUrl, Run, saveJob, useInfo } from "./api";
+import { runNow } from "./jobs";
+import { RunHistory } from "./runs";
+import { RunStatus } from "./status";
+
+const isOpen = (run: Run) => ["queued", "running", "retrying"].includes(run.outcome);
+
+/** The API replaces the whole job, so this reads it just before. */
+async function setDisabled(name: string, disabled: boolean): Promise<void> {
+  await saveJob({ ...(await get<Job>(jobUrl(name))), disabled });
+}
+
+function askToKill(name: string): void {
+  ask({
+    title: `Kill the runs of ${name}?`,
+    body: <p>Its running tasks are killed and are not retried. The schedule continues.</p>,
+    verb: "Kill",
+    danger: true,
+    done: `Killing the runs of ${name}`,
+    run: () => send("DELETE", `${API}/task/kill/${encodeURIComponent(name)}`),
+  });
+}
+
+function askToDelete(name: string): void {
+  ask({
+    title: `Delete ${name}?`,
+    body: <p>Its tasks are killed and its history is deleted. This cannot be undone.</p>,
+    verb: "Delete",
+    danger: true,
+    done: `Deleted ${name}`,
+    forcible: ({ message }) => {
+      const children = /is a parent of (.*?);/.exec(message)?.[1];
+      return (
+        children && `These jobs depend on it and would inherit its schedule or parents: ${children}`
+      );
+    },
+    run: async (_, force) => {
+      await send("DELETE", `${jobUrl(name)}?force=${force}`);
+      navigate(href(["jobs"]));
+    },
+  });
+}
+
+function Actions({ name, job, busy }: { name: string; job: Job; busy: boolean }) {
+  const toggle = job.disabled ? "Enable" : "Disable";
+  return (
+    <>
+      <Button kind="primary" onClick={() => runNow(name)}>
+        <Icon name="play" /> Run now
+      </Button>
+      {busy && <Button onClick={() => askToKill(name)}>Kill</Button>}
+      <a class="button" href={href(["jobs", name, "edit"])}>
+        Edit
+      </a>
+      <Button onClick={() => perform(setDisabled(name, !job.disabled), `${toggle}d ${name}`)}>
+        {toggle}
+      </Button>
+      <Button kind="danger" onClick={() => askToDelete(name)}>
+        Delete
+      </Button>
+    </>
+  );
+}
+
+function JobLinks({ names }: { names: string[] }) {
+  return (
+    <span class="line">
+      {names.map((name) => (
+        <a href={jobLink(name)}>{name}</a>
+      ))}
+    </span>
+  );
+}
+
+function JobFacts({ name, job }: { name: string; job: Job }) {
+  const next = useLive<{ next: string[]; waitingFor: string[] }>(
+    `${jobUrl(name)}/next?limit=1`,
+  ).data;
+  const schedule = job.cron || job.schedule;
+  return (
+    <Card>
+      {job.command && <pre class="code command">{job.command}</pre>}
+      <Facts
+        items={[
+          ["Description", job.description],
+          ["Schedule", schedule && <code>{schedule}</code>],
+          ["Time zone", job.scheduleTimeZone],
+          ["Next run", next?.next[0] && <Time at={next.next[0]} />],
+          ["Runs after", job.parents && <JobLinks names={job.parents} />],
+          ["Waiting for", !!next?.waitingFor.length && <JobLinks names={next.waitingFor} />],
+          ["Results", `${job.successCount} succeeded, ${job.errorCount} failed`],
+          ["Resources", `${job.cpus} CPUs, ${format.amount("mem", job.mem ?? 0)}`],
+          ["Image", job.container?.image],
+          ["Owner", job.owner],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function Queued({ run }: { run: Run }) {
+  const info = useInfo();
+  // Every run is queued for a moment.
+  if (useNow() - (format.seconds(run.due) ?? 0) < 5) return null;
+  return (
+    <Notice tone="warn" title="A run is waiting for an offer that fits">
+      <p>
+        Check the job's resources and constraints
+        {info?.masterUrl && (
+          <>
+            , and{" "}
+            <a href={info.masterUrl + href(["frameworks", info.frameworkId])}>
+              why Chronos gets offers or not
+            </a>
+          </>
+        )}
+        .
+      </p>
+    </Notice>
+  );
+}
+
+export function JobPage({ name }: { name: string }) {
+  const loaded = useLive<Job>(jobUrl(name));
+  const history = useLive<{ runs: Run[] }>(`${jobUrl(name)}/runs`);
+  const job = loaded.data;
+  const runs = history.data?.runs;
+  const open = runs?.filter(isOpen) ?? [];
+  const oldest = open.at(-1);
+  const shown = oldest?.outcome ?? (job?.disabled ? "disabled" : runs?.[0]?.outcome);
+  return (
+    <Page
+      title={name}
+      crumbs={[{ label: "Jobs", href: href(["jobs"]) }]}
+      status={shown && <RunStatus outcome={shown} />}
+      actions={job && <Actions name={name} job={job} busy={open.length > 0} />}
+    >
+      <When loaded={loaded}>
+        {(data) => (
+          <>
+            {oldest?.outcome === "queued" && <Queued run={oldest} />}
+            <JobFacts name={name} job={data} />
+            <RunHistory loaded={{ data: runs, error: history.error }} />
+          </>
+        )}
+      </When>
+    </Page>
+  );
+}

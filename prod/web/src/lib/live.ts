@@ -1,0 +1,94 @@
+/** Data that reloads when the event stream reports a change. */
+
+import { useEffect, useMemo } from "preact/hooks";
+import { connection, revision } from "./events";
+import { get, HttpError, toError } from "./http";
+import { Store, useStore } from "./store";
+
+export interface Loaded<T> {
+  /** After a transient error, this is the last value that was read. */
+  data?: T;
+  error?: HttpError;
+}
+
+export interface LiveOptions {
+  /** Also reloads after this many milliseconds, for data that has no events. */
+  every?: number;
+  /** The least time between reloads that events cause. Infinity ignores them. */
+  gap?: number;
+  /** Shows the data of the previous target until the new one has loaded. */
+  keep?: boolean;
+}
+
+const RETRY_MS = 2000;
+
+/** Has at most one request in flight, and rests longer the slower it was. */
+class Loader<T> {
+  readonly result = new Store<Loaded<T> & { target?: string }>({});
+  options: LiveOptions = {};
+  private target?: string;
+  private busy = false;
+  private changed = false;
+  private finished = 0;
+  private duration = 0;
+  private timer?: number;
+
+  setTarget(target: string | undefined): void {
+    this.target = target;
+    void this.load();
+  }
+
+  onChange(): void {
+    this.changed = true;
+    this.schedule();
+  }
+
+  private schedule(): void {
+    clearTimeout(this.timer);
+    if (this.busy || !this.target || connection.value.state === "denied") return;
+    const { every = Infinity, gap = 200 } = this.options;
+    const rest = Math.min(
+      every,
+      this.changed ? Math.max(gap, Math.min(2 * this.duration, 5000)) : Infinity,
+      this.result.value.error?.transient ? RETRY_MS : Infinity,
+    );
+    // The stream reports a change when the tab becomes visible again.
+    if (rest === Infinity || document.hidden) return;
+    this.timer = setTimeout(() => void this.load(), this.finished + rest - performance.now());
+  }
+
+  private async load(): Promise<void> {
+    clearTimeout(this.timer);
+    const target = this.target;
+    if (this.busy || !target) return;
+    this.busy = true;
+    this.changed = false;
+    const started = performance.now();
+    try {
+      this.result.set({ target, data: await get<T>(target) });
+    } catch (thrown) {
+      const error = toError(thrown);
+      const last = this.result.value;
+      const usable = error.transient && last.target === target;
+      this.result.set({ target, error, data: usable ? last.data : undefined });
+    }
+    this.busy = false;
+    this.finished = performance.now();
+    this.duration = this.finished - started;
+    if (this.target === target) this.schedule();
+    else void this.load();
+  }
+}
+
+/** Reads JSON from `target` and keeps it current. Undefined reads nothing. */
+export function useLive<T>(target: string | undefined, options: LiveOptions = {}): Loaded<T> {
+  const loader = useMemo(() => new Loader<T>(), []);
+  loader.options = options;
+  useEffect(() => {
+    loader.setTarget(target);
+    return () => loader.setTarget(undefined);
+  }, [loader, target]);
+  useEffect(() => revision.subscribe(() => loader.onChange()), [loader]);
+  const result = useStore(loader.result);
+  return result.target === target || (options.keep && target) ? result : {};
+}

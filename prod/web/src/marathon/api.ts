@@ -1,0 +1,107 @@
+/** What Marathon sends, and the URLs of its pages. */
+
+import { HttpError, webUrl } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href } from "../lib/route";
+import { Problem } from "../ui/editor";
+
+export type Kind = "app" | "pod";
+
+export interface Failure {
+  taskId: string;
+  slaveId: string;
+  host: string;
+  state: string;
+  message: string;
+  timestamp: string;
+  version: string;
+}
+
+export type Counts = Record<"instances" | "staged" | "running" | "healthy" | "unhealthy", number>;
+
+/** An app or pod. One that is being removed has no `kind`. */
+export interface Summary extends Counts {
+  id: string;
+  status: string;
+  kind?: Kind;
+  version?: string;
+  cpus?: number;
+  mem?: number;
+  outdated: number;
+  deploymentId?: string;
+  reason?: string;
+  lastTaskFailure?: Failure;
+}
+
+export interface Info {
+  name: string;
+  frameworkId?: string;
+  marathon_config: { mesos_leader_ui_url?: string };
+}
+
+export interface Deployment {
+  id: string;
+  version: string;
+  affectedApps: string[];
+  affectedPods: string[];
+}
+
+/** The fields of a definition are passed through unless the UI shows them. */
+export type Definition = Record<string, unknown>;
+
+const encodeId = (id: string) => id.split("/").map(encodeURIComponent).join("/");
+
+export const urls = {
+  summaries: (id: string) => `v2/quorate/apps${id === "/" ? "" : encodeId(id)}`,
+  group: (id: string) => `v2/groups${encodeId(id)}`,
+  spec: (kind: Kind, id: string) => `v2/${kind}s${encodeId(id)}`,
+  versions: (kind: Kind, id: string) =>
+    `${urls.spec(kind, id)}${kind === "app" ? "/" : "::"}versions`,
+  version: (kind: Kind, id: string, version: string) =>
+    `${urls.versions(kind, id)}/${encodeURIComponent(version)}`,
+  delay: (id: string) => `v2/queue${encodeId(id)}/delay`,
+};
+
+export const links = {
+  app: (id: string, tab?: string) => href(["apps", id], { tab }),
+  edit: (id: string) => href(["apps", id, "edit"]),
+  group: (id: string) => href(["apps"], { group: id === "/" ? "" : id }),
+};
+
+/** The groups that contain `id`, outermost first. */
+export function crumbsOf(id: string): { label: string; href: string }[] {
+  const names = id.split("/").slice(0, -1);
+  return names.map((name, depth) => ({
+    label: name || "Apps",
+    href: links.group(names.slice(0, depth + 1).join("/")),
+  }));
+}
+
+export function useInfo(): { info?: Info; masterUrl?: string } {
+  const info = useLive<Info>("v2/info", { gap: 3000 }).data;
+  return { info, masterUrl: webUrl(info?.marathon_config.mesos_leader_ui_url) };
+}
+
+/** Without the members that Marathon adds to a definition. */
+export function withoutVersion(definition: Definition): Definition {
+  const own = Object.entries(definition).filter(([key]) => !/^version(Info)?$/.test(key));
+  return Object.fromEntries(own);
+}
+
+export function problemsOf(error: HttpError): Problem[] {
+  const details = (error.body as { details?: unknown } | undefined)?.details;
+  if (error.status === 409 && error.message.includes("already exists")) {
+    return [{ field: "id", path: "id", message: error.message }];
+  }
+  if (!Array.isArray(details)) return [];
+  return (details as { path: string; errors: string[] }[]).map(({ path, errors }) => ({
+    field: /\w+/.exec(path)?.[0] ?? "",
+    path: path.replace(/^\/(?=.)/, ""),
+    message: errors.join("; "),
+  }));
+}
+
+export function forcible(error: HttpError): string | undefined {
+  const locked = (error.body as { deployments?: unknown } | undefined)?.deployments;
+  return locked ? "A deployment is still in progress. Continuing cancels it." : undefined;
+}

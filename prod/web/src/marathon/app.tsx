@@ -1,0 +1,158 @@
+import * as format from "../lib/format";
+import { send } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href, useParam } from "../lib/route";
+import { Button, perform } from "../ui/actions";
+import { Card, Json, Notice, Page, Status, Tabs, Time, When } from "../ui/parts";
+import { crumbsOf, Definition, Kind, links, Summary, urls } from "./api";
+import { askToDestroy, askToRestart, askToScale, askToSuspend } from "./dialogs";
+import { HealthBar, HealthLegend } from "./health";
+import { Instances, useSandboxLink } from "./instances";
+import { RejectedOffers } from "./offers";
+import { Versions } from "./versions";
+import { Volumes } from "./volumes";
+
+export function useSummary(id: string) {
+  const { data, error } = useLive<{ apps: Summary[] }>(urls.summaries(id), { every: 3000 });
+  return {
+    data: data?.apps.find((app) => app.id === id),
+    error,
+    isGroup: data?.apps[0]?.id !== id && !!data,
+  };
+}
+
+function Actions({ app, kind }: { app: Summary; kind: Kind }) {
+  const { id, instances } = app;
+  return (
+    <>
+      <Button kind="primary" onClick={() => askToScale(kind, id, instances)}>
+        Scale
+      </Button>
+      <a class="button" href={links.edit(id)}>
+        Edit
+      </a>
+      {kind === "app" && <Button onClick={() => askToRestart(id)}>Restart</Button>}
+      {instances > 0 && <Button onClick={() => askToSuspend(kind, id)}>Suspend</Button>}
+      <Button kind="danger" onClick={() => askToDestroy(kind, id)}>
+        Destroy
+      </Button>
+    </>
+  );
+}
+
+function Progress({ app }: { app: Summary }) {
+  if (!app.reason) return null;
+  const isHeld = app.status === "Delayed" || app.status === "Failed";
+  const retry = () => perform(send("DELETE", urls.delay(app.id)), "Launching again now");
+  return (
+    <Notice tone={app.status === "Deploying" ? "busy" : "warn"} title={`${app.reason}.`}>
+      <div class="line">
+        {app.deploymentId && <a href={href(["deployments"])}>Show the deployment</a>}
+        {isHeld && (
+          <Button kind="small" onClick={retry}>
+            Retry now
+          </Button>
+        )}
+      </div>
+    </Notice>
+  );
+}
+
+function LastFailure({ app: { lastTaskFailure: failure } }: { app: Summary }) {
+  const sandbox = useSandboxLink();
+  if (!failure) return null;
+  const link = sandbox(failure.taskId);
+  return (
+    <Card title="Last failure">
+      <div class="padded">
+        <div class="line">
+          <Status state={failure.state} />
+          <span>
+            <Time at={failure.timestamp} /> on {failure.host}
+          </span>
+          {link && <a href={link}>Open its output</a>}
+        </div>
+        <code>{failure.message}</code>
+      </div>
+    </Card>
+  );
+}
+
+function Configuration({ url }: { url: string }) {
+  const loaded = useLive<Definition>(url, { gap: Infinity });
+  return (
+    <Card>
+      <When loaded={loaded}>{(definition) => <Json value={definition} />}</When>
+    </Card>
+  );
+}
+
+function Body({ app }: { app: Summary }) {
+  const [tab, setTab] = useParam("tab", "instances");
+  const { id, kind, version } = app;
+  const tabs = ["instances", "configuration", "versions"].map((value) => ({
+    value,
+    label: format.sentence(value),
+  }));
+  return (
+    <>
+      <Card>
+        <div class="padded health">
+          <div class="line">
+            <strong>
+              {app.running} of {format.plural(app.instances, "instance")} running
+            </strong>
+            {app.outdated > 0 && (
+              <span class="muted">{app.outdated} with an older configuration</span>
+            )}
+            <span class="actions muted">
+              {app.cpus !== undefined &&
+                `${format.number(app.cpus)} CPUs and ${format.amount("mem", app.mem ?? 0)} each`}
+            </span>
+          </div>
+          <HealthBar counts={app} />
+          <HealthLegend counts={app} />
+        </div>
+      </Card>
+      <Progress app={app} />
+      {kind && version && (
+        <>
+          <Tabs label="View" tabs={tabs} value={tab} onChange={setTab} />
+          {tab === "configuration" ? (
+            <Configuration url={urls.version(kind, id, version)} />
+          ) : tab === "versions" ? (
+            <Versions kind={kind} id={id} current={version} />
+          ) : (
+            <>
+              {app.status === "Waiting" && <RejectedOffers id={id} />}
+              <Instances kind={kind} id={id} />
+              <Volumes id={id} />
+              <LastFailure app={app} />
+            </>
+          )}
+        </>
+      )}
+    </>
+  );
+}
+
+export function AppPage({ id }: { id: string }) {
+  const loaded = useSummary(id);
+  const app = loaded.data;
+  return (
+    <Page
+      title={id.slice(id.lastIndexOf("/") + 1)}
+      crumbs={crumbsOf(id)}
+      status={app && <Status state={app.status} />}
+      actions={app?.kind && <Actions app={app} kind={app.kind} />}
+    >
+      {loaded.isGroup ? (
+        <Notice tone="idle" title={`${id} is a group`}>
+          <a href={links.group(id)}>Show its apps</a>
+        </Notice>
+      ) : (
+        <When loaded={loaded}>{(data) => <Body app={data} />}</When>
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,115 @@
+import * as format from "../lib/format";
+import { send, withQuery } from "../lib/http";
+import { useLive } from "../lib/live";
+import { ask, Button } from "../ui/actions";
+import { Card, Empty, Meter, Page, Status, Time, When } from "../ui/parts";
+import { Deployment, links, Summary } from "./api";
+import { HealthBar } from "./health";
+
+interface Progress {
+  currentStep?: number;
+  totalSteps?: number;
+  rollbackOf?: string;
+  actions?: (Summary & { action: string })[];
+}
+
+/** Each deployment that is shown makes a request of its own. */
+const MAX_SHOWN = 20;
+
+function askToEnd(id: string, rollBack: boolean): void {
+  ask({
+    title: rollBack ? "Roll this deployment back?" : "Stop this deployment?",
+    body: rollBack ? (
+      <p>A new deployment restores the definitions as they were before this one.</p>
+    ) : (
+      <p>The new definitions stay, but instances that have not been replaced keep running.</p>
+    ),
+    verb: rollBack ? "Roll back" : "Stop",
+    danger: true,
+    done: rollBack ? "Rolling back" : "Stopped the deployment",
+    run: () => send("DELETE", withQuery(`v2/deployments/${id}`, { force: !rollBack })),
+  });
+}
+
+function DeploymentCard({ deployment }: { deployment: Deployment }) {
+  const { id } = deployment;
+  const progress = useLive<Progress>(`v2/quorate/deployments/${id}`, { every: 3000 }).data;
+  const { currentStep = 0, totalSteps = 0, actions = [] } = progress ?? {};
+  const [first = "", ...others] = [...deployment.affectedApps, ...deployment.affectedPods];
+  const done = [
+    { kind: "good", value: Math.max(0, currentStep - 1) },
+    { kind: "busy", value: Math.min(1, currentStep) },
+  ];
+  const step = `Step ${currentStep} of ${totalSteps}`;
+  const tools = (
+    <>
+      {progress?.rollbackOf && <Status state="rollback" tone="warn" />}
+      <span class="muted">
+        Started <Time at={deployment.version} />
+      </span>
+      <div class="actions">
+        <span class="gauge steps">
+          <Meter total={totalSteps} segments={done} label={step} />
+          {totalSteps > 0 && step}
+        </span>
+        <Button kind="small" onClick={() => askToEnd(id, true)}>
+          Roll back
+        </Button>
+        <Button kind="small danger" onClick={() => askToEnd(id, false)}>
+          Stop
+        </Button>
+      </div>
+    </>
+  );
+  return (
+    <Card title={others.length ? `${first} and ${others.length} more` : first} tools={tools}>
+      <ul class="list">
+        {actions.map((action) => (
+          <li key={action.id}>
+            <div class="line">
+              {format.sentence(action.action.replace(/Application|Pod/, ""))}
+              <a href={links.app(action.id)}>{action.id}</a>
+              <Status state={action.status} />
+              <span class="actions muted">
+                {action.running} of {action.instances} running
+                {action.outdated > 0 && `, ${action.outdated} to replace`}
+              </span>
+            </div>
+            <HealthBar counts={action} />
+            {action.reason && <p class="muted">{action.reason}.</p>}
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+export function DeploymentsPage() {
+  const loaded = useLive<Deployment[]>("v2/deployments");
+  return (
+    <Page title="Deployments">
+      <When loaded={loaded}>
+        {(all) => (
+          <>
+            {all.slice(0, MAX_SHOWN).map((one) => (
+              <DeploymentCard key={one.id} deployment={one} />
+            ))}
+            {all.length > MAX_SHOWN && (
+              <p class="muted">
+                These are the oldest {MAX_SHOWN} of {all.length} deployments. The list of{" "}
+                <a href={links.group("/")}>apps</a> shows the status of all.
+              </p>
+            )}
+            {all.length === 0 && (
+              <Card>
+                <Empty title="Nothing is being deployed">
+                  Create, scale or edit an <a href={links.group("/")}>app</a> to start a deployment.
+                </Empty>
+              </Card>
+            )}
+          </>
+        )}
+      </When>
+    </Page>
+  );
+}

@@ -1,0 +1,118 @@
+/** The changes that can be made to an app, a pod or a group. */
+
+import { get, send, withQuery } from "../lib/http";
+import { navigate } from "../lib/route";
+import { ask } from "../ui/actions";
+import { Input } from "../ui/fields";
+import { Definition, forcible, Kind, links, urls, withoutVersion } from "./api";
+
+const parentOf = (id: string) => id.slice(0, id.lastIndexOf("/"));
+
+export function replace(kind: Kind, id: string, definition: object, force: boolean): Promise<void> {
+  return send("PUT", withQuery(urls.spec(kind, id), { force, partialUpdate: false }), definition);
+}
+
+async function scale(kind: Kind, id: string, instances: number, force: boolean): Promise<void> {
+  const url = urls.spec(kind, id);
+  if (kind === "app") return send("PATCH", withQuery(url, { force }), { instances });
+  const pod = withoutVersion(await get<Definition>(url));
+  return replace(kind, id, { ...pod, scaling: { kind: "fixed", instances } }, force);
+}
+
+export function askToScale(kind: Kind, id: string, instances: number): void {
+  ask({
+    title: `Scale ${id}`,
+    body: (
+      <Input name="count" type="number" step={1} label="Instances" initial={instances} required />
+    ),
+    verb: "Scale",
+    done: `Scaling ${id}`,
+    forcible,
+    run: (input, force) => scale(kind, id, Number(input("count")), force),
+  });
+}
+
+export function askToSuspend(kind: Kind, id: string): void {
+  ask({
+    title: `Suspend ${id}?`,
+    body: <p>All instances are stopped. The definition stays, and scaling up starts it again.</p>,
+    verb: "Suspend",
+    danger: true,
+    done: `Suspending ${id}`,
+    forcible,
+    run: (_, force) => scale(kind, id, 0, force),
+  });
+}
+
+export function askToRestart(id: string): void {
+  ask({
+    title: `Restart ${id}?`,
+    body: <p>All instances are replaced, as fast as the app's upgrade strategy allows.</p>,
+    verb: "Restart",
+    done: `Restarting ${id}`,
+    forcible,
+    run: (_, force) => send("POST", withQuery(`${urls.spec("app", id)}/restart`, { force })),
+  });
+}
+
+function askToRemove(url: string, id: string, consequence: string): void {
+  ask({
+    title: `Destroy ${id}?`,
+    body: <p>{consequence} This cannot be undone.</p>,
+    verb: "Destroy",
+    danger: true,
+    done: `Destroying ${id}`,
+    run: async () => {
+      await send("DELETE", withQuery(url, { force: true }));
+      navigate(links.group(parentOf(id)));
+    },
+  });
+}
+
+export function askToDestroy(kind: Kind, id: string): void {
+  const consequence =
+    "Its instances are killed, and its definition and any persistent volumes are deleted.";
+  askToRemove(urls.spec(kind, id), id, consequence);
+}
+
+export function askToDestroyGroup(id: string): void {
+  const consequence = "Every app and pod in the group is deleted, with any persistent volumes.";
+  askToRemove(urls.group(id), id, consequence);
+}
+
+export function askToScaleGroup(id: string): void {
+  ask({
+    title: `Scale ${id}`,
+    body: (
+      <Input
+        name="factor"
+        type="number"
+        label="Factor"
+        hint="The instances of each app in the group are multiplied by this. 0 suspends them."
+        initial={2}
+        required
+      />
+    ),
+    verb: "Scale",
+    done: `Scaling ${id}`,
+    forcible,
+    run: (input, force) =>
+      send("PUT", withQuery(urls.group(id), { force }), { scaleBy: Number(input("factor")) }),
+  });
+}
+
+export function askToKill(kind: Kind, id: string, instance: string): void {
+  const instances = `${urls.spec(kind, id)}${kind === "app" ? "/tasks" : "::instances"}`;
+  ask({
+    title: "Kill this instance?",
+    body: (
+      <p>
+        Marathon starts a replacement for <code>{instance}</code>.
+      </p>
+    ),
+    verb: "Kill",
+    danger: true,
+    done: "Killing the instance",
+    run: () => send("DELETE", `${instances}/${encodeURIComponent(instance)}`),
+  });
+}

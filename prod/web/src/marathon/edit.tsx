@@ -1,0 +1,75 @@
+import { useState } from "preact/hooks";
+import { send } from "../lib/http";
+import { useLive } from "../lib/live";
+import { navigate, useParam } from "../lib/route";
+import { toast } from "../ui/actions";
+import { Editor } from "../ui/editor";
+import { Notice, Page, Pending } from "../ui/parts";
+import { crumbsOf, Definition, forcible, links, problemsOf, urls, withoutVersion } from "./api";
+import { useSummary } from "./app";
+import { replace } from "./dialogs";
+import { App, AppForm, fitsForm, FORM_FIELDS } from "./form";
+
+const SHARED = { formFields: FORM_FIELDS, fitsForm, problemsOf, forcible };
+
+async function create(app: App): Promise<void> {
+  await send("POST", "containers" in app ? "v2/pods" : "v2/apps", app);
+  const id = `/${(app.id ?? "").split("/").filter(Boolean).join("/")}`;
+  toast(`Created ${id}`);
+  navigate(links.app(id));
+}
+
+export function NewAppPage() {
+  const [group] = useParam("group");
+  return (
+    <Page title="New App" crumbs={crumbsOf(`${group}/`)}>
+      <Editor<App>
+        {...SHARED}
+        initial={{ id: group && `${group}/`, cmd: "", cpus: 0.1, mem: 128, instances: 1 }}
+        form={(draft) => <AppForm draft={draft} isNew />}
+        verb="Create"
+        cancel={links.group(group)}
+        save={create}
+      />
+    </Page>
+  );
+}
+
+export function EditPage({ id }: { id: string }) {
+  const summary = useSummary(id);
+  // The version that was current when the page opened: a later one must not replace the draft.
+  const [opened, setOpened] = useState(summary.data);
+  if (!opened && summary.data) setOpened(summary.data);
+  const { kind, version } = opened ?? {};
+  const stored = useLive<Definition>(kind && version && urls.version(kind, id, version), {
+    gap: Infinity,
+  });
+  const crumbs = [
+    ...crumbsOf(id),
+    { label: id.slice(id.lastIndexOf("/") + 1), href: links.app(id) },
+  ];
+  return (
+    <Page title="Edit" crumbs={crumbs}>
+      {summary.data && summary.data.version !== version && (
+        <Notice tone="warn" title="The definition has changed since you opened this page">
+          <p>Deploying replaces that change. Reload the page to start from it.</p>
+        </Notice>
+      )}
+      {kind && stored.data ? (
+        <Editor<App>
+          {...SHARED}
+          initial={withoutVersion(stored.data)}
+          form={kind === "app" ? (draft) => <AppForm draft={draft} /> : undefined}
+          verb="Deploy"
+          cancel={links.app(id)}
+          save={async (definition, force) => {
+            await replace(kind, id, definition, force);
+            navigate(links.app(id));
+          }}
+        />
+      ) : (
+        <Pending error={summary.error ?? stored.error} />
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,193 @@
+/** The common fields of an app. All others are edited as JSON. */
+
+import { Draft, DraftInput, Group } from "../ui/editor";
+import { Input, Select, Tuples } from "../ui/fields";
+
+interface HealthCheck {
+  protocol?: string;
+  path?: string;
+  portIndex?: number;
+  command?: { value: string };
+}
+
+export interface App {
+  id?: string;
+  cmd?: string;
+  cpus?: number;
+  mem?: number;
+  disk?: number;
+  instances?: number;
+  container?: { type?: string; docker?: { image?: string } };
+  /** A value that is not text refers to a secret. */
+  env?: Record<string, unknown>;
+  labels?: Record<string, string>;
+  constraints?: string[][];
+  healthChecks?: HealthCheck[];
+}
+
+export const FORM_FIELDS: (keyof App)[] = [
+  "id",
+  "cmd",
+  "cpus",
+  "mem",
+  "disk",
+  "instances",
+  "container",
+  "env",
+  "labels",
+  "constraints",
+  "healthChecks",
+];
+
+export function fitsForm(app: App): boolean {
+  const constraints = app.constraints ?? [];
+  const lists = Array.isArray(constraints) && Array.isArray(app.healthChecks ?? []);
+  return lists && constraints.every(Array.isArray) && !("containers" in app);
+}
+
+interface Props {
+  draft: Draft<App>;
+}
+
+function Image({ draft }: Props) {
+  const { container } = draft.value;
+  const change = (image: string) => {
+    const docker = image ? { ...container?.docker, image } : undefined;
+    const rest = Object.keys(container ?? {}).some((key) => key !== "type" && key !== "docker");
+    const type = (docker && container?.type) ?? "MESOS";
+    draft.change({ container: docker || rest ? { ...container, type, docker } : undefined });
+  };
+  return (
+    <Input
+      label="Image"
+      hint="Optional. Without an image, the command runs on the agent's own files."
+      placeholder="nginx:1.27"
+      initial={container?.docker?.image}
+      error={draft.error("container")}
+      onChange={change}
+      wide
+      code
+    />
+  );
+}
+
+/** Edits the first health check and keeps any others. */
+function HealthCheckFields({ draft }: Props) {
+  const [check, ...others] = draft.value.healthChecks ?? [];
+  const protocol = check ? (check.protocol ?? "HTTP") : "";
+  const set = (next: HealthCheck) => draft.change({ healthChecks: [next, ...others] });
+  const choose = (next: string) => {
+    if (!next) return draft.change({ healthChecks: others });
+    const isCommand = next === "COMMAND";
+    set({
+      ...check,
+      protocol: next,
+      path: next.includes("HTTP") ? (check?.path ?? "/") : undefined,
+      portIndex: isCommand ? undefined : check?.portIndex,
+      command: isCommand ? { value: "" } : undefined,
+    });
+  };
+  const protocols = new Set(["MESOS_HTTP", "MESOS_TCP", "COMMAND", protocol || "COMMAND"]);
+  return (
+    <>
+      <Select
+        label="Protocol"
+        value={protocol}
+        options={[["", "None"], ...[...protocols].map((name): [string, string] => [name, name])]}
+        hint="HTTP and TCP checks use the port in $PORT0."
+        error={draft.error("healthChecks")}
+        onChange={choose}
+      />
+      {protocol.includes("HTTP") && (
+        <Input
+          key="path"
+          label="Path"
+          initial={check?.path}
+          onChange={(path) => set({ ...check, path })}
+          code
+        />
+      )}
+      {protocol === "COMMAND" && (
+        <Input
+          key="command"
+          label="Check command"
+          initial={check?.command?.value}
+          onChange={(value) => set({ ...check, command: { value } })}
+          code
+          wide
+        />
+      )}
+    </>
+  );
+}
+
+function Pairs({ draft, field, label }: Props & { field: "env" | "labels"; label: string }) {
+  const entries = Object.entries(draft.value[field] ?? {});
+  const texts = entries.filter((entry): entry is [string, string] => typeof entry[1] === "string");
+  const secrets = entries.filter(([, value]) => typeof value !== "string");
+  const change = (rows: string[][]) => {
+    const typed = rows.map(([name = "", value = ""]): [string, unknown] => [name, value]);
+    draft.change({ [field]: Object.fromEntries([...secrets, ...typed]) });
+  };
+  return (
+    <Tuples
+      label={label}
+      parts={["Name", "Value"]}
+      initial={texts}
+      error={draft.error(field)}
+      onChange={change}
+    />
+  );
+}
+
+export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
+  const has = (...fields: (keyof App)[]) =>
+    fields.some((field) => Object.keys(draft.value[field] ?? {}).length > 0 || draft.error(field));
+  const toConstraint = ([field = "", operator = "", value]: string[]) =>
+    value ? [field, operator, value] : [field, operator];
+  return (
+    <>
+      <DraftInput
+        draft={draft}
+        field="id"
+        label="ID"
+        hint="Lower-case letters, digits, dashes and dots. Slashes make groups, as in shop/web."
+        readOnly={!isNew}
+        required
+        wide
+      />
+      <DraftInput
+        draft={draft}
+        field="cmd"
+        label="Command"
+        hint="It runs in a shell, and is started again whenever it ends."
+        placeholder="echo hello; sleep 10"
+        lines={3}
+        wide
+        code
+      />
+      <DraftInput draft={draft} field="instances" label="Instances" type="number" step={1} />
+      <DraftInput draft={draft} field="cpus" label="CPUs" type="number" />
+      <DraftInput draft={draft} field="mem" label="Memory (MiB)" type="number" />
+      <DraftInput draft={draft} field="disk" label="Disk (MiB)" type="number" placeholder="0" />
+      <Image draft={draft} />
+      <Group title="Health check" open={has("healthChecks")}>
+        <HealthCheckFields draft={draft} />
+      </Group>
+      <Group title="Placement" open={has("constraints")}>
+        <Tuples
+          label="Constraints"
+          parts={["Field", "Operator", "Value"]}
+          hint="For example hostname UNIQUE, rack GROUP_BY, or zone IS east."
+          initial={draft.value.constraints ?? []}
+          error={draft.error("constraints")}
+          onChange={(rows) => draft.change({ constraints: rows.map(toConstraint) })}
+        />
+      </Group>
+      <Group title="Environment and labels" open={has("env", "labels")}>
+        <Pairs draft={draft} field="env" label="Environment variables" />
+        <Pairs draft={draft} field="labels" label="Labels" />
+      </Group>
+    </>
+  );
+}

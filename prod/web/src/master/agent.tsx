@@ -1,0 +1,112 @@
+import * as format from "../lib/format";
+import { withQuery } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href } from "../lib/route";
+import { Card, Empty, Facts, Page, Status, tags, Time, When } from "../ui/parts";
+import { Column, LocalTable } from "../ui/table";
+import { Resource, RESOURCE_NAMES, Unavailability } from "./api";
+import { LiveUsage } from "./containers";
+import { AgentActions, DrainProgress } from "./drain";
+import { sumOf, UsageCard, valueText } from "./resources";
+import { TaskTable } from "./tasks";
+
+interface Agent {
+  id: string;
+  state: string;
+  hostname: string;
+  address: string;
+  version: string;
+  since: number;
+  attributes: Record<string, string | number>;
+  resources: Resource[];
+  used: Resource[];
+  offered: Resource[];
+  domain?: { fault_domain?: Record<"region" | "zone", { name: string }> };
+  unavailability?: Unavailability;
+}
+
+const role = (resource: Resource) => resource.reservations?.at(-1)?.role;
+const volume = (resource: Resource) => resource.disk?.persistence?.id;
+const kind = (resource: Resource) => format.sentence(resource.reservations?.at(-1)?.type ?? "");
+
+const RESERVATION_COLUMNS: Column<Resource>[] = [
+  { key: "role", title: "Role", value: role, cell: role },
+  { key: "name", title: "Resource", cell: (resource) => resource.name },
+  { key: "amount", title: "Amount", value: (resource) => resource.scalar?.value, cell: valueText },
+  { key: "kind", title: "Reservation", minor: true, value: kind, cell: kind },
+  { key: "volume", title: "Persistent volume", value: volume, cell: volume },
+];
+
+function AgentFacts({ agent }: { agent: Agent }) {
+  const domain = agent.domain?.fault_domain;
+  const common: string[] = RESOURCE_NAMES;
+  const others = agent.resources.filter((resource) => !common.includes(resource.name));
+  const maintenance = agent.unavailability?.start.nanoseconds;
+  return (
+    <Card>
+      <Facts
+        items={[
+          ["Address", agent.address],
+          ["Registered", <Time at={agent.since} />],
+          ["Version", agent.version],
+          ["Region and zone", domain && `${domain.region.name}, ${domain.zone.name}`],
+          ["Attributes", tags(Object.entries(agent.attributes).map((pair) => pair.join(":")))],
+          ["Other resources", tags(others.map((one) => `${one.name} ${valueText(one)}`))],
+          ["Maintenance", maintenance && format.date(maintenance / 1e9)],
+          ["ID", <code>{agent.id}</code>],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function Details({ agent }: { agent: Agent }) {
+  const reserved = agent.resources.filter(role);
+  return (
+    <>
+      {agent.state.startsWith("drain") && <DrainProgress agent={agent.id} />}
+      <AgentFacts agent={agent} />
+      <div class="columns small">
+        {RESOURCE_NAMES.filter((name) => sumOf(agent.resources, name) > 0).map((name) => {
+          const [used, offered] = [sumOf(agent.used, name), sumOf(agent.offered, name)];
+          const usage = { total: sumOf(agent.resources, name), used, offered };
+          return <UsageCard key={name} name={name} usage={usage} />;
+        })}
+      </div>
+      <LiveUsage agent={agent.id} />
+      {reserved.length > 0 && (
+        <LocalTable
+          title="Reservations"
+          titled
+          prefix="reserved."
+          columns={RESERVATION_COLUMNS}
+          sort="role"
+          maxRows={8}
+          loaded={{ data: reserved }}
+          empty={null}
+        />
+      )}
+    </>
+  );
+}
+
+export function AgentPage({ id }: { id: string }) {
+  const loaded = useLive<Agent>(withQuery("ui/agent", { id }));
+  const agent = loaded.data;
+  return (
+    <Page
+      title={agent?.hostname ?? id}
+      crumbs={[{ label: "Agents", href: href(["agents"]) }]}
+      status={agent && <Status state={agent.state} />}
+      actions={agent && <AgentActions id={id} hostname={agent.hostname} state={agent.state} />}
+    >
+      <When loaded={loaded}>{(data) => <Details agent={data} />}</When>
+      <TaskTable
+        title="Tasks"
+        where={{ agent_id: id }}
+        maxRows={10}
+        empty={<Empty title="No tasks">Tasks that are placed on this agent appear here.</Empty>}
+      />
+    </Page>
+  );
+}

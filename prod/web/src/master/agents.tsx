@@ -1,0 +1,66 @@
+import * as format from "../lib/format";
+import { Empty, Page, Status, Time } from "../ui/parts";
+import { Clipped, Column, RemoteTable } from "../ui/table";
+import { AgentRow, links, ResourceName, RESOURCES } from "./api";
+import { UsageMeter } from "./resources";
+
+function usageColumn(name: ResourceName, minor: boolean): Column<AgentRow> {
+  const cell = (row: AgentRow) => {
+    const usage = { total: row[name], used: row[`${name}_used`], offered: row[`${name}_offered`] };
+    return (
+      usage.total > 0 && (
+        <span class="gauge">
+          <UsageMeter name={name} usage={usage} />
+          {format.percent(usage.used, usage.total)}
+        </span>
+      )
+    );
+  };
+  return { key: `${name}_used`, title: RESOURCES[name], width: 8.5, minor, cell };
+}
+
+const COLUMNS: Column<AgentRow>[] = [
+  {
+    key: "hostname",
+    title: "Agent",
+    cell: (row) => <Clipped text={row.hostname || row.id} href={links.agent(row.id)} />,
+  },
+  { key: "state", title: "State", width: 8.5, cell: (row) => <Status state={row.state} /> },
+  {
+    key: "attributes",
+    title: "Attributes",
+    minor: true,
+    cell: (row) => <Clipped text={row.attributes.replaceAll(";", ", ")} />,
+  },
+  usageColumn("cpus", false),
+  usageColumn("mem", true),
+  usageColumn("disk", true),
+  { key: "tasks", title: "Tasks", width: 4.5, numeric: true, cell: (row) => row.tasks },
+  {
+    key: "since",
+    title: "Since",
+    width: 7.5,
+    numeric: true,
+    minor: true,
+    cell: (row) => <Time at={row.since} />,
+  },
+];
+
+export function AgentsPage() {
+  return (
+    <Page title="Agents">
+      <RemoteTable
+        title="Agents"
+        source="ui/agents"
+        columns={COLUMNS}
+        sort="hostname"
+        facet={{ key: "state", initial: "all", always: ["active"] }}
+        empty={
+          <Empty title="No agent is registered">
+            Start <code>mesos-agent --master=…</code> on each machine that should run tasks.
+          </Empty>
+        }
+      />
+    </Page>
+  );
+}

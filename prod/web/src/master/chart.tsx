@@ -1,0 +1,91 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import UPlot from "uplot";
+import "uplot/dist/uPlot.min.css";
+
+export interface Series {
+  color: string;
+  values: number[];
+  /** A dashed line for a limit, instead of an area. */
+  limit?: boolean;
+}
+
+const HEIGHT = 104;
+/** A canvas cannot use the style sheet's variables. These suit both themes. */
+export const COLORS = { used: "#6a70ee", offered: "#e8a531", limit: "#949bab" };
+const time = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
+const exactTime = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+
+function optionsFor(series: Series[], onCursor: (index?: number) => void): UPlot.Options {
+  return {
+    width: 0,
+    height: HEIGHT,
+    padding: [4, 0, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false }, points: { show: false } },
+    scales: { y: { range: (_, __, max) => [0, max || 1] } },
+    axes: [
+      {
+        stroke: "#858c9d",
+        font: "11px Inter, system-ui, sans-serif",
+        size: 20,
+        gap: 4,
+        space: 70,
+        ticks: { show: false },
+        grid: { stroke: "#858c9d22", width: 1 },
+        values: (_, ticks, __, ___, step) =>
+          ticks.map((tick) => (step < 60 ? exactTime : time).format(tick * 1000)),
+      },
+      { show: false },
+    ],
+    series: [
+      {},
+      ...series.map(({ color, limit }) => ({
+        stroke: color,
+        points: { show: false },
+        ...(limit ? { dash: [4, 4], width: 1 } : { fill: `${color}30`, width: 1.5 }),
+      })),
+    ],
+    hooks: { setCursor: [(plot) => onCursor(plot.cursor.idx ?? undefined)] },
+  };
+}
+
+/** Areas over time. The number and the colours of `series` must not change. */
+export function Chart(props: {
+  label: string;
+  times: number[];
+  series: Series[];
+  /** The text for the sample under the pointer. */
+  describe: (index: number) => string;
+}) {
+  const element = useRef<HTMLDivElement>(null);
+  const plot = useRef<UPlot>();
+  const [cursor, setCursor] = useState<number>();
+  const [options] = useState(() => optionsFor(props.series, setCursor));
+  useEffect(() => {
+    const parent = element.current;
+    if (!parent) return;
+    const created = (plot.current = new UPlot(options, undefined, parent));
+    const observer = new ResizeObserver(() =>
+      created.setSize({ width: parent.clientWidth, height: HEIGHT }),
+    );
+    observer.observe(parent);
+    return () => {
+      observer.disconnect();
+      created.destroy();
+    };
+  }, [options]);
+  useEffect(() => {
+    plot.current?.setData([props.times, ...props.series.map(({ values }) => values)]);
+  }, [props.times, props.series]);
+  const at = cursor === undefined ? undefined : props.times[cursor];
+  return (
+    <div class="chart" role="img" aria-label={props.label}>
+      <div ref={element} style={{ height: HEIGHT }} />
+      {cursor !== undefined && at !== undefined && (
+        <span class="readout">
+          {exactTime.format(at * 1000)} · {props.describe(cursor)}
+        </span>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,101 @@
+import { ComponentChildren } from "preact";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import * as format from "../lib/format";
+import { HttpError } from "../lib/http";
+import { useStore } from "../lib/store";
+import { Button } from "../ui/actions";
+import { Icon } from "../ui/icons";
+import { Card, Empty, Pending } from "../ui/parts";
+import { onAgent } from "./api";
+import { Tail } from "./tail";
+
+// eslint-disable-next-line no-control-regex -- It matches terminal colour codes.
+const COLOR_CODES = /\x1b\[[\d;]*[mK]/g;
+
+/** An agent's 404 has no text. */
+export function explain(error: HttpError | undefined): HttpError | undefined {
+  if (error?.status !== 404) return error;
+  const message =
+    "The agent has nothing at this path. The task may not have started yet, or its sandbox " +
+    "may have been removed to free disk space.";
+  return new HttpError(message, 404);
+}
+
+/** Shows a file like `tail -f`. Scrolling up pauses it, and scrolling to the end resumes. */
+export function FileViewer(props: { agent: string; path: string; heading: ComponentChildren }) {
+  const { agent, path } = props;
+  const tail = useMemo(() => new Tail(agent, path), [agent, path]);
+  useEffect(() => {
+    void tail.run();
+    return () => tail.stop();
+  }, [tail]);
+  const { pieces, size, error } = useStore(tail.state);
+  const text = useMemo(
+    () =>
+      pieces
+        ?.map((piece) => piece.text)
+        .join("")
+        .replace(COLOR_CODES, ""),
+    [pieces],
+  );
+  const [following, setFollowing] = useState(true);
+  tail.following = following;
+  const view = useRef<HTMLPreElement>(null);
+  const fromEnd = useRef(0);
+  useLayoutEffect(() => {
+    // While paused, text is added only at the top.
+    const element = view.current;
+    if (element) element.scrollTop = element.scrollHeight - (following ? 0 : fromEnd.current);
+  }, [text, following]);
+  const onScroll = ({ currentTarget: element }: { currentTarget: HTMLElement }) => {
+    const distance = element.scrollHeight - element.scrollTop;
+    if (distance !== fromEnd.current) setFollowing(distance < element.clientHeight + 8);
+    fromEnd.current = distance;
+  };
+  const pause = () => {
+    fromEnd.current = view.current ? view.current.scrollHeight - view.current.scrollTop : 0;
+    setFollowing(false);
+  };
+  const loadEarlier = () => {
+    pause();
+    void tail.loadEarlier();
+  };
+  const tools = (
+    <>
+      {props.heading}
+      {size !== undefined && <span class="count">{format.bytes(size)}</span>}
+      {text && error && <span class="error">{explain(error)?.message}</span>}
+      <div class="actions">
+        {!!pieces?.[0]?.begin && (
+          <Button kind="small" onClick={loadEarlier}>
+            Load earlier
+          </Button>
+        )}
+        <label class="checkbox">
+          <input
+            type="checkbox"
+            checked={following}
+            onChange={following ? pause : () => setFollowing(true)}
+          />
+          Follow
+        </label>
+        <a class="button small" href={onAgent(agent, "files/download", { path })} download>
+          <Icon name="download" /> Download
+        </a>
+      </div>
+    </>
+  );
+  return (
+    <Card tools={tools}>
+      {text ? (
+        <pre ref={view} class="code output" tabIndex={0} aria-label="Content" onScroll={onScroll}>
+          {text}
+        </pre>
+      ) : pieces && !error ? (
+        <Empty title="This file is empty">New output appears here as it is written.</Empty>
+      ) : (
+        <Pending error={explain(error)} />
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,226 @@
+import * as format from "../lib/format";
+import { get, send } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href } from "../lib/route";
+import { ask, Button, perform } from "../ui/actions";
+import { Input } from "../ui/fields";
+import { Icon } from "../ui/icons";
+import { Empty, Page, Status, Time } from "../ui/parts";
+import { Clipped, Column, LocalTable } from "../ui/table";
+import { links, Unavailability } from "./api";
+import { AgentActions, Drain } from "./drain";
+
+interface Machine {
+  hostname?: string;
+  ip?: string;
+}
+
+interface Window {
+  machine_ids?: Machine[];
+  unavailability: Unavailability;
+}
+
+interface Row {
+  machine: Machine;
+  name: string;
+  state: "scheduled" | "down";
+  start: number;
+  seconds?: number;
+}
+
+const SCHEDULE = "maintenance/schedule";
+const nameOf = ({ hostname, ip }: Machine) => [hostname, ip].filter(Boolean).join(" ");
+
+/** The API replaces the whole schedule, so this reads it just before. */
+async function changeSchedule(change: (windows: Window[]) => Window[]): Promise<void> {
+  const { windows = [] } = await get<{ windows?: Window[] }>(SCHEDULE);
+  const kept = change(windows).filter((window) => window.machine_ids?.length);
+  await send("POST", SCHEDULE, { windows: kept });
+}
+
+function parseMachine(line: string): Machine {
+  const [hostname, ip, ...rest] = line.trim().split(/\s+/);
+  if (!ip || rest.length > 0) throw new Error(`Write a host name and an IP address: "${line}"`);
+  return { hostname, ip };
+}
+
+function askToSchedule(): void {
+  ask({
+    title: "Schedule maintenance",
+    body: (
+      <>
+        <Input
+          name="machines"
+          label="Machines"
+          hint="One on each line: the host name and the IP address, as on the agent's page."
+          placeholder="node1.example.com 10.0.0.1"
+          lines={3}
+          code
+          required
+        />
+        <div class="pair">
+          <Input name="start" type="datetime-local" label="Start" required />
+          <Input name="hours" type="number" label="Hours" placeholder="Indefinitely" />
+        </div>
+      </>
+    ),
+    verb: "Schedule",
+    done: "Scheduled the maintenance",
+    run: async (input) => {
+      const lines = input("machines").split("\n");
+      const hours = input("hours");
+      const added = {
+        machine_ids: lines.filter((line) => line.trim()).map(parseMachine),
+        unavailability: {
+          start: { nanoseconds: new Date(input("start")).getTime() * 1e6 },
+          duration: hours ? { nanoseconds: Math.round(Number(hours) * 3600) * 1e9 } : undefined,
+        },
+      };
+      await changeSchedule((windows) => [...windows, added]);
+    },
+  });
+}
+
+function MachineActions({ row: { machine, name, state } }: { row: Row }) {
+  const without = (window: Window) => ({
+    ...window,
+    machine_ids: window.machine_ids?.filter((other) => nameOf(other) !== name),
+  });
+  const cancel = () =>
+    perform(
+      changeSchedule((all) => all.map(without)),
+      `Unscheduled ${name}`,
+    );
+  const bringUp = () => perform(send("POST", "machine/up", [machine]), `${name} is up`);
+  const takeDown = () =>
+    ask({
+      title: `Take ${name} down?`,
+      body: (
+        <p>Its agents shut down, their tasks are lost, and none can register until it is up.</p>
+      ),
+      verb: "Take down",
+      danger: true,
+      done: `${name} is down`,
+      run: () => send("POST", "machine/down", [machine]),
+    });
+  return state === "down" ? (
+    <Button kind="small" onClick={bringUp}>
+      Bring up
+    </Button>
+  ) : (
+    <>
+      <Button kind="small" onClick={cancel}>
+        Unschedule
+      </Button>{" "}
+      <Button kind="small danger" onClick={takeDown}>
+        Take down
+      </Button>
+    </>
+  );
+}
+
+const ACTIONS = { key: "actions", title: "Actions", width: 13.5, numeric: true, unsortable: true };
+
+const MACHINE_COLUMNS: Column<Row>[] = [
+  { key: "name", title: "Machine", cell: (row) => <Clipped text={row.name} /> },
+  {
+    key: "state",
+    title: "State",
+    width: 8.5,
+    cell: (row) => <Status state={row.state} tone={row.state === "down" ? "bad" : "busy"} />,
+  },
+  { key: "start", title: "Start", width: 14, minor: true, cell: (row) => format.date(row.start) },
+  {
+    key: "seconds",
+    title: "Duration",
+    width: 7,
+    minor: true,
+    cell: (row) => (row.seconds === undefined ? "Indefinite" : format.duration(row.seconds)),
+  },
+  { ...ACTIONS, cell: (row) => <MachineActions row={row} /> },
+];
+
+const DRAIN_COLUMNS: Column<Drain>[] = [
+  {
+    key: "hostname",
+    title: "Agent",
+    cell: (row) => <Clipped text={row.hostname || row.agent_id} href={links.agent(row.agent_id)} />,
+  },
+  { key: "state", title: "State", width: 8.5, cell: (row) => <Status state={row.state} /> },
+  {
+    key: "start_time",
+    title: "Began",
+    width: 14,
+    minor: true,
+    cell: (r) => <Time at={r.start_time} />,
+  },
+  { key: "task_count", title: "Tasks left", width: 7, minor: true, cell: (row) => row.task_count },
+  {
+    ...ACTIONS,
+    cell: ({ agent_id, hostname, state }) => (
+      <span class="actions">
+        <AgentActions id={agent_id} hostname={hostname} state={state.toLowerCase()} kind="small" />
+      </span>
+    ),
+  },
+];
+
+function rowsOf(windows: Window[], down: Machine[]): Row[] {
+  const downNames = new Set(down.map(nameOf));
+  return windows.flatMap(({ machine_ids = [], unavailability: { start, duration } }) =>
+    machine_ids.map((machine) => ({
+      machine,
+      name: nameOf(machine),
+      state: downNames.has(nameOf(machine)) ? "down" : "scheduled",
+      start: start.nanoseconds / 1e9,
+      seconds: duration && duration.nanoseconds / 1e9,
+    })),
+  );
+}
+
+export function MaintenancePage() {
+  const drains = useLive<{ agents: Drain[] }>("maintenance/drains", { gap: 500 });
+  const schedule = useLive<{ windows?: Window[] }>(SCHEDULE, { gap: 500 });
+  const status = useLive<{ down_machines?: Machine[] }>("maintenance/status", { gap: 500 });
+  const rows =
+    schedule.data &&
+    status.data &&
+    rowsOf(schedule.data.windows ?? [], status.data.down_machines ?? []);
+  const create = (
+    <Button kind="primary" onClick={askToSchedule}>
+      <Icon name="plus" /> Schedule maintenance
+    </Button>
+  );
+  return (
+    <Page title="Maintenance" actions={create}>
+      <LocalTable
+        title="Drained and deactivated agents"
+        titled
+        prefix="drains."
+        columns={DRAIN_COLUMNS}
+        sort="hostname"
+        maxRows={10}
+        loaded={{ data: drains.data?.agents, error: drains.error }}
+        empty={
+          <Empty title="No agent is drained or deactivated">
+            To move the tasks off a machine, open it under <a href={href(["agents"])}>Agents</a> and
+            choose Drain.
+          </Empty>
+        }
+      />
+      <LocalTable
+        title="Schedule"
+        titled
+        columns={MACHINE_COLUMNS}
+        sort="start"
+        maxRows={10}
+        loaded={{ data: rows, error: schedule.error ?? status.error }}
+        empty={
+          <Empty title="No maintenance is scheduled">
+            A schedule gives frameworks notice before a machine goes down.
+          </Empty>
+        }
+      />
+    </Page>
+  );
+}

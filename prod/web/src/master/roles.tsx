@@ -1,0 +1,173 @@
+import * as format from "../lib/format";
+import { useLive } from "../lib/live";
+import { ask, Button } from "../ui/actions";
+import { Input } from "../ui/fields";
+import { Icon } from "../ui/icons";
+import { Empty, Meter, Page } from "../ui/parts";
+import { Clipped, Column, LocalTable } from "../ui/table";
+import { call, RESOURCE_NAMES, ResourceName, RESOURCES } from "./api";
+
+type Quantities = Record<string, number | undefined>;
+
+interface Role {
+  name: string;
+  weight: number;
+  frameworks: string[];
+  quota: Record<"guarantee" | "limit" | "consumed", Quantities>;
+}
+
+/** Keeps the quota of resources that the dialog does not show. */
+function quantitiesFrom(input: (name: string) => string, kind: "guarantee" | "limit", role?: Role) {
+  const quantities = { ...role?.quota[kind] };
+  for (const name of RESOURCE_NAMES) {
+    const text = input(`${kind}.${name}`);
+    quantities[name] = text === "" ? undefined : Number(text);
+  }
+  const given = Object.entries(quantities).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(given.map(([name, value]) => [name, { value }]));
+}
+
+function askForQuota(role?: Role): void {
+  const input = (kind: "guarantee" | "limit", name: ResourceName) => (
+    <Input
+      name={`${kind}.${name}`}
+      type="number"
+      label={`${RESOURCES[name]} ${kind}${name === "mem" || name === "disk" ? " (MiB)" : ""}`}
+      initial={role?.quota[kind][name]}
+      placeholder="None"
+    />
+  );
+  ask({
+    title: role ? `Quota of ${role.name}` : "Set a quota",
+    body: (
+      <>
+        {!role && <Input name="role" label="Role" required />}
+        <p class="muted">A guarantee is held back for the role. A limit caps what it can get.</p>
+        <div class="pair">
+          {RESOURCE_NAMES.map((name) => [input("guarantee", name), input("limit", name)])}
+        </div>
+      </>
+    ),
+    verb: "Save",
+    done: "Saved the quota",
+    forcible: ({ message }) => (/\bforce\b/.test(message) ? message : undefined),
+    run: (text, force) => {
+      const config = {
+        role: role?.name ?? text("role"),
+        guarantees: quantitiesFrom(text, "guarantee", role),
+        limits: quantitiesFrom(text, "limit", role),
+      };
+      return call("UPDATE_QUOTA", { force, quota_configs: [config] });
+    },
+  });
+}
+
+function askForWeight({ name, weight }: Role): void {
+  ask({
+    title: `Weight of ${name}`,
+    body: (
+      <Input
+        name="weight"
+        type="number"
+        label="Weight"
+        hint="A role with weight 2 is entitled to twice the share of a role with weight 1."
+        initial={weight}
+        required
+      />
+    ),
+    verb: "Save",
+    done: "Saved the weight",
+    run: (input) =>
+      call("UPDATE_WEIGHTS", { weight_infos: [{ role: name, weight: Number(input("weight")) }] }),
+  });
+}
+
+function quotaColumn(name: ResourceName, minor: boolean): Column<Role> {
+  const value = (role: Role) => role.quota.consumed[name] ?? 0;
+  const cell = (role: Role) => {
+    const [limit, guarantee] = [role.quota.limit[name], role.quota.guarantee[name]];
+    const text = (amount: number) => format.amount(name, amount);
+    const used = text(value(role));
+    const bound = limit ?? guarantee;
+    if (bound === undefined) return used;
+    const kind = limit !== undefined && value(role) >= limit ? "warn" : "used";
+    const bounds = [
+      ...(guarantee === undefined ? [] : [`guarantee ${text(guarantee)}`]),
+      ...(limit === undefined ? [] : [`limit ${text(limit)}`]),
+    ].join(", ");
+    return (
+      <span class="quota" title={bounds}>
+        <span>
+          {used} <small class="muted">{bounds}</small>
+        </span>
+        <Meter
+          total={bound}
+          segments={[{ kind, value: value(role) }]}
+          label={`${used}; ${bounds}`}
+        />
+      </span>
+    );
+  };
+  return { key: name, title: RESOURCES[name], minor, value, cell };
+}
+
+const COLUMNS: Column<Role>[] = [
+  { key: "name", title: "Role", width: 10, cell: (role) => <Clipped text={role.name} /> },
+  quotaColumn("cpus", false),
+  quotaColumn("mem", true),
+  quotaColumn("disk", true),
+  { key: "weight", title: "Weight", width: 5, numeric: true, cell: (role) => role.weight },
+  {
+    key: "frameworks",
+    title: "Frameworks",
+    width: 7,
+    numeric: true,
+    minor: true,
+    value: (role) => role.frameworks.length,
+    cell: (role) => role.frameworks.length,
+  },
+  {
+    key: "edit",
+    title: "Edit",
+    width: 10,
+    numeric: true,
+    unsortable: true,
+    cell: (role) => (
+      <>
+        {role.name !== "*" && (
+          <Button kind="small" onClick={() => askForQuota(role)}>
+            Quota
+          </Button>
+        )}{" "}
+        <Button kind="small" onClick={() => askForWeight(role)}>
+          Weight
+        </Button>
+      </>
+    ),
+  },
+];
+
+export function RolesPage() {
+  const { data, error } = useLive<{ roles: Role[] }>("roles", { gap: 1000 });
+  const create = (
+    <Button kind="primary" onClick={() => askForQuota()}>
+      <Icon name="plus" /> Set a quota
+    </Button>
+  );
+  return (
+    <Page title="Roles and quota" actions={create}>
+      <LocalTable
+        title="Roles"
+        columns={COLUMNS}
+        sort="name"
+        loaded={{ data: data?.roles, error }}
+        empty={
+          <Empty title="No roles">
+            A role appears when a framework subscribes to it, or when it gets a quota, a weight or a
+            reservation.
+          </Empty>
+        }
+      />
+    </Page>
+  );
+}

@@ -1,0 +1,111 @@
+/** Reads the end of a file on an agent, and what is appended to it. */
+
+import { get, HttpError, toError } from "../lib/http";
+import { Store } from "../lib/store";
+import { onAgent } from "./api";
+
+/** The bytes from `begin` to `end`, as text. */
+export interface Piece {
+  begin: number;
+  end: number;
+  text: string;
+}
+
+export interface TailState {
+  /** Consecutive. Undefined until the first read. */
+  pieces?: Piece[];
+  size?: number;
+  error?: HttpError;
+}
+
+const READ_BYTES = 64 * 1024;
+/** While following, older text is dropped, and a larger backlog is skipped. */
+const KEPT_BYTES = 512 * 1024;
+const POLL_MS = 1000;
+
+/** The agent sends one byte of text for each byte of the file, even an invalid one. */
+function byteLength(text: string): number {
+  return new TextEncoder().encode(text).length;
+}
+
+export class Tail {
+  readonly state = new Store<TailState>({});
+  /** While false, nothing is appended, so the reader's place stays put. */
+  following = true;
+  private stopped = false;
+
+  constructor(
+    private readonly agent: string,
+    private readonly path: string,
+  ) {}
+
+  async run(): Promise<void> {
+    while (!this.stopped) {
+      if (!document.hidden) await this.guard(() => this.poll());
+      // Another attempt would ask for the password again.
+      if (this.state.value.error?.status === 401) return;
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    }
+  }
+
+  stop(): void {
+    this.stopped = true;
+  }
+
+  loadEarlier(): Promise<void> {
+    return this.guard(async () => {
+      const end = this.state.value.pieces?.[0]?.begin ?? 0;
+      const piece = await this.readBefore(end);
+      const { pieces = [] } = this.state.value;
+      if (pieces[0]?.begin === end) this.update({ pieces: [piece, ...pieces] });
+    });
+  }
+
+  private async poll(): Promise<void> {
+    const size = (await this.request({ offset: -1 })).offset;
+    const end = this.state.value.pieces?.at(-1)?.end;
+    // The file may also have been truncated, by log rotation for example.
+    const restart = end === undefined || end > size || size - end > KEPT_BYTES;
+    if (!this.following) return this.update({ size });
+    if (restart) {
+      return this.update({ size, pieces: [await this.readBefore(size)] });
+    }
+    for (let at = end; at < size && !this.stopped; ) {
+      const piece = await this.read(at, Math.min(size, at + READ_BYTES));
+      if (piece.end <= at) break; // The file ends in an incomplete character.
+      at = piece.end;
+      const kept = (this.state.value.pieces ?? []).filter((old) => old.end > at - KEPT_BYTES);
+      this.update({ pieces: [...kept, piece] });
+    }
+    this.update({ size });
+  }
+
+  private async read(begin: number, end: number): Promise<Piece> {
+    const { offset, data } = await this.request({ offset: begin, length: end - begin });
+    return { begin: offset, end: offset + byteLength(data), text: data };
+  }
+
+  /** The text that ends at `end`, from the start of a line if there is one. */
+  private async readBefore(end: number): Promise<Piece> {
+    const piece = await this.read(Math.max(0, end - READ_BYTES), end);
+    const cut = piece.begin === 0 ? 0 : piece.text.slice(0, -1).indexOf("\n") + 1;
+    const begin = piece.begin + byteLength(piece.text.slice(0, cut));
+    return { begin, end: piece.end, text: piece.text.slice(cut) };
+  }
+
+  private request(range: object): Promise<{ offset: number; data: string }> {
+    return get(onAgent(this.agent, "files/read", { path: this.path, ...range }));
+  }
+
+  private async guard(work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (thrown) {
+      this.update({ error: toError(thrown) });
+    }
+  }
+
+  private update(changes: TailState): void {
+    this.state.set({ ...this.state.value, error: undefined, ...changes });
+  }
+}

@@ -1,0 +1,202 @@
+/** Edits one JSON definition, as a form or as text, and shows errors at their fields. */
+
+import { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { refresh } from "../lib/events";
+import { HttpError, toError } from "../lib/http";
+import { Input, InputProps } from "./fields";
+import { Card, Notice, Tabs } from "./parts";
+
+/** A complaint of the server about one top-level field, or a part of it. */
+export interface Problem {
+  field: string;
+  /** The whole path, as the server wrote it. */
+  path: string;
+  message: string;
+}
+
+/** The form changes only the fields that it shows, so the others are kept. */
+export interface Draft<T> {
+  value: T;
+  /** A value of undefined removes the field. */
+  change: (fields: Partial<T>) => void;
+  error: (field: keyof T & string) => string | undefined;
+}
+
+type KeyOf<T, Value> = { [K in keyof T]-?: Value extends T[K] ? K : never }[keyof T] & string;
+
+/** An input for a text or number at the top level of the definition. */
+export function DraftInput<T>(
+  props: InputProps & { draft: Draft<T>; field: KeyOf<T, string> | KeyOf<T, number> },
+) {
+  const { draft, field } = props;
+  const parse = (text: string) => (props.type === "number" ? Number(text) : text);
+  return (
+    <Input
+      {...props}
+      initial={draft.value[field] as string | number | undefined}
+      error={draft.error(field)}
+      onChange={(text) =>
+        draft.change({ [field]: text === "" ? undefined : parse(text) } as Partial<T>)
+      }
+    />
+  );
+}
+
+function parseObject(text: string): object {
+  const value: unknown = JSON.parse(text);
+  if (typeof value === "object" && value && !Array.isArray(value)) return value;
+  throw new Error("The definition must be a JSON object.");
+}
+
+function JsonText(props: { text: string; problems: Problem[]; onChange: (text: string) => void }) {
+  const area = useRef<HTMLTextAreaElement>(null);
+  const show = (field: string) => {
+    const at = props.text.indexOf(`"${field}"`);
+    area.current?.focus();
+    if (at >= 0) area.current?.setSelectionRange(at, at + field.length + 2);
+  };
+  return (
+    <div class="field wide">
+      <textarea
+        ref={area}
+        class="mono"
+        aria-label="JSON"
+        aria-invalid={props.problems.length > 0}
+        rows={22}
+        spellcheck={false}
+        value={props.text}
+        onInput={(event) => props.onChange(event.currentTarget.value)}
+      />
+      {props.problems.map(({ field, path, message }) => (
+        <small class="error">
+          <button type="button" class="link mono" onClick={() => show(field)}>
+            {path}
+          </button>{" "}
+          {message}
+        </small>
+      ))}
+    </div>
+  );
+}
+
+export function Editor<T extends object>(props: {
+  initial: T;
+  /** Without it, the definition can only be edited as JSON. */
+  form?: (draft: Draft<T>) => ComponentChildren;
+  /** The fields that `form` shows errors for. */
+  formFields: string[];
+  /** Whether `form` can show a value that was typed as JSON. */
+  fitsForm: (value: T) => boolean;
+  verb: string;
+  cancel: string;
+  save: (value: T, force: boolean) => Promise<void>;
+  problemsOf: (error: HttpError) => Problem[];
+  /** As in Action. */
+  forcible?: (error: HttpError) => string | undefined;
+}) {
+  const [value, setValue] = useState(props.initial);
+  // Defined while the JSON is being edited.
+  const [text, setText] = useState(props.form ? undefined : JSON.stringify(value, null, 2));
+  const [error, setError] = useState<HttpError>();
+  const [busy, setBusy] = useState(false);
+  const element = useRef<HTMLFormElement>(null);
+  useEffect(
+    () => element.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus(),
+    [error],
+  );
+
+  const current = () => (text === undefined ? value : (parseObject(text) as T));
+  const problems = error ? props.problemsOf(error) : [];
+  const obstacle = error && props.forcible?.(error);
+  const switchTo = (mode: string) => {
+    try {
+      const next = current();
+      if (mode === "form" && !props.fitsForm(next)) {
+        throw new Error("The form cannot show this definition. Continue in JSON.");
+      }
+      setValue(next);
+      setText(mode === "json" ? JSON.stringify(next, null, 2) : undefined);
+      if (error?.status === 0) setError(undefined);
+    } catch (thrown) {
+      setError(toError(thrown));
+    }
+  };
+  const submit = async () => {
+    setBusy(true);
+    try {
+      await props.save(current(), obstacle !== undefined);
+    } catch (thrown) {
+      setError(toError(thrown));
+    }
+    setBusy(false);
+    refresh();
+  };
+  const draft: Draft<T> = {
+    value,
+    change: (fields) => setValue((last) => ({ ...last, ...fields })),
+    error: (field) =>
+      problems
+        .filter((problem) => problem.field === field)
+        .map(({ path, message }) => (path === field ? message : `${path}: ${message}`))
+        .join("; ") || undefined,
+  };
+  const unplaced = problems.filter(({ field }) => !text && !props.formFields.includes(field));
+  const modes = [
+    { value: "form", label: "Form" },
+    { value: "json", label: "JSON" },
+  ];
+  const mode = text === undefined ? "form" : "json";
+  return (
+    <Card
+      tools={props.form && <Tabs label="Editor" tabs={modes} value={mode} onChange={switchTo} />}
+    >
+      <form
+        ref={element}
+        class="form"
+        onSubmit={(event) => {
+          event.preventDefault();
+          void submit();
+        }}
+      >
+        {text === undefined ? (
+          props.form?.(draft)
+        ) : (
+          <JsonText text={text} problems={problems} onChange={setText} />
+        )}
+        {error && (
+          <Notice
+            tone={obstacle ? "warn" : "bad"}
+            title={obstacle ?? (problems.length ? "The definition is not valid" : error.message)}
+          >
+            {unplaced.map(({ path, message }) => (
+              <p>
+                <code>{path}</code> {message}
+              </p>
+            ))}
+          </Notice>
+        )}
+        <footer>
+          <a class="button" href={props.cancel}>
+            Cancel
+          </a>
+          <button class="button primary" disabled={busy}>
+            {obstacle ? `${props.verb} anyway` : props.verb}
+          </button>
+        </footer>
+      </form>
+    </Card>
+  );
+}
+
+/** A part of a form that starts closed, unless it has content or an error. */
+export function Group(props: { title: string; open: boolean; children: ComponentChildren }) {
+  const everOpen = useRef(false);
+  everOpen.current ||= props.open;
+  return (
+    <details open={everOpen.current || undefined}>
+      <summary>{props.title}</summary>
+      <div class="form">{props.children}</div>
+    </details>
+  );
+}
