@@ -66,7 +66,8 @@ void AgentClient::Subscribe() {
           .on_record = [this](absl::string_view record) { OnRecord(record); },
           .on_refused =
               [this](const http::Response& answer) { OnRefused(answer); },
-          .on_closed = [this](const absl::Status& why) { Lose(why); }});
+          .on_closed = [this](const absl::Status& why) { Lose(why); }},
+      options_.authorization);
 }
 
 void AgentClient::OnRecord(absl::string_view record) {
@@ -129,7 +130,7 @@ void AgentClient::Lose(const absl::Status& why) {
   stream_.reset();
   calls_.reset();
   if (!lost_) {
-    LOG(WARNING) << "the agent is gone: " << why;
+    LOG(WARNING) << "lost the connection to the agent: " << why;
     lost_ = true;
     patience_ = environment_.clock().RunAfter(Patience(), [this, why] {
       Abandon(absl::DeadlineExceededError(
@@ -171,7 +172,8 @@ void AgentClient::SendUpdate(mesos::v1::TaskStatus status) {
 
 void AgentClient::Send(const Call& update) {
   calls_->Send(
-      scheduler::ApiRequest(kPath, kMedia, api::SerializeBody(kMedia, update)),
+      scheduler::ApiRequest(kPath, kMedia, api::SerializeBody(kMedia, update),
+                            options_.authorization),
       [this](auto answer) { OnUpdateAnswered(answer); });
 }
 

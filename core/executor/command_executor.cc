@@ -50,7 +50,8 @@ class CommandExecutor::Core final : private AgentClient::Listener {
                  .sandbox = options_.sandbox,
                  .variables = std::move(options_.environment),
                  .inherit_output = options_.inherit_output,
-                 .executor_program = options_.program},
+                 .executor_program = options_.program,
+                 .authorization = options_.authorization},
         client_(environment, options_, this) {}
 
   void Start() { client_.Start(); }

@@ -34,6 +34,8 @@ struct ExecutorOptions {
   bool inherit_output = false;
   // The path of this program, which also probes ports in other namespaces.
   std::string program = "mesos-executor";
+  // The Authorization header of calls to the agent, or empty.
+  std::string authorization;
 };
 
 // From MESOS_FRAMEWORK_ID and its kin, as the agent sets them. InvalidArgument

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/auth/token.h"
 #include "core/executor/command_executor.h"
 #include "core/flags/values.h"
 
@@ -64,6 +65,10 @@ absl::StatusOr<ExecutorOptions> OptionsFromEnvironment(Variables variables) {
   options.checkpoint =
       checkpoint != variables.end() && checkpoint->second == "1";
   options.inherit_output = variables.erase("QUORATE_LOG_RELAY") > 0;
+  // The task must not inherit it.
+  if (const auto token = variables.extract(auth::kExecutorTokenVariable)) {
+    options.authorization = absl::StrCat("Bearer ", token.mapped());
+  }
   reader.Optional("MESOS_RECOVERY_TIMEOUT", &options.recovery_timeout);
   reader.Optional("MESOS_SUBSCRIPTION_BACKOFF_MAX",
                   &options.subscription_backoff_max);

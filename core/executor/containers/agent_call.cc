@@ -7,18 +7,21 @@
 
 namespace quorate::executor {
 
-http::Request AgentRequest(const mesos::v1::agent::Call& call) {
+http::Request AgentRequest(const ContainerContext& context,
+                           const mesos::v1::agent::Call& call) {
   constexpr api::MediaType kMedia = api::MediaType::kProtobuf;
   return scheduler::ApiRequest("/api/v1", kMedia,
-                               api::SerializeBody(kMedia, call));
+                               api::SerializeBody(kMedia, call),
+                               context.authorization);
 }
 
-AgentCall::AgentCall(io::Environment& environment, const io::Endpoint& agent,
+AgentCall::AgentCall(const ContainerContext& context,
                      const mesos::v1::agent::Call& call, Done done)
-    : clock_(environment.clock()),
-      request_(AgentRequest(call)),
+    : clock_(context.environment.clock()),
+      request_(AgentRequest(context, call)),
       done_(std::move(done)),
-      connection_(clock_, environment.network(), agent, kLongCall) {
+      connection_(clock_, context.environment.network(), context.agent,
+                  kLongCall) {
   Send();
 }
 

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "core/api/agent.pb.h"
+#include "core/executor/containers/task_container.h"
 #include "core/http/client.h"
 #include "io/environment.h"
 
@@ -19,7 +20,8 @@ inline constexpr http::ClientOptions kLongCall = {
     .response_timeout = std::chrono::hours(24 * 365)};
 
 // POST /api/v1 with `call` as protobuf.
-http::Request AgentRequest(const mesos::v1::agent::Call& call);
+http::Request AgentRequest(const ContainerContext& context,
+                           const mesos::v1::agent::Call& call);
 
 class AgentCall {
  public:
@@ -28,8 +30,8 @@ class AgentCall {
   // Gets the first response other than 500 and 503. May destroy the call.
   using Done = std::function<void(const http::Response&)>;
 
-  AgentCall(io::Environment& environment, const io::Endpoint& agent,
-            const mesos::v1::agent::Call& call, Done done);
+  AgentCall(const ContainerContext& context, const mesos::v1::agent::Call& call,
+            Done done);
 
  private:
   void Send();

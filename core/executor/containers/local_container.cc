@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/executor/containers/task_container.h"
 #include "io/isolation.h"
+#include "io/transport/transport.h"
 
 namespace quorate::executor {
 namespace {
@@ -107,8 +108,8 @@ class LocalContainer final : public TaskContainer {
   std::unique_ptr<Probe> ProbePort(uint16_t port, const std::string& http_path,
                                    Probe::Done done) override {
     return executor::ProbePort(context_.environment.clock(),
-                               context_.environment.network(), port, http_path,
-                               std::move(done));
+                               io::WithoutTls(context_.environment.network()),
+                               port, http_path, std::move(done));
   }
 
  private:

@@ -9,6 +9,7 @@
 #include "core/executor/containers/agent_call.h"
 #include "core/executor/containers/session_probe.h"
 #include "core/executor/containers/task_container.h"
+#include "io/transport/transport.h"
 
 namespace quorate::executor {
 namespace {
@@ -63,13 +64,13 @@ class NestedContainer final : public TaskContainer {
 
   std::unique_ptr<Probe> RunCommand(const CommandInfo& command,
                                     Probe::Done done) override {
-    return NewSessionProbe(context_.environment, context_.agent, id_, command,
+    return NewSessionProbe(context_, id_, command,
                            /*network_only=*/false, std::move(done));
   }
 
   std::unique_ptr<Probe> RunInNetwork(const CommandInfo& command,
                                       Probe::Done done) override {
-    return NewSessionProbe(context_.environment, context_.agent, id_, command,
+    return NewSessionProbe(context_, id_, command,
                            /*network_only=*/true, std::move(done));
   }
 
@@ -77,8 +78,8 @@ class NestedContainer final : public TaskContainer {
                                    Probe::Done done) override {
     if (!context_.pod_has_network && !AsksForNetwork(task_.container())) {
       return executor::ProbePort(context_.environment.clock(),
-                                 context_.environment.network(), port,
-                                 http_path, std::move(done));
+                                 io::WithoutTls(context_.environment.network()),
+                                 port, http_path, std::move(done));
     }
     CommandInfo command;
     command.set_shell(false);
@@ -97,8 +98,7 @@ class NestedContainer final : public TaskContainer {
 
  private:
   std::unique_ptr<AgentCall> Send(const Call& call, AgentCall::Done done) {
-    return std::make_unique<AgentCall>(context_.environment, context_.agent,
-                                       call, std::move(done));
+    return std::make_unique<AgentCall>(context_, call, std::move(done));
   }
 
   void OnLaunched(const http::Response& response) {

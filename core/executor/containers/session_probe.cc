@@ -19,13 +19,16 @@ constexpr size_t kMaxOutputBytes = 1024;
 
 class SessionProbe final : public Probe {
  public:
-  SessionProbe(io::Environment& environment, const io::Endpoint& agent,
-               const Call& call, bool network_only, Done done)
-      : id_(call.launch_nested_container_session().container_id()),
+  SessionProbe(const ContainerContext& context, const Call& call,
+               bool network_only, Done done)
+      : context_(context),
+        id_(call.launch_nested_container_session().container_id()),
         done_(std::move(done)),
-        session_(environment.clock(), environment.network(), agent, kLongCall),
-        wait_(environment.clock(), environment.network(), agent, kLongCall) {
-    http::Request request = AgentRequest(call);
+        session_(context.environment.clock(), context.environment.network(),
+                 context.agent, kLongCall),
+        wait_(context.environment.clock(), context.environment.network(),
+              context.agent, kLongCall) {
+    http::Request request = AgentRequest(context_, call);
     if (network_only) request.headers.Set(api::kNetworkOnlyHeader, "true");
     session_.SendForStream(
         std::move(request),
@@ -60,7 +63,7 @@ class SessionProbe final : public Probe {
     if (status_ == 400 || status_ == 403) return Finish({.error = output_});
     if (status_ != 200) return Skip(absl::StrCat(status_, " ", output_));
     ended_ = true;
-    wait_.Send(AgentRequest(api::WaitContainerCall(id_)),
+    wait_.Send(AgentRequest(context_, api::WaitContainerCall(id_)),
                [this](const auto& response) { OnWaited(response); });
   }
 
@@ -87,6 +90,7 @@ class SessionProbe final : public Probe {
     std::exchange(done_, nullptr)(result);
   }
 
+  const ContainerContext& context_;
   const mesos::v1::ContainerID id_;
   Done done_;
   http::ClientConnection session_;
@@ -100,8 +104,7 @@ class SessionProbe final : public Probe {
 
 }  // namespace
 
-std::unique_ptr<Probe> NewSessionProbe(io::Environment& environment,
-                                       const io::Endpoint& agent,
+std::unique_ptr<Probe> NewSessionProbe(const ContainerContext& context,
                                        const mesos::v1::ContainerID& parent,
                                        const mesos::v1::CommandInfo& command,
                                        bool network_only, Probe::Done done) {
@@ -109,9 +112,9 @@ std::unique_ptr<Probe> NewSessionProbe(io::Environment& environment,
   call.set_type(Call::LAUNCH_NESTED_CONTAINER_SESSION);
   auto& launch = *call.mutable_launch_nested_container_session();
   *launch.mutable_container_id() =
-      api::ChildId(parent, "check-" + environment.random().Uuid());
+      api::ChildId(parent, "check-" + context.environment.random().Uuid());
   *launch.mutable_command() = command;
-  return std::make_unique<SessionProbe>(environment, agent, call, network_only,
+  return std::make_unique<SessionProbe>(context, call, network_only,
                                         std::move(done));
 }
 

@@ -9,14 +9,13 @@
 
 #include "core/api/mesos.pb.h"
 #include "core/executor/checks/probe.h"
-#include "io/environment.h"
+#include "core/executor/containers/task_container.h"
 
 namespace quorate::executor {
 
 // With `network_only`, `command` is a program of the host and joins only the
 // network namespace of `parent`. Without an agent the result is inconclusive.
-std::unique_ptr<Probe> NewSessionProbe(io::Environment& environment,
-                                       const io::Endpoint& agent,
+std::unique_ptr<Probe> NewSessionProbe(const ContainerContext& context,
                                        const mesos::v1::ContainerID& parent,
                                        const mesos::v1::CommandInfo& command,
                                        bool network_only, Probe::Done done);
