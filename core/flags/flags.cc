@@ -44,8 +44,10 @@ absl::StatusOr<std::string> ValueOf(const Flag& flag, const std::string& given,
                                     const Sources& sources) {
   absl::StatusOr<std::string> text = given;
   absl::string_view file = Trim(given);
-  if (absl::ConsumePrefix(&file, kFilePrefix)) {
-    if (flag.form == Flag::Form::kFileName) {
+  const bool is_url = absl::ConsumePrefix(&file, kFilePrefix);
+  if (is_url) {
+    if (flag.form == Flag::Form::kFileName ||
+        flag.form == Flag::Form::kFileOrText) {
       text = std::string(file);
     } else if (sources.read_file != nullptr) {
       text = ReadValueFile(std::string(file), sources);
@@ -56,6 +58,10 @@ absl::StatusOr<std::string> ValueOf(const Flag& flag, const std::string& given,
   if (!text.ok()) return text;
   if (flag.is_boolean && text->empty()) return std::string("true");
   if (flag.form == Flag::Form::kText) return text;
+  if (flag.form == Flag::Form::kFileOrText && !is_url &&
+      (text->empty() || text->find_first_of("{: \n") != text->npos)) {
+    return text;
+  }
   // In Mesos, "*" in place of a file with a list means "all".
   if (flag.form == Flag::Form::kFileName && *text == "*") return text;
   return AbsolutePath(*text, sources.working_directory);

@@ -112,7 +112,7 @@ struct Flag {
   std::function<absl::Status()> check;
 
   // See the methods of FlagSet::Added.
-  enum class Form { kText, kVerbatim, kPath, kFileName };
+  enum class Form { kText, kVerbatim, kPath, kFileName, kFileOrText };
   Form form = Form::kText;
   bool command_line_only = false;
   bool joins_directory = false;
@@ -165,6 +165,9 @@ class FlagSet {
     Added& Path() { return SetForm(Flag::Form::kPath, "PATH"); }
     // As Path, but file:///path names the file instead of its content.
     Added& FileName() { return SetForm(Flag::Form::kFileName, "FILE"); }
+    // As FileName, but JSON and "name:value" are kept as they are. A value that
+    // is a path therefore begins with '/' afterwards, and no other does.
+    Added& FileOrText() { return SetForm(Flag::Form::kFileOrText, "FILE"); }
     // The value is not cleaned: white space and control characters are kept.
     Added& Verbatim() { return SetForm(Flag::Form::kVerbatim, "TEXT"); }
     // Effective and Report show the value as `redact` returns it.

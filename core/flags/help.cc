@@ -1,6 +1,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/build/git_sha.h"
 #include "core/flags/flag_table.h"
 #include "core/flags/flags.h"
 
@@ -89,7 +90,7 @@ std::string FlagSet::HelpText() const {
       absl::StrCat("Each flag may also be given as a variable, for instance ",
                    program_.environment_prefix, absl::AsciiStrToUpper(name),
                    " for --", name,
-                   "; the command line counts first. A value file:///path "
+                   "; the command line takes precedence. A value file:///path "
                    "stands for the "
                    "content of that file."),
       kIndent, out);
@@ -97,7 +98,9 @@ std::string FlagSet::HelpText() const {
 }
 
 std::string FlagSet::VersionText() const {
-  return absl::StrCat(program_.name, " ", program_.version, "\n");
+  const std::string sha = GitSha();
+  return absl::StrCat(program_.name, " ", program_.version,
+                      sha.empty() ? "" : absl::StrCat(" (", sha, ")"), "\n");
 }
 
 }  // namespace quorate::flags

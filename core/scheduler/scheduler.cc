@@ -279,7 +279,7 @@ void Driver::Core::Lose(const absl::Status& reason) {
 // framework without failover_timeout is removed as soon as its stream ends, so
 // that this one goes on until the new one has taken its place.
 void Driver::Core::Renew(const std::string& reason) {
-  LOG(WARNING) << "subscribing anew: " << reason;
+  LOG(WARNING) << "subscribing again: " << reason;
   former_ = std::move(stream_);
   former_->Mute();
   Disconnect();
@@ -323,8 +323,8 @@ void Driver::Core::ArmLiveness(io::Duration limit) {
 absl::Status Driver::Core::Send(const Call& call) {
   if (!subscribed_) return absl::UnavailableError("not subscribed");
   if (unanswered_ == kMaxUnanswered) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat(kMaxUnanswered, " calls wait for their answers"));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        kMaxUnanswered, " calls are already waiting for responses"));
   }
   ++unanswered_;
   http::Request request =

@@ -1,5 +1,5 @@
 // The framework side of the scheduler API: finds the leading master,
-// subscribes, and stays subscribed over fail-overs.
+// subscribes, and stays subscribed through failovers.
 //
 //   scheduler::Driver driver(environment, options, &my_scheduler);
 //   driver.Start();                        // OnSubscribed, OnEvent ...
@@ -24,7 +24,7 @@ namespace quorate::scheduler {
 
 struct DriverOptions {
   election::MasterLocation master;
-  // With id to subscribe again as a known framework.
+  // Set its `id` to resume a framework that has subscribed before.
   mesos::v1::FrameworkInfo framework;
   api::MediaType media = api::MediaType::kProtobuf;
   // Returns the value of the Authorization header, or an empty string. It is
@@ -35,18 +35,19 @@ struct DriverOptions {
 class Scheduler {
  public:
   virtual ~Scheduler() = default;
-  // Each event but SUBSCRIBED and HEARTBEAT. An UPDATE that carries a uuid
-  // stays the scheduler's to acknowledge.
+  // Receives every event except SUBSCRIBED, HEARTBEAT and ERROR. The scheduler
+  // must acknowledge each UPDATE that has a uuid; see Driver::Acknowledge.
   virtual void OnEvent(const mesos::v1::scheduler::Event& event) = 0;
-  // At the first subscription and at each later one.
+  // Called after every successful subscription, including after a failover.
   virtual void OnSubscribed(const mesos::v1::FrameworkID& id,
                             const mesos::v1::MasterInfo& master) = 0;
-  // The stream broke, heartbeats stopped, a call was not answered, or another
-  // master leads; the driver subscribes again by itself.
+  // The stream broke, heartbeats stopped, a call got no response, or another
+  // master leads. All offers are invalid. The driver subscribes again.
   virtual void OnDisconnected() = 0;
-  // The master refused for good (ERROR event, or 4xx on SUBSCRIBE). A
-  // framework that has an ID keeps trying after a 401, because the master and
-  // the framework may learn of a new secret at different times.
+  // The master refused the framework permanently, with an ERROR event or a 4xx
+  // response to SUBSCRIBE, and the driver has stopped. A framework that has an
+  // ID keeps trying after a 401, because it and the master may learn of a new
+  // secret at different times.
   virtual void OnError(const std::string& message) = 0;
 };
 
@@ -57,23 +58,23 @@ class Driver {
          Scheduler* scheduler);
   ~Driver();
 
+  // Begins to look for the leading master. Call it once.
   void Start();
 
-  // Sends a call (framework_id is filled in). Unavailable while not
-  // subscribed, ResourceExhausted while 10,000 calls wait for their answers:
-  // the call is dropped. A call whose answer is lost is not repeated: the
-  // driver subscribes anew, so that offers that it may have used are rescinded,
-  // and frameworks reconcile.
+  // Fills in `framework_id` and sends the call. Drops it and returns
+  // Unavailable while not subscribed, or ResourceExhausted while 10,000 calls
+  // await responses. A call whose response is lost is not repeated. Instead the
+  // driver subscribes again, which rescinds the offers that the call may have
+  // used; the scheduler should then reconcile its tasks.
   absl::Status Send(mesos::v1::scheduler::Call call);
 
-  // Fills in agent, task and uuid of an update and sends the acknowledgement;
-  // nothing when the update has no uuid.
+  // Acknowledges a status update. Does nothing if the update has no uuid.
   void Acknowledge(const mesos::v1::TaskStatus& status);
 
   bool subscribed() const;
   const mesos::v1::FrameworkID& framework_id() const;
-  // Where it is subscribed, and the id of the stream; both empty while it is
-  // not. For calls that are to travel on a connection of their own.
+  // The master's address and the stream's ID, for calls on a separate
+  // connection. Both are empty while the driver is not subscribed.
   std::optional<io::Endpoint> endpoint() const;
   const std::string& stream_id() const;
   // The Authorization header for such calls, or empty.

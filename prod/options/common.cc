@@ -73,10 +73,7 @@ std::string NameOf(const std::string& ip) {
 }
 
 bool AsksForProtection(absl::string_view variable) {
-  return absl::StartsWith(variable, "MESOS_AUTHENTICATE_") ||
-         variable == "MESOS_AUTHENTICATE" || variable == "MESOS_ACLS" ||
-         variable == "MESOS_FIREWALL_RULES" ||
-         variable == "LIBPROCESS_SSL_ENABLED" || variable == "SSL_ENABLED";
+  return variable == "MESOS_FIREWALL_RULES" || variable == "SSL_ENABLED";
 }
 
 }  // namespace
@@ -91,8 +88,8 @@ absl::Status CheckProtection(
     }
     return absl::FailedPreconditionError(absl::StrCat(
         variable,
-        " is set, but this release has no authentication, "
-        "authorization or TLS: protect its ports otherwise, then unset it"));
+        " is set, but has no effect here; use --acls instead of firewall "
+        "rules and LIBPROCESS_SSL_ENABLED for TLS, then unset it"));
   }
   return absl::OkStatus();
 }
@@ -204,10 +201,14 @@ absl::StatusOr<Addresses> ResolveAddresses(const AddressFlags& flags) {
 std::vector<std::string> AddressWarnings(const Addresses& addresses,
                                          absl::string_view exposure) {
   if (IsLoopback(addresses.bind.ip)) return {};
-  std::vector<std::string> warnings = {
-      absl::StrCat("listening on ", addresses.bind.ToString(),
-                   " without authentication: anyone who can reach it can ",
-                   exposure, "; restrict access to the port with a firewall")};
+  std::vector<std::string> warnings;
+  if (!exposure.empty()) {
+    warnings.push_back(absl::StrCat(
+        "listening on ", addresses.bind.ToString(),
+        " without authentication: anyone who can reach it can ", exposure,
+        "; run `mesos security init`, or restrict access to the port with a "
+        "firewall"));
+  }
   if (IsLoopback(addresses.advertise.ip)) {
     warnings.push_back(absl::StrCat(
         "advertising the loopback address ", addresses.advertise.ip,

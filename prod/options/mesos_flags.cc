@@ -62,42 +62,43 @@ constexpr ImplementedRow kImplemented[] = {
      "frameworks_home image_gc_config image_providers isolation launcher "
      "network_cni_config_dir network_cni_plugins_dir sandbox_directory "
      "seccomp_config_dir seccomp_profile_name"},
+    {kDaemons,
+     "acls authenticate_http_readonly authenticate_http_readwrite domain"},
+    {kMaster,
+     "authenticate authenticate_agents authenticate_frameworks "
+     "authenticate_http authenticate_http_frameworks authenticate_slaves "
+     "credentials max_operator_event_stream_subscribers "
+     "min_allocatable_resources publish_per_framework_metrics "
+     "require_agent_domain"},
+    {kAgent,
+     "authenticate_http_executors credential executor_secret_key "
+     "http_credentials jwt_secret_key"},
     {kExecute,
      "checkpoint command containerizer content_type docker_image env "
      "force_pull_image framework_capabilities kill_after master name resources "
-     "role shell task task_group"},
+     "principal role secret shell task task_group"},
 };
 
-constexpr char kNoSecurity[] =
-    "there is no authentication, authorization or TLS; protect the ports by "
-    "other means, then remove the setting";
+constexpr char kNoHandshakeTuning[] =
+    "authentication is part of connecting and has no timers of its own";
 constexpr char kNoModules[] =
     "Mesos modules and hooks cannot be loaded; remove the setting";
 
 constexpr Row kUnsupported[] = {
     // Security.
-    {kDaemons, kRefuse,
-     "acls firewall_rules ?authenticate_http_readonly=false "
-     "?authenticate_http_readwrite=false http_authenticators=basic",
-     kNoSecurity},
+    {kDaemons, kRefuse, "firewall_rules",
+     "endpoints cannot be disabled; restrict them with --acls"},
+    {kDaemons, kRefuse, "http_authenticators=basic", kNoModules},
     {kMaster, kRefuse,
-     "?authenticate=false ?authenticate_agents=false "
-     "?authenticate_frameworks=false ?authenticate_http=false "
-     "?authenticate_http_frameworks=false ?authenticate_slaves=false "
-     "authenticators=crammd5 authorizers=local credentials "
+     "authenticators=crammd5 authorizers=local "
      "http_framework_authenticators=basic",
-     kNoSecurity},
-    {kAgent, kRefuse,
-     "?authenticate_http_executors=false authenticatee=crammd5 "
-     "authorizer=local credential executor_secret_key http_credentials "
-     "jwt_secret_key",
-     kNoSecurity},
-    {kExecute, kRefuse, "principal secret", kNoSecurity},
-    {kMaster, kWarn, "authentication_v0_timeout", "there is no authentication"},
+     kNoModules},
+    {kAgent, kRefuse, "authenticatee=crammd5 authorizer=local", kNoModules},
+    {kMaster, kWarn, "authentication_v0_timeout", kNoHandshakeTuning},
     {kAgent, kWarn,
      "authentication_backoff_factor authentication_timeout_max "
      "authentication_timeout_min",
-     "there is no authentication"},
+     kNoHandshakeTuning},
 
     // Modules.
     {kDaemons, kRefuse, "hooks master_detector modules modules_dir",
@@ -119,11 +120,7 @@ constexpr Row kUnsupported[] = {
     {kDaemons, kWarn, "?initialize_driver_logging",
      "it applies only to the scheduler and executor drivers of Mesos"},
     {kDaemons, kWarn, "?memory_profiling=false", "there is no memory profiler"},
-    {kMaster, kWarn, "webui_dir", "there is no web UI"},
-    {kMaster, kWarn, "?publish_per_framework_metrics=false",
-     "there are no per-framework metrics"},
-    {kMaster, kWarn, "max_operator_event_stream_subscribers",
-     "there is no operator event stream"},
+    {kMaster, kWarn, "webui_dir", "the web UI is built into the program"},
     {kMaster, kWarn, "max_unreachable_tasks_per_framework=1000",
      "the limit is fixed at 1000"},
     {kAgent, kWarn, "max_completed_executors_per_framework=150",
@@ -145,8 +142,6 @@ constexpr Row kUnsupported[] = {
      "capability; remove the setting"},
     {kMaster, kRefuse, "max_executors_per_agent",
      "the number of executors is not limited; remove the setting"},
-    {kMaster, kWarn, "min_allocatable_resources",
-     "the smallest offer has 0.01 cpus or 32 MB of memory"},
     {kMaster, kWarn,
      "allocator_agent_recovery_factor allocator_recovery_timeout",
      "how long a new leader delays offers is not configurable"},
@@ -154,12 +149,7 @@ constexpr Row kUnsupported[] = {
      "Mesos applies it only to the v0 scheduler driver, which is not served"},
     {kMaster, kWarn,
      "offer_constraints_re2_max_mem offer_constraints_re2_max_program_size",
-     "there are no offer constraints"},
-    {kDaemons, kRefuse, "domain",
-     "there are no fault domains, so tasks could be placed in remote regions; "
-     "describe regions and zones with --attributes"},
-    {kMaster, kRefuse, "?require_agent_domain=false",
-     "there are no fault domains; remove the setting"},
+     "the limits on regular expressions are fixed"},
 
     // The agent and its executors.
     {kAgent, kWarn, "agent_features", "the agent's capabilities are fixed"},
@@ -249,11 +239,13 @@ constexpr Row kUnsupported[] = {
 // Variables that are not flags; the first match counts. LIBPROCESS_IP, _PORT,
 // _ADVERTISE_IP and _ADVERTISE_PORT are implemented in AddressFlags.
 constexpr Row kVariables[] = {
-    {kDaemons, kRefuse,
-     "?LIBPROCESS_SSL_ENABLED=false ?SSL_ENABLED=false "
-     "?LIBPROCESS_REQUIRE_PEER_ADDRESS_IP_MATCH=false",
-     kNoSecurity},
-    {kDaemons, kWarn, "LIBPROCESS_SSL_*", "there is no TLS"},
+    {kDaemons, kRefuse, "?SSL_ENABLED=false", "use LIBPROCESS_SSL_ENABLED"},
+    {kDaemons, kRefuse, "?LIBPROCESS_REQUIRE_PEER_ADDRESS_IP_MATCH=false",
+     "peers are not checked by address; use --authenticate_agents"},
+    {kDaemons, kWarn,
+     "LIBPROCESS_SSL_VERIFY_IPADD LIBPROCESS_SSL_HOSTNAME_VALIDATION_SCHEME",
+     "a server certificate is always matched against both address and host "
+     "name"},
     {kDaemons, kWarn, "LIBPROCESS_IP6", "only IPv4 is served"},
     {kDaemons, kWarn, "LIBPROCESS_*",
      "it tunes libprocess, which this program does not use"},

@@ -118,9 +118,7 @@ TEST(MasterOptions, AgreeWithTheTableOfMesosFlags) {
 }
 
 TEST(CommonOptions, NobodyIsLeftToBelieveInProtection) {
-  for (const char* variable :
-       {"MESOS_AUTHENTICATE", "MESOS_AUTHENTICATE_HTTP_READWRITE", "MESOS_ACLS",
-        "LIBPROCESS_SSL_ENABLED"}) {
+  for (const char* variable : {"MESOS_FIREWALL_RULES", "SSL_ENABLED"}) {
     const absl::Status status = CheckProtection({{variable, "true"}});
     EXPECT_TRUE(absl::IsFailedPrecondition(status)) << variable;
     EXPECT_TRUE(absl::StrContains(status.message(), variable)) << status;

@@ -19,9 +19,11 @@
 #include "prod/event_loop.h"
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
+#include "prod/security/flags.h"
 #include "prod/shell/shell_flags.h"
 #include "prod/shell/subcommands.h"
 #include "prod/shell/work_dir.h"
+#include "prod/tls/flags.h"
 
 namespace quorate::prod {
 namespace {
@@ -67,6 +69,8 @@ class FrameworkMain::Core {
       : name_(absl::AsciiStrToLower(program.name)),
         flags_(Describe(program)),
         values_(program, &flags_) {
+    security_.AddTo(&flags_);
+    tls_.AddTo(&flags_);
     flags_.AddConfigFlags();
   }
 
@@ -83,12 +87,15 @@ class FrameworkMain::Core {
     absl::StatusOr<shell::ShellOptions> options = values_.ForInstance();
     if (!options.ok()) FailUsage(name_, options.status().message());
     options->flags = flags_.Effective();
+    SetSecurity(flags_.check_requested(), &*options);
     const options::Addresses addresses{options->bind, options->advertise,
                                        options->hostname};
     // The remedy for a loopback address differs from that of the masters.
     const options::Addresses exposed{options->bind, options->bind, ""};
-    std::vector<std::string> warnings =
-        options::AddressWarnings(exposed, kExposure);
+    std::vector<std::string> warnings = options::AddressWarnings(
+        exposed, options->security->authenticates() ? "" : kExposure);
+    security_.AddWarnings(*options->security, options->bind,
+                          tls_.Options().enabled, &warnings);
     if (options->store.zookeeper && options->advertise != options->bind &&
         absl::StartsWith(options->advertise.ip, "127.")) {
       warnings.push_back(absl::StrCat(
@@ -107,6 +114,15 @@ class FrameworkMain::Core {
   }
 
  private:
+  void SetSecurity(bool dry_run, shell::ShellOptions* options) const {
+    auto config = security_.ToConfig(
+        {.has_peers = options->store.named_peers.size() > 1,
+         .principal = flags_.Effective()["mesos_authentication_principal"],
+         .dry_run = dry_run});
+    if (!config.ok()) FailUsage(name_, config.status().message());
+    options->security = *std::move(config);
+  }
+
   void Load(std::vector<std::string> arguments) {
     const std::string directory = absl::StrCat("/etc/", name_, "/conf");
     const std::string variable = absl::StrCat(name_, "_config_dir");
@@ -143,12 +159,14 @@ class FrameworkMain::Core {
     if (files.size() != 1 || files[0].empty()) {
       FailUsage(name_, absl::StrCat(subcommand, " takes exactly one FILE"));
     }
-    const absl::StatusOr<shell::ShellOptions> options = values_.ForTool();
+    absl::StatusOr<shell::ShellOptions> options = values_.ForTool();
     if (!options.ok()) FailUsage(name_, options.status().message());
+    SetSecurity(/*dry_run=*/true, &*options);
     InitLogging(name_, {.logging_level = "ERROR"});
     const std::string file =
         std::filesystem::absolute(files[0]).lexically_normal().string();
-    if (subcommand == "backup") RunBackup(*options, file, force);
+    if (subcommand == "backup")
+      RunBackup(*options, tls_.Options(), file, force);
     RunRestore(*options, file, force);
   }
 
@@ -156,10 +174,10 @@ class FrameworkMain::Core {
                           const shell::FrameworkFactory& new_framework) {
     EventLoop loop;
     SystemdNotifier systemd(&loop, EnvironmentVariables());
-    Environment environment(&loop, {});
+    Environment environment(&loop, {.tls = tls_.Options()});
     loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
       systemd.Stopping();
-      environment.Exit(io::kExitOk, "told to stop");
+      environment.Exit(io::kExitOk, "stopping on a signal");
     });
     const std::string& work_dir = options.store.work_dir;
     absl::StatusOr<std::unique_ptr<io::FileLock>> lock = nullptr;
@@ -185,6 +203,8 @@ class FrameworkMain::Core {
   const std::string name_;
   flags::FlagSet flags_;
   ShellFlags values_;
+  SecurityFlags security_{SecurityFlags::kFramework};
+  TlsFlags tls_{TlsFlags::kFramework};
 };
 
 FrameworkMain::FrameworkMain(FrameworkProgram program)

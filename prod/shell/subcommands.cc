@@ -24,10 +24,10 @@ namespace {
 // What both subcommands need.
 class Tool {
  public:
-  explicit Tool(const shell::ShellOptions& options)
+  explicit Tool(const shell::ShellOptions& options, const TlsOptions& tls = {})
       : program_(absl::AsciiStrToLower(options.name)),
         location_(store::DescribeLocation(options.store)),
-        environment_(&loop_, {}) {}
+        environment_(&loop_, {.tls = tls}) {}
 
   Environment& environment() { return environment_; }
   io::Disk& disk() { return environment_.disk(); }
@@ -71,9 +71,9 @@ absl::Status CheckJoined(io::Disk& disk, const store::StoreOptions& store) {
 
 }  // namespace
 
-void RunBackup(const shell::ShellOptions& options, const std::string& file,
-               bool force) {
-  Tool tool(options);
+void RunBackup(const shell::ShellOptions& options, const TlsOptions& tls,
+               const std::string& file, bool force) {
+  Tool tool(options, tls);
   if (!force && tool.disk().Stat(file).ok()) {
     tool.Require(
         absl::AlreadyExistsError("it exists; add --force to replace it"), file);

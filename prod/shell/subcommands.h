@@ -6,12 +6,14 @@
 #include <string>
 
 #include "core/shell/shell.h"
+#include "prod/tls/options.h"
 
 namespace quorate::prod {
 
 // `file` is absolute. With `force` an existing file is replaced.
 [[noreturn]] void RunBackup(const shell::ShellOptions& options,
-                            const std::string& file, bool force);
+                            const TlsOptions& tls, const std::string& file,
+                            bool force);
 
 // `file` is absolute. With `force` an existing state is replaced.
 [[noreturn]] void RunRestore(const shell::ShellOptions& options,

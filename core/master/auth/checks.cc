@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/security.h"
 #include "core/master/auth/resource_needs.h"
@@ -63,6 +64,10 @@ absl::Status AuthorizeTask(Context& context, const FrameworkInfo& framework,
   const std::string& user = user_of(task.command(), executor);
   intent.needs.push_back({Action::kRunTask, user});
   if (task.has_executor()) intent.needs.push_back({Action::kRunTask, executor});
+  // The system would read "root\0x" as "root", which an ACL may forbid.
+  if (absl::StrContains(user, '\0') || absl::StrContains(executor, '\0')) {
+    intent.objection = "Not authorized: the user name contains a NUL byte";
+  }
   return Decide(*context.security, PrincipalOf(framework), std::move(intent));
 }
 

@@ -8,6 +8,7 @@
 #include "core/resources/resource_flag.h"
 #include "prod/options/common.h"
 #include "prod/options/mesos_flags.h"
+#include "prod/security/secret_files.h"
 
 namespace quorate::options {
 namespace {
@@ -88,6 +89,36 @@ std::string CurrentUser() {
   return entry != nullptr ? entry->pw_name : "root";
 }
 
+void AddCredentialFlags(ExecuteFlags* values, flags::FlagSet* flags) {
+  flags->Add(&values->principal, "principal", "The framework's principal.");
+  flags
+      ->Add(&values->secret, "secret",
+            "The secret of --principal. Other users can see a command line, so "
+            "prefer --credential.")
+      .Secret();
+  flags
+      ->Add(&values->credential, "credential",
+            "A file with the principal and its secret.")
+      .FileOrText()
+      .Secret();
+}
+
+// --principal and --secret take precedence over --credential.
+absl::Status SetCredential(const ExecuteFlags& values,
+                           scheduler::ExecuteOptions* options) {
+  options->principal = values.principal.value_or("");
+  options->secret = values.secret.value_or("");
+  if (values.secret && !values.principal) {
+    return absl::InvalidArgumentError("--secret needs --principal");
+  }
+  if (values.secret || !values.credential) return absl::OkStatus();
+  const auto credential = prod::ClientCredential(values.credential);
+  if (!credential.ok() || !*credential) return credential.status();
+  if (!values.principal) options->principal = (*credential)->principal;
+  options->secret = (*credential)->secret;
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 flags::Program ExecuteProgram() {
@@ -101,7 +132,7 @@ flags::Program ExecuteProgram() {
           "Launches one task or one task group on the first offer that "
           "suffices, shows each "
           "state, and ends with the last task: with 0 when all finished, with "
-          "1 otherwise. It stays with the task over a fail-over of the "
+          "1 otherwise. It stays with the task over a failover of the "
           "masters.",
       .version = "1.12.0",
   };
@@ -152,12 +183,13 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
              "Further capabilities of the framework, separated by commas.");
   flags
       ->Add(&content_type, "content_type",
-            "How to speak to the master: json or protobuf.")
+            "The encoding of calls to the master: json or protobuf.")
       .Check(CheckContentType);
   flags->Add(&failover_timeout, "failover_timeout",
              "How long the master keeps the task without this program.");
   flags->Add(&zk_session_timeout, "zk_session_timeout",
-             "After how long without ZooKeeper the leader counts as unknown.");
+             "The ZooKeeper session timeout.");
+  AddCredentialFlags(this, flags);
   AddMesosFlags(MesosProgram::kExecute, flags);
 }
 
@@ -199,6 +231,8 @@ absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
   options.force_pull_image = values.force_pull_image;
   options.task = values.task.value_or("");
   options.task_group = values.task_group.value_or("");
+  const absl::Status credential = SetCredential(values, &options);
+  if (!credential.ok()) return credential;
   return options;
 }
 

@@ -33,6 +33,9 @@ struct ExecuteFlags {
   bool force_pull_image = false;
   std::optional<std::string> task;
   std::optional<std::string> task_group;
+  std::optional<std::string> principal;
+  std::optional<std::string> secret;
+  std::optional<std::string> credential;
 
   void AddTo(flags::FlagSet* flags);
 };

@@ -8,12 +8,15 @@
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
+#include "prod/tls/flags.h"
 
 int main(int argc, char** argv) {
   using namespace quorate;
   options::ExecuteFlags values;
   flags::FlagSet flags(options::ExecuteProgram());
   values.AddTo(&flags);
+  prod::TlsFlags tls(prod::TlsFlags::kClient);
+  tls.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
   auto options = options::ToExecuteOptions(values);
   if (!options.ok()) {
@@ -22,7 +25,7 @@ int main(int argc, char** argv) {
   prod::InitLogging("mesos-execute", {.logging_level = "ERROR"});
 
   prod::EventLoop loop;
-  prod::Environment environment(&loop, {});
+  prod::Environment environment(&loop, {.tls = tls.Options()});
   scheduler::Execute execute(environment, *std::move(options),
                              [](const std::string& line) {
                                std::printf("%s\n", line.c_str());

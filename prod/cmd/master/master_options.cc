@@ -50,7 +50,7 @@ absl::Status CheckReregister(const flags::Duration& duration) {
   return absl::InvalidArgumentError(absl::StrCat(
       flags::ValueToText(duration),
       " is shorter than 10mins: agents of a large cluster need that long to "
-      "come back after a fail-over"));
+      "register again after a failover"));
 }
 
 absl::StatusOr<double> ParsePercent(absl::string_view text) {
@@ -109,9 +109,9 @@ flags::Program MasterProgram() {
           "mesos-master --work_dir=PATH --zk=URL --quorum=NUMBER [flags]\n"
           "mesos-master --work_dir=PATH [flags]",
       .description =
-          "Masters elect a leader among them, by themselves (--masters) or "
-          "through ZooKeeper (--zk), and keep the cluster's registry in a log "
-          "that is replicated between them. The leader offers the agents' "
+          "Masters elect a leader, either directly (--masters) or through "
+          "ZooKeeper (--zk), and keep the cluster's registry in a replicated "
+          "log. The leader offers the agents' "
           "resources to frameworks. Run an odd number of masters, each with "
           "the same --masters or --zk and with a --quorum that is their "
           "majority.\n\n"
@@ -136,36 +136,36 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
       .Check(CheckZk);
   flags
       ->Add(&masters, "masters",
-            "All masters of this cluster, with this one, as "
-            "host1:port1,host2:port2,host3:port3: they elect a leader among "
-            "themselves. With --zk as well the leader is only announced "
-            "there.")
+            "All masters of this cluster, including this one, as "
+            "host1:port1,host2:port2,host3:port3. They elect the leader "
+            "directly; if --zk is also given, ZooKeeper only announces it.")
       .ValueName("HOSTS")
       .Check([](const std::string& text) {
         return election::ParseMasters(text).status();
       });
   flags
       ->Add(&on_lost_leadership, "on_lost_leadership",
-            "What a leader does that may not lead any more: exit, with code "
-            "3, to be started again by its supervisor; or standby, in the "
-            "same process.")
+            "What a master does when it loses leadership: exit (with code 3, "
+            "so that its supervisor restarts it) or standby (it follows in the "
+            "same process).")
       .Check(CheckLostLeadership);
   flags
       ->Add(&zk_session_timeout, "zk_session_timeout",
-            "How long ZooKeeper keeps the session of a master that it does "
-            "not hear.")
+            "How long ZooKeeper keeps the session of an unresponsive master.")
       .Check(CheckPositive);
   flags
       ->Add(&quorum, "quorum",
             "Majority of the masters: 1 of 1, 2 of 3, 3 of 5. Required with "
-            "--zk; without it that of --masters. A new log is formed by "
+            "--zk. The default is the majority of --masters. A new log is "
+            "formed by "
             "exactly 2*quorum-1 masters.")
       .Check(CheckQuorum);
   flags->Add(&proxy_to_leader, "proxy_to_leader",
-             "Whether a master that does not lead passes requests on to the "
-             "leader, and its answers back, for clients that reach only some "
-             "of the masters. Otherwise it redirects them.");
-  flags->Add(&cluster, "cluster", "Name of the cluster, for people.");
+             "Whether a master that does not lead forwards requests to the "
+             "leader instead of redirecting them. Use it if clients reach only "
+             "some of the masters.");
+  flags->Add(&cluster, "cluster",
+             "A name for the cluster, shown in /state and the web UI.");
   flags
       ->Add(&whitelist, "whitelist",
             "File with the host names of the agents whose resources are "
@@ -176,6 +176,8 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
   AddTimingTo(flags);
   AddLimitsTo(flags);
   flags->AddConfigFlags();
+  offers.AddTo(flags);
+  security.AddTo(flags);
   AddMesosFlags(MesosProgram::kMaster, flags);
 }
 
@@ -223,22 +225,22 @@ void MasterFlags::AddTimingTo(flags::FlagSet* flags) {
       });
   flags
       ->Add(&agent_reregister_timeout, "agent_reregister_timeout",
-            "How long agents have to come back after a fail-over, or after "
-            "their connection broke, before they are unreachable.")
+            "How long agents have to register again, after a failover or a "
+            "broken connection, before they are marked unreachable.")
       .Alias("slave_reregister_timeout")
       .Check(CheckReregister);
   flags
       ->Add(&allocation_interval, "allocation_interval",
-            "How often resources are offered anew.")
+            "The interval between allocation rounds.")
       .Check(CheckPositive);
   flags
       ->Add(&offer_timeout, "offer_timeout",
             "How long a framework may hold an offer before it is rescinded. "
-            "Without it, for ever.")
+            "By default, offers do not expire.")
       .Check(CheckPositive);
   flags->Add(&max_completed_frameworks, "max_completed_frameworks",
-             "Ended frameworks to show. The ids of more are remembered, and "
-             "refused.");
+             "How many completed frameworks are shown. The IDs of older ones "
+             "are still refused.");
   flags->Add(&max_completed_tasks_per_framework,
              "max_completed_tasks_per_framework",
              "Ended tasks to remember for each framework.");
@@ -246,9 +248,8 @@ void MasterFlags::AddTimingTo(flags::FlagSet* flags) {
              "Whether frameworks and their tasks may run as root.");
   flags
       ->Add(&weights, "weights",
-            "Weights of roles, as in eng=2,ops=0.5. They count until an "
-            "operator sets weights with UPDATE_WEIGHTS; from then on those of "
-            "the registry do.")
+            "Weights of roles, as in eng=2,ops=0.5. They apply until an "
+            "operator stores weights with UPDATE_WEIGHTS.")
       .ValueName("ROLE=WEIGHT,...")
       .Check([](const std::string& text) {
         return master::ParseWeights(text).status();
@@ -256,34 +257,40 @@ void MasterFlags::AddTimingTo(flags::FlagSet* flags) {
 }
 
 void MasterFlags::AddLimitsTo(flags::FlagSet* flags) {
+  flags->Add(&max_operator_event_stream_subscribers,
+             "max_operator_event_stream_subscribers",
+             "How many clients may subscribe to the operator event stream.");
+  flags->Add(&publish_per_framework_metrics, "publish_per_framework_metrics",
+             "Whether the metrics include those of each framework.");
   flags
-      ->Add(&recovery_agent_removal_limit, "recovery_agent_removal_limit",
-            "The share of its agents that a new leader may mark unreachable "
-            "when they have not come back after --agent_reregister_timeout. "
-            "If more are missing it marks none, says so in its log and in the "
-            "metric master/recovery_slaves_withheld, and goes on waiting.")
+      ->Add(
+          &recovery_agent_removal_limit, "recovery_agent_removal_limit",
+          "The share of its agents that a new leader may mark unreachable "
+          "when they have not come back after --agent_reregister_timeout. "
+          "If more are missing, it marks none, keeps waiting, and reports this "
+          "in its log and in the metric master/recovery_slaves_withheld.")
       .Alias("recovery_slave_removal_limit")
       .ValueName("PERCENT")
       .Check(
           [](const std::string& text) { return ParsePercent(text).status(); });
   flags
       ->Add(&agent_removal_rate_limit, "agent_removal_rate_limit",
-            "How fast agents may be marked unreachable whose tasks are lost "
-            "by that, because their frameworks are not PARTITION_AWARE: "
-            "1/10mins. Without it, at once.")
+            "Limits the rate at which agents with tasks of frameworks that are "
+            "not PARTITION_AWARE are marked unreachable, for example 1/10mins. "
+            "By default there is no limit.")
       .Alias("slave_removal_rate_limit")
       .ValueName("NUMBER/TIME")
       .Check(CheckRateLimit);
   flags
       ->Add(&agent_unreachable_rate_limit, "agent_unreachable_rate_limit",
-            "How fast agents may be marked unreachable, whoever has tasks on "
-            "them. Without it, at once.")
+            "Limits the rate at which any agents are marked unreachable. By "
+            "default there is no limit.")
       .ValueName("NUMBER/TIME")
       .Check(CheckRateLimit);
   flags
       ->Add(&registry_gc_interval, "registry_gc_interval",
-            "How often the registry forgets agents that have been unreachable "
-            "or gone for long.")
+            "How often old unreachable and gone agents are pruned from the "
+            "registry.")
       .Check(CheckPositive);
   flags
       ->Add(&registry_max_agent_age, "registry_max_agent_age",
@@ -291,8 +298,8 @@ void MasterFlags::AddLimitsTo(flags::FlagSet* flags) {
             "gone.")
       .Check(CheckPositive);
   flags->Add(&registry_max_agent_count, "registry_max_agent_count",
-             "How many unreachable agents the registry remembers, and how "
-             "many gone ones.");
+             "How many unreachable agents, and how many gone agents, the "
+             "registry keeps.");
 }
 
 namespace {
@@ -331,9 +338,8 @@ absl::StatusOr<int> QuorumOf(const MasterFlags& values, size_t masters) {
     if (masters % 2 == 1) return static_cast<int>(masters / 2 + 1);
     return absl::InvalidArgumentError(absl::StrCat(
         "--masters names ", masters,
-        ", an even number, which tolerates no more failures than one less: "
-        "name an odd number, or say with --quorum how many the majority is to "
-        "be"));
+        ", an even number, which tolerates no more failures than one master "
+        "fewer; list an odd number, or set --quorum explicitly"));
   }
   if (values.zk) {
     if (values.quorum) return *values.quorum;
@@ -390,6 +396,14 @@ absl::Status SetWhitelist(const MasterFlags& values,
       absl::StrCat("--whitelist=", path, ": ", read.message()));
 }
 
+absl::Status SetSecurity(const MasterFlags& values, const flags::FlagSet& flags,
+                         master::MasterOptions* options) {
+  auto config = values.security.ToConfig(
+      {.has_peers = options->quorum > 1, .dry_run = flags.check_requested()});
+  if (config.ok()) options->security = *std::move(config);
+  return config.status();
+}
+
 }  // namespace
 
 absl::StatusOr<master::MasterOptions> ToMasterOptions(
@@ -402,6 +416,8 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   options.hostname = addresses->hostname;
   absl::Status status = SetLog(values, &options);
   if (status.ok()) status = SetWhitelist(values, &options);
+  if (status.ok()) status = values.offers.ApplyTo(&options);
+  if (status.ok()) status = SetSecurity(values, flags, &options);
   if (!status.ok()) return status;
   options.on_lost_leadership = values.on_lost_leadership == "standby"
                                    ? master::LostLeadership::kStandby
@@ -439,6 +455,9 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   options.max_completed_frameworks = values.max_completed_frameworks;
   options.max_completed_tasks_per_framework =
       values.max_completed_tasks_per_framework;
+  options.max_operator_event_stream_subscribers =
+      values.max_operator_event_stream_subscribers;
+  options.publish_per_framework_metrics = values.publish_per_framework_metrics;
   options.root_submissions = values.root_submissions;
   if (values.weights) options.weights = *master::ParseWeights(*values.weights);
   options.flags = flags.Effective();
@@ -447,11 +466,13 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
 
 std::vector<std::string> MasterWarnings(const MasterFlags& values,
                                         const master::MasterOptions& options) {
-  std::vector<std::string> warnings = AddressWarnings(
-      {options.bind, options.advertise, options.hostname},
+  absl::string_view exposure =
       options.root_submissions
           ? "run commands as root on every agent and tear down frameworks"
-          : "run commands on every agent and tear down frameworks");
+          : "run commands on every agent and tear down frameworks";
+  if (options.security && options.security->authenticates()) exposure = "";
+  std::vector<std::string> warnings = AddressWarnings(
+      {options.bind, options.advertise, options.hostname}, exposure);
   if (options.in_memory_disk != nullptr) {
     warnings.push_back(absl::StrCat(
         "--registry=in_memory: quotas, weights and removed agents are "

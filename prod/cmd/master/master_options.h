@@ -10,7 +10,9 @@
 #include "absl/status/statusor.h"
 #include "core/flags/flags.h"
 #include "core/master/master.h"
+#include "prod/cmd/master/offers/offer_flags.h"
 #include "prod/options/common.h"
+#include "prod/security/flags.h"
 
 namespace quorate::options {
 
@@ -45,6 +47,10 @@ struct MasterFlags {
   bool root_submissions = true;
   std::optional<std::string> weights;
   std::optional<std::string> whitelist;
+  uint32_t max_operator_event_stream_subscribers = 1000;
+  bool publish_per_framework_metrics = true;
+  OfferFlags offers;
+  prod::SecurityFlags security{prod::SecurityFlags::kMaster};
 
   void AddTo(flags::FlagSet* flags);
 

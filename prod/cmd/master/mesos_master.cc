@@ -10,18 +10,25 @@
 #include "prod/event_loop.h"
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
+#include "prod/system/linux_system.h"
+#include "prod/tls/flags.h"
+#include "prod/web/bundles.h"
 
 int main(int argc, char** argv) {
   using namespace quorate;
   options::MasterFlags values;
   flags::FlagSet flags(options::MasterProgram());
   values.AddTo(&flags);
+  prod::TlsFlags tls(prod::TlsFlags::kMaster);
+  tls.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
   auto options = options::ToMasterOptions(values, flags);
   if (!options.ok()) {
     prod::FailUsage("mesos-master", options.status().message());
   }
-  const auto warnings = options::MasterWarnings(values, *options);
+  auto warnings = options::MasterWarnings(values, *options);
+  values.security.AddWarnings(*options->security, options->bind,
+                              tls.Options().enabled, &warnings);
   prod::ExitIfCheckingConfig(
       flags,
       {options::DescribeAddresses(
@@ -33,10 +40,13 @@ int main(int argc, char** argv) {
   prod::EventLoop loop;
   prod::SystemdNotifier systemd(&loop, prod::EnvironmentVariables());
   prod::Environment environment(
-      &loop, {.container_folder = options->work_dir + "/containers"});
+      &loop, {.container_folder = options->work_dir + "/containers",
+              .tls = tls.Options()});
+  options->web_ui = &prod::MasterUi();
+  options->system = prod::LinuxSystem();
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
     systemd.Stopping();
-    environment.Exit(io::kExitOk, "told to stop");
+    environment.Exit(io::kExitOk, "stopping on a signal");
   });
   master::Master master(environment, *std::move(options));
   if (absl::Status started = master.Start(); !started.ok()) {

@@ -74,7 +74,7 @@ class CheckConfigTest(DaemonTest):
                 "--config_dir=typo": "typo/qourum: unknown flag --qourum; did "
                                      "you mean --quorum?",
                 "--config_dir=wide": "wide/cluster: the text is UTF-16",
-                "--config_dir=open": "not in this release",
+                "--config_dir=open": "add --credentials",
                 "--config_dir=nested": "nested/cluster: Is a directory",
                 "--config_dir=none": "cannot read none: No such file",
                 "--cluster=file:///dev/zero": "larger than 1048576 bytes",
@@ -84,12 +84,15 @@ class CheckConfigTest(DaemonTest):
                 done = self.check("mesos-master", *LOCAL, flag, code=1)
                 self.assertIn(message, done.stderr)
 
-    def test_a_request_for_protection_is_refused_in_any_spelling(self):
-        for variable in ("MESOS_authenticate_http_readwrite", "MESOS_acls",
-                         "LIBPROCESS_SSL_ENABLED", "MESOS_CREDENTIALS"):
+    def test_incomplete_protection_is_refused_in_any_spelling(self):
+        for variable, message in (
+                ("MESOS_authenticate_http_readwrite", "add --credentials"),
+                ("MESOS_acls", "MESOS_acls"),
+                ("LIBPROCESS_SSL_ENABLED", "LIBPROCESS_SSL_ENABLED"),
+                ("MESOS_CREDENTIALS", "MESOS_CREDENTIALS")):
             done = self.check("mesos-master", *LOCAL, code=1,
                               **{variable: "true"})
-            self.assertIn(variable, done.stderr)
+            self.assertIn(message, done.stderr)
 
     def test_warnings_about_addresses(self):
         self.assertEqual(self.check("mesos-master", *LOCAL).stderr, "")

@@ -99,7 +99,6 @@ class MesosFlagsTest(DaemonTest):
                           if line.endswith(f"({variable})")))
         if any(word in name for word in SECURITY):
             self.assertEqual(done.returncode, 1)
-            self.assertRegex(done.stderr, "no authentication")
 
     def test_no_flag_is_dropped_silently(self):
         base = {"ip": "127.0.0.1", "hostname": "h", "work_dir": "w"}

@@ -1,0 +1,33 @@
+// A certificate authority for one cluster, on OpenSSL. Keys are EC P-256.
+
+#ifndef QUORATE_PROD_SECURITY_CERTIFICATES_H_
+#define QUORATE_PROD_SECURITY_CERTIFICATES_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+namespace quorate::prod {
+
+// Both in PEM. The key is not encrypted.
+struct Identity {
+  std::string certificate;
+  std::string key;
+};
+
+absl::StatusOr<Identity> MakeAuthority(int days);
+
+// InvalidArgument unless `name` is an IPv4 address or a DNS name.
+absl::Status CheckHostName(const std::string& name);
+
+// A certificate for servers and clients that is valid for all `names`, of which
+// there is at least one. `unit` says which program it is for.
+absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
+                                          const std::string& unit,
+                                          const std::vector<std::string>& names,
+                                          int days);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_SECURITY_CERTIFICATES_H_

@@ -1,0 +1,201 @@
+#include "prod/security/cluster_files.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/auth/acls.h"
+#include "core/auth/secret.h"
+#include "core/json/writer.h"
+#include "prod/security/secret_files.h"
+
+namespace quorate::prod {
+namespace {
+
+using auth::Action;
+
+constexpr const char* kPrograms[] = {"master", "agent", "marathon", "chronos"};
+constexpr const char* kFrameworks[] = {"marathon", "chronos"};
+constexpr size_t kSaltBytes = 16;
+constexpr char kAny[] = R"({"type": "ANY"})";
+
+std::string Quoted(absl::string_view text) {
+  std::string json;
+  json::JsonWriter(&json).String(text);
+  return json;
+}
+
+std::string Entry(absl::string_view principal, absl::string_view key,
+                  absl::string_view value) {
+  return absl::StrCat("{\"principal\": ", Quoted(principal), ", \"", key,
+                      "\": ", Quoted(value), "}");
+}
+
+std::string ClearFile(absl::string_view principal, absl::string_view secret) {
+  return Entry(principal, "secret", secret) + "\n";
+}
+
+std::string ListFile(const std::vector<std::string>& entries) {
+  return absl::StrCat("{\"credentials\": [\n  ",
+                      absl::StrJoin(entries, ",\n  "), "\n]}\n");
+}
+
+std::string Only(absl::string_view name) {
+  return absl::StrCat("{\"values\": [", Quoted(name), "]}");
+}
+
+std::string Rule(Action action, absl::string_view principal,
+                 absl::string_view objects) {
+  return absl::StrCat("{\"principals\": ", Only(principal), ", \"",
+                      auth::ObjectsName(action), "\": ", objects, "}");
+}
+
+// Frameworks may run tasks and manage their own reservations and volumes.
+// Agents may register. The administrator may do everything else.
+std::vector<std::string> RulesFor(Action action) {
+  std::vector<std::string> rules;
+  if (action != Action::kRegisterAgent) {
+    rules.push_back(Rule(action, "admin", kAny));
+  }
+  // An agent's --resources may hold static reservations.
+  if (action == Action::kRegisterAgent || action == Action::kReserveResources) {
+    rules.push_back(Rule(action, "agent", kAny));
+  }
+  for (const char* framework : kFrameworks) {
+    switch (action) {
+      case Action::kRegisterFramework:
+      case Action::kRunTask:
+      case Action::kReserveResources:
+      case Action::kCreateVolume:
+      case Action::kResizeVolume:
+        rules.push_back(Rule(action, framework, kAny));
+        break;
+      case Action::kUnreserveResources:
+      case Action::kDestroyVolume:
+      case Action::kTeardownFramework:
+        rules.push_back(Rule(action, framework, Only(framework)));
+        break;
+      default:
+        break;
+    }
+  }
+  return rules;
+}
+
+std::string AclFile() {
+  std::string text = "{\n  \"permissive\": false";
+  for (size_t i = 0; i < auth::kActions; ++i) {
+    const auto action = static_cast<Action>(i);
+    absl::StrAppend(&text, ",\n  \"", auth::ActionName(action), "\": [\n    ",
+                    absl::StrJoin(RulesFor(action), ",\n    "), "\n  ]");
+  }
+  return text + "\n}\n";
+}
+
+std::vector<std::string> OwnFlags(absl::string_view program,
+                                  const std::string& own) {
+  const std::string replicas =
+      "--replica_credential=" + own + "replica_credential.json";
+  const std::string clients =
+      "--http_credentials=" + own + "http_credentials.json";
+  const std::string acls = "--acls=" + own + "acls.json";
+  if (program == "master") {
+    return {"--ssl_require_link_cert",
+            "--credentials=" + own + "credentials.json",
+            replicas,
+            acls,
+            "--authenticate_agents",
+            "--authenticate_http_frameworks",
+            "--authenticate_http_readonly",
+            "--authenticate_http_readwrite"};
+  }
+  if (program == "agent") {
+    return {"--credential=" + own + "credential.json",
+            clients,
+            acls,
+            "--authenticate_http_executors",
+            "--authenticate_http_readonly",
+            "--authenticate_http_readwrite"};
+  }
+  return {"--ssl_require_link_cert", clients, replicas,
+          absl::StrCat("--mesos_authentication_principal=", program),
+          "--mesos_authentication_secret_file=" + own + "secret"};
+}
+
+}  // namespace
+
+std::string HashedEntry(const std::string& principal,
+                        const std::string& secret) {
+  return Entry(
+      principal, "secret_hash",
+      auth::VerifierText(auth::MakeVerifier(secret, RandomBytes(kSaltBytes))));
+}
+
+ClusterFiles MakeSharedFiles(const Identity& authority) {
+  const std::string admin = NewSecret();
+  const std::string agent = NewSecret();
+  const std::string admin_entry = HashedEntry("admin", admin);
+  const auto replicas = [] {
+    return ListFile({Entry("replica", "secret", NewSecret())});
+  };
+  ClusterFiles files = {
+      {"ca/ca.pem", authority.certificate},
+      {"ca/ca.key", authority.key},
+      {"admin/ca.pem", authority.certificate},
+      {"admin/credential.json", ClearFile("admin", admin)},
+      {"master/acls.json", AclFile()},
+      {"master/replica_credential.json", replicas()},
+      {"agent/acls.json", AclFile()},
+      {"agent/credential.json", ClearFile("agent", agent)},
+      {"agent/http_credentials.json", ListFile({admin_entry})}};
+  std::vector<std::string> known = {admin_entry, HashedEntry("agent", agent)};
+  for (const std::string framework : kFrameworks) {
+    const std::string secret = NewSecret();
+    known.push_back(HashedEntry(framework, secret));
+    files[framework + "/secret"] = secret + "\n";
+    files[framework + "/http_credentials.json"] = ListFile({admin_entry});
+    files[framework + "/replica_credential.json"] = replicas();
+  }
+  files["master/credentials.json"] = ListFile(known);
+  for (const char* program : kPrograms) {
+    files[absl::StrCat(program, "/ca.pem")] = authority.certificate;
+  }
+  return files;
+}
+
+absl::StatusOr<ClusterFiles> MakeHostFiles(const Identity& authority,
+                                           const Host& host, int days) {
+  ClusterFiles files;
+  for (const char* program : kPrograms) {
+    const auto identity = MakeHostIdentity(authority, program, host, days);
+    if (!identity.ok()) return identity.status();
+    const std::string stem = absl::StrCat(program, "/", host.front());
+    files[stem + ".pem"] = identity->certificate;
+    files[stem + ".key"] = identity->key;
+  }
+  return files;
+}
+
+std::vector<std::pair<std::string, std::vector<std::string>>> ProgramFlags(
+    const std::string& directory, const std::string& host) {
+  std::vector<std::pair<std::string, std::vector<std::string>>> programs;
+  for (const char* program : kPrograms) {
+    const std::string own = absl::StrCat(directory, "/", program, "/");
+    std::vector<std::string> flags = {
+        "--ssl_enabled", absl::StrCat("--ssl_ca_file=", own, "ca.pem"),
+        absl::StrCat("--ssl_cert_file=", own, host, ".pem"),
+        absl::StrCat("--ssl_key_file=", own, host, ".key")};
+    for (std::string& flag : OwnFlags(program, own)) {
+      flags.push_back(std::move(flag));
+    }
+    programs.emplace_back(program, std::move(flags));
+  }
+  return programs;
+}
+
+std::map<std::string, std::string> ClientVariables(
+    const std::string& directory) {
+  return {{"LIBPROCESS_SSL_ENABLED", "true"},
+          {"LIBPROCESS_SSL_CA_FILE", directory + "/admin/ca.pem"},
+          {"MESOS_CREDENTIAL", directory + "/admin/credential.json"}};
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,117 @@
+#include "prod/security/secret_files.h"
+
+#include <fcntl.h>
+#include <glog/logging.h>
+#include <openssl/rand.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/auth/credentials.h"
+#include "core/auth/settings.h"
+#include "prod/disk/disk.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr size_t kSecretBytes = 24;
+constexpr size_t kMinKeyBytes = 16;
+
+}  // namespace
+
+std::string RandomBytes(size_t size) {
+  std::string bytes(size, '\0');
+  CHECK_EQ(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
+                      static_cast<int>(size)),
+           1);
+  return bytes;
+}
+
+std::string NewSecret() {
+  return absl::BytesToHexString(RandomBytes(kSecretBytes));
+}
+
+absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
+  PosixDisk disk;
+  std::error_code ignored;  // An empty path then gives NotFound.
+  return auth::ReadSettingFile(
+      disk, std::filesystem::absolute(path, ignored).string());
+}
+
+absl::Status CreateFile(const std::string& path, absl::string_view content,
+                        mode_t mode) {
+  std::string temporary = path + ".XXXXXX";
+  const UniqueFd file(mkostemp(temporary.data(), O_CLOEXEC));
+  if (file.get() < 0) return ErrnoStatus(errno, "cannot create " + path);
+  const absl::Cleanup remove = [&temporary] { unlink(temporary.c_str()); };
+  while (!content.empty()) {
+    const ssize_t written = Retry(
+        [&] { return write(file.get(), content.data(), content.size()); });
+    if (written < 0) return ErrnoStatus(errno, "cannot write " + path);
+    content.remove_prefix(static_cast<size_t>(written));
+  }
+  if (fchmod(file.get(), mode) != 0 || fsync(file.get()) != 0 ||
+      link(temporary.c_str(), path.c_str()) != 0) {
+    return ErrnoStatus(errno, "cannot create " + path);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CreateIfMissing(const std::string& path) {
+  const UniqueFd file(
+      open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+  return file.get() < 0 ? ErrnoStatus(errno, "cannot open " + path)
+                        : absl::OkStatus();
+}
+
+absl::StatusOr<std::string> ReadKey(const std::string& path) {
+  absl::StatusOr<std::string> key = ReadSecretFile(path);
+  if (!key.ok()) return key.status();
+  if (key->size() >= kMinKeyBytes) return *key;
+  return absl::InvalidArgumentError(
+      absl::StrCat("the key in ", path, " is shorter than ", kMinKeyBytes,
+                   " bytes; make one with `openssl rand -hex 32`"));
+}
+
+absl::StatusOr<std::string> ReadOrCreateKey(const std::string& path) {
+  absl::StatusOr<std::string> key = ReadKey(path);
+  if (!absl::IsNotFound(key.status())) return key;
+  const absl::Status created = CreateFile(path, NewSecret());
+  if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
+  return ReadKey(path);
+}
+
+absl::StatusOr<std::optional<auth::Credential>> ClientCredential(
+    const std::optional<std::string>& flag) {
+  const char* variable = std::getenv("MESOS_CREDENTIAL");
+  const std::string given = flag.value_or(variable ? variable : "");
+  if (given.empty()) return std::nullopt;
+  absl::StatusOr<std::string> text = given;
+  if (!absl::StartsWith(given, "{")) {
+    text = ReadSecretFile(std::string(absl::StripPrefix(given, "file://")));
+  }
+  absl::StatusOr<auth::Credential> credential =
+      text.ok() ? auth::ParseCredential(*text) : text.status();
+  if (credential.ok()) return *std::move(credential);
+  return absl::InvalidArgumentError(
+      absl::StrCat(flag ? "--credential" : "MESOS_CREDENTIAL", ": ",
+                   credential.status().message()));
+}
+
+absl::StatusOr<std::string> ClientAuthorization(
+    const std::optional<std::string>& flag) {
+  const auto credential = ClientCredential(flag);
+  if (!credential.ok()) return credential.status();
+  return *credential ? auth::BasicAuthorization(**credential) : "";
+}
+
+}  // namespace quorate::prod
