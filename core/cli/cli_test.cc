@@ -177,7 +177,7 @@ TEST_F(SurveyTest, SeveralClustersAreNotOne) {
   const std::string line =
       "critical: these masters are of 3 clusters: 10.0.0.1:5050 (leads) of c1; "
       "10.0.0.2:5050 (leads) of c2; 10.0.0.3:5050 (leads) of c3\n"
-      "  -> name masters of one cluster in --master";
+      "  -> list only one cluster's masters in --master";
   const std::string quorum = Joined(QuorumLines(testimonies));
   EXPECT_EQ(quorum.rfind("unavailable: the masters are not one cluster under "
                          "one leader\n\nADDRESS ",

@@ -22,13 +22,12 @@ Problem SeveralClusters(const Clusters& clusters) {
         });
     parts.push_back(absl::StrCat(masters, " of ", id));
   }
-  return {
-      "critical", "several clusters", "",
-      absl::StrCat("these masters are of ", clusters.size(),
-                   " clusters: ", absl::StrJoin(parts, "; ")),
-      "name masters of one cluster in --master; if they are to be one, give "
-      "all the same --masters (or --zk), which names each of them, and an "
-      "empty --work_dir to those that join"};
+  return {"critical", "several clusters", "",
+          absl::StrCat("these masters are of ", clusters.size(),
+                       " clusters: ", absl::StrJoin(parts, "; ")),
+          "list only one cluster's masters in --master; to merge them, give "
+          "all masters the same complete --masters (or --zk), and give the "
+          "joining ones an empty --work_dir"};
 }
 
 std::string EpochOf(const Testimony& leader) {
@@ -44,14 +43,14 @@ Problem SecondLeader(const Testimony& newest, const Testimony& other) {
                          ", and has yet to find out that ",
                          newest.master.ToString(), " leads, in epoch ",
                          EpochOf(newest)),
-            "wait some seconds; if it stays so, stop it, and see what keeps it "
-            "from the other masters"};
+            "wait a few seconds; if this persists, stop that master and check "
+            "its connection to the others"};
   }
   return {"critical", "two leaders", master,
           absl::StrCat("leads in epoch ", EpochOf(other), ", and so does ",
                        newest.master.ToString()),
-          "stop one of them; keep the logs and the work directories of both: "
-          "this is never to be"};
+          "stop one of them, and keep the logs and work directories of both "
+          "for a bug report"};
 }
 
 void AddLeaders(const std::vector<Testimony>& testimonies,

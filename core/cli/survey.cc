@@ -30,6 +30,11 @@ absl::Status Unreached(const absl::Status& status) {
 absl::StatusOr<json::Value> ParseAnswer(
     const absl::StatusOr<http::Response>& response) {
   if (!response.ok()) return Unreached(response.status());
+  if (response->status == 401) {
+    return absl::UnauthenticatedError(absl::StrCat(
+        "refuses the request: ", Printable(response->body),
+        "; set MESOS_CREDENTIAL or --credential to a file with a valid one"));
+  }
   if (response->status != 200 && response->status != 503) {
     return NotAMaster(absl::StrCat(kPath, " gives ", response->status));
   }
@@ -39,6 +44,14 @@ absl::StatusOr<json::Value> ParseAnswer(
 }
 
 }  // namespace
+
+http::Request Authorized(http::Request request,
+                         absl::string_view authorization) {
+  if (!authorization.empty()) {
+    request.headers.Set("Authorization", authorization);
+  }
+  return request;
+}
 
 Survey::Survey(io::Clock& clock, io::Network& network, Options options,
                OnDone done)
@@ -60,10 +73,8 @@ void Survey::Ask(const io::Endpoint& master) {
       http::ClientOptions{.connect_timeout = options_.timeout,
                           .response_timeout = options_.timeout,
                           .max_body_bytes = 16 << 20});
-  http::Request request;
-  request.target = kPath;
   question.connection->Send(
-      std::move(request),
+      Authorized({.target = kPath}, options_.authorization),
       [this, master](const absl::StatusOr<http::Response>& response) {
         OnAnswer(master, response);
       });

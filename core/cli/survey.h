@@ -35,6 +35,10 @@ struct Testimony {
   json::Value quorum;  // the same
 };
 
+// Adds the Authorization header, unless `authorization` is empty.
+http::Request Authorized(http::Request request,
+                         absl::string_view authorization);
+
 class Survey {
  public:
   struct Options {
@@ -43,6 +47,7 @@ class Survey {
     io::Duration timeout = std::chrono::seconds(5);
     // Whether it is over soon after one says that it leads.
     bool until_leader = false;
+    std::string authorization = {};  // The header's value, or empty.
   };
   // In order of addresses.
   using OnDone = std::function<void(std::vector<Testimony>)>;

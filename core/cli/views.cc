@@ -114,7 +114,7 @@ class Problems {
     if (known) return;
     Add({"warning", "no answer", master,
          std::string(testimony.status.message()),
-         "see whether it runs, and whether this machine reaches it"});
+         "check that it runs and that this machine can reach it"});
   }
 
   void Add(Problem problem) {

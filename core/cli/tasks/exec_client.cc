@@ -51,7 +51,8 @@ ExecClient::ExecClient(io::Environment& environment, Options options,
           environment.clock(), environment.network(), options_.agent,
           http::ClientOptions{.connect_timeout = options_.timeout})) {
   connection_->SendForStream(
-      OperatorRequest(SessionCall(id_, options_)),
+      Authorized(OperatorRequest(SessionCall(id_, options_)),
+                 options_.authorization),
       {.on_head = [this](const http::Response& head) { OnHead(head); },
        .on_data = [this](absl::string_view bytes) { OnData(bytes); },
        .on_closed = [this](const absl::Status& end) { OnClosed(end); }});
@@ -71,7 +72,8 @@ void ExecClient::OnHead(const http::Response& head) {
                                    Finish(absl::UnavailableError(absl::StrCat(
                                        "cannot send input to ", agent_name_,
                                        ": ", end.message())));
-                                 }});
+                                 }},
+      options_.authorization);
 }
 
 void ExecClient::OnInputWritable() {
@@ -124,7 +126,9 @@ void ExecClient::OnClosed(const absl::Status& end) {
       environment_.clock(), environment_.network(), options_.agent,
       http::ClientOptions{.connect_timeout = options_.timeout});
   connection_->Send(
-      OperatorRequest(api::WaitContainerCall(id_)), [this](const auto& answer) {
+      Authorized(OperatorRequest(api::WaitContainerCall(id_)),
+                 options_.authorization),
+      [this](const auto& answer) {
         mesos::v1::agent::Response reply;
         const absl::Status parsed = ParseReply(agent_name_, answer, &reply);
         if (absl::IsNotFound(parsed)) {

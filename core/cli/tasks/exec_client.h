@@ -31,6 +31,7 @@ class ExecClient {
     std::optional<io::WindowSize> terminal;
     std::string term;  // The value of TERM, with a terminal.
     io::Duration timeout = std::chrono::seconds(5);  // For connecting.
+    std::string authorization = {};  // The header's value, or empty.
   };
   // None may destroy the client.
   struct Callbacks {

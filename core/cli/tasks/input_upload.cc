@@ -26,16 +26,18 @@ std::string Encode(Input input) {
 InputUpload::InputUpload(io::Network& network, const io::Endpoint& agent,
                          io::Duration timeout,
                          const mesos::v1::ContainerID& container,
-                         Callbacks callbacks)
+                         Callbacks callbacks, absl::string_view authorization)
     : callbacks_(std::move(callbacks)) {
   Input first;
   first.set_type(Input::CONTAINER_ID);
   *first.mutable_container_id() = container;
-  unsent_ = absl::StrCat("POST /api/v1 HTTP/1.1\r\nHost: ", agent.ToString(),
-                         "\r\nContent-Type: application/recordio\r\n"
-                         "Message-Content-Type: application/x-protobuf\r\n"
-                         "Transfer-Encoding: chunked\r\n\r\n",
-                         Encode(std::move(first)));
+  unsent_ = absl::StrCat(
+      "POST /api/v1 HTTP/1.1\r\nHost: ", agent.ToString(),
+      authorization.empty() ? "" : "\r\nAuthorization: ", authorization,
+      "\r\nContent-Type: application/recordio\r\n"
+      "Message-Content-Type: application/x-protobuf\r\n"
+      "Transfer-Encoding: chunked\r\n\r\n",
+      Encode(std::move(first)));
   connector_ = network.Connect(agent, timeout, [this](auto connection) {
     if (!connection.ok()) return End(connection.status());
     connection_ = *std::move(connection);

@@ -25,7 +25,7 @@ class InputUpload final : private io::Connection::Listener {
 
   InputUpload(io::Network& network, const io::Endpoint& agent,
               io::Duration timeout, const mesos::v1::ContainerID& container,
-              Callbacks callbacks);
+              Callbacks callbacks, absl::string_view authorization = "");
 
   // False if the caller should wait for on_writable.
   bool Send(const mesos::v1::agent::ProcessIO& io);

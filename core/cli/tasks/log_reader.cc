@@ -57,7 +57,7 @@ LogReader::LogReader(io::Environment& environment, FoundTask task,
               .response_timeout = options.timeout}),
       last_round_(!options.follow),
       last_reply_(clock_.Now()) {
-  agent_.Send({.target = "/state"},
+  agent_.Send(Authorized({.target = "/state"}, options_.authorization),
               [this](const auto& response) { OnAgentState(response); });
 }
 
@@ -79,19 +79,22 @@ void LogReader::OnAgentState(const absl::StatusOr<http::Response>& response) {
 }
 
 void LogReader::Ask(const Call& call, const OnReply& on_reply) {
-  agent_.Send(OperatorRequest(call), [=, this](const auto& response) {
-    Reply reply;
-    const absl::Status status = ParseReply(agent_name_, response, &reply);
-    if (status.ok() || absl::IsNotFound(status)) {
-      last_reply_ = clock_.Now();
-      return on_reply(status.ok() ? &reply : nullptr);
-    }
-    if (!options_.follow || !absl::IsUnavailable(status) ||
-        clock_.Now() - last_reply_ > kAgentPatience) {
-      return callbacks_.on_done(status);
-    }
-    timer_ = clock_.RunAfter(kPollInterval, [=, this] { Ask(call, on_reply); });
-  });
+  agent_.Send(Authorized(OperatorRequest(call), options_.authorization),
+              [=, this](const auto& response) {
+                Reply reply;
+                const absl::Status status =
+                    ParseReply(agent_name_, response, &reply);
+                if (status.ok() || absl::IsNotFound(status)) {
+                  last_reply_ = clock_.Now();
+                  return on_reply(status.ok() ? &reply : nullptr);
+                }
+                if (!options_.follow || !absl::IsUnavailable(status) ||
+                    clock_.Now() - last_reply_ > kAgentPatience) {
+                  return callbacks_.on_done(status);
+                }
+                timer_ = clock_.RunAfter(kPollInterval,
+                                         [=, this] { Ask(call, on_reply); });
+              });
 }
 
 void LogReader::Read(const std::string& path, uint64_t offset, uint64_t length,

@@ -26,6 +26,7 @@ class LogReader {
     bool follow = false;           // Go on until the task has ended.
     std::optional<uint64_t> tail;  // Begin with this many last lines of each.
     io::Duration timeout = std::chrono::seconds(5);  // For each request.
+    std::string authorization = {};  // The header's value, or empty.
   };
   struct Callbacks {
     std::function<void(io::Stdio::Stream, absl::string_view)> on_output;

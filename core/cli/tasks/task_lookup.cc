@@ -147,8 +147,10 @@ TaskLookup::TaskLookup(io::Environment& environment,
 void TaskLookup::FindLeader(const std::vector<io::Endpoint>& masters) {
   survey_ = std::make_unique<Survey>(
       environment_.clock(), environment_.network(),
-      Survey::Options{
-          .masters = masters, .timeout = timeout_, .until_leader = true},
+      Survey::Options{.masters = masters,
+                      .timeout = timeout_,
+                      .until_leader = true,
+                      .authorization = query_.authorization},
       [this](const std::vector<Testimony>& reports) { AskLeader(reports); });
 }
 
@@ -162,13 +164,15 @@ void TaskLookup::AskLeader(const std::vector<Testimony>& reports) {
                           .max_body_bytes = kMaxStateBytes});
   mesos::v1::master::Call call;
   call.set_type(mesos::v1::master::Call::GET_STATE);
-  leader_->Send(OperatorRequest(call), [this](const auto& response) {
-    mesos::v1::master::Response reply;
-    const absl::Status parsed = ParseReply(
-        "the master at " + leader_->server().ToString(), response, &reply);
-    if (!parsed.ok()) return done_(parsed);
-    done_(FindTask(reply.get_state(), query_));
-  });
+  leader_->Send(Authorized(OperatorRequest(call), query_.authorization),
+                [this](const auto& response) {
+                  mesos::v1::master::Response reply;
+                  const absl::Status parsed = ParseReply(
+                      "the master at " + leader_->server().ToString(), response,
+                      &reply);
+                  if (!parsed.ok()) return done_(parsed);
+                  done_(FindTask(reply.get_state(), query_));
+                });
 }
 
 }  // namespace quorate::cli

@@ -19,8 +19,9 @@
 namespace quorate::cli {
 
 struct TaskQuery {
-  std::string task;       // An id or the beginning of one.
-  std::string framework;  // An id or a name. Empty: any framework.
+  std::string task;                // An id or the beginning of one.
+  std::string framework;           // An id or a name. Empty: any framework.
+  std::string authorization = {};  // The header's value, or empty.
 };
 
 struct FoundTask {

@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/version.h"
 #include "core/cli/job_views.h"
+#include "core/cli/survey.h"
 #include "core/cli/table.h"
 #include "core/election/master_url.h"
 #include "core/flags/flags.h"
@@ -17,6 +19,8 @@
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
 #include "prod/program.h"
+#include "prod/security/secret_files.h"
+#include "prod/tls/flags.h"
 
 namespace quorate::prod {
 namespace {
@@ -26,8 +30,9 @@ constexpr char kUsage[] = R"(usage: mesos jobs [NAME] [flags]
 Lists the jobs of Chronos or, with a NAME, the recent runs of that job.
 
 flags
-  --chronos=WHERE   host:port of any Chronos instance, or MESOS_CHRONOS in the
-                    environment (127.0.0.1:4400)
+  --chronos=WHERE   [https://]host:port of any Chronos instance, or
+                    MESOS_CHRONOS in the environment (127.0.0.1:4400)
+  --credential=FILE your principal and secret, or MESOS_CREDENTIAL
   --json            prints the response of Chronos
   --timeout=TIME    how long to wait for the response (15secs)
 
@@ -44,6 +49,7 @@ struct Arguments {
   std::string chronos = "127.0.0.1:4400";
   bool json = false;
   flags::Duration timeout = std::chrono::seconds(15);
+  std::optional<std::string> credential;
 };
 
 [[noreturn]] void Fail(Exit code, absl::string_view message) {
@@ -75,6 +81,7 @@ Arguments ParseArguments(const std::vector<std::string>& words) {
   flags.Add(&arguments.chronos, "chronos", "");
   flags.Add(&arguments.json, "json", "");
   flags.Add(&arguments.timeout, "timeout", "");
+  flags.Add(&arguments.credential, "credential", "");
   const absl::Status loaded = flags.Load(sources);
   if (!loaded.ok()) Fail(kUsageError, loaded.message());
   if (flags.help_requested()) Print(kUsage);
@@ -86,7 +93,9 @@ Arguments ParseArguments(const std::vector<std::string>& words) {
 }
 
 io::Endpoint Locate(absl::string_view where) {
-  absl::ConsumePrefix(&where, "http://");
+  if (!absl::ConsumePrefix(&where, "https://")) {
+    absl::ConsumePrefix(&where, "http://");
+  }
   absl::ConsumeSuffix(&where, "/");
   const auto hosts = election::ParseMasters(
       absl::StrCat(where, absl::StrContains(where, ':') ? "" : ":4400"));
@@ -126,18 +135,25 @@ void RunJobsCommand(const std::vector<std::string>& words) {
   const Arguments arguments = ParseArguments(words);
   InitLogging("mesos", {.logging_level = "ERROR"});
   const io::Endpoint chronos = Locate(arguments.chronos);
+  const auto authorization = ClientAuthorization(arguments.credential);
+  if (!authorization.ok()) Fail(kUsageError, authorization.status().message());
+  absl::StatusOr<TlsOptions> tls = TlsOptionsFromEnvironment();
+  if (!tls.ok()) Fail(kUsageError, tls.status().message());
+  tls->enabled |= absl::StartsWith(arguments.chronos, "https://");
   EventLoop loop;
-  Environment environment(&loop, {});
+  Environment environment(&loop, {.tls = *tls});
   http::ClientConnection connection(environment.clock(), environment.network(),
                                     chronos,
                                     {.connect_timeout = arguments.timeout,
                                      .response_timeout = arguments.timeout});
   connection.Send(
-      {.target =
-           arguments.job.empty()
-               ? "/v1/scheduler/jobs/summary"
-               : absl::StrCat("/v1/scheduler/job/",
-                              http::PercentEncode(arguments.job), "/runs")},
+      cli::Authorized(
+          {.target =
+               arguments.job.empty()
+                   ? "/v1/scheduler/jobs/summary"
+                   : absl::StrCat("/v1/scheduler/job/",
+                                  http::PercentEncode(arguments.job), "/runs")},
+          *authorization),
       [&](const auto& response) { Show(arguments, response); });
   environment.Run();
 }

@@ -22,6 +22,8 @@
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
 #include "prod/program.h"
+#include "prod/security/secret_files.h"
+#include "prod/tls/flags.h"
 
 namespace quorate::prod {
 namespace {
@@ -40,8 +42,9 @@ leaves out return to their defaults, and a group loses the apps that its `apps`
 does not list.
 
 flags
-  --marathon=WHERE  host:port,... or http://host:port; or MARATHON_URL in the
-                    environment (127.0.0.1:8080)
+  --marathon=WHERE  host:port,... or http[s]://host:port; or MARATHON_URL in
+                    the environment (127.0.0.1:8080)
+  --credential=FILE your principal and secret, or MESOS_CREDENTIAL
   --json            for scripts: one JSON object on standard output
   --timeout=TIME    for each answer of Marathon (30secs)
   --dry-run         shows the changed fields and the steps, and changes nothing
@@ -66,6 +69,7 @@ struct CommandLine {
   bool json = false;
   client::DeployOptions deploy;
   std::vector<std::string> words;
+  std::optional<std::string> credential;
 };
 
 [[noreturn]] void End(int code) {
@@ -117,6 +121,7 @@ CommandLine Parse(bool is_deploy, const std::vector<std::string>& arguments) {
   flags.Add(&line.marathon, "marathon", "");
   flags.Add(&line.timeout, "timeout", "");
   flags.Add(&line.json, "json", "");
+  flags.Add(&line.credential, "credential", "");
   if (is_deploy) {
     flags.Add(&line.deploy.dry_run, "dry_run", "");
     flags.Add(&line.deploy.force, "force", "");
@@ -146,10 +151,11 @@ std::vector<io::Endpoint> ResolveServers(const CommandLine& line) {
   std::vector<io::Endpoint> servers;
   absl::Status error;
   for (absl::string_view text : absl::StrSplit(line.marathon, ',')) {
-    const bool is_url = absl::ConsumePrefix(&text, "http://");
+    absl::string_view port = ":8080";
+    if (absl::ConsumePrefix(&text, "http://")) port = ":80";
+    if (absl::ConsumePrefix(&text, "https://")) port = ":443";
     absl::ConsumeSuffix(&text, "/");
-    const absl::string_view port =
-        absl::StrContains(text, ':') ? "" : (is_url ? ":80" : ":8080");
+    if (absl::StrContains(text, ':')) port = "";
     const auto hosts = election::ParseMasters(absl::StrCat(text, port));
     if (absl::StrContains(text, '/') || !hosts.ok()) {
       RejectUsage(
@@ -227,10 +233,15 @@ void RunMarathonCommand(const std::string& command,
                         const std::vector<std::string>& arguments) {
   const CommandLine line = Parse(command == "deploy", arguments);
   InitLogging("mesos", {.logging_level = "ERROR"});
+  const auto authorization = ClientAuthorization(line.credential);
+  if (!authorization.ok()) RejectUsage(authorization.status().message());
+  absl::StatusOr<TlsOptions> tls = TlsOptionsFromEnvironment();
+  if (!tls.ok()) RejectUsage(tls.status().message());
+  tls->enabled |= absl::StrContains(line.marathon, "https://");
   EventLoop loop;
-  Environment environment(&loop, {});
+  Environment environment(&loop, {.tls = *tls});
   client::Client connection(environment.clock(), environment.network(),
-                            ResolveServers(line), line.timeout);
+                            ResolveServers(line), line.timeout, *authorization);
   std::optional<client::Deployer> deployer;
   if (command == "deploy") {
     absl::StatusOr<client::DefinitionFile> file = Load(line.words[0]);

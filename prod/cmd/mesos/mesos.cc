@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
+#include "core/auth/security.h"
 #include "core/base/version.h"
 #include "core/cli/disagreements.h"
 #include "core/cli/survey.h"
@@ -23,48 +25,58 @@
 #include "core/log/tool/status.h"
 #include "prod/cmd/mesos/jobs_command.h"
 #include "prod/cmd/mesos/marathon_commands.h"
+#include "prod/cmd/mesos/offers/offer_commands.h"
+#include "prod/cmd/mesos/security_command.h"
 #include "prod/cmd/mesos/task_commands.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
 #include "prod/program.h"
+#include "prod/security/secret_files.h"
 
 namespace quorate {
 namespace {
 
 constexpr char kUsage[] = R"(usage: mesos COMMAND [flags]
 
-  quorum      whether the cluster is healthy, how each master is, what to do
-  masters     who answers, and who leads
+  quorum      the health of the cluster and of each master, with advice
+  masters     the masters that answer, and the leader
   agents      the agents of the cluster
-  tasks       the tasks that run (--all: those that have ended as well)
-  frameworks  the frameworks (--all: those that have ended as well)
+  tasks       the running tasks (--all: the ended ones too)
+  frameworks  the frameworks (--all: the ended ones too)
   apps        Marathon's apps and pods; see 'mesos apps --help'
   deploy      deploys a file to Marathon; see 'mesos deploy --help'
-  roles       the roles: weight, what each has, and its quota
+  roles       each role with its weight, resources and quota
+  why         why a framework gets no offers; see 'mesos why --help'
+  drain       moves the tasks off an agent; see 'mesos drain --help'
   jobs        the jobs of Chronos and their runs; see 'mesos jobs --help'
   logs        the output of a task; see 'mesos logs --help'
   exec        runs a command inside a task; see 'mesos exec --help'
   log         the masters' replicated log
-  version     of this program and of the masters
+  security    certificates, credentials and ACLs; see 'mesos security --help'
+  version     the versions of this program and of the masters
 
 flags
   --master=WHERE    host:port,... of masters, not necessarily all, or
                     zk://host:port,.../path; or MESOS_MASTER in the environment
                     (127.0.0.1:5050)
+  --credential=FILE your principal and secret, or MESOS_CREDENTIAL. For TLS, set
+                    LIBPROCESS_SSL_ENABLED=true and LIBPROCESS_SSL_CA_FILE
+  --replica_credential=FILE
+                    for `log`, if the masters' replicas authenticate
   --json            for scripts: one JSON object on standard output
   --timeout=TIME    for each master to answer (5secs)
-  --all             what has ended as well
+  --all             includes ended tasks and frameworks
 
 exit status
-  0  done; of quorum: healthy, of masters: all answer
-  1  an error: nobody answers, nobody leads, the output cannot be written
+  0  done; quorum: healthy; masters: all answer
+  1  no master answers, there is no leader, or the output cannot be written
   2  a wrong command line
   3  quorum: degraded (it serves, and something needs attention);
-     masters: one that is known does not answer, or has yet to find out that it
-     leads no more
-  4  quorum: unavailable (masters answer, and nobody leads);
-     quorum, masters: those that answer are not one cluster under one leader
+     masters: a known master does not answer, or a deposed leader still claims
+     to lead
+  4  quorum: unavailable (masters answer, but none leads);
+     quorum, masters: the masters are not one cluster with one leader
 )";
 
 enum ExitCode {
@@ -80,6 +92,8 @@ struct Flags {
   flags::Duration timeout = std::chrono::seconds(5);
   bool json = false;
   bool all = false;
+  std::string authorization;
+  std::optional<std::string> replica_credential;
 };
 
 // What could not be written was not shown, however well all went.
@@ -154,7 +168,8 @@ class Command {
         environment_.clock(), environment_.network(),
         cli::Survey::Options{.masters = masters,
                              .timeout = flags_.timeout,
-                             .until_leader = !all},
+                             .until_leader = !all,
+                             .authorization = flags_.authorization},
         [this, all](const Testimonies& testimonies) {
           if (all) ShowSurvey(testimonies);
           AskLeader(testimonies);
@@ -226,8 +241,10 @@ class Command {
         http::ClientOptions{.connect_timeout = flags_.timeout,
                             .response_timeout = flags_.timeout,
                             .max_body_bytes = 1 << 30});
-    connection_->Send(name_ == "roles" ? AskRoles() : AskState(),
-                      [this](const auto& response) { ShowState(response); });
+    connection_->Send(
+        cli::Authorized(name_ == "roles" ? AskRoles() : AskState(),
+                        flags_.authorization),
+        [this](const auto& response) { ShowState(response); });
   }
 
   static http::Request AskRoles() { return {.target = "/roles"}; }
@@ -249,8 +266,7 @@ class Command {
         std::fprintf(stderr, "mesos: %s\n", line.c_str());
       }
     }
-    std::fprintf(stderr,
-                 "mesos: this is what %s says, which leads cluster %s\n",
+    std::fprintf(stderr, "mesos: this is what %s says; it leads cluster %s\n",
                  leader.master.ToString().c_str(),
                  std::string(leader.quorum["cluster_id"].AsString()).c_str());
   }
@@ -261,18 +277,23 @@ class Command {
       Fail(flags_, absl::StrCat("the leading master at ", leader, ": ",
                                 response.status().message()));
     }
+    if (response->status == 401 || response->status == 403) {
+      Fail(flags_, absl::StrCat("the master at ", leader, " refuses: ",
+                                response->body, "; check MESOS_CREDENTIAL"));
+    }
     if (response->status != 200) {
-      Fail(flags_,
-           absl::StrCat("the master at ", leader, " leads no more; try again (",
-                        response->status, " ", response->body, ")"));
+      Fail(flags_, absl::StrCat("the master at ", leader,
+                                " no longer leads; try again (",
+                                response->status, " ", response->body, ")"));
     }
     if (name_ == "roles") ShowRoles(leader, response->body);
     mesos::v1::master::Response reply;
     if (auto parsed =
             api::ParseBody(api::MediaType::kProtobuf, response->body, &reply);
         !parsed.ok()) {
-      Fail(flags_, absl::StrCat("the leading master at ", leader,
-                                " answers something else: ", parsed.message()));
+      Fail(flags_,
+           absl::StrCat("the leading master at ", leader,
+                        " sent a malformed response: ", parsed.message()));
     }
     Show(reply.get_state());
     End(kOk);
@@ -282,9 +303,9 @@ class Command {
                               const std::string& body) {
     const absl::StatusOr<json::Value> roles = json::Parse(body);
     if (!roles.ok()) {
-      Fail(flags_,
-           absl::StrCat("the leading master at ", leader,
-                        " answers something else: ", roles.status().message()));
+      Fail(flags_, absl::StrCat("the leading master at ", leader,
+                                " sent a malformed response: ",
+                                roles.status().message()));
     }
     Print(flags_.json ? cli::Lines{body} : cli::RolesLines(*roles));
     End(kOk);
@@ -304,6 +325,19 @@ class Command {
                        : Print(cli::FrameworksLines(state, flags_.all, now));
   }
 
+  // Null without --replica_credential.
+  wire::Authenticator* ReplicaAuthenticator() {
+    if (!flags_.replica_credential) return nullptr;
+    const auto text = prod::ReadSecretFile(*flags_.replica_credential);
+    if (!text.ok()) Fail(flags_, text.status().message());
+    auto config = std::make_shared<auth::Config>();
+    config->replica_credential = auth::Source{*text};
+    security_ = std::make_unique<auth::Security>(environment_, config, "");
+    const absl::Status started = security_->Start();
+    if (!started.ok()) Fail(flags_, started.message());
+    return security_->links();
+  }
+
   void AskLog(const std::vector<io::Endpoint>& masters) {
     log_ = std::make_unique<log_tool::StatusQuestion>(
         environment_, masters,
@@ -317,7 +351,8 @@ class Command {
           Print(flags_.json ? cli::Lines{text}
                             : log_tool::StatusLines(*status));
           End(kOk);
-        });
+        },
+        ReplicaAuthenticator());
   }
 
   const std::string name_;
@@ -328,6 +363,7 @@ class Command {
   std::unique_ptr<cli::ZooKeeperMasters> zookeeper_;
   std::unique_ptr<cli::Survey> survey_;
   std::unique_ptr<http::ClientConnection> connection_;
+  std::unique_ptr<auth::Security> security_;
   std::unique_ptr<log_tool::StatusQuestion> log_;
 };
 
@@ -348,6 +384,9 @@ void LoadFlags(std::vector<std::string> arguments, Flags* values) {
   flags.Add(&values->timeout, "timeout", "");
   flags.Add(&values->json, "json", "");
   flags.Add(&values->all, "all", "");
+  std::optional<std::string> credential;
+  flags.Add(&credential, "credential", "");
+  flags.Add(&values->replica_credential, "replica_credential", "");
   // Only where the masters are: agents and masters have more there.
   std::map<std::string, std::string> environment = prod::EnvironmentVariables();
   std::map<std::string, std::string> relevant;
@@ -370,11 +409,18 @@ void LoadFlags(std::vector<std::string> arguments, Flags* values) {
   if (values->timeout <= io::Duration::zero()) {
     FailUsage("--timeout must be more than 0");
   }
+  const auto authorization = prod::ClientAuthorization(credential);
+  if (!authorization.ok()) FailUsage(authorization.status().message());
+  values->authorization = *authorization;
 }
 
 [[noreturn]] void Main(std::vector<std::string> arguments) {
   const std::string command = TakeCommand(&arguments);
   if (command == "jobs") prod::RunJobsCommand(arguments);
+  if (command == "security") prod::RunSecurityCommand(arguments);
+  if (command == "drain" || command == "why") {
+    prod::RunOfferCommand(command, arguments);
+  }
   if (command == "apps" || command == "deploy") {
     prod::RunMarathonCommand(command, arguments);
   }

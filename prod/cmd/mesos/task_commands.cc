@@ -27,6 +27,7 @@
 #include "prod/options/common.h"
 #include "prod/program.h"
 #include "prod/runtime/posix.h"
+#include "prod/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {
@@ -53,6 +54,7 @@ or 125 if it could not be run. Flags go before TASK.
 constexpr char kCommonUsage[] =
     R"(  --framework=ID    the task's framework, by id or name
   --master=WHERE    the masters, or MESOS_MASTER; see 'mesos --help'
+  --credential=FILE your principal and secret, or MESOS_CREDENTIAL
   --timeout=TIME    for each server to answer (5secs)
 
 TASK is a task id, or the beginning of one.
@@ -121,6 +123,8 @@ CommandLine Parse(bool exec, const std::vector<std::string>& arguments) {
   flags.Add(&line.master, "master", "");
   flags.Add(&line.timeout, "timeout", "");
   flags.Add(&line.query.framework, "framework", "");
+  std::optional<std::string> credential;
+  flags.Add(&credential, "credential", "");
   if (exec) {
     flags.Add(&line.interactive, "interactive", "");
     flags.Add(&line.tty, "tty", "");
@@ -148,6 +152,9 @@ CommandLine Parse(bool exec, const std::vector<std::string>& arguments) {
   if (line.timeout <= io::Duration::zero()) {
     FailUsage(line, "--timeout must be more than 0");
   }
+  const auto authorization = ClientAuthorization(credential);
+  if (!authorization.ok()) FailUsage(line, authorization.status().message());
+  line.query.authorization = *authorization;
   return line;
 }
 
@@ -198,7 +205,8 @@ class TaskCommand {
   void ReadLogs(const cli::FoundTask& found) {
     logs_ = std::make_unique<cli::LogReader>(
         environment_, found,
-        cli::LogReader::Options{line_.follow, line_.tail, line_.timeout},
+        cli::LogReader::Options{line_.follow, line_.tail, line_.timeout,
+                                line_.query.authorization},
         cli::LogReader::Callbacks{
             .on_output = [this](auto to, auto bytes) { Print(to, bytes); },
             .on_done =
@@ -224,7 +232,8 @@ class TaskCommand {
                                                  ? std::optional(TerminalSize())
                                                  : std::nullopt,
                                  .term = term != nullptr ? term : "xterm",
-                                 .timeout = line_.timeout},
+                                 .timeout = line_.timeout,
+                                 .authorization = line_.query.authorization},
         cli::ExecClient::Callbacks{
             .on_output = [this](auto to, auto bytes) { Print(to, bytes); },
             .on_writable = [this] { ReadInput(); },
