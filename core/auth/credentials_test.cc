@@ -32,9 +32,11 @@ TEST(SecretTest, MatchesTheExampleOfRfc7677) {
 
 TEST(SecretTest, BasicAuthorization) {
   const Credential credential = {"user", "pass:word"};
-  EXPECT_EQ(ParseBasicAuthorization(BasicAuthorization(credential)), credential);
+  EXPECT_EQ(ParseBasicAuthorization(BasicAuthorization(credential)),
+            credential);
   EXPECT_EQ(ParseBasicAuthorization("basic  YTpi"), (Credential{"a", "b"}));
-  for (const char* bad : {"", "Basic", "Basic YWI=", "Basic !", "Bearer YTpi"}) {
+  for (const char* bad :
+       {"", "Basic", "Basic YWI=", "Basic !", "Bearer YTpi"}) {
     EXPECT_EQ(ParseBasicAuthorization(bad), std::nullopt) << bad;
   }
 }
@@ -51,7 +53,8 @@ TEST(CredentialsTest, AcceptsEveryForm) {
 
 TEST(CredentialsTest, ErrorsDoNotQuoteTheSecret) {
   for (const char* text :
-       {"", "hunter2", "a hunter2 b", R"({"principal": "a" "secret":"hunter2"})",
+       {"", "hunter2", "a hunter2 b",
+        R"({"principal": "a" "secret":"hunter2"})",
         R"({"principal": "a", "secret": hunter2})",
         R"({"principal": "a:b", "secret": "hunter2"})",
         R"({"principal": "a", "secret": "", "secret": "hunter2"})",
@@ -99,10 +102,10 @@ TEST(TokenTest, OnlyAnUnchangedTokenOfThisKeyIsValid) {
     EXPECT_FALSE(VerifyToken("key", token.substr(0, i)).ok()) << i;
   }
   const std::vector<std::string> parts = absl::StrSplit(token, '.');
-  EXPECT_FALSE(VerifyToken("key", absl::WebSafeBase64Escape(
-                                      R"({"alg":"none"})") +
-                                      "." + parts[1] + ".")
-                   .ok());
+  EXPECT_FALSE(
+      VerifyToken("key", absl::WebSafeBase64Escape(R"({"alg":"none"})") + "." +
+                             parts[1] + ".")
+          .ok());
 }
 
 bool SameSite(http::Headers headers, const char* host = "10.0.0.1:5050",
@@ -125,9 +128,9 @@ TEST(CrossSiteTest, OnlyOwnAndAllowedPagesPass) {
   EXPECT_TRUE(SameSite({{"Origin", "http://10.0.0.1:5050"}}));
   EXPECT_TRUE(SameSite({{"Origin", "https://lb.example.com"}}));
   EXPECT_TRUE(SameSite({{"Sec-Fetch-Site", "same-origin"}}));
-  for (const char* origin : {"null", "", "http://10.0.0.1:31000",
-                             "http://10.0.0.1:5050.example.org",
-                             "https://lb.example.com.example.org"}) {
+  for (const char* origin :
+       {"null", "", "http://10.0.0.1:31000", "http://10.0.0.1:5050.example.org",
+        "https://lb.example.com.example.org"}) {
     EXPECT_FALSE(SameSite({{"Origin", origin}})) << origin;
   }
   EXPECT_FALSE(SameSite({{"Sec-Fetch-Site", "same-site"}}));
