@@ -21,7 +21,7 @@ constexpr int32_t kNoVersion = std::numeric_limits<int32_t>::max();
 }  // namespace
 
 std::string ClusterRecordPath(const ZooKeeperUrl& url) {
-  return absl::StrCat(url.path, "/cluster_id");
+  return absl::StrCat(url.path, "/log_replicas/cluster_id");
 }
 
 absl::StatusOr<std::string> ParseClusterRecord(
@@ -36,7 +36,7 @@ absl::StatusOr<std::string> ParseClusterRecord(
       content->empty()
           ? std::string(" is empty")
           : absl::StrCat(" holds '", absl::CHexEscape(*content), "'"),
-      ", which is no cluster's id"));
+      ", which is not a cluster id"));
 }
 
 ClusterRecord::ClusterRecord(io::Environment& environment, GroupOptions group,
@@ -45,6 +45,7 @@ ClusterRecord::ClusterRecord(io::Environment& environment, GroupOptions group,
     : environment_(environment),
       group_(std::move(group)),
       path_(ClusterRecordPath(group_.url)),
+      former_path_(absl::StrCat(group_.url.path, "/cluster_id")),
       claim_(std::move(claim)),
       found_(std::move(found)),
       problem_(std::move(problem)) {
@@ -98,35 +99,86 @@ void ClusterRecord::OnAuthenticationFailed() {
 
 // A server that is behind may not have the znode yet, and a read would not
 // tell. A write would: this one, which never changes anything.
+void ClusterRecord::Probe(const std::string& path,
+                          io::CoordinationSession::OnStatus done) {
+  session_->Set(path, "", kNoVersion,
+                [done = std::move(done)](const absl::Status& status) {
+                  const bool is_there = absl::IsFailedPrecondition(status) ||
+                                        absl::IsPermissionDenied(status);
+                  done(is_there ? absl::OkStatus() : status);
+                });
+}
+
+// A move creates before it deletes, so this order cannot miss both znodes.
 void ClusterRecord::Look() {
-  if (!claim_.empty()) return Create(path_.find('/', 1));
-  session_->Set(path_, "", kNoVersion, [this](const absl::Status& status) {
+  former_.reset();
+  Probe(former_path_, [this](const absl::Status& status) {
+    if (!status.ok()) return OnFormerRecord(status);
+    session_->Get(former_path_, nullptr,
+                  [this](auto former) { OnFormerRecord(std::move(former)); });
+  });
+}
+
+void ClusterRecord::OnFormerRecord(absl::StatusOr<io::Znode> former) {
+  if (former.ok()) {
+    former_ = std::string(absl::StripAsciiWhitespace(former->data));
+  } else if (!absl::IsNotFound(former.status())) {
+    return Retry(former.status());
+  }
+  if (former_ || !claim_.empty()) return Create(path_.find('/', 1));
+  Probe(path_, [this](const absl::Status& status) {
     if (absl::IsNotFound(status)) return Found(std::nullopt);
-    const bool is_there =
-        absl::IsFailedPrecondition(status) || absl::IsPermissionDenied(status);
-    is_there ? Get(absl::OkStatus()) : Retry(status);
+    status.ok() ? Get(status) : Retry(status);
   });
 }
 
 void ClusterRecord::Get(const absl::Status& created) {
-  session_->Get(path_, nullptr,
-                [this, created](absl::StatusOr<io::Znode> znode) {
-                  if (absl::IsNotFound(znode.status()) &&
-                      absl::IsPermissionDenied(created)) {
-                    return Retry(created);
-                  }
-                  if (!znode.ok()) return Retry(znode.status());
-                  Found(std::string(absl::StripAsciiWhitespace(znode->data)));
-                });
+  session_->Get(
+      path_, nullptr, [this, created](absl::StatusOr<io::Znode> znode) {
+        if (absl::IsNotFound(znode.status()) && !created.ok() &&
+            !absl::IsAlreadyExists(created)) {
+          if (!former_) return Retry(created);
+          LOG(WARNING) << "cannot move ZooKeeper's znode " << former_path_
+                       << " to " << path_ << ": " << created.message();
+          return Found(former_);
+        }
+        if (!znode.ok()) return Retry(znode.status());
+        std::string content(absl::StripAsciiWhitespace(znode->data));
+        former_ ? OnCopied(content) : Found(std::move(content));
+      });
+}
+
+void ClusterRecord::OnCopied(const std::string& content) {
+  if (content != *former_) {
+    return Report(absl::StrCat(
+        "ZooKeeper's znodes ", former_path_, " and ", path_,
+        " name different clusters, '", absl::CHexEscape(*former_), "' and '",
+        absl::CHexEscape(content),
+        "'; stop the masters that do not belong here and delete their znode"));
+  }
+  session_->Delete(former_path_, -1, [this](const absl::Status& status) {
+    if (status.ok()) {
+      LOG(INFO) << "moved ZooKeeper's znode " << former_path_ << " to "
+                << path_;
+    } else if (absl::IsUnavailable(status) || absl::IsAborted(status)) {
+      return Retry(status);
+    } else if (!absl::IsNotFound(status)) {
+      LOG(WARNING) << "cannot delete ZooKeeper's znode " << former_path_
+                   << ", which some clients take for the leader's: "
+                   << status.message();
+    }
+    Found(former_);
+  });
 }
 
 void ClusterRecord::Create(size_t end) {
   const bool last = end == std::string::npos;
-  session_->Create(path_.substr(0, end), last ? claim_ : "", {},
-                   [this, end, last](absl::StatusOr<std::string> path) {
+  session_->Create(path_.substr(0, end), last ? former_.value_or(claim_) : "",
+                   {}, [this, end, last](absl::StatusOr<std::string> path) {
                      // Who may not create it is told so also when it is there.
                      if (!path.ok() && !absl::IsAlreadyExists(path.status()) &&
-                         !absl::IsPermissionDenied(path.status())) {
+                         !absl::IsPermissionDenied(path.status()) &&
+                         !absl::IsNotFound(path.status())) {
                        return Retry(path.status());
                      }
                      if (!last) return Create(path_.find('/', end + 1));
@@ -138,10 +190,14 @@ void ClusterRecord::Create(size_t end) {
 void ClusterRecord::Retry(const absl::Status& status) {
   // A broken connection is repaired by OnConnected.
   if (absl::IsUnavailable(status) || absl::IsAborted(status)) return;
-  LOG(WARNING) << "ZooKeeper, " << path_ << ": " << status;
-  problem_(absl::StrCat("ZooKeeper's znode ", path_, " cannot be ",
-                        claim_.empty() ? "read" : "written", ": ",
-                        status.message()));
+  Report(absl::StrCat("ZooKeeper's znode ", path_, " cannot be ",
+                      claim_.empty() ? "read" : "written", ": ",
+                      status.message()));
+}
+
+void ClusterRecord::Report(const std::string& problem) {
+  LOG(WARNING) << problem;
+  problem_(problem);
   timer_ = environment_.clock().RunAfter(kRetryDelay, [this] {
     if (connected_) Look();
   });

@@ -1,7 +1,13 @@
 // Which cluster's masters meet at a path of ZooKeeper, on record there: the
-// persistent znode <path>/cluster_id, which the first leader writes. It
-// outlives the masters' disks, so that masters that have lost them, or that
-// were sent to the path of another cluster, do not begin anew in its place.
+// persistent znode <path>/log_replicas/cluster_id, which the first leader
+// writes. It outlives the masters' disks, so that masters that have lost them,
+// or that were sent to the path of another cluster, do not begin anew in its
+// place.
+//
+// The first release kept it at <path>/cluster_id, where clients take it for the
+// leader's znode. Every look first moves such a record. A master of that
+// release writes it again when it is elected, which is harmless: the last
+// master to be upgraded moves it for good.
 //
 //   ClusterRecord record(environment, group, "", [&](const auto& content) {
 //     const absl::StatusOr<std::string> id = ParseClusterRecord(url, content);
@@ -22,7 +28,7 @@
 
 namespace quorate::election {
 
-// In whose words operators find it: "/mesos/cluster_id".
+// In whose words operators find it: "/mesos/log_replicas/cluster_id".
 std::string ClusterRecordPath(const ZooKeeperUrl& url);
 
 // The id, 16 bytes, that the record's content says; empty when there is no
@@ -58,6 +64,11 @@ class ClusterRecord final : public io::CoordinationSession::Listener {
   void WaitForAnswer();
   void Connect();
   void Look();
+  // Reports OK if the znode exists.
+  void Probe(const std::string& path, io::CoordinationSession::OnStatus done);
+  void OnFormerRecord(absl::StatusOr<io::Znode> former);
+  void OnCopied(const std::string& content);
+  void Report(const std::string& problem);
   // `created`: what came of the attempt to create it, if there was one.
   void Get(const absl::Status& created);
   // Creates the path up to `end`, then further, then the record.
@@ -68,7 +79,10 @@ class ClusterRecord final : public io::CoordinationSession::Listener {
   io::Environment& environment_;
   const GroupOptions group_;
   const std::string path_;
+  const std::string former_path_;
   const std::string claim_;
+  // The content at former_path_, while it is being moved.
+  std::optional<std::string> former_;
   const OnFound found_;
   const OnProblem problem_;
   bool connected_ = false;

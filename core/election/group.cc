@@ -64,6 +64,15 @@ class Group::Core final : public io::CoordinationSession::Listener {
 
   void OnConnected(int64_t session_id) override {
     connected_ = true;
+    const io::Duration granted =
+        session_->negotiated_timeout().value_or(options_.session_timeout);
+    LOG_IF(WARNING, session_id != session_id_ &&
+                        std::chrono::abs(granted - options_.session_timeout) >=
+                            std::chrono::milliseconds(1))
+        << "ZooKeeper granted a session timeout of "
+        << granted / std::chrono::milliseconds(1) << " ms instead of "
+        << options_.session_timeout / std::chrono::milliseconds(1)
+        << " ms; see minSessionTimeout and maxSessionTimeout of its servers";
     session_id_ = session_id;
     expiry_.Cancel();
     unanswered_.Cancel();
@@ -76,7 +85,9 @@ class Group::Core final : public io::CoordinationSession::Listener {
     ++generation_;
     // The servers may be unreachable for longer than they keep the session:
     // after its timeout nobody here may count on it any more.
-    expiry_ = environment_.clock().RunAfter(options_.session_timeout, [this] {
+    const io::Duration timeout =
+        session_->negotiated_timeout().value_or(options_.session_timeout);
+    expiry_ = environment_.clock().RunAfter(timeout, [this] {
       LoseSession(absl::UnavailableError(
           "no connection to ZooKeeper for a whole session timeout"));
     });
@@ -114,7 +125,7 @@ class Group::Core final : public io::CoordinationSession::Listener {
     // A broken connection is repaired by OnConnected.
     if (absl::IsUnavailable(status) || absl::IsAborted(status)) return;
     LOG(WARNING) << "ZooKeeper group " << options_.url.path << ": " << status;
-    TellProblem(absl::StrCat("ZooKeeper refuses what is needed at ",
+    TellProblem(absl::StrCat("ZooKeeper refused an operation on ",
                              options_.url.path, ": ", status.message()));
     retry_ = environment_.clock().RunAfter(kRetryDelay, [this] {
       if (connected_) EnsurePath(options_.url.path.find('/', 1));

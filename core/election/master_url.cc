@@ -35,7 +35,7 @@ bool ParsePort(absl::string_view text, uint16_t* port) {
 
 absl::Status CheckPath(absl::string_view url, absl::string_view path) {
   if (path.size() < 2) {
-    return Bad(url, "has no path: masters of several clusters would meet");
+    return Bad(url, "has no path; each cluster needs its own");
   }
   for (absl::string_view part : absl::StrSplit(path.substr(1), '/')) {
     if (part.empty() || part == "." || part == ".." ||
@@ -107,7 +107,7 @@ absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
   ZooKeeperUrl url;
   const auto slash = rest.find('/');
   if (slash == absl::string_view::npos) {
-    return Bad(text, "has no path: masters of several clusters would meet");
+    return Bad(text, "has no path; each cluster needs its own");
   }
   if (const auto at = rest.substr(0, slash).rfind('@');
       at != absl::string_view::npos) {
@@ -132,7 +132,7 @@ absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
     return Bad(text, "has a comma after its path");
   }
   if (url.path.empty()) {
-    return Bad(text, "has no path: masters of several clusters would meet");
+    return Bad(text, "has no path; each cluster needs its own");
   }
   if (url.servers.size() > kMaxServers) {
     return Bad(text, absl::StrCat("names more than ", kMaxServers, " servers"));

@@ -63,7 +63,7 @@ void NewsDetector::Ask() {
         return mine;
       },
       wire::Dialer::Options{}, random_->Next(), this);
-  WaitFor(kAnswerTimeout, "tells no leader");
+  WaitFor(kAnswerTimeout, "announces no leader");
 }
 
 void NewsDetector::WaitFor(io::Duration patience, const char* what) {
@@ -74,7 +74,7 @@ void NewsDetector::WaitFor(io::Duration patience, const char* what) {
 }
 
 void NewsDetector::AskNext(const std::string& why) {
-  VLOG(1) << why << "; asking the next one who leads";
+  VLOG(1) << why << "; asking the next master";
   if (on_failure_ != nullptr) on_failure_();
   asked_ = (asked_ + 1) % location_.masters.size();
   asking_ = tells_ = leaving_ = false;
@@ -85,7 +85,7 @@ void NewsDetector::AskNext(const std::string& why) {
   // What is asked no more is destroyed then: this may run inside its callback.
   patience_ = environment_.clock().RunAfter(pause, [this] { Ask(); });
   if (!all || told_ == "") return;
-  LOG(WARNING) << "none of the masters tells who leads";
+  LOG(WARNING) << "no master announces a leader; still trying";
   told_ = "";
   on_leader_(std::nullopt);
 }
@@ -94,7 +94,7 @@ void NewsDetector::OnUp(const wire::Handshake& peer) {
   if (peer.cluster_id.empty() || peer.cluster_id == peer_cluster_) return;
   LOG_IF(WARNING, !peer_cluster_.empty())
       << "the master at " << location_.masters[asked_].ToString()
-      << " is of another cluster than those asked before";
+      << " belongs to a different cluster than the masters asked before";
   peer_cluster_ = peer.cluster_id;
   newest_ = {};
 }
@@ -118,7 +118,7 @@ void NewsDetector::OnMessage(absl::string_view payload) {
     return OnNews(news);
   }
   LOG(ERROR) << "the master at " << location_.masters[asked_].ToString()
-             << " tells no news, but something else";
+             << " sent a malformed leader announcement; ignoring it";
 }
 
 void NewsDetector::LeaveLeader(const LeaderNews& news) {
@@ -148,7 +148,7 @@ void NewsDetector::OnNews(const LeaderNews& news) {
   if (!news.has_leader() || outdated) {
     // It may hear of the next leader soon.
     if (std::exchange(tells_, false)) {
-      WaitFor(kAnswerTimeout, "tells no leader any more");
+      WaitFor(kAnswerTimeout, "no longer announces a leader");
     }
     return;
   }

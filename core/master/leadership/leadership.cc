@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "io/transport/transport.h"
 
 namespace quorate::master {
 namespace {
@@ -69,6 +70,7 @@ Leadership::Leadership(io::Environment& environment,
 Leadership::~Leadership() = default;
 
 void Leadership::Start() {
+  standing_.url_prefix = io::UrlPrefix(environment_.network());
   registrar_.log().Start();
   if (!options_.master_names.empty()) {
     names_ = std::make_unique<election::MasterNames>(
@@ -91,6 +93,16 @@ std::string Leadership::ClusterId() {
 uint32_t Leadership::Generation() {
   return in_memory() ? in_memory_generation_
                      : registrar_.log().status().generation;
+}
+
+// A master without a link has no known version. It is most likely down for its
+// upgrade.
+std::vector<std::string> Leadership::MembersWithoutMaintenance() const {
+  std::vector<std::string> addresses;
+  for (const log::LogStatus::Peer& peer : registrar_.log().status().peers) {
+    if (peer.protocol_version == 1) addresses.push_back(peer.address);
+  }
+  return addresses;
 }
 
 // Looks the names up again while there is a master without a link.
@@ -173,8 +185,8 @@ void Leadership::OnClaimed(const std::optional<std::string>& content,
 void Leadership::OnForeignRecord(const absl::Status& why) {
   const std::string words = absl::StrCat(
       why.message(),
-      ". Give this master the --zk path of its own cluster; or, to give the "
-      "other cluster up for this one, stop its masters and delete that znode");
+      ". Give this master the --zk path of its own cluster; or, to replace the "
+      "other cluster with this one, stop its masters and delete that znode");
   if (!elects_itself()) return environment_.Exit(io::kExitFailure, words);
   SetProblem(&record_problem_,
              absl::StrCat(words,
@@ -247,8 +259,9 @@ void Leadership::UpdateCandidacy() {
   if (standing_.phase == Standing::Phase::kLeading) return;
   StopRecovering();
   stands_ = votes_;
-  LOG_IF(INFO, !stands_) << "does not stand for election: this replica of the "
-                            "log has no vote";
+  LOG_IF(INFO, !stands_)
+      << "not campaigning, because this master's replica of the "
+         "log has no vote";
   std::optional<mesos::v1::MasterInfo> candidate;
   if (stands_) candidate = me_;
   contender_ = election::NewZooKeeperContender(environment_, ZooKeeperGroup(),
@@ -356,7 +369,7 @@ void Leadership::OnRecovered(const absl::StatusOr<uint64_t>& epoch) {
   // It was a member when it was elected, as far as it knew.
   if (absl::IsFailedPrecondition(epoch.status()) && elected_there &&
       !registrar_.log().status().voting) {
-    LOG(WARNING) << "elected in vain: " << epoch.status().message();
+    LOG(WARNING) << "elected, but cannot lead: " << epoch.status().message();
     return OnVoting(false);
   }
   if (!epoch.ok()) {
@@ -369,11 +382,11 @@ void Leadership::OnRecovered(const absl::StatusOr<uint64_t>& epoch) {
       environment_.clock().RunAfter(options_.registry_fetch_timeout, [this] {
         environment_.Exit(
             io::kExitFailure,
-            absl::StrCat("cannot lead: which cluster this is was not on record "
-                         "in time: ",
-                         record_problem_.empty()
-                             ? election::DoesNotAnswer(*options_.zk)
-                             : record_problem_));
+            absl::StrCat(
+                "cannot lead: the cluster id was not recorded in ZooKeeper "
+                "in time: ",
+                record_problem_.empty() ? election::DoesNotAnswer(*options_.zk)
+                                        : record_problem_));
       });
   ClaimRecord([this, epoch = *epoch] { BeginToLead(epoch); });
 }

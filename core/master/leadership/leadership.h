@@ -75,6 +75,7 @@ class Leadership final : public RegistryWriter,
 
   void Apply(registry::Operation operation, OnApplied done) override;
   void Confirm(std::function<void()> done) override;
+  std::vector<std::string> MembersWithoutMaintenance() const override;
   const registry::RegistryState& state() const override {
     return registrar_.state();
   }

@@ -35,17 +35,17 @@ struct Meaning {
 const std::vector<Meaning>& Meanings() {
   static const auto& meanings = *new std::vector<Meaning>{
       {"missing", Severity::kWarning, "does not answer",
-       absl::StrCat("start it, or see what keeps the network from it; if its "
+       absl::StrCat("start it, or check its network connection; if its "
                     "machine is lost, ",
                     kReplace)},
-      {"behind", Severity::kWarning, "has not learned what the others decided",
-       "wait: it catches up; if it does not, look at its disk and its network"},
-      {"not voting", Severity::kWarning, "answers, and gives no votes",
-       "ask it for /quorum: it says what it waits for"},
+      {"behind", Severity::kWarning, "has not caught up with the log",
+       "wait for it to catch up; if it does not, check its disk and network"},
+      {"not voting", Severity::kWarning, "answers, but does not vote",
+       "its own /quorum shows what it is waiting for"},
       {"disk full", Severity::kWarning, "has no space left on its disk",
-       "make space for its --work_dir; it goes on by itself"},
+       "make space for its --work_dir; it then resumes by itself"},
       {"damaged", Severity::kWarning, "has found damaged records on its disk",
-       "wait: it repairs them from the others; then replace the disk"},
+       "wait until it has repaired them from its peers; then replace the disk"},
       {"quarantined", Severity::kWarning,
        "must not vote any more: its disk is not the one that it promised with, "
        "as after restoring a backup or copying a disk",
@@ -57,7 +57,7 @@ const std::vector<Meaning>& Meanings() {
            "stop it, and any other that runs with a copy of that disk; "
            "move their --work_dir away; ",
            kReplace)},
-      {"foreign", Severity::kWarning, "is none of this log",
+      {"foreign", Severity::kWarning, "belongs to another log",
        "stop it, or give it its own --masters, or its own path in --zk"},
       {"misconfigured", Severity::kWarning, "declares another --quorum", ""},
       {"learner", Severity::kNote,
@@ -115,6 +115,7 @@ class Reporter {
   }
 
   QuorumReport Make() {
+    report_.url_prefix = standing_.url_prefix;
     AddMembers();
     JudgeElection();
     for (const Member& member : report_.members) Judge(member);
@@ -288,9 +289,10 @@ class Reporter {
     Add(report_.complete || HasLeader() ? Severity::kWarning
                                         : Severity::kCritical,
         "election", standing_.election_problem,
-        "see whether ZooKeeper runs, is reached from this master, and may be "
-        "written below the path in its --zk, which is to be this cluster's "
-        "alone; then it goes on by itself");
+        "check that ZooKeeper runs, that this master reaches it, and that it "
+        "may "
+        "write below the path in --zk, which no other cluster may "
+        "use; the master then resumes by itself");
   }
 
   void JudgeLeadership() {
@@ -299,7 +301,7 @@ class Reporter {
         if (!report_.complete) {
           return Add(Severity::kCritical, "no leader",
                      "is losing its leadership of the log",
-                     "wait some seconds: another is elected");
+                     "wait some seconds for another master to be elected");
         }
         report_.epoch = standing_.epoch;
         return CountVotes();
@@ -319,7 +321,7 @@ class Reporter {
         absl::StrCat("hears ", alive, " of ", report_.voters,
                      " voting masters, itself included; ", report_.quorum,
                      " are needed"),
-        "see what is said of the others");
+        "see the problems of the other masters");
   }
 
   // Of a master that is elected.
@@ -379,7 +381,7 @@ class Reporter {
           Severity::kCritical, "no leader",
           absl::StrCat("does not hear ", standing_.leader->pid(),
                        ", which was elected"),
-          "see whether that master runs, and what keeps the network from it");
+          "check that the elected master runs and is reachable from this one");
     }
     Add(Severity::kCritical, "recovering",
         absl::StrCat(standing_.leader->pid(),
@@ -402,12 +404,12 @@ class Reporter {
   std::string NoLeaderRemedy() const {
     if (log_.state == LogStatus::State::kOpening) return kWait;
     if (log_.state == LogStatus::State::kQuarantined) {
-      return "ask another master: nobody tells a quarantined one who leads";
+      return "ask another master; a quarantined one does not learn the leader";
     }
     if (!MajorityIsHere()) return StartMajority();
     return absl::StrCat(kWait,
                         ": enough masters run to elect one; if none leads "
-                        "then, look at what each of them says");
+                        "then, check /quorum on each of them");
   }
 
   // As far as this master can tell: of some it may know no more than that there
@@ -438,7 +440,7 @@ class Reporter {
     }
     if (report_.complete && !log_.explanation.empty()) {
       Add(Severity::kNote, "log", log_.explanation,
-          "nothing, unless it stays: then 'mesos-log status'");
+          "none; if it persists, run 'mesos-log status'");
     }
   }
 
@@ -543,8 +545,8 @@ std::string QuorumJson(const QuorumReport& report) {
     if (report.epoch > 0) w.Key("epoch").Uint(report.epoch);
     w.EndObject();
     if (!report.complete) {
-      w.Key("ask").String(
-          absl::StrCat("http://", AddressOf(*report.leader), "/quorum"));
+      w.Key("ask").String(absl::StrCat(report.url_prefix,
+                                       AddressOf(*report.leader), "/quorum"));
     }
   }
   w.Key("cluster_id").String(absl::BytesToHexString(report.cluster_id));

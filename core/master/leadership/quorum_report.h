@@ -71,6 +71,7 @@ struct QuorumReport {
   std::optional<size_t> tolerates;
   std::vector<Member> members;
   std::vector<Problem> problems;  // the gravest first
+  const char* url_prefix = "http://";
 };
 
 QuorumReport MakeQuorumReport(const log::LogStatus& log,

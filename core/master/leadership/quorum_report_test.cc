@@ -160,12 +160,11 @@ TEST(QuorumReport, OfALeaderAboutItsPeers) {
             seen.log.peers[1].state = "behind";
             seen.log.peers[1].learned_upto = 40;
           },
-          "degraded/1: warning behind 10.0.0.3:5050,", "40 of 100",
-          "it catches up"},
+          "degraded/1: warning behind 10.0.0.3:5050,", "40 of 100", "catch up"},
          OfPeer("damaged", "degraded/1: warning damaged 10.0.0.3:5050,",
-                "damaged records", "it repairs them"),
+                "damaged records", "has repaired them"),
          OfPeer("not voting", "degraded/0: warning not voting 10.0.0.3:5050,",
-                "no votes", "ask it for /quorum"),
+                "does not vote", "its own /quorum"),
          OfPeer("disk full", "degraded/0: warning disk full 10.0.0.3:5050,",
                 "no space", "make space"),
          OfPeer("quarantined", "degraded/0: warning quarantined 10.0.0.3:5050,",
@@ -182,7 +181,7 @@ TEST(QuorumReport, OfALeaderAboutItsPeers) {
           },
           "unavailable/0: critical no quorum 10.0.0.1:5050, warning missing "
           "10.0.0.2:5050, warning missing 10.0.0.3:5050,",
-          "1 of 3", "see what is said of the others"}});
+          "1 of 3", "see the problems of the other masters"}});
 }
 
 TEST(QuorumReport, OfWhoIsNoMember) {
@@ -247,7 +246,7 @@ TEST(QuorumReport, OfALeaderAboutItself) {
         "degraded/0: warning disk full 10.0.0.1:5050,", "no space",
         "make space"},
        {[](Seen& seen) { seen.log.metrics["log/damaged"] = 2; },
-        "degraded/1: warning damaged 10.0.0.1:5050,", "damaged", "it repairs"},
+        "degraded/1: warning damaged 10.0.0.1:5050,", "damaged", "has repaired"},
        {[](Seen& seen) { seen.log.declared_quorum = 1; },
         "degraded/1: warning misconfigured 10.0.0.1:5050,", "--quorum=1",
         "again with --quorum=2"},
@@ -281,10 +280,10 @@ TEST(QuorumReport, OfALeaderAboutItself) {
           seen.standing.election_problem = "cannot write the record: NoAuth";
         },
         "unavailable/unknown: critical election 10.0.0.1:5050,", "NoAuth",
-        "may be written"},
+        "may write"},
        {[](Seen& seen) { seen.log.state = State::kFollowing; },
         "unavailable/unknown: critical no leader 10.0.0.1:5050,", "losing",
-        "another is elected"}});
+        "another master to be elected"}});
 }
 
 TEST(QuorumReport, OfAFollower) {
@@ -314,7 +313,7 @@ TEST(QuorumReport, OfAFollower) {
         "master@10.0.0.2:5050", "what that master says"},
        {[](Seen& seen) { seen.log.peers[0].state = "silent"; },
         "unavailable/unknown: critical no leader 10.0.0.1:5050,",
-        "does not hear master@10.0.0.2:5050", "whether that master runs"},
+        "does not hear master@10.0.0.2:5050", "the elected master runs"},
        {[](Seen& seen) {
           seen.log.voting = false;
           seen.log.explanation = "does not vote yet: waiting for r3";
@@ -380,7 +379,7 @@ TEST(QuorumReport, OfOneThatDoesNotVote) {
           },
           "unavailable/unknown: critical no leader 10.0.0.1:5050, note learner "
           "10.0.0.1:5050,",
-          "does not hear", "whether that master runs"},
+          "does not hear", "the elected master runs"},
          {[](Seen& seen) {
             seen.log.state = State::kOpening;
             seen.log.voting = false;

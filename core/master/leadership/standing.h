@@ -29,6 +29,8 @@ struct Standing {
   uint64_t log_leader_epoch = 0;
   // What is wrong with the election, in words for the operator; empty: nothing.
   std::string election_problem;
+  // How URLs of the masters begin.
+  const char* url_prefix = "http://";
 };
 
 }  // namespace quorate::master

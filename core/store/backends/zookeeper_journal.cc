@@ -82,10 +82,11 @@ ZooKeeperJournal::~ZooKeeperJournal() = default;
 // ---- The session ----
 
 void ZooKeeperJournal::AwaitConnection() {
-  connection_deadline_ =
-      environment_.clock().RunAfter(options_.session_timeout, [this] {
-        Lose(absl::UnavailableError(election::DoesNotAnswer(options_.url)));
-      });
+  const io::Duration timeout =
+      session_->negotiated_timeout().value_or(options_.session_timeout);
+  connection_deadline_ = environment_.clock().RunAfter(timeout, [this] {
+    Lose(absl::UnavailableError(election::DoesNotAnswer(options_.url)));
+  });
 }
 
 void ZooKeeperJournal::OnConnected(int64_t /*session_id*/) {

@@ -398,9 +398,10 @@ class RecordTest : public ::testing::Test {
   std::string Record() {
     std::string record;
     InZooKeeper([&record](io::CoordinationSession& session) {
-      session.Get("/mesos/cluster_id", nullptr, [&record](auto znode) {
-        record = znode.ok() ? znode->data : znode.status().ToString();
-      });
+      session.Get(
+          "/mesos/log_replicas/cluster_id", nullptr, [&record](auto znode) {
+            record = znode.ok() ? znode->data : znode.status().ToString();
+          });
     });
     return record;
   }
@@ -491,13 +492,14 @@ TEST_F(RecordTest, MastersThatLostAllTheirDisksBeginNothingNew) {
   EXPECT_FALSE(HasLeader());
   const http::Response quorum = w_.Get(0, "/quorum");
   EXPECT_EQ(quorum.status, 503);
-  EXPECT_NE(quorum.body.find("/mesos/cluster_id names cluster " + record),
+  EXPECT_NE(quorum.body.find("/mesos/log_replicas/cluster_id names cluster " +
+                             record),
             std::string::npos)
       << quorum.body;
   // The operator gives that cluster up. Those that have ended meanwhile are
   // started again.
   InZooKeeper([](io::CoordinationSession& session) {
-    session.Delete("/mesos/cluster_id", -1, [](const auto&) {});
+    session.Delete("/mesos/log_replicas/cluster_id", -1, [](const auto&) {});
   });
   for (int i = 0; i < 3; ++i) {
     if (w_.master(i) == nullptr) w_.Start(i);
@@ -514,8 +516,9 @@ TEST_F(RecordTest, AMasterOfAnotherClusterDoesNotContend) {
   ASSERT_TRUE(stranger.ended().has_value());
   EXPECT_EQ(stranger.ended()->code, io::kExitFailure);
   const std::string& words = stranger.ended()->message;
-  EXPECT_NE(words.find("/mesos/cluster_id names cluster " + Record()),
-            std::string::npos)
+  EXPECT_NE(
+      words.find("/mesos/log_replicas/cluster_id names cluster " + Record()),
+      std::string::npos)
       << words;
   EXPECT_NE(words.find("the log in /work"), std::string::npos) << words;
   EXPECT_NE(words.find("delete that znode"), std::string::npos) << words;
@@ -544,12 +547,13 @@ TEST_F(RecordTest, AnElectedMasterIsAnnouncedWhenTheRecordIsNotForeignAnyMore) {
       static_cast<MasterProgram*>(stranger.program())->master;
   ASSERT_TRUE(master.leads());
   const std::string problem = master.view().election_problem;
-  EXPECT_NE(problem.find("/mesos/cluster_id names cluster " + foreign),
-            std::string::npos)
+  EXPECT_NE(
+      problem.find("/mesos/log_replicas/cluster_id names cluster " + foreign),
+      std::string::npos)
       << problem;
   EXPECT_NE(problem.find("not announced"), std::string::npos) << problem;
   for (Process* process : w_.processes) process->Kill();
-  Delete({"/mesos/cluster_id"});
+  Delete({"/mesos/log_replicas/cluster_id"});
   w_.world.RunFor(seconds(15));
   EXPECT_TRUE(master.leads());
   EXPECT_EQ(Candidates(), 1);
@@ -563,7 +567,7 @@ TEST_F(RecordTest, AnElectedMasterWritesItAgain) {
       StartStranger({.masters = {{"10.0.2.1", kPort}}, .zk = zk_});
   const std::string record = Record();
   EXPECT_EQ(record.size(), 32) << record;
-  Delete({"/mesos/cluster_id", CandidateNames().front()});
+  Delete({"/mesos/log_replicas/cluster_id", CandidateNames().front()});
   w_.world.RunFor(seconds(15));
   EXPECT_EQ(Record(), record);
   EXPECT_EQ(Candidates(), 1);
@@ -584,8 +588,8 @@ TEST_F(RecordTest, WhoMayNotWriteItDoesNotLeadForLong) {
   const std::optional<int> leader = w_.AwaitLeader();
   ASSERT_TRUE(leader.has_value());
   w_.world.RunFor(seconds(10));
-  Delete({"/mesos/cluster_id"});
-  w_.ensemble->Restrict("/mesos", "somebody:else");
+  Delete({"/mesos/log_replicas/cluster_id"});
+  w_.ensemble->Restrict("/mesos/log_replicas", "somebody:else");
   w_.processes[*leader]->Kill();
   std::optional<int> elected;
   ASSERT_TRUE(w_.RunUntil([&] {
@@ -598,7 +602,7 @@ TEST_F(RecordTest, WhoMayNotWriteItDoesNotLeadForLong) {
     return elected.has_value();
   }));
   const std::string problem = w_.master(*elected)->view().election_problem;
-  EXPECT_NE(problem.find("/mesos/cluster_id cannot be written"),
+  EXPECT_NE(problem.find("/mesos/log_replicas/cluster_id cannot be written"),
             std::string::npos)
       << problem;
   Process& process = *w_.processes[*elected];
@@ -615,9 +619,61 @@ TEST_F(RecordTest, WhoMayNotWriteItLeadsWhenItIsThere) {
   ASSERT_TRUE(leader.has_value());
   w_.world.RunFor(seconds(10));
   w_.ensemble->Restrict("/mesos", "somebody:else");
+  w_.ensemble->Restrict("/mesos/log_replicas", "somebody:else");
   w_.ensemble->Restrict("/", "somebody:else");
   w_.processes[*leader]->Kill();
   EXPECT_TRUE(w_.AwaitLeader(*leader).has_value());
+}
+
+// A master of the first release writes the former znode when it is elected.
+TEST_F(RecordTest, TheNextLeaderMovesARecordOfTheFirstRelease) {
+  w_.StartAll();
+  const std::optional<int> leader = w_.AwaitLeader();
+  ASSERT_TRUE(leader.has_value());
+  const std::string record = Record();
+  std::vector<std::string> children;
+  InZooKeeper([&](io::CoordinationSession& session) {
+    session.Create("/mesos/cluster_id", record, {}, [](const auto&) {});
+  });
+  w_.processes[*leader]->Kill();
+  ASSERT_TRUE(w_.AwaitLeader(*leader).has_value());
+  InZooKeeper([&](io::CoordinationSession& session) {
+    session.GetChildren("/mesos", nullptr,
+                        [&](auto names) { children = *names; });
+  });
+  ASSERT_FALSE(children.empty());
+  EXPECT_EQ(children.front().rfind("json.info_", 0), 0) << children.front();
+  EXPECT_EQ(Record(), record);
+}
+
+TEST_F(RecordTest, ARecordOfTheFirstReleaseStopsEmptyMasters) {
+  const std::string record(32, 'a');
+  InZooKeeper([&](io::CoordinationSession& session) {
+    session.Create("/mesos", "", {}, [&](const auto&) {
+      session.Create("/mesos/cluster_id", record, {}, [](const auto&) {});
+    });
+  });
+  w_.StartAll();
+  w_.world.RunFor(minutes(1));
+  EXPECT_FALSE(HasLeader());
+  EXPECT_EQ(Record(), record);
+}
+
+TEST_F(RecordTest, TwoRecordsThatDisagreeAreBothKept) {
+  w_.StartAll();
+  ASSERT_TRUE(w_.AwaitLeader().has_value());
+  const std::string record = Record();
+  InZooKeeper([&](io::CoordinationSession& session) {
+    session.Create("/mesos/cluster_id", std::string(32, 'a'), {},
+                   [](const auto&) {});
+  });
+  w_.processes[0]->Kill();
+  w_.Start(0);
+  w_.world.RunFor(seconds(5));
+  const std::string problem = w_.master(0)->view().election_problem;
+  EXPECT_NE(problem.find("name different clusters"), std::string::npos)
+      << problem;
+  EXPECT_EQ(Record(), record);
 }
 
 TEST_F(RecordTest, AnEmptyOneIsRefused) {
@@ -630,17 +686,18 @@ TEST_F(RecordTest, AnEmptyOneIsRefused) {
   w_.world.RunFor(seconds(10));
   const auto refused = [&](int i) {
     const auto& ended = w_.processes[i]->ended();
-    return ended && ended->message.find("/mesos/cluster_id is empty") !=
-                        std::string::npos;
+    return ended &&
+           ended->message.find("/mesos/log_replicas/cluster_id is empty") !=
+               std::string::npos;
   };
   EXPECT_TRUE(refused(0));
   // As after an election.
-  Delete({"/mesos/cluster_id"});
+  Delete({"/mesos/log_replicas/cluster_id"});
   w_.StartAll();
   const std::optional<int> leader = w_.AwaitLeader();
   ASSERT_TRUE(leader.has_value());
   InZooKeeper([](io::CoordinationSession& session) {
-    session.Set("/mesos/cluster_id", "", -1, [](const auto&) {});
+    session.Set("/mesos/log_replicas/cluster_id", "", -1, [](const auto&) {});
   });
   w_.processes[*leader]->Kill();
   EXPECT_TRUE(w_.RunUntil([&] {
