@@ -22,23 +22,23 @@ namespace quorate::mesos_log {
 namespace {
 
 constexpr char kUsage[] =
-    R"(usage: mesos-log COMMAND [flags]; mesos-log COMMAND --help tells more
+    R"(usage: mesos-log COMMAND [flags]; see mesos-log COMMAND --help
 
-of a stopped replica, by --path
-  format     make an empty one; make and apply a genesis token
-  status     who it is, and what it holds (or with --server, a running log)
-  read       its committed entries
-  dump       everything that it holds, for debugging
+For a stopped replica, with --path:
+  format     create an empty replica; create or apply a genesis token
+  status     show its id and contents (with --server, of a running log)
+  read       print its committed entries
+  dump       print everything that it holds, for debugging
   verify     read everything and report damage (also --from, a backup)
   backup     copy its committed entries to a file
   restore    begin a new generation from a backup
   force      begin a new generation from the only survivor
 
-of a running log, by --server
+For a running log, with --server:
   members    list | add ID | remove ID | replace OLD NEW
-  append-loop  append through whoever leads, and print each success
+  append-loop  append through the leader, and print each success
 
-processes
+Processes:
   replica    run a replica
   benchmark  run a replica that leads and measures appends
 )";
@@ -68,18 +68,28 @@ void AddSize(Flags& flags, flags::FlagSet& set) {
   });
 }
 
+void AddSecurity(Flags& flags, flags::FlagSet& set, prod::TlsFlags::Role role) {
+  set.Add(&flags.replica_credential, "replica_credential",
+          "The file that the masters have as --replica_credential. With it, "
+          "replicas that do not know the secret are refused.")
+      .FileName()
+      .FallbackVariable("MESOS_REPLICA_CREDENTIAL");
+  flags.tls.emplace(role).AddTo(&set);
+}
+
 void AddProcessFlags(Flags& flags, flags::FlagSet& set) {
+  AddSecurity(flags, set, prod::TlsFlags::kMaster);
   AddPath(flags, set, true);
   set.Add(&flags.quorum, "quorum", "The log should have 2*quorum-1 members.")
       .Check(AtLeastOne<int32_t>);
   set.Add(&flags.listen, "listen", "ip:port for other replicas.").Required();
   set.Add(&flags.advertise, "advertise",
-          "ip:port at which others reach this one, if it is another.");
-  set.Add(&flags.peers, "peers", "ip:port,... where others may be.");
+          "ip:port at which other replicas reach this one, if not --listen.");
+  set.Add(&flags.peers, "peers", "ip:port,... of the other replicas.");
   set.Add(&flags.initialize, "initialize",
           "Help to form a log when there is none.");
   set.Add(&flags.join_token, "join_token",
-          "What newcomers have to show, if it is not empty.");
+          "If set, a new replica must present the same token to join.");
   set.Add(&flags.logging_level, "logging_level", "INFO, WARNING or ERROR.");
 }
 
@@ -130,6 +140,7 @@ std::vector<Command> DirectoryCommands() {
        [](Flags& f, flags::FlagSet& s) {
          AddPath(f, s, false);
          s.Add(&f.server, "server", "ip:port of running replicas.");
+         AddSecurity(f, s, prod::TlsFlags::kClient);
        },
        RunStatus},
       {"read", "Prints the committed entries of a stopped replica", AddRange,
@@ -152,13 +163,17 @@ std::vector<Command> DirectoryCommands() {
        [](Flags& f, flags::FlagSet& s) {
          AddPath(f, s, true);
          s.Add(&f.from, "from", "The backup.").Required();
-         s.Add(&f.confirm, "confirm", "What the refusal without it says.");
+         s.Add(&f.confirm, "confirm",
+               "The value that the command prints when it is run without this "
+               "flag.");
        },
        RunRestore},
       {"force", "Begins a new generation from the only survivor",
        [path](Flags& f, flags::FlagSet& s) {
          path(f, s);
-         s.Add(&f.confirm, "confirm", "What the refusal without it says.");
+         s.Add(&f.confirm, "confirm",
+               "The value that the command prints when it is run without this "
+               "flag.");
        },
        RunForce},
   };
@@ -182,14 +197,14 @@ void AddBenchmarkFlags(Flags& flags, flags::FlagSet& set) {
 void AddServer(Flags& flags, flags::FlagSet& set) {
   set.Add(&flags.server, "server", "ip:port,... of running replicas.")
       .Required();
+  AddSecurity(flags, set, prod::TlsFlags::kClient);
 }
 
 std::vector<Command> ProcessCommands() {
   return {{"replica", "Runs a replica",
            [](Flags& f, flags::FlagSet& s) {
              AddProcessFlags(f, s);
-             s.Add(&f.election, "election",
-                   "Stand for leadership by itself, without being asked.");
+             s.Add(&f.election, "election", "Take part in leader elections.");
            },
            RunReplica},
           {"benchmark", "Measures appends", AddBenchmarkFlags, RunBenchmark}};
@@ -202,7 +217,7 @@ std::vector<Command> ServerCommands(const std::vector<std::string>& words) {
              s.Add(&f.bulk, "bulk", "Allow several changes in one step.");
            },
            [words](const Flags& f) { return RunMembers(f, words); }},
-          {"append-loop", "Appends through whoever leads",
+          {"append-loop", "Appends through the leader",
            [](Flags& f, flags::FlagSet& s) {
              AddServer(f, s);
              AddSize(f, s);
@@ -236,7 +251,14 @@ std::vector<std::string> TakeWords(std::vector<std::string>* arguments) {
   set.Add(&flags.json, "json", "Print JSON.");
   ReportErrorsAsJson(std::count(arguments.begin(), arguments.end(), "--json") >
                      0);
-  absl::Status loaded = set.Load({.arguments = std::move(arguments)});
+  // The other MESOS_* variables are meant for masters and agents.
+  auto variables = prod::EnvironmentVariables();
+  std::erase_if(variables, [](const auto& variable) {
+    return !absl::StartsWith(variable.first, "LIBPROCESS_SSL_") &&
+           variable.first != "MESOS_REPLICA_CREDENTIAL";
+  });
+  absl::Status loaded = set.Load(
+      {.arguments = std::move(arguments), .environment = std::move(variables)});
   if (set.help_requested() || set.version_requested()) {
     std::fputs(
         (set.help_requested() ? set.HelpText() : set.VersionText()).c_str(),

@@ -5,13 +5,17 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/auth/config.h"
 #include "core/json/writer.h"
 #include "io/network.h"
+#include "prod/tls/flags.h"
 
 namespace quorate::mesos_log {
 
@@ -38,7 +42,13 @@ struct Flags {
   bool initialize = true;
   bool bulk = false;
   bool json = false;
+  std::string replica_credential;
+  std::optional<prod::TlsFlags> tls;  // Of the commands that use the network.
 };
+
+// The authentication that --replica_credential asks for. Ends the process if
+// the file cannot be read.
+std::shared_ptr<const auth::Config> SecurityConfig(const Flags& flags);
 
 std::string Hex(const std::string& bytes);
 void Print(const std::string& line);

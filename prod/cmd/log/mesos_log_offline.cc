@@ -104,10 +104,11 @@ void ShowForced(const Flags& flags, const log_tool::Forced& forced) {
        {absl::StrCat("generation ", forced.generation, " of cluster ",
                      Hex(forced.cluster_id), " begins with ",
                      Hex(forced.member_id), " as its only member."),
-        absl::StrCat("Positions below ", forced.vouched,
-                     " are as they were decided; up to ", forced.end,
-                     " they are what this replica had accepted. Whatever else "
-                     "was acknowledged is lost."),
+        absl::StrCat(
+            "Positions below ", forced.vouched,
+            " are as they were decided; up to ", forced.end,
+            " they hold what this replica had accepted. Anything else that "
+            "was acknowledged is lost."),
         "Start it, then start the other masters with empty directories and add "
         "them: mesos-log members add ID --server=..."});
 }
@@ -116,7 +117,8 @@ absl::Status Confirmed(const Flags& flags, const std::string& cluster_id) {
   const std::string wanted = Hex(cluster_id).substr(0, 8);
   if (flags.confirm == wanted) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      "this gives up whatever only the other members hold, and they can never "
+      "this discards the entries that only the other members hold, and they "
+      "can never "
       "come back to this log. Stop all of them first; then repeat the command "
       "with --confirm=",
       wanted));

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/auth/security.h"
 #include "core/log/log_node.h"
 #include "core/wire/port.h"
 #include "prod/cmd/log/mesos_log.h"
@@ -27,7 +28,10 @@ class Replica : public log::LogNode::Listener {
           std::vector<io::Endpoint> peers, std::FILE* out = stdout)
       : environment_(environment),
         out_(out),
+        security_(environment, SecurityConfig(flags), ""),
         node_(environment, OptionsOf(flags, advertise), this) {
+    if (absl::Status status = security_.Start(); !status.ok()) Finish(status);
+    node_.SetAuthenticator(security_.links());
     auto port = wire::OpenPort(
         environment.clock(), environment.network(), listen,
         {.on_http = [](std::unique_ptr<io::Connection>, std::string) {},
@@ -79,6 +83,7 @@ class Replica : public log::LogNode::Listener {
   }
 
   std::FILE* const out_;
+  auth::Security security_;
   log::LogNode node_;
   std::unique_ptr<wire::Port> port_;
 };
@@ -189,13 +194,13 @@ template <typename Program>
   // What others would be told.
   if (advertise->ip == "0.0.0.0") {
     Finish(absl::InvalidArgumentError(absl::StrCat(
-        "nobody can reach a replica at ", advertise->ToString(),
-        ": say with --advertise=IP:PORT where the others find it")));
+        "other replicas cannot connect to ", advertise->ToString(),
+        "; set --advertise=IP:PORT to an address that they can reach")));
   }
   auto peers = Endpoints(flags.peers);
   if (!peers.ok()) Finish(peers.status());
   prod::EventLoop loop;
-  prod::Environment environment(&loop, {});
+  prod::Environment environment(&loop, {.tls = flags.tls->Options()});
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
     environment.Exit(io::kExitOk, "told to stop");
   });

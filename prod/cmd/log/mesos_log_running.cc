@@ -10,12 +10,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "core/auth/security.h"
 #include "core/log/tool/client.h"
 #include "core/log/tool/offline.h"
 #include "core/log/tool/status.h"
 #include "prod/cmd/log/mesos_log.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::mesos_log {
 
@@ -32,6 +34,18 @@ absl::StatusOr<std::vector<io::Endpoint>> Endpoints(const std::string& text) {
   return endpoints;
 }
 
+std::shared_ptr<const auth::Config> SecurityConfig(const Flags& flags) {
+  if (flags.replica_credential.empty()) return nullptr;
+  const auto text = prod::ReadSmallFile(flags.replica_credential);
+  if (!text.ok()) {
+    Finish(absl::InvalidArgumentError(
+        absl::StrCat("--replica_credential: ", text.status().message())));
+  }
+  return std::make_shared<auth::Config>(auth::Config{
+      .replica_credential = auth::Source{*text, flags.replica_credential},
+      .replicas = true});
+}
+
 namespace {
 
 class Asker {
@@ -39,17 +53,22 @@ class Asker {
   Asker(const Flags& flags, std::vector<io::Endpoint> servers)
       : flags_(flags),
         servers_(std::move(servers)),
-        environment_(&loop_, {}),
-        client_(environment_, {.servers = servers_}) {}
+        environment_(&loop_, {.tls = flags.tls->Options()}),
+        security_(environment_, SecurityConfig(flags), ""),
+        client_(environment_,
+                {.servers = servers_, .authenticator = security_.links()}) {
+    if (absl::Status status = security_.Start(); !status.ok()) Finish(status);
+  }
 
   [[noreturn]] void Status() {
-    log_tool::StatusQuestion question(environment_, servers_,
-                                      [this](const auto& status) {
-                                        if (!status.ok())
-                                          Finish(status.status());
-                                        ShowStatus(*status);
-                                        Finish(absl::OkStatus());
-                                      });
+    log_tool::StatusQuestion question(
+        environment_, servers_,
+        [this](const auto& status) {
+          if (!status.ok()) Finish(status.status());
+          ShowStatus(*status);
+          Finish(absl::OkStatus());
+        },
+        security_.links());
     environment_.Run();
   }
 
@@ -163,6 +182,7 @@ class Asker {
   const std::vector<io::Endpoint> servers_;
   prod::EventLoop loop_;
   prod::Environment environment_;
+  auth::Security security_;
   log_tool::Client client_;
   io::Timer later_;
 };
@@ -202,7 +222,7 @@ absl::Status RunMembers(const Flags& flags,
   if (verb == "remove" && !ids.empty()) asker.Change({}, ids);
   if (verb == "replace" && ids.size() == 2) asker.Change({ids[1]}, {ids[0]});
   return absl::InvalidArgumentError(
-      "say: members list, add ID, remove ID, or replace OLD NEW");
+      "expected: members list, add ID, remove ID, or replace OLD NEW");
 }
 
 }  // namespace quorate::mesos_log
