@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/marathon/marathon.h"
+#include "core/shell/shell.h"
 #include "core/web/site.h"
 #include "io/transport/transport.h"
 #include "prod/cmd/marathon/marathon_flags.h"
