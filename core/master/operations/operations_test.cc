@@ -295,6 +295,24 @@ TEST_F(OperationsTest, AnOperationLostWithTheLinkIsDroppedAndUndone) {
   EXPECT_EQ(known().operations.size(), 1);
 }
 
+TEST_F(OperationsTest, ALaunchOnTheResultOfALostOperationIsDroppedWithIt) {
+  AddCapability(framework_, Capability::PARTITION_AWARE);
+  framework_.Subscribe();
+  Accept({Operation("RESERVE", Reserved("cpus", 1)),
+          Launch("reserved", Reserved("cpus", 1)),
+          Launch("plain", Reserved("cpus", 1, ""))});
+  agent_.Break();
+  agent_.Reregister();
+  const auto updates = framework_.TakeUpdates();
+  ASSERT_EQ(updates.size(), 1);
+  EXPECT_EQ(updates[0].task_id().value(), "reserved");
+  EXPECT_EQ(updates[0].state(), mesos::v1::TASK_DROPPED);
+  EXPECT_EQ(known().used, *Resources::ParseText("cpus:1"));
+  EXPECT_EQ(
+      agent_.Next(Message::kReconcileTasks)->reconcile_tasks().task_ids_size(),
+      1);
+}
+
 TEST_F(OperationsTest, ARepeatedRegistrationKeepsOperationsInFlight) {
   framework_.Subscribe();
   Accept({Operation("RESERVE", Reserved("cpus", 1), "a")});

@@ -100,6 +100,41 @@ bool IsMeant(const wire::AgentTask& listed, const Task& other) {
   return IsTerminal(other.info.state()) && !IsTerminal(listed.state());
 }
 
+// Launches that never reached the agent, and whose resources it does not have
+// because the operations that were to produce them were lost, too.
+std::vector<Task*> LaunchesWithoutResources(
+    const Cluster& cluster, const Agent& agent,
+    const std::set<std::pair<std::string, std::string>>& listed) {
+  if (agent.total.Contains(agent.used)) return {};
+  Resources left = agent.total;
+  const auto take = [&left](Resources resources) {
+    resources.Unallocate();
+    const bool fits = left.Contains(resources);
+    if (fits) left -= resources;
+    return fits;
+  };
+  for (const auto& [framework_id, executors] : agent.executors) {
+    for (const auto& [id, executor] : executors) take(executor.resources);
+  }
+  std::vector<Task*> unlisted;
+  for (const auto& [framework_id, ids] : agent.tasks) {
+    for (const std::string& id : ids) {
+      Task& task = cluster.FindFramework(framework_id)->tasks.at(id);
+      if (IsTerminal(task.info.state())) continue;
+      if (listed.count({framework_id, id}) > 0) {
+        take(task.resources);
+      } else if (task.info.state() == mesos::v1::TASK_STAGING) {
+        unlisted.push_back(&task);
+      }
+    }
+  }
+  std::vector<Task*> dropped;
+  for (Task* task : unlisted) {
+    if (!take(task->resources)) dropped.push_back(task);
+  }
+  return dropped;
+}
+
 }  // namespace
 
 void RecordStatus(mesos::v1::Task& task, TaskStatus status) {
@@ -445,6 +480,14 @@ void Tasks::OnReregistered(Agent& agent, const wire::ReregisterAgent& message) {
   GiveUpUnreachable(agent.id, {.reason = TaskStatus::REASON_AGENT_REREGISTERED,
                                .message = "Agent registered again without it",
                                .state = mesos::v1::TASK_GONE});
+  for (Task* task : LaunchesWithoutResources(context_.cluster, agent, listed)) {
+    LoseTask(*context_.cluster.FindFramework(task->info.framework_id().value()),
+             *task,
+             {.reason = TaskStatus::REASON_RESOURCES_UNKNOWN,
+              .message = "The launch was lost on its way to the agent, which "
+                         "does not have the task's resources",
+              .state = mesos::v1::TASK_DROPPED});
+  }
   AskAboutUnlisted(agent, listed);
   RepeatKills(agent);
 }
