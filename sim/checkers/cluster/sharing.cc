@@ -41,7 +41,7 @@ class Reader {
     for (const auto& [role, resources] : agent.total.Reserved()) {
       AddAll(resources, &sharing_.reserved[TopLevelOf(role)]);
     }
-    if (agent.connected()) {
+    if (agent.connected() && !agent.deactivated) {
       const Resources free = master::Cluster::Available(agent).Unreserved();
       AddAll(free, &sharing_.free);
       if (IsWorthOffering(free)) AddAll(free, &sharing_.offerable);
@@ -143,6 +143,13 @@ Sharing SharingOf(const master::Cluster& cluster,
       [](const auto& a, const auto& b) { return a.offer < b.offer; });
   for (const auto& [id, framework] : cluster.frameworks()) {
     if (!framework->connected()) continue;
+    // Such a framework may be passed over although it is due. Marathon's
+    // filters last longer than FairShares remembers them.
+    if (framework->offer_constraints != nullptr ||
+        framework->info.name() == "marathon" ||
+        !framework->info.offer_filters().empty()) {
+      continue;
+    }
     for (const std::string& role : framework->roles()) {
       if (framework->suppressed_roles.count(role) > 0) continue;
       sharing.line.insert({role, id});
