@@ -7,13 +7,23 @@ export interface Series {
   values: number[];
   /** A dashed line for a limit, instead of an area. */
   limit?: boolean;
+  /** The area reaches down only to the next series. */
+  stacked?: boolean;
 }
 
 const HEIGHT = 104;
+const MIN_SECONDS = 60;
+/** Keeps noise around zero from filling the chart. */
+const MIN_TOP = 0.1;
 /** A canvas cannot use the style sheet's variables. These suit both themes. */
 export const COLORS = { used: "#6a70ee", offered: "#e8a531", limit: "#949bab" };
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
 const exactTime = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+
+function timeRange(times: ArrayLike<number> = []): [number, number] {
+  const last = times[times.length - 1] ?? Date.now() / 1000;
+  return [Math.min(times[0] ?? last, last - MIN_SECONDS), last];
+}
 
 function optionsFor(series: Series[], onCursor: (index?: number) => void): UPlot.Options {
   return {
@@ -22,7 +32,13 @@ function optionsFor(series: Series[], onCursor: (index?: number) => void): UPlot
     padding: [4, 0, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false }, points: { show: false } },
-    scales: { y: { range: (_, __, max) => [0, max || 1] } },
+    scales: {
+      x: { range: (plot) => timeRange(plot.data[0]) },
+      y: { range: (_, __, max) => [0, Math.max(max, MIN_TOP)] },
+    },
+    bands: series.flatMap(({ stacked }, i): UPlot.Band[] =>
+      stacked ? [{ series: [i + 1, i + 2] }] : [],
+    ),
     axes: [
       {
         stroke: "#858c9d",
@@ -32,8 +48,12 @@ function optionsFor(series: Series[], onCursor: (index?: number) => void): UPlot
         space: 70,
         ticks: { show: false },
         grid: { stroke: "#858c9d22", width: 1 },
-        values: (_, ticks, __, ___, step) =>
-          ticks.map((tick) => (step < 60 ? exactTime : time).format(tick * 1000)),
+        values: (plot, ticks, _, __, step) =>
+          ticks.map((tick) => {
+            const x = plot.valToPos(tick, "x");
+            const fits = x > 26 && x < plot.width - 26;
+            return fits ? (step < 60 ? exactTime : time).format(tick * 1000) : "";
+          }),
       },
       { show: false },
     ],

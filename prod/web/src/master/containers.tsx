@@ -88,14 +88,14 @@ function columnsFor(agent: string): Column<Row>[] {
     {
       key: "cpus",
       title: "CPUs",
-      width: 15,
+      width: 17,
       minor: true,
       cell: (row) => <Gauge value={row.cpus ?? 0} limit={row.cpusLimit} text={cpuText} />,
     },
     {
       key: "mem",
       title: "Memory",
-      width: 15,
+      width: 17,
       cell: (row) => <Gauge value={row.mem} limit={row.memLimit} text={format.bytes} />,
     },
   ];

@@ -24,7 +24,11 @@ function ResourceChart(props: { name: ResourceName; summary: Summary; history?: 
       times={[...kept, summary.now]}
       series={[
         { color: COLORS.limit, values: total, limit: true },
-        { color: COLORS.offered, values: used.map((value, i) => value + (offered[i] ?? 0)) },
+        {
+          color: COLORS.offered,
+          values: used.map((value, i) => value + (offered[i] ?? 0)),
+          stacked: true,
+        },
         { color: COLORS.used, values: used },
       ]}
       describe={(index) => `${text(used, index)} used, ${text(offered, index)} offered`}

@@ -49,7 +49,7 @@ function columnsFor(agent: string, linkTo: (entry: Entry) => string): Column<Ent
     },
     {
       key: "download",
-      title: "Copy",
+      title: "Actions",
       width: 7,
       numeric: true,
       minor: true,

@@ -27,7 +27,14 @@ function columnsFor(ended: boolean, where: Params): Column<TaskRow>[] {
       key: "name",
       title: "Task",
       cell: (row) => (
-        <Clipped text={row.name || row.id} href={links.task(row.framework_id, row.id)} />
+        <span class="muted">
+          <Clipped text={row.name || row.id} href={links.task(row.framework_id, row.id)} />
+          {row.name && row.name !== row.id && !ended && (
+            <small class="id minor" title={row.id}>
+              {row.id}
+            </small>
+          )}
+        </span>
       ),
     },
     {

@@ -58,9 +58,11 @@ export function Why({ framework }: { framework: string }) {
       <When loaded={loaded}>
         {({ summary, roles }) => (
           <ul class="list">
-            <li>
-              <strong>{summary}</strong>
-            </li>
+            {!roles.some(({ reasons }) => reasons.some(({ message }) => message === summary)) && (
+              <li>
+                <strong>{summary}</strong>
+              </li>
+            )}
             {roles.map(({ role, reasons }) =>
               reasons.map((reason) => <ReasonItem role={role} reason={reason} />),
             )}

@@ -1,0 +1,41 @@
+// One headless Chromium for the tests and the benchmark of the web UI.
+
+import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
+
+// Unlike `import`, this looks in NODE_PATH, where Bazel's copy is.
+const { chromium } = createRequire(import.meta.url)("playwright-core");
+
+const TIMEOUT_MS = 60_000;
+
+/** Returns the browser, its page, and the errors that the page has raised so far. */
+export async function openBrowser() {
+  const executablePath = process.env.PATH.split(":")
+    .map((directory) => `${directory}/chromium`)
+    .find(existsSync);
+  if (!executablePath) throw new Error("chromium is not on the PATH; run ./dev test to install it");
+  const browser = await chromium.launch({
+    executablePath,
+    args: ["--disable-gpu", "--disable-quic", "--disable-background-networking"],
+  });
+  const page = await browser.newPage({
+    viewport: { width: 1360, height: 900 },
+    timezoneId: "UTC",
+    locale: "en-US",
+    reducedMotion: "reduce",
+  });
+  page.setDefaultTimeout(TIMEOUT_MS);
+  const errors = [];
+  page.on("pageerror", (error) => errors.push(error.stack));
+  page.on("dialog", (dialog) => {
+    errors.push(`a script opened a dialog: ${dialog.message()}`);
+    return dialog.dismiss();
+  });
+  // Violations of the Content-Security-Policy arrive here. Refused requests are expected.
+  page.on("console", (message) => {
+    if (message.type() === "error" && !message.text().startsWith("Failed to load resource")) {
+      errors.push(message.text());
+    }
+  });
+  return { browser, page, errors };
+}

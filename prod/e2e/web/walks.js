@@ -1,0 +1,247 @@
+// What a person does in the web UI. web_test.py starts the cluster, and writes one line of JSON
+// for each walk to run: {"walk": NAME, ...arguments}. The reply is a line with its error, or null.
+
+import assert from "node:assert/strict";
+import { createInterface } from "node:readline";
+import { openBrowser } from "./browser.js";
+
+const { browser, page, errors } = await openBrowser();
+let requests = [];
+page.on("request", (request) => requests.push(new URL(request.url())));
+
+const main = page.locator("main");
+const dialog = page.getByRole("dialog");
+const exact = true;
+const press = (name, within = main) => within.getByRole("button", { name, exact }).click();
+const follow = (name, within = main) => within.getByRole("link", { name, exact }).first().click();
+const fill = (label, text) => page.getByLabel(label, { exact }).fill(text);
+const see = (text, within = main) => within.getByText(text).first().waitFor();
+const card = (name) => main.getByRole("region", { name, exact });
+const row = (text) => main.getByRole("row").filter({ hasText: text });
+const seeStatus = (text) => see(text, main.locator(".page-header .status"));
+const seeOutput = (text) => see(text, main.getByLabel("Content"));
+const go = (section) => page.getByRole("navigation", { name: "Main" }).getByText(section).click();
+
+/** Presses a button of the page, and then the dialog's. */
+async function confirm(button, inputs = {}, verb = button) {
+  await press(button);
+  for (const [label, text] of Object.entries(inputs)) await fill(label, text);
+  await press(verb, dialog);
+  await dialog.waitFor({ state: "detached" });
+}
+
+async function newApp(marathon, id, command) {
+  await page.goto(marathon);
+  await follow("New App");
+  await fill("ID", id);
+  await fill("Command", command);
+}
+
+async function newJob(chronos, name, command) {
+  await page.goto(chronos);
+  await follow("New Job");
+  await fill("Name", name);
+  await fill("Command", command);
+}
+
+async function seeInvalid(label, message) {
+  const input = page.getByLabel(label, { exact }).and(page.locator("[aria-invalid=true]"));
+  await see(message, page.locator(`[id="${await input.getAttribute("aria-describedby")}"]`));
+}
+
+const walks = {
+  async tutorial({ marathon }) {
+    await newApp(marathon, "hello", "echo hello; sleep 10");
+    assert.equal(new URL(page.url()).pathname, "/ui/");
+    await press("Create");
+    await seeStatus("Running");
+    await follow("Sandbox");
+    await follow("stdout");
+    await seeOutput(/^hello$/m);
+    await page.goto(`${marathon}ui/#/apps/%2Fhello`);
+    await confirm("Destroy");
+  },
+
+  async scaleAndRollBack({ marathon }) {
+    await newApp(marathon, "Shop/web", "exec sleep 600");
+    await press("Create");
+    await seeInvalid("ID", /./);
+    await fill("ID", "shop/web");
+    await press("JSON");
+    const app = JSON.parse(await page.getByLabel("JSON").inputValue());
+    await fill("JSON", JSON.stringify({ ...app, mem: -1 }));
+    await press("Create");
+    await main.getByRole("button", { name: "mem", exact }).waitFor();
+    await press("Form");
+    await fill("Memory (MiB)", "32");
+    await press("Create");
+    await seeStatus("Running");
+
+    await confirm("Scale", { Instances: "3" });
+    await see("3 of 3 instances running");
+    await seeStatus("Running");
+    await press("Versions");
+    await see('"instances": 3', main.locator("ins"));
+    await main.getByRole("group", { name: "Version" }).getByRole("button").last().click();
+    await confirm("Roll back to this version", {}, "Roll back");
+    await see("1 of 1 instance running");
+    await seeStatus("Running");
+    await confirm("Suspend");
+    await seeStatus("Suspended");
+    await follow("shop");
+    await confirm("Destroy");
+  },
+
+  async waitingApp({ marathon }) {
+    await newApp(marathon, "picky", "true");
+    await fill("CPUs", "64");
+    await main.getByText("Placement").click();
+    await press("Add", main.getByRole("group", { name: "Constraints" }));
+    for (const [part, text] of Object.entries({ Field: "rack", Operator: "IS", Value: "r9" })) {
+      await fill(`Constraints: ${part} 1`, text);
+    }
+    await press("Create");
+    await see("Constraint rack IS r9", card("Rejected offers"));
+    await see("Not enough CPUs: needs 64", card("Rejected offers"));
+    await follow("Show the deployment");
+    await see("0 of 1 running", card("/picky"));
+    await press("Roll back", card("/picky"));
+    await press("Roll back", dialog);
+    await card("/picky").waitFor({ state: "detached" });
+  },
+
+  async jobs({ chronos }) {
+    await newJob(chronos, "extract", "echo extracted");
+    await fill("Cron expression", "61 * * * *");
+    await press("Create");
+    await seeInvalid("Cron expression", /61/);
+    await press("Interval");
+    await fill("ISO 8601 interval", "R/2100-03-01T12:00:00Z/P1D");
+    await see("Mar 2, 2100", card("Next runs"));
+    await press("Create");
+    await see("The job has not run yet");
+
+    await newJob(chronos, "report", "exec sleep 600");
+    await press("After other jobs");
+    await fill("Parents", "extract");
+    await press("Create");
+    await follow("extract");
+    await main.getByRole("heading", { name: "extract" }).waitFor();
+    await press("Run now");
+    await seeStatus("Succeeded");
+    await card("Timeline").getByRole("link").click();
+    await seeOutput(/^extracted$/m);
+
+    await page.goto(`${chronos}#/graph`);
+    await follow("report: running");
+    await confirm("Kill");
+    await seeStatus("Killed");
+    await press("Disable");
+    await seeStatus("Disabled");
+    await confirm("Delete");
+    await row("extract").waitFor();
+    await row("report").waitFor({ state: "detached" });
+  },
+
+  /** The task's name, label and output are all `markup`. */
+  async markupIsText({ master, markup }) {
+    await page.goto(master);
+    await follow(markup, card("Active tasks"));
+    await main.getByRole("heading", { name: markup }).waitFor();
+    await see(`note=${markup}`, card("Details"));
+    await see("Running", card("Status history"));
+    await seeOutput(markup);
+    await follow("Sandbox");
+    await follow("<b>dir");
+    await see("This directory is empty");
+    await page.goBack();
+    await seeOutput(markup);
+    assert.equal(await main.locator("img, b").count(), 0);
+    const injection = page.evaluate(() => (document.body.innerHTML = "<b>"));
+    await assert.rejects(injection, /TrustedHTML/);
+    assert.match(errors.pop(), /TrustedHTML/);
+    const { origin } = new URL(master);
+    const foreign = requests.filter((url) => url.origin !== origin || url.pathname === "/state");
+    assert.deepEqual(foreign, []);
+  },
+
+  /** Continues on the page that the previous walk left open. */
+  async outputFollows({ line }) {
+    await seeOutput(line);
+  },
+
+  async masterPages({ master }) {
+    await page.goto(master);
+    await see("The cluster is healthy");
+    await go("Frameworks");
+    await follow("chronos");
+    await see(/suppress/i, card("Why it gets offers, or does not"));
+    await go("Roles");
+    await confirm("Set a quota", { Role: "batch", "CPUs limit": "1.5" }, "Save");
+    await see("limit 1.5", row("batch"));
+    await go("Maintenance");
+    const window = { Machines: "spare 192.0.2.1", Start: "2100-01-01T00:00" };
+    await confirm("Schedule maintenance", window, "Schedule");
+    await press("Unschedule", row("spare"));
+    await see("No maintenance is scheduled");
+
+    await go("Agents");
+    await main.getByRole("searchbox").waitFor();
+    await page.keyboard.press("/");
+    await page.keyboard.type("rack:r2");
+    await row("rack:r1").waitFor({ state: "detached" });
+    await page.reload();
+    await row("rack:r2").getByRole("link").click();
+    await see(/\d (B|KiB|MiB)/, card("Memory in use"));
+    await confirm("Drain");
+    await see("This agent is drained");
+    await press("Reactivate");
+    await seeStatus(/^Active/);
+  },
+
+  async narrowScreen({ urls }) {
+    const wide = page.viewportSize();
+    await page.setViewportSize({ width: 360, height: 700 });
+    for (const url of urls) {
+      await page.goto(url);
+      await main.locator("table, .form").first().waitFor();
+      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, url);
+    }
+    await page.setViewportSize(wide);
+  },
+
+  async watchMasters({ master, leader }) {
+    await page.goto(`${master}#/masters`);
+    await see(`led by ${leader}`);
+    await page.evaluate(() => (window.neverReloaded = true));
+  },
+
+  async seeOutage() {
+    await see("Reconnecting to the leader");
+    await see("What to do:", main.locator(".banner"));
+  },
+
+  async seeRecovery({ former }) {
+    await main.locator(".banner").waitFor({ state: "detached" });
+    await see("The cluster is degraded");
+    await see("Follower", row(former));
+    await go("Agents");
+    await see("Active", row("rack:r1"));
+    assert.ok(await page.evaluate(() => window.neverReloaded));
+  },
+};
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const { walk, ...parameters } = JSON.parse(line);
+  let failure = null;
+  requests = [];
+  try {
+    await walks[walk](parameters);
+    assert.deepEqual(errors, []);
+  } catch (error) {
+    const text = await page.locator("body").innerText();
+    failure = `${error.stack}\n${errors.splice(0).join("\n")}\n${page.url()} shows:\n${text}`;
+  }
+  console.log(JSON.stringify(failure));
+}
+await browser.close();

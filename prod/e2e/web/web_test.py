@@ -1,0 +1,118 @@
+"""The web UI in Chromium, against three masters, two agents, Marathon and
+Chronos. walks.js holds the steps in the browser."""
+
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from prod.e2e.harness.harness import HOST, RUNFILES, free_base_port
+from prod.local import cluster as local
+
+MARKUP = "<img src=x onerror=alert(1)>"
+
+
+def url(port):
+    return "http://%s:%d/" % (HOST, port)
+
+
+class WebTest(unittest.TestCase):
+
+    @classmethod
+    def setUpClass(cls):
+        base = free_base_port(8)
+        cls.folder = pathlib.Path(
+            tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
+        cls.layout = local.Layout(
+            base_port=base, marathon_port=base + 6, chronos_port=base + 7,
+            master_flags=("--allocation_interval=50ms",
+                          "--on_lost_leadership=standby"))
+        cls.marathon, cls.chronos = url(base + 6), url(base + 7)
+        modules = RUNFILES / "external/playwright/node_modules"
+        cls.browser = subprocess.Popen(
+            ["node", str(RUNFILES / "prod/e2e/web/walks.js")], text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            env={**os.environ, "NODE_PATH": str(modules),
+                 "HOME": str(cls.folder)})
+        cls.addClassCleanup(cls.browser.communicate)
+        cls.cluster = local.LocalCluster(
+            cls.folder / "cluster", RUNFILES / "prod", cls.layout,
+            with_frameworks=("marathon", "chronos"))
+        cls.addClassCleanup(cls.cluster.down)
+        cls.cluster.up()
+
+    def walk(self, name, **arguments):
+        print(json.dumps({"walk": name, **arguments}), file=self.browser.stdin,
+              flush=True)
+        failure = json.loads(self.browser.stdout.readline())
+        if failure is not None:
+            self.fail(failure)
+
+    def follower(self):
+        """The URL of a master that has to forward the page's requests."""
+        index = (self.cluster.await_leader() + 1) % 3
+        return url(self.layout.master_port(index))
+
+    def test_the_tutorial_runs_an_app_and_reads_its_output(self):
+        self.walk("tutorial", marathon=self.marathon)
+
+    def test_an_app_is_corrected_scaled_and_rolled_back(self):
+        self.walk("scaleAndRollBack", marathon=self.marathon)
+
+    def test_a_waiting_app_names_its_constraint_and_resource(self):
+        self.walk("waitingApp", marathon=self.marathon)
+
+    def test_a_job_is_previewed_run_and_followed_by_its_child(self):
+        self.walk("jobs", chronos=self.chronos)
+
+    def test_markup_stays_text_and_output_is_followed(self):
+        source = self.folder / "lines"
+        source.write_text(MARKUP + "\n")
+        task = {
+            "name": MARKUP,
+            "task_id": {"value": "markup"},
+            "labels": {"labels": [{"key": "note", "value": MARKUP}]},
+            "command": {"value": "mkdir '<b>dir'; exec tail -f '%s'" % source},
+            "resources": [
+                {"name": name, "type": "SCALAR", "scalar": {"value": value}}
+                for name, value in (("cpus", 0.1), ("mem", 32))],
+        }
+        execute = subprocess.Popen(
+            [self.cluster.bin / "mesos-execute", "--master=" + self.layout.url,
+             "--task=" + json.dumps(task)])
+        self.addCleanup(execute.wait)
+        self.addCleanup(execute.terminate)
+        self.walk("markupIsText", master=self.follower(), markup=MARKUP)
+        with source.open("ab") as lines:
+            lines.write("größer ".encode() + b"\xff end\n")
+        self.walk("outputFollows", line="größer ? end")
+
+    def test_offers_quota_maintenance_and_drain_through_a_follower(self):
+        self.walk("masterPages", master=self.follower())
+
+    def test_pages_fit_a_narrow_screen(self):
+        self.walk("narrowScreen", urls=[
+            self.follower() + "#/agents", self.follower() + "#/masters",
+            self.marathon + "ui/#/new", self.chronos + "#/new"])
+
+    def test_the_page_survives_a_failover(self):
+        leader = self.cluster.await_leader()
+        address = "%s:%d" % (HOST, self.layout.master_port(leader))
+        self.walk("watchMasters", master=self.follower(), leader=address)
+        self.addCleanup(self.cluster.up)
+        # Without the third master, the outage lasts until it has been seen.
+        third = self.cluster.masters[(leader + 2) % 3]
+        third.signal(signal.SIGSTOP)
+        try:
+            self.cluster.masters[leader].signal(signal.SIGKILL)
+            self.walk("seeOutage")
+        finally:
+            third.signal(signal.SIGCONT)
+        self.walk("seeRecovery", former=address)
+
+
+if __name__ == "__main__":
+    unittest.main()
