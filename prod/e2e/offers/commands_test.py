@@ -1,0 +1,106 @@
+"""`mesos drain`, `mesos why` and the master's offer flags, on three masters."""
+import json
+import subprocess
+import unittest
+
+from prod.e2e.harness.framework import Framework
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true
+from prod.e2e.scale.large_cluster import LargeCluster
+
+DOMAIN = '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}'
+# The scripted agents have only disk free, and ignore kills.
+AGENT = "192.0.2.1:1024"
+
+
+class Commands(unittest.TestCase):
+    def start(self, *flags):
+        self.cluster = self.enterContext(
+            LargeCluster(RUNFILES / "prod", agents=2, tasks=1, backoff="10ms",
+                         master_flags=flags))
+        self.cluster.start()
+
+    def find_leader(self):
+        for master in self.cluster.masters:
+            if master.metrics().get("master/slaves_connected") == 2:
+                self.cluster.leader = master
+                return True
+        return False
+
+    def command(self, *words):
+        # Only the leader is named: the command learns the others from it.
+        return [RUNFILES / "prod/mesos", *words,
+                "--master=%s:%d" % (HOST, self.cluster.leader.port)]
+
+    def mesos(self, *words, code=0):
+        done = subprocess.run(self.command(*words), capture_output=True,
+                              text=True, timeout=60)
+        self.assertEqual(code, done.returncode, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def test_a_drain_is_followed_across_a_failover(self):
+        self.start()
+        self.cluster.fail_over()  # The agents now report their tasks.
+        self.assertIn("All agents are active", self.mesos("drain"))
+        self.assertIn("No agent has", self.mesos("drain", "nowhere", code=1))
+        drain = self.enterContext(subprocess.Popen(
+            self.command("drain", AGENT), stdout=subprocess.PIPE, text=True))
+        self.addCleanup(drain.kill)
+        self.assertRegex(drain.stdout.readline(),
+                         "is draining: waiting for 1 task .*TASK_RUNNING")
+
+        self.cluster.leader.kill()
+        await_true("the agents register with another master", self.find_leader)
+        self.assertIn("still in the DRAINING state",
+                      self.mesos("drain", AGENT, "--reactivate", code=1))
+        [agent] = json.loads(self.mesos("drain", "--json"))["agents"]
+        self.assertEqual("DRAINING", agent["state"])
+        self.assertIsNone(drain.poll())
+
+        status, _ = self.cluster.leader.request("/api/v1", {
+            "type": "TEARDOWN",
+            "teardown": {"framework_id": {"value": "agents"}}})
+        self.assertEqual(200, status)
+        self.assertRegex(drain.communicate(timeout=60)[0], "is drained\n$")
+        self.assertEqual(0, drain.returncode)
+        self.assertIn("is active", self.mesos("drain", AGENT, "--reactivate"))
+
+    def test_why_follows_the_flags_and_a_deactivation(self):
+        self.start("--min_allocatable_resources=disk:1|cpus:1000",
+                   "--domain=" + DOMAIN)
+        leader = self.cluster.leader
+        master = json.loads(leader.request("/api/v1", {"type": "GET_MASTER"})[1])
+        self.assertEqual(json.loads(DOMAIN),
+                         master["get_master"]["master_info"]["domain"])
+        self.assertIn("is deactivated",
+                      self.mesos("drain", AGENT, "--deactivate"))
+        frameworks = [Framework([(HOST, leader.port)], name)
+                      for name in ("holder", "starved")]
+        for framework in frameworks:
+            framework.subscribe()
+            self.addCleanup(framework.close)
+            await_true("an offer", lambda: frameworks[0].offers)
+        report = self.mesos("why", "starved")
+        self.assertIn("deactivated: 1 agent (%s)" % AGENT, report)
+        self.assertIn("held by holder (%s) on 1 agent" % frameworks[0].id,
+                      report)
+        self.assertIn("No registered framework", self.mesos("why", "x", code=1))
+
+    def test_contradictory_flags_are_refused(self):
+        for flag, text in (
+                ("--require_agent_domain", "needs --domain"),
+                ("--min_allocatable_resources=ports:[1-2]", "scalars"),
+                ("--domain={}", "--domain")):
+            done = subprocess.run(
+                [RUNFILES / "prod/mesos-master", "--registry=in_memory",
+                 "--ip=" + HOST, "--check_config", flag],
+                capture_output=True, text=True, timeout=60)
+            self.assertEqual(1, done.returncode, done.stderr)
+            self.assertIn(text, done.stderr)
+        done = subprocess.run(
+            [RUNFILES / "prod/mesos", "drain", "a", "--reactivate", "--detach"],
+            capture_output=True, text=True, timeout=60)
+        self.assertEqual(2, done.returncode, done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
