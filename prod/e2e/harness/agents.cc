@@ -52,6 +52,7 @@ struct Options {
   uint32_t first = 0;
   flags::Duration join_every = io::Duration::zero();
   uint32_t tasks = 0;
+  bool report_tasks = false;
   std::string resources = "disk:1";
   flags::Duration backoff = std::chrono::seconds(1);
   flags::Duration zk_session_timeout = std::chrono::seconds(10);
@@ -66,6 +67,9 @@ struct Options {
                "Another one each time; zero: none. The next one joins when "
                "the one before is registered.");
     flags->Add(&tasks, "tasks", "What each claims to run.");
+    flags->Add(&report_tasks, "report_tasks",
+               "Register again right after admission, so that the master "
+               "learns of the tasks without a failover.");
     flags->Add(&resources, "resources",
                "What each offers beside what its tasks use.");
     flags->Add(&backoff, "registration_backoff_factor", "As mesos-agent's.");
@@ -80,6 +84,7 @@ struct Context {
   const io::Duration backoff;
   const Resources resources;
   const uint32_t tasks;
+  const bool report_tasks;
   const Resources resources_of_task;  // Allocated.
 
   void Tell(const char* what, const std::string& id, uint64_t epoch) const {
@@ -271,6 +276,9 @@ void FakeAgent::OnRegistered(const std::string& id, const wire::Reign& reign,
   ping_timeout_ = io::Duration(ping_timeout_ns);
   AwaitPing();
   context_.Tell(first ? "admitted" : "registered", id_, reign.epoch());
+  if (!first || !context_.report_tasks) return;
+  registered_ = false;
+  Register();
 }
 
 void FakeAgent::OnPing() {
@@ -377,6 +385,7 @@ void Main(int argc, char** argv) {
                      .backoff = options.backoff,
                      .resources = *std::move(resources),
                      .tasks = options.tasks,
+                     .report_tasks = options.report_tasks,
                      .resources_of_task = std::move(of_task)},
                     options, most);
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
