@@ -244,6 +244,7 @@ absl::Status Agent::Core::Start() {
   executors_.SetSelf(self_);
   AddMetrics();
   AddRoutes();
+  AgentGate::CheckRules(router_);
   recovery_.Start();
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/containerizer/privileges.h"
+#include "core/auth/token.h"
 #include "io/guarded_path.h"
 
 namespace quorate::agent {
@@ -54,6 +55,7 @@ io::ContainerSpec SpecOf(const ContainerConfig& config, const Launch* parent) {
     // Under a runtime, the parent's spec describes the runtime, not the task.
     if (!parent->isolation.runtime) spec.environment = parent->spec.environment;
     AddVariables(parent->config, &spec.environment);
+    spec.environment.erase(auth::kExecutorTokenVariable);
   }
   AddVariables(config, &spec.environment);
   spec.directory = GuardedSandbox(config, parent);

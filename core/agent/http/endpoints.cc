@@ -4,12 +4,15 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/agent/http/container_views.h"
 #include "core/agent/http/help.h"
+#include "core/api/json.h"
 #include "core/base/version.h"
 #include "core/build/git_sha.h"
+#include "core/json/writer.h"
 
 namespace quorate::agent {
 namespace {
@@ -55,8 +58,56 @@ int HttpStatus(const absl::Status& status) {
   }
 }
 
+// `message` has only lists of messages, and messages that are like it.
+void WriteWithEmptyLists(const google::protobuf::Message& message,
+                         json::JsonWriter& writer) {
+  const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  const google::protobuf::Reflection& reflection = *message.GetReflection();
+  writer.StartObject();
+  for (int i = 0; i < type.field_count(); ++i) {
+    const google::protobuf::FieldDescriptor* field = type.field(i);
+    writer.Key(field->name());
+    if (!field->is_repeated()) {
+      WriteWithEmptyLists(reflection.GetMessage(message, field), writer);
+      continue;
+    }
+    writer.StartArray();
+    for (int k = 0; k < reflection.FieldSize(message, field); ++k) {
+      api::WriteMessage(reflection.GetRepeatedMessage(message, field, k),
+                        writer);
+    }
+    writer.EndArray();
+  }
+  writer.EndObject();
+}
+
+// Mesos writes the lists of these responses even if they are empty, and clients
+// iterate over them without a check. Null for other responses.
+const google::protobuf::Message* ListsOf(
+    const mesos::v1::agent::Response& response) {
+  if (response.has_get_state()) return &response.get_state();
+  if (response.has_get_tasks()) return &response.get_tasks();
+  if (response.has_get_executors()) return &response.get_executors();
+  if (response.has_get_frameworks()) return &response.get_frameworks();
+  return nullptr;
+}
+
 void Send(const mesos::v1::agent::Response& response, api::MediaType media,
           Responder& responder) {
+  const google::protobuf::Message* lists = ListsOf(response);
+  if (media == api::MediaType::kJson && lists != nullptr) {
+    const std::string& type =
+        mesos::v1::agent::Response::Type_Name(response.type());
+    std::string text;
+    json::JsonWriter writer(&text);
+    writer.StartObject();
+    writer.Key("type").String(type);
+    writer.Key(absl::AsciiStrToLower(type));
+    WriteWithEmptyLists(*lists, writer);
+    writer.EndObject();
+    return responder.Send(
+        http::Response::Ok(std::move(text), api::MediaTypeName(media)));
+  }
   responder.Send(http::Response::Ok(api::SerializeBody(media, response),
                                     api::MediaTypeName(media)));
 }
