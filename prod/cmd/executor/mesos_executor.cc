@@ -13,6 +13,7 @@
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
+#include "prod/tls/options.h"
 
 int main(int argc, char** argv) {
   using namespace quorate;
@@ -20,7 +21,13 @@ int main(int argc, char** argv) {
   if (first == "probe") return prod::ProbeMain({argv + 2, argv + argc});
   if (first == "relay") return prod::RelayMain({argv + 2, argv + argc});
 
-  auto options = executor::OptionsFromEnvironment(prod::EnvironmentVariables());
+  // Always set, so that LIBPROCESS_SSL_* variables meant for the task do not
+  // affect the executor.
+  auto variables = prod::EnvironmentVariables();
+  const prod::TlsOptions tls{.pinned_certificate =
+                                 variables[prod::kAgentCertificateVariable]};
+  variables.erase(prod::kAgentCertificateVariable);
+  auto options = executor::OptionsFromEnvironment(std::move(variables));
   if (!options.ok()) {
     std::fprintf(stderr,
                  "%s: %s\nThis program is started by mesos-agent and not "
@@ -37,7 +44,8 @@ int main(int argc, char** argv) {
   prod::EventLoop loop;
   // Outside the sandbox's listing of files by its leading dot.
   prod::Environment environment(
-      &loop, {.container_folder = options->sandbox + "/.containers"});
+      &loop,
+      {.container_folder = options->sandbox + "/.containers", .tls = tls});
   executor::CommandExecutor executor(environment, *std::move(options));
   executor.Start();
   environment.Run();
