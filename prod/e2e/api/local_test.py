@@ -49,7 +49,8 @@ class LocalTest(unittest.TestCase):
         local = subprocess.Popen(
             [RUNFILES / "prod/mesos-local", "--work_dir=" + folder,
              "--port=%d" % port, "--num_agents=2", "--quiet",
-             "--marathon_port=0", "--chronos_port=0"])
+             "--marathon_port=0", "--chronos_port=0"],
+            stdout=subprocess.DEVNULL)
         self.addCleanup(local.kill)
 
         def active_agents():

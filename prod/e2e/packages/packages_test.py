@@ -55,6 +55,7 @@ class PackagesTest(unittest.TestCase):
         self.addCleanup(network.close)
         self.host = machine.Machine("host", LAYERS, directory)
         self.addCleanup(self.host.close)
+        self.addCleanup(support.save_journal, self, self.host)
         self.host.upload(OLD, "/root/old")
         self.host.upload(NEW, "/root/new")
         (self.host.root / "root/web.json").write_text(
@@ -75,8 +76,10 @@ class PackagesTest(unittest.TestCase):
         return self.host.run("systemctl show -P %s %s" % (name, UNITS)).split()
 
     def tasks(self):
-        return sorted(self.host.run("pgrep -f '^busybox httpd' -P "
-                                    "$(pgrep -d, -f -v '^busybox')").split())
+        """The pids of the web servers, without their children."""
+        parents = dict(map(str.split, self.host.run(
+            "ps -C busybox -o pid=,ppid=").splitlines()))
+        return {pid for pid in parents if parents[pid] not in parents}
 
     def assert_reports_commit(self, serial):
         for port in (5050, 5051):

@@ -12,6 +12,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from prod.deb import build, version
+from prod.e2e.packages import machine
 
 _T = TypeVar("_T")
 _OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -33,6 +34,15 @@ def build_packages(output: pathlib.Path, serial: int = 1) -> list[pathlib.Path]:
         source, source / "prod", output,
         version.Version(number, str(serial) * 40, 1_700_000_000 + serial))
     return packages
+
+
+def save_journal(test: unittest.TestCase, host: machine.Machine) -> None:
+    """Leaves the host's journal in the test's outputs.zip."""
+    outputs = os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR")
+    if outputs and host.running:
+        name = "%s.%s.log" % (test.id().rpartition(".")[2], host.name)
+        pathlib.Path(outputs, name).write_text(
+            host.run("journalctl --no-pager"))
 
 
 def get(url: str) -> str:

@@ -5,8 +5,6 @@ what a reader does between the commands: it waits, looks, and cuts the power.
 """
 
 import concurrent.futures
-import os
-import pathlib
 import re
 import sys
 import time
@@ -61,17 +59,10 @@ class TutorialTest(unittest.TestCase):
             layers = LAYERS[variant if name in MASTERS else WITHOUT]
             host = machine.Machine(name, layers, directory / name)
             self.addCleanup(host.close)
-            self.addCleanup(self.save_journal, host)
+            self.addCleanup(support.save_journal, self, host)
             self.machines[name] = host
             host.upload(PACKAGES)
             host.boot(self.network.host(name, ip).path)
-
-    def save_journal(self, host):
-        outputs = os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR")
-        if outputs and host.running:
-            name = "%s.%s.log" % (self.id().rpartition(".")[2], host.name)
-            pathlib.Path(outputs, name).write_text(
-                host.run("journalctl --no-pager"))
 
     def say(self, text):
         print("%4.0f s  %s" % (time.monotonic() - self.started, text),

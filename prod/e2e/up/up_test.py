@@ -1,0 +1,73 @@
+"""`./dev up --secure`, and the commands that it suggests, as printed."""
+
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.e2e.packages import tutorial
+
+
+class UpTest(unittest.TestCase):
+    def cluster(self, *arguments):
+        done = subprocess.run(
+            [sys.executable, "-B", "-m", "prod.local.cluster",
+             "--folder=.local", "--binaries=%s" % (RUNFILES / "prod"),
+             *arguments], cwd=self.directory, capture_output=True, text=True,
+            env={"PATH": "/usr/bin:/bin", "PYTHONPATH": str(RUNFILES)})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def shell(self, script):
+        return subprocess.run(
+            ["bash", "-ec", ". .local/security/admin/variables\n" + script],
+            cwd=self.directory, stdout=subprocess.PIPE, text=True,
+            timeout=120).stdout
+
+    def test_secure_cluster(self):
+        self.directory = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory()))
+        port = free_base_port(7)
+        marathon, chronos, haproxy, _, service = range(port + 2, port + 7)
+        self.addCleanup(self.cluster, "down", "--wipe")
+        printed = self.cluster(
+            "up", "--secure", "--masters=1", "--agents=1",
+            "--base-port=%d" % port, "--marathon-port=%d" % marathon,
+            "--chronos-port=%d" % chronos, "--haproxy-port=%d" % haproxy)
+
+        curl = "curl -fsS -K .local/security/admin/curlrc "
+        pages = re.findall(r"^  (?:Mesos|Marathon|Chronos) +(https://\S+)",
+                           printed, re.M)
+        self.assertEqual(len(pages), 3, printed)
+        for page in pages:
+            self.assertIn("<html", self.shell(curl + page))
+        for where in ("%d/state" % port, "%d/state" % (port + 1),
+                      "%d/v2/apps" % marathon,
+                      "%d/v1/scheduler/jobs" % chronos):
+            self.assertEqual("401", self.shell(
+                "curl -sk -o /dev/null -w '%%{http_code}' https://%s:%s"
+                % (HOST, where)), where)
+
+        def suggested(title):
+            return self.shell(re.search(
+                r"^  %s.*\n((?:      .*\n)+)" % title, printed, re.M)[1])
+
+        self.assertIn("TASK_FINISHED", suggested("Run a command"))
+        self.assertIn("hello\n", suggested("Read its output"))
+        self.assertIn('"/hello2"', suggested("Keep a service running"))
+        suggested("Run a job")
+        self.assertIn("tick", self.shell(
+            ".local/bin/mesos jobs --chronos=%s:%d"
+            % (HOST, chronos)))
+        self.assertIn("healthy", suggested("See the tasks"))
+
+        (self.directory / "web.json").write_text(
+            tutorial.file_content("web.json").replace("10000", str(service)))
+        self.shell(".local/bin/mesos deploy web.json --marathon=%s:%d"
+                   % (HOST, marathon))
+        await_true("HAProxy serves the app",
+                   lambda: "version 1" in suggested("Deploy web.json"))
+        self.assertIn("running already", self.cluster("up"))
