@@ -99,6 +99,7 @@ class SingleAgent:
         self.agent = processes.Process("agent", self.folder / "agent")
         self.framework = Framework([self.master], "test")
         self.framework.info["user"] = pwd.getpwuid(os.getuid()).pw_name
+        self.resources = "cpus:64;mem:65536;ports:[31000-31009]"
         self._flags: Sequence[str] = ()
         self._tasks = 0
         self._agent_id = ""
@@ -119,7 +120,7 @@ class SingleAgent:
                 "--master=%s:%d" % self.master,
                 "--work_dir=%s" % self.work,
                 "--runtime_dir=%s" % self.run_dir,
-                "--resources=cpus:64;mem:65536;ports:[31000-31009]",
+                "--resources=" + self.resources,
                 "--registration_backoff_factor=10ms",
                 "--executor_reregistration_timeout=15secs",
                 "--executor_shutdown_grace_period=500ms",
