@@ -147,8 +147,7 @@ Executor* Executors::ExecutorFor(Framework& framework,
   };
   const StatusUpdates::Stream stream = {framework.id(), task.task_id().value()};
   if (updates_.HasPending(stream)) {
-    // That a former task was dropped. Whoever hears of it only now would take
-    // it for the end of this one.
+    // The framework would take the earlier task's end for that of this one.
     updates_.Remove(stream);
     return drop(
         "The last update of the previous task with this id was not "

@@ -37,6 +37,14 @@ void CheckIsolationFlags(const options::IsolationFlags& flags) {
   if (!status.ok()) prod::FailUsage("mesos-agent", status.message());
 }
 
+agent::AgentOptions ReadOptions(const options::AgentFlags& values,
+                                const flags::FlagSet& flags) {
+  const options::Machine machine = ValueOrFail(
+      flags.check_requested() ? options::MeasureMachine(values.work_dir)
+                              : options::InspectMachine(values.work_dir));
+  return ValueOrFail(options::ToAgentOptions(values, flags, machine));
+}
+
 }  // namespace
 }  // namespace quorate
 
@@ -54,47 +62,38 @@ int main(int argc, char** argv) {
   prod::TlsFlags tls(prod::TlsFlags::kAgent);
   tls.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
-  auto machine = flags.check_requested()
-                     ? options::MeasureMachine(values.work_dir)
-                     : options::InspectMachine(values.work_dir);
-  if (!machine.ok()) {
-    prod::FailUsage("mesos-agent", machine.status().message());
-  }
-  auto options = options::ToAgentOptions(values, flags, *machine);
-  if (!options.ok()) {
-    prod::FailUsage("mesos-agent", options.status().message());
-  }
-  options->security = ValueOrFail(values.security.ToConfig(
-      {.work_dir = options->work_dir, .dry_run = flags.check_requested()}));
-  auto warnings = options::AgentWarnings(*options);
-  values.security.AddWarnings(*options->security, options->bind,
+  agent::AgentOptions options = ReadOptions(values, flags);
+  options.security = ValueOrFail(values.security.ToConfig(
+      {.work_dir = options.work_dir, .dry_run = flags.check_requested()}));
+  auto warnings = options::AgentWarnings(options);
+  values.security.AddWarnings(*options.security, options.bind,
                               tls.Options().enabled, &warnings);
   if (flags.check_requested()) CheckIsolationFlags(isolation_flags);
   prod::ExitIfCheckingConfig(
       flags,
       {options::DescribeAddresses(
-           {options->bind, options->advertise, options->hostname}),
-       "offers " + options->resources},
+           {options.bind, options.advertise, options.hostname}),
+       "offers " + options.resources},
       warnings);
-  auto containers = ValueOrFail(isolation_flags.ToContainerOptions(*options));
-  options->log_file = prod::InitLogging("mesos-agent", values.logging);
+  auto containers = ValueOrFail(isolation_flags.ToContainerOptions(options));
+  options.log_file = prod::InitLogging("mesos-agent", values.logging);
   for (const std::string& warning : warnings) LOG(WARNING) << warning;
 
   prod::EventLoop loop;
   prod::SystemdNotifier systemd(&loop, prod::EnvironmentVariables());
   prod::Environment environment(
       &loop,
-      {.container_folder = options->runtime_dir + "/containers",
+      {.container_folder = options.runtime_dir + "/containers",
        .containers = std::move(containers),
-       .tls = tls.AgentOptions(options->work_dir, options->bind.port,
-                               &options->executor_environment_variables)});
-  options->isolation =
+       .tls = tls.AgentOptions(options.work_dir, options.bind.port,
+                               &options.executor_environment_variables)});
+  options.isolation =
       ValueOrFail(isolation_flags.Resolve(environment.containers()));
-  task_flags.ApplyTo(&*options);
+  task_flags.ApplyTo(&options);
   prod::PipeStdioProvider stdio(&loop);
   environment.containers().set_stdio(&stdio);
-  provisioning_flags.AddSteps(&loop, &*options);
-  agent::Agent agent(environment, *std::move(options));
+  provisioning_flags.AddSteps(&loop, &options);
+  agent::Agent agent(environment, std::move(options));
   loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1}, [&](int signal) {
     if (signal == SIGUSR1) return agent.ShutDown();
     systemd.Stopping();

@@ -34,6 +34,23 @@ TEST(ReconfigurationTest, AnAgentThatHasGrownCannotShrinkBack) {
                                 "--resources was 'cpus:4;mem:1024'"));
 }
 
+TEST(ReconfigurationTest, AnAgentMayGainADomainButNotChangeIt) {
+  const auto domain = [](const char* region) {
+    return absl::StrCat(R"({"fault_domain":{"region":{"name":")", region,
+                        R"("},"zone":{"name":"a"}}})");
+  };
+  AgentWorld w(1);
+  w.options.additive_reconfiguration = true;
+  w.Begin();
+  w.options.domain = domain("eu");
+  ASSERT_EQ(RestartWith(w, w.options.resources), "registered");
+  const auto& info = w.script.received.back().reregister_agent().agent_info();
+  EXPECT_EQ(info.domain().fault_domain().region().name(), "eu");
+  w.options.domain = domain("us");
+  EXPECT_TRUE(absl::StrContains(RestartWith(w, w.options.resources),
+                                "--domain was 'region eu, zone a'"));
+}
+
 // The first release took --resources in JSON as complete.
 TEST(ReconfigurationTest, UnchangedJsonMayGainTheDetectedResourcesOnce) {
   const std::string cpus =
