@@ -12,6 +12,7 @@ namespace {
 constexpr size_t kMaxIdBytes = 255;
 // A long message, such as an agent's registration, is rare.
 constexpr size_t kKeptBytes = 64 << 10;
+constexpr size_t kAlwaysKeptBytes = 1 << 10;
 
 void PutU32(uint32_t value, std::string* out) {
   const char bytes[] = {static_cast<char>(value), static_cast<char>(value >> 8),
@@ -47,7 +48,11 @@ std::string EncodeFrame(absl::string_view payload) {
 }
 
 void FrameDecoder::Add(absl::string_view bytes) {
-  if (begin_ == buffer_.size() && buffer_.capacity() > kKeptBytes) {
+  const size_t capacity = buffer_.capacity();
+  const bool oversized =
+      capacity > kKeptBytes ||
+      (capacity > kAlwaysKeptBytes && bytes.size() < capacity / 16);
+  if (begin_ == buffer_.size() && oversized) {
     std::string().swap(buffer_);  // An assignment would keep the memory.
   } else {
     buffer_.erase(0, begin_);

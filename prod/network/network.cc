@@ -21,9 +21,11 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr int kBacklog = 1024;
+// After a failover all agents connect at once. The kernel caps this at
+// net.core.somaxconn.
+constexpr int kBacklog = 65535;
 // Accepted in one turn of the loop.
-constexpr int kAcceptsPerTurn = 64;
+constexpr int kAcceptsPerTurn = 512;
 // How long a port takes no connection when descriptors or memory run out;
 // those who connect meanwhile wait in the backlog.
 constexpr io::Duration kAcceptPause = milliseconds(100);
