@@ -49,14 +49,16 @@ absl::Status Settings::Load() {
 
 absl::Status Settings::SetCredentials(absl::string_view text) {
   absl::StatusOr<CredentialStore> store = CredentialStore::Parse(text);
-  if (store.ok()) credentials_ = *std::move(store);
-  return store.status();
+  if (!store.ok()) return store.status();
+  credentials_ = *std::move(store);
+  return absl::OkStatus();
 }
 
 absl::Status Settings::SetAcls(absl::string_view text) {
   absl::StatusOr<Acls> acls = Acls::Parse(text);
-  if (acls.ok()) acls_ = std::make_shared<const Acls>(*std::move(acls));
-  return acls.status();
+  if (!acls.ok()) return acls.status();
+  acls_ = std::make_shared<const Acls>(*std::move(acls));
+  return absl::OkStatus();
 }
 
 absl::Status Settings::SetCredential(absl::string_view text) {

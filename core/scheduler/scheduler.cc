@@ -257,8 +257,11 @@ bool Driver::Core::FollowRedirect(const http::Response& answer) {
 
 void Driver::Core::OnRefused(const http::Response& answer) {
   if (FollowRedirect(answer)) return;
-  const bool may_pass = answer.status == 429 ||
-                        (answer.status == 401 && options_.framework.has_id());
+  // 404 and 405 come from another server that has taken a master's address.
+  const bool may_pass =
+      answer.status == 429 ||
+      (options_.framework.has_id() &&
+       (answer.status == 401 || answer.status == 404 || answer.status == 405));
   if (answer.status >= 400 && answer.status < 500 && !may_pass) {
     return Fail(absl::StrCat(answer.status, " ", answer.body));
   }

@@ -39,11 +39,26 @@ absl::Status Blame(absl::string_view subject, const absl::Status& status) {
       absl::StrCat(subject, ": ", status.message()));
 }
 
-// A flag's check. An empty value switches the setting off.
+// A mistyped path, such as "my files/users" or "file:users", must not be taken
+// for a principal and its secret.
+bool IsMeantAsText(absl::string_view value, bool takes_pair) {
+  const size_t colon = value.find(':');
+  return absl::StartsWith(value, "{") || (takes_pair && colon != value.npos &&
+                                          value.substr(0, colon) != "file" &&
+                                          value.find_first_of(" /") > colon);
+}
+
+// A flag's check. An empty value switches the setting off. With `takes_pair`,
+// the value may be "user:password".
 template <typename Parse>
-auto ParsesWith(Parse parse) {
-  return [parse](const std::string& value) {
+auto ParsesWith(Parse parse, bool takes_pair = false) {
+  return [parse, takes_pair](const std::string& value) {
     if (value.empty()) return absl::OkStatus();
+    if (!IsPath(value) && !IsMeantAsText(value, takes_pair)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "expected an absolute path, file://PATH, ",
+          takes_pair ? "user:password, " : "", "or a JSON object"));
+    }
     const absl::StatusOr<Source> source = ReadSource(value);
     if (!source.ok()) return source.status();
     const absl::Status parsed = parse(source->text).status();
@@ -71,8 +86,9 @@ absl::Status Read(const std::optional<std::string>& value,
                   std::optional<Source>* source) {
   if (value.value_or("").empty()) return absl::OkStatus();
   absl::StatusOr<Source> read = ReadSource(*value);
-  if (read.ok()) *source = *std::move(read);
-  return read.status();
+  if (!read.ok()) return read.status();
+  *source = *std::move(read);
+  return absl::OkStatus();
 }
 
 absl::Status CheckOrigins(const std::string& list) {
@@ -175,11 +191,15 @@ void SecurityFlags::AddAgentFlags(flags::FlagSet* flags) {
 }
 
 void SecurityFlags::AddFrameworkFlags(flags::FlagSet* flags) {
-  AddSource(flags, &credentials_, "http_credentials",
-            auth::CredentialStore::Parse,
+  flags
+      ->Add(&credentials_, "http_credentials",
             "Requires HTTP Basic authentication for every route but /ping. The "
             "value is user:password, or a file like the master's "
-            "--credentials, which is reloaded when it changes.");
+            "--credentials, which is reloaded when it changes.")
+      .FileOrText()
+      .Redact(HideText)
+      .FallbackVariable("MESOSPHERE_HTTP_CREDENTIALS")
+      .Check(ParsesWith(auth::CredentialStore::Parse, /*takes_pair=*/true));
   flags->Add(&mesos_authentication_, "mesos_authentication",
              "Refuses to start without a secret for the master. A secret is "
              "used with or without this flag.");

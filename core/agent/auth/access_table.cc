@@ -1,5 +1,7 @@
 #include "core/agent/auth/access_table.h"
 
+#include <iterator>
+
 namespace quorate::agent {
 namespace {
 
@@ -51,6 +53,8 @@ constexpr CallRule kCallRules[] = {
     {Call::REMOVE_RESOURCE_PROVIDER_CONFIG},
     {Call::MARK_RESOURCE_PROVIDER_GONE},
 };
+// The types are numbered from 1 without gaps.
+static_assert(std::size(kCallRules) == Call::Type_MAX, "a call has no rule");
 
 constexpr RouteRule kRouteRules[] = {
     {"", kPublic},

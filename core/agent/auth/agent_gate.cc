@@ -1,5 +1,7 @@
 #include "core/agent/auth/agent_gate.h"
 
+#include <glog/logging.h>
+
 #include <memory>
 #include <utility>
 
@@ -46,6 +48,12 @@ AgentGate::AgentGate(auth::Security& security, Inventory inventory,
       guard_(security.guard()),
       inventory_(std::move(inventory)),
       recovering_(std::move(recovering)) {}
+
+void AgentGate::CheckRules(const http::Router& router) {
+  for (const auto& [method, path] : router.routes()) {
+    CHECK(FindRouteRule(path) != nullptr) << path << " has no access rule";
+  }
+}
 
 void AgentGate::Route(const http::Router& router, Request request,
                       Responder responder) {

@@ -23,6 +23,9 @@ class AgentGate {
   AgentGate(auth::Security& security, Inventory inventory,
             std::function<bool()> recovering);
 
+  // Ends the process if one of the router's routes has no rule.
+  static void CheckRules(const http::Router& router);
+
   // Refuses the request, or passes it to `router`.
   void Route(const http::Router& router, http::Request request,
              http::Responder responder);

@@ -1,5 +1,7 @@
 #include "core/master/auth/access_table.h"
 
+#include <iterator>
+
 namespace quorate::master {
 namespace {
 
@@ -52,6 +54,8 @@ constexpr CallRule kCallRules[] = {
     {Call::MARK_AGENT_GONE, kChanges, Action::kMarkAgentGone},
     {Call::TEARDOWN, kChanges, Action::kTeardownFramework},
 };
+// The types are numbered from 1 without gaps.
+static_assert(std::size(kCallRules) == Call::Type_MAX, "a call has no rule");
 
 constexpr RouteRule kRouteRules[] = {
     // For load balancers, and the pages of the web UI, which hold no data.

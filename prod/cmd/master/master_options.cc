@@ -400,8 +400,9 @@ absl::Status SetSecurity(const MasterFlags& values, const flags::FlagSet& flags,
                          master::MasterOptions* options) {
   auto config = values.security.ToConfig(
       {.has_peers = options->quorum > 1, .dry_run = flags.check_requested()});
-  if (config.ok()) options->security = *std::move(config);
-  return config.status();
+  if (!config.ok()) return config.status();
+  options->security = *std::move(config);
+  return absl::OkStatus();
 }
 
 }  // namespace

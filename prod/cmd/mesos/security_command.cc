@@ -199,11 +199,11 @@ std::string ShellWord(const std::string& word) {
 std::string FlagsText(const std::string& directory, const std::string& host) {
   std::string text = absl::StrCat(
       "Wrote ", directory,
-      ". Copy each program's directory to its machines, with only that\n"
-      "machine's key, and give it to the user who runs the program. Keep ca/ "
-      "off the cluster.\n");
+      ".\nCopy each program's directory to its machines, with only that "
+      "machine's key,\n"
+      "and give it to the program's user. Keep ca/ off the cluster.\n");
   for (const auto& [program, flags] : ProgramFlags(directory, host)) {
-    absl::StrAppend(&text, "\nFlags of the ", program, " on ", host, ":\n");
+    absl::StrAppend(&text, "\nFlags for ", program, " on ", host, ":\n");
     for (const std::string& flag : flags) {
       absl::StrAppend(&text, "  ", ShellWord(flag),
                       &flag == &flags.back() ? "\n" : " \\\n");

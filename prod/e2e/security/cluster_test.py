@@ -100,8 +100,10 @@ class ClusterTest(SecuredClusterTest):
                          "x")
         self.assertNotIn(TOKEN, self.mesos("exec", "shell", "env"))
         self.assertNotIn(TOKEN, self.mesos("logs", "shell"))
-        self.mesos("log", "--replica_credential=%s" % (
-            self.files / "master/replica_credential.json"))
+        own = self.files / "master"
+        self.mesos("log", f"--replica_credential={own}/replica_credential.json",
+                   LIBPROCESS_SSL_CERT_FILE=f"{own}/{HOST}.pem",
+                   LIBPROCESS_SSL_KEY_FILE=f"{own}/{HOST}.key")
 
         master = "--master=" + self.layout.url
         done = self.run_client("mesos", "tasks", master, MESOS_CREDENTIAL="")
@@ -116,9 +118,8 @@ class ClusterTest(SecuredClusterTest):
             self.assertIn(message, done.stdout + done.stderr)
 
     def test_a_principal_sees_only_its_users_tasks_through_any_master(self):
-        tasks = {user: self.start_task(
-            "of-" + user, f"--name=of-{user}", f"--user={user}",
-            "--command=sleep 1000") for user in ("nobody", "root")}
+        tasks = {user: self.start_task("of-" + user, "--user=" + user)
+                 for user in ("nobody", "root")}
         follower = self.follower()
         for answer in (self.ask(follower, "/state", VIEWER),
                        self.ask(follower, "/tasks", VIEWER),
@@ -144,8 +145,7 @@ class ClusterTest(SecuredClusterTest):
                            {"Content-Type": "application/json", **VIEWER})
         stream = connection.getresponse()
         for user in "root", "nobody":
-            self.start_task("new-" + user, f"--name=new-{user}",
-                            f"--user={user}", "--command=sleep 1000")
+            self.start_task("new-" + user, "--user=" + user)
         seen = b""
         while b"new-nobody" not in seen:
             seen += stream.read(int(stream.readline()))

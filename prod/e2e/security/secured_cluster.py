@@ -78,7 +78,8 @@ class SecuredClusterTest(unittest.TestCase):
                          "--no-switch_user"))
         cls.agent = cls.layout.agent_port(0)
         cls.cluster = local.LocalCluster(
-            cls.folder, PROGRAMS, cls.layout, with_frameworks=cls.FRAMEWORKS)
+            cls.folder, PROGRAMS, cls.layout, report=lambda _: None,
+            with_frameworks=cls.FRAMEWORKS)
         cls.cluster.access.prepare(PROGRAMS)
         cls.files = cls.folder / "security"
         cls.admin = basic(**json.loads(
@@ -154,11 +155,12 @@ class SecuredClusterTest(unittest.TestCase):
 
     def start_task(self, name: str, *flags: str) -> Json:
         """Runs a task until the end of the test. Returns it as in /tasks."""
+        if not any(flag.startswith("--task") for flag in flags):
+            flags += (f"--name={name}", "--command=env; sleep 1000",
+                      "--resources=cpus:0.1;mem:32")
         process = subprocess.Popen(
             [str(PROGRAMS / "mesos-execute"), "--master=" + self.layout.url,
-             *(flags or (f"--name={name}", "--command=env; sleep 1000")),
-             "--resources=cpus:0.1;mem:32"],
-            env=self.client_environment(), stdout=subprocess.DEVNULL)
+             *flags], env=self.client_environment(), stdout=subprocess.DEVNULL)
         self.addCleanup(process.wait, 60)
         self.addCleanup(process.terminate)
         await_true(name + " runs", lambda: self.running(name))

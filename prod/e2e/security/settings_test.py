@@ -9,9 +9,9 @@ from prod.e2e.configuration.daemons import PROGRAMS, DaemonTest, environment
 
 
 class SettingsTest(DaemonTest):
-    def run_program(self, program, *arguments, status=0):
+    def run_program(self, program, *arguments, status=0, **variables):
         done = subprocess.run(
-            [str(PROGRAMS / program), *arguments], env=environment(None),
+            [str(PROGRAMS / program), *arguments], env=environment(variables),
             cwd=self.directory, input="", capture_output=True, text=True,
             timeout=60)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
@@ -62,12 +62,26 @@ class SettingsTest(DaemonTest):
         for flags, message in (
                 (["--authenticate_agents"], "add --credentials"),
                 (["--credentials=missing"], "missing"),
+                (["--credentials=my files/users"], "absolute path"),
+                (["--credentials=file:users"], "absolute path"),
                 (['--acls={"run_task": []}'], 'did you mean "run_tasks"'),
                 (["--http_allowed_origins=example.org"], "not an origin"),
                 (["--credentials=users", "--authenticate_agents", "--quorum=2",
                   "--masters=127.0.0.1:5050,127.0.0.2:5050,127.0.0.3:5050"],
                  "--replica_credential")):
             self.assertIn(message, self.check_master(*flags, status=1))
+
+    def test_marathon_takes_a_password_as_its_original_does(self):
+        flags = ["--check_config", "--master=127.0.0.1:1", "--work_dir=w"]
+        self.assertIn("without authentication",
+                      self.run_program("marathon", *flags))
+        for output in (
+                self.run_program("marathon", *flags, "--http_credentials",
+                                 "ops:hunter2"),
+                self.run_program("marathon", *flags,
+                                 MESOSPHERE_HTTP_CREDENTIALS="ops:hunter2")):
+            self.assertNotIn("without authentication", output)
+            self.assertNotIn("hunter2", output)
 
     def test_partial_protection_gives_warnings_without_secrets(self):
         output = self.check_master(
