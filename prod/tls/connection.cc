@@ -127,16 +127,31 @@ void TlsConnection::Start(io::Connection::Listener* listener) {
 bool TlsConnection::Write(absl::string_view bytes) {
   if (write_closed_ || closed_ || state_ == State::kFailed) return true;
   if (state_ == State::kPlain) return plain_->Write(bytes);
-  size_t written = 0;
-  if (state_ != State::kTls) {
+  // The replies to one batch of input share a record, since each record has a
+  // fixed cost on both sides.
+  const bool is_reply =
+      destroyed_ != nullptr && unsent_.size() + bytes.size() <= kMaxRecordBytes;
+  if (state_ != State::kTls || is_reply) {
     unsent_.append(bytes.data(), bytes.size());
-  } else if (!bytes.empty() &&
-             !SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written)) {
-    Fail(DescribeFailure());
+  } else {
+    Flush();
+    Encrypt(bytes);
   }
   if (queued_bytes() <= kHighWaterBytes) return true;
   writable_due_ = true;
   return false;
+}
+
+void TlsConnection::Encrypt(absl::string_view bytes) {
+  size_t written = 0;
+  if (state_ == State::kTls && !bytes.empty() &&
+      !SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written)) {
+    Fail(DescribeFailure());
+  }
+}
+
+void TlsConnection::Flush() {
+  if (state_ == State::kTls) Encrypt(std::exchange(unsent_, std::string()));
 }
 
 size_t TlsConnection::queued_bytes() const {
@@ -145,6 +160,7 @@ size_t TlsConnection::queued_bytes() const {
 
 void TlsConnection::CloseWrite() {
   if (std::exchange(write_closed_, true)) return;
+  Flush();
   if (state_ == State::kTls) {
     SSL_shutdown(ssl_.get());
     ERR_clear_error();
@@ -355,6 +371,7 @@ void TlsConnection::Deliver() {
     if (destroyed) return;
   }
   destroyed_ = nullptr;
+  Flush();
   const bool drained = received_.empty() && !end_due_;
   if (!close_due_ || (close_due_->ok() && !drained)) return;
   received_.clear();

@@ -79,6 +79,8 @@ class TlsConnection final : public io::SecureConnection,
   void ContinueHandshake();
   void DescribeSession();
   void Open(State state);
+  void Encrypt(absl::string_view bytes);
+  void Flush();
   void Decrypt();
   std::string DescribeFailure() const;
   void Fail(absl::string_view reason);
@@ -97,7 +99,7 @@ class TlsConnection final : public io::SecureConnection,
   io::Timer timeout_;  // Of the handshake, or of the wait after a failure.
 
   absl::string_view input_;  // Encrypted; valid during OnData.
-  std::string unsent_;       // Written before the handshake ended.
+  std::string unsent_;       // Written in the handshake or in a callback.
   bool write_closed_ = false;
   bool writable_due_ = false;
 

@@ -146,6 +146,24 @@ TEST_P(TlsNetworkTest, APausedReaderHoldsTheWriterBack) {
   EXPECT_EQ(client_.events, "writable;");
 }
 
+TEST_P(TlsNetworkTest, RepliesKeepTheirOrderWhateverTheirSize) {
+  ASSERT_EQ(Connect(), "ok");
+  const std::string large(20'000, 'x');
+  server_.on_data = [&] {
+    for (const std::string& piece : {std::string("a"), large, {'b'}}) {
+      server_.connection->Write(piece);
+    }
+    if (server_.data == "12") server_.connection->CloseWrite();
+  };
+  client_.connection->Write("1");
+  clock_.Run();
+  EXPECT_TRUE(client_.data == "a" + large + "b");
+  client_.connection->Write("2");
+  clock_.Run();
+  EXPECT_TRUE(client_.data == "a" + large + "ba" + large + "b");
+  EXPECT_EQ(client_.events, "end;");
+}
+
 TEST_P(TlsNetworkTest, AListenerMayDestroyItsConnection) {
   ASSERT_EQ(Connect(), "ok");
   server_.on_data = [this] { server_.connection.reset(); };
