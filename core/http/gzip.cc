@@ -55,7 +55,9 @@ bool IsRefused(absl::string_view parameters) {
 
 }  // namespace
 
-GzipEncoder::GzipEncoder() : stream_(std::make_unique<z_stream>()) {
+struct GzipEncoder::State : z_stream {};
+
+GzipEncoder::GzipEncoder() : stream_(std::make_unique<State>()) {
   // The fastest: bodies are large and the event loop waits.
   CHECK_EQ(
       deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED, kGzipWindowBits,

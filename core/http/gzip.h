@@ -11,8 +11,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-struct z_stream_s;
-
 namespace quorate::http {
 
 std::string Gzip(absl::string_view bytes);
@@ -28,9 +26,11 @@ class GzipEncoder {
   std::string Finish(absl::string_view bytes) { return Deflate(bytes, true); }
 
  private:
+  struct State;
+
   std::string Deflate(absl::string_view bytes, bool finish);
 
-  const std::unique_ptr<z_stream_s> stream_;
+  const std::unique_ptr<State> stream_;
 };
 
 // InvalidArgument when `bytes` are not exactly one gzip stream;
