@@ -23,6 +23,8 @@ export async function openBrowser() {
     timezoneId: "UTC",
     locale: "en-US",
     reducedMotion: "reduce",
+    // A secure test cluster has a certificate authority of its own.
+    ignoreHTTPSErrors: true,
   });
   page.setDefaultTimeout(TIMEOUT_MS);
   const errors = [];

@@ -1,4 +1,4 @@
-// What a person does in the web UI. web_test.py starts the cluster, and writes one line of JSON
+// What a person does in the web UI. fixture.py starts the cluster, and writes one line of JSON
 // for each walk to run: {"walk": NAME, ...arguments}. The reply is a line with its error, or null.
 
 import assert from "node:assert/strict";
@@ -14,7 +14,8 @@ const dialog = page.getByRole("dialog");
 const exact = true;
 const press = (name, within = main) => within.getByRole("button", { name, exact }).click();
 const follow = (name, within = main) => within.getByRole("link", { name, exact }).first().click();
-const fill = (label, text) => page.getByLabel(label, { exact }).fill(text);
+const fill = (label, text) =>
+  page.getByLabel(label, { exact }).and(page.locator("input, textarea")).fill(text);
 const see = (text, within = main) => within.getByText(text).first().waitFor();
 const card = (name) => main.getByRole("region", { name, exact });
 const row = (text) => main.getByRole("row").filter({ hasText: text });
@@ -197,6 +198,16 @@ const walks = {
     await see("This agent is drained");
     await press("Reactivate");
     await seeStatus(/^Active/);
+  },
+
+  async signedOut({ url }) {
+    await page.goto(url);
+    await see("You are not signed in");
+    assert.equal(await main.getByRole("row").count(), 0);
+  },
+
+  async signIn(credentials) {
+    await page.context().setHTTPCredentials(credentials);
   },
 
   async narrowScreen({ urls }) {

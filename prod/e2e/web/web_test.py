@@ -1,60 +1,17 @@
-"""The web UI in Chromium, against three masters, two agents, Marathon and
-Chronos. walks.js holds the steps in the browser."""
+"""The web UI in Chromium. walks.js holds the steps in the browser."""
 
 import json
-import os
-import pathlib
 import signal
 import subprocess
-import tempfile
 import unittest
 
-from prod.e2e.harness.harness import HOST, RUNFILES, free_base_port
-from prod.local import cluster as local
+from prod.e2e.harness.harness import HOST
+from prod.e2e.web import fixture
 
 MARKUP = "<img src=x onerror=alert(1)>"
 
 
-def url(port):
-    return "http://%s:%d/" % (HOST, port)
-
-
-class WebTest(unittest.TestCase):
-
-    @classmethod
-    def setUpClass(cls):
-        base = free_base_port(8)
-        cls.folder = pathlib.Path(
-            tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
-        cls.layout = local.Layout(
-            base_port=base, marathon_port=base + 6, chronos_port=base + 7,
-            master_flags=("--allocation_interval=50ms",
-                          "--on_lost_leadership=standby"))
-        cls.marathon, cls.chronos = url(base + 6), url(base + 7)
-        modules = RUNFILES / "external/playwright/node_modules"
-        cls.browser = subprocess.Popen(
-            ["node", str(RUNFILES / "prod/e2e/web/walks.js")], text=True,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            env={**os.environ, "NODE_PATH": str(modules),
-                 "HOME": str(cls.folder)})
-        cls.addClassCleanup(cls.browser.communicate)
-        cls.cluster = local.LocalCluster(
-            cls.folder / "cluster", RUNFILES / "prod", cls.layout,
-            with_frameworks=("marathon", "chronos"))
-        cls.addClassCleanup(cls.cluster.down)
-        cls.cluster.up()
-
-    def walk(self, name, **arguments):
-        print(json.dumps({"walk": name, **arguments}), file=self.browser.stdin,
-              flush=True)
-        failure = json.loads(self.browser.stdout.readline())
-        if failure is not None:
-            self.fail(failure)
-
-    def follower(self):
-        """The URL of a master that has to forward the page's requests."""
-        index = (self.cluster.await_leader() + 1) % 3
-        return url(self.layout.master_port(index))
+class WebTest(fixture.BrowserTest):
 
     def test_the_tutorial_runs_an_app_and_reads_its_output(self):
         self.walk("tutorial", marathon=self.marathon)

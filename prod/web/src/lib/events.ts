@@ -1,6 +1,6 @@
 /** The page's one event stream. Any event makes the visible views reload. */
 
-import { HttpError, open, toError } from "./http";
+import { HttpError, mayTimeOut, open, toError } from "./http";
 import { Store } from "./store";
 
 export type Connection =
@@ -23,18 +23,20 @@ function sleep(ms: number): Promise<void> {
 
 /** Reads until the stream ends, `abort` fires or `silenceMs` pass in silence. */
 async function read(target: string, silenceMs: number, abort: AbortController): Promise<void> {
-  let watchdog = setTimeout(() => abort.abort(), silenceMs);
+  const watch = () => setTimeout(() => abort.abort(), silenceMs);
+  let watchdog = mayTimeOut() ? watch() : undefined;
   try {
     const response = await open(target, {
       headers: { Accept: "text/event-stream" },
       signal: abort.signal,
     });
     const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+    watchdog ??= watch();
     connection.set({ state: "live" });
     refresh();
     for (let piece; (piece = await reader?.read()) && !piece.done; ) {
       clearTimeout(watchdog);
-      watchdog = setTimeout(() => abort.abort(), silenceMs);
+      watchdog = watch();
       // Heartbeats consist of colons and line ends.
       if (/[^:\s]/.test(piece.value)) refresh();
     }

@@ -25,6 +25,15 @@ export function toError(thrown: unknown): HttpError {
 
 const TIMEOUT_MS = 30_000;
 let root = "";
+let answered = false;
+
+/**
+ * Until the first response, a request may be waiting for the user to type a
+ * password. Aborting it would close the browser's prompt.
+ */
+export function mayTimeOut(): boolean {
+  return answered;
+}
 
 /** URLs are relative, so that the UI works below a reverse proxy's prefix. */
 export function setApiRoot(relativeToPage: string): void {
@@ -71,21 +80,24 @@ export async function open(
     const unknown = init.method ? " The change may or may not have been made." : "";
     throw new HttpError(`${location.host} does not answer.${unknown}`, 0);
   }
+  answered = true;
   if (!response.ok) throw await errorOf(response);
   return response;
 }
 
 export async function get<T>(target: string): Promise<T> {
-  const response = await open(target, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const response = await open(target, {
+    signal: answered ? AbortSignal.timeout(TIMEOUT_MS) : null,
+  });
   return (await response.json()) as T;
 }
 
+/** Has no time limit, because a change may make the browser ask for a password. */
 export async function send(method: string, target: string, body?: unknown): Promise<void> {
   await open(target, {
     method,
     headers: { "Content-Type": "application/json" },
     body: body === undefined ? null : JSON.stringify(body),
-    signal: AbortSignal.timeout(TIMEOUT_MS),
   });
 }
 

@@ -44,7 +44,12 @@ export function DraftInput<T>(
 }
 
 function parseObject(text: string): object {
-  const value: unknown = JSON.parse(text);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (thrown) {
+    throw new Error(`This is not valid JSON: ${toError(thrown).message}`);
+  }
   if (typeof value === "object" && value && !Array.isArray(value)) return value;
   throw new Error("The definition must be a JSON object.");
 }
