@@ -16,20 +16,22 @@ namespace {
 
 using mesos::v1::TaskStatus;
 
-bool MayHaveStarted(const TaskStatus& status) {
-  switch (ConditionOf(status.state())) {
-    case Condition::kStarting:
-    case Condition::kRunning:
-    case Condition::kKilling:
-    case Condition::kFinished:
-      return true;
-    case Condition::kFailed:
-    case Condition::kKilled:
-      // Updates arrive in order, but a reconciliation may overtake them.
-      return !status.has_uuid();
-    default:
-      return false;
-  }
+bool HasStarted(Condition condition) {
+  return condition == Condition::kStarting ||
+         condition == Condition::kRunning || condition == Condition::kFinished;
+}
+
+bool IsFor(const OpenOffer& offer, const Reservation& reservation) {
+  return offer.agent()->id == reservation.agent->id &&
+         offer.offer()->allocation_info().role() == reservation.role;
+}
+
+bool HasVolumes(const OpenOffer& offer, const std::string& id) {
+  const auto reserved = offer.reserved().find(id);
+  return reserved != offer.reserved().end() &&
+         std::ranges::any_of(reserved->second, [](const auto& resource) {
+           return resource.disk().has_persistence();
+         });
 }
 
 }  // namespace
@@ -51,7 +53,7 @@ void Reservations::Evaluate(const Workload& workload) {
     if (each->shape != shape) {
       Release(each->id, "its app was deleted");
     } else if (!each->has_data && InstanceOn(*each) == nullptr) {
-      Release(each->id, "its first task never started");
+      doubtful_.try_emplace(each->id);
     }
   }
   if (!workload.active) return;
@@ -117,6 +119,9 @@ int Reservations::OnLaunch(const RunSpec& spec, const std::string& id,
   }
   // An agent that registers with a new id keeps its volumes.
   reservation.agent = agent;
+  // A later launch has found the volumes in its offer.
+  reservation.has_data = !added;
+  doubtful_.erase(id);
   ++reservation.incarnation;
   context_.journal.Save(reservation);
   return reservation.incarnation;
@@ -136,14 +141,21 @@ void Reservations::OnStatus(const TaskStatus& status) {
                  << " was marked as gone";
     return Forget(reservation);
   }
+  const Condition condition = ConditionOf(status.state());
   if (reservation.goal == Goal::kRelease) {
     // Resources that a task uses are not offered.
-    if (!IsTerminal(ConditionOf(status.state()))) {
+    if (!IsTerminal(condition)) {
       released_[reservation.agent->id][reservation.id].reset();
     }
-  } else if (!reservation.has_data && MayHaveStarted(status)) {
+  } else if (reservation.has_data) {
+    return;
+  } else if (HasStarted(condition)) {
     reservation.has_data = true;
     context_.journal.Save(reservation);
+    doubtful_.erase(reservation.id);
+  } else if (condition == Condition::kDropped ||
+             condition == Condition::kError) {
+    Release(reservation.id, "its first launch was refused");
   }
 }
 
@@ -164,13 +176,39 @@ void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
           << "/destroy-volumes and /unreserve";
     }
   }
+  CheckDoubtful(offer);
+  CheckReleased(offer);
+}
+
+void Reservations::CheckDoubtful(const OpenOffer& offer) {
+  const io::Instant now = context_.clock.Now();
+  std::vector<std::string> missing;
+  for (auto& [id, doubt] : doubtful_) {
+    const Reservation& reservation = context_.state.reservations.at(id);
+    if (!IsFor(offer, reservation)) continue;
+    if (HasVolumes(offer, id)) {
+      doubt = {};
+    } else if (!doubt.absent_since) {
+      doubt.absent_since = now;
+      doubt.revive = context_.clock.RunAfter(
+          kGiveUpAfter,
+          [this, role = reservation.role] { demand_.Revive(role); });
+    } else if (now - *doubt.absent_since >= kGiveUpAfter) {
+      missing.push_back(id);
+    }
+  }
+  for (const std::string& id : missing)
+    Release(id, "its volumes were never created");
+}
+
+void Reservations::CheckReleased(const OpenOffer& offer) {
   const auto here = released_.find(offer.agent()->id);
   if (here == released_.end()) return;
   const io::Instant now = context_.clock.Now();
   std::vector<const Reservation*> gone;
   for (auto& [id, absent_since] : here->second) {
-    const Reservation& reservation = state.reservations.at(id);
-    if (reservation.role != offer.offer()->allocation_info().role()) continue;
+    const Reservation& reservation = context_.state.reservations.at(id);
+    if (!IsFor(offer, reservation)) continue;
     if (offer.reserved().contains(id) || InstanceOn(reservation) != nullptr) {
       absent_since.reset();
     } else if (!absent_since) {
@@ -190,6 +228,7 @@ void Reservations::Release(const std::string& id, absl::string_view reason) {
   LOG(INFO) << "releasing the resources and volumes of " << id << " on "
             << it->second.agent->hostname << ": " << reason;
   SetGoal(id, Goal::kRelease);
+  doubtful_.erase(id);
   TrackReleased(it->second);
   Touch(it->second);
 }
@@ -216,6 +255,7 @@ void Reservations::Forget(const Reservation& reservation) {
     demand_.Revive(reservation.role);
     Touch(reservation);
   }
+  doubtful_.erase(reservation.id);
   context_.journal.Delete(reservation);
   auto& all = context_.state.reservations;
   all.erase(all.find(reservation.id));

@@ -28,6 +28,9 @@ class Reservations {
   // reservation is therefore forgotten only when its agent's offers have lacked
   // it for this long.
   static constexpr io::Duration kForgetAfter = std::chrono::minutes(5);
+  // The same for a reservation whose first task has vanished unreported, so
+  // that its volumes may never have been created. It is then released.
+  static constexpr io::Duration kGiveUpAfter = std::chrono::seconds(15);
 
   Reservations(Context& context, OfferDemand& demand)
       : context_(context), demand_(demand) {}
@@ -58,6 +61,8 @@ class Reservations {
  private:
   using Goal = Reservation::Goal;
 
+  void CheckDoubtful(const OpenOffer& offer);
+  void CheckReleased(const OpenOffer& offer);
   void SetGoal(const std::string& id, Goal goal);
   void TrackReleased(const Reservation& reservation);
   void Forget(const Reservation& reservation);
@@ -70,6 +75,12 @@ class Reservations {
   // which offers have lacked it.
   std::map<std::string, std::map<std::string, std::optional<io::Instant>>>
       released_;
+  // The idle reservations without `has_data`, by id.
+  struct Doubt {
+    std::optional<io::Instant> absent_since;
+    io::Timer revive;
+  };
+  std::map<std::string, Doubt> doubtful_;
   std::set<std::string> reported_;  // Labels without a record.
 };
 

@@ -29,7 +29,7 @@ struct Reservation {
   io::WallTime created_at;
   Goal goal = Goal::kRun;
   int incarnation = 0;  // The number of launches.
-  // A task has started on it. Until then, the volumes may not even exist.
+  // The volumes are known to exist, and a task may have written to them.
   bool has_data = false;
 };
 
