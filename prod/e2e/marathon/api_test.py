@@ -221,28 +221,16 @@ class ApiTest(MarathonTest):
             "cancelled",
         )
 
-    def test_persistent_volumes_are_reported_as_unable_to_run(self):
-        app = sleeper(
-            "db/a",
-            role="db",
-            container={
-                "type": "MESOS",
-                "volumes": [
-                    {
-                        "containerPath": "data",
-                        "mode": "RW",
-                        "persistent": {"size": 1},
-                    }
-                ],
-            },
-        )
-        created = self.call("POST", "/v2/apps", app, 201)
-        self.assertIn(
-            "/db/a is stored but cannot run", created.headers["Warning"]
-        )
-        (summary,) = self.get("/v2/quorate/apps/db")["apps"]
-        self.assertEqual(summary["status"], "Unsupported")
-        self.assertIn("reservations", summary["reason"])
+    def test_a_pod_with_a_persistent_volume_is_refused(self):
+        pod = {
+            "id": "db/a",
+            "role": "db",
+            "volumes": [{"name": "data", "persistent": {"size": 1}}],
+            "containers": [{"name": "sql", "resources": {"cpus": 1, "mem": 16},
+                            "exec": {"command": {"shell": "true"}}}],
+        }
+        refused = self.call("POST", "/v2/pods", pod, 422)
+        self.assertIn("use an app with a persistent volume", refused.text)
 
     def test_dependencies_order_the_steps_in_the_event_stream(self):
         everything = self.subscribe()

@@ -78,8 +78,8 @@ class ChecksTest(MarathonTest):
         self.post_server("plain", healthChecks=[{
             "protocol": "HTTPS", "intervalSeconds": 1, "gracePeriodSeconds": 0,
             "maxConsecutiveFailures": 0}])
-        await_true("the cause is shown", lambda: "TLS failed" in str(
-            self.app("plain")["tasks"]))
+        await_true("the cause is shown", lambda: "did not answer with TLS"
+                   in str(self.app("plain")["tasks"]))
 
     def test_a_deployment_waits_for_https_readiness(self):
         self.post_server("ready", readinessChecks=[{

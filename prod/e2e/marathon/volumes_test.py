@@ -1,0 +1,133 @@
+"""Resident apps, draining and maintenance on real agents."""
+
+import json
+import os
+import signal
+import time
+import unittest
+import urllib.request
+
+from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.marathon import fixture
+from prod.local import cluster as local
+
+APP = "/v2/apps/db/store"
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def store(revision, instances=1):
+    """Each task appends its revision to a file on the volume."""
+    return fixture.sleeper(
+        "/db/store", role="db", instances=instances,
+        cmd="echo %s >> data/starts; exec sleep 600" % revision,
+        container={"type": "MESOS", "volumes": [
+            {"containerPath": "data", "mode": "RW",
+             "persistent": {"size": 8}}]})
+
+
+class VolumesTest(fixture.MarathonTest):
+    def tearDown(self):
+        super().tearDown()
+        self.await_volumes([])
+        await_true("nothing is reserved", lambda: not any(
+            agent["reserved_resources"] for agent in self.agents()))
+
+    def agents(self):
+        return local.get_json(self.cluster.layout.master_port(0),
+                              "/slaves")["slaves"]
+
+    def operate(self, path, body):
+        request = urllib.request.Request(
+            "http://%s:%d%s" % (HOST, self.cluster.layout.master_port(0), path),
+            json.dumps(body).encode(), {"Content-Type": "application/json"})
+        OPENER.open(request, timeout=30).close()
+
+    def await_volumes(self, expected):
+        """`expected` has the starts on each volume, sorted."""
+        def starts():
+            try:
+                return sorted(
+                    "".join((volume / "starts").read_text().split())
+                    for volume in self.cluster.folder.glob(
+                        "agent*/work/volumes/roles/db/*"))
+            except FileNotFoundError:
+                return None
+
+        await_true("the volumes hold %s" % expected,
+                   lambda: starts() == expected)
+
+    def tasks(self, app=APP):
+        return self.get(app + "/tasks?status=running")["tasks"]
+
+    def test_an_instance_returns_to_its_data(self):
+        self.deploy("PUT", APP, store("a"))
+        self.await_volumes(["a"])
+        (first,) = self.tasks()
+        self.call("DELETE", APP + "/tasks", status=200)
+        self.await_volumes(["aa"])
+        self.deploy("PUT", APP, store("b"))
+        self.await_volumes(["aab"])
+        for process in self.cluster.processes():
+            process.signal(signal.SIGKILL)
+            await_true("it dies", lambda: not process.running())
+        self.cluster.up()
+        self.deploy("PUT", APP, store("c"))
+        self.await_volumes(["aabc"])
+        (last,) = self.tasks()
+        self.assertEqual(last["id"], first["id"][:-1] + "4")
+        for key in "slaveId", "ports", "localVolumes":
+            self.assertEqual(last[key], first[key])
+        self.call("PUT", APP, {"mem": 64}, 422)
+
+    def test_scaling_down_keeps_a_volume_until_it_is_wiped(self):
+        self.deploy("PUT", APP, store("a", 2))
+        self.await_volumes(["a", "a"])
+        self.deploy("PUT", APP, {"instances": 1})
+        self.deploy("PUT", APP, {"instances": 2})
+        self.await_volumes(["a", "aa"])
+        self.deploy("PUT", APP, {"instances": 1})
+        reservations = self.get("/v2/quorate/reservations")["reservations"]
+        (kept,) = (each for each in reservations if each["goal"] == "keep")
+        self.call("DELETE", APP + "/tasks/" + kept["taskId"], status=404)
+        self.call("DELETE", APP + "/tasks/%s?wipe=true" % kept["taskId"],
+                  status=200)
+        self.await_volumes(["a"])
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can mount a volume")
+    def test_a_second_volume_entry_mounts_it_at_another_path(self):
+        app = store("a")
+        app["cmd"] = app["cmd"].replace("data/", "mnt/db/")
+        app["container"]["volumes"].append(
+            {"containerPath": "mnt/db", "hostPath": "data", "mode": "RW"})
+        self.deploy("PUT", APP, app)
+        self.await_volumes(["a"])
+
+    def test_instances_leave_a_drained_agent(self):
+        self.deploy("POST", "/v2/apps", fixture.sleeper("web", instances=4))
+        drained = self.tasks("/v2/apps/web")[0]["slaveId"]
+        agent = {"agent_id": {"value": drained}}
+        self.operate("/api/v1", {"type": "DRAIN_AGENT", "drain_agent": agent})
+        await_true("the instances have moved", lambda: [
+            task["slaveId"] != drained
+            for task in self.tasks("/v2/apps/web")] == [True] * 4)
+        await_true("the agent is drained", lambda: any(
+            a.get("drain_info", {}).get("state") == "DRAINED"
+            for a in self.agents()))
+        self.operate("/api/v1",
+                     {"type": "REACTIVATE_AGENT", "reactivate_agent": agent})
+
+    def test_an_instance_stays_until_its_replacement_has_a_place(self):
+        """Both agents are on the one machine that gets a window."""
+        self.deploy("POST", "/v2/apps", fixture.sleeper("web"))
+        before = self.task_ids("web")
+        self.operate("/maintenance/schedule", {"windows": [{
+            "machine_ids": [{"hostname": HOST, "ip": HOST}],
+            "unavailability": {"start": {"nanoseconds": time.time_ns()}}}]})
+        await_true("the replacement waits", lambda: "AgentMaintenance" in
+                   self.call("GET", "/v2/quorate/apps/web").text)
+        self.assertEqual(self.task_ids("web"), before)
+        self.operate("/maintenance/schedule", {})
+
+
+if __name__ == "__main__":
+    unittest.main()

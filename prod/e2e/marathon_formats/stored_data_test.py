@@ -1,0 +1,65 @@
+"""What Marathon and Chronos have stored opens whole in this release."""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.e2e.marathon_formats.write_fixture import call
+from prod.local import frameworks
+
+
+def like(actual, expected):
+    """`actual` without the keys that later releases have added."""
+    if isinstance(actual, dict) and isinstance(expected, dict):
+        return {key: like(actual.get(key), expected[key]) for key in expected}
+    if (isinstance(actual, list) and isinstance(expected, list)
+            and len(actual) == len(expected)):
+        return list(map(like, actual, expected))
+    return actual
+
+
+class Format1Test(unittest.TestCase):
+    """A later format is a subclass with its own fixture."""
+
+    FIXTURE = "format1.tar.xz"
+    maxDiff = None
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        subprocess.run(
+            ["tar", "-C", self.folder, "--no-same-owner", "-xf",
+             RUNFILES / "prod/e2e/marathon_formats" / self.FIXTURE], check=True)
+        self.stored = json.loads((self.folder / "contents.json").read_text())
+
+    def expect_contents(self, name):
+        """Without a master, nothing changes the state after it is loaded."""
+        port = free_base_port(2)
+        framework = frameworks.Framework(name, self.folder / name, port)
+        self.addCleanup(framework.stop, 5)
+        framework.launch(RUNFILES / "prod", "%s:%d" % (HOST, port + 1))
+        await_true(name + " serves", framework.serves)
+        for path, expected in self.stored[name].items():
+            self.assertEqual(like(call(port, "GET", path), expected), expected)
+
+    def test_work_directories(self):
+        for name in self.stored:
+            self.expect_contents(name)
+
+    def test_backups(self):
+        for name in self.stored:
+            work = self.folder / name / "work"
+            shutil.rmtree(work)
+            subprocess.run(
+                [RUNFILES / "prod" / name, "restore", work.with_name("backup"),
+                 "--config_dir=", "--work_dir=%s" % work], check=True)
+            self.expect_contents(name)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,106 @@
+"""Writes a fixture of what Marathon and Chronos store.
+
+    python3 -m prod.e2e.marathon_formats.write_fixture PROGRAMS OUTPUT.tar.xz
+
+The archive has each framework's work directory and backup, and in contents.json
+the answers that a later release must still give.
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import tarfile
+import tempfile
+import urllib.request
+from typing import Any
+
+from prod.e2e.harness.harness import HOST, await_true, free_base_port
+from prod.local import cluster as local
+
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+SMALL = {"cpus": 0.01, "mem": 16}
+READS = {
+    "marathon": ["/v2/apps?embed=apps.tasks", "/v2/pods", "/v2/groups/versions",
+                 "/v2/apps/db/store/versions", "/v2/deployments",
+                 "/v2/quorate/reservations"],
+    "chronos": ["/v1/scheduler/jobs", "/v1/scheduler/job/first/runs"],
+}
+
+
+def call(port: int, method: str, path: str, body: Any = None) -> Any:
+    request = urllib.request.Request(
+        "http://%s:%d%s" % (HOST, port, path), method=method,
+        data=None if body is None else json.dumps(body).encode(),
+        headers={"Content-Type": "application/json"})
+    with OPENER.open(request, timeout=60) as response:
+        return json.loads(response.read() or "null")
+
+
+def populate_marathon(port: int) -> None:
+    def deploy(method: str, path: str, body: Any) -> None:
+        call(port, method, path, body)
+        await_true("it is deployed",
+                   lambda: not call(port, "GET", "/v2/deployments"))
+
+    deploy("PUT", "/v2/apps/db/store", {
+        **SMALL, "cmd": "exec sleep 600", "role": "db", "instances": 2,
+        "container": {"type": "MESOS", "volumes": [
+            {"containerPath": "data", "mode": "RW",
+             "persistent": {"size": 8}}]}})
+    deploy("PUT", "/v2/apps/db/store", {"instances": 1})
+    deploy("POST", "/v2/pods", {"id": "/pod", "containers": [
+        {"name": "only", "resources": SMALL,
+         "exec": {"command": {"shell": "exec sleep 600"}}}]})
+    call(port, "PUT", "/v2/apps/waiting", {
+        **SMALL, "cmd": "true", "constraints": [["rack", "IS", "none"]],
+        "dependencies": ["/db"], "labels": {"owner": "Zoë"}})
+
+
+def populate_chronos(port: int) -> None:
+    call(port, "POST", "/v1/scheduler/iso8601", {
+        **SMALL, "name": "first", "command": "true",
+        "schedule": "R/2100-01-01T00:00:00Z/P1D"})
+    call(port, "POST", "/v1/scheduler/dependency", {
+        **SMALL, "name": "second", "command": "true", "parents": ["first"]})
+    call(port, "PUT", "/v1/scheduler/job/first")
+    await_true("both have run", lambda: all(
+        job["successCount"] for job in call(port, "GET", "/v1/scheduler/jobs")))
+
+
+def main(programs: str, output: str) -> None:
+    base = free_base_port(4)
+    layout = local.Layout(masters=1, agents=1, base_port=base,
+                          marathon_port=base + 2, chronos_port=base + 3)
+    with tempfile.TemporaryDirectory(prefix="fixture") as name:
+        cluster = local.LocalCluster(name, programs, layout,
+                                     with_frameworks=tuple(READS))
+        try:
+            cluster.up()
+            populate_marathon(layout.marathon_port)
+            populate_chronos(layout.chronos_port)
+            contents = {
+                framework.name: {path: call(framework.port, "GET", path)
+                                 for path in READS[framework.name]}
+                for framework in cluster.frameworks}
+            for framework in cluster.frameworks:
+                framework.stop(grace=10)
+        finally:
+            cluster.down()
+        folder = pathlib.Path(name)
+        (folder / "contents.json").write_text(json.dumps(contents, indent=2))
+        with tarfile.open(output, "w:xz") as archive:
+            archive.add(folder / "contents.json", "contents.json")
+            for program in READS:
+                own = folder / program
+                subprocess.run(
+                    [cluster.bin / program, "backup", own / "backup",
+                     "--config_dir=", "--work_dir=%s/work" % own], check=True)
+                for part in program + "/work", program + "/backup":
+                    archive.add(folder / part, part)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    main(sys.argv[1], sys.argv[2])

@@ -1,0 +1,209 @@
+"""marathon-haproxy with Marathon, real tasks and Debian's HAProxy."""
+
+import pathlib
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.e2e.marathon import fixture
+from prod.e2e.marathon_haproxy.bridge import Bridge, Load, fetch
+
+WEB = RUNFILES / "prod/e2e/marathon_haproxy/web.py"
+
+
+def make_certificate(folder):
+    pem = folder / "site.pem"
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=site", "-addext",
+         "subjectAltName=IP:" + HOST, "-keyout", pem, "-out", pem],
+        check=True, capture_output=True)
+    return pem
+
+
+class HaproxyTest(fixture.MarathonTest):
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.cluster.folder))
+        self.certificate = make_certificate(self.folder)
+        base = free_base_port(8)
+        self.ports = list(range(base + 4, base + 8))
+        # Nothing listens at the first address.
+        self.bridge = Bridge(
+            self.folder / "bridge", base, "--ssl_certs=%s" % self.certificate,
+            "--marathon=%s:%d,http://localhost:%d"
+            % (HOST, base + 3, self.port))
+        self.addCleanup(self.bridge.shut_down)
+        self.bridge.launch()
+
+    def put(self, name, port, revision="1", instances=1, drain="0", **labels):
+        labels = {"HAPROXY_0_" + key: value for key, value in labels.items()}
+        labels["HAPROXY_GROUP"] = "external"
+        if drain is not None:
+            labels["QUORATE_DRAIN_SECONDS"] = drain
+        answer = self.call("PUT", "/v2/apps/%s?force=true" % name, {
+            "cmd": "exec %s %s %s %s" % (sys.executable, WEB.resolve(),
+                                         self.folder, revision),
+            "cpus": 0.01, "mem": 64, "instances": instances, "labels": labels,
+            "portDefinitions": [{"port": port}],
+            "healthChecks": [{"path": "/health", "intervalSeconds": 1,
+                              "maxConsecutiveFailures": 0}]})
+        self.assertLess(answer.status, 300, answer.text)
+
+    def await_service(self, port, instances=1):
+        """Returns the ports of the instances that answer."""
+        seen = set()
+
+        def all_answer():
+            seen.clear()
+            seen.update(fetch(port)["port"] for _ in range(2 * instances + 2))
+            return None not in seen and len(seen) == instances
+
+        await_true("%d instances answer" % instances, all_answer)
+        return seen
+
+    def test_an_upgrade_under_load_loses_no_request(self):
+        def deploy(revision):
+            self.put("one", self.ports[0], revision, drain=None)
+            self.put("two", self.ports[1], revision, 2, None, MODE="http")
+            self.await_deployments()
+
+        deploy("1")
+        self.await_service(self.ports[0])
+        self.await_service(self.ports[1], 2)
+        reloads = self.bridge.count_in_log("reloaded HAProxy")
+        with Load(self.ports[:2], keep_alive=False) as fresh, \
+                Load(self.ports[1:2], keep_alive=True) as kept:
+            deploy("2")
+        for load in fresh, kept:
+            self.assertEqual(load.failures(), [])
+            self.assertEqual(load.replies[0]["revision"], "1")
+            self.assertEqual(load.replies[-1]["revision"], "2")
+        self.assertEqual(self.bridge.count_in_log("reloaded HAProxy"), reloads)
+
+    def test_only_healthy_instances_get_traffic_and_keep_their_clients(self):
+        self.put("web", self.ports[0], instances=2, STICKY="true")
+        sick, well = self.await_service(self.ports[0], 2)
+        first = fetch(self.ports[0])
+        cookie = first.headers["set-cookie"].partition(";")[0]
+        self.assertEqual(
+            {fetch(self.ports[0], Cookie=cookie)["port"] for _ in range(6)},
+            {first["port"]})
+        (self.folder / str(sick)).touch()
+        self.assertEqual(self.await_service(self.ports[0], 1), {well})
+        (self.folder / str(sick)).unlink()
+        self.await_service(self.ports[0], 2)
+
+    def test_virtual_hosts_paths_and_tls(self):
+        http, https = self.bridge.http_port, self.bridge.https_port
+        tls = ssl.create_default_context(cafile=self.certificate)
+        self.put("site", self.ports[0], "site", VHOST="a.test,B.test",
+                 BALANCE="source")
+        self.put("api", self.ports[1], "api", VHOST="a.test", PATH="/v1.0",
+                 HTTP_BACKEND_PROXYPASS_PATH="/v1.0", REDIRECT_TO_HTTPS="true",
+                 USE_HSTS="true")
+        self.put("closed", self.ports[2], VHOST="c.test",
+                 BACKEND_NETWORK_ALLOWED_ACL="192.0.2.0/24")
+        self.put("own-tls", self.ports[3], SSL_CERT=str(self.certificate),
+                 BACKEND_NETWORK_ALLOWED_ACL="192.0.2.0/24, 127.0.0.0/8")
+        self.await_service(self.ports[0])
+        self.await_service(self.ports[1])
+        await_true("TLS", lambda: fetch(self.ports[3], tls=tls).status == 200)
+
+        site = fetch(http, "/x", Host="b.TEST:%d" % http)
+        self.assertEqual((site["revision"], site["scheme"]), ("site", "http"))
+        api = fetch(https, "/v1.0/x?y", tls, Host="a.test")
+        self.assertEqual((api["revision"], api["path"], api["scheme"]),
+                         ("api", "/x?y", "https"))
+        self.assertIn("strict-transport-security", api.headers)
+        redirect = fetch(http, "/v1.0/x", Host="a.test")
+        self.assertEqual(redirect.headers["location"],
+                         "https://a.test:%d/v1.0/x" % https)
+        self.assertEqual(fetch(http, "/v1.0", Host="b.test")["revision"],
+                         "site")
+        self.assertEqual(fetch(http, Host="c.test").status, 403)
+        self.assertEqual(fetch(self.ports[2]).status, 403)
+        self.assertEqual(fetch(http, Host="unknown.test").status, 503)
+
+    def test_a_bad_app_affects_no_other(self):
+        self.put("web", self.ports[0], VHOST="a.test")
+        self.await_service(self.ports[0])
+        section = "\nlisten injected\n  bind %s:%d\n" % (HOST, self.ports[3])
+        bad = [{key: value + section} for key, value in (
+            ("VHOST", "b.test"), ("BALANCE", "leastconn"), ("MODE", "http"),
+            ("BIND_ADDR", HOST), ("SSL_CERT", str(self.certificate)),
+            ("BACKEND_HEAD", ""))]
+        bad += [{"VHOST": "a.test"}, {"BIND_ADDR": "0.0.0.0"},
+                {"PORT": str(self.bridge.stats_port)}]
+        with socket.create_server((HOST, self.ports[2])):
+            self.put("late", self.ports[2])
+            for number, labels in enumerate(bad):
+                self.put("x%d" % number, self.ports[1], instances=0, **labels)
+            self.bridge.await_log("not serving port 0 of", len(bad) + 1)
+        self.await_service(self.ports[2])
+        self.assertEqual(fetch(self.ports[1]).status, 0)
+        self.assertEqual(fetch(self.ports[3]).status, 0)
+        self.assertEqual(fetch(self.bridge.http_port, Host="a.test").status,
+                         200)
+        self.assertEqual(self.bridge.count_in_log("failed to reload"), 0)
+
+    def test_a_configuration_that_fails_its_check_is_not_loaded(self):
+        self.put("web", self.ports[0])
+        self.await_service(self.ports[0])
+        good = self.certificate.read_text()
+        self.certificate.write_text("half a certificate")
+        self.put("new", self.ports[1])
+        self.bridge.await_log("failed to reload HAProxy")
+        self.put("web", self.ports[0], instances=2)
+        self.await_service(self.ports[0], 2)
+        self.assertEqual(fetch(self.ports[1]).status, 0)
+        self.certificate.write_text(good)
+        self.await_service(self.ports[1])
+
+    def test_restarts_of_the_bridge_drop_no_request(self):
+        self.put("web", self.ports[0])
+        self.await_service(self.ports[0])
+        reloads = self.bridge.count_in_log("reloaded HAProxy")
+        with Load(self.ports[:1], keep_alive=False) as load:
+            self.bridge.signal(signal.SIGHUP)
+            self.bridge.await_log("reloaded HAProxy", reloads + 1)
+            self.bridge.signal(signal.SIGKILL)
+            await_true("the bridge dies", lambda: not self.bridge.running())
+            self.bridge.launch()
+            self.bridge.await_log("reloaded HAProxy", reloads + 2)
+        self.assertEqual(load.failures(), [])
+        self.assertEqual(self.bridge.count_in_log("started HAProxy"), 1)
+        second = subprocess.run(self.bridge.command, capture_output=True,
+                                text=True, timeout=60)
+        self.assertIn("another marathon-haproxy uses it", second.stderr)
+        with self.bridge.haproxy() as master:
+            master.signal(signal.SIGTERM)
+        await_true("the bridge exits too", lambda: not self.bridge.running())
+
+    def test_the_last_configuration_stays_while_marathon_is_away(self):
+        self.put("web", self.ports[0])
+        (port,) = self.await_service(self.ports[0])
+        saved = self.bridge.work / "haproxy.cfg"
+        await_true("it is saved", lambda: ":%d " % port in saved.read_text())
+        marathon = self.cluster.frameworks[0]
+        marathon.stop(grace=10)
+        try:
+            self.bridge.await_log("cannot follow Marathon at localhost")
+            self.assertEqual(fetch(self.ports[0]).status, 200)
+            self.bridge.stop(grace=20)
+            self.assertEqual(fetch(self.ports[0]).status, 0)
+            self.bridge.launch()
+            self.assertEqual(fetch(self.ports[0]).status, 200)
+        finally:
+            marathon.launch(self.cluster.bin, self.cluster.layout.url)
+            await_true("Marathon serves", marathon.serves)
+        self.put("web", self.ports[0], instances=2)
+        self.await_service(self.ports[0], 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
