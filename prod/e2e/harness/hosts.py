@@ -283,6 +283,14 @@ class Network:
     def heal(self):
         _nft("flush set bridge network lost")
 
+    def unplug_all(self):
+        """Frees the hosts' addresses for a later network. Their namespaces
+        last as long as this process, and would go on answering."""
+        for host in self.hosts.values():
+            _tool(host.argv(["ip", "link", "delete", "eth0"]))
+        _ip("neighbour flush dev bridge0")
+        self.heal()
+
     def close(self):
         for host in self.hosts.values():
             host.close()

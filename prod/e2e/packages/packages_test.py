@@ -127,7 +127,7 @@ class PackagesTest(unittest.TestCase):
             eventually(lambda: self.assertEqual(3, get_json(
                 "http://%s:8080/v2/apps/web" % IP)["app"]["tasksHealthy"]))
             eventually(lambda: self.assertEqual(3, self.host.run(
-                "mesos tasks --master=%s:5050" % IP).count("RUNNING")))
+                "mesos tasks --master=%s:5050" % IP).count(" running ")))
         self.assertEqual(load.failures, [])
         self.assertEqual(self.tasks(), tasks)
         self.assertEqual(self.host.run(SETTINGS), settings)

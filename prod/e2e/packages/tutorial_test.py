@@ -54,6 +54,7 @@ class TutorialTest(unittest.TestCase):
         directory = self.enterContext(debian_trees.scratch_directory())
         self.network = hosts.Network()
         self.addCleanup(self.network.close)
+        self.addCleanup(self.network.unplug_all)
         self.machines = {}
         for name, ip in ADDRESSES.items():
             layers = LAYERS[variant if name in MASTERS else WITHOUT]
