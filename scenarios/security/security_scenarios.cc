@@ -63,6 +63,10 @@ class SecuredCluster {
     for (sim::Node* master : cluster_.masters()) Restart(*master);
     for (sim::Node* agent : cluster_.agents()) Restart(*agent);
     cluster_.Supervise();
+    world.demand_recovery = [this, &world, recover = world.demand_recovery] {
+      AllowEverybody(world);
+      recover();
+    };
   }
 
   sim::Cluster& operator*() { return cluster_; }
@@ -108,6 +112,16 @@ class SecuredCluster {
       return auth::BasicAuthorization(framework_);
     };
     return options;
+  }
+
+  // A scenario that an extra fault ends early may have locked its clients out.
+  void AllowEverybody(sim::World& world) {
+    for (MasterNode* master : cluster_.masters()) master->files().EndFaults();
+    cluster_.EndDisturbances();
+    SetCredentials(kBothSecrets);
+    SetAcls("{}");
+    world.RunFor(kReloadTime);
+    if (!cluster_.framework().errors().empty()) Restart(cluster_.framework());
   }
 
   void Edit(sim::Host& host, const auth::Source& file) {
@@ -191,7 +205,7 @@ SCENARIO(Security, AForbiddenFrameworkRunsNothing) {
   c->AwaitRegistered(sim::Cluster::kAgentsBound);
   c->framework().Launch("second", "sleep 1");
   c->AwaitTask("second", "TASK_ERROR", sim::Cluster::kLaunchBound);
-  EXPECT_SAFE(!c->framework().Reached("second", "TASK_RUNNING"));
+  EXPECT_NOW(!c->framework().Reached("second", "TASK_RUNNING"));
 
   c.SetAcls(R"({"register_frameworks": [{"principals": {"type": "ANY"},
                                          "roles": {"type": "NONE"}}]})");
