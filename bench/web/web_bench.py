@@ -26,7 +26,7 @@ def read(master: Master, path: str) -> bytes:
     status, body = master.request(path)
     if status != 200:
         sys.exit("%s answered with status %d" % (path, status))
-    return body
+    return bytes(body)
 
 
 def browse(master: Master) -> dict[str, float]:

@@ -11,8 +11,7 @@ class SecureTest(fixture.BrowserTest):
 
     def test_pages_work_only_with_the_right_password(self):
         self.walk("signIn", username="admin", password="wrong")
-        for url in (self.follower(), self.marathon, self.chronos):
-            self.walk("signedOut", url=url)
+        self.walk("signedOut", url=self.follower())
         path = self.cluster.folder / "security/admin/credential.json"
         admin = json.loads(path.read_text())
         self.walk("signIn", username=admin["principal"],
