@@ -145,7 +145,7 @@ class PackagesTest(unittest.TestCase):
         self.assertRaises(OSError, get, WEB)
         self.assertEqual(self.host.run(SETTINGS), settings)
 
-        self.host.run("apt-get purge -y " + " ".join(NAMES))
+        self.host.run("apt-get purge -y '~c'")  # All that left configuration.
         self.host.run("test ! -e /etc/default/marathon; "
                       "test ! -e /usr/libexec/quorate")
         self.assertEqual(
