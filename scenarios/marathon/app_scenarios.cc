@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 
@@ -40,6 +41,56 @@ SCENARIO(Marathon, TheTutorialsAppIsStartedAgainWhenItEnds) {
   EXPECT_NOW(!c.workload("/hello2").last_failure);
   EXPECT_NOW(c.Call("DELETE", "/v2/apps/hello2").status == 200);
   EXPECT_SOON(c.Count("/hello2") == 0 && c.state().workloads.empty(), 15s);
+}
+
+// The next master says nothing about that agent for ten minutes.
+SCENARIO(Marathon, HealthChecksReplaceAnInstanceThatDiesWithTheMaster) {
+  MarathonCluster c(world);
+  const std::string deployment =
+      c.Put("/web",
+            "'instances': 3, 'env': {'STATUS': '200'}, "
+            "'healthChecks': [{'intervalSeconds': 5, 'timeoutSeconds': 2}]");
+  REQUIRE_SOON(c.Succeeded(deployment) && c.Count("/web") == 3, 30s);
+  world.RunFor(5s);
+  c.Running("/web")[0]->agent->LosePower();
+  c.cluster.AwaitLeader(60s).LosePower();
+  if (world.seed() % 4 < 2) c.marathon.AwaitLeader().LosePower();
+  EXPECT_SOON(c.Count("/web") == 3, 90s);
+}
+
+SCENARIO(Marathon, InstancesSpreadOverZonesAndLeaveTheRegionOnlyIfAsked) {
+  MarathonCluster c(world, 4);
+  const auto& agents = c.cluster.agents();
+  for (sim::MasterNode* master : c.cluster.masters()) {
+    master->ChangeFlags([](master::MasterOptions& flags) {
+      flags.region = "home";
+      flags.zone = "a";
+    });
+    master->Kill();
+  }
+  for (size_t i = 0; i < agents.size(); ++i) {
+    agents[i]->ChangeFlags([i](agent::AgentOptions& flags) {
+      flags.domain = absl::StrCat(
+          R"({"fault_domain":{"region":{"name":")", i == 3 ? "far" : "home",
+          R"("},"zone":{"name":")", i == 2 ? "b" : "a", R"("}}})");
+      flags.additive_reconfiguration = true;
+    });
+    agents[i]->Kill();
+  }
+  c.cluster.EndDisturbances();
+  c.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+  const auto on = [&](const std::string& id, size_t agent) {
+    return std::ranges::count(c.Running(id), agents[agent],
+                              &RunningCommand::agent);
+  };
+  c.Put("/any", "'instances': 8");
+  c.Put("/zones",
+        "'instances': 6, 'constraints': [['@zone', 'GROUP_BY', '2']]");
+  c.Put("/far", "'instances': 2, 'constraints': [['@region', 'IS', 'far']]");
+  EXPECT_SOON(c.Count("/any") + c.Count("/zones") + c.Count("/far") == 16,
+              2min);
+  EXPECT_NOW(on("/any", 3) == 0 && on("/zones", 3) == 0);
+  EXPECT_NOW(on("/zones", 2) == 3 && on("/far", 3) == 2);
 }
 
 SCENARIO(Marathon, OffersAreSuppressedWhileNothingWaits) {
@@ -82,16 +133,16 @@ SCENARIO(Marathon, ConstraintsPlaceInstancesAndTheQueueSaysWhyOthersWait) {
   EXPECT_NOW(c.Count("/unique") == 3);
 }
 
-SCENARIO(Marathon, AnAppWithAPersistentVolumeSaysWhyItWaits) {
+SCENARIO(Marathon, AnAppWithAnExternalVolumeSaysWhyItWaits) {
   marathon::MarathonOptions options;
-  options.rules.mesos_role = "services";
+  options.rules.features = {"external_volumes"};
   MarathonCluster c(world, 1, options);
   c.Put("/db",
         "'container': {'type': 'MESOS', 'volumes': [{'containerPath': 'data', "
-        "'mode': 'RW', 'persistent': {'size': 10}}]}");
+        "'mode': 'RW', 'external': {'name': 'db', 'provider': 'dvdi'}}]}");
   world.RunFor(10s);
   EXPECT_NOW(c.Starts("/db").empty());
-  EXPECT_NOW(StrContains(c.WaitReason("/db"), "ersistent volumes"));
+  EXPECT_NOW(StrContains(c.WaitReason("/db"), "external volumes"));
   const json::Value item =
       c.Get("/v2/queue?embed=lastUnusedOffers")["queue"].items().at(0);
   EXPECT_NOW(item["lastUnusedOffers"]

@@ -1,12 +1,14 @@
 #include "scenarios/marathon/faults/checked_marathon.h"
 
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
 #include "core/json/value.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
+#include "sim/provisioning/steps.h"
 
 namespace quorate::scenarios {
 
@@ -20,11 +22,16 @@ std::string TestApp::ToJson() const {
   std::string json = absl::Substitute(
       R"({"id":"$0","cmd":"$1","instances":$2,"cpus":0.01,"mem":32,)"
       R"("maxLaunchDelaySeconds":10,"upgradeStrategy":)"
-      R"({"minimumHealthCapacity":$3,"maximumOverCapacity":$4},)"
-      R"("unreachableStrategy":)"
-      R"({"inactiveAfterSeconds":$5,"expungeAfterSeconds":$6})",
-      id, Command(), instances, minimum_health, over_capacity,
-      inactive_after_seconds, expunge_after_seconds);
+      R"({"minimumHealthCapacity":$3,"maximumOverCapacity":$4},)",
+      id, Command(), instances, minimum_health, resident() ? 0 : over_capacity);
+  json +=
+      resident()
+          ? R"("role":"db","container":{"type":"MESOS","volumes":[)"
+            R"({"containerPath":"data","mode":"RW","persistent":{"size":8}}]})"
+          : absl::Substitute(
+                R"("unreachableStrategy":)"
+                R"({"inactiveAfterSeconds":$0,"expungeAfterSeconds":$1})",
+                inactive_after_seconds, expunge_after_seconds);
   absl::StrAppend(
       &json, R"(,"constraints":[)",
       constraint.empty() ? ""
@@ -36,7 +43,9 @@ std::string TestApp::ToJson() const {
             R"("gracePeriodSeconds":60})"
           : "",
       R"(],"labels":{)",
-      crashes ? R"("QUORATE_DEPLOY_DEADLINE_SECONDS":"20")" : "", "}}");
+      crashes ? R"("QUORATE_DEPLOY_DEADLINE_SECONDS":"20")" : "",
+      crashes && balanced ? "," : "",
+      balanced ? R"("HAPROXY_GROUP":"external")" : "", "}}");
   return json;
 }
 
@@ -47,11 +56,17 @@ shell::FrameworkFactory CheckedMarathon::Factory() {
 CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
                                  sim::ShellGroup& group, sim::ApiClient& client)
     : world_(world),
+      cluster_(cluster),
       group_(group),
       client_(client),
       truth_(world),
+      volumes_(world),
+      backends_(world),
       acknowledged_(world) {
-  for (sim::AgentNode* agent : cluster.agents()) truth_.Watch(*agent);
+  for (sim::AgentNode* agent : cluster.agents()) {
+    truth_.Watch(*agent);
+    volumes_.Watch(*agent);
+  }
   for (sim::ShellNode* node : group.instances()) {
     node->on_check = [this, node] { Check(*node); };
     Check(*node);
@@ -60,23 +75,48 @@ CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
 }
 
 CheckedMarathon::~CheckedMarathon() {
+  if (haproxy_ != nullptr) haproxy_->on_change = nullptr;
   for (sim::ShellNode* node : group_.instances()) {
     node->on_check = nullptr;
     node->unsettled = nullptr;
   }
 }
 
+void CheckedMarathon::EnableVolumes() {
+  for (sim::AgentNode* agent : cluster_.agents()) {
+    agent->ChangeFlags([agent](agent::AgentOptions& flags) {
+      // The apps fetch nothing, so this stays empty.
+      static auto& remote = *new sim::Remote;
+      sim::AddProvisioningSteps(*agent, remote, {}, &flags);
+    });
+    agent->Kill();
+    agent->Restart();
+  }
+  cluster_.AwaitRegistered(sim::Cluster::kAgentsBound);
+}
+
+sim::HaproxyNode& CheckedMarathon::AddHaproxy() {
+  std::vector<io::Endpoint> marathons;
+  for (const sim::ShellNode* node : group_.instances())
+    marathons.push_back(node->address());
+  haproxy_ = &cluster_.Add<sim::HaproxyNode>("haproxy", marathons);
+  haproxy_->on_change = [this] { backends_.Check(haproxy_->Servers()); };
+  return *haproxy_;
+}
+
 void CheckedMarathon::Check(sim::ShellNode& node) {
   const uint64_t epoch = node.epoch();
   if (epoch == 0) return;
+  const marathon::State& known = marathon::EngineOf(*node.leader()).state();
+  if (haproxy_ != nullptr) backends_.Observe(known);
+  if (epoch >= newest_epoch_) volumes_.Check(known);
   Term& term = terms_[node.name()];
   if (term.epoch == epoch) return term.decisions->Check();
-  const marathon::State& recovered = marathon::EngineOf(*node.leader()).state();
-  term = {epoch, std::make_unique<sim::Decisions>(world_, recovered, truth_,
+  term = {epoch, std::make_unique<sim::Decisions>(world_, known, truth_,
                                                   requested_kills_)};
   if (epoch < newest_epoch_) return;
   newest_epoch_ = epoch;
-  acknowledged_.Check(recovered);
+  acknowledged_.Check(known);
 }
 
 const marathon::State* CheckedMarathon::state() {
@@ -125,15 +165,21 @@ CheckedMarathon::Outcome CheckedMarathon::Change(const sim::ShellNode& via,
 }
 
 void CheckedMarathon::KillTask(const sim::ShellNode& via,
-                               const sim::RunningTasks::Task& task) {
+                               const sim::RunningTasks::Task& task, bool wipe) {
   requested_kills_.insert(task.id);
+  if (wipe) volumes_.MayRelease(task.id.substr(0, task.id.rfind("._app.")));
   client_.Send(via.address(), "DELETE",
-               absl::StrCat("/v2/apps", task.app, "/tasks/", task.id), "",
-               [](const http::Response&) {});
+               absl::StrCat("/v2/apps", task.app, "/tasks/", task.id,
+                            wipe ? "?wipe=true" : ""),
+               "", [](const http::Response&) {});
 }
 
 std::string CheckedMarathon::Unsettled() {
-  return state() == nullptr ? "no instance leads" : truth_.Unsettled(*state());
+  if (state() == nullptr) return "no instance leads";
+  std::string reason = truth_.Unsettled(*state());
+  if (reason.empty()) reason = volumes_.Unsettled(*state());
+  if (!reason.empty() || haproxy_ == nullptr) return reason;
+  return sim::Backends::Unsettled(*state(), haproxy_->Servers());
 }
 
 void CheckedMarathon::AwaitSettled(io::Duration at_most) {

@@ -12,10 +12,13 @@
 #include <string>
 
 #include "sim/checkers/marathon/acknowledged_changes.h"
+#include "sim/checkers/marathon/backends.h"
 #include "sim/checkers/marathon/decisions.h"
+#include "sim/checkers/marathon/resident_volumes.h"
 #include "sim/checkers/marathon/running_tasks.h"
 #include "sim/frameworks/api_client.h"
 #include "sim/frameworks/shell_group.h"
+#include "sim/haproxy/haproxy_node.h"
 
 namespace quorate::scenarios {
 
@@ -33,6 +36,11 @@ struct TestApp {
   bool crashes = false;
   int inactive_after_seconds = 0;
   int expunge_after_seconds = 0;
+  bool balanced = false;  // HAProxy serves it.
+
+  // Apps in the group /db have a persistent volume. They ignore `over_capacity`
+  // and the two timeouts.
+  bool resident() const { return id.starts_with("/db/"); }
 
   std::string Command() const;
   std::string ToJson() const;
@@ -54,11 +62,18 @@ class CheckedMarathon {
   Outcome Put(const sim::ShellNode& via, const TestApp& app,
               bool force = false);
   Outcome Delete(const sim::ShellNode& via, const std::string& app, bool force);
-  void KillTask(const sim::ShellNode& via, const sim::RunningTasks::Task& task);
+  void KillTask(const sim::ShellNode& via, const sim::RunningTasks::Task& task,
+                bool wipe = false);
+
+  // Restarts the agents with the launch steps that persistent volumes need.
+  void EnableVolumes();
+  // Starts a load balancer, whose servers must settle too.
+  sim::HaproxyNode& AddHaproxy();
 
   // That of the newest leader; null while there is none.
   const marathon::State* state();
   sim::RunningTasks& truth() { return truth_; }
+  sim::ResidentVolumes& volumes() { return volumes_; }
   // Empty when all deployments have ended and exactly the right tasks run.
   std::string Unsettled();
   // Fails the run unless that is so in time.
@@ -75,9 +90,14 @@ class CheckedMarathon {
                  const TestApp* definition);
 
   sim::World& world_;
+  sim::Cluster& cluster_;
   sim::ShellGroup& group_;
   sim::ApiClient& client_;
   sim::RunningTasks truth_;
+  // Destroyed before `truth_`, because both chain the hooks of the hosts.
+  sim::ResidentVolumes volumes_;
+  sim::Backends backends_;
+  sim::HaproxyNode* haproxy_ = nullptr;
   sim::AcknowledgedChanges acknowledged_;
   std::set<std::string> requested_kills_;
   std::map<std::string, Term> terms_;  // By host.

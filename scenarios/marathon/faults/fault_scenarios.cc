@@ -1,9 +1,8 @@
 // Marathon under faults. Even seeds use the log store, odd ones ZooKeeper.
 
-#include <algorithm>
 #include <string>
 
-#include "scenarios/marathon/faults/checked_marathon.h"
+#include "scenarios/marathon/faults/setup.h"
 #include "scenarios/scenario.h"
 #include "sim/containers/containers.h"
 
@@ -11,60 +10,7 @@ namespace quorate::scenarios {
 namespace {
 
 using sim::ShellNode;
-
-struct Setup {
-  explicit Setup(sim::World& world, int instances = 3)
-      : world(world),
-        random(world.NewRandom("story")),
-        cluster(world, {.agents = 3, .frameworks = 0}),
-        group(world, cluster,
-              {.name = CheckedMarathon::kName,
-               .store = sim::AnyStore(world),
-               .instances = instances},
-              CheckedMarathon::Factory()),
-        client(world, cluster.network()),
-        marathon(world, cluster, group, client) {
-    cluster.AwaitRegistered(120s);
-    group.AwaitLeader();
-  }
-
-  // Returns when the change is acknowledged.
-  void Put(const TestApp& app) {
-    const CheckedMarathon::Outcome outcome =
-        marathon.Put(group.AwaitLeader(), app);
-    EXPECT_SOON(outcome->has_value(), 60s);
-    EXPECT_NOW(*outcome == 200 || *outcome == 201);
-  }
-
-  void Deploy(const TestApp& app) {
-    Put(app);
-    marathon.AwaitSettled(2min);
-  }
-
-  // From now on the hosts must always run between `fewest` and `most` tasks.
-  void Require(const TestApp& app, size_t fewest, size_t most) {
-    marathon.truth().on_change = [this, id = app.id, fewest, most] {
-      const size_t running = marathon.truth().Of(id).size();
-      EXPECT_NOW(running >= fewest && running <= most);
-    };
-  }
-
-  // Whether exactly the instances of `app` run, all with its command.
-  bool Runs(const TestApp& app) {
-    const auto tasks = marathon.truth().Of(app.id);
-    return std::ssize(tasks) == app.instances &&
-           std::ranges::all_of(tasks, [&](const auto& task) {
-             return task.command == app.Command();
-           });
-  }
-
-  sim::World& world;
-  const std::unique_ptr<io::Random> random;
-  sim::Cluster cluster;
-  sim::ShellGroup group;
-  sim::ApiClient client;
-  CheckedMarathon marathon;
-};
+using Setup = MarathonSetup;
 
 TestApp Service() {
   return {.instances = 8,

@@ -2,12 +2,14 @@
 // faults strike Marathon, its store, the masters and the agents.
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "scenarios/marathon/faults/checked_marathon.h"
+#include "scenarios/marathon/faults/operator.h"
 #include "scenarios/scenario.h"
 #include "sim/frameworks/shell_swarm.h"
 
@@ -29,6 +31,14 @@ sim::Plan DrawPlan(uint64_t seed) {
   for (const char* option : {"force", "constraints", "health-checks"}) {
     plan.Add({option, Kind::kOption, random->Below(2), 0, 1});
   }
+  for (const char* option : {"residents", "haproxy"}) {
+    plan.Add({option, Kind::kOption, random->Below(2), 0, 1});
+  }
+  for (const char* work :
+       {"wipe-task", "maintenance", "drain", "restart-haproxy"}) {
+    const uint64_t rate = 1 + random->Below(60);
+    plan.Add({work, Kind::kWork, random->Below(3) == 0 ? rate : 0, 0, 100000});
+  }
   return plan;
 }
 
@@ -38,16 +48,23 @@ class MarathonSwarm {
       : world_(world),
         plan_(plan),
         swarm_(world, plan, CheckedMarathon::kName, CheckedMarathon::Factory()),
-        marathon_(world, swarm_.cluster(), swarm_.group(), swarm_.client()) {}
+        marathon_(world, swarm_.cluster(), swarm_.group(), swarm_.client()),
+        master_(swarm_.cluster(), swarm_.client()) {}
 
   void Run() {
+    if (plan_.at("residents") != 0) marathon_.EnableVolumes();
+    if (plan_.at("haproxy") != 0) AddHaproxy();
     AddChanges();
     AddOtherRequests();
+    AddOperations();
     swarm_.InjectFaults();
     swarm_.Heal();
+    if (haproxy_ != nullptr) haproxy_->failure_chance = 0;
+    EndOperations();
     RepairCrashingApps();
     swarm_.cluster().AwaitSettled();
     CheckFailoverIsQuiet();
+    CheckReservations();
   }
 
  private:
@@ -56,8 +73,12 @@ class MarathonSwarm {
     return values[random.Below(values.size())];
   }
 
+  std::string AppId(uint64_t number) const {
+    const bool resident = number % 2 == 0 && plan_.at("residents") != 0;
+    return absl::StrCat(resident ? "/db/app" : "/app", number);
+  }
   std::string AnyApp(io::Random& random) const {
-    return absl::StrCat("/app", random.Below(plan_.at("apps")));
+    return AppId(random.Below(plan_.at("apps")));
   }
   const sim::ShellNode& Via(io::Random& random) {
     return swarm_.group().Any(random);
@@ -84,7 +105,10 @@ class MarathonSwarm {
     TestApp app{.id = id, .revision = ++revisions_};
     app.minimum_health = OneOf<double>(random, {0, 0.5, 0.75, 1});
     app.over_capacity = OneOf<double>(random, {0, 0.25, 1});
-    if (plan_.at("constraints") != 0) app.constraint = constraint;
+    // A volume cannot follow a constraint that changes.
+    if (plan_.at("constraints") != 0 && !app.resident())
+      app.constraint = constraint;
+    app.balanced = haproxy_ != nullptr;
     app.health_check = random.Below(2) == 0 && plan_.at("health-checks") != 0;
     app.inactive_after_seconds = OneOf<int>(random, {0, 20, 120});
     app.expunge_after_seconds =
@@ -142,6 +166,56 @@ class MarathonSwarm {
     });
   }
 
+  void AddHaproxy() {
+    haproxy_ = &marathon_.AddHaproxy();
+    haproxy_->failure_chance = 0.05;
+    swarm_.Recur("restart-haproxy", [this](io::Random& random) {
+      random.Below(2) == 0 ? haproxy_->Kill() : haproxy_->LosePower();
+      haproxy_->Restart();
+    });
+  }
+
+  void AddOperations() {
+    swarm_.Recur("wipe-task", [this](io::Random& random) {
+      const auto tasks = marathon_.truth().Of(AnyApp(random));
+      if (tasks.empty()) return;
+      const sim::RunningTasks::Task task = OneOf(random, tasks);
+      marathon_.KillTask(Via(random), task, /*wipe=*/true);
+    });
+    swarm_.Recur("maintenance", [this](io::Random& random) {
+      const sim::AgentNode* agent = OneOf(random, swarm_.cluster().agents());
+      master_.ScheduleMaintenance(*agent, io::WallTime());
+    });
+    swarm_.Recur("drain", [this](io::Random& random) {
+      sim::AgentNode& agent = *OneOf(random, swarm_.cluster().agents());
+      random.Below(2) == 0 ? master_.Drain(agent) : master_.Reactivate(agent);
+    });
+  }
+
+  // Repeats the requests, because a drain must finish before it can be ended.
+  void EndOperations() {
+    if (plan_.at("maintenance") == 0 && plan_.at("drain") == 0) return;
+    for (int round = 0; round < 12; ++round) {
+      master_.CancelMaintenance();
+      for (sim::AgentNode* agent : swarm_.cluster().agents())
+        master_.Reactivate(*agent);
+      world_.RunFor(1min);
+    }
+  }
+
+  // The agents have exactly the reservations that Marathon keeps.
+  void CheckReservations() {
+    sim::World& world = world_;
+    const std::set<std::string> reserved = master_.ReservedInstances();
+    REQUIRE_NOW(marathon_.state() != nullptr);
+    std::set<std::string> kept;
+    for (const auto& [id, reservation] : marathon_.state()->reservations) {
+      if (reservation.goal != marathon::Reservation::Goal::kRelease)
+        kept.insert(id);
+    }
+    EXPECT_NOW(reserved == kept);
+  }
+
   // A rollback can restore a definition that crashes, and that app would never
   // settle. All deadlines have passed after the first wait.
   void RepairCrashingApps() {
@@ -150,7 +224,7 @@ class MarathonSwarm {
     world.RunFor(2min);
     const auto random = world.NewRandom("repair");
     for (uint64_t i = 0; i < plan_.at("apps"); ++i) {
-      const std::string id = absl::StrCat("/app", i);
+      const std::string id = AppId(i);
       EXPECT_SOON(marathon_.state() != nullptr, 60s);
       const auto spec = marathon_.state()->catalog.FindSpec(id);
       if (!spec || !absl::EndsWith(spec->app()->cmd, "exit 1")) continue;
@@ -178,6 +252,8 @@ class MarathonSwarm {
   const sim::Plan& plan_;
   sim::ShellSwarm swarm_;
   CheckedMarathon marathon_;
+  Operator master_;
+  sim::HaproxyNode* haproxy_ = nullptr;
   int revisions_ = 0;
   std::map<std::string, TestApp>
       requested_;  // The latest good one of each app.

@@ -17,8 +17,11 @@ using marathon::Workload;
 
 // The scenarios use fractions that are exact in binary.
 int MinimumHealthy(const RunSpec& spec) {
-  return static_cast<int>(
+  const int minimum = static_cast<int>(
       std::ceil(spec.instances * spec.upgrade.minimum_health_capacity));
+  // A resident instance must stop before its successor can have the volume.
+  return HasPersistentVolumes(spec) ? std::min(minimum, spec.instances - 1)
+                                    : minimum;
 }
 
 // Marathon adds one if the strategy leaves no room to replace an instance.
@@ -72,7 +75,7 @@ Decisions::Decisions(World& world, const marathon::State& state,
       requested_kills_(requested_kills) {
   for (const auto& [app, workload] : state.workloads) {
     for (const auto& [id, instance] : workload.instances.all()) {
-      seen_[id] = instance.decommissioned;
+      seen_[instance.tasks.front().id] = instance.decommissioned;
     }
   }
 }
@@ -80,9 +83,11 @@ Decisions::Decisions(World& world, const marathon::State& state,
 void Decisions::Check() {
   for (const auto& [app, workload] : state_.workloads) {
     for (const auto& [id, instance] : workload.instances.all()) {
-      const auto [seen, is_new] = seen_.try_emplace(id, false);
+      const auto [seen, is_new] =
+          seen_.try_emplace(instance.tasks.front().id, false);
       if (is_new) {
         CheckLaunch(workload, instance);
+        CheckReservation(instance);
         CheckConstraints(workload, instance);
       }
       if (instance.decommissioned && !std::exchange(seen->second, true)) {
@@ -122,13 +127,25 @@ void Decisions::CheckLaunch(const Workload& workload,
                            " instances; maximumOverCapacity allows ", maximum));
 }
 
+void Decisions::CheckReservation(const Instance& launched) {
+  const auto own = state_.reservations.find(launched.id);
+  if (own == state_.reservations.end() || own->second.incarnation > 1 ||
+      std::ssize(state_.ReservationsOf(launched.spec->id)) <=
+          launched.spec->instances) {
+    return;
+  }
+  world_.Fail(absl::StrCat("launching ", launched.id,
+                           " on a new volume leaves an existing one behind"));
+}
+
 // As in Marathon, instances of earlier configurations do not count.
 void Decisions::CheckConstraints(const Workload& workload,
                                  const Instance& launched) {
   std::map<std::string, int> per_host;
   for (const auto& [id, other] : workload.instances.all()) {
-    if (!other.inactive && other.spec->last_config_change_at ==
-                               launched.spec->last_config_change_at) {
+    if (!other.inactive && !other.evacuating &&
+        other.spec->last_config_change_at ==
+            launched.spec->last_config_change_at) {
       ++per_host[other.agent->hostname];
     }
   }

@@ -3,7 +3,8 @@
 //
 // * a kill of a healthy instance leaves at least minimumHealthCapacity;
 // * a launch stays within maximumOverCapacity;
-// * a launch satisfies the app's constraints on the host name.
+// * a launch satisfies the app's constraints on the host name;
+// * a resident app gets a new volume only if it has fewer than `instances`.
 //
 // The limits are computed here from the definitions, without the planner's
 // code or its indexes.
@@ -37,6 +38,7 @@ class Decisions {
                  const marathon::Instance& victim);
   void CheckLaunch(const marathon::Workload& workload,
                    const marathon::Instance& launched);
+  void CheckReservation(const marathon::Instance& launched);
   void CheckConstraints(const marathon::Workload& workload,
                         const marathon::Instance& launched);
 
@@ -44,7 +46,7 @@ class Decisions {
   const marathon::State& state_;
   const RunningTasks& truth_;
   const std::set<std::string>& requested_kills_;
-  // Each instance seen so far, and whether it was decommissioned by then.
+  // The task of each instance seen so far, and whether it was decommissioned.
   std::map<std::string, bool> seen_;
 };
 

@@ -18,9 +18,9 @@ void RunningTasks::Watch(Host& host) {
   const auto started = containers.on_command;
   const auto ended = containers.on_command_ended;
   const std::string prefix = host.name() + "/";
-  containers.on_command = [=, this](const io::ContainerSpec& spec) {
+  containers.on_command = [=, this, &host](const io::ContainerSpec& spec) {
     if (started) started(spec);
-    OnCommand(prefix + spec.id, spec);
+    OnCommand(host, spec);
   };
   containers.on_command_ended = [=, this](const std::string& id,
                                           std::optional<int> wait_status) {
@@ -33,8 +33,7 @@ void RunningTasks::Watch(Host& host) {
   });
 }
 
-void RunningTasks::OnCommand(const std::string& container,
-                             const io::ContainerSpec& spec) {
+void RunningTasks::OnCommand(const Host& host, const io::ContainerSpec& spec) {
   const auto app = spec.environment.find("MARATHON_APP_ID");
   if (app == spec.environment.end() ||
       !absl::StartsWith(spec.arguments.back(), kCommandPrefix)) {
@@ -44,7 +43,14 @@ void RunningTasks::OnCommand(const std::string& container,
   if (!started_.insert(id).second) {
     world_.Fail(absl::StrCat("task ", id, " was started twice"));
   }
-  running_[container] = {id, app->second, spec.arguments.back()};
+  const auto port =
+      static_cast<uint16_t>(std::stoi(spec.environment.at("PORT0")));
+  running_[host.name() + "/" + spec.id] = {.id = id,
+                                           .app = app->second,
+                                           .command = spec.arguments.back(),
+                                           .host = host.name(),
+                                           .address = {host.ip(), port},
+                                           .sandbox = spec.directory};
   if (on_change) on_change();
 }
 

@@ -24,6 +24,9 @@ class RunningTasks {
     std::string id;
     std::string app;
     std::string command;
+    std::string host;
+    io::Endpoint address;  // Of its first port.
+    std::string sandbox;
   };
 
   // Fails the run if a task starts twice.
@@ -49,7 +52,7 @@ class RunningTasks {
   std::string Unsettled(const marathon::State& state) const;
 
  private:
-  void OnCommand(const std::string& container, const io::ContainerSpec& spec);
+  void OnCommand(const Host& host, const io::ContainerSpec& spec);
 
   World& world_;
   std::map<std::string, Task> running_;  // By host and container.

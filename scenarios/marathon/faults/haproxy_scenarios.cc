@@ -1,0 +1,92 @@
+// marathon-haproxy. sim::Backends checks each change of the load balancer.
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "scenarios/marathon/faults/setup.h"
+
+namespace quorate::scenarios {
+namespace {
+
+struct Setup : MarathonSetup {
+  Setup(sim::World& world, int instances)
+      : MarathonSetup(world), haproxy(marathon.AddHaproxy()) {
+    app.instances = instances;
+    Deploy(app);
+    world.RunUntil([&] { return std::cmp_equal(servers(), instances); }, 30s);
+  }
+
+  size_t servers() const { return haproxy.Servers()[10000].size(); }
+
+  sim::HaproxyNode& haproxy;
+  TestApp app{.health_check = true, .balanced = true};
+};
+
+SCENARIO(MarathonHaproxy, AnUpgradeNeverLeavesADeadServerOrNone) {
+  Setup s(world, 1 + static_cast<int>(world.seed() % 3));
+  const int reloads = s.haproxy.reloads();
+  ++s.app.revision;
+  s.Put(s.app);
+  const auto is_safe = [&] {
+    const auto servers = s.haproxy.Servers()[10000];
+    const auto tasks = s.marathon.truth().Of(s.app.id);
+    return std::ssize(servers) >= s.app.instances &&
+           std::ranges::all_of(servers, [&](const io::Endpoint& server) {
+             return std::ranges::count(tasks, server,
+                                       &sim::RunningTasks::Task::address) > 0;
+           });
+  };
+  EXPECT_NOW(!world.RunUntil([&] { return !is_safe(); }, 1min));
+  s.marathon.AwaitSettled(1min);
+  EXPECT_NOW(s.Runs(s.app) && s.haproxy.reloads() == reloads);
+}
+
+SCENARIO(MarathonHaproxy, AnUnhealthyInstanceIsWithdrawnWithinASecond) {
+  Setup s(world, 2);
+  sim::AgentNode* agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  const sim::RunningTasks::Task task = s.marathon.truth().Of(s.app.id).front();
+  const auto ready = agent->files().Locate(task.sandbox + "/ready");
+  REQUIRE_NOW(ready.ok());
+  agent->files().Link(*ready->directory, ready->name, nullptr);
+  const auto is_unhealthy = [&] {
+    const marathon::State* state = s.marathon.state();
+    const marathon::Instance* instance =
+        state ? state->FindByTask(task.id) : nullptr;
+    return instance != nullptr && instance->healthy() == false;
+  };
+  EXPECT_SOON(is_unhealthy(), 30s);
+  s.marathon.AwaitSettled(1s);
+  EXPECT_NOW(s.servers() == 1);
+}
+
+SCENARIO(MarathonHaproxy, TheServersStayWhileMarathonIsAway) {
+  Setup s(world, 3);
+  const auto servers = s.haproxy.Servers();
+  world.RunFor(2s);
+  for (sim::ShellNode* node : s.group.instances()) node->LosePower();
+  s.haproxy.LosePower();
+  s.haproxy.Restart();
+  const auto has_changed = [&] { return s.haproxy.Servers() != servers; };
+  EXPECT_NOW(!world.RunUntil(has_changed, 5min));
+  s.cluster.EndDisturbances();
+  EXPECT_NOW(!world.RunUntil(has_changed, 2min));
+  s.app.instances = 4;
+  s.Deploy(s.app);
+  EXPECT_SOON(s.servers() == 4, 10s);
+}
+
+SCENARIO(MarathonHaproxy, ItTurnsToAnotherInstanceWhenOneFallsSilent) {
+  Setup s(world, 1);
+  sim::ShellNode& followed = *s.group.instances().front();
+  followed.LosePower();
+  const io::Instant lost_at = world.now();
+  s.group.AwaitLeaderOtherThan(followed);
+  world.RunFor(lost_at + 10s - world.now());
+  s.marathon.Delete(s.group.AwaitLeader(), s.app.id, /*force=*/false);
+  EXPECT_SOON(s.haproxy.Servers().empty(), 10s);
+}
+
+}  // namespace
+}  // namespace quorate::scenarios

@@ -1,0 +1,87 @@
+// Three agents and a checked Marathon, for the scenarios of this directory.
+
+#ifndef QUORATE_SCENARIOS_MARATHON_FAULTS_SETUP_H_
+#define QUORATE_SCENARIOS_MARATHON_FAULTS_SETUP_H_
+
+#include <algorithm>
+#include <memory>
+
+#include "scenarios/marathon/faults/checked_marathon.h"
+#include "scenarios/marathon/faults/operator.h"
+#include "scenarios/scenario.h"
+
+namespace quorate::scenarios {
+
+struct MarathonSetup {
+  explicit MarathonSetup(sim::World& world, int instances = 3)
+      : world(world),
+        random(world.NewRandom("story")),
+        cluster(world, {.agents = 3, .frameworks = 0}),
+        group(world, cluster,
+              {.name = CheckedMarathon::kName,
+               .store = sim::AnyStore(world),
+               .instances = instances},
+              CheckedMarathon::Factory()),
+        client(world, cluster.network()),
+        marathon(world, cluster, group, client),
+        master(cluster, client) {
+    cluster.AwaitRegistered(120s);
+    group.AwaitLeader();
+  }
+
+  // Returns when the change is acknowledged.
+  void Put(const TestApp& app) {
+    const CheckedMarathon::Outcome outcome =
+        marathon.Put(group.AwaitLeader(), app);
+    EXPECT_SOON(outcome->has_value(), 60s);
+    EXPECT_NOW(*outcome == 200 || *outcome == 201);
+  }
+
+  void Deploy(const TestApp& app) {
+    Put(app);
+    marathon.AwaitSettled(2min);
+  }
+
+  // From now on the hosts must always run between `fewest` and `most` tasks.
+  void Require(const TestApp& app, size_t fewest, size_t most) {
+    marathon.truth().on_change = [this, id = app.id, fewest, most] {
+      const size_t running = marathon.truth().Of(id).size();
+      EXPECT_NOW(running >= fewest && running <= most);
+    };
+  }
+
+  // Whether exactly the instances of `app` run, all with its command.
+  bool Runs(const TestApp& app) {
+    const auto tasks = marathon.truth().Of(app.id);
+    return std::ssize(tasks) == app.instances &&
+           std::ranges::all_of(tasks, [&](const auto& task) {
+             return task.command == app.Command();
+           });
+  }
+
+  // The agent of one of the app's instances, or null.
+  sim::AgentNode* AgentOf(const TestApp& app) {
+    const auto tasks = marathon.truth().Of(app.id);
+    for (sim::AgentNode* agent : cluster.agents()) {
+      if (!tasks.empty() && tasks.front().host == agent->name()) return agent;
+    }
+    return nullptr;
+  }
+
+  bool RunsOn(const TestApp& app, const sim::AgentNode& agent) {
+    return std::ranges::count(marathon.truth().Of(app.id), agent.name(),
+                              &sim::RunningTasks::Task::host) > 0;
+  }
+
+  sim::World& world;
+  const std::unique_ptr<io::Random> random;
+  sim::Cluster cluster;
+  sim::ShellGroup group;
+  sim::ApiClient client;
+  CheckedMarathon marathon;
+  Operator master;
+};
+
+}  // namespace quorate::scenarios
+
+#endif  // QUORATE_SCENARIOS_MARATHON_FAULTS_SETUP_H_

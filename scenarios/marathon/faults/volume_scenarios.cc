@@ -1,0 +1,175 @@
+// Resident apps. sim::ResidentVolumes checks every launch and every release.
+
+#include <set>
+#include <string>
+
+#include "scenarios/marathon/faults/setup.h"
+
+namespace quorate::scenarios {
+namespace {
+
+struct Setup : MarathonSetup {
+  Setup(sim::World& world, int instances) : MarathonSetup(world) {
+    marathon.EnableVolumes();
+    app.instances = instances;
+    Deploy(app);
+  }
+
+  // The ids of the instances whose tasks run.
+  std::set<std::string> Running() {
+    std::set<std::string> ids;
+    for (const auto& task : marathon.truth().Of(app.id)) {
+      ids.insert(task.id.substr(0, task.id.rfind("._app.")));
+    }
+    return ids;
+  }
+
+  void Kill(bool wipe = false) {
+    const auto tasks = marathon.truth().Of(app.id);
+    REQUIRE_NOW(!tasks.empty());
+    marathon.KillTask(group.AwaitLeader(), tasks.front(), wipe);
+    world.RunFor(5s);
+    marathon.AwaitSettled(2min);
+  }
+
+  TestApp app{.id = "/db/store", .minimum_health = 0.5, .health_check = true};
+};
+
+SCENARIO(MarathonVolumes, InstancesReturnToTheirData) {
+  Setup s(world, 3);
+  const std::set<std::string> instances = s.Running();
+  s.Kill();
+  s.Require(s.app, 2, 3);
+  ++s.app.revision;
+  s.Put(s.app);
+  world.RunFor(s.random->Between(0s, 5s));
+  s.group.AwaitLeader().Kill();
+  s.marathon.AwaitSettled(3min);
+  s.marathon.truth().on_change = nullptr;
+  for (sim::AgentNode* agent : s.cluster.agents()) agent->LosePower();
+  s.cluster.AwaitLeader(60s).Kill();
+  s.cluster.EndDisturbances();
+  s.marathon.AwaitSettled(5min);
+  EXPECT_NOW(s.Runs(s.app) && s.Running() == instances);
+  EXPECT_NOW(s.marathon.truth().started() == 10);
+  EXPECT_NOW(s.master.ReservedInstances() == instances);
+}
+
+SCENARIO(MarathonVolumes, ScalingDownKeepsVolumesUntilTheyAreWiped) {
+  Setup s(world, 3);
+  const std::set<std::string> all = s.Running();
+  s.app.instances = 1;
+  s.Deploy(s.app);
+  const std::set<std::string> survivor = s.Running();
+  s.Kill();
+  EXPECT_NOW(s.Running() == survivor);
+  s.app.instances = 3;
+  s.Deploy(s.app);
+  EXPECT_NOW(s.Running() == all);
+
+  const auto tasks = s.marathon.truth().Of(s.app.id);
+  s.app.instances = 0;
+  s.Deploy(s.app);
+  EXPECT_NOW(s.master.ReservedInstances() == all);
+  for (const auto& task : tasks)
+    s.marathon.KillTask(s.group.AwaitLeader(), task, /*wipe=*/true);
+  world.RunFor(10s);
+  s.marathon.AwaitSettled(1min);
+  EXPECT_NOW(s.master.ReservedInstances().empty());
+}
+
+SCENARIO(MarathonVolumes, AWipedInstanceIsReplacedByAnEmptyOne) {
+  Setup s(world, 2);
+  s.Kill(/*wipe=*/true);
+  EXPECT_NOW(s.marathon.volumes().used() == 3);
+  EXPECT_NOW(s.master.ReservedInstances() == s.Running());
+}
+
+SCENARIO(MarathonVolumes, AnInstanceWaitsForItsAgentUnlessThatIsGone) {
+  Setup s(world, 1);
+  sim::AgentNode* agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  const std::set<std::string> first = s.Running();
+  agent->LosePower();
+  world.RunFor(20min);
+  EXPECT_NOW(s.Running().empty());
+  agent->Restart();
+  s.marathon.AwaitSettled(5min);
+  REQUIRE_NOW(s.Running() == first);
+
+  agent->LosePower();
+  s.marathon.volumes().MayRelease(*first.begin());
+  s.cluster.console().MarkGone(agent->id());
+  EXPECT_SOON(s.Running().size() == 1, 2min);
+  EXPECT_NOW(s.Running() != first);
+}
+
+SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentReturnsLate) {
+  Setup s(world, 2);
+  sim::AgentNode* agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  s.cluster.Cut({*agent}, s.cluster.Others(*agent));
+  s.marathon.Delete(s.group.AwaitLeader(), s.app.id, /*force=*/false);
+  world.RunFor(20min);
+  s.group.AwaitLeader().Kill();
+  s.cluster.Heal();
+  s.marathon.AwaitSettled(5min);
+  EXPECT_NOW(s.master.ReservedInstances().empty());
+  EXPECT_SOON(s.marathon.state() && s.marathon.state()->reservations.empty(),
+              15min);
+}
+
+// The leader dies at a random point between the request and the first launch.
+SCENARIO(MarathonVolumes, AnInterruptedReservationDoesNotLeak) {
+  Setup s(world, 0);
+  for (s.app.instances = 1; s.app.instances <= 4; ++s.app.instances) {
+    s.Put(s.app);
+    world.RunFor(s.random->Between(0ms, 50ms));
+    s.group.AwaitLeader().Kill();
+    s.cluster.EndDisturbances();
+    s.marathon.AwaitSettled(3min);
+  }
+  EXPECT_NOW(s.Running().size() == 4);
+  EXPECT_NOW(s.master.ReservedInstances() == s.Running());
+}
+
+SCENARIO(MarathonVolumes, TheDataOfATaskThatWasNeverReportedIsKept) {
+  Setup s(world, 0);
+  s.marathon.truth().on_change = [&] {
+    if (sim::AgentNode* agent = s.AgentOf(s.app))
+      s.cluster.Cut({*agent}, s.cluster.Others(*agent));
+  };
+  s.app.instances = 1;
+  s.Put(s.app);
+  world.RunFor(5min);
+  s.marathon.truth().on_change = nullptr;
+  const std::set<std::string> first = s.Running();
+  ++s.app.revision;
+  s.marathon.Put(s.group.AwaitLeader(), s.app, /*force=*/true);
+  world.RunFor(1min);
+  s.cluster.Heal();
+  s.marathon.AwaitSettled(5min);
+  EXPECT_NOW(s.Runs(s.app) && s.Running() == first);
+}
+
+SCENARIO(MarathonVolumes, AnInstanceStaysWithItsVolumeThroughADrain) {
+  Setup s(world, 1);
+  sim::AgentNode* agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  const std::set<std::string> first = s.Running();
+  s.master.ScheduleMaintenance(*agent, s.client.process().clock().WallNow());
+  world.RunFor(1min);
+  EXPECT_NOW(s.master.MaintenanceAnswer() == "DECLINE");
+  EXPECT_NOW(s.marathon.truth().started() == 1);
+  s.master.CancelMaintenance();
+  world.RunFor(5s);
+  s.master.Drain(*agent);
+  world.RunFor(5min);
+  EXPECT_NOW(s.Running().empty());
+  s.master.Reactivate(*agent);
+  s.marathon.AwaitSettled(3min);
+  EXPECT_NOW(s.Running() == first);
+}
+
+}  // namespace
+}  // namespace quorate::scenarios

@@ -1,0 +1,111 @@
+#include "sim/checkers/marathon/resident_volumes.h"
+
+#include <optional>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/checkers/marathon/running_tasks.h"
+#include "sim/containers/containers.h"
+
+namespace quorate::sim {
+namespace {
+
+using Goal = marathon::Reservation::Goal;
+
+constexpr char kVolumesDirectory[] = "/var/lib/mesos/volumes/roles/db";
+constexpr size_t kUuidBytes = 36;
+
+// An instance's id and its volume's id end with the same UUID.
+std::string UuidOf(const std::string& id) {
+  return id.substr(id.size() - kUuidBytes);
+}
+
+}  // namespace
+
+ResidentVolumes::~ResidentVolumes() {
+  for (const std::function<void()>& unwatch : unwatch_) unwatch();
+}
+
+void ResidentVolumes::Watch(Host& host) {
+  hosts_.push_back(&host);
+  HostContainers& containers = host.containers();
+  const auto started = containers.on_command;
+  const auto ended = containers.on_command_ended;
+  containers.on_command = [=, this, &host](const io::ContainerSpec& spec) {
+    if (started) started(spec);
+    OnCommand(host, spec);
+  };
+  containers.on_command_ended = [=, this](const std::string& id,
+                                          std::optional<int> wait_status) {
+    if (ended) ended(id, wait_status);
+    for (auto& [instance_id, volume] : volumes_) {
+      if (volume.container == id) volume.container.clear();
+    }
+  };
+  unwatch_.emplace_back([=, &containers] {
+    containers.on_command = started;
+    containers.on_command_ended = ended;
+  });
+}
+
+void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
+  const auto app = spec.environment.find("MARATHON_APP_ID");
+  if (app == spec.environment.end() || !absl::StartsWith(app->second, "/db/") ||
+      !absl::StartsWith(spec.arguments.back(), RunningTasks::kCommandPrefix)) {
+    return;
+  }
+  const std::string& task = spec.environment.at("MESOS_TASK_ID");
+  const absl::StatusOr<std::string> path =
+      host.files().RealPath(spec.directory + "/data");
+  if (!path.ok() || !absl::StartsWith(*path, kVolumesDirectory)) {
+    return world_.Fail(absl::StrCat("task ", task, " has no volume"));
+  }
+  const FileSystem::NodePtr directory = *host.files().Find(*path, true);
+  Volume& volume = volumes_
+                       .try_emplace(task.substr(0, task.rfind("._app.")),
+                                    Volume{&host, *path, directory})
+                       .first->second;
+  if (volume.directory != directory) {
+    world_.Fail(
+        absl::StrCat("task ", task, " has not got its instance's data"));
+  } else if (!volume.container.empty()) {
+    world_.Fail(
+        absl::StrCat("task ", task, " has got a volume that is in use"));
+  }
+  volume.container = spec.id;
+}
+
+void ResidentVolumes::Check(const marathon::State& state) {
+  for (const auto& [id, reservation] : state.reservations) {
+    if (!state.catalog.FindSpec(reservation.spec_id)) releasable_.insert(id);
+  }
+  for (auto& [id, volume] : volumes_) {
+    if (releasable_.contains(id)) continue;
+    const auto record = state.reservations.find(id);
+    const bool kept = record != state.reservations.end() &&
+                      record->second.goal != Goal::kRelease;
+    if (!kept) {
+      world_.Fail(absl::StrCat("the volume of ", id, " was released unasked"));
+    } else if (!volume.host->files().Find(volume.path, true).ok()) {
+      world_.Fail(absl::StrCat("the volume of ", id, " was destroyed unasked"));
+    }
+  }
+}
+
+std::string ResidentVolumes::Unsettled(const marathon::State& state) const {
+  std::set<std::string> kept;
+  for (const auto& [id, reservation] : state.reservations) {
+    if (reservation.goal != Goal::kRelease) kept.insert(UuidOf(id));
+  }
+  for (Host* host : hosts_) {
+    const auto directory = host->files().Find(kVolumesDirectory, true);
+    if (!directory.ok()) continue;
+    for (const auto& [name, node] : (*directory)->children) {
+      if (name.size() > kUuidBytes && kept.contains(UuidOf(name))) continue;
+      return absl::StrCat("the volume ", name, " has leaked on ", host->name());
+    }
+  }
+  return "";
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,66 @@
+// Watches the persistent volumes of resident apps on the hosts' disks:
+//
+// * each task of an instance gets the very directory that its first task got;
+// * two tasks never use one volume at once;
+// * a volume that a task has used is destroyed only after a wipe or the
+//   deletion of its app;
+// * once all is quiet, the hosts have no volume that Marathon does not keep.
+//
+// The apps have the role "db", and one volume that is named "data".
+
+#ifndef QUORATE_SIM_CHECKERS_MARATHON_RESIDENT_VOLUMES_H_
+#define QUORATE_SIM_CHECKERS_MARATHON_RESIDENT_VOLUMES_H_
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/marathon/state/state.h"
+#include "sim/world/machine.h"
+
+namespace quorate::sim {
+
+class ResidentVolumes {
+ public:
+  explicit ResidentVolumes(World& world) : world_(world) {}
+  ~ResidentVolumes();
+  ResidentVolumes(const ResidentVolumes&) = delete;
+  ResidentVolumes& operator=(const ResidentVolumes&) = delete;
+
+  // `host` outlives this object.
+  void Watch(Host& host);
+  // A client wipes the instance, or an operator gives up its agent.
+  void MayRelease(const std::string& instance_id) {
+    releasable_.insert(instance_id);
+  }
+
+  // Call after each event in which the newest leader ran.
+  void Check(const marathon::State& state);
+  // Names a volume that has leaked. Empty if there is none.
+  std::string Unsettled(const marathon::State& state) const;
+
+  // The number of volumes that tasks have used so far.
+  size_t used() const { return volumes_.size(); }
+
+ private:
+  struct Volume {
+    Host* host = nullptr;
+    std::string path;
+    FileSystem::NodePtr directory;
+    std::string container;  // Of the task that uses it now, or empty.
+  };
+
+  void OnCommand(Host& host, const io::ContainerSpec& spec);
+
+  World& world_;
+  std::vector<Host*> hosts_;
+  std::map<std::string, Volume> volumes_;  // By instance id.
+  std::set<std::string> releasable_;
+  std::vector<std::function<void()>> unwatch_;
+};
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_CHECKERS_MARATHON_RESIDENT_VOLUMES_H_

@@ -1,0 +1,160 @@
+#include "sim/haproxy/haproxy_node.h"
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/haproxy/updater.h"
+#include "core/haproxy/watcher.h"
+
+namespace quorate::sim {
+namespace {
+
+using std::chrono::milliseconds;
+using Words = std::vector<std::string>;
+
+haproxy::WatcherOptions OptionsFor(const std::vector<io::Endpoint>& marathons,
+                                   io::Network& network) {
+  haproxy::WatcherOptions options;
+  for (const io::Endpoint& each : marathons) {
+    options.marathons.push_back({each.ip, each.port, &network});
+  }
+  return options;
+}
+
+io::Endpoint EndpointOf(const std::string& text) {
+  return io::ParseEndpoint(text).value_or(io::Endpoint());
+}
+
+}  // namespace
+
+class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
+ public:
+  Bridge(HaproxyNode& node, io::Environment& environment)
+      : node_(node),
+        clock_(environment.clock()),
+        random_(environment.random()),
+        updater_(clock_, *this, {}),
+        watcher_(
+            clock_, OptionsFor(node.marathons_, environment.network()),
+            [this](const haproxy::Services& all) { updater_.Update(all); }) {}
+
+ private:
+  absl::Status CanListen(const io::Endpoint&) override {
+    return absl::OkStatus();
+  }
+
+  void Load(std::string config, Done done) override {
+    Later(milliseconds(200), [=, this] {
+      if (Fails()) return done(absl::InvalidArgumentError("injected"));
+      if (Fails()) return done(absl::UnavailableError("injected"));
+      node_.saved_ = config;
+      ++node_.reloads_;
+      node_.Load(config);
+      done(Fails() ? absl::UnavailableError("injected") : absl::OkStatus());
+    });
+  }
+
+  void Execute(std::vector<std::string> commands, Done done) override {
+    Later(milliseconds(5), [=, this] {
+      for (const std::string& command : commands) {
+        node_.Execute(command);
+        if (Fails()) return done(absl::UnavailableError("injected"));
+      }
+      done(absl::OkStatus());
+    });
+  }
+
+  void Save(std::string config) override {
+    RequireIdle();
+    node_.saved_ = std::move(config);
+  }
+
+  void RequireIdle() {
+    if (busy_) node_.world().Fail("the bridge has overlapped two operations");
+  }
+
+  void Later(io::Duration at_most, std::function<void()> work) {
+    RequireIdle();
+    busy_ = true;
+    timer_ = clock_.RunAfter(random_.Between(milliseconds(1), at_most),
+                             [this, work = std::move(work)] {
+                               busy_ = false;
+                               work();
+                             });
+  }
+
+  bool Fails() { return random_.Fraction() < node_.failure_chance; }
+
+  HaproxyNode& node_;
+  io::Clock& clock_;
+  io::Random& random_;
+  bool busy_ = false;
+  io::Timer timer_;
+  haproxy::Updater updater_;
+  haproxy::Watcher watcher_;
+};
+
+HaproxyNode::HaproxyNode(World& world, Network& network, Ensemble& ensemble,
+                         std::string name, std::string ip,
+                         std::vector<io::Endpoint> marathons)
+    : Node(world, network, ensemble, std::move(name), std::move(ip)),
+      marathons_(std::move(marathons)) {}
+
+ProgramFactory HaproxyNode::MakeFactory() {
+  return [this](io::Environment& environment) {
+    if (std::exchange(boot_id_, BootId()) != BootId()) Load(saved_);
+    return std::make_unique<Bridge>(*this, environment);
+  };
+}
+
+std::map<int, std::set<io::Endpoint>> HaproxyNode::Servers() const {
+  std::map<int, std::set<io::Endpoint>> by_port;
+  for (const auto& [name, backend] : backends_) {
+    std::set<io::Endpoint>& servers = by_port[backend.port];
+    for (const std::string& server : backend.enabled) {
+      servers.insert(backend.servers.at(server));
+    }
+  }
+  return by_port;
+}
+
+void HaproxyNode::Load(absl::string_view config) {
+  backends_.clear();
+  Backend* backend = nullptr;
+  for (absl::string_view line : absl::StrSplit(config, '\n')) {
+    const Words words = absl::StrSplit(line, ' ', absl::SkipEmpty());
+    if (words.size() < 2) continue;
+    if (words[0] == "listen") backend = &backends_[words[1]];
+    if (backend == nullptr) continue;
+    if (words[0] == "bind") backend->port = EndpointOf(words[1]).port;
+    if (words[0] == "server") {
+      backend->servers[words[1]] = EndpointOf(words.at(2));
+      backend->enabled.insert(words[1]);
+    }
+  }
+  if (on_change) on_change();
+}
+
+void HaproxyNode::Execute(absl::string_view command) {
+  const Words words = absl::StrSplit(command, absl::ByAnyChar(" /"));
+  const auto backend = backends_.find(words.at(2));
+  const std::string& server = words.at(3);
+  const bool adds = words[0] == "add";
+  if (backend == backends_.end() ||
+      backend->second.servers.contains(server) == adds) {
+    return world().Fail(absl::StrCat("HAProxy would refuse '", command, "'"));
+  }
+  if (adds) {
+    backend->second.servers[server] = EndpointOf(words.at(4));
+  } else if (words[0] == "disable") {
+    backend->second.enabled.erase(server);
+  } else if (words[1] == "server") {
+    backend->second.enabled.insert(server);
+  }
+  if (on_change) on_change();
+}
+
+}  // namespace quorate::sim

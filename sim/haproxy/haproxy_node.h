@@ -1,0 +1,59 @@
+// A simulated machine that runs marathon-haproxy on a model of HAProxy.
+//
+// The model reads the servers from the configuration's text and from the
+// runtime commands, and fails the run on a command that HAProxy would refuse.
+// Like the real process, it survives the program.
+
+#ifndef QUORATE_SIM_HAPROXY_HAPROXY_NODE_H_
+#define QUORATE_SIM_HAPROXY_HAPROXY_NODE_H_
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "io/network.h"
+#include "sim/cluster/node.h"
+
+namespace quorate::sim {
+
+class HaproxyNode final : public Node {
+ public:
+  HaproxyNode(World& world, Network& network, Ensemble& ensemble,
+              std::string name, std::string ip,
+              std::vector<io::Endpoint> marathons);
+
+  // The servers that get traffic, by service port.
+  std::map<int, std::set<io::Endpoint>> Servers() const;
+  int reloads() const { return reloads_; }
+
+  // How likely a reload or a list of commands fails, before, while or after it
+  // takes effect.
+  double failure_chance = 0;
+  // Called after each reload and each command.
+  std::function<void()> on_change;
+
+ private:
+  class Bridge;
+  struct Backend {
+    int port = 0;
+    std::map<std::string, io::Endpoint> servers;  // By name.
+    std::set<std::string> enabled;
+  };
+
+  ProgramFactory MakeFactory() override;
+  void Load(absl::string_view config);
+  void Execute(absl::string_view command);
+
+  const std::vector<io::Endpoint> marathons_;
+  std::map<std::string, Backend> backends_;
+  std::string saved_;
+  std::string boot_id_;  // In which the model was started.
+  int reloads_ = 0;
+};
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_HAPROXY_HAPROXY_NODE_H_
