@@ -16,6 +16,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -56,6 +57,9 @@ struct Outcome {
   uint64_t trace_hash = 0;
   uint64_t events = 0;
   io::Duration simulated{};
+  // Failures that checkers accepted, by reason.
+  std::map<std::string, uint64_t> tolerated;
+  uint64_t safety_checks = 0;  // EXPECT_SAFE conditions that held
 };
 
 struct RunOptions {
@@ -95,8 +99,7 @@ void SetReplayProgram(const std::string& program);
   static void Scenario_##suite##_##name(                                       \
       [[maybe_unused]] quorate::sim::World& world)
 
-// All three end the scenario when they do not hold. The first is for what has
-// to hold whatever else goes wrong: no extra fault excuses it.
+// A condition that holds under any fault. A failure ends the scenario.
 #define EXPECT_SAFE(condition)                                         \
   do {                                                                 \
     if (world.failure()) return;                                       \
@@ -104,20 +107,49 @@ void SetReplayProgram(const std::string& program);
       return world.Fail(absl::StrCat(__FILE__, ":", __LINE__,          \
                                      ": does not hold: " #condition)); \
     }                                                                  \
+    world.CountSafetyCheck();                                          \
+    if (world.failure()) return;                                       \
   } while (false)
 
-#define EXPECT_NOW(condition)                                        \
-  do {                                                               \
-    if (world.failure()) return;                                     \
-    if (!(condition)) {                                              \
-      return world.FailExpectation(absl::StrCat(                     \
-          __FILE__, ":", __LINE__, ": does not hold: " #condition)); \
-    }                                                                \
+// Conditions that hold unless a major extra fault disturbs the scenario. A miss
+// ends the scenario; after such a fault, it ends only after its last
+// EXPECT_SAFE.
+#define EXPECT_NOW(condition)                                                \
+  do {                                                                       \
+    if (world.failure()) return;                                             \
+    if (!(condition)) {                                                      \
+      world.FailExpectation(absl::StrCat(__FILE__, ":", __LINE__,            \
+                                         ": does not hold: " #condition));   \
+      if (!world.defers_misses()) return;                                    \
+    }                                                                        \
   } while (false)
 
 #define EXPECT_SOON(condition, time)                                        \
   do {                                                                      \
     if (!world.RunUntil([&] { return (condition); }, (time))) {             \
+      world.FailStuck(absl::StrCat(                                         \
+          __FILE__, ":", __LINE__, ": not within " #time ": " #condition)); \
+      if (world.failure() || !world.defers_misses()) return;                \
+    }                                                                       \
+  } while (false)
+
+// As EXPECT_NOW, but a miss always ends the scenario. Use it for a condition
+// that later steps or safety checks depend on, such as a non-null pointer.
+#define REQUIRE_NOW(condition)                                       \
+  do {                                                               \
+    if (world.failure()) return;                                     \
+    if (!(condition)) {                                              \
+      world.DeferMissesUntil(0);                                     \
+      return world.FailExpectation(absl::StrCat(                     \
+          __FILE__, ":", __LINE__, ": does not hold: " #condition)); \
+    }                                                                \
+  } while (false)
+
+// As EXPECT_SOON, but a miss always ends the scenario.
+#define REQUIRE_SOON(condition, time)                                       \
+  do {                                                                      \
+    if (!world.RunUntil([&] { return (condition); }, (time))) {             \
+      world.DeferMissesUntil(0);                                            \
       return world.FailStuck(absl::StrCat(                                  \
           __FILE__, ":", __LINE__, ": not within " #time ": " #condition)); \
     }                                                                       \

@@ -76,6 +76,7 @@ SCENARIO(AgentDisk, AnOlderCopyForgetsWhatWasLaunchedSince) {
   c.AwaitTask("ended", "TASK_RUNNING", 60s);
   AgentNode& agent = *c.agents().front();
   const std::string id = agent.id();
+  REQUIRE_NOW(!id.empty());
   const auto backup = sim::FileSystem::Copy(*agent.files().root());
   c.AwaitTask("ended", "TASK_FINISHED", 60s);
   LaunchForEver(c, "later");

@@ -121,7 +121,7 @@ SCENARIO(Chronos, DeletedJobStaysDeletedAndItsTaskIsKilled) {
   ChronosCluster c(world);
   c.user.AddPeriodic("job", 99, 20s, "'command':'sleep 999','concurrent':true");
   EXPECT_SOON(c.user.runs().Running("job") == 2, 90s);
-  EXPECT_NOW(c.user.Call("DELETE", "/job/job").status == 204);
+  REQUIRE_NOW(c.user.Call("DELETE", "/job/job").status == 204);
   c.group.AwaitLeader().Kill();
   EXPECT_SOON(c.user.runs().Running("job") == 0, 120s);
   world.RunFor(120s);

@@ -36,6 +36,7 @@ SCENARIO(Frameworks, AReconnectStormCostsNoTask) {
   framework.Launch("long", "sleep 30");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::string id = framework.id();
+  REQUIRE_NOW(!id.empty());
   for (int storm = 0; storm < 5; ++storm) {
     framework.Reconnect(10);
     world.RunFor(4s);
@@ -99,6 +100,7 @@ SCENARIO(Frameworks, AnOfferThatIsGoneLaunchesNothing) {
   FrameworkNode& framework = c.framework();
   framework.Launch("first", "sleep 1");
   c.AwaitTask("first", "TASK_FINISHED", 30s);
+  REQUIRE_NOW(framework.Reached("first", "TASK_FINISHED"));
   framework.AcceptStale();
   EXPECT_SOON(framework.Ended("stale0-framework"), 30s);
   EXPECT_NOW(framework.States("stale0-framework") ==

@@ -1,5 +1,6 @@
 // What the operational and the high-availability guide promise of a cluster.
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -27,9 +28,11 @@ SCENARIO(FailOver, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
   const std::vector<std::string> ids = c.AgentIds();
+  REQUIRE_NOW(std::ranges::count(ids, "") == 0);
   c.framework().Launch("long", "sleep 60");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::string framework = c.framework().id();
+  REQUIRE_NOW(!framework.empty());
 
   world.RunFor(random->Between(0s, 5s));
   old.Kill();
@@ -54,6 +57,7 @@ SCENARIO(FailOver, AFrameworkThatComesBackHearsOfItsTask) {
   c.framework().Launch("long", "sleep 20");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::string framework = c.framework().id();
+  REQUIRE_NOW(!framework.empty());
 
   c.framework().Kill();
   world.RunFor(random->Between(0s, 3s));
@@ -102,7 +106,7 @@ SCENARIO(AgentRecovery, ATaskSurvivesTheRestartOfItsAgent) {
   c.AwaitTask("steady", "TASK_RUNNING", 30s);
   const std::string id = c.framework().AgentOf("steady");
   AgentNode* agent = c.AgentWithId(id);
-  EXPECT_NOW(agent != nullptr);
+  REQUIRE_NOW(agent != nullptr);
 
   agent->Kill();
   world.RunFor(random->Between(0s, 10s));

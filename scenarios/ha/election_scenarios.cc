@@ -95,6 +95,7 @@ SCENARIO(Builtin, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   auto random = world.NewRandom("story");
   BeginTask(c);
   const std::vector<std::string> ids = c.AgentIds();
+  REQUIRE_NOW(std::ranges::count(ids, "") == 0);
   MasterNode& old = c.AwaitLeader(5s);
   world.RunFor(random->Between(0s, 5s));
   old.Kill();

@@ -2,6 +2,7 @@
 // guide says of masters under a supervisor, and the page on which Berkeley's
 // Open Computing Facility (OCF) describes its cluster.
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -99,7 +100,7 @@ SCENARIO(Partition, AnAgentIsBackBefore75Seconds) {
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::string id = c.framework().AgentOf("long");
   AgentNode* agent = c.AgentWithId(id);
-  EXPECT_NOW(agent != nullptr);
+  REQUIRE_NOW(agent != nullptr);
   c.Cut({*agent}, c.Others(*agent));
   world.RunFor(random->Between(1s, 65s));
   c.Heal();
@@ -121,6 +122,7 @@ SCENARIO(Partition, AFrameworkIsCutOffFromTheLeader) {
   c.framework().Launch("brief", "sleep 10");
   c.AwaitTask("brief", "TASK_RUNNING", 30s);
   const std::string framework = c.framework().id();
+  REQUIRE_NOW(!framework.empty());
   if (random->Below(2) == 0) {
     c.Cut({c.framework()}, {leader});
   } else {
@@ -170,6 +172,7 @@ SCENARIO(Operations, ARollingRestartDisturbsNoTask) {
   c.framework().Launch("long", "sleep 200");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::vector<std::string> ids = c.AgentIds();
+  REQUIRE_NOW(std::ranges::count(ids, "") == 0);
   for (MasterNode* master : c.masters()) {
     master->Kill();
     world.RunFor(random->Between(0s, 5s));
@@ -200,6 +203,7 @@ SCENARIO(Operations, TheWholeRoomLosesItsPower) {
   c.framework().Launch("long", "sleep 1000");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::vector<std::string> ids = c.AgentIds();
+  REQUIRE_NOW(std::ranges::count(ids, "") == 0);
   world.RunFor(random->Between(0s, 3s));
   for (sim::Host* server : c.zookeepers()) server->LosePower();
   for (MasterNode* master : c.masters()) master->LosePower();

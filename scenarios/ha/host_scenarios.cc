@@ -123,6 +123,7 @@ SCENARIO(OtherFlags, AreNoOtherNode) {
   sim::MasterNode& master = *c.masters().front();
   sim::AgentNode& agent = *c.agents().front();
   const std::string id = agent.id();
+  REQUIRE_NOW(!id.empty());
   master.ChangeFlags([](master::MasterOptions& flags) {
     flags.cluster = "renamed";
     flags.allocation_interval = 5s;

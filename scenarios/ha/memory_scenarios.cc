@@ -155,19 +155,20 @@ SCENARIO(FailOver, AnAgentThatIsGoneStaysGone) {
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::string id = c.framework().AgentOf("long");
   AgentNode* const found = c.AgentWithId(id);
-  EXPECT_NOW(found != nullptr);
+  REQUIRE_NOW(found != nullptr);
   AgentNode& agent = *found;
   // It may hear of it at once, later, or from the next leader.
   const uint64_t where = random->Below(3);
   if (where != 0) c.Cut({agent}, c.Others(agent));
   if (where == 2) EXPECT_SOON(Unreachable(c) == 1, 180s);
   const auto call = c.console().MarkGone(id);
-  EXPECT_SOON(call->status == 200, 60s);
+  REQUIRE_SOON(call->status == 200, 60s);
   c.AwaitTask("long", "TASK_GONE_BY_OPERATOR", 120s);
   c.AwaitLeader(60s).Kill();
   world.RunFor(random->Between(0s, 20s));
   c.Heal();
   c.AwaitRegistered(180s);
+  REQUIRE_NOW(c.Leader() != nullptr && c.Registered(*c.Leader()));
   EXPECT_SAFE(agent.id() != id);
   EXPECT_SOON(c.checks().task_truth().running() == 0, 60s);
   c.AwaitService();

@@ -126,6 +126,7 @@ SCENARIO(Quorum, MastersThatLostAllTheirDisksBeginNothingNew) {
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 600");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
+  REQUIRE_NOW(c.framework().Reached("long", "TASK_RUNNING"));
   for (MasterNode* master : c.masters()) master->LosePower();
   for (MasterNode* master : c.masters()) {
     master->files().Replace(sim::FileSystem().root());

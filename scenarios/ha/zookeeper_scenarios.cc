@@ -204,6 +204,7 @@ SCENARIO(ZooKeeper, AMasterWithoutAVoteIsPassedOver) {
       {.masters = 5, .quorum = 3, .agents = 1, .network = DrawNetwork(world)});
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
+  REQUIRE_NOW(old.leads());
   std::vector<MasterNode*> others;
   for (MasterNode* master : c.masters()) {
     if (master != &old) others.push_back(master);
@@ -220,7 +221,7 @@ SCENARIO(ZooKeeper, AMasterWithoutAVoteIsPassedOver) {
   EXPECT_NOW(old.leads());
   old.Kill();
   MasterNode& next = c.AwaitLeaderOtherThan(old, kSession + kFailOver);
-  EXPECT_SAFE(&next != &extra);
+  EXPECT_SAFE(!extra.leads());
   EXPECT_NOW(extra.running());
   c.AwaitRegistered(next, 90s);
   c.AwaitService();

@@ -430,10 +430,10 @@ SCENARIO(Damage, OfAllCopiesStopsTheLog) {
 // third has not heard of. No waiting helps, and the log says what does.
 SCENARIO(Damage, OfAMajorityAsksForTheOperator) {
   sim::LogCluster log(world, 3);
-  EXPECT_SOON(log.Converged(), 30s);
+  REQUIRE_SOON(log.Converged(), 30s);
   EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
   // Who has never voted knows that by its superblock.
-  EXPECT_SOON(log.status(1).voting && log.status(2).voting, 10s);
+  REQUIRE_SOON(log.status(1).voting && log.status(2).voting, 10s);
   LoadFor(world, log, 2s);
   world.RunFor(2s);
   for (int i = 0; i < 3; ++i) log.Kill(i);

@@ -54,15 +54,15 @@ bool DamageRecords(sim::LogCluster& log, int i) {
 SCENARIO(Members, AReplacedMasterThatReturnsHasNoVote) {
   auto random = world.NewRandom("story");
   sim::LogCluster log(world, Electing(3));
-  EXPECT_SOON(Leader(log) >= 0, 30s);
+  REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
   const int old = static_cast<int>(random->Below(3));
   log.Kill(old);
   const int fresh = log.Add(2);
-  EXPECT_NOW(ChangeMembers(world, log, {fresh}, {old}));
+  REQUIRE_NOW(ChangeMembers(world, log, {fresh}, {old}));
   Load(world, log, 10);
   log.Start(old);
-  EXPECT_SOON(log.status(old).state == State::kJoining, 30s);
+  REQUIRE_SOON(log.status(old).state == State::kJoining, 30s);
   EXPECT_SOON(world.faults().of(sim::Fault::kReplacedReturns) > 0, 10s);
   EXPECT_NOW(Acknowledges(world, log, 30s));
   // With it there are three again that hear each other, of which two vote.
@@ -78,7 +78,7 @@ SCENARIO(Members, AReplacedMasterThatReturnsHasNoVote) {
 SCENARIO(Members, AWipedDiskAndThenAnotherDeath) {
   auto random = world.NewRandom("story");
   sim::LogCluster log(world, Electing(3));
-  EXPECT_SOON(Leader(log) >= 0, 30s);
+  REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, static_cast<int>(random->Below(20)));
   const int wiped = static_cast<int>(random->Below(3));
   const int dies = static_cast<int>((wiped + 1 + random->Below(2)) % 3);

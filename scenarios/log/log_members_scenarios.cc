@@ -313,7 +313,7 @@ SCENARIO(Members, TheMembersFollowADeclaredQuorum) {
 SCENARIO(Members, AWipedDiskIsANewMember) {
   auto random = world.NewRandom("story");
   sim::LogCluster log(world, Electing(3));
-  EXPECT_SOON(Leader(log) >= 0, 30s);
+  REQUIRE_SOON(Leader(log) >= 0, 30s);
   for (int turn = 0; turn < 3 && !world.failure(); ++turn) {
     for (int leader : log.Leaders()) log.Append(leader);
     world.RunFor(random->Between(0us, 2ms));
@@ -327,7 +327,7 @@ SCENARIO(Members, AWipedDiskIsANewMember) {
     log.Cut(wiped, static_cast<int>((wiped + 1 + random->Below(2)) % 3));
     Load(world, log, 20);
     log.network().MendAll();
-    EXPECT_SOON(log.status(wiped).state == State::kJoining, 30s);
+    REQUIRE_SOON(log.status(wiped).state == State::kJoining, 30s);
     EXPECT_SAFE(log.id(wiped) != old_id);
     EXPECT_SOON(Leader(log) >= 0, 30s);
     log.ReplaceId(Leader(log), old_id, wiped);
@@ -523,7 +523,7 @@ SCENARIO(Members, OneThatHasMovedIsNotSilencedByItsOldMachine) {
 // more often in the end than the member ever was.
 SCENARIO(Members, AQuarantinedCopyThatRestartsCostsNoVote) {
   sim::LogCluster log(world, Electing(3));
-  EXPECT_SOON(Leader(log) >= 0, 30s);
+  REQUIRE_SOON(Leader(log) >= 0, 30s);
   const int old = (Leader(log) + 1) % 3;
   const int moved = Move(world, log, old);
   for (int life = 0; life < 4; ++life) {
@@ -569,7 +569,7 @@ SCENARIO(Members, StoppingACopyOfTheLeaderStartsNoElection) {
 // says whom it misses.
 SCENARIO(Members, AMajorityOfDisksLostStopsTheLog) {
   sim::LogCluster log(world, Electing(3));
-  EXPECT_SOON(Leader(log) >= 0, 30s);
+  REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
   const std::vector<std::string> lost = {log.status(0).member_id,
                                          log.status(1).member_id};

@@ -207,9 +207,9 @@ SCENARIO(Log, OneReplicaKeepsWhatItAcknowledged) {
 // acknowledging nothing.
 SCENARIO(Log, AMinorityDoesNotAcknowledge) {
   sim::LogCluster log(world, 3);
-  EXPECT_SOON(log.Converged(), 30s);
+  REQUIRE_SOON(log.Converged(), 30s);
   log.Elect(0);
-  EXPECT_SOON(log.Leaders() == std::vector<int>{0}, 10s);
+  REQUIRE_SOON(log.Leaders() == std::vector<int>{0}, 10s);
   log.Kill(1);
   log.Kill(2);
   const uint64_t before = log.acknowledged();

@@ -215,7 +215,7 @@ SCENARIO(Provisioning, AKillEndsTheWaitOfOneTask) {
 SCENARIO(Provisioning, OnlyUnusedImagesAreCollected) {
   Site site(world, {.images = {.gc_delay = 10min, .gc_interval = 1min}});
   site.framework.Launch(WithImage(ScriptTask("old", kForever), kApp));
-  EXPECT_SOON(site.Runs("old"), 60s);
+  REQUIRE_SOON(site.Runs("old"), 60s);
   site.remote.images[kApp].layers = {"base", "app2"};
   site.framework.Launch(
       WithImage(ScriptTask("new", "true"), kApp, /*force=*/true));

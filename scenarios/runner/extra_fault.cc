@@ -1,5 +1,7 @@
 #include "scenarios/runner/extra_fault.h"
 
+#include <glog/logging.h>
+
 #include <memory>
 #include <utility>
 #include <vector>
@@ -224,8 +226,9 @@ std::optional<ExtraFault> injected_now;
 // Waits for its step, and strikes.
 class Injector {
  public:
-  Injector(World& world, const ExtraFault& fault)
-      : world_(world), fault_(fault) {
+  // `safety_checks` is how many the scenario passes without the fault.
+  Injector(World& world, const ExtraFault& fault, uint64_t safety_checks)
+      : world_(world), fault_(fault), safety_checks_(safety_checks) {
     world.on_step = [this](uint64_t step) {
       if (step == fault_.step) Inject();
     };
@@ -263,6 +266,8 @@ class Injector {
     if (!kind->strike(world_, *Stream("strength"), *target)) {
       injected_.reset();
       injected_now.reset();
+    } else if (kind->fault_class == FaultClass::kBlow) {
+      world_.DeferMissesUntil(safety_checks_);
     }
   }
 
@@ -305,6 +310,7 @@ class Injector {
 
   World& world_;
   const ExtraFault fault_;
+  const uint64_t safety_checks_;
   std::optional<ExtraFault> injected_;
   uint64_t signs_before_ = 0;
   bool recovered_ = true;
@@ -316,6 +322,21 @@ bool IsExcused(const Outcome& outcome, const Injector& injector) {
   }
   return injector.injected()->fault_class == FaultClass::kBlow &&
          injector.recovered();
+}
+
+const char* ToleratedReason(const Outcome& outcome) {
+  return outcome.failure_kind == sim::FailureKind::kViolation
+             ? "extra fault: it silenced the last witness of a restored disk"
+             : "extra fault: an expectation was missed and the cluster "
+               "recovered";
+}
+
+// Runs the scenario without a fault and without log output.
+uint64_t CountSafetyChecks(const Scenario& scenario, uint64_t seed) {
+  const auto level = std::exchange(FLAGS_minloglevel, google::FATAL);
+  const uint64_t checks = Run(scenario, seed).safety_checks;
+  FLAGS_minloglevel = level;
+  return checks;
 }
 
 const char* NameOf(FaultClass fault_class) {
@@ -369,28 +390,32 @@ const std::optional<ExtraFault>& InjectedNow() { return injected_now; }
 ExtraOutcome RunWithExtraFault(const Scenario& story, uint64_t seed,
                                const ExtraFault& fault,
                                sim::Spectator* spectator) {
+  const uint64_t safety_checks = fault.fault_class == FaultClass::kBlow
+                                     ? CountSafetyChecks(story, seed)
+                                     : 0;
   std::unique_ptr<Injector> injector;
   ExtraOutcome extra;
-  extra.outcome =
-      Run(story, seed,
-          {.spectator = spectator,
-           .prepare =
-               [&](World& world) {
-                 injector = std::make_unique<Injector>(world, fault);
-               },
-           .replay_flags =
-               [&] {
-                 return injector->injected()
-                            ? absl::StrCat(" --extra_fault='",
-                                           ToString(*injector->injected()), "'")
-                            : std::string();
-               }});
+  extra.outcome = Run(
+      story, seed,
+      {.spectator = spectator,
+       .prepare =
+           [&](World& world) {
+             injector = std::make_unique<Injector>(world, fault, safety_checks);
+           },
+       .replay_flags =
+           [&] {
+             return injector->injected()
+                        ? absl::StrCat(" --extra_fault='",
+                                       ToString(*injector->injected()), "'")
+                        : std::string();
+           }});
   extra.injected = injector->injected();
   injected_now.reset();
   if (!extra.injected) return extra;
   const Fault sign = FindKind(extra.injected->kind)->sign;
   extra.took_effect = extra.outcome.faults.of(sign) > injector->signs_before();
-  if (IsExcused(extra.outcome, *injector)) {
+  if (extra.outcome.failure && IsExcused(extra.outcome, *injector)) {
+    ++extra.outcome.tolerated[ToleratedReason(extra.outcome)];
     extra.outcome.failure = std::nullopt;
   }
   SayHowToKeep(story, seed, ToString(*extra.injected), nullptr, &extra.outcome);

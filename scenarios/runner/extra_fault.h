@@ -1,21 +1,22 @@
-// One fault more than a story tells of, at one of its steps. A step begins
-// whenever the story begins to wait; World counts them.
+// Injects one additional fault at one step of a scenario. A step begins
+// whenever the scenario starts to wait.
 //
 //   auto fault = ParseExtraFault("3:sleep:master0");
-//   Outcome outcome = RunWithExtraFault(story, 7, *fault);
+//   Outcome outcome = RunWithExtraFault(scenario, 7, *fault);
 //
-// There are two classes. A *hiccup* is short: a host that sleeps for at most
-// 300 ms, a link that carries nothing as long, connections that are reset, a
-// slow disk, a slow process, a wall clock that jumps. Stories survive one as
-// they are told: all that they expect must hold. A *blow* is not in the story:
-// a process dies, a host loses its power, sleeps, or is cut off for long, its
-// disk fails or is full. Then what the story expects is excused, and whether it
-// ends, if its cluster recovers once all is well again; what checkers see is
-// not.
+// A minor fault (kHiccup) is short: a host or link that stops for at most 300
+// ms, reset connections, a slow disk or process, a jump of the wall clock. The
+// scenario must still pass as written.
 //
-// But for one thing, with either class. A story that restores a replica's disk
-// leaves somebody who knows of the votes that are gone. If the fault silences
-// him, what was chosen with them is lost (docs/replicated-log.md, "Limits").
+// A major fault (kBlow) kills a process, cuts a host's power, suspends or
+// isolates it for long, or makes its disk fail or fill up. Missed expectations
+// are then tolerated if the cluster recovers after healing. The scenario still
+// runs to its last safety check, and checkers apply as usual.
+//
+// One violation is tolerated with either class. A scenario that restores a
+// replica's disk leaves a member that knows of the forgotten votes. If the
+// fault silences that member, entries chosen with those votes can be lost; see
+// "Limits" in docs/internals/replicated-log.md.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_EXTRA_FAULT_H_
 #define QUORATE_SCENARIOS_RUNNER_EXTRA_FAULT_H_

@@ -123,6 +123,56 @@ TEST(ExtraFault, NothingExcusesWhatHasToBeSafe) {
   EXPECT_TRUE(absl::EndsWith(outcome.cause, "world.seed() == 0"));
 }
 
+// Misses two expectations after a fault and then checks `safe`.
+Scenario MissesThenChecks(bool safe) {
+  return {"Test.MissesThenChecks",
+          [safe](sim::World& world) {
+            sim::LogCluster log(world, 3);
+            world.RunFor(1s);
+            world.RunFor(5s);
+            const bool undisturbed = world.faults().total() == 0;
+            EXPECT_NOW(undisturbed);
+            EXPECT_SOON(undisturbed, 1s);
+            EXPECT_SAFE(undisturbed || safe);
+          },
+          nullptr, nullptr};
+}
+
+TEST(ExtraFault, SafetyChecksRunAfterAMissedExpectation) {
+  const ExtraFault fault = Parsed("1:kill:replica0");
+  const Outcome unsafe =
+      RunWithExtraFault(MissesThenChecks(false), 1, fault).outcome;
+  ASSERT_TRUE(unsafe.failure);
+  EXPECT_TRUE(absl::EndsWith(unsafe.cause, "undisturbed || safe"));
+
+  const Outcome safe =
+      RunWithExtraFault(MissesThenChecks(true), 1, fault).outcome;
+  EXPECT_FALSE(safe.failure) << *safe.failure;
+  EXPECT_EQ(safe.safety_checks, 1u);
+  EXPECT_EQ(safe.tolerated.at(
+                "extra fault: the scenario continued past an expectation"),
+            2u);
+  EXPECT_EQ(safe.tolerated.at("extra fault: an expectation was missed and the "
+                              "cluster recovered"),
+            1u);
+}
+
+TEST(ExtraFault, AMissedRequirementEndsTheScenario) {
+  const Scenario guarded = {"Test.Guarded",
+                            [](sim::World& world) {
+                              sim::LogCluster log(world, 3);
+                              world.RunFor(1s);
+                              world.RunFor(5s);
+                              REQUIRE_NOW(world.faults().total() == 0);
+                              EXPECT_SAFE(world.faults().total() == 0);
+                            },
+                            nullptr, nullptr};
+  const Outcome outcome =
+      RunWithExtraFault(guarded, 1, Parsed("1:kill:replica0")).outcome;
+  EXPECT_FALSE(outcome.failure) << *outcome.failure;
+  EXPECT_EQ(outcome.safety_checks, 0u);
+}
+
 // All that was wrong is undone, and the cluster asked whether it serves.
 TEST(ExtraFault, AClusterThatDoesNotRecoverFromABlowIsNotExcused) {
   const Scenario hangs = Fragile([](sim::World& w) {

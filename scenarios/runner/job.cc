@@ -202,6 +202,7 @@ Result RunJob(const Job& job, const Options& options, bool shown,
   result.steps = varied.steps;
   result.simulated = outcome.simulated;
   result.faults = outcome.faults;
+  result.tolerated = outcome.tolerated;
   result.marks = marks.TakeNew();
   if (show) show->Write(outcome, result.ending);
   if (options.check_determinism) CheckAgain(options, result);
@@ -220,7 +221,30 @@ std::string FaultsText(const sim::FaultCounts& faults) {
   return absl::StrJoin(counts, " ");
 }
 
-constexpr size_t kFields = 11;  // and the marks
+// A line for each reason: the count, a space and the reason.
+std::string ToleratedText(const std::map<std::string, uint64_t>& tolerated) {
+  std::string text;
+  for (const auto& [reason, count] : tolerated) {
+    absl::StrAppend(&text, count, " ", reason, "\n");
+  }
+  return absl::CEscape(text);
+}
+
+bool ParseTolerated(absl::string_view field,
+                    std::map<std::string, uint64_t>* tolerated) {
+  std::string text;
+  if (!absl::CUnescape(field, &text)) return false;
+  for (absl::string_view line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(line, absl::MaxSplits(' ', 1));
+    if (!absl::SimpleAtoi(parts.first, &(*tolerated)[parts.second])) {
+      return false;
+    }
+  }
+  return true;
+}
+
+constexpr size_t kFields = 12;  // and the marks
 
 }  // namespace
 
@@ -237,6 +261,7 @@ std::string ToLine(const Result& result) {
       absl::StrCat(result.steps),
       absl::StrCat(result.simulated.count()),
       FaultsText(result.faults),
+      ToleratedText(result.tolerated),
   };
   std::string line = absl::StrJoin(fields, "\t");
   for (const std::string& mark : result.marks) {
@@ -260,7 +285,8 @@ absl::StatusOr<Result> FromLine(absl::string_view line) {
                     absl::SimpleAtoi(fields[6], &result.trace_hash) &&
                     absl::SimpleAtoi(fields[7], &result.events) &&
                     absl::SimpleAtoi(fields[8], &result.steps) &&
-                    absl::SimpleAtoi(fields[9], &simulated);
+                    absl::SimpleAtoi(fields[9], &simulated) &&
+                    ParseTolerated(fields[11], &result.tolerated);
   if (!read) {
     return absl::InvalidArgumentError(absl::StrCat("not a result: ", line));
   }

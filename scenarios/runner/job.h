@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -48,6 +49,7 @@ struct Result {
   uint64_t steps = 0;  // of the story as it is told; 0 with an extra fault
   io::Duration simulated{};
   sim::FaultCounts faults;
+  std::map<std::string, uint64_t> tolerated;  // failures, by reason
   std::set<std::string> marks;  // not yet seen by the process that ran it
 };
 

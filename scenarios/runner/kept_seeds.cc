@@ -62,13 +62,13 @@ absl::StatusOr<KeptSeed> ParseLine(absl::string_view line) {
   KeptSeed kept;
   kept.why = std::string(absl::StripAsciiWhitespace(halves.second));
   if (words.size() < 2 || kept.why.empty()) {
-    return absl::InvalidArgumentError("expecting STORY SEED  # WHY");
+    return absl::InvalidArgumentError("expecting SCENARIO SEED  # WHY");
   }
   kept.story = words[0];
   const Scenario* scenario = Find(kept.story);
   if (scenario == nullptr) {
     return absl::NotFoundError(
-        absl::StrCat("no story is called '", kept.story, "'"));
+        absl::StrCat("no scenario is called '", kept.story, "'"));
   }
   if (absl::Status run = ParseRun(words[1], &kept); !run.ok()) return run;
   const std::string settings =
@@ -78,7 +78,7 @@ absl::StatusOr<KeptSeed> ParseLine(absl::string_view line) {
         kept.story, scenario->draw
                         ? " is kept with its plan, as its failure prints it: "
                           "the seed will draw another one some day"
-                        : " is a story, which has no plan"));
+                        : " is a scripted scenario, which has no plan"));
   }
   if (!scenario->draw) return kept;
   absl::StatusOr<sim::Plan> plan =

@@ -16,18 +16,18 @@ flags::Program SimProgram() {
           "./dev sim [--scenario=NAME] [--seeds=N | --minutes=M]\n"
           "./dev sim --scenario=NAME --seed=N [--html=FILE]",
       .description =
-          "Runs the swarm, or stories, under many seeds, or one seed of one "
-          "scenario again. A failure prints its cause, the last events and the "
+          "Runs the swarm or scripted scenarios with many seeds, or replays "
+          "one seed. A failure prints its cause, the last events and the "
           "command "
           "that replays it.\n\n"
           "Exits with 0 when all passed; 1 when a checker saw a property "
-          "violated; 2 for a wrong command line; 3 when a run was stuck: what "
-          "should happen did not, or it took too long; 4 when what a story "
-          "expects did not hold; 5 when the program crashed; 6 when a seed "
-          "gave two different runs. Of several failures the first in the order "
-          "1, 5, 6, 3, 4 counts.\n\n"
-          "The progress counts faults that have taken effect, and marks: what "
-          "kinds of events, notes and spans were seen at all, by kind of node "
+          "violated; 2 for a wrong command line; 3 when a run made no progress "
+          "in time; 4 when an expectation of a scenario did not hold; 5 when "
+          "the program crashed; 6 when a seed "
+          "gave two different runs. With several failures, the first code in "
+          "the order 1, 5, 6, 3, 4 is used.\n\n"
+          "The progress line counts the faults that took effect, and marks: "
+          "the distinct kinds of events, notes and spans, by kind of node "
           "(\"replica is killed\"). Marks that stop growing mean that more "
           "seeds of the same kind reach little that is new; --json names them.",
       .version = "1.12.0",
@@ -80,31 +80,32 @@ void AddFlags(Options& options, flags::FlagSet& flags) {
   flags.Add(&options.set, "set",
             "Changes the drawn plan of a swarm's run: kill=0,storm-ms=500.");
   flags.Add(&options.shrink_seconds, "shrink_seconds",
-            "How long to make the first failure of the swarm smaller; 60 by "
+            "Seconds to spend shrinking the swarm's first failure; 60 by "
             "default, and 0 with --seed.");
   flags.Add(&options.extra_fault, "extra_fault",
-            "One fault more than the story tells of: STEP:KIND:TARGET, as "
-            "replay commands have it; STEP:hiccup or STEP:blow for a short or "
-            "a heavy one that is drawn; or 'each', for a run with a short and "
-            "one with a heavy fault at each step of each story.");
+            "Injects one additional fault into the scenario: STEP:KIND:TARGET, "
+            "as printed in replay commands; STEP:hiccup or STEP:blow for a "
+            "random minor or major fault; or 'each' for one run with a minor "
+            "and one with a major fault at every step.");
   flags.Add(&options.extra_fault_steps, "extra_fault_steps",
-            "At most so many steps of each story and seed, spread over it; 0 "
-            "for all.");
+            "With --extra_fault=each, the number of steps to try, spread over "
+            "each scenario; 0 for all.");
   flags
       .Add(&options.seeds_file, "seeds_file",
-           "Runs what this file lists and nothing else; docs/hacking.md "
+           "Runs what this file lists and nothing else; "
+           "docs/internals/hacking.md "
            "describes the format.")
       .ValueName("FILE");
   flags.Add(&options.minutes, "minutes",
-            "Runs one seed after the other for so long.");
+            "Runs new seeds for this many minutes.");
   flags.Add(&options.jobs, "jobs",
             "Processes that run scenarios, as many as there are cores by "
-            "default. With 0 this one does, for a debugger.");
+            "default. With 0 they run in this process, for a debugger.");
   flags.Add(&options.run_timeout, "run_timeout",
             "A run that takes longer, in real time, is stuck.");
   flags.Add(
       &options.keep_going, "keep_going",
-      "Whether a scenario that has failed goes on with its next seeds, and "
+      "Whether a scenario that has failed continues with its next seeds, and "
       "with the next steps of an extra fault.");
   flags.Add(&options.list, "list", "Whether to list the scenarios only.");
   flags.Add(&options.verbose, "verbose",

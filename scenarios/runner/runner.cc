@@ -183,7 +183,7 @@ class Runner {
     const uint32_t seconds =
         options_.shrink_seconds.value_or(options_.seed ? 0 : kShrinkSeconds);
     if (!to_shrink_ || seconds == 0) return;
-    std::fprintf(stderr, "Making it smaller, for %u s at most\n", seconds);
+    std::fprintf(stderr, "Shrinking the failure for at most %u s\n", seconds);
     std::fprintf(
         stderr, "%s\n",
         ShrinkFailure(
@@ -227,6 +227,7 @@ class Runner {
       std::printf("%s", totals_.Json(Elapsed(), first_seed_, options_).c_str());
       return;
     }
+    std::printf("%s", totals_.ToleratedTable().c_str());
     if (!options_.one_run()) {
       std::printf("%s\n", totals_.Line(Elapsed()).c_str());
     }

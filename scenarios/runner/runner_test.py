@@ -45,7 +45,7 @@ class RunnerTest(unittest.TestCase):
             with self.subTest(fault=fault):
                 self.assert_failure(
                     run(*story, "--extra_fault=" + fault), 4,
-                    "Broken.HasAHost failed with seed 7", "has struck nobody",
+                    "Broken.HasAHost failed with seed 7", "was not injected",
                     "--seed=7 --extra_fault='%s'" % fault)
 
     def test_one_more_fault_at_each_step(self):

@@ -88,6 +88,8 @@ Outcome Run(const Scenario& scenario, uint64_t seed,
   outcome.simulated = world.elapsed();
   outcome.failure_kind = world.failure_kind();
   outcome.faults = world.faults();
+  outcome.tolerated = world.tolerated();
+  outcome.safety_checks = world.safety_checks();
   if (world.failure()) {
     outcome.cause = *world.failure();
     const std::string flags =

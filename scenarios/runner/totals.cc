@@ -30,6 +30,9 @@ void Totals::Add(const Result& result) {
   ++runs_;
   simulated_ += result.simulated;
   faults_.Add(result.faults);
+  for (const auto& [reason, count] : result.tolerated) {
+    tolerated_[reason] += count;
+  }
   marks_.insert(result.marks.begin(), result.marks.end());
   worst_ = std::max(worst_, result.ending);
   if (result.ending == Ending::kPassed) return;
@@ -74,6 +77,15 @@ std::string Totals::Verdict() const {
   return absl::StrCat(stories_.size() - failed, " passed, ", failed, " failed");
 }
 
+std::string Totals::ToleratedTable() const {
+  if (tolerated_.empty()) return "";
+  std::string table = "Failures tolerated because of injected faults:\n";
+  for (const auto& [reason, count] : tolerated_) {
+    absl::StrAppendFormat(&table, "%10d  %s\n", count, reason);
+  }
+  return table;
+}
+
 std::string Totals::Json(double real_seconds, uint64_t first_seed,
                          const Options& options) const {
   std::string text;
@@ -108,6 +120,8 @@ std::string Totals::Json(double real_seconds, uint64_t first_seed,
     if (faults_.of(fault) == 0) continue;
     json.Key(sim::NameOf(fault)).Uint(faults_.of(fault));
   }
+  json.EndObject().Key("tolerated").StartObject();
+  for (const auto& [reason, count] : tolerated_) json.Key(reason).Uint(count);
   json.EndObject().Key("marks").StartArray();
   for (const std::string& mark : marks_) json.String(mark);
   json.EndArray().EndObject();

@@ -40,6 +40,8 @@ class Totals {
   std::string StoryLine(size_t scenario) const;
   // "12 passed, 0 failed": stories.
   std::string Verdict() const;
+  // A table of the tolerated failures by reason; empty if there were none.
+  std::string ToleratedTable() const;
   // One object with everything, for scripts.
   std::string Json(double real_seconds, uint64_t first_seed,
                    const Options& options) const;
@@ -49,6 +51,7 @@ class Totals {
   std::vector<Result> failures_;
   std::set<std::string> marks_;
   sim::FaultCounts faults_;
+  std::map<std::string, uint64_t> tolerated_;
   uint64_t runs_ = 0;
   io::Duration simulated_{};
   Ending worst_ = Ending::kPassed;

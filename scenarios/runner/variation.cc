@@ -23,8 +23,8 @@ Outcome RunWithFault(const Job& job, const Options& options,
     return outcome;
   }
   outcome.cause =
-      "the extra fault has struck nobody: the story has fewer steps, or nobody "
-      "of that name then who could suffer it";
+      "the extra fault was not injected: the scenario has fewer steps, or its "
+      "target is not running at that step";
   outcome.failure =
       Report(story.name, job.seed, outcome.cause, {}, FlagsOf(job, options));
   outcome.failure_kind = sim::FailureKind::kExpectation;
@@ -55,8 +55,9 @@ absl::Status CheckVariation(const Options& options,
   for (const size_t i : scenarios) {
     const Scenario& scenario = All()[i];
     if (!scenario.draw) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(scenario.name, " is a story: --set is for the swarm"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          scenario.name,
+          " is a scripted scenario: --set applies only to the swarm"));
     }
     auto plan = PlanOf(scenario, 1, options);
     if (!plan.ok()) return plan.status();

@@ -194,7 +194,7 @@ SCENARIO(Store, LostZooKeeperRepliesCostNoTerm) {
 // the version of the head stands between the first and its write.
 SCENARIO(Store, ZooKeeperRefusesTheWriteOfADeposedLeader) {
   KeyValueCluster c(world, StoreKind::kZooKeeper, 0);
-  EXPECT_NOW(
+  REQUIRE_NOW(
       ZooKeeperClient(world, c).Run({{Operation::Kind::kCreate, "/kv"}}));
   election::ZooKeeperUrl url = c.cluster.zookeeper_url();
   url.path = "/kv";
@@ -209,9 +209,9 @@ SCENARIO(Store, ZooKeeperRefusesTheWriteOfADeposedLeader) {
              [&](const absl::Status& s) { world.Fail(s.ToString()); }});
   };
   store::ZooKeeperJournal first = open("/kv");
-  EXPECT_SOON(epoch == 1, 30s);
+  REQUIRE_SOON(epoch == 1, 30s);
   const store::ZooKeeperJournal second = open("/kv");
-  EXPECT_SOON(epoch == 2, 30s);
+  REQUIRE_SOON(epoch == 2, 30s);
 
   store::Batch batch;
   batch.set_framework(KeyValue::kName);

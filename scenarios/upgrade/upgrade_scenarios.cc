@@ -121,7 +121,7 @@ SCENARIO(Upgrade, MeetsAPartition) {
 SCENARIO(Upgrade, AReleaseIsSkipped) {
   auto random = world.NewRandom("story");
   sim::LogCluster log(world, Electing(3));
-  EXPECT_SOON(Leader(log) >= 0, 30s);
+  REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
   const int hasty = static_cast<int>(random->Below(3));
   Restart(log, hasty, kAfterNext);
@@ -148,7 +148,7 @@ SCENARIO(Upgrade, AReleaseIsSkipped) {
 // goes on when enough replicas understand each other.
 SCENARIO(Upgrade, WithNothingInCommonTheLogStops) {
   sim::LogCluster log(world, Electing(3));
-  EXPECT_SOON(Leader(log) >= 0, 30s);
+  REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
   Restart(log, 0, {kNow + 5, kNow + 5});
   Restart(log, 1, {kNow + 7, kNow + 8});

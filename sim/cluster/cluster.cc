@@ -253,22 +253,35 @@ bool Cluster::MasterWasDown(const Node& but) const {
 
 void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
   const bool is_master = dynamic_cast<MasterNode*>(&node) != nullptr;
-  const bool explained =
-      ended.killed || DiskExplains(node, ended) ||
-      SquatterExplains(node, ended) || SecondExplains(node, ended) ||
-      (is_master && ReignExplains(node, ended)) || node.MayExit(ended) ||
-      // A story has told it to stop: none does by itself.
-      ended.code == io::kExitOk;
+  // Only a scenario makes a program exit with code 0.
+  const bool intended = ended.killed || ended.code == io::kExitOk;
+  const char* reason = nullptr;
+  if (DiskExplains(node, ended)) {
+    reason = "its disk failed or was full";
+  } else if (SquatterExplains(node, ended)) {
+    reason = "its port was taken";
+  } else if (SecondExplains(node, ended)) {
+    reason = "a second process had its directory";
+  } else if (is_master && ReignExplains(node, ended)) {
+    reason = ended.code == io::kExitLostLeadership
+                 ? "it lost leadership after a fault"
+                 : "the registry was out of reach";
+  } else if (node.MayExit(ended)) {
+    reason = "its node allows that exit";
+  }
   if (is_master) {
     MissMasterFor(io::Duration::zero());
     checks_.Ended(node, ended);
   }
-  if (explained) return;
+  if (intended) return;
   // As an operator wants it.
   auto* agent = dynamic_cast<AgentNode*>(&node);
   if (agent != nullptr && checks_.IsGone(*agent) &&
       absl::StrContains(ended.message, master::kMarkedGone)) {
-    return;
+    reason = "an operator had marked it gone";
+  }
+  if (reason != nullptr) {
+    return world_.Tolerate(absl::StrCat("a program exited: ", reason));
   }
   world_.Fail(absl::StrCat(node.name(), " exits with ", ended.code, ": ",
                            ended.message));
@@ -431,6 +444,7 @@ void Cluster::AwaitLaunch(FrameworkNode& framework) {
                       framework.Reached(probe, "TASK_UNREACHABLE");
     if (!over) return false;
     if (framework.Reached(probe, "TASK_FINISHED")) return true;
+    if (!probe.empty()) world_.Tolerate("a task was lost just after healing");
     probe = absl::StrCat("probe", probes_++, "-", framework.name());
     framework.Launch(probe, "sleep 1");
     return false;
@@ -447,11 +461,12 @@ void Cluster::AwaitSettled() {
     if (world_.now() < next_look) return false;
     next_look = world_.now() + std::chrono::seconds(1);
     MasterNode* leader = Leader();
-    unsettled = leader == nullptr ? "nobody leads" : checks_.Unsettled(*leader);
+    unsettled =
+        leader == nullptr ? "no master leads" : checks_.Unsettled(*leader);
     return unsettled.empty();
   };
   Await(settled, kSettleBound,
-        [&] { return absl::StrCat("everybody agrees: ", unsettled); });
+        [&] { return absl::StrCat("the cluster settles: ", unsettled); });
 }
 
 // -----------------------------------------------------------------------------
@@ -522,7 +537,8 @@ void Cluster::Recover() {
   AwaitRegistered(kLeaderBound + kAgentsBound);
   if (world_.failure()) return;
   // With quotas nothing may be left for some frameworks.
-  if (Leader()->role()->registry().quotas().empty()) AwaitService();
+  if (Leader()->role()->registry().quotas().empty()) return AwaitService();
+  world_.Tolerate("launches after recovery were not checked: quotas are set");
 }
 
 // What each node says of itself, when nothing gets on.

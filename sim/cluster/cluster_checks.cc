@@ -128,7 +128,8 @@ void ClusterChecks::Ended(const Node& master, const Process::Ended& ended) {
 void ClusterChecks::GaveUp(MasterNode& master, absl::string_view reason) {
   // Masters that elect in different ways take the lead from each other.
   for (const WatchedMaster& other : masters_) {
-    if (other.node->zookeeper_elects() != master.zookeeper_elects()) return;
+    if (other.node->zookeeper_elects() == master.zookeeper_elects()) continue;
+    return world_.Tolerate("a leader stepped down: election modes were mixed");
   }
   steady_leader_.GaveUp(master, reason,
                         master.zookeeper_elects() ? master.ensemble : nullptr);

@@ -381,6 +381,8 @@ void LogCluster::TransferLeadership(int i) {
   if (!up(i) || process(i).paused()) return;
   process(i).Run([this, i] {
     node(i)->TransferLeadership();
+    // A candidate has nothing to transfer, and abandons its election.
+    if (!options_.builtin_election) node(i)->Resign();
     replica(i)->EndReign();
   });
 }

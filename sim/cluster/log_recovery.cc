@@ -126,6 +126,7 @@ void Demand::Halts() {
     world_.FailStuck(absl::StrCat("the log halts, as ", prognosis_.reason,
                                   ", and no member says so"));
   }
+  world_.Tolerate("the log halted: a majority or a chosen entry is lost");
 }
 
 // What it waits for nobody can foresee, but it has to be something.
@@ -137,11 +138,10 @@ void Demand::GoesOnOrSaysWhy() {
     said = SaysAnything();
     return log_.acknowledged() > before;
   });
-  if (log_.acknowledged() == before && !said) {
-    world_.FailStuck(absl::StrCat("the log halts, which it may, as ",
-                                  prognosis_.reason,
-                                  ", and no member says why"));
-  }
+  if (log_.acknowledged() > before) return;
+  if (said) return world_.Tolerate("the log halted: its majority is in doubt");
+  world_.FailStuck(absl::StrCat("the log halts, which it may, as ",
+                                prognosis_.reason, ", and no member says why"));
 }
 
 // That a spare has no vote explains nothing. True, too, if only spares run.
@@ -171,9 +171,11 @@ bool Demand::Named(const std::string& explanation) {
   std::vector<std::string> members = prognosis_.missing_members;
   if (prognosis_.missing_position) {
     // It may stop earlier, at an entry that is left but of which nobody knows
-    // any more that it was chosen.
+    // any more that it was chosen. A quarantined replica serves no entries, so
+    // the others never reach what only it has learned.
     uint64_t end = 0;
     for (int i = 0; i < log_.size(); ++i) {
+      if (log_.Quarantined(i)) continue;
       end = std::max(end, log_.progress(i).learned_upto);
     }
     const uint64_t missing = std::min(end, *prognosis_.missing_position);

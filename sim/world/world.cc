@@ -92,7 +92,10 @@ bool World::RunNext(io::Instant until) {
   in_event_ = false;
   TellOfMiss();
   if (!any) return false;
-  if (++events_run_ > max_events) FailStuck("too many events: something spins");
+  if (++events_run_ > max_events) {
+    defer_until_ = 0;
+    FailStuck("too many events: something spins");
+  }
   return !failure_;
 }
 
@@ -210,7 +213,27 @@ void World::FailStuck(std::string cause) {
   Disappoint(FailureKind::kStuck, std::move(cause));
 }
 
+void World::Tolerate(absl::string_view reason) {
+  if (!failure_ && !story_over_) ++tolerated_[std::string(reason)];
+}
+
+void World::DeferMissesUntil(uint64_t safety_checks) {
+  defer_until_ = safety_checks;
+  if (defers_misses() || !deferred_miss_) return;
+  Miss miss = *std::exchange(deferred_miss_, std::nullopt);
+  Disappoint(miss.kind, std::move(miss.cause));
+}
+
+void World::CountSafetyCheck() {
+  ++safety_checks_;
+  DeferMissesUntil(defer_until_);
+}
+
 void World::Disappoint(FailureKind kind, std::string cause) {
+  if (defers_misses()) {
+    if (!deferred_miss_) deferred_miss_ = {kind, std::move(cause)};
+    return Tolerate("extra fault: the scenario continued past an expectation");
+  }
   // Who watches a story from within expects nothing of what comes after it.
   if (failure_ || miss_ || (in_event_ && disappointed_)) return;
   miss_ = {kind, std::move(cause)};

@@ -159,6 +159,20 @@ class World {
   void FailExpectation(std::string cause);
   // The same for a run that does not get on: what should happen does not.
   void FailStuck(std::string cause);
+  // Counts a failure that a checker accepts because of a fault. The runner
+  // prints the counts by `reason`, so it must not contain names or numbers.
+  void Tolerate(absl::string_view reason);
+  const std::map<std::string, uint64_t>& tolerated() const {
+    return tolerated_;
+  }
+  // Lets the scenario continue past missed expectations until it has passed
+  // `safety_checks` checks in total. The first miss is reported then. A smaller
+  // number ends the deferral early.
+  void DeferMissesUntil(uint64_t safety_checks);
+  bool defers_misses() const { return safety_checks_ < defer_until_; }
+  // Called by EXPECT_SAFE when its condition holds.
+  void CountSafetyCheck();
+  uint64_t safety_checks() const { return safety_checks_; }
   // Asked what it has to say when a run does not get on, while it lives.
   using Witness = std::shared_ptr<const std::function<std::string()>>;
   [[nodiscard]] Witness CallAsWitness(std::function<std::string()> say) {
@@ -215,6 +229,10 @@ class World {
   std::vector<std::function<void()>> checks_;
   bool in_event_ = false;
   std::optional<Miss> miss_;
+  std::optional<Miss> deferred_miss_;
+  uint64_t defer_until_ = 0;
+  uint64_t safety_checks_ = 0;
+  std::map<std::string, uint64_t> tolerated_;
   bool disappointed_ = false;  // on_disappointment was called.
   std::optional<std::string> failure_;
   FailureKind failure_kind_ = FailureKind::kViolation;

@@ -93,9 +93,9 @@ TEST(TaskTruthTest, SomethingIsToldOfEachLaunch) {
   World world(1);
   TaskTruth c(world);
   c.Asked("f", "t");
-  EXPECT_EQ(c.Unsettled(), "nothing was told of t; ");
+  EXPECT_EQ(c.Unsettled(), "no outcome was reported for t; ");
   c.Told("f", "t", "TASK_STAGING");
-  EXPECT_EQ(c.Unsettled(), "nothing was told of t but TASK_STAGING; ");
+  EXPECT_EQ(c.Unsettled(), "no outcome was reported for t but TASK_STAGING; ");
   c.Told("f", "t", "TASK_LOST");
   EXPECT_EQ(c.Unsettled(), "");
   c.Asked("f", "t");

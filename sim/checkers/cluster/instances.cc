@@ -16,7 +16,7 @@ void Instances::Ended(const std::string& id) {
   running_.erase(id);
   if (!insists_ || counted_on_.count(id) == 0) return;
   world_.FailExpectation(
-      absl::StrCat(id, " was well, and has ended: ", ToString()));
+      absl::StrCat(id, " was healthy and has ended: ", ToString()));
 }
 
 void Instances::CountOn(std::set<std::string> ids) {
@@ -27,7 +27,7 @@ void Instances::CountOn(std::set<std::string> ids) {
   for (const std::string& id : before) {
     if (counted_on_.count(id) > 0 || running_.count(id) == 0) continue;
     world_.FailExpectation(
-        absl::StrCat(id, " is well, and was given up: ", ToString()));
+        absl::StrCat(id, " is healthy and was abandoned: ", ToString()));
   }
 }
 

@@ -149,16 +149,17 @@ TEST_F(InstancesTest, WhoIsWellIsNotEnded) {
   instances_.Insist();
   instances_.Ended("c");
   EXPECT_EQ(Said(),
-            "c was well, and has ended: 1 of 2 instances serve, and 0 more "
+            "c was healthy and has ended: 1 of 2 instances serve, and 0 more "
             "run");
 }
 
 TEST_F(InstancesTest, WhoIsWellIsNotGivenUp) {
   instances_.Insist();
   instances_.CountOn({"b", "c"});
-  EXPECT_EQ(Said(),
-            "a is well, and was given up: 1 of 2 instances serve, and 1 more "
-            "run");
+  EXPECT_EQ(
+      Said(),
+      "a is healthy and was abandoned: 1 of 2 instances serve, and 1 more "
+      "run");
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ void TaskTruth::Started(const std::string& container_id,
   }
   // The word that its agent is gone may be behind the launch, on the same way.
   if (IsEnd(task.told) && !(task.gone && task.told == kGoneByOperator)) {
-    world_.Fail(absl::StrCat(task_id, " is started after it was told to be ",
+    world_.Fail(absl::StrCat(task_id, " is started after it was reported as ",
                              task.told));
   }
   task.runs = true;
@@ -100,9 +100,12 @@ void TaskTruth::Ended(const std::string& container_id,
   running_.erase(running);
   task.runs = false;
   task.ended_well = wait_status == 0;
-  if (wait_status && WIFSIGNALED(*wait_status) && !task.kill_wanted &&
-      !Suffers(world_.faults_of(ContainerName(task.host, container_id))) &&
-      !IsForgotten(task)) {
+  if (!wait_status || !WIFSIGNALED(*wait_status) || task.kill_wanted) return;
+  if (Suffers(world_.faults_of(ContainerName(task.host, container_id)))) {
+    world_.Tolerate("a task was killed: its container had a fault");
+  } else if (IsForgotten(task)) {
+    world_.Tolerate("a task was killed: its agent's disk was replaced");
+  } else {
     world_.Fail(absl::StrCat(task.name, " was killed by signal ",
                              WTERMSIG(*wait_status),
                              ", and its framework did not want that"));
@@ -164,7 +167,7 @@ std::string TaskTruth::Unsettled() const {
                         ", and is to be over; ");
       }
       if (task.asked > 0 && !task.given_up && IsNoAnswer(task.told)) {
-        absl::StrAppend(&unsettled, "nothing was told of ", id,
+        absl::StrAppend(&unsettled, "no outcome was reported for ", id,
                         task.told.empty() ? "" : " but ", task.told, "; ");
       }
     }
@@ -184,10 +187,12 @@ void TaskTruth::Told(const std::string& framework_id,
   // their agent is lost, not all of them do.
   if (!KnowsEnd(task.told) || IsEnd(state)) task.told = state;
   if (state == kRunning && task.started == 0) {
-    world_.Fail(absl::StrCat(task_id, " is told to run and was not started"));
+    world_.Fail(
+        absl::StrCat(task_id, " is reported as running but was not started"));
   }
   if (state == "TASK_FINISHED" && !task.ended_well) {
-    world_.Fail(absl::StrCat(task_id, " is told to have finished and did not"));
+    world_.Fail(
+        absl::StrCat(task_id, " is reported as finished but did not finish"));
   }
   // A container that cannot be killed outlives the agent that knew of it:
   // nobody does any more. An agent whose disk was restored may take a task for
@@ -199,10 +204,14 @@ void TaskTruth::Told(const std::string& framework_id,
                             0;
   // Of an id that is used again, what an agent has lost may be told late.
   const bool is_former = task.asked > 1 && task.first_asked <= last_replaced_;
-  if (IsEnd(state) && state != kGoneByOperator && task.runs && !task.gone &&
-      !outlives && !is_former) {
+  if (!IsEnd(state) || !task.runs) return;
+  if (state == kGoneByOperator || task.gone) {
+    world_.Tolerate("a running task was reported ended: its agent is gone");
+  } else if (outlives || is_former) {
+    world_.Tolerate("a running task was reported ended: a disk was replaced");
+  } else {
     world_.Fail(
-        absl::StrCat(task_id, " is told to be ", state, " while it runs"));
+        absl::StrCat(task_id, " is reported as ", state, " while it runs"));
   }
 }
 

@@ -52,12 +52,15 @@ void UpdateDelivery::Heard(const std::string& agent,
                            const std::string& task_id,
                            const std::string& uuid) {
   Stream& stream = streams_[agent][framework_id][task_id];
-  if (stream.excused) return;
+  if (stream.excused) {
+    return world_.Tolerate(
+        "a status update was not checked: its agent or framework was removed");
+  }
   const auto found = std::find(stream.uuids.begin(), stream.uuids.end(), uuid);
   if (found == stream.uuids.end()) {
     return world_.Fail(absl::StrCat(
-        "an update of ", task_id, " is heard that ", agent,
-        " has not taken, or has not made durable before it told anybody"));
+        "an update of ", task_id, " is received that ", agent,
+        " has not taken, or has not made durable before sending it"));
   }
   const size_t index = found - stream.uuids.begin();
   if (index < stream.heard) return;
@@ -66,8 +69,8 @@ void UpdateDelivery::Heard(const std::string& agent,
                                  stream.durable.begin() + index, true);
   if (skipped != stream.durable.begin() + index) {
     return world_.Fail(absl::StrCat(
-        "update ", index + 1, " of ", task_id, " is heard after ", stream.heard,
-        " of them: ", agent, " has left out what is between"));
+        "update ", index + 1, " of ", task_id, " is received after ",
+        stream.heard, " of them: ", agent, " has left out what is between"));
   }
   stream.heard = index + 1;
   ++heard_;

@@ -39,7 +39,7 @@ void Durability::Read(const std::string& who, uint64_t from, uint64_t to,
     found.emplace(entry.position, entry.payload);
     if (agreement_.Holds(entry.position, entry.payload)) continue;
     world_.Fail(absl::StrCat(who, " reads at position ", entry.position,
-                             " what nobody has learned there"));
+                             " an entry that no replica has learned there"));
   }
   const auto end = payloads_.lower_bound(to);
   for (auto at = payloads_.lower_bound(from); at != end; ++at) {

@@ -146,17 +146,27 @@ bool SteadyLeader::HasMajority(const Replica& leader, io::Instant since) const {
 void SteadyLeader::GaveUp(Host& host, absl::string_view reason,
                           const Ensemble* elector) {
   const Replica& leader = On(host);
-  if (leader.generation < generation_ || IsMisled(leader, elector)) return;
+  constexpr char kMisled[] = "a leader stepped down: ZooKeeper had a fault";
+  if (leader.generation < generation_) {
+    return world_.Tolerate("a leader stepped down: the log was forced");
+  }
+  if (IsMisled(leader, elector)) return world_.Tolerate(kMisled);
   io::Instant challenged = world_.now();
   for (const Replica& rival : replicas_) {
     if (rival.stood <= leader.stood) continue;
-    if (IsMisled(rival, elector)) return;
+    if (IsMisled(rival, elector)) return world_.Tolerate(kMisled);
     challenged = std::min(challenged, rival.challenged);
   }
   const io::Instant since = challenged - kPatience;
-  if (configured_ > since || !HasMajority(leader, since)) return;
+  if (configured_ > since) {
+    return world_.Tolerate("a leader stepped down: the members had changed");
+  }
+  if (!HasMajority(leader, since)) {
+    return world_.Tolerate("a leader stepped down: it had no healthy majority");
+  }
   world_.Fail(absl::StrCat(
-      host.name(), " gives up although it and a majority were well: ", reason));
+      host.name(),
+      " steps down although it and a majority were healthy: ", reason));
 }
 
 }  // namespace quorate::sim
