@@ -1,5 +1,5 @@
 // The swarm: runs that are not told but drawn, each by its seed.
-// docs/simulator.md
+// docs/internals/simulator.md
 
 #include "scenarios/scenario.h"
 #include "sim/swarm/cluster_swarm.h"

@@ -43,7 +43,7 @@ const Mutation kMutations[] = {
      "Members.AQuorumOfOneDecidesNothing",
      "learned what no quorum has voted for"},
     {Bug::kEpochIgnored, "an agent obeys an older epoch",
-     "SplitBrain.AnAgentMeetsAMasterOfThePast", "obeys a master of epoch"},
+     "SplitBrain.AnAgentMeetsAMasterOfThePast", "accepts a master of epoch"},
     {Bug::kReadWithoutQuorum, "a read is answered without asking a quorum",
      "Members.ReadsAreLinearizable", "answered a read without position"},
     {Bug::kLearnedWithoutHash, "what is accepted is learned without its hash",
@@ -97,7 +97,7 @@ const Mutation kMutations[] = {
      "Members.AQuarantinedCopyThatRestartsCostsNoVote", "(moved).state"},
     {Bug::kCopyIsLeader, "the end of the leader's copy is the leader's",
      "Members.StoppingACopyOfTheLeaderStartsNoElection",
-     "although it and a majority were well"},
+     "although it and a majority were healthy"},
     {Bug::kOnlyLeaderAsked, "a follower asks nobody but its leader",
      "FullDisk.OfTheLeaderKeepsNobodyBehind", "learned_upto >= end"},
     {Bug::kEpochCounted, "each master counts its epochs itself",
@@ -109,7 +109,7 @@ const Mutation kMutations[] = {
      "Registry.ChangesThatMeetAreAnsweredInOrder", "; in order it is"},
     {Bug::kUpdateBeforeDurable, "an update is told before it is durable",
      "AgentRecovery.AnAgentDiesWhileItLaunchesATask",
-     "has not made durable before it told anybody"},
+     "has not made durable before sending it"},
     {Bug::kForwardAcknowledges, "an update that was sent needs no answer",
      "Storm.OfFrameworksComesToRest", " updates of "},
     {Bug::kStreamsKept, "streams of updates are kept for ever",
@@ -133,7 +133,7 @@ const Mutation kMutations[] = {
      "Tasks.AreUnreachableAndComeBack",
      ", and its registry has it as admitted"},
     {Bug::kLaunchLossUntold, "a launch that is lost is not told",
-     "Tasks.ALaunchIsLostOnItsWay", "nothing was told of"},
+     "Tasks.ALaunchIsLostOnItsWay", "no outcome was reported for"},
     {Bug::kSlowReaderKept, "a framework that does not read is not cut off",
      "Frameworks.ASlowReaderIsCutOff", "->connected()"},
     {Bug::kSubscribedUncommitted,
@@ -169,6 +169,23 @@ const Mutation kMutations[] = {
     {Bug::kHeadroomForNobody, "what is held back for a role is not offered",
      "Quota.IsHeldBackForItsRoleAndNotExceeded",
      "lacks of its guarantees for a while"},
+    {Bug::kOldBallotCounts, "promises for an earlier ballot count", "Swarm.Log",
+     "proposed another entry"},
+    {Bug::kPendingKillDropped, "a kill for a disconnected agent is dropped",
+     "Swarm.Cluster", "sent while its agent was away"},
+    {Bug::kForeignOfferAccepted, "a framework may accept another's offer",
+     "Swarm.Cluster", "gives away more than agent"},
+    {Bug::kOperationBeforeDurable,
+     "an operation is reported before it is durable",
+     "Volumes.AreDurableWhenReported", "which it reported as created"},
+    {Bug::kVolumeSharedByTasks, "two tasks get one persistent volume",
+     "Volumes.GoToOneTaskAtATime", "to two tasks"},
+    {Bug::kDrainedAgentOffered, "a draining agent is offered",
+     "Draining.KillsTasksAndStopsOffers", "on the deactivated agent"},
+    {Bug::kTaskEventDropped,
+     "events during the snapshot of SUBSCRIBE are dropped",
+     "Events.FollowTheSnapshotWithoutAGap",
+     "the operator event stream is inconsistent"},
     {Bug::kStoreUnfenced, "writes to ZooKeeper are not fenced",
      "Store.ZooKeeperRefusesTheWriteOfADeposedLeader",
      "a deposed leader has written"},
@@ -207,7 +224,7 @@ const std::vector<Mutation>& Mutations() {
 
 Verdict Hunt(const Mutation& mutation, uint64_t max_seeds) {
   const Scenario* story = Story(mutation.story);
-  if (story == nullptr) return {std::nullopt, "its story is not there"};
+  if (story == nullptr) return {std::nullopt, "its scenario does not exist"};
   std::string other;
   for (uint64_t seed = 1; seed <= max_seeds; ++seed) {
     Plant(mutation.bug);

@@ -75,6 +75,10 @@ Plan DrawClusterPlan(uint64_t seed) {
   }
   plan.Add({"own-executor", Kind::kOption,
             random->Below(3) == 0 ? uint64_t{1} : 0, 0, 1});
+  for (const char* probe : {"single-kills", "offer-abuse"}) {
+    plan.Add(
+        {probe, Kind::kOption, random->Below(3) == 0 ? uint64_t{1} : 0, 0, 1});
+  }
   return plan;
 }
 

@@ -17,6 +17,7 @@
 #include "sim/containers/containers.h"
 #include "sim/log_cluster.h"
 #include "sim/swarm/member_faults.h"
+#include "sim/swarm/protocol_probes.h"
 #include "sim/swarm/weather.h"
 #include "sim/workloads/service_framework.h"
 
@@ -90,6 +91,7 @@ class ClusterSwarm {
     AddMemberWork();
     AddRoleSettings();
     AddServices();
+    probes_.emplace(world_, cluster_, plan_);
     Misbehave();
     cluster_.network().SetOptions(Weather::NetworkOf(plan_));
     weather_.Begin();
@@ -100,6 +102,7 @@ class ClusterSwarm {
     cluster_.network().SetOptions({});
     storming_ = false;
     EndMisbehaviour();
+    probes_->Stop();
     if (plan_.at("heal-core") != 0) {
       HealCore();
     } else {
@@ -168,6 +171,7 @@ class ClusterSwarm {
   bool storming_ = true;
   std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
   std::optional<ServiceFramework> services_;
+  std::optional<ProtocolProbes> probes_;
   Weather weather_;
   MemberFaults members_;
 };
@@ -659,7 +663,11 @@ void ClusterSwarm::HealAll() {
 // Nobody is elected without need.
 void ClusterSwarm::KeepLeader() {
   // Whose disk has lied may have to leave yet, and so may a removed member.
-  if (MastersForget() || MembersChange() || world_.failure()) return;
+  if (MastersForget() || MembersChange() || world_.failure()) {
+    return world_.Tolerate(
+        "elections after healing were not checked: data loss or membership "
+        "changes");
+  }
   // A session that ZooKeeper has forgotten is missed when it times out.
   if (world_.faults().of(Fault::kEnsembleRolledBack) > 0) {
     world_.RunFor(master::MasterOptions().zk_session_timeout);
@@ -723,7 +731,7 @@ void ClusterSwarm::HealCore() {
   if (!world_.RunUntil(registered, kRegistered)) {
     return world_.FailStuck(
         absl::StrCat(well.name(), " is not registered with a leader although ",
-                     "a majority of everything is well"));
+                     "a majority of each service is healthy"));
   }
   // With quotas others may have a right to what it has.
   if (plan_.at("role-settings") == 0) {
@@ -773,8 +781,10 @@ void ClusterSwarm::AwaitAnyTask(absl::string_view prefix) {
       return false;
     };
     if (world_.RunUntil(any, 15s)) return;
+    world_.Tolerate("a task was late while a minority had faults");
   }
-  world_.FailStuck("no task ends although a majority of everything is well");
+  world_.FailStuck(
+      "no task ends although a majority of each service is healthy");
 }
 
 }  // namespace

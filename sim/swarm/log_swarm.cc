@@ -25,6 +25,10 @@ constexpr const char* kLies[] = {"wipe", "rollback", "clone", "damage"};
 constexpr const char* kMediumLies[] = {"lost-write-permille",
                                        "misdirected-permille", "stale-sector"};
 
+constexpr char kElectionsUnchecked[] =
+    "elections after healing were not checked: rivals, data loss or membership "
+    "changes";
+
 // Founders come in odd numbers: 2 * quorum - 1.
 uint64_t DrawQuorum(io::Random& random) {
   constexpr uint64_t kQuorums[] = {1, 2, 2, 2, 2, 2, 3, 3, 3, 4};
@@ -129,6 +133,7 @@ class LogSwarm {
     WarmUp();
     weather_.Begin();
     world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
+    storming_ = false;
     members_.BeginAbsence(plan_, DisksLie());
     weather_.AwaitAbsence();
     log_.network().SetOptions({});
@@ -164,6 +169,8 @@ class LogSwarm {
   void Stop(int i);
   void AddWork();
   void Recurring(const char* knob, std::function<void(io::Random&)> event);
+  void Duel(io::Random& random);
+  void Stall(int from, int to, io::Duration time);
   void ReplaceWiped(int leader);
   void HealAll();
   void AskOracle();
@@ -185,6 +192,7 @@ class LogSwarm {
   const Plan& plan_;
   const int founders_;
   bool settled_ = false;  // No rivals any more, and no other members.
+  bool storming_ = true;
   LogCluster log_;
   std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
   std::vector<Process*> second_processes_;
@@ -295,6 +303,7 @@ void LogSwarm::AddWork() {
     if (settled_) return;
     log_.Elect(static_cast<int>(random.Below(log_.size())));
   });
+  Recurring("duels", [this](io::Random& random) { Duel(random); });
   Recurring("change-members", [this](io::Random& random) {
     if (settled_) return;
     for (const int leader : log_.Leaders()) {
@@ -309,6 +318,39 @@ void LogSwarm::AddWork() {
     const int i = static_cast<int>(random.Below(log_.size()));
     members_.MistakeQuorum(i, 2 + static_cast<int>(random.Below(3)));
   });
+}
+
+// One candidate hears nothing for a while and keeps starting new ballots, while
+// others campaign and append over links that stall. Several ballots then leave
+// different values at one position, and the candidate receives the replies to
+// its earlier ballots during a later one.
+void LogSwarm::Duel(io::Random& random) {
+  constexpr int kMoves = 12;
+  if (!Rivals() || !storming_) return;
+  const auto any = [&] { return static_cast<int>(random.Below(founders_)); };
+  const int deaf = any();
+  for (int i = 0; i < founders_; ++i) {
+    Stall(i, deaf, random.Between(150ms, 400ms));
+  }
+  io::Duration at{};
+  for (int move = 0; move < kMoves; ++move) {
+    const int candidate = move == 0 || random.Below(2) == 0 ? deaf : any();
+    const int cut_off = any();
+    const io::Duration stall = random.Between(1ms, 100ms);
+    world_.After(at, "duel", [=, this, working = working_] {
+      if (!*working || !storming_) return;
+      for (const int leader : log_.Leaders()) log_.Append(leader);
+      Stall(candidate, cut_off, stall);
+      if (candidate == deaf) log_.TransferLeadership(deaf);
+      log_.Elect(candidate);
+    });
+    at += random.Between(5ms, 40ms);
+  }
+}
+
+void LogSwarm::Stall(int from, int to, io::Duration time) {
+  if (from == to) return;
+  log_.network().Clog(log_.host(from).ip(), log_.host(to).ip(), time);
 }
 
 // As an operator should when a disk was lost.
@@ -345,7 +387,9 @@ void LogSwarm::HealAll() {
 // Nobody is elected without need.
 void LogSwarm::KeepLeader() {
   // Each of these is a need.
-  if (Rivals() || DisksLie() || MembersChange() || world_.failure()) return;
+  if (Rivals() || DisksLie() || MembersChange() || world_.failure()) {
+    return world_.Tolerate(kElectionsUnchecked);
+  }
   const auto latest = [this] {
     uint64_t epoch = 0;
     for (const int leader : log_.Leaders()) {
@@ -507,14 +551,25 @@ void LogSwarm::AwaitAppend(const std::vector<int>& core, io::Duration at_most) {
 
 void LogSwarm::AwaitEverything(const std::vector<int>& core) {
   uint64_t end = 0;
-  for (const int i : core) end = std::max(end, log_.progress(i).learned_upto);
+  // A segment that a fault has delayed blocks its link until it arrives, so the
+  // bound starts then.
+  io::Instant clear = world_.now();
+  for (const int i : core) {
+    end = std::max(end, log_.progress(i).learned_upto);
+    for (const int other : core) {
+      if (other == i) continue;
+      clear = std::max(clear, log_.network().LastTrouble(
+                                  log_.host(i).ip(), log_.host(other).ip()));
+    }
+  }
   Await(
       [&] {
         return std::all_of(core.begin(), core.end(), [&](int i) {
           return log_.Quarantined(i) || log_.progress(i).learned_upto >= end;
         });
       },
-      5s, "everybody of the majority has everything");
+      5s + (clear - world_.now()),
+      "every healed replica has learned all entries");
 }
 
 // Everything that was ever acknowledged, from each of them.
@@ -554,6 +609,9 @@ Plan DrawLogPlan(uint64_t seed) {
   }
   const uint64_t ruined = 1 + random->Below(FoundersOf(plan));
   plan.Add({"ruin", Kind::kStrength, ruined, 0, 9});
+  const uint64_t duels = 100 + random->Below(900);
+  plan.Add(
+      {"duels", Kind::kWork, plan.at("rivals") != 0 ? duels : 0, 0, 10000});
   return plan;
 }
 

@@ -37,6 +37,7 @@ scheduler::DriverOptions OptionsFor(const election::MasterLocation& masters,
   scheduler::DriverOptions options;
   options.master = masters;
   options.media = mine.media;
+  options.authorization = mine.authorization;
   FrameworkInfo& framework = options.framework;
   framework.set_user("root");
   framework.set_name("simulated");

@@ -45,6 +45,8 @@ struct FrameworkOptions {
   // agent, instead of in command executors.
   bool has_executor = false;
   api::MediaType media = api::MediaType::kProtobuf;
+  // As in scheduler::DriverOptions.
+  std::function<std::string()> authorization = nullptr;
 };
 
 // What a framework may do to a cluster: chances, for each second. Each counts

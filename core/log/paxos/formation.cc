@@ -140,28 +140,29 @@ bool Formation::MayBe(const std::string& cluster_id) const {
 Explanation Formation::RecordedObstacle() const {
   if (options_.record.empty() || recorded_ == "") return {};
   if (!recorded_) {
-    return {absl::StrCat("waits to be told whether ", options_.record,
+    return {absl::StrCat("is waiting to learn whether ", options_.record,
                          " names one"),
-            "see that ZooKeeper runs, and that this master reaches it"};
+            "check that ZooKeeper is running and reachable from this master"};
   }
   return {
       absl::StrCat(
           options_.record, " names cluster ",
           absl::BytesToHexString(*recorded_),
           heard_ && heard_->cluster_id != *recorded_
-              ? absl::StrCat(", and who answers here belongs to cluster ",
+              ? absl::StrCat(", but the reachable replicas belong to cluster ",
                              absl::BytesToHexString(heard_->cluster_id))
               : ", and none of its masters answers"),
-      absl::StrCat("start those that hold its log; if all of their disks are "
-                   "lost, restore a backup ('mesos-log restore'); to give that "
-                   "cluster up and begin a new one, delete ",
-                   options_.record)};
+      absl::StrCat(
+          "start the masters that hold its log; if all of their disks are "
+          "lost, restore a backup ('mesos-log restore'); to abandon that "
+          "cluster and form a new one, delete ",
+          options_.record)};
 }
 
 Explanation Formation::Obstacle() const {
   if (forgotten_) {
     return {
-        "it has belonged to one, but what its disk holds is older, as "
+        "this replica was part of a log, but its disk holds an older state, as "
         "after restoring a backup",
         "move its directory away and start it empty: it joins as a new "
         "one"};
@@ -170,7 +171,7 @@ Explanation Formation::Obstacle() const {
     return obstacle;
   }
   if (!options_.auto_initialize) {
-    return {"--no-log_auto_initialize forbids to form one",
+    return {"--no-log_auto_initialize prevents forming one",
             "'mesos-log initialize', or start it without that flag"};
   }
   return ObstacleSeen();
@@ -193,9 +194,9 @@ Explanation Formation::ObstacleSeen() const {
     }
     if (peer.status == PINNED && !SameMembers(peer.members, seen)) {
       return {absl::StrCat("replica ", ShortId(id),
-                           " waits for others than those that are here"),
-              "start those; if one of them is lost, move the directory of the "
-              "replica that waits away and start it empty"};
+                           " is waiting for a different set of replicas"),
+              "start the missing replicas; if one is lost, move the waiting "
+              "replica's directory away and start it empty"};
     }
   }
   const int wanted = 2 * options_.quorum - 1;
@@ -238,7 +239,8 @@ Explanation Formation::ExplainPinned() const {
       absl::StrCat(pinned_->members_size(), " members have been chosen");
   if (waiting.empty()) return {chosen, ""};
   return {absl::StrCat(chosen, "; waiting for ", absl::StrJoin(waiting, ", ")),
-          "start those; if one of them is lost, move this one's directory away "
+          "start the missing replicas; if one is lost, move this replica's "
+          "directory away "
           "and start it empty"};
 }
 

@@ -134,7 +134,7 @@ TEST(Formation, OthersThatWaitForSomebodyElseAreNotPinned) {
   a.Hear("B", PINNED, "BCX");
   a.Hear("C", FORMATTED);
   EXPECT_EQ(a.After(seconds(2)), "");
-  EXPECT_TRUE(absl::StrContains(a.Explain(), "waits for others"));
+  EXPECT_TRUE(absl::StrContains(a.Explain(), "is waiting for a different set"));
 }
 
 TEST(Formation, AnotherQuorumIsNotPinned) {
@@ -195,7 +195,7 @@ TEST(Formation, NothingIsFormedBeforeTheRecordIsKnown) {
   a.Hear("B", FORMATTED);
   a.Hear("C", FORMATTED);
   EXPECT_EQ(a.After(seconds(2)), "");
-  EXPECT_TRUE(absl::StrContains(a.Explain(), "waits to be told"));
+  EXPECT_TRUE(absl::StrContains(a.Explain(), "is waiting to learn"));
   EXPECT_TRUE(absl::StrContains(a.Remedy(), "ZooKeeper runs"));
   a.OnRecord("");
   EXPECT_EQ(a.After(milliseconds(1)), "pin ABC");
@@ -212,7 +212,8 @@ TEST(Formation, NothingIsFormedInPlaceOfWhatIsOnRecord) {
   // Nor is another cluster joined.
   EXPECT_EQ(a.Hear("X", ACTIVE, "XYZ"), "");
   EXPECT_EQ(a.After(seconds(2)), "");
-  EXPECT_TRUE(absl::StrContains(a.Explain(), "who answers here belongs to"));
+  EXPECT_TRUE(
+      absl::StrContains(a.Explain(), "the reachable replicas belong to"));
   // The operator gives the other one up.
   a.OnRecord("");
   EXPECT_EQ(a.After(seconds(2)), "genesis XYZ");
@@ -233,7 +234,7 @@ TEST(Formation, ThePinnedSetIsFormedIfItIsOnRecord) {
     Forming a(OnRecordSomewhere(), Members("ABC"));
     a.Hear("B", PINNED, "ABC");
     EXPECT_EQ(a.Hear("C", PINNED, "ABC"), "");
-    EXPECT_TRUE(absl::StrContains(a.Explain(), "waits to be told"));
+    EXPECT_TRUE(absl::StrContains(a.Explain(), "is waiting to learn"));
     a.OnRecord(same ? ClusterIdOf(Members("ABC")) : "another");
     EXPECT_TRUE(absl::StrContains(
         a.Explain(), same ? "3 members have been chosen" : "names cluster"));

@@ -59,7 +59,7 @@ std::string Handshake::Evidence(const std::string& who,
                          seen.boot_nonce() != self_.boot_nonce)) {
     return absl::StrCat(
         who,
-        " has heard of another process with the id of this replica: its "
+        " has seen another process with the id of this replica: its "
         "directory was copied");
   }
   if (seen.incarnation() > self_.incarnation) {

@@ -109,8 +109,8 @@ std::string Membership::WhyNotFit(io::Instant now, const MemberId& id) const {
   const std::string who = absl::StrCat("replica ", ShortId(id));
   if (found == peers_.end()) {
     return absl::StrCat(who,
-                        " has not been heard of: start it, and let it "
-                        "find the others");
+                        " is unknown to the leader: start it, and check that "
+                        "it reaches the other replicas");
   }
   const Peer& peer = found->second;
   if (!Recent(now, id)) {
@@ -166,7 +166,7 @@ absl::Status Membership::Refusal(const Change& change) const {
   if (!change.bulk && (change.add.size() > 1 || change.remove.size() > 1)) {
     return absl::InvalidArgumentError(
         "more than one addition, removal or swap at once: make them one by "
-        "one, or say --bulk");
+        "one, or pass --bulk");
   }
   const size_t size =
       config_.members_size() + change.add.size() - change.remove.size();

@@ -126,7 +126,9 @@ void Proposer::Depose(Output* out) {
 
 void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
                               Output* out) {
-  if (deposed() || FromProto(reply.ballot()) != ballot_) return;
+  const bool current = FromProto(reply.ballot()) == ballot_ ||
+                       (Planted(Bug::kOldBallotCounts) && reply.result() == OK);
+  if (deposed() || !current) return;
   // Whoever is asked before it is a member does not stand in the way.
   if (reply.result() == REJECT && Counts(from)) {
     return Refused(from, reply.promised(), promise_quorum(), out);
@@ -315,10 +317,10 @@ std::string Proposer::Blocked() const {
   }
   const std::string hope =
       waiting.empty()
-          ? "no member can tell, which leaves 'mesos-log force' on the one "
-            "with the highest positions, or a backup"
+          ? "no member knows; run 'mesos-log force' on the member with the "
+            "highest positions, or restore a backup"
           : absl::StrCat("waiting for ", absl::StrJoin(waiting, ", "),
-                         ", who may tell");
+                         ", which may know");
   return absl::StrCat("whether there is an entry at position ", position_,
                       " is not known: a disk has lost votes; ", hope);
 }

@@ -1,0 +1,39 @@
+// The frameworks that a swarm plan adds to probe the scheduler protocol.
+
+#ifndef QUORATE_SIM_SWARM_PROTOCOL_PROBES_H_
+#define QUORATE_SIM_SWARM_PROTOCOL_PROBES_H_
+
+#include <vector>
+
+#include "sim/cluster.h"
+#include "sim/swarm/plan.h"
+#include "sim/workloads/kill_probe.h"
+#include "sim/workloads/offer_abuse.h"
+
+namespace quorate::sim {
+
+class ProtocolProbes {
+ public:
+  ProtocolProbes(World& world, Cluster& cluster, const Plan& plan) {
+    if (plan.at("single-kills") != 0) {
+      KillProbe& probe = cluster.Add<KillProbe>("kill-probe", cluster);
+      world.AfterEachEvent([&probe] { probe.AfterEvent(); });
+      probes_.push_back(&probe);
+    }
+    if (plan.at("offer-abuse") != 0) {
+      probes_.push_back(&cluster.Add<OfferAbuse>("offer-abuse", cluster));
+    }
+  }
+
+  // The probes launch nothing more. Their checks continue.
+  void Stop() {
+    for (ScriptedFramework* probe : probes_) probe->StopLaunching();
+  }
+
+ private:
+  std::vector<ScriptedFramework*> probes_;
+};
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_SWARM_PROTOCOL_PROBES_H_
