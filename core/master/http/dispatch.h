@@ -24,12 +24,12 @@
 
 namespace mesos::v1::master {
 class Call;
-enum Call_Type : int;
+enum Call_Type : int;  // NOLINT(readability-identifier-naming): protoc's name
 }  // namespace mesos::v1::master
 
 namespace mesos::v1::scheduler {
 class Call;
-enum Call_Type : int;
+enum Call_Type : int;  // NOLINT(readability-identifier-naming): protoc's name
 }  // namespace mesos::v1::scheduler
 
 namespace quorate::master {

@@ -254,6 +254,19 @@ class Gauges {
               });
   }
 
+  void AddConsumption() {
+    AddFamily("quota/roles/{role}/resources/{resource}/consumed",
+              "What counts against the role's quota: its allocations and "
+              "reservations, with those of the roles below it.",
+              [](const Census& c, const Emit& emit) {
+                for (const auto& [name, role] : c.roles) {
+                  for (const auto& [resource, millis] : role.consumed) {
+                    emit({name, resource}, Amount(role.consumed, resource));
+                  }
+                }
+              });
+  }
+
   void AddQuotas() {
     using Quota = registry::Registry::Quota;
     const auto add = [this](const char* name, const char* help, auto visit) {
@@ -357,6 +370,7 @@ void RegisterMetrics(Context& context, std::function<bool()> leads) {
   gauges.AddResource("mem", "Memory in MiB");
   gauges.AddResource("disk", "Disk space in MiB");
   gauges.AddAllocation();
+  gauges.AddConsumption();
   gauges.AddQuotas();
 }
 

@@ -277,6 +277,7 @@ TEST_F(SchedulerTest, TheLastSubscriberWins) {
   agent.Register("cpus:2;mem:64");
   TestFramework framework(master_);
   framework.info.set_checkpoint(true);
+  framework.info.set_principal("first");
   framework.Subscribe();
   const std::vector<mesos::v1::Offer> offers = framework.TakeOffers();
   ASSERT_EQ(offers.size(), 1);

@@ -71,18 +71,21 @@ void WriteResourceList(JsonWriter& writer, absl::string_view key,
   writer.EndArray();
 }
 
-void WriteStatus(JsonWriter& writer, const mesos::v1::TaskStatus& status) {
-  writer.StartObject();
-  writer.Key("state").String(mesos::v1::TaskState_Name(status.state()));
-  writer.Key("timestamp").Double(status.timestamp());
-  if (status.has_labels()) WriteLabels(writer, status.labels());
-  if (status.has_container_status()) {
-    mesos::v1::ContainerStatus container = status.container_status();
-    container.clear_executor_pid();
-    WriteMessage(writer, "container_status", container);
+void AppendStatusDetails(const mesos::v1::TaskStatus& status,
+                         std::string* out) {
+  if (!status.has_labels() && !status.has_container_status() &&
+      !status.has_healthy()) {
+    return;
   }
-  if (status.has_healthy()) writer.Key("healthy").Bool(status.healthy());
-  writer.EndObject();
+  out->append(Members([&](JsonWriter& writer) {
+    if (status.has_labels()) WriteLabels(writer, status.labels());
+    if (status.has_container_status()) {
+      mesos::v1::ContainerStatus container = status.container_status();
+      container.clear_executor_pid();
+      WriteMessage(writer, "container_status", container);
+    }
+    if (status.has_healthy()) writer.Key("healthy").Bool(status.healthy());
+  }));
 }
 
 void WriteLimits(JsonWriter& writer, const mesos::v1::Task& task) {
@@ -92,6 +95,21 @@ void WriteLimits(JsonWriter& writer, const mesos::v1::Task& task) {
   writer.Key("limits").StartObject();
   for (const auto& [name, limit] : sorted) writer.Key(name).Double(limit);
   writer.EndObject();
+}
+
+void AppendTaskDetails(const mesos::v1::Task& task, std::string* out) {
+  out->append(Members([&](JsonWriter& writer) {
+    if (!task.limits().empty()) WriteLimits(writer, task);
+    if (task.has_user()) writer.Key("user").String(task.user());
+    if (task.has_labels()) WriteLabels(writer, task.labels());
+    if (task.has_discovery())
+      WriteMessage(writer, "discovery", task.discovery());
+    if (task.has_container())
+      WriteMessage(writer, "container", task.container());
+    if (task.has_health_check()) {
+      WriteMessage(writer, "health_check", task.health_check());
+    }
+  }));
 }
 
 void WriteCommand(JsonWriter& writer, const mesos::v1::CommandInfo& command) {
@@ -218,31 +236,42 @@ void WriteClusterName(JsonWriter& writer, const MasterOptions& options) {
 
 }  // namespace
 
-void AppendTask(const Task& task, std::string* out) {
+// Most of /state is made here, so the members that every task has bypass the
+// writer's bookkeeping.
+void TaskEncoder::Append(const Task& task, const TaskIds& ids,
+                         std::string* out) {
   const mesos::v1::Task& info = task.info;
-  out->push_back(',');
   JsonWriter writer(out);
-  writer.StartObject();
-  writer.Key("id").String(task.id());
-  writer.Key("name").String(info.name());
-  writer.Key("framework_id").String(info.framework_id().value());
-  writer.Key("executor_id").String(info.executor_id().value());
-  writer.Key("slave_id").String(task.agent_id());
-  writer.Key("state").String(mesos::v1::TaskState_Name(info.state()));
-  WriteResources(writer, "resources", task.resources);
-  if (!info.limits().empty()) WriteLimits(writer, info);
-  writer.Key("role").String(task.role);
-  writer.Key("statuses").StartArray();
-  for (const auto& status : info.statuses()) WriteStatus(writer, status);
-  writer.EndArray();
-  if (info.has_user()) writer.Key("user").String(info.user());
-  if (info.has_labels()) WriteLabels(writer, info.labels());
-  if (info.has_discovery()) WriteMessage(writer, "discovery", info.discovery());
-  if (info.has_container()) WriteMessage(writer, "container", info.container());
-  if (info.has_health_check()) {
-    WriteMessage(writer, "health_check", info.health_check());
+  const auto text = [&](absl::string_view before, absl::string_view value) {
+    out->append(before.data(), before.size());
+    writer.String(value);
+  };
+  text(R"(,{"id":)", ids.task);
+  text(R"(,"name":)", info.name());
+  text(R"(,"framework_id":)", ids.framework);
+  text(R"(,"executor_id":)", info.executor_id().value());
+  text(R"(,"slave_id":)", ids.agent);
+  text(R"(,"state":)", mesos::v1::TaskState_Name(info.state()));
+  if (resources_ != task.resources) {
+    resources_ = task.resources;
+    resources_text_ = Members([&](JsonWriter& members) {
+      WriteResources(members, "resources", task.resources);
+    });
   }
-  writer.EndObject();
+  out->append(resources_text_);
+  text(R"(,"role":)", task.role);
+  out->append(R"(,"statuses":[)");
+  for (const mesos::v1::TaskStatus& status : info.statuses()) {
+    if (out->back() != '[') out->push_back(',');
+    text(R"({"state":)", mesos::v1::TaskState_Name(status.state()));
+    out->append(R"(,"timestamp":)");
+    writer.Double(status.timestamp());
+    AppendStatusDetails(status, out);
+    out->push_back('}');
+  }
+  out->push_back(']');
+  AppendTaskDetails(info, out);
+  out->push_back('}');
 }
 
 void AppendExecutor(const std::string& framework_id,

@@ -22,7 +22,24 @@ namespace classic {
 
 using StateCounts = std::array<int64_t, mesos::v1::TaskState_ARRAYSIZE>;
 
-void AppendTask(const Task& task, std::string* out);
+// The ids of a task. Callers have them at hand, while each one inside the task
+// is three cache misses away.
+struct TaskIds {
+  absl::string_view task;
+  absl::string_view framework;
+  absl::string_view agent;
+};
+
+class TaskEncoder {
+ public:
+  void Append(const Task& task, const TaskIds& ids, std::string* out);
+
+ private:
+  // Of the previous task: most tasks in a row have the same.
+  std::optional<Resources> resources_;
+  std::string resources_text_;
+};
+
 void AppendExecutor(const std::string& framework_id,
                     const std::string& agent_id, const Executor& executor,
                     std::string* out);

@@ -15,6 +15,16 @@ using mesos::v1::master::Response;
 // of reusing a record.
 constexpr size_t kResourcesBytes = 256;
 constexpr size_t kReuseCost = 8;
+constexpr size_t kTypicalTaskBytes = 512;
+constexpr size_t kCacheLineBytes = 64;
+
+template <typename Object>
+void Prefetch(const Object& object) {
+  const char* const bytes = reinterpret_cast<const char*>(&object);
+  for (size_t at = 0; at < sizeof(Object); at += kCacheLineBytes) {
+    __builtin_prefetch(bytes + at);
+  }
+}
 
 template <typename Part>
 Part& PartOf(const std::string& framework_id, std::vector<Part>& parts) {
@@ -108,14 +118,7 @@ std::shared_ptr<const WorkloadRecord> Recorder::OfWorkload(
   auto record = std::make_shared<WorkloadRecord>();
   record->frameworks.reserve(agent.tasks.size());
   for (const auto& [framework_id, ids] : agent.tasks) {
-    const Framework& framework = *cluster_.frameworks().at(framework_id);
-    Workload& workload = PartOf(framework_id, record->frameworks);
-    workload.tasks.elements.reserve(ids.size());
-    for (const std::string& id : ids) {
-      const Task& task = framework.tasks.at(id);
-      AddTask(task, Response::GetTasks::kTasksFieldNumber, workload.tasks);
-      if (!IsTerminal(task.info.state())) workload.used += task.resources;
-    }
+    AddTasks(agent, ids, PartOf(framework_id, record->frameworks));
   }
   for (const auto& [framework_id, executors] : agent.executors) {
     Workload& workload = PartOf(framework_id, record->frameworks);
@@ -137,10 +140,38 @@ std::shared_ptr<const WorkloadRecord> Recorder::OfWorkload(
   return record;
 }
 
-void Recorder::AddTask(const Task& task, int field, Elements& list) const {
+void Recorder::AddTasks(const Agent& agent, const std::set<std::string>& ids,
+                        Workload& workload) const {
+  const Framework& framework = *cluster_.frameworks().at(workload.framework_id);
+  // Cache misses dominate. In a pass of their own, those of the tasks overlap.
+  std::vector<const Task*> tasks;
+  tasks.reserve(ids.size());
+  for (const std::string& id : ids) {
+    tasks.push_back(&framework.tasks.at(id));
+    Prefetch(*tasks.back());
+  }
+  for (const Task* task : tasks) {
+    Prefetch(task->info.name());
+    for (const auto& status : task->info.statuses()) Prefetch(status);
+  }
+  workload.tasks.elements.reserve(ids.size());
+  if (format_.detail == Detail::kTasks) {
+    workload.tasks.text.reserve(ids.size() * kTypicalTaskBytes);
+  }
+  auto next = tasks.begin();
+  for (const std::string& id : ids) {
+    const Task& task = **next++;
+    AddTask(task, {id, framework.id, agent.id},
+            Response::GetTasks::kTasksFieldNumber, workload.tasks);
+    if (!IsTerminal(task.info.state())) workload.used += task.resources;
+  }
+}
+
+void Recorder::AddTask(const Task& task, const classic::TaskIds& ids, int field,
+                       Elements& list) const {
   if (format_.detail == Detail::kTasks) {
     if (format_.encoding == Encoding::kClassic) {
-      classic::AppendTask(task, &list.text);
+      task_encoder_.Append(task, ids, &list.text);
     } else {
       api::LocalMessage<mesos::v1::Task> message;
       task.ToProto(message.get());
@@ -218,7 +249,8 @@ std::shared_ptr<const PastTaskRecord> Recorder::OfPastTask(
     const Task& task, int field, Budget& budget) const {
   auto record = std::make_shared<PastTaskRecord>();
   record->serial = task.serial;
-  AddTask(task, field, record->task);
+  AddTask(task, {task.id(), task.info.framework_id().value(), task.agent_id()},
+          field, record->task);
   record->task.text.shrink_to_fit();
   record->charge.Add(meter_, sizeof(PastTaskRecord) + record->task.bytes());
   budget.Spend(Budget::kPerObject + record->charge.bytes());

@@ -4,10 +4,12 @@
 #define QUORATE_CORE_MASTER_SNAPSHOT_RECORDER_H_
 
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "core/master/snapshot/budget.h"
+#include "core/master/snapshot/encoders.h"
 #include "core/master/snapshot/records.h"
 #include "core/master/state/cluster.h"
 
@@ -40,7 +42,10 @@ class Recorder {
                                                    Budget& budget) const;
 
  private:
-  void AddTask(const Task& task, int field, Elements& list) const;
+  void AddTasks(const Agent& agent, const std::set<std::string>& ids,
+                Workload& workload) const;
+  void AddTask(const Task& task, const classic::TaskIds& ids, int field,
+               Elements& list) const;
   void AddExecutor(const Agent& agent, const std::string& framework_id,
                    const Executor& executor, Elements& list) const;
   void AddOffer(const Agent& agent, const Offer& offer,
@@ -53,6 +58,7 @@ class Recorder {
   const Cluster& cluster_;
   const Format format_;
   const Meter meter_;
+  mutable classic::TaskEncoder task_encoder_;
 };
 
 }  // namespace quorate::master
