@@ -13,12 +13,6 @@ namespace {
 using Goal = marathon::Reservation::Goal;
 
 constexpr char kVolumesDirectory[] = "/var/lib/mesos/volumes/roles/db";
-constexpr size_t kUuidBytes = 36;
-
-// An instance's id and its volume's id end with the same UUID.
-std::string UuidOf(const std::string& id) {
-  return id.substr(id.size() - kUuidBytes);
-}
 
 }  // namespace
 
@@ -27,7 +21,6 @@ ResidentVolumes::~ResidentVolumes() {
 }
 
 void ResidentVolumes::Watch(Host& host) {
-  hosts_.push_back(&host);
   HostContainers& containers = host.containers();
   const auto started = containers.on_command;
   const auto ended = containers.on_command_ended;
@@ -93,16 +86,12 @@ void ResidentVolumes::Check(const marathon::State& state) {
 }
 
 std::string ResidentVolumes::Unsettled(const marathon::State& state) const {
-  std::set<std::string> kept;
-  for (const auto& [id, reservation] : state.reservations) {
-    if (reservation.goal != Goal::kRelease) kept.insert(UuidOf(id));
-  }
-  for (Host* host : hosts_) {
-    const auto directory = host->files().Find(kVolumesDirectory, true);
-    if (!directory.ok()) continue;
-    for (const auto& [name, node] : (*directory)->children) {
-      if (name.size() > kUuidBytes && kept.contains(UuidOf(name))) continue;
-      return absl::StrCat("the volume ", name, " has leaked on ", host->name());
+  for (const auto& [id, volume] : volumes_) {
+    const auto record = state.reservations.find(id);
+    if ((record == state.reservations.end() ||
+         record->second.goal == Goal::kRelease) &&
+        volume.host->files().Find(volume.path, true).ok()) {
+      return absl::StrCat(volume.path, " has leaked on ", volume.host->name());
     }
   }
   return "";

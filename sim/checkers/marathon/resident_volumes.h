@@ -4,7 +4,7 @@
 // * two tasks never use one volume at once;
 // * a volume that a task has used is destroyed only after a wipe or the
 //   deletion of its app;
-// * once all is quiet, the hosts have no volume that Marathon does not keep.
+// * once all is quiet, every such volume that Marathon does not keep is gone.
 //
 // The apps have the role "db", and one volume that is named "data".
 
@@ -55,7 +55,6 @@ class ResidentVolumes {
   void OnCommand(Host& host, const io::ContainerSpec& spec);
 
   World& world_;
-  std::vector<Host*> hosts_;
   std::map<std::string, Volume> volumes_;  // By instance id.
   std::set<std::string> releasable_;
   std::vector<std::function<void()>> unwatch_;
