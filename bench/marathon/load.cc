@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstdio>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,16 +38,17 @@ using mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 
 // An agent holds 100 of the benchmark's tasks.
-constexpr char kAgentResources[] = "cpus:10;mem:6400;ports:[31000-32000]";
+constexpr char kAgentResources[] = "cpus:10;mem:6400";
 constexpr char kTaskResources[] = "cpus:0.1;mem:32";
 
 class ScriptedAgent final : private wire::Dialer::Listener {
  public:
   ScriptedAgent(io::Environment& environment, const io::Endpoint& master,
-                int number, int& unregistered)
+                int number, std::string resources, int& unregistered)
       : random_(environment.random()),
         // The master never connects to an agent.
         address_{"127.0.0.1", static_cast<uint16_t>(1 + number)},
+        resources_(std::move(resources)),
         unregistered_(unregistered) {
     dialer_ = wire::NewDialer(
         environment.clock(), environment.network(), master,
@@ -66,7 +68,7 @@ class ScriptedAgent final : private wire::Dialer::Listener {
     auto& info = *message.mutable_register_agent()->mutable_agent_info();
     info.set_hostname(absl::StrCat("agent", address_.port));
     info.set_port(address_.port);
-    Resources::ParseText(kAgentResources)->ToProto(info.mutable_resources());
+    Resources::ParseText(resources_)->ToProto(info.mutable_resources());
     dialer_->Send(message.SerializeAsString());
   }
 
@@ -90,6 +92,15 @@ class ScriptedAgent final : private wire::Dialer::Listener {
       *status.mutable_agent_id() = run.task().agent_id();
       status.set_state(mesos::v1::TASK_RUNNING);
       status.set_uuid(random_.UuidBytes());
+      running_[status.task_id().value()] = out.SerializeAsString();
+    } else if (in.has_kill_task()) {
+      const auto task = running_.extract(in.kill_task().task_id().value());
+      if (task.empty()) return;
+      CHECK(out.ParseFromString(task.mapped()));
+      mesos::v1::TaskStatus& status =
+          *out.mutable_status_update()->mutable_status();
+      status.set_state(mesos::v1::TASK_KILLED);
+      status.set_uuid(random_.UuidBytes());
     } else {
       if (in.has_agent_registered() && --unregistered_ == 0) {
         std::puts("registered");
@@ -102,6 +113,8 @@ class ScriptedAgent final : private wire::Dialer::Listener {
 
   io::Random& random_;
   const io::Endpoint address_;
+  const std::string resources_;
+  std::map<std::string, std::string> running_;  // The last update, by task id.
   int& unregistered_;
   std::unique_ptr<wire::Dialer> dialer_;
 };
@@ -168,11 +181,13 @@ void Main(int argc, char** argv) {
   std::string master;
   int agents = 0;
   int launch = 0;
+  std::string ports = "31000-32000";
   flags::FlagSet flags({.name = "load",
                         .summary = "scripted agents, or a bare framework",
                         .synopsis = "load --master=IP:PORT [flags]"});
   flags.Add(&master, "master", "The master's address.").Required();
   flags.Add(&agents, "agents", "How many agents to run.");
+  flags.Add(&ports, "ports", "The range of ports that each agent offers.");
   flags.Add(&launch, "launch", "How many tasks to launch.");
   prod::LoadFlags(argc, argv, &flags);
   prod::InitLogging("load", {.logging_level = "ERROR"});
@@ -184,7 +199,9 @@ void Main(int argc, char** argv) {
   int unregistered = agents;
   std::deque<ScriptedAgent> scripted;
   for (int i = 0; i < agents; ++i) {
-    scripted.emplace_back(environment, *endpoint, i, unregistered);
+    scripted.emplace_back(environment, *endpoint, i,
+                          absl::StrCat(kAgentResources, ";ports:[", ports, "]"),
+                          unregistered);
   }
   std::optional<BareFramework> framework;
   if (launch > 0) {

@@ -90,7 +90,8 @@ def read_line(process: subprocess.Popen[str]) -> str:
 
 
 class Cluster:
-    def __init__(self, stack: contextlib.ExitStack, tasks: int) -> None:
+    def __init__(self, stack: contextlib.ExitStack, tasks: int,
+                 *agent_flags: str) -> None:
         self.stack = stack
         self.directory = stack.enter_context(tempfile.TemporaryDirectory())
         self.processes: list[subprocess.Popen[str]] = []
@@ -103,7 +104,7 @@ class Cluster:
                    ["master/elected"], 30)
         agents = -(-tasks // TASKS_PER_AGENT)
         read_line(self.start("bench/marathon/load", self.master,
-                             f"--agents={agents}"))
+                             f"--agents={agents}", *agent_flags))
 
     def start(self, program: str, *flags: str) -> subprocess.Popen[str]:
         process = self.stack.enter_context(subprocess.Popen(
