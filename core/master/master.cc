@@ -18,6 +18,7 @@
 #include "core/files/files.h"
 #include "core/http/server.h"
 #include "core/master/agents/agents.h"
+#include "core/master/agents/registration_queue.h"
 #include "core/master/auth/master_gate.h"
 #include "core/master/frameworks/frameworks.h"
 #include "core/master/http/endpoints.h"
@@ -112,6 +113,7 @@ struct Office {
         operations(context, offers),
         tasks(context),
         frameworks(context, offers, tasks),
+        registrations(environment.clock()),
         agents(context, offers, tasks, frameworks),
         roles(context, offers),
         scheduler_api(context, offers, tasks, frameworks),
@@ -160,6 +162,7 @@ struct Office {
   Operations operations;
   Tasks tasks;
   Frameworks frameworks;
+  RegistrationQueue registrations;
   Agents agents;
   RoleSettings roles;
   SchedulerApi scheduler_api;
@@ -295,8 +298,9 @@ class Master::Core final : public Leadership::Listener {
       case wire::Purpose::kLog:
         return leadership_.log().Accept(std::move(link));
       case wire::Purpose::kAgent:
-        if (leads()) office_->agents.Accept(std::move(link));
-        return;
+        if (!leads()) return;
+        return office_->agents.Accept(
+            office_->registrations.Wrap(std::move(link)));
       case wire::Purpose::kDetector:
         return announcer_.Accept(std::move(link));
     }
@@ -401,6 +405,8 @@ std::vector<QueueSize> Master::Core::queues() const {
        allocator::kMaxRefusalsPerAgent * roles * cluster.agents().size()},
       {"unregistered links", office_->agents.unregistered(),
        kMaxUnregisteredLinks},
+      {"bytes of waiting registrations", office_->registrations.bytes(),
+       RegistrationQueue::kMaxBytes},
       {"detectors", announcer_.listeners(), election::kMaxDetectors},
       {"HTTP connections", server_.connections(),
        http::ServerOptions{}.max_connections},
