@@ -16,6 +16,8 @@ using mesos::v1::Resource;
 
 constexpr io::Duration kInUseRetry = std::chrono::milliseconds(200);
 constexpr io::Duration kErrorRetry = std::chrono::seconds(10);
+// It belongs to the file system, and only root may remove it.
+constexpr char kLostAndFound[] = "lost+found";
 
 std::string ParentOf(const std::string& path) {
   return path.substr(0, std::max<size_t>(path.rfind('/'), 1));
@@ -37,6 +39,20 @@ absl::Status CheckExclusive(io::Disk& disk, const std::string& real_root,
       " contains the work directory or another disk; correct --resources"));
 }
 
+// Files on a MOUNT disk would be handed to the new volume's role, and deleted
+// with the volume.
+absl::Status CheckEmpty(io::Disk& disk, const std::string& root) {
+  const auto names = disk.List(root);
+  if (!names.ok()) return names.status();
+  for (const std::string& name : *names) {
+    if (name == kLostAndFound) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the MOUNT disk ", root,
+                     " is not empty; move its files away, or delete them"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CreateVolume(io::Disk& disk, const std::string& work_dir,
                           const Resource& volume,
                           const std::vector<std::string>& roots) {
@@ -44,7 +60,10 @@ absl::Status CreateVolume(io::Disk& disk, const std::string& work_dir,
   // A missing root is not created: its file system may not be mounted.
   const absl::StatusOr<std::string> real_root = disk.RealPath(root);
   if (!real_root.ok()) return real_root.status();
-  if (IsMountDisk(volume)) return CheckExclusive(disk, *real_root, roots);
+  if (IsMountDisk(volume)) {
+    const absl::Status exclusive = CheckExclusive(disk, *real_root, roots);
+    return exclusive.ok() ? CheckEmpty(disk, *real_root) : exclusive;
+  }
   std::string path = VolumeDirectory(work_dir, volume);
   absl::Status status = disk.MakeDirectories(path);
   while (status.ok() && path.size() > root.size()) {
@@ -67,8 +86,7 @@ absl::Status DeleteVolume(io::Disk& disk, const std::string& work_dir,
   absl::Status status;
   for (const std::string& name : *names) {
     const std::string path = absl::StrCat(directory, "/", name);
-    // It belongs to the file system, and only root may remove it.
-    if (name == "lost+found") continue;
+    if (name == kLostAndFound) continue;
     status.Update(RemoveIfPresent(disk, path));
   }
   return status.ok() ? disk.SyncDirectory(directory) : status;

@@ -178,8 +178,9 @@ TEST_F(OperationsTest, AFailedOperationMakesTheAgentRegisterAgain) {
 }
 
 TEST_F(OperationsTest, AMountDiskMustExistAndHoldNothingElse) {
+  ASSERT_TRUE(w.agent_host.files().MakeDirectories("/used/data", {}).ok());
   for (const auto& [root, problem] :
-       {std::pair("/missing", "/missing"),
+       {std::pair("/missing", "/missing"), std::pair("/used", "is not empty"),
         std::pair("/", "contains the work directory")}) {
     SCOPED_TRACE(root);
     w.options.resources = absl::StrCat(
