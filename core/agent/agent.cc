@@ -215,6 +215,8 @@ Commands::Context Agent::Core::CommandsContext() {
           .operations = operations_,
           .drain = drain_,
           .shut_down = [this](const std::string& reason) {
+            // The master removes a running agent only on this confirmation.
+            Unregister();
             Retire(io::kExitFailure,
                    "the master refuses this agent: " + reason);
           }};
