@@ -311,10 +311,14 @@ absl::string_view Agents::MetricOf(Removal removal) {
   LOG(FATAL) << static_cast<int>(removal);
 }
 
+// A silently partitioned agent never gets the message and keeps its tasks. So
+// the agent is removed only when it unregisters, and otherwise becomes
+// unreachable.
 void Agents::ShutDownForMaintenance(Agent& agent, absl::string_view reason) {
   if (leaving_.count(agent.id) > 0) return;
   Refuse(*static_cast<Connection*>(agent.peer), reason);
-  RemoveFromRegistry(agent.id, Removal::kMachineDown);
+  agent.deactivated = true;
+  offers_.Reconsider(agent);
 }
 
 void Agents::RemoveFromRegistry(const std::string& id, Removal removal) {

@@ -169,7 +169,9 @@ void Agents::OnExecutorExited(Agent& agent,
 }
 
 void Agents::OnUnregister(Agent& agent) {
-  RemoveFromRegistry(agent.id, Removal::kUnregistered);
+  const bool is_down = agent.unavailability && agent.deactivated;
+  RemoveFromRegistry(agent.id,
+                     is_down ? Removal::kMachineDown : Removal::kUnregistered);
 }
 
 void Agents::OnClosed(Connection& connection, const absl::Status& reason) {
