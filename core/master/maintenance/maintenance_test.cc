@@ -137,6 +137,12 @@ TEST_F(MaintenanceTest, AMachineThatIsDownLosesItsAgentsUntilItIsUp) {
   master_.Run();
   EXPECT_EQ(down->response.value().status, 200);
   EXPECT_TRUE(agent_.Next(Message::kShutdownAgent));
+  EXPECT_FALSE(IsOffered(master_));
+  // Until the agent confirms, it may be partitioned and run its task.
+  EXPECT_THAT(framework_.TakeUpdates(), IsEmpty());
+  Message farewell;
+  *farewell.mutable_unregister_agent()->mutable_agent_id() = agent_.info.id();
+  agent_.Send(farewell);
   EXPECT_EQ(framework_.TakeUpdates().at(0).state(), mesos::v1::TASK_LOST);
   EXPECT_THAT(master_.registry().state().admitted(), IsEmpty());
 
@@ -270,6 +276,7 @@ TEST_F(MaintenanceTest, AnUnreachableAgentKeepsItsDrain) {
 
 TEST_F(MaintenanceTest, MarkGoneRemovesTheAgentOnceItIsEmpty) {
   ASSERT_EQ(Ask("DRAIN_AGENT", R"("mark_gone":true)"), "200 ");
+  ASSERT_EQ(Ask("DRAIN_AGENT"), "200 ");  // Does not take it back.
   master_.Run(seconds(1));
   EXPECT_THAT(master_.registry().state().gone(), IsEmpty());
   EndTask();

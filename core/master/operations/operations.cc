@@ -90,6 +90,18 @@ absl::Status OutcomeOf(const OperationStatus& status) {
   return absl::UnavailableError(status.message());
 }
 
+// A leader of the first release would offer reserved resources to every role.
+absl::Status CheckMasters(const Context& context, const Info& info) {
+  if (!info.has_reserve() && !info.has_create()) return absl::OkStatus();
+  const std::vector<std::string> older =
+      context.registry->MembersWithoutMaintenance();
+  if (older.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "The master at ", older.front(),
+      " runs a release that ignores reservations and volumes; upgrade all "
+      "masters first"));
+}
+
 absl::StatusOr<Resources> TotalAfter(const Agent& agent,
                                      const Conversion& conversion) {
   absl::StatusOr<Resources> total = ApplyConversion(agent.total, conversion);
@@ -163,6 +175,7 @@ absl::Status Operations::ApplyOffered(Framework& framework, Agent& agent,
   if (!info.ok()) return info.status();
   absl::Status valid = ValidateForFramework(*info, framework, role);
   if (valid.ok()) valid = ValidateForAgent(*info, agent, framework.id);
+  if (valid.ok()) valid = CheckMasters(context_, *info);
   if (!valid.ok()) return valid;
   if (info->has_id() && places_.count({framework.id, info->id().value()}) > 0) {
     return absl::AlreadyExistsError(
@@ -232,6 +245,7 @@ absl::StatusOr<std::string> Operations::StartForOperator(
   }
   absl::Status valid = ValidatePrincipal(*info, principal);
   if (valid.ok()) valid = ValidateForAgent(*info, *agent, "");
+  if (valid.ok()) valid = CheckMasters(context_, *info);
   if (!valid.ok()) return valid;
   const Conversion conversion = *ConversionOf(*info);
   absl::StatusOr<Resources> total = TotalAfter(*agent, conversion);

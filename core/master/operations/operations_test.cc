@@ -397,6 +397,14 @@ TEST_F(OperationsTest, AnAgentOfTheFirstReleaseGetsNoOperation) {
   EXPECT_FALSE(agent_.Next(Message::kApplyOperation));
 }
 
+TEST_F(OperationsTest, NothingIsReservedWhileAnOlderMasterCouldLead) {
+  master_.registry().SetOlderMembers({"10.0.0.9:5050"});
+  framework_.Subscribe();
+  EXPECT_THAT(Refusal(Operation("RESERVE", Reserved("cpus", 1), "a")),
+              HasSubstr("upgrade all masters"));
+  EXPECT_EQ(Complete(ReserveCall(Reserved("cpus", 1))), 409);
+}
+
 TEST_F(OperationsTest, FiltersDoNotHideWhatWasJustReserved) {
   framework_.Subscribe();
   refuse_ = 3600;
