@@ -87,6 +87,20 @@ function Spacer({ rows }: { rows: number }) {
   return rows > 0 ? <tr aria-hidden="true" style={{ height: rows * ROW_PX }} /> : null;
 }
 
+/** Memoized, so that scrolling renders only the rows that come into view. */
+function Line<Row>({ index, row, columns }: { index: number; row?: Row; columns: Column<Row>[] }) {
+  return useMemo(
+    () => (
+      <tr aria-rowindex={index + 2}>
+        {columns.map((column) => (
+          <td class={classOf(column)}>{row ? column.cell(row) : <span class="skeleton" />}</td>
+        ))}
+      </tr>
+    ),
+    [index, row, columns],
+  );
+}
+
 interface Rows<Row> {
   total: number;
   /** The position of rows[0] among all rows. */
@@ -106,13 +120,8 @@ function Grid<Row>(props: TableProps<Row> & { state: TableState; page: Rows<Row>
   const end = Math.min(first + state.count, page.total);
   const body = [];
   for (let index = first; index < end; index++) {
-    const row = page.rows[index - page.offset];
     body.push(
-      <tr key={index} aria-rowindex={index + 2}>
-        {columns.map((column) => (
-          <td class={classOf(column)}>{row ? column.cell(row) : <span class="skeleton" />}</td>
-        ))}
-      </tr>,
+      <Line key={index} index={index} row={page.rows[index - page.offset]} columns={columns} />,
     );
   }
   return (
