@@ -8,6 +8,10 @@ then `mesos-local` as an ordinary user. `clone` clones the committed state of
 this repository and runs `./dev up`; unless --cold is given, its build reads
 this user's Bazel disk cache. Both then deploy the tutorial's service and
 request it through HAProxy. They need root and the network.
+
+Incremental builds leave gaps in that cache, because they skip files whose
+declared inputs changed but whose included headers did not. To fill the gaps,
+first build //prod:all_programs in a new clone of the same commit.
 """
 
 import argparse
