@@ -114,21 +114,21 @@ void SetReplayProgram(const std::string& program);
 // Conditions that hold unless a major extra fault disturbs the scenario. A miss
 // ends the scenario; after such a fault, it ends only after its last
 // EXPECT_SAFE.
-#define EXPECT_NOW(condition)                                                \
-  do {                                                                       \
-    if (world.failure()) return;                                             \
-    if (!(condition)) {                                                      \
-      world.FailExpectation(absl::StrCat(__FILE__, ":", __LINE__,            \
-                                         ": does not hold: " #condition));   \
-      if (!world.defers_misses()) return;                                    \
-    }                                                                        \
+#define EXPECT_NOW(condition)                                              \
+  do {                                                                     \
+    if (world.failure()) return;                                           \
+    if (!(condition)) {                                                    \
+      world.FailExpectation(absl::StrCat(__FILE__, ":", __LINE__,          \
+                                         ": does not hold: " #condition)); \
+      if (!world.defers_misses()) return;                                  \
+    }                                                                      \
   } while (false)
 
 #define EXPECT_SOON(condition, time)                                        \
   do {                                                                      \
     if (!world.RunUntil([&] { return (condition); }, (time))) {             \
-      world.FailStuck(absl::StrCat(                                         \
-          __FILE__, ":", __LINE__, ": not within " #time ": " #condition)); \
+      world.FailStuck(absl::StrCat(__FILE__, ":", __LINE__,                 \
+                                   ": not within " #time ": " #condition)); \
       if (world.failure() || !world.defers_misses()) return;                \
     }                                                                       \
   } while (false)

@@ -76,7 +76,7 @@ class BatchFramework final : public scheduler::Scheduler {
     info.set_name(kProgram);
     const passwd* user = getpwuid(geteuid());
     info.set_user(user == nullptr ? "nobody" : user->pw_name);
-    info.add_roles(kRole);
+    info.add_roles(std::string(kRole));
     info.set_checkpoint(true);
     info.set_failover_timeout(kFailoverSeconds);
     info.add_capabilities()->set_type(FrameworkInfo::Capability::MULTI_ROLE);

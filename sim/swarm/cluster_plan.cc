@@ -73,11 +73,9 @@ Plan DrawClusterPlan(uint64_t seed) {
     const bool on = random->Below(8) == 0;
     plan.Add({fault, Kind::kFault, on ? value : 0, 0, 10000});
   }
-  plan.Add({"own-executor", Kind::kOption,
-            random->Below(3) == 0 ? uint64_t{1} : 0, 0, 1});
-  for (const char* probe : {"single-kills", "offer-abuse"}) {
-    plan.Add(
-        {probe, Kind::kOption, random->Below(3) == 0 ? uint64_t{1} : 0, 0, 1});
+  for (const char* option : {"own-executor", "single-kills", "offer-abuse"}) {
+    const uint64_t on = random->Below(3) == 0 ? 1 : 0;
+    plan.Add({option, Kind::kOption, on, 0, 1});
   }
   return plan;
 }

@@ -278,26 +278,30 @@ class ResidentTest : public LaunchTest {
                       "', 'mode': 'RW', 'persistent': {", persistent[i], "}}");
     }
     Define(absl::StrCat("'cmd': 'run', 'disk': 10, 'ports': [0, 0], ",
-                        "'container': {'type': 'MESOS', 'volumes': [", volumes, "]}"));
+                        "'container': {'type': 'MESOS', 'volumes': [", volumes,
+                        "]}"));
   }
 
   // With MOUNT disks /m50 and /m70 and the PATH disk /p50, of those sizes.
   static Offer OfferWithDisks() {
     Offer offer = NewOffer(kPlenty);
-    for (const auto& [root, size] : {std::pair{"/m70", 70}, {"/m50", 50}, {"/p50", 50}}) {
+    for (const auto& [root, size] :
+         {std::pair{"/m70", 70}, {"/m50", 50}, {"/p50", 50}}) {
       mesos::v1::Resource& disk = *offer.add_resources();
       disk.set_name("disk");
       disk.set_type(mesos::v1::Value::SCALAR);
       disk.mutable_scalar()->set_value(size);
       auto& source = *disk.mutable_disk()->mutable_source();
       source.set_type(root[1] == 'm' ? source.MOUNT : source.PATH);
-      root[1] == 'm' ? source.mutable_mount()->set_root(root) : source.mutable_path()->set_root(root);
+      root[1] == 'm' ? source.mutable_mount()->set_root(root)
+                     : source.mutable_path()->set_root(root);
     }
     return offer;
   }
 
   // As the master would offer the resources afterwards.
-  static OpenOffer Apply(const OpenOffer& before, const Operations& operations) {
+  static OpenOffer Apply(const OpenOffer& before,
+                         const Operations& operations) {
     Resources total = Resources::FromProto(before.offer()->resources()).value();
     for (const Offer::Operation& operation : operations) {
       total = ApplyOperation(total, operation).value();
@@ -310,7 +314,8 @@ class ResidentTest : public LaunchTest {
 };
 
 TEST_F(ResidentTest, AReservationServesItsInstanceAloneAndIsFreedWhole) {
-  DefineVolumes({"'size': 90", "'type': 'mount', 'size': 20", "'type': 'path', 'size': 30"});
+  DefineVolumes({"'size': 90", "'type': 'mount', 'size': 20",
+                 "'type': 'path', 'size': 30"});
   const std::string id = InstanceId(spec()->id, kUuid);
   const Matcher matcher(spec(), settings_);
   OpenOffer offer(std::make_shared<Offer>(OfferWithDisks()), /*seed=*/1);
@@ -318,7 +323,8 @@ TEST_F(ResidentTest, AReservationServesItsInstanceAloneAndIsFreedWhole) {
   Allocation first = matcher.Take(offer);
   EXPECT_EQ(first.volumes[1].disk().source().mount().root(), "/m50");
   Operations reserve;
-  BuildReserve(*spec(), id, {.framework_id = "F", .principal = "p"}, first, &reserve);
+  BuildReserve(*spec(), id, {.framework_id = "F", .principal = "p"}, first,
+               &reserve);
 
   const OpenOffer reserved = Apply(offer, reserve);
   EXPECT_EQ(Reasons(*reserved.offer()), "InsufficientDisk InsufficientPorts ");
@@ -327,25 +333,27 @@ TEST_F(ResidentTest, AReservationServesItsInstanceAloneAndIsFreedWhole) {
   EXPECT_EQ(second.tasks[0].host_ports, first.tasks[0].host_ports);
   EXPECT_EQ(Text(second.tasks[0].resources), Text(first.tasks[0].resources));
   EXPECT_EQ(Text(second.volumes), Text(first.volumes));
-  EXPECT_EQ(second.volumes[0].disk().persistence().id(), absl::StrCat("shop_db#v0#", kUuid));
+  EXPECT_EQ(second.volumes[0].disk().persistence().id(),
+            absl::StrCat("shop_db#v0#", kUuid));
 
   reserve.RemoveLast();
   EXPECT_TRUE(matcher.CheckReserved(Apply(offer, reserve), id, {}).any());
 
   Operations release;
   BuildRelease(reserved.reserved().at(id), &release);
-  EXPECT_EQ(Text(Apply(reserved, release).offer()->resources()), Text(offer.offer()->resources()));
+  EXPECT_EQ(Text(Apply(reserved, release).offer()->resources()),
+            Text(offer.offer()->resources()));
 }
 
 TEST_F(ResidentTest, AVolumeNeedsADiskOfItsKind) {
   const std::string mount = "'type': 'mount', 'size': 10";
-  for (const std::vector<std::string>& volumes : {
-           std::vector<std::string>{"'size': 91"},
-           {"'type': 'path', 'size': 30", "'type': 'path', 'size': 21"},
-           {mount, mount, mount},
-           {mount + ", 'maxSize': 49"},
-           {mount + ", 'profileName': 'fast'"},
-           {mount + ", 'constraints': [['path', 'UNLIKE', '/m.*']]"}}) {
+  for (const std::vector<std::string>& volumes :
+       {std::vector<std::string>{"'size': 91"},
+        {"'type': 'path', 'size': 30", "'type': 'path', 'size': 21"},
+        {mount, mount, mount},
+        {mount + ", 'maxSize': 49"},
+        {mount + ", 'profileName': 'fast'"},
+        {mount + ", 'constraints': [['path', 'UNLIKE', '/m.*']]"}}) {
     ASSERT_EQ(catalog_.PutGroup("/shop", "{'apps': []}"), "ok");
     DefineVolumes(volumes);
     EXPECT_EQ(Reasons(OfferWithDisks()), "InsufficientDisk ") << volumes[0];
@@ -354,10 +362,12 @@ TEST_F(ResidentTest, AVolumeNeedsADiskOfItsKind) {
 
 TEST_F(ResidentTest, AnUpdateCannotChangeWhatIsReserved) {
   DefineVolumes({"'size': 90"});
-  for (const char* change : {"{'mem': 256}", "{'ports': [0]}", "{'container': {'type': 'MESOS'}}"}) {
+  for (const char* change :
+       {"{'mem': 256}", "{'ports': [0]}", "{'container': {'type': 'MESOS'}}"}) {
     EXPECT_NE(catalog_.PutApp("/shop/db", change), "ok") << change;
   }
-  EXPECT_EQ(catalog_.PutApp("/shop/db", "{'cmd': 'new', 'ports': [81, 82]}"), "ok");
+  EXPECT_EQ(catalog_.PutApp("/shop/db", "{'cmd': 'new', 'ports': [81, 82]}"),
+            "ok");
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ class Agents {
   using OnMarked = std::function<void(const absl::Status&)>;
   void MarkGone(const std::string& id, OnMarked done);
 
-  // Tells a connected agent to shut down, and removes it from the registry.
+  // Tells a connected agent to shut down. It is removed when it unregisters.
   void ShutDownForMaintenance(Agent& agent, absl::string_view reason);
 
   // `listener` outlives all registrations.

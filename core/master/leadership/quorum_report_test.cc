@@ -240,50 +240,50 @@ TEST(QuorumReport, OfAnEvenNumber) {
 constexpr char kWaitOnly[] = "wait some seconds";
 
 TEST(QuorumReport, OfALeaderAboutItself) {
-  Check(
-      Seen::ByTheLeader,
-      {{[](Seen& seen) { seen.log.metrics["log/disk_full"] = 1; },
-        "degraded/0: warning disk full 10.0.0.1:5050,", "no space",
-        "make space"},
-       {[](Seen& seen) { seen.log.metrics["log/damaged"] = 2; },
-        "degraded/1: warning damaged 10.0.0.1:5050,", "damaged", "has repaired"},
-       {[](Seen& seen) { seen.log.declared_quorum = 1; },
-        "degraded/1: warning misconfigured 10.0.0.1:5050,", "--quorum=1",
-        "again with --quorum=2"},
-       {[](Seen& seen) { seen.log.explanation = "a change waits"; },
-        "healthy/1: note log 10.0.0.1:5050,", "a change waits",
-        "mesos-log status"},
-       // It serves; nobody who looks in ZooKeeper finds it.
-       {[](Seen& seen) { seen.standing.election_problem = "not announced"; },
-        "degraded/1: warning election 10.0.0.1:5050,", "not announced",
-        "ZooKeeper runs"},
-       {[](Seen& seen) {
-          seen.standing.phase = Standing::Phase::kRecovering;
-          seen.log.state = State::kElecting;
-          seen.log.explanation = "waiting for r2";
-        },
-        "unavailable/unknown: critical recovering 10.0.0.1:5050,",
-        "waiting for r2", kWaitOnly},
-       {[](Seen& seen) {
-          seen.standing.phase = Standing::Phase::kRecovering;
-          seen.log.state = State::kElecting;
-          seen.log.peers[0].state = seen.log.peers[1].state = "silent";
-          seen.log.peers[0].protocol_version = 0;
-          seen.log.peers[1].protocol_version = 0;
-        },
-        "unavailable/unknown: critical recovering 10.0.0.1:5050, warning "
-        "missing 10.0.0.2:5050, warning missing 10.0.0.3:5050,",
-        "does not lead yet", "start the masters that do not run: 2 of 3"},
-       // The log has elected it; the record of the cluster is in the way.
-       {[](Seen& seen) {
-          seen.standing.phase = Standing::Phase::kRecovering;
-          seen.standing.election_problem = "cannot write the record: NoAuth";
-        },
-        "unavailable/unknown: critical election 10.0.0.1:5050,", "NoAuth",
-        "may write"},
-       {[](Seen& seen) { seen.log.state = State::kFollowing; },
-        "unavailable/unknown: critical no leader 10.0.0.1:5050,", "losing",
-        "another master to be elected"}});
+  Check(Seen::ByTheLeader,
+        {{[](Seen& seen) { seen.log.metrics["log/disk_full"] = 1; },
+          "degraded/0: warning disk full 10.0.0.1:5050,", "no space",
+          "make space"},
+         {[](Seen& seen) { seen.log.metrics["log/damaged"] = 2; },
+          "degraded/1: warning damaged 10.0.0.1:5050,", "damaged",
+          "has repaired"},
+         {[](Seen& seen) { seen.log.declared_quorum = 1; },
+          "degraded/1: warning misconfigured 10.0.0.1:5050,", "--quorum=1",
+          "again with --quorum=2"},
+         {[](Seen& seen) { seen.log.explanation = "a change waits"; },
+          "healthy/1: note log 10.0.0.1:5050,", "a change waits",
+          "mesos-log status"},
+         // It serves; nobody who looks in ZooKeeper finds it.
+         {[](Seen& seen) { seen.standing.election_problem = "not announced"; },
+          "degraded/1: warning election 10.0.0.1:5050,", "not announced",
+          "ZooKeeper runs"},
+         {[](Seen& seen) {
+            seen.standing.phase = Standing::Phase::kRecovering;
+            seen.log.state = State::kElecting;
+            seen.log.explanation = "waiting for r2";
+          },
+          "unavailable/unknown: critical recovering 10.0.0.1:5050,",
+          "waiting for r2", kWaitOnly},
+         {[](Seen& seen) {
+            seen.standing.phase = Standing::Phase::kRecovering;
+            seen.log.state = State::kElecting;
+            seen.log.peers[0].state = seen.log.peers[1].state = "silent";
+            seen.log.peers[0].protocol_version = 0;
+            seen.log.peers[1].protocol_version = 0;
+          },
+          "unavailable/unknown: critical recovering 10.0.0.1:5050, warning "
+          "missing 10.0.0.2:5050, warning missing 10.0.0.3:5050,",
+          "does not lead yet", "start the masters that do not run: 2 of 3"},
+         // The log has elected it; the record of the cluster is in the way.
+         {[](Seen& seen) {
+            seen.standing.phase = Standing::Phase::kRecovering;
+            seen.standing.election_problem = "cannot write the record: NoAuth";
+          },
+          "unavailable/unknown: critical election 10.0.0.1:5050,", "NoAuth",
+          "may write"},
+         {[](Seen& seen) { seen.log.state = State::kFollowing; },
+          "unavailable/unknown: critical no leader 10.0.0.1:5050,", "losing",
+          "another master to be elected"}});
 }
 
 TEST(QuorumReport, OfAFollower) {

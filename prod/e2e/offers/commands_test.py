@@ -68,7 +68,8 @@ class Commands(unittest.TestCase):
         self.start("--min_allocatable_resources=disk:1|cpus:1000",
                    "--domain=" + DOMAIN)
         leader = self.cluster.leader
-        master = json.loads(leader.request("/api/v1", {"type": "GET_MASTER"})[1])
+        master = json.loads(
+            leader.request("/api/v1", {"type": "GET_MASTER"})[1])
         self.assertEqual(json.loads(DOMAIN),
                          master["get_master"]["master_info"]["domain"])
         self.assertIn("is deactivated",
