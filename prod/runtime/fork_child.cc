@@ -231,11 +231,20 @@ void DropPrivileges(const ForkPlan& plan) {
   Fail(plan, LaunchFailure::kProgram);
 }
 
+// The launcher's descriptors may occupy every number below the program's limit,
+// which would leave none for opening its directory.
+void CloseAllButReport(const ForkPlan& plan) {
+  const auto report = static_cast<unsigned>(plan.report);
+  if (report > STDERR_FILENO + 1) close_range(STDERR_FILENO + 1, report - 1, 0);
+  close_range(report + 1, ~0u, 0);
+}
+
 // If `parent` is set, the program is killed when that process ends.
 [[noreturn]] void BecomeProgram(const ForkPlan& plan,
                                 std::optional<pid_t> parent) {
   OpenStandardStreams(plan);
   EnterNamespaces(plan);
+  CloseAllButReport(plan);
   SetRlimits(plan);
   if (!plan.isolation.runtime) DropPrivileges(plan);
   if (parent.has_value()) {
