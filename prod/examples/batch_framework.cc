@@ -62,6 +62,8 @@ class BatchFramework final : public scheduler::Scheduler {
   void OnDisconnected() override {}
 
   void OnError(const std::string& message) override {
+    // After TEARDOWN, the master refuses the driver's next subscription.
+    if (remaining_ == 0) return;
     environment_.Exit(io::kExitFailure, message);
   }
 

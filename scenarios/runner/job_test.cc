@@ -28,6 +28,7 @@ Result SomeResult() {
   result.steps = 5;
   result.simulated = 3s;
   result.faults.Add(sim::Fault::kKill, 4);
+  result.tolerated = {{"a reason", 3}, {"another: one", 1}};
   result.marks = {"a\tmark", "b"};
   return result;
 }
@@ -38,6 +39,7 @@ TEST(JobTest, ALineIsReadBack) {
   EXPECT_EQ(ToLine(*read), ToLine(SomeResult()));
   EXPECT_EQ(read->cause, SomeResult().cause);
   EXPECT_EQ(read->faults.of(sim::Fault::kKill), 4u);
+  EXPECT_EQ(read->tolerated, SomeResult().tolerated);
   EXPECT_EQ(read->marks, SomeResult().marks);
 }
 
@@ -60,7 +62,9 @@ TEST(JobTest, MalformedLinesAreRefused) {
   EXPECT_TRUE(refused(10, fields[10] + " 0"));
   EXPECT_TRUE(refused(10, fields[10] + " "));
   EXPECT_TRUE(refused(11, "\\"));
-  EXPECT_FALSE(refused(11, "c"));
+  EXPECT_TRUE(refused(11, "many reasons"));
+  EXPECT_TRUE(refused(12, "\\"));
+  EXPECT_FALSE(refused(12, "c"));
   EXPECT_FALSE(FromLine("").ok());
 }
 

@@ -106,10 +106,11 @@ void Recovery::Start() {
             locked.ok() ? checkpoints.Recover(options.strict) : Read(locked);
         if (!read->ok()) return absl::OkStatus();
         auto stored = checkpoints.RecoverMachine(options.strict);
-        if (stored.ok()) *machine = *std::move(stored);
-        const absl::Status status =
-            stored.ok() ? ForgetIfCopied(disk, options, checkpoints, &**read)
-                        : stored.status();
+        absl::Status status = stored.status();
+        if (status.ok()) {
+          *machine = *std::move(stored);
+          status = ForgetIfCopied(disk, options, checkpoints, &**read);
+        }
         if (!status.ok()) *read = status;
         return absl::OkStatus();
       },

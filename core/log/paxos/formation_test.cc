@@ -196,7 +196,7 @@ TEST(Formation, NothingIsFormedBeforeTheRecordIsKnown) {
   a.Hear("C", FORMATTED);
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "is waiting to learn"));
-  EXPECT_TRUE(absl::StrContains(a.Remedy(), "ZooKeeper runs"));
+  EXPECT_TRUE(absl::StrContains(a.Remedy(), "ZooKeeper is running"));
   a.OnRecord("");
   EXPECT_EQ(a.After(milliseconds(1)), "pin ABC");
 }
