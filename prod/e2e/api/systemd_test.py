@@ -27,7 +27,8 @@ class UnitsTest(unittest.TestCase):
             unit.write_text((UNITS / unit.name).read_text().replace(
                 "/usr/sbin/" + name, str((RUNFILES / "prod" / name).resolve())))
             done = subprocess.run(
-                ["systemd-analyze", "verify", unit], stdout=subprocess.PIPE,
+                ["systemd-analyze", "verify", "--man=no", unit],
+                stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT, text=True, timeout=60)
             about = [line for line in done.stdout.splitlines()
                      if name in line]
@@ -37,7 +38,8 @@ class UnitsTest(unittest.TestCase):
         unit = self.folder / "bad.service"
         unit.write_text("[Service]\nExecStart=/bin/true\nKilMode=process\n")
         done = subprocess.run(
-            ["systemd-analyze", "verify", unit], stdout=subprocess.PIPE,
+            ["systemd-analyze", "verify", "--man=no", unit],
+            stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, timeout=60)
         self.assertIn("KilMode", done.stdout)
 
