@@ -489,6 +489,7 @@ int Move(sim::World& world, sim::LogCluster& log, int old) {
   for (int life = 0; life < 2; ++life) {
     log.Start(moved);
     if (!world.RunUntil([&] { return log.status(moved).voting; }, 60s)) {
+      world.DeferMissesUntil(0);  // Later safety checks need both starts.
       world.FailStuck("the member does not vote where it has moved");
     }
     if (life == 0) log.Kill(moved);
