@@ -187,7 +187,7 @@ const Mutation kMutations[] = {
      "Events.FollowTheSnapshotWithoutAGap",
      "the operator event stream is inconsistent"},
     {Bug::kLinkNotAuthenticated, "a link needs no proof of its secret",
-     "Links.ARogueAgentIsNeverAdmitted", "rogue->id().empty()"},
+     "Links.ARogueAgentIsNeverAdmitted", "(rogue)->id().empty()"},
     {Bug::kHaproxyKeepsUnhealthy,
      "the HAProxy bridge keeps unhealthy instances",
      "MarathonHaproxy.AnUnhealthyInstanceIsWithdrawnWithinASecond",
