@@ -32,7 +32,7 @@ def read(master: Master, path: str) -> bytes:
 def browse(master: Master) -> dict[str, float]:
     modules = ROOT / "external/playwright/node_modules"
     output = subprocess.run(
-        ["node", str(ROOT / "bench/web/measure.mjs"),
+        ["node", str(ROOT / "bench/ui/measure.mjs"),
          "http://127.0.0.1:%d/" % master.port],
         env={**os.environ, "NODE_PATH": str(modules)}, check=True,
         stdout=subprocess.PIPE).stdout
