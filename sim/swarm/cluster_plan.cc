@@ -15,6 +15,20 @@ constexpr const char* kPermille[] = {
     "unknown-acknowledge",  "slow-consumer",    "task-id-reused",
 };
 
+// Knobs that only some runs enable.
+void DrawRareKnobs(io::Random& random, Plan& plan) {
+  for (const char* fault : {"master-wipe", "master-rollback", "master-damage",
+                            "master-clone", "second-process"}) {
+    const uint64_t value = 1 + random.Below(100);
+    const bool on = random.Below(8) == 0;
+    plan.Add({fault, Kind::kFault, on ? value : 0, 0, 10000});
+  }
+  for (const char* option : {"own-executor", "single-kills", "offer-abuse"}) {
+    const uint64_t on = random.Below(3) == 0 ? 1 : 0;
+    plan.Add({option, Kind::kOption, on, 0, 1});
+  }
+}
+
 }  // namespace
 
 Plan DrawClusterPlan(uint64_t seed) {
@@ -67,16 +81,7 @@ Plan DrawClusterPlan(uint64_t seed) {
             random->Below(4) == 0 ? 1 + random->Below(2) : 0, 0, 5});
   drawn("change-members", Kind::kWork, 300);
   drawn("wrong-quorum", Kind::kWork, 50);
-  for (const char* fault : {"master-wipe", "master-rollback", "master-damage",
-                            "master-clone", "second-process"}) {
-    const uint64_t value = 1 + random->Below(100);
-    const bool on = random->Below(8) == 0;
-    plan.Add({fault, Kind::kFault, on ? value : 0, 0, 10000});
-  }
-  for (const char* option : {"own-executor", "single-kills", "offer-abuse"}) {
-    const uint64_t on = random->Below(3) == 0 ? 1 : 0;
-    plan.Add({option, Kind::kOption, on, 0, 1});
-  }
+  DrawRareKnobs(*random, plan);
   return plan;
 }
 
