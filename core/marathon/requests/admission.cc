@@ -34,7 +34,7 @@ void Admission::SetRole(RunSpec& spec, const std::string& path) {
 
 void Admission::Admit(RunSpec& spec, const std::string& path) {
   if (malformed()) return;
-  if (!admitted_.insert(spec.id).second) {
+  if (!admitted_.emplace(spec.id, path).second) {
     invalid_.Add(absl::StrCat(path, "/id"),
                  absl::StrCat("'", spec.id, "' occurs twice in the request"));
   }
@@ -54,15 +54,22 @@ void Admission::Admit(RunSpec& spec, const std::string& path) {
   } else {
     Validate(spec, context_.rules, path, invalid_);
   }
-  if (invalid_.empty() && stored && stored->app() &&
-      ReservationShape(*stored) != ReservationShape(spec)) {
-    invalid_.Add(path,
+  if (invalid_.empty()) Report(draft_.Put(spec), path);
+}
+
+void Admission::CheckReservations(const Change& change) {
+  for (const auto& [id, entry] : change.specs) {
+    const auto admitted = admitted_.find(id);
+    if (admitted == admitted_.end() || !entry.before || !entry.after ||
+        ReservationShape(*entry.before) == ReservationShape(*entry.after)) {
+      continue;
+    }
+    invalid_.Add(admitted->second,
                  "persistent volumes cannot be added to an app, and an app "
                  "that has them cannot change them, its role, its resources or "
                  "its host ports, because these are reserved; create another "
                  "app and copy the data");
   }
-  if (invalid_.empty()) Report(draft_.Put(spec), path);
 }
 
 void Admission::Report(const absl::Status& status, const std::string& path) {
@@ -74,7 +81,12 @@ void Admission::Report(const absl::Status& status, const std::string& path) {
 absl::StatusOr<Change> Admission::Finish() && {
   if (malformed()) return malformed_.ToStatus("Invalid JSON");
   if (!invalid_.empty()) return invalid_.ToStatus();
-  return std::move(draft_).Finish(context_.rules);
+  absl::StatusOr<Change> change = std::move(draft_).Finish(context_.rules);
+  // With requirePorts, the host ports are known only once the draft has
+  // replaced each port 0.
+  if (change.ok()) CheckReservations(*change);
+  if (!invalid_.empty()) return invalid_.ToStatus();
+  return change;
 }
 
 }  // namespace quorate::marathon

@@ -5,7 +5,7 @@
 #define QUORATE_CORE_MARATHON_REQUESTS_ADMISSION_H_
 
 #include <cstddef>
-#include <set>
+#include <map>
 #include <string>
 
 #include "absl/status/status.h"
@@ -49,12 +49,14 @@ class Admission {
 
  private:
   void SetRole(RunSpec& spec, const std::string& path);
+  // Reports the admitted apps whose reservations `change` would alter.
+  void CheckReservations(const Change& change);
 
   const EditContext& context_;
   Draft draft_;
   Problems malformed_;
   Problems invalid_;
-  std::set<std::string> admitted_;
+  std::map<std::string, std::string> admitted_;  // Id to path in the request.
 };
 
 }  // namespace quorate::marathon

@@ -54,6 +54,20 @@ TEST_F(AppRequests, SendingTheSameDefinitionChangesNothing) {
   EXPECT_TRUE(last_change().groups.empty());
 }
 
+TEST_F(AppRequests, AResidentAppKeepsItsReservationButCanBeSentAgain) {
+  rules.mesos_role = "db";
+  const std::string body =
+      "{'id':'a','cmd':'true','ports':[0],'requirePorts':true,"
+      "'container':{'type':'MESOS','volumes':[{'containerPath':'data',"
+      "'mode':'RW','persistent':{'size':1}}]}}";
+  ASSERT_EQ(PostApp(body), "ok");
+  ASSERT_EQ(PutApp("/a", body, UpdateMode::kReplace), "ok");
+  EXPECT_TRUE(last_change().specs.empty());
+  EXPECT_EQ(PutApp("/a", "{'cmd':'false','ports':[0]}"), "ok");
+  EXPECT_EQ(PutApp("/a", "{'ports':[31000]}"), "/");
+  EXPECT_EQ(PutApps("[{'id':'a','mem':1}]", UpdateMode::kMerge), "(0)");
+}
+
 TEST_F(AppRequests, ModesDifferInAbsentFieldsAndUnknownIds) {
   EXPECT_EQ(PutApp("/a", "{'cmd':'true'}", UpdateMode::kPatch), "NOT_FOUND");
   ASSERT_EQ(PutApp("/a", "{'cmd':'true','mem':1}"), "ok");
