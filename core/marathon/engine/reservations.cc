@@ -160,12 +160,20 @@ void Reservations::OnStatus(const TaskStatus& status) {
 }
 
 void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
-  const State& state = context_.state;
+  State& state = context_.state;
   for (const auto& [id, resources] : offer.reserved()) {
     const auto known = state.reservations.find(id);
     if (known != state.reservations.end()) {
-      if (known->second.goal == Goal::kRelease)
-        BuildRelease(resources, operations);
+      Reservation& reservation = known->second;
+      if (reservation.goal != Goal::kRelease) continue;
+      BuildRelease(resources, operations);
+      if (reservation.agent->id != offer.agent()->id) {
+        // The agent has registered with a new id and kept its volumes.
+        UntrackReleased(reservation);
+        reservation.agent = offer.agent();
+        context_.journal.Save(reservation);
+        TrackReleased(reservation);
+      }
     } else if (ReservationLabel(resources[0], kFrameworkIdLabel) ==
                    state.framework_id &&
                reported_.insert(id).second) {
@@ -244,12 +252,16 @@ void Reservations::TrackReleased(const Reservation& reservation) {
   demand_.Add(reservation.role);
 }
 
+void Reservations::UntrackReleased(const Reservation& reservation) {
+  const auto here = released_.find(reservation.agent->id);
+  here->second.erase(reservation.id);
+  if (here->second.empty()) released_.erase(here);
+  demand_.Remove(reservation.role);
+}
+
 void Reservations::Forget(const Reservation& reservation) {
   if (reservation.goal == Goal::kRelease) {
-    const auto here = released_.find(reservation.agent->id);
-    here->second.erase(reservation.id);
-    if (here->second.empty()) released_.erase(here);
-    demand_.Remove(reservation.role);
+    UntrackReleased(reservation);
   } else {
     // The app may now reserve on an agent whose offer was declined.
     demand_.Revive(reservation.role);

@@ -65,6 +65,7 @@ class Reservations {
   void CheckReleased(const OpenOffer& offer);
   void SetGoal(const std::string& id, Goal goal);
   void TrackReleased(const Reservation& reservation);
+  void UntrackReleased(const Reservation& reservation);
   void Forget(const Reservation& reservation);
   void Touch(const Reservation& reservation);
   const Instance* InstanceOn(const Reservation& reservation) const;

@@ -119,6 +119,25 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentReturnsLate) {
               15min);
 }
 
+SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
+  Setup s(world, 1);
+  sim::AgentNode* agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  s.app.instances = 0;
+  s.Deploy(s.app);
+  const std::string old_id = agent->id();
+  agent->Kill();
+  const auto agents = agent->files().Find("/var/lib/mesos/meta/slaves", true);
+  REQUIRE_NOW(agents.ok());
+  agent->files().Link(**agents, "latest", nullptr);
+  agent->Restart();
+  REQUIRE_SOON(agent->id() != old_id, 2min);
+  s.marathon.Delete(s.group.AwaitLeader(), s.app.id, /*force=*/false);
+  EXPECT_SOON(s.marathon.state() && s.marathon.state()->reservations.empty(),
+              15min);
+  s.marathon.AwaitSettled(5min);
+}
+
 // The leader dies at a random point between the request and the first launch.
 SCENARIO(MarathonVolumes, AnInterruptedReservationDoesNotLeak) {
   Setup s(world, 0);
