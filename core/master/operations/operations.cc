@@ -11,6 +11,7 @@
 #include "core/master/operations/validation.h"
 #include "core/master/state/events.h"
 #include "core/resources/operations.h"
+#include "core/resources/resource_codec.h"
 #include "io/random.h"
 
 namespace quorate::master {
@@ -102,6 +103,25 @@ absl::Status CheckMasters(const Context& context, const Info& info) {
       "masters first"));
 }
 
+// Volumes compare equal whatever their principal, and a resized volume is built
+// from the request. This keeps a request from changing the volume's creator.
+void KeepCreator(const Agent& agent, Info& info) {
+  if (!info.has_grow_volume() && !info.has_shrink_volume()) return;
+  mesos::v1::Resource& volume =
+      info.has_grow_volume() ? *info.mutable_grow_volume()->mutable_volume()
+                             : *info.mutable_shrink_volume()->mutable_volume();
+  Resources::Protos existing;
+  agent.total.ToProto(&existing);
+  for (const mesos::v1::Resource& actual : existing) {
+    if (actual.disk().has_persistence() &&
+        actual.disk().persistence().id() == volume.disk().persistence().id() &&
+        ReservationRole(actual) == ReservationRole(volume)) {
+      *volume.mutable_disk()->mutable_persistence() =
+          actual.disk().persistence();
+    }
+  }
+}
+
 absl::StatusOr<Resources> TotalAfter(const Agent& agent,
                                      const Conversion& conversion) {
   absl::StatusOr<Resources> total = ApplyConversion(agent.total, conversion);
@@ -181,6 +201,7 @@ absl::Status Operations::ApplyOffered(Framework& framework, Agent& agent,
     return absl::AlreadyExistsError(
         "Another operation with this ID is pending or not acknowledged");
   }
+  KeepCreator(agent, *info);
   const Conversion conversion = *ConversionOf(*info);
   Conversion allocated = conversion;
   allocated.consumed.Allocate(role);
@@ -247,6 +268,7 @@ absl::StatusOr<std::string> Operations::StartForOperator(
   if (valid.ok()) valid = ValidateForAgent(*info, *agent, "");
   if (valid.ok()) valid = CheckMasters(context_, *info);
   if (!valid.ok()) return valid;
+  KeepCreator(*agent, *info);
   const Conversion conversion = *ConversionOf(*info);
   absl::StatusOr<Resources> total = TotalAfter(*agent, conversion);
   if (!total.ok()) return total.status();

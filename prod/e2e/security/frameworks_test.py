@@ -69,10 +69,15 @@ class FrameworksTest(SecuredClusterTest):
             answer = self.call(self.port, self.admin, kind, {**agent, **body})
             self.assertLess(answer.status, 300, answer.text)
         # Volumes compare equal whatever principal the request claims.
+        self.assertEqual(self.call(self.port, self.chronos, "SHRINK_VOLUME", {
+            **agent, "volume": volume("chronos"), "subtract": {"value": 1},
+        }).status // 100, 2)
+        disk["scalar"]["value"] = 9
         claimed = [volume("chronos")]
         self.assertEqual(self.call(self.port, self.chronos, "DESTROY_VOLUMES",
                                    {**agent, "volumes": claimed}).status, 403)
-        while "persistence" not in json.dumps(self.offer):
+        while not any("disk" in each and each["scalar"] == disk["scalar"]
+                      for each in self.offer["resources"]):
             self.accept(self.chronos, {"type": "LAUNCH", "launch": {}})
             [self.offer] = self.event("OFFERS")["offers"]
         self.accept(self.chronos, {"type": "DESTROY", "id": {"value": "o"},
