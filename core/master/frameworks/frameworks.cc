@@ -146,11 +146,19 @@ void Frameworks::Subscribe(const Call::Subscribe& call,
                   std::string(valid.message()));
   }
   waiting.is_new = info.id().value().empty();
-  if (waiting.is_new) {
-    info.mutable_id()->set_value(
-        absl::StrFormat("%s-%04d", context_.id(), next_framework_++));
+  std::string id = info.id().value();
+  // A framework may subscribe with any id, also with one that is generated
+  // later. A new framework must not be merged with it.
+  while (id.empty()) {
+    id = absl::StrFormat("%s-%04d", context_.id(), next_framework_++);
+    if (context_.cluster.FindFramework(id) != nullptr ||
+        waiting_.contains(id) || writes_.contains(id) ||
+        context_.registry->state().frameworks().contains(id) ||
+        context_.registry->state().HasEnded(id)) {
+      id.clear();
+    }
   }
-  const std::string id = info.id().value();
+  info.mutable_id()->set_value(id);
   if (Framework* known = context_.cluster.FindFramework(id)) {
     // Tasks run with these.
     info.set_user(known->info.user());

@@ -316,6 +316,24 @@ TEST_F(SchedulerTest, AnUnknownIdIsTakenAsItIs) {
             "M0-0007");
 }
 
+TEST_F(SchedulerTest, ANewFrameworkGetsAnUnusedId) {
+  TestFramework active(master_);
+  active.info.mutable_id()->set_value("M1-0000");
+  active.Subscribe();
+  TestFramework removed(master_);
+  removed.info.mutable_id()->set_value("M1-0001");
+  removed.Subscribe();
+  Call teardown;
+  teardown.set_type(Call::TEARDOWN);
+  ASSERT_EQ(AnswerTo(removed.Send(teardown)), "202 ");
+
+  TestFramework framework(master_);
+  framework.Subscribe();
+  EXPECT_EQ(framework.Take().at(0).subscribed().framework_id().value(),
+            "M1-0002");
+  EXPECT_FALSE(active.closed());
+}
+
 TEST_F(SchedulerTest, IsRemovedWhenItDoesNotComeBack) {
   TestFramework framework(master_);
   framework.info.set_failover_timeout(10);
