@@ -24,7 +24,10 @@ std::vector<Entry> RunningContainers(const Workload& workload,
   std::map<std::string, const Executor*> executors;
   for (const auto& [framework_id, framework] : workload.frameworks()) {
     for (const auto& [id, executor] : framework->executors) {
-      if (!filter.Container(executor->info, framework->info)) continue;
+      // A generated executor names no user, and runs as the user of its task.
+      mesos::v1::ExecutorInfo effective;
+      effective.mutable_command()->set_user(executor->user);
+      if (!filter.Container(effective, framework->info)) continue;
       executors[executor->run->container_id] = executor.get();
     }
   }

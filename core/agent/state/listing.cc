@@ -19,9 +19,9 @@ TaskInfo WhatMastersRead(const TaskInfo& task) {
     *listed.mutable_executor()->mutable_executor_id() =
         task.executor().executor_id();
   }
-  if (task.command().has_user()) {
-    listed.mutable_command()->set_user(task.command().user());
-  }
+  const mesos::v1::CommandInfo& command =
+      task.has_command() ? task.command() : task.executor().command();
+  if (command.has_user()) listed.mutable_command()->set_user(command.user());
   if (task.has_labels()) *listed.mutable_labels() = task.labels();
   if (task.has_discovery()) *listed.mutable_discovery() = task.discovery();
   if (task.has_container()) *listed.mutable_container() = task.container();

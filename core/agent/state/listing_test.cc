@@ -97,6 +97,14 @@ TEST_F(ListingTest, WhatEndsMakesRoom) {
   EXPECT_FALSE(listing_.Admit(workload_, framework_->info, next));
 }
 
+TEST_F(ListingTest, ATaskKeepsTheUserOfItsExecutor) {
+  TaskInfo task = MakeTask("t", 0);
+  task.mutable_executor()->mutable_executor_id()->set_value("e");
+  task.mutable_executor()->mutable_command()->set_user("eve");
+  executor_->tasks["t"].info = task;
+  EXPECT_EQ(Written().tasks(0).task_info().command().user(), "eve");
+}
+
 TEST_F(ListingTest, ExecutorsCountAsWell) {
   TaskInfo task = MakeTask("t", 0);
   task.mutable_executor()->mutable_executor_id()->set_value("other");

@@ -167,7 +167,7 @@ class ReadsTest : public ::testing::Test {
 
   // Adds what kAcls hides: each has "hidden" in its name.
   void AddHidden() {
-    AddAgent("cpus:1;mem:64;cpus(hidden):1;cpus(shown):1");
+    AddAgent("cpus:1;mem:96;cpus(hidden):1;cpus(shown):1");
     const mesos::v1::Offer offer = framework_.TakeOffers().back();
     TestFramework::Call call;
     call.set_type(TestFramework::Call::ACCEPT);
@@ -177,6 +177,12 @@ class ReadsTest : public ::testing::Test {
     auto& tasks = *operation.mutable_launch()->mutable_task_infos();
     tasks.Add(framework_.MakeTask(offer, "hidden", kTask));
     tasks.rbegin()->mutable_command()->set_user("eve");
+    tasks.Add(framework_.MakeTask(offer, "hidden-in-executor", kTask));
+    tasks.rbegin()->clear_command();
+    mesos::v1::ExecutorInfo& executor = *tasks.rbegin()->mutable_executor();
+    executor.mutable_executor_id()->set_value("custom");
+    executor.mutable_command()->set_value("true");
+    executor.mutable_command()->set_user("eve");
     tasks.Add(framework_.MakeTask(offer, "shown", kTask));
     framework_.Send(call);
     bob_.info.set_user("bob");
@@ -312,7 +318,7 @@ TEST_F(ReadsTest, JsonAndProtobufSayTheSame) {
     if (!binary.has_get_state()) continue;
     const Response::GetState& state = binary.get_state();
     EXPECT_EQ(state.get_agents().agents_size(), kAgents + 2);
-    EXPECT_EQ(state.get_tasks().tasks_size(), kAgents + 1);
+    EXPECT_EQ(state.get_tasks().tasks_size(), kAgents + 2);
     EXPECT_EQ(state.get_tasks().completed_tasks_size(), 1);
     int offers = 0;
     for (const auto& framework : state.get_frameworks().frameworks()) {
@@ -422,7 +428,7 @@ TEST_F(EventStreamTest, AclsHideEvents) {
   AddHidden();
   Turns(20);
   EXPECT_EQ(Types(Events(all.Read())),
-            "AGENT_ADDED TASK_ADDED TASK_ADDED FRAMEWORK_ADDED");
+            "AGENT_ADDED TASK_ADDED TASK_ADDED TASK_ADDED FRAMEWORK_ADDED");
   const std::string bytes = guest.Read();
   EXPECT_EQ(Types(Events(bytes)), "AGENT_ADDED TASK_ADDED");
   EXPECT_FALSE(absl::StrContains(bytes, "hidden")) << bytes;

@@ -50,7 +50,9 @@ Task NewTask(const std::string& framework_id, const TaskInfo& info,
   if (info.has_kill_policy()) {
     *record.mutable_kill_policy() = info.kill_policy();
   }
-  if (info.command().has_user()) record.set_user(info.command().user());
+  const mesos::v1::CommandInfo& command =
+      info.has_command() ? info.command() : info.executor().command();
+  if (command.has_user()) record.set_user(command.user());
   *record.mutable_limits() = info.limits();
   return task;
 }

@@ -120,12 +120,17 @@ class ClusterTest(SecuredClusterTest):
     def test_a_principal_sees_only_its_users_tasks_through_any_master(self):
         tasks = {user: self.start_task("of-" + user, "--user=" + user)
                  for user in ("nobody", "root")}
+        task = task_info("of-root-too", "")
+        task["command"] = {"value": "sleep 1000", "user": "root"}
+        self.start_task("of-root-too", "--user=nobody",
+                        "--task=" + json.dumps(task))
         follower = self.follower()
         for answer in (self.ask(follower, "/state", VIEWER),
                        self.ask(follower, "/tasks", VIEWER),
                        self.ask(follower, "/ui/tasks", VIEWER),
                        self.call(follower, VIEWER, "GET_STATE"),
                        self.ask(self.agent, "/state", VIEWER),
+                       self.call(self.agent, VIEWER, "GET_CONTAINERS"),
                        self.call(self.agent, VIEWER, "GET_STATE")):
             self.assertIn("of-nobody", answer.text)
             self.assertNotIn("of-root", answer.text)
