@@ -6,6 +6,8 @@ from prod.e2e.harness.framework import Framework
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.transport.tls_case import TlsCase
 
+LOGIN = ("--user", "admin:third")
+
 
 class RollingTest(TlsCase):
     def setUp(self):
@@ -32,7 +34,7 @@ class RollingTest(TlsCase):
             self.masters[index].stop(signal.SIGTERM)
             master = self.masters[index] = self.start_master(port, *flags)
             await_true("the master is back", lambda: (
-                self.get(master, "/quorum") or {}).get("healthy"))
+                self.get(master, "/quorum", *LOGIN) or {}).get("healthy"))
 
     def roll_agent(self, *flags):
         self.the_agent.stop(signal.SIGTERM)
@@ -40,7 +42,8 @@ class RollingTest(TlsCase):
         self.the_agent.await_log("registered as")
 
     def task_states(self):
-        state = self.get(self.masters[0], "/state", "-L") or {}
+        state = self.get(self.masters[0], "/state", "--location-trusted",
+                         *LOGIN) or {}
         return [task["state"] for framework in state.get("frameworks", [])
                 for task in framework["tasks"] + framework["completed_tasks"]]
 
@@ -56,14 +59,20 @@ class RollingTest(TlsCase):
 
         agent = self.write("agent.credential", b"agent first\n")
         replica = self.write("replica.credential", b"replica second\n")
-        master_flags = [*self.tls, f"--credentials={agent}",
+        users = self.write("credentials", b"agent first\nadmin third\n")
+        http_flags = ["--authenticate_http_readonly",
+                      "--authenticate_http_readwrite", "--acls={}"]
+        master_flags = [*self.tls, f"--credentials={users}",
                         f"--replica_credential={replica}"]
         agent_flags = [*self.tls, f"--credential={agent}"]
         self.roll_masters(*master_flags, "--ssl_support_downgrade",
                           "--no-authenticate_replicas")
         self.roll_agent(*agent_flags)
         self.roll_masters(*master_flags, "--ssl_require_link_cert",
-                          "--authenticate_agents", "--authenticate_replicas")
+                          "--authenticate_agents", "--authenticate_replicas",
+                          *http_flags)
+        self.roll_agent(*agent_flags, f"--http_credentials={users}",
+                        "--authenticate_http_executors", *http_flags)
 
         await_true("the task is reported",
                    lambda: self.task_states() == ["TASK_RUNNING"])
@@ -71,6 +80,8 @@ class RollingTest(TlsCase):
         for daemon in (*self.masters, self.the_agent):
             self.assertIn("use https://",
                           self.curl(f"http://{daemon.address}/health").stdout)
+            self.assertIn("401",
+                          self.curl(f"https://{daemon.address}/flags").stderr)
         # The executor was started without TLS, and now reports over it.
         done.touch()
         await_true("the task's end is reported",
