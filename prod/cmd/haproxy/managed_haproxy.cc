@@ -5,9 +5,12 @@
 
 #include <chrono>
 #include <csignal>
+#include <optional>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
@@ -18,6 +21,14 @@ constexpr io::Duration kPollInterval = std::chrono::milliseconds(10);
 constexpr io::Duration kLoadTimeout = std::chrono::seconds(60);
 constexpr io::Duration kStopTimeout = std::chrono::seconds(5);
 constexpr size_t kCommandLineBytes = 4096;
+constexpr std::string_view kListen = "listen ";
+
+// The address of a configuration's `bind` line. No value for any other line.
+std::optional<io::Endpoint> BoundAddress(absl::string_view line) {
+  if (!absl::ConsumePrefix(&line, "  bind ")) return std::nullopt;
+  const auto address = io::ParseEndpoint(line.substr(0, line.find(' ')));
+  return address.ok() ? std::optional(*address) : std::nullopt;
+}
 
 // Each command's output ends with an empty line, and only `add server` prints
 // anything else when it succeeds.
@@ -56,23 +67,45 @@ void ManagedHaproxy::Start(std::string fallback,
   absl::StatusOr<std::string> saved =
       environment_.disk().ReadFile(config_path_);
   if (saved.ok()) {
-    SetLoaded(*std::move(saved));
+    saved_ = *std::move(saved);
   } else if (!absl::IsNotFound(saved.status())) {
     return Fail(saved.status());
   }
   auto adopted = MasterProcess::Adopt(loop_, environment_.disk(), pid_path_,
                                       [this] { OnExit(); });
   if (absl::IsNotFound(adopted.status())) {
-    return loaded_.empty() ? SpawnWithFallback() : Spawn();
+    return SpawnWith(saved_.empty() ? fallback_ : UsablePartOfSaved());
   }
   if (!adopted.ok()) return Fail(adopted.status());
+  SetLoaded(saved_);
   master_ = *std::move(adopted);
   LOG(INFO) << "adopting the running HAProxy, pid " << master_->pid();
   AwaitReady();
 }
 
-void ManagedHaproxy::SpawnWithFallback() {
-  SetLoaded(fallback_);
+// A `listen` section without its address becomes a `backend`, so that the
+// virtual hosts that refer to it stay valid.
+std::string ManagedHaproxy::UsablePartOfSaved() {
+  std::vector<std::string> lines;
+  for (absl::string_view line : absl::StrSplit(saved_, '\n')) {
+    const std::optional<io::Endpoint> address = BoundAddress(line);
+    const bool is_service =
+        address && !lines.empty() && lines.back().starts_with(kListen);
+    const absl::Status usable =
+        is_service ? CanListen(*address) : absl::OkStatus();
+    if (usable.ok()) {
+      lines.emplace_back(line);
+      continue;
+    }
+    LOG(WARNING) << "not serving " << address->ToString()
+                 << " of the saved configuration: " << usable.message();
+    lines.back().replace(0, kListen.size(), "backend ");
+  }
+  return absl::StrJoin(lines, "\n");
+}
+
+void ManagedHaproxy::SpawnWith(std::string config) {
+  SetLoaded(std::move(config));
   const absl::Status written =
       environment_.disk().WriteFileDurably(config_path_, loaded_);
   written.ok() ? Spawn() : Fail(written);
@@ -110,10 +143,10 @@ void ManagedHaproxy::OnExit() {
   poll_.Cancel();
   if (stopping_) return environment_.Exit(io::kExitOk, "stopped by a signal");
   if (on_ready_ && loaded_ != fallback_) {
-    // For example, another program may have taken a service port meanwhile.
+    // For example, a certificate that it names may have been removed.
     LOG(WARNING) << "HAProxy did not start with the saved configuration; "
                  << "starting it without services until Marathon answers";
-    return SpawnWithFallback();
+    return SpawnWith(fallback_);
   }
   Fail(absl::UnavailableError(
       on_ready_ ? "HAProxy did not start; see its messages above, and check "
@@ -122,15 +155,27 @@ void ManagedHaproxy::OnExit() {
 }
 
 void ManagedHaproxy::Fail(const absl::Status& status) {
+  // After a failed start, the next one tries the whole saved configuration.
+  if (on_ready_ && !saved_.empty() && loaded_ != saved_) {
+    const absl::Status restored =
+        environment_.disk().WriteFileDurably(config_path_, saved_);
+    LOG_IF(ERROR, !restored.ok())
+        << "failed to restore HAProxy's configuration: " << restored.message();
+  }
   environment_.Exit(io::kExitFailure, status.message());
 }
 
 // A reload that cannot bind one port fails as a whole, and HAProxy pauses the
 // other ports while it tries. Its check of a file does not notice that.
 absl::Status ManagedHaproxy::CanListen(const io::Endpoint& address) {
-  if (ports_.contains(address.port)) return absl::OkStatus();
+  io::Endpoint probe = address;
+  if (const auto bound = ports_.find(address.port); bound != ports_.end()) {
+    if (bound->second.contains(address.ip)) return absl::OkStatus();
+    // HAProxy itself has the port, so only the new IP address can be tested.
+    probe.port = 0;
+  }
   return environment_.network()
-      .Listen(address, [](std::unique_ptr<io::Connection>) {})
+      .Listen(probe, [](std::unique_ptr<io::Connection>) {})
       .status();
 }
 
@@ -138,9 +183,9 @@ void ManagedHaproxy::SetLoaded(std::string config) {
   loaded_ = std::move(config);
   ports_.clear();
   for (absl::string_view line : absl::StrSplit(loaded_, '\n')) {
-    if (!absl::ConsumePrefix(&line, "  bind ")) continue;
-    const auto address = io::ParseEndpoint(line.substr(0, line.find(' ')));
-    if (address.ok()) ports_.insert(address->port);
+    if (const auto address = BoundAddress(line)) {
+      ports_[address->port].insert(address->ip);
+    }
   }
 }
 

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -48,7 +49,9 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   using OnCounts = std::function<void(const absl::StatusOr<ReloadCounts>&)>;
 
   void Spawn();
-  void SpawnWithFallback();
+  void SpawnWith(std::string config);
+  // The saved configuration without the service ports that cannot be bound now.
+  std::string UsablePartOfSaved();
   void AwaitReady();
   void OnExit();
   void Fail(const absl::Status& status);
@@ -72,10 +75,12 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   ToolRunner tools_;
 
   std::string fallback_;
+  std::string saved_;               // The content of haproxy.cfg at the start.
   std::function<void()> on_ready_;  // Null once it has been called.
   bool stopping_ = false;
   std::string loaded_;
-  std::set<uint16_t> ports_;  // Those of `loaded_`.
+  // The IP addresses that `loaded_` binds, by port.
+  std::map<uint16_t, std::set<std::string>> ports_;
   std::deque<std::string> commands_;
   std::unique_ptr<MasterProcess> master_;
   std::unique_ptr<io::Job> job_;

@@ -75,6 +75,7 @@ class HaproxyTest(fixture.MarathonTest):
         deploy("1")
         self.await_service(self.ports[0])
         self.await_service(self.ports[1], 2)
+        self.bridge.await_log("reloaded HAProxy with 2 service ports")
         reloads = self.bridge.count_in_log("reloaded HAProxy")
         with Load(self.ports[:2], keep_alive=False) as fresh, \
                 Load(self.ports[1:2], keep_alive=True) as kept:
@@ -151,6 +152,22 @@ class HaproxyTest(fixture.MarathonTest):
                          200)
         self.assertEqual(self.bridge.count_in_log("failed to reload"), 0)
 
+    def test_a_served_port_cannot_move_to_a_foreign_address(self):
+        self.bridge.shut_down()
+        # Every app names a loopback address, so nothing listens elsewhere.
+        self.bridge.command = [
+            flag for flag in self.bridge.command
+            if not flag.startswith(("--bind_address", "--http", "--ssl"))
+        ] + ["--bind_address=0.0.0.0", "--http_port=0", "--https_port=0"]
+        self.bridge.launch()
+        self.put("web", self.ports[0], BIND_ADDR=HOST)
+        self.await_service(self.ports[0])
+        self.put("web", self.ports[0], BIND_ADDR="192.0.2.1")
+        self.bridge.await_log("not serving port 0 of")
+        self.put("new", self.ports[1], BIND_ADDR=HOST)
+        self.await_service(self.ports[1])
+        self.assertEqual(self.bridge.count_in_log("failed to reload"), 0)
+
     def test_a_configuration_that_fails_its_check_is_not_loaded(self):
         self.put("web", self.ports[0])
         self.await_service(self.ports[0])
@@ -185,6 +202,8 @@ class HaproxyTest(fixture.MarathonTest):
         await_true("the bridge exits too", lambda: not self.bridge.running())
 
     def test_the_last_configuration_stays_while_marathon_is_away(self):
+        self.put("other", self.ports[1], VHOST="a.test")
+        self.await_service(self.ports[1])
         self.put("web", self.ports[0])
         (port,) = self.await_service(self.ports[0])
         saved = self.bridge.work / "haproxy.cfg"
@@ -196,13 +215,20 @@ class HaproxyTest(fixture.MarathonTest):
             self.assertEqual(fetch(self.ports[0]).status, 200)
             self.bridge.stop(grace=20)
             self.assertEqual(fetch(self.ports[0]).status, 0)
-            self.bridge.launch()
+            # Neither a failed start nor one taken port loses the others.
+            with socket.create_server((HOST, self.bridge.http_port)):
+                failed = subprocess.run(self.bridge.command, timeout=60,
+                                        capture_output=True, text=True)
+            self.assertIn("HAProxy did not start;", failed.stderr)
+            with socket.create_server((HOST, self.ports[1])):
+                self.bridge.launch()
             self.assertEqual(fetch(self.ports[0]).status, 200)
         finally:
             marathon.launch(self.cluster.bin, self.cluster.layout.url)
             await_true("Marathon serves", marathon.serves)
         self.put("web", self.ports[0], instances=2)
         self.await_service(self.ports[0], 2)
+        self.await_service(self.ports[1])
 
 
 if __name__ == "__main__":
