@@ -49,6 +49,13 @@ void LeaderClient::OnSurvey(const std::vector<Testimony>& reports) {
   for (const Testimony& report : reports) {
     options_.masters.masters.push_back(report.master);
   }
+  // The survey leaves out masters that answer late, and skips duplicates.
+  for (const json::Value& member : leader->quorum["masters"].items()) {
+    const auto address = io::ParseEndpoint(member["address"].AsString());
+    if (address.ok() && member["state"].AsString() != "foreign") {
+      options_.masters.masters.push_back(*address);
+    }
+  }
   leader_ = std::make_unique<http::ClientConnection>(
       environment_.clock(), environment_.network(), leader->master,
       http::ClientOptions{.connect_timeout = options_.timeout,

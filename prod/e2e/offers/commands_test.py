@@ -1,6 +1,8 @@
 """`mesos drain`, `mesos why` and the master's offer flags, on three masters."""
+import http.server
 import json
 import subprocess
+import threading
 import unittest
 
 from prod.e2e.harness.framework import Framework
@@ -10,6 +12,20 @@ from prod.e2e.scale.large_cluster import LargeCluster
 DOMAIN = '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}'
 # The scripted agents have only disk free, and ignore kills.
 AGENT = "192.0.2.1:1024"
+
+
+class FakeMaster(http.server.BaseHTTPRequestHandler):
+    """Replies with the status and JSON that `server.reply(path)` returns."""
+
+    def do_GET(self):
+        status, body = self.server.reply(self.path)
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.do_GET()
 
 
 class Commands(unittest.TestCase):
@@ -63,6 +79,37 @@ class Commands(unittest.TestCase):
         self.assertRegex(drain.communicate(timeout=60)[0], "is drained\n$")
         self.assertEqual(0, drain.returncode)
         self.assertIn("is active", self.mesos("drain", AGENT, "--reactivate"))
+
+    def test_a_master_that_answered_late_is_asked_after_a_failover(self):
+        first, second = servers = [
+            self.enterContext(
+                http.server.ThreadingHTTPServer((HOST, 0), FakeMaster))
+            for _ in range(2)]
+        addresses = ["%s:%d" % server.server_address for server in servers]
+        leading = {"phase": "leading",
+                   "masters": [{"address": each} for each in addresses]}
+        failed = threading.Event()
+
+        def lead_and_fail(path):
+            if path == "/api/v1":
+                failed.set()
+            if failed.is_set():
+                return 503, "stopping"
+            return 200, leading if path == "/quorum" else {"agents": [{}]}
+
+        def take_over(path):
+            failed.wait(60)
+            return (200, leading) if path == "/quorum" else (409, "reached")
+
+        first.reply, second.reply = lead_and_fail, take_over
+        for server in servers:
+            threading.Thread(target=server.serve_forever).start()
+            self.addCleanup(server.shutdown)
+        done = subprocess.run(
+            [RUNFILES / "prod/mesos", "drain", AGENT,
+             "--master=" + addresses[0]],
+            capture_output=True, text=True, timeout=60)
+        self.assertIn("reached", done.stderr)
 
     def test_why_follows_the_flags_and_a_deactivation(self):
         self.start("--min_allocatable_resources=disk:1|cpus:1000",
