@@ -145,7 +145,7 @@ TEST_F(SurveyTest, FindsTheOthersThroughOne) {
   EXPECT_EQ(HealthOf(testimonies), Health::kHealthy);
   EXPECT_EQ(Joined(QuorumLines(testimonies)),
             "healthy: 10.0.0.2:5050 leads, in epoch 7; the log has 3 members, "
-            "and goes on when 1 more fails\n\n"
+            "and tolerates 1 more failure\n\n"
             "ADDRESS        STATE  LEADS  VOTES  LEARNED  ID\n"
             "10.0.0.1:5050  ok     no     yes         12  a1\n"
             "10.0.0.2:5050  ok     yes    yes         12  a2\n"

@@ -161,11 +161,9 @@ std::string Headline(const std::vector<Testimony>& testimonies,
                   voters == 1 ? " member" : " members");
   if (!quorum["tolerates"].is_null()) {
     const uint64_t tolerates = quorum["tolerates"].AsUint();
-    absl::StrAppend(&line, ", and goes on when ",
-                    tolerates == 0 ? "none" : absl::StrCat(tolerates),
-                    tolerates == 0
-                        ? " of them fails"
-                        : (tolerates == 1 ? " more fails" : " more fail"));
+    absl::StrAppend(&line, ", and tolerates ",
+                    tolerates == 0 ? "no" : absl::StrCat(tolerates),
+                    tolerates <= 1 ? " more failure" : " more failures");
   }
   return line;
 }

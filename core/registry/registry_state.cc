@@ -63,7 +63,7 @@ absl::StatusOr<Batch> ParseBatch(absl::string_view entry) {
   }
   if (known) return batch;
   return absl::UnimplementedError(
-      "a newer release wrote this, and it says more than this one knows: "
+      "a newer release wrote this registry entry, which has unknown fields; "
       "upgrade this master");
 }
 

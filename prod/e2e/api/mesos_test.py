@@ -69,7 +69,7 @@ class MesosTest(unittest.TestCase):
     def test_quorum_and_masters_name_all(self):
         text = self.ask("quorum")
         self.assertTrue(text.startswith("healthy: "), text)
-        self.assertIn("goes on when 1 more fails", text)
+        self.assertIn("tolerates 1 more failure", text)
         for master in self.masters:
             self.assertIn(master, text)
         text = self.ask("masters")
@@ -95,7 +95,7 @@ class MesosTest(unittest.TestCase):
         await_true("the leader misses it", degraded)
         text = seen["quorum"].stdout
         self.assertTrue(text.startswith("degraded: "), text)
-        self.assertIn("goes on when none of them fails", text)
+        self.assertIn("tolerates no more failure", text)
         self.assertIn("%s does not answer; it was last" % self.masters[lost],
                       text)
         self.assertIn("\n  -> start it", text)
