@@ -43,11 +43,6 @@ void AddUnsupportedFlags(flags::FlagSet& flags) {
                            "min_revive_offers_interval"}) {
     flags.AddUnsupported({name, Unsupported::kWarn, "it is not needed"});
   }
-  for (const char* name : {"ssl_keystore_path", "ssl_keystore_password"}) {
-    flags.AddUnsupported({name, Unsupported::kRefuse,
-                          "Java keystores are not read; convert the keystore "
-                          "to PEM files and use the LIBPROCESS_SSL variables"});
-  }
   flags.AddUnsupported({"mesos_checkpoint", Unsupported::kWarn,
                         "checkpointing is always on, because without it a "
                         "run could be launched twice",
