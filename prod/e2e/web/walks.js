@@ -6,8 +6,6 @@ import { createInterface } from "node:readline";
 import { openBrowser } from "./browser.js";
 
 const { browser, page, errors } = await openBrowser();
-let requests = [];
-page.on("request", (request) => requests.push(new URL(request.url())));
 
 const main = page.locator("main");
 const dialog = page.getByRole("dialog");
@@ -45,6 +43,12 @@ async function newJob(chronos, name, command) {
   await fill("Command", command);
 }
 
+/** Switches the editor to JSON, and returns its definition. */
+async function draft() {
+  await press("JSON");
+  return JSON.parse(await page.getByLabel("JSON").inputValue());
+}
+
 async function seeInvalid(label, message) {
   const input = page.getByLabel(label, { exact }).and(page.locator("[aria-invalid=true]"));
   await see(message, page.locator(`[id="${await input.getAttribute("aria-describedby")}"]`));
@@ -68,8 +72,7 @@ const walks = {
     await press("Create");
     await seeInvalid("ID", /./);
     await fill("ID", "shop/web");
-    await press("JSON");
-    const app = JSON.parse(await page.getByLabel("JSON").inputValue());
+    const app = await draft();
     await fill("JSON", JSON.stringify({ ...app, mem: -1 }));
     await press("Create");
     await main.getByRole("button", { name: "mem", exact }).waitFor();
@@ -90,6 +93,56 @@ const walks = {
     await confirm("Suspend");
     await seeStatus("Suspended");
     await follow("shop");
+    await confirm("Destroy");
+  },
+
+  async editKeepsHiddenSettings({ marathon }) {
+    const docker = { image: "localhost/a", forcePullImage: true };
+    const check = { protocol: "HTTP", path: "/up", portIndex: 1, gracePeriodSeconds: 7 };
+    await page.goto(marathon);
+    await follow("New App");
+    await fill("ID", "kept");
+    await fill("Instances", "0");
+    await fill("Image", docker.image);
+    await press("Create");
+    await seeStatus("Suspended");
+
+    await page.goto(`${marathon}ui/#/apps/%2Fkept/edit`);
+    const stored = await draft();
+    const container = { type: "DOCKER", docker };
+    await fill("JSON", JSON.stringify({ ...stored, container, healthChecks: [check] }));
+    await press("Form");
+    await fill("Image", "");
+    await fill("Image", "localhost/b");
+    for (const protocol of ["COMMAND", "", "MESOS_HTTP"]) {
+      await page.getByLabel("Protocol").selectOption(protocol);
+    }
+    const edited = await draft();
+    assert.deepEqual(edited.container, {
+      ...container,
+      docker: { ...docker, image: "localhost/b" },
+    });
+    assert.deepEqual(edited.healthChecks, [{ ...check, protocol: "MESOS_HTTP" }]);
+    await fill("JSON", JSON.stringify({ ...stored, id: "/copy" }));
+    await press("Deploy");
+    await see("must stay /kept");
+    await follow("Cancel");
+    await confirm("Destroy");
+  },
+
+  async residentApp({ marathon }) {
+    await newApp(marathon, "db/store", "exec sleep 600");
+    const volumes = [{ containerPath: "data", mode: "RW", persistent: { size: 8 } }];
+    const app = { ...(await draft()), role: "db", container: { type: "MESOS", volumes } };
+    await fill("JSON", JSON.stringify(app));
+    await press("Create");
+    await seeStatus("Running");
+    await see("in use", card("Persistent volumes"));
+    await press("Wipe");
+    await see(/db_store\.instance-/, dialog);
+    await press("Wipe", dialog);
+    await see("releasing", card("Persistent volumes"));
+    await see("in use", card("Persistent volumes"));
     await confirm("Destroy");
   },
 
@@ -144,8 +197,38 @@ const walks = {
     await row("report").waitFor({ state: "detached" });
   },
 
+  async editJob({ chronos }) {
+    await newJob(chronos, "nightly", "true");
+    await fill("Cron expression", "0 3 1 1 *");
+    await press("Create");
+    await follow("Edit");
+    await press("Interval");
+    await press("Cron");
+    const job = await draft();
+    assert.equal(job.cron, "0 3 1 1 *");
+    await fill("JSON", JSON.stringify({ ...job, name: "renamed" }));
+    await press("Save");
+    await see("cannot be renamed");
+
+    const data = { ...job, disabled: true };
+    assert.ok((await page.request.post(`${chronos}v1/scheduler/iso8601`, { data })).ok());
+    await fill("JSON", JSON.stringify({ ...job, description: "edited" }));
+    await press("Save");
+    await seeStatus("Disabled");
+    await follow("Edit");
+    await page.getByLabel(/^Disabled/).uncheck();
+    await press("Save");
+    await main.getByRole("button", { name: "Disable", exact }).waitFor();
+    await confirm("Delete");
+  },
+
   /** The task's name, label and output are all `markup`. */
   async markupIsText({ master, markup }) {
+    // The page of the previous walk keeps sending requests until it is closed.
+    await page.goto("about:blank");
+    const requests = [];
+    const record = (request) => requests.push(new URL(request.url()));
+    page.on("request", record);
     await page.goto(master);
     await follow(markup, card("Active tasks"));
     await main.getByRole("heading", { name: markup }).waitFor();
@@ -158,9 +241,12 @@ const walks = {
     await page.goBack();
     await seeOutput(markup);
     assert.equal(await main.locator("img, b").count(), 0);
+    const violation = page.waitForEvent("console", (line) => /TrustedHTML/.test(line.text()));
     const injection = page.evaluate(() => (document.body.innerHTML = "<b>"));
     await assert.rejects(injection, /TrustedHTML/);
+    await violation;
     assert.match(errors.pop(), /TrustedHTML/);
+    page.off("request", record);
     const { origin } = new URL(master);
     const foreign = requests.filter((url) => url.origin !== origin || url.pathname === "/state");
     assert.deepEqual(foreign, []);
@@ -180,6 +266,11 @@ const walks = {
     await go("Roles");
     await confirm("Set a quota", { Role: "batch", "CPUs limit": "1.5" }, "Save");
     await see("limit 1.5", row("batch"));
+    await press("Set a quota");
+    await fill("Role", "batch");
+    await press("Save", dialog);
+    await see("already has a quota", dialog);
+    await press("Cancel", dialog);
     await go("Maintenance");
     const window = { Machines: "spare 192.0.2.1", Start: "2100-01-01T00:00" };
     await confirm("Schedule maintenance", window, "Schedule");
@@ -232,6 +323,13 @@ const walks = {
     await see("What to do:", main.locator(".banner"));
   },
 
+  async marathonWithoutMaster({ marathon }) {
+    const other = await browser.newPage();
+    await other.goto(marathon);
+    await see("Marathon is not connected to a master", other);
+    await other.close();
+  },
+
   async seeRecovery({ former }) {
     await main.locator(".banner").waitFor({ state: "detached" });
     await see("The cluster is degraded");
@@ -245,7 +343,6 @@ const walks = {
 for await (const line of createInterface({ input: process.stdin })) {
   const { walk, ...parameters } = JSON.parse(line);
   let failure = null;
-  requests = [];
   try {
     await walks[walk](parameters);
     assert.deepEqual(errors, []);

@@ -19,6 +19,15 @@ class WebTest(fixture.BrowserTest):
     def test_an_app_is_corrected_scaled_and_rolled_back(self):
         self.walk("scaleAndRollBack", marathon=self.marathon)
 
+    def test_editing_an_app_keeps_the_settings_that_the_form_hides(self):
+        self.walk("editKeepsHiddenSettings", marathon=self.marathon)
+
+    def test_a_volume_is_listed_and_wiped(self):
+        self.walk("residentApp", marathon=self.marathon)
+
+    def test_editing_a_job_keeps_its_name_trigger_and_state(self):
+        self.walk("editJob", chronos=self.chronos)
+
     def test_a_waiting_app_names_its_constraint_and_resource(self):
         self.walk("waitingApp", marathon=self.marathon)
 
@@ -66,6 +75,7 @@ class WebTest(fixture.BrowserTest):
         try:
             self.cluster.masters[leader].signal(signal.SIGKILL)
             self.walk("seeOutage")
+            self.walk("marathonWithoutMaster", marathon=self.marathon)
         finally:
             third.signal(signal.SIGCONT)
         self.walk("seeRecovery", former=address)

@@ -34,6 +34,17 @@ async function create(job: Job): Promise<void> {
   await save(job);
 }
 
+/** Saves `edited`, which began as `opened`. */
+async function update(opened: Job, edited: Job): Promise<void> {
+  if (edited.name !== opened.name) {
+    throw new HttpError("'name': a job cannot be renamed; create another and delete this one", 400);
+  }
+  // The job may have been disabled or enabled since the page opened.
+  const { disabled } =
+    edited.disabled === opened.disabled ? await get<Job>(jobUrl(opened.name ?? "")) : edited;
+  await save({ ...edited, disabled });
+}
+
 export function NewJobPage() {
   const scheduleTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   return (
@@ -62,7 +73,7 @@ export function EditPage({ name }: { name: string }) {
             form={(draft) => <JobForm draft={draft} />}
             verb="Save"
             cancel={jobLink(name)}
-            save={(edited) => (edited.name === name ? save(edited) : create(edited))}
+            save={(edited) => update(job, edited)}
           />
         )}
       </When>

@@ -1,6 +1,6 @@
 /** The common fields of a job. All others are edited as JSON. */
 
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import * as format from "../lib/format";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
@@ -76,13 +76,18 @@ function Trigger({ draft }: Props) {
   const [kind, setKind] = useState(
     job.parents?.length ? "parents" : job.cron ? "cron" : "schedule",
   );
+  // Looking at another kind of trigger must not lose this one.
+  const known = useRef({ cron: "0 * * * *", schedule: "R//PT1H", parents: [] as string[] }).current;
   const choose = (next: string) => {
     if (next === kind) return;
     setKind(next);
+    if (job.cron) known.cron = job.cron;
+    if (job.schedule) known.schedule = job.schedule;
+    if (job.parents) known.parents = job.parents;
     draft.change({
-      cron: next === "cron" ? "0 * * * *" : undefined,
-      schedule: next === "schedule" ? "R//PT1H" : undefined,
-      parents: next === "parents" ? [] : undefined,
+      cron: next === "cron" ? known.cron : undefined,
+      schedule: next === "schedule" ? known.schedule : undefined,
+      parents: next === "parents" ? known.parents : undefined,
     });
   };
   const schedule =
@@ -176,6 +181,13 @@ export function JobForm({ draft, isNew }: Props & { isNew?: boolean }) {
       <DraftInput draft={draft} field="name" label="Name" readOnly={!isNew} required wide />
       <DraftInput draft={draft} field="command" label="Command" lines={3} wide code />
       <Trigger draft={draft} />
+      <div class="wide">
+        <Checkbox
+          label="Disabled: the trigger starts no runs"
+          initial={job.disabled}
+          onChange={(disabled) => draft.change({ disabled })}
+        />
+      </div>
       <Group
         title="Resources and retries"
         open={invalid("cpus", "mem", "disk", "retries", "maxCompletionTime", "epsilon")}

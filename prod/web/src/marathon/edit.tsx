@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { send } from "../lib/http";
+import { HttpError, send } from "../lib/http";
 import { useLive } from "../lib/live";
 import { navigate, useParam } from "../lib/route";
 import { toast } from "../ui/actions";
@@ -12,9 +12,18 @@ import { App, AppForm, fitsForm, FORM_FIELDS } from "./form";
 
 const SHARED = { formFields: FORM_FIELDS, fitsForm, problemsOf, forcible };
 
+const absolute = (id = "") => `/${id.split("/").filter(Boolean).join("/")}`;
+
+/** Marathon takes the ID of an update from the URL, and would ignore another one. */
+function checkSameId(definition: App, id: string): void {
+  if (definition.id === undefined || absolute(definition.id) === id) return;
+  const errors = [`must stay ${id}; use New App to make a copy`];
+  throw new HttpError("The ID cannot change", 422, { details: [{ path: "/id", errors }] });
+}
+
 async function create(app: App): Promise<void> {
   await send("POST", "containers" in app ? "v2/pods" : "v2/apps", app);
-  const id = `/${(app.id ?? "").split("/").filter(Boolean).join("/")}`;
+  const id = absolute(app.id);
   toast(`Created ${id}`);
   navigate(links.app(id));
 }
@@ -25,7 +34,7 @@ export function NewAppPage() {
     <Page title="New App" crumbs={crumbsOf(`${group}/`)}>
       <Editor<App>
         {...SHARED}
-        initial={{ id: group && `${group}/`, cmd: "", cpus: 0.1, mem: 128, instances: 1 }}
+        initial={{ id: group && `${group}/`, cpus: 0.1, mem: 128, instances: 1 }}
         form={(draft) => <AppForm draft={draft} isNew />}
         verb="Create"
         cancel={links.group(group)}
@@ -63,6 +72,7 @@ export function EditPage({ id }: { id: string }) {
           verb="Deploy"
           cancel={links.app(id)}
           save={async (definition, force) => {
+            checkSameId(definition, id);
             await replace(kind, id, definition, force);
             navigate(links.app(id));
           }}

@@ -1,11 +1,13 @@
 /** The common fields of an app. All others are edited as JSON. */
 
+import { useRef } from "preact/hooks";
 import { Draft, DraftInput, Group } from "../ui/editor";
 import { Input, Select, Tuples } from "../ui/fields";
 
 interface HealthCheck {
   protocol?: string;
   path?: string;
+  port?: number;
   portIndex?: number;
   command?: { value: string };
 }
@@ -51,10 +53,13 @@ interface Props {
 
 function Image({ draft }: Props) {
   const { container } = draft.value;
+  // The field is empty for a moment while it is retyped, which must not lose the other settings.
+  const withImage = useRef(container);
+  if (container?.docker) withImage.current = container;
   const change = (image: string) => {
-    const docker = image ? { ...container?.docker, image } : undefined;
+    const docker = image ? { ...withImage.current?.docker, image } : undefined;
     const rest = Object.keys(container ?? {}).some((key) => key !== "type" && key !== "docker");
-    const type = (docker && container?.type) ?? "MESOS";
+    const type = (docker && withImage.current?.type) ?? "MESOS";
     draft.change({ container: docker || rest ? { ...container, type, docker } : undefined });
   };
   return (
@@ -76,24 +81,35 @@ function HealthCheckFields({ draft }: Props) {
   const [check, ...others] = draft.value.healthChecks ?? [];
   const protocol = check ? (check.protocol ?? "HTTP") : "";
   const set = (next: HealthCheck) => draft.change({ healthChecks: [next, ...others] });
+  // The arrow keys pass through other protocols, which must not lose the settings of this one.
+  const known = useRef<HealthCheck>({});
   const choose = (next: string) => {
+    const given = Object.entries(check ?? {}).filter(([, value]) => value !== undefined);
+    known.current = { ...known.current, ...Object.fromEntries(given) };
     if (!next) return draft.change({ healthChecks: others });
+    const { path = "/", port, portIndex, command = { value: "" } } = known.current;
     const isCommand = next === "COMMAND";
     set({
-      ...check,
+      ...known.current,
       protocol: next,
-      path: next.includes("HTTP") ? (check?.path ?? "/") : undefined,
-      portIndex: isCommand ? undefined : check?.portIndex,
-      command: isCommand ? { value: "" } : undefined,
+      path: next.includes("HTTP") ? path : undefined,
+      port: isCommand ? undefined : port,
+      portIndex: isCommand ? undefined : portIndex,
+      command: isCommand ? command : undefined,
     });
   };
-  const protocols = new Set(["MESOS_HTTP", "MESOS_TCP", "COMMAND", protocol || "COMMAND"]);
+  const first = useRef(protocol).current;
+  const protocols = new Set(
+    ["MESOS_HTTP", "MESOS_TCP", "COMMAND", first, protocol].filter(Boolean),
+  );
+  // Removing the first of several checks would show the next one in its place.
+  const none: [string, string][] = others.length > 0 ? [] : [["", "None"]];
   return (
     <>
       <Select
         label="Protocol"
         value={protocol}
-        options={[["", "None"], ...[...protocols].map((name): [string, string] => [name, name])]}
+        options={[...none, ...[...protocols].map((name): [string, string] => [name, name])]}
         hint="HTTP and TCP checks use the port in $PORT0."
         error={draft.error("healthChecks")}
         onChange={choose}

@@ -3,7 +3,7 @@ import { follow } from "../lib/events";
 import { setApiRoot } from "../lib/http";
 import { useLive } from "../lib/live";
 import { useRoute } from "../lib/route";
-import { NotFound } from "../ui/parts";
+import { NotFound, Notice } from "../ui/parts";
 import { Shell } from "../ui/shell";
 import { Deployment, useInfo } from "./api";
 import { AppPage } from "./app";
@@ -54,6 +54,11 @@ function App() {
         },
       ]}
     >
+      {info && !info.marathon_config.mesos_leader_ui_url && (
+        <Notice tone="warn" title="Marathon is not connected to a master">
+          <p>The instances are shown as they were last known. If this lasts, check the masters.</p>
+        </Notice>
+      )}
       <Content />
     </Shell>
   );

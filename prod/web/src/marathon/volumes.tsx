@@ -11,7 +11,8 @@ interface Reservation {
   host: string;
   inUse: boolean;
   goal: string;
-  localVolumes: { containerPath: string }[];
+  /** Absent while the volumes are being released. */
+  localVolumes?: { containerPath: string }[];
 }
 
 function askToWipe({ appId, taskId, host }: Reservation): void {
@@ -19,7 +20,8 @@ function askToWipe({ appId, taskId, host }: Reservation): void {
     title: `Wipe the volumes on ${host}?`,
     body: (
       <p>
-        The instance is killed and its data is deleted. A replacement starts with empty volumes.
+        The instance of task <code>{taskId}</code> is killed and its data is deleted. A replacement
+        starts with empty volumes.
       </p>
     ),
     verb: "Wipe",
@@ -30,11 +32,13 @@ function askToWipe({ appId, taskId, host }: Reservation): void {
   });
 }
 
-const pathsOf = (row: Reservation) => row.localVolumes.map((one) => one.containerPath).join(", ");
+const pathsOf = (row: Reservation) =>
+  (row.localVolumes ?? []).map((one) => one.containerPath).join(", ");
 const stateOf = (row: Reservation) =>
   row.goal === "release" ? "releasing" : row.inUse ? "in use" : "unused";
 
 const COLUMNS: Column<Reservation>[] = [
+  { key: "taskId", title: "Last task", cell: (row) => <Clipped text={row.taskId} /> },
   { key: "host", title: "Agent", cell: (row) => <Clipped text={row.host} /> },
   { key: "paths", title: "Paths", value: pathsOf, cell: (row) => <Clipped text={pathsOf(row)} /> },
   {

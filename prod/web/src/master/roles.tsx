@@ -1,4 +1,5 @@
 import * as format from "../lib/format";
+import { get } from "../lib/http";
 import { useLive } from "../lib/live";
 import { ask, Button } from "../ui/actions";
 import { Input } from "../ui/fields";
@@ -27,6 +28,15 @@ function quantitiesFrom(input: (name: string) => string, kind: "guarantee" | "li
   return Object.fromEntries(given.map(([name, value]) => [name, { value }]));
 }
 
+/** UPDATE_QUOTA replaces a role's whole quota, also the parts that were left blank. */
+async function checkNoQuota(name: string): Promise<void> {
+  const { roles } = await get<{ roles: Role[] }>("roles");
+  const quota = roles.find((role) => role.name === name)?.quota;
+  if (Object.keys({ ...quota?.guarantee, ...quota?.limit }).length > 0) {
+    throw new Error("This role already has a quota. Change it with the Quota button in its row.");
+  }
+}
+
 function askForQuota(role?: Role): void {
   const input = (kind: "guarantee" | "limit", name: ResourceName) => (
     <Input
@@ -51,7 +61,8 @@ function askForQuota(role?: Role): void {
     verb: "Save",
     done: "Saved the quota",
     forcible: ({ message }) => (/\bforce\b/.test(message) ? message : undefined),
-    run: (text, force) => {
+    run: async (text, force) => {
+      if (!role) await checkNoQuota(text("role"));
       const config = {
         role: role?.name ?? text("role"),
         guarantees: quantitiesFrom(text, "guarantee", role),
