@@ -7,6 +7,8 @@ from prod.local import cluster as local
 
 HOST = "127.0.0.1"
 RUNFILES = pathlib.Path.cwd()
+# Ports that were handed out, and that their user may not have bound yet.
+_given: set[int] = set()
 
 
 def free_base_port(count):
@@ -16,7 +18,9 @@ def free_base_port(count):
     stopped finds its port free when it comes back.
     """
     for base in range(random.randrange(20000, 25000), 32000, count):
-        if all(local.port_is_free(port) for port in range(base, base + count)):
+        ports = range(base, base + count)
+        if _given.isdisjoint(ports) and all(map(local.port_is_free, ports)):
+            _given.update(ports)
             return base
     raise AssertionError("no %d free ports in a row" % count)
 

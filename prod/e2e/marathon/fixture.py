@@ -42,8 +42,10 @@ class MarathonTest(unittest.TestCase):
         cls.cluster = local.LocalCluster(
             tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")),
             RUNFILES / "prod",
-            local.Layout(masters=1, base_port=base, marathon_port=cls.port,
-                         master_flags=("--allocation_interval=50ms",)),
+            local.Layout(
+                masters=1, base_port=base, marathon_port=cls.port,
+                master_flags=("--allocation_interval=50ms",),
+                agent_flags=("--executor_reregistration_timeout=15secs",)),
             with_frameworks=("marathon",))
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()

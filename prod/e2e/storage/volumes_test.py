@@ -63,9 +63,9 @@ class Commands(unittest.TestCase):
             self.assertEqual(directory.name,
                              AGENT.output("cat data/file", volume=volume))
             AGENT.destroy(volume)
-            await_true("the data is deleted",
-                       lambda: not (directory / "file").exists())
-            self.assertEqual(directory == AGENT.mount_root, directory.exists())
+            await_true("the data is deleted", lambda: (
+                not (directory / "file").exists()
+                and directory.exists() == (directory == AGENT.mount_root)))
         self.assertEqual(
             {}, get_json(AGENT.address, "/state")["reserved_resources"])
 
