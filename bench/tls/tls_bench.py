@@ -1,7 +1,6 @@
 """Measures what mutual TLS, authentication and ACLs cost.
 
-    bazel build //prod:programs
-    python3 -m bench.tls.tls_bench bazel-bin/prod
+    ./dev bench tls
 
 Plain and protected runs alternate, and the medians are compared. Log appends
 are those of `mesos-log benchmark` on three replicas. Scheduler calls are
