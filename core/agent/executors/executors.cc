@@ -303,7 +303,7 @@ void Executors::Resize(const Executor& executor) {
   // Removes the links of the tasks that have ended.
   const agent::Launch* launch =
       context_.containerizer.Find(executor.run->container_id);
-  if (launch == nullptr) return;
+  if (launch == nullptr || launch->config.volumes.empty()) return;
   std::vector<mesos::v1::Resource> kept = launch->config.volumes;
   const auto is_unused =
       [used = ContainerResources(executor)](const auto& volume) {

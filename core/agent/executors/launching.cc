@@ -239,7 +239,13 @@ ContainerConfig MakeContainerConfig(const AgentOptions& options,
 
 std::vector<mesos::v1::Resource> ContainerResources(const Executor& executor) {
   const auto& own = executor.info.resources();
-  std::vector<mesos::v1::Resource> resources(own.begin(), own.end());
+  size_t most = own.size();
+  for (const auto& [id, task] : executor.tasks) {
+    most += task.info.resources_size();
+  }
+  std::vector<mesos::v1::Resource> resources;
+  resources.reserve(most);
+  resources.assign(own.begin(), own.end());
   for (const auto& [id, task] : executor.tasks) {
     if (task.phase == Task::Phase::kTerminated) continue;
     resources.insert(resources.end(), task.info.resources().begin(),
