@@ -60,7 +60,7 @@ class GrowingWithZooKeeper(Growing):
 
 
 class Shrinking(Guide, HighAvailabilityTest):
-    """By hand: it takes more than twenty minutes."""
+    """It takes about twelve minutes, most of them waiting."""
 
     def test_five_become_three(self):
         cluster = self.cluster(masters=5, zookeepers=self.zookeepers)
