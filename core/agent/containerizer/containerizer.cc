@@ -189,7 +189,13 @@ absl::Status Containerizer::Check(const ContainerConfig& config) const {
 }
 
 absl::Status Containerizer::CheckPlace(const ContainerConfig& config) const {
-  if (Lookup(config.id) != nullptr) {
+  if (const Container* const known = Lookup(config.id)) {
+    // An executor repeats a launch that an agent restart has interrupted. If
+    // the container may never have started, it must not report TASK_RUNNING.
+    if (known->phase > Phase::kRunning && known->on_launched == nullptr &&
+        !known->termination.wait_status.has_value()) {
+      return absl::AbortedError(known->termination.message);
+    }
     return absl::AlreadyExistsError(
         absl::StrCat("container ", config.id, " exists"));
   }
