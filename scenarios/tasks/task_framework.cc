@@ -43,6 +43,7 @@ class TaskFramework::Running final : public sim::Program,
  public:
   Running(io::Environment& environment, TaskFramework& node)
       : node_(node),
+        environment_(environment),
         clock_(environment.clock()),
         driver_(environment, {.master = node.masters_, .framework = Info(node)},
                 this) {
@@ -69,6 +70,12 @@ class TaskFramework::Running final : public sim::Program,
   }
   void OnDisconnected() override {}
   void OnError(const std::string& message) override {
+    // A SUBSCRIBE that the driver has abandoned can arrive after its successor.
+    if (message == "Framework failed over") {
+      node_.world().Tolerate("a framework restarted: its SUBSCRIBE came late");
+      node_.Supervise(std::chrono::seconds(1));
+      return environment_.Exit(io::kExitOk, message);
+    }
     node_.world().Fail("the master refused the task framework: " + message);
   }
 
@@ -127,6 +134,7 @@ class TaskFramework::Running final : public sim::Program,
   }
 
   TaskFramework& node_;
+  io::Environment& environment_;
   io::Clock& clock_;
   scheduler::Driver driver_;
   io::Timer timer_;

@@ -91,7 +91,9 @@ class StatefulNode::Scheduler final : public Program,
                                       public scheduler::Scheduler {
  public:
   Scheduler(io::Environment& environment, StatefulNode& node)
-      : node_(node), driver_(environment, Options(node), this) {
+      : node_(node),
+        environment_(environment),
+        driver_(environment, Options(node), this) {
     driver_.Start();
   }
 
@@ -120,6 +122,12 @@ class StatefulNode::Scheduler final : public Program,
   }
   void OnDisconnected() override {}
   void OnError(const std::string& message) override {
+    // A SUBSCRIBE that the driver has abandoned can arrive after its successor.
+    if (message == "Framework failed over") {
+      node_.world().Tolerate("a framework restarted: its SUBSCRIBE came late");
+      node_.Supervise(std::chrono::seconds(1));
+      return environment_.Exit(io::kExitOk, message);
+    }
     node_.world().Fail(absl::StrCat(node_.name(), " was refused: ", message));
   }
 
@@ -277,6 +285,7 @@ class StatefulNode::Scheduler final : public Program,
   }
 
   StatefulNode& node_;
+  io::Environment& environment_;
   scheduler::Driver driver_;
 };
 

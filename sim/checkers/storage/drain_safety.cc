@@ -17,7 +17,12 @@ std::set<std::string> GrantsOf(const master::Master& master,
   if (agent == nullptr) return grants;
   for (const std::string& id : agent->offers) grants.insert("offer " + id);
   for (const auto& [framework_id, tasks] : agent->tasks) {
-    for (const std::string& id : tasks) grants.insert("task " + id);
+    const auto& records = master.cluster().FindFramework(framework_id)->tasks;
+    for (const std::string& id : tasks) {
+      // An agent that restarts may report again an end that was acknowledged.
+      if (master::IsTerminal(records.at(id).info.state())) continue;
+      grants.insert("task " + id);
+    }
   }
   return grants;
 }
