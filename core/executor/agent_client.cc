@@ -196,7 +196,7 @@ void AgentClient::OnUpdateAnswered(
   if (answer->status == 503 && answer->headers.Has("Retry-After")) {
     return ResendLater();
   }
-  if (answer->status >= 500) return OnRefused(*answer);
+  if (answer->status == 408 || answer->status >= 500) return OnRefused(*answer);
   if (answer->status != 202) {
     LOG(ERROR) << "the agent refuses an update: " << answer->status << " "
                << answer->body;

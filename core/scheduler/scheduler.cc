@@ -349,6 +349,12 @@ void Driver::Core::OnCallAnswered(Call::Type type,
   } else if (answer->status == 401 || answer->status == 429) {
     Renew(absl::StrCat("call ", Call::Type_Name(type),
                        " was not authenticated: ", answer->body));
+  } else if (answer->status == 408 ||
+             (answer->status >= 500 &&
+              (type == Call::ACCEPT || type == Call::DECLINE))) {
+    // Otherwise the master would hold the call's offers for us indefinitely.
+    Renew(absl::StrCat("call ", Call::Type_Name(type),
+                       " was not processed: ", answer->body));
   } else if (answer->status != 202 && answer->status != 200) {
     LOG(WARNING) << "call " << Call::Type_Name(type) << " was answered "
                  << answer->status << " " << answer->body;

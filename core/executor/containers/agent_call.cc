@@ -27,7 +27,8 @@ AgentCall::AgentCall(const ContainerContext& context,
 
 void AgentCall::Send() {
   connection_.Send(request_, [this](const auto& response) {
-    if (!response.ok() || response->status == 500 || response->status == 503) {
+    if (!response.ok() || response->status == 408 || response->status == 500 ||
+        response->status == 503) {
       retry_ = clock_.RunAfter(kRetryInterval, [this] { Send(); });
       return;
     }

@@ -27,7 +27,7 @@ class AgentCall {
  public:
   static constexpr io::Duration kRetryInterval = std::chrono::milliseconds(250);
 
-  // Gets the first response other than 500 and 503. May destroy the call.
+  // Gets the first response other than 408, 500 and 503. May destroy the call.
   using Done = std::function<void(const http::Response&)>;
 
   AgentCall(const ContainerContext& context, const mesos::v1::agent::Call& call,
