@@ -65,9 +65,10 @@ class Containerizer {
 
   // Runs Check and the steps, then starts the process. An executor's sandbox
   // must exist; that of a nested container is created. After an error all is
-  // cleaned up and the id is unknown. AlreadyExists for a known id, NotFound
-  // if the parent is not running, Cancelled after Destroy. `done` may run
-  // before Launch returns.
+  // cleaned up and the id is unknown. AlreadyExists for a known id, or Aborted
+  // if that container has ended without an exit status; NotFound if the parent
+  // is not running; Cancelled after Destroy. `done` may run before Launch
+  // returns.
   void Launch(ContainerConfig config, OnLaunched done);
 
   // Calls back when the container has ended and is cleaned up; at once if it

@@ -207,9 +207,11 @@ TEST(ContainerizerTest, ChildStartsAtMostOnceWhereverTheAgentCrashes) {
     }
     m.Restart();
     const absl::Status again = m.Launch("a.b", "sleep 1");
-    ASSERT_TRUE(again.ok() || absl::IsAlreadyExists(again)) << again;
     // A crash between the record and the start ends it without a status.
     const bool succeeded = m.Wait("a.b").wait_status == 0;
+    EXPECT_TRUE(succeeded ? again.ok() || absl::IsAlreadyExists(again)
+                          : absl::IsAborted(again))
+        << again;
     EXPECT_EQ(starts, succeeded ? 1 : 0);
     EXPECT_EQ(m.Holders(), Ids{"a"});
   }
