@@ -5,6 +5,7 @@ server's access table is refused even to the administrator, and one that is
 missing here has no expectation, so both fail this test.
 """
 import json
+import time
 import urllib.parse
 
 from prod.e2e.security.secured_cluster import (
@@ -47,8 +48,17 @@ class RoutesTest(SecuredClusterTest):
         self.task = self.start_task("hidden-task")
         self.port = self.master
 
-    def check(self, name, send, guest):
+    def check(self, name, send_once, guest):
         """`guest` is "open", "filtered" or "denied"."""
+        def send(caller):
+            # This test's wrong passwords can use up a server's time for
+            # hashing, which is granted anew each second.
+            answer = send_once(caller)
+            if answer.status != 429:
+                return answer
+            time.sleep(1.1)
+            return send_once(caller)
+
         with self.subTest(name):
             for caller in ANONYMOUS, basic("admin", "wrong"), basic("x", "y"):
                 answer = send(caller)
