@@ -19,7 +19,7 @@ void Check(benchmark::State& state, const HistoryShape& shape, bool stale) {
   std::vector<std::vector<Call>> histories;
   while (histories.size() < 20) {
     std::vector<Call> calls = DrawHistory(random, shape);
-    if (stale && !PlantStaleRead(random, calls)) continue;
+    if (stale && !InsertStaleRead(random, calls)) continue;
     histories.push_back(std::move(calls));
   }
   const SequentialModel model =

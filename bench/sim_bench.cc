@@ -12,7 +12,7 @@
 // has some; "threads" launches 10 tasks in a second, which run in an executor
 // that the framework has on each agent; "faults" is that while each kind of bad
 // weather (what befalls machines, processes, links, disks and clocks:
-// sim/swarm/weather.h) strikes 3 times in 1,000 seconds; "light" launches as
+// sim/swarm/fault_injector.h) strikes 3 times in 1,000 seconds; "light" launches as
 // many commands, each with an executor of its own; "storm" is that while each
 // kind strikes 20 times. The framework refuses what it does not use for as long
 // as frameworks that say nothing. The sizes after the first are simulated for
@@ -39,7 +39,7 @@
 #include "absl/strings/str_split.h"
 #include "bench/floor/measure.h"
 #include "sim/cluster.h"
-#include "sim/swarm/weather.h"
+#include "sim/swarm/fault_injector.h"
 
 namespace quorate::bench {
 namespace {
@@ -122,8 +122,8 @@ double BareLoop(int nodes, uint64_t events) {
 sim::Plan PlanOf(const Load& load) {
   io::SeededRandom random(kSeed);
   sim::Plan plan;
-  sim::Weather::Draw(random, plan);
-  sim::Weather::DrawRestarts(random, plan);
+  sim::FaultInjector::Draw(random, plan);
+  sim::FaultInjector::DrawRestarts(random, plan);
   for (const sim::Plan::Knob& knob : plan.knobs()) {
     if (knob.kind != sim::Plan::Kind::kFault) continue;
     if (!plan.Set(knob.name, load.faults).ok()) Die(knob.name);
@@ -131,14 +131,14 @@ sim::Plan PlanOf(const Load& load) {
   return plan;
 }
 
-void AddVictims(sim::Cluster& cluster, sim::Weather& weather) {
+void AddVictims(sim::Cluster& cluster, sim::FaultInjector& weather) {
   const auto victim = [](sim::Node& node) {
-    return sim::Weather::Victim{.host = &node,
+    return sim::FaultInjector::Victim{.host = &node,
                                 .process = [&node] { return node.process(); },
                                 .start = [&node] { node.Restart(); }};
   };
   const auto add_server = [&](auto& node) {
-    sim::Weather::Victim server = victim(node);
+    sim::FaultInjector::Victim server = victim(node);
     server.set_protocol = [&node](const wire::Versions& versions) {
       node.SetProtocol(versions);
     };
@@ -179,7 +179,7 @@ Result Simulate(const Load& load, int agents, const Setting& setting) {
                         .framework = {.refuse_seconds = setting.refuse_seconds,
                                       .suppresses = !load.launches,
                                       .has_executor = load.has_executor}});
-  sim::Weather weather(world, cluster.network(), plan);
+  sim::FaultInjector weather(world, cluster.network(), plan);
   cluster.AwaitRegistered(600s);
   if (world.failure()) Die(*world.failure());
   if (load.faults > 0) {

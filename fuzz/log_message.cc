@@ -17,7 +17,7 @@ namespace quorate::fuzz {
 namespace {
 
 using log::Acceptor;
-using log::Acquaintances;
+using log::PeerHistory;
 using log::EntryHash;
 using log::EntryProto;
 using log::Formation;
@@ -106,8 +106,8 @@ void FeedProposer(const LogMessage& message) {
 }
 
 void FeedOthers(const LogMessage& message) {
-  Acquaintances acquaintances(kMe, {});
-  acquaintances.OnHeader(message.from(), message.incarnation(),
+  PeerHistory peer_history(kMe, {});
+  peer_history.OnHeader(message.from(), message.incarnation(),
                          message.boot_nonce());
   if (message.has_hello()) {
     Formation formation(kMe, {.quorum = 2}, std::nullopt);

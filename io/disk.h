@@ -2,7 +2,7 @@
 //
 // The calls block, so logic runs them on a Lane, never on the event loop:
 //
-//   lane_->Run([this] { status_ = WriteRecord(*disk_); },
+//   work_queue_->Run([this] { status_ = WriteRecord(*disk_); },
 //              [this] { OnRecordDurable(status_); });
 //
 // In production a lane is a thread; in the simulator it runs inline at a
@@ -149,11 +149,11 @@ class Disk {
 };
 
 // A serial work queue: runs blocking work in order, one piece at a time.
-class Lane {
+class WorkQueue {
  public:
   // Destruction drops work that has not begun, waits for a piece that has, and
   // runs no further `done`.
-  virtual ~Lane() = default;
+  virtual ~WorkQueue() = default;
 
   // Runs `work` off the event loop, then `done` on it. Nothing else may access
   // the data that `work` uses until `done` runs.

@@ -38,7 +38,7 @@ class Environment {
   virtual Containers& containers() = 0;
 
   // A new lane for blocking disk work; `name` shows in traces and in ps.
-  virtual std::unique_ptr<Lane> NewLane(absl::string_view name) = 0;
+  virtual std::unique_ptr<WorkQueue> NewWorkQueue(absl::string_view name) = 0;
 
   // Ends the process after the running callback returns. No other callback runs
   // and queued bytes are not sent; connected coordination sessions are closed.

@@ -47,8 +47,8 @@ class Environment final : public io::Environment {
   io::Random& random() override { return random_; }
   io::Coordination& coordination() override { return coordination_; }
   ProcessContainers& containers() override { return containers_; }
-  std::unique_ptr<io::Lane> NewLane(absl::string_view name) override {
-    return NewThreadLane(loop_, name);
+  std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view name) override {
+    return NewThreadWorkQueue(loop_, name);
   }
 
   // Stops the loop. The message goes to the log, which is standard error

@@ -64,7 +64,7 @@ struct Outcome {
 
 struct RunOptions {
   // Outlives the run; null: nobody looks on.
-  sim::Spectator* spectator = nullptr;
+  sim::WorldObserver* observer = nullptr;
   // Instead of the plan that the seed draws; null: that one.
   const sim::Plan* plan = nullptr;
   // Called before the run begins.

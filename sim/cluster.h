@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/checkers/cluster/registry_witness.h"
+#include "sim/checkers/cluster/registry_linearizability.h"
 #include "sim/checkers/log/log_agreement.h"
 #include "sim/cluster/cluster_checks.h"
 #include "sim/cluster/log_disks.h"
@@ -169,7 +169,7 @@ class Cluster {
   void Cut(const Side& side, const Side& other);
   // Blocks the traffic from `from` to `to`.
   void CutOneWay(const Side& from, const Side& to);
-  void Heal() { network_.MendAll(); }
+  void Heal() { network_.ClearAllFaults(); }
   // All hosts but these.
   Side Others(const Side& side) const;
   Side Others(const Host& host) const { return Others(Side{host}); }
@@ -202,14 +202,14 @@ class Cluster {
   }
   void AwaitLaunch(FrameworkNode& framework);
   void OnEnded(Node& node, const Process::Ended& ended);
-  bool ReignExplains(const Node& node, const Process::Ended& ended) const;
+  bool TermExplains(const Node& node, const Process::Ended& ended) const;
   bool DiskExplains(const Node& node, const Process::Ended& ended) const;
   bool SecondExplains(const Node& node, const Process::Ended& ended) const;
   bool SquatterExplains(const Node& node, const Process::Ended& ended) const;
   bool MasterWasDown(const Node& but) const;
   // See World::demand_recovery.
   void Recover();
-  std::string Testimony();
+  std::string StatusReport();
   std::vector<Host*> AllHosts() const;
   std::vector<Node*> AllNodes() const;
 
@@ -218,7 +218,7 @@ class Cluster {
   Network network_;
   LogAgreement log_agreement_;
   LogDisks master_disks_;
-  RegistryWitness registry_witness_;
+  RegistryLinearizability registry_linearizability_;
   ClusterChecks checks_;
   std::vector<std::unique_ptr<Host>> zookeepers_;
   Ensemble ensemble_;

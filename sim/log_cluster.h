@@ -207,7 +207,7 @@ class LogCluster {
   // See World::demand_recovery.
   void Recover();
   // What every replica says of itself.
-  std::string Testimony();
+  std::string StatusReport();
   void Change(int at, const log::MemberChange& change);
   void OnLeads(int i, uint64_t epoch);
   void OnDeposed(int i, const absl::Status& reason);

@@ -40,10 +40,10 @@ bool FitsInto(const ScalarVector& amounts, const Scalars& room) {
 
 }  // namespace
 
-io::Duration RefusalDuration(double seconds) {
-  if (!(seconds >= 0)) return kDefaultRefusal;
+io::Duration FilterDuration(double seconds) {
+  if (!(seconds >= 0)) return kDefaultFilterDuration;
   const std::chrono::duration<double> wanted(seconds);
-  if (wanted > kMaxRefusal) return kMaxRefusal;
+  if (wanted > kMaxFilterDuration) return kMaxFilterDuration;
   return std::chrono::duration_cast<io::Duration>(wanted);
 }
 
@@ -204,7 +204,7 @@ void Allocator::SetHeld(Agent& agent, const Holdings& holdings) {
 // Refusals
 
 template <typename Edit>
-bool Allocator::EditRefusals(Agent& agent, const Edit& edit) {
+bool Allocator::EditFilters(Agent& agent, const Edit& edit) {
   refusals_ -= agent.refusals.size();
   const bool result = edit(agent.refusals);
   refusals_ += agent.refusals.size();
@@ -220,23 +220,23 @@ bool Allocator::EditRefusals(Agent& agent, const Edit& edit) {
 void Allocator::Refuse(const std::string& framework_id, const std::string& role,
                        const std::string& agent_id, const Resources& refused,
                        double seconds, io::Instant now) {
-  const io::Duration duration = RefusalDuration(seconds);
+  const io::Duration duration = FilterDuration(seconds);
   if (duration == io::Duration::zero()) return;
   const io::Instant until = now + std::max(duration, options_.interval);
   Agent& agent = AgentOf(agent_id);
   Taker& taker = TakerOf(framework_id, role);
   taker.is_known = true;
-  const bool all_count = EditRefusals(agent, [&](Refusals& refusals) {
+  const bool all_count = EditFilters(agent, [&](OfferFilters& refusals) {
     return refusals.Add(taker.node.taker, refused, until);
   });
   if (!all_count) Touch(agent);
 }
 
-void Allocator::ForgetRefusals(const Taker& taker) {
+void Allocator::ForgetFilters(const Taker& taker) {
   for (auto end = ends_.begin(); end != ends_.end();) {
     // Its entry may go, and no other comes.
     Agent& agent = *(end++)->second;
-    const bool had_any = EditRefusals(agent, [&](Refusals& refusals) {
+    const bool had_any = EditFilters(agent, [&](OfferFilters& refusals) {
       return refusals.Forget(taker.node.taker);
     });
     if (had_any) Touch(agent);
@@ -248,7 +248,7 @@ void Allocator::Revive(const std::string& framework_id,
   const auto roles = takers_by_framework_.find(framework_id);
   if (roles == takers_by_framework_.end()) return;
   const auto taker = roles->second.find(role);
-  if (taker != roles->second.end()) ForgetRefusals(*takers_[taker->second]);
+  if (taker != roles->second.end()) ForgetFilters(*takers_[taker->second]);
 }
 
 void Allocator::KeepRoles(const std::string& framework_id,
@@ -259,7 +259,7 @@ void Allocator::KeepRoles(const std::string& framework_id,
   for (const auto& [role, index] : roles) {
     if (kept.count(role) > 0) continue;
     Taker& taker = *takers_[index];
-    ForgetRefusals(taker);
+    ForgetFilters(taker);
     if (taker.node.in_line) {
       tree_.Leave(taker.node);
       line_.erase(std::find(line_.begin(), line_.end(), index));
@@ -274,8 +274,8 @@ void Allocator::KeepRoles(const std::string& framework_id,
 void Allocator::ForgetAgent(const std::string& agent_id) {
   const auto known = agents_.find(agent_id);
   if (known == agents_.end()) return;
-  EditRefusals(*known->second, [](Refusals& refusals) {
-    refusals = Refusals();
+  EditFilters(*known->second, [](OfferFilters& refusals) {
+    refusals = OfferFilters();
     return true;
   });
   Touch(*known->second);
@@ -284,8 +284,8 @@ void Allocator::ForgetAgent(const std::string& agent_id) {
 void Allocator::DropExpired(io::Instant now) {
   while (!ends_.empty() && ends_.begin()->first <= now) {
     Agent& agent = *ends_.begin()->second;
-    EditRefusals(
-        agent, [now](Refusals& refusals) { return refusals.DropExpired(now); });
+    EditFilters(
+        agent, [now](OfferFilters& refusals) { return refusals.DropExpired(now); });
     Touch(agent);
   }
 }
@@ -611,7 +611,7 @@ Verdict Allocator::ExplainFree(const Demand& demand, const Agent& agent,
   return until ? Verdict{Reason::kFiltered, *until} : Verdict{};
 }
 
-std::map<std::string, size_t> Allocator::RefusalsByRole() const {
+std::map<std::string, size_t> Allocator::FiltersByRole() const {
   std::vector<size_t> counts(takers_.size());
   for (const auto& [end, agent] : ends_) {
     agent->refusals.VisitTakers([&counts](uint32_t taker) { ++counts[taker]; });

@@ -37,7 +37,7 @@
 #include "core/allocator/holdings.h"
 #include "core/allocator/quota.h"
 #include "core/allocator/quota_book.h"
-#include "core/allocator/refusals.h"
+#include "core/allocator/offer_filters.h"
 #include "core/allocator/scalar_vector.h"
 #include "core/allocator/share_tree.h"
 #include "core/resources/resources.h"
@@ -77,7 +77,7 @@ struct Grant {
 
 // `seconds` as in v1 Filters: negative or NaN means the default; at most a
 // year.
-io::Duration RefusalDuration(double seconds);
+io::Duration FilterDuration(double seconds);
 
 class Allocator {
  public:
@@ -139,7 +139,7 @@ class Allocator {
 
   size_t refusals() const { return refusals_; }
   // For each role that is in line or refuses something.
-  std::map<std::string, size_t> RefusalsByRole() const;
+  std::map<std::string, size_t> FiltersByRole() const;
   // Frameworks, once for each role that is not forgotten.
   size_t takers() const { return takers_.size() - free_takers_.size(); }
 
@@ -183,7 +183,7 @@ class Allocator {
     ScalarVector total;
     std::map<std::string, ScalarVector> reserved;  // By top-level role.
     std::vector<Held> held;                        // By taker.
-    Refusals refusals;
+    OfferFilters refusals;
     std::optional<Ends::iterator> end;  // Of these, if there are any.
   };
   // What some roles may have of the agent that is being served, and who refuses
@@ -210,8 +210,8 @@ class Allocator {
   void SetHeld(Agent& agent, const Holdings& holdings);
 
   template <typename Edit>
-  bool EditRefusals(Agent& agent, const Edit& edit);
-  void ForgetRefusals(const Taker& taker);
+  bool EditFilters(Agent& agent, const Edit& edit);
+  void ForgetFilters(const Taker& taker);
   void DropExpired(io::Instant now);
 
   void UpdateLine(const std::vector<Demand>& demands);

@@ -9,10 +9,10 @@
 
 namespace quorate::allocator {
 
-inline constexpr io::Duration kDefaultRefusal = std::chrono::seconds(5);
-inline constexpr io::Duration kMaxRefusal = std::chrono::hours(24 * 365);
+inline constexpr io::Duration kDefaultFilterDuration = std::chrono::seconds(5);
+inline constexpr io::Duration kMaxFilterDuration = std::chrono::hours(24 * 365);
 // Refusals of one framework and role for one agent that count at a time.
-inline constexpr size_t kMaxRefusalsPerAgent = 32;
+inline constexpr size_t kMaxFiltersPerAgent = 32;
 
 // An offer holds at least one of these.
 inline constexpr double kMinOfferedCpus = 0.01;

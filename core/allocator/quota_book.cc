@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::allocator {
 namespace {
@@ -119,7 +119,7 @@ const Scalars& QuotaBook::RoomOf(absl::string_view role, bool has_gpus) const {
 Scalars QuotaBook::RoomUnderLimits(absl::string_view role) const {
   Scalars room;
   const auto quota = quotas_.find(role);
-  if (quota != quotas_.end() && !Planted(Bug::kLimitExceeded)) {
+  if (quota != quotas_.end() && !Mutated(Bug::kLimitExceeded)) {
     const ScalarVector consumed = Consumption(role);
     for (const auto& [name, limit] : quota->second.limits) {
       room[name] = std::max<int64_t>(0, limit - consumed.Get(name));
@@ -131,10 +131,10 @@ Scalars QuotaBook::RoomUnderLimits(absl::string_view role) const {
 Scalars QuotaBook::ComputeRoom(absl::string_view role,
                                const ScalarVector& free) const {
   Scalars room = RoomUnderLimits(role);
-  if (Planted(Bug::kHeadroomGranted)) return room;
+  if (Mutated(Bug::kHeadroomGranted)) return room;
   const auto lacking = lacking_.find(role);
   const bool has_own =
-      lacking != lacking_.end() && !Planted(Bug::kHeadroomForNobody);
+      lacking != lacking_.end() && !Mutated(Bug::kHeadroomWithheldFromOwner);
   for (const auto& [name, held_back] : held_back_.ToScalars()) {
     const int64_t own = has_own ? ValueOr(lacking->second, name, 0) : 0;
     const int64_t may = own + std::max<int64_t>(0, free.Get(name) - held_back);

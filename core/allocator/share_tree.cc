@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::allocator {
 
@@ -77,7 +77,7 @@ void ShareTree::Leave(Node& leaf) {
 }
 
 double ShareTree::ShareOf(const Node& node) const {
-  if (Planted(Bug::kSharesIgnored)) return 0;
+  if (Mutated(Bug::kSharesIgnored)) return 0;
   return node.allocated.DominantShare(total_) / node.weight;
 }
 

@@ -55,7 +55,7 @@ absl::Status AppendToFile(io::Disk& disk, const std::string& path,
 AuditLog::AuditLog(io::Environment& environment, std::string path)
     : environment_(environment),
       path_(std::move(path)),
-      lane_(path_.empty() ? nullptr : environment.NewLane("audit")) {}
+      work_queue_(path_.empty() ? nullptr : environment.NewWorkQueue("audit")) {}
 
 void AuditLog::Write(const AuditRecord& record) {
   const bool refused =
@@ -92,7 +92,7 @@ void AuditLog::Append(const std::string& line) {
 
 void AuditLog::Flush() {
   writing_ = std::exchange(queued_, "");
-  lane_->Run(
+  work_queue_->Run(
       [this] { written_ = AppendToFile(environment_.disk(), path_, writing_); },
       [this] { OnFlushed(); });
 }

@@ -64,7 +64,7 @@ class AuditLog {
   std::string writing_;
   absl::Status written_;
   // Last, so that it waits for a write before the other members are destroyed.
-  const std::unique_ptr<io::Lane> lane_;
+  const std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::auth

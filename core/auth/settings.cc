@@ -87,7 +87,7 @@ void Settings::Watch(io::Environment& environment,
   }
   environment_ = &environment;
   on_change_ = std::move(on_change);
-  lane_ = environment.NewLane("credentials");
+  work_queue_ = environment.NewWorkQueue("credentials");
   ReadLater();
 }
 
@@ -98,7 +98,7 @@ void Settings::ReadLater() {
 void Settings::Read() {
   const auto texts =
       std::make_shared<std::vector<absl::StatusOr<std::string>>>();
-  lane_->Run(
+  work_queue_->Run(
       [this, texts] {
         for (const File& file : files_) {
           const Source& source = file.source;

@@ -79,7 +79,7 @@ class Settings {
   std::function<void()> on_change_;
   io::Timer timer_;
   // Last, so that it waits for a read before the other members are destroyed.
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::auth

@@ -11,7 +11,7 @@
 #include "core/chronos/http/notifier.h"
 #include "core/chronos/leader.h"
 #include "core/json/writer.h"
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 #include "io/transport/transport.h"
 
 namespace quorate::chronos {
@@ -19,9 +19,9 @@ namespace {
 
 // The part of Chronos that outlives terms: the local routes, the counters and
 // the queue of notifications.
-class Chronos final : public shell::Framework {
+class Chronos final : public framework_host::Framework {
  public:
-  Chronos(io::Environment& environment, shell::Shell& shell,
+  Chronos(io::Environment& environment, framework_host::FrameworkHost& shell,
           ChronosOptions options)
       : environment_(environment), shell_(shell), options_(std::move(options)) {
     if (options_.webhook) {
@@ -37,8 +37,8 @@ class Chronos final : public shell::Framework {
     }
   }
 
-  absl::StatusOr<std::unique_ptr<shell::Leader>> Lead(
-      const shell::Term& term) override {
+  absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
+      const framework_host::Term& term) override {
     auto leader = std::make_unique<Leader>(
         Leader::Process{environment_, shell_, options_, counters_,
                         notifier_ ? &*notifier_ : nullptr},
@@ -120,7 +120,7 @@ class Chronos final : public shell::Framework {
   }
 
   io::Environment& environment_;
-  shell::Shell& shell_;
+  framework_host::FrameworkHost& shell_;
   const ChronosOptions options_;
   Counters counters_;
   std::optional<Notifier> notifier_;
@@ -128,10 +128,10 @@ class Chronos final : public shell::Framework {
 
 }  // namespace
 
-shell::FrameworkFactory NewFactory(ChronosOptions options) {
+framework_host::FrameworkFactory NewFactory(ChronosOptions options) {
   return [options = std::move(options)](io::Environment& environment,
-                                        shell::Shell& shell)
-             -> absl::StatusOr<std::unique_ptr<shell::Framework>> {
+                                        framework_host::FrameworkHost& shell)
+             -> absl::StatusOr<std::unique_ptr<framework_host::Framework>> {
     return std::make_unique<Chronos>(environment, shell, options);
   };
 }

@@ -1,6 +1,6 @@
 // Chronos, a highly available scheduler of periodic and dependent jobs.
 //
-//   shell::Shell shell(environment, {.name = "Chronos", ...});
+//   framework_host::FrameworkHost shell(environment, {.name = "Chronos", ...});
 //   absl::Status started = shell.Start(chronos::NewFactory(options));
 //
 // docs/frameworks/chronos.md describes its API and its guarantees.
@@ -9,11 +9,11 @@
 #define QUORATE_CORE_CHRONOS_CHRONOS_H_
 
 #include "core/chronos/options.h"
-#include "core/shell/framework.h"
+#include "core/framework_host/framework.h"
 
 namespace quorate::chronos {
 
-shell::FrameworkFactory NewFactory(ChronosOptions options);
+framework_host::FrameworkFactory NewFactory(ChronosOptions options);
 
 }  // namespace quorate::chronos
 

@@ -13,7 +13,7 @@
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/views.h"
 #include "core/json/writer.h"
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 #include "io/transport/transport.h"
 
 namespace quorate::chronos {

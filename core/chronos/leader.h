@@ -10,7 +10,7 @@
 #include "core/chronos/http/notifier.h"
 #include "core/chronos/mesos/session.h"
 #include "core/chronos/options.h"
-#include "core/shell/framework.h"
+#include "core/framework_host/framework.h"
 #include "core/store/store.h"
 #include "core/web/change_stream.h"
 #include "io/environment.h"
@@ -19,12 +19,12 @@ namespace quorate::chronos {
 
 // Chronos for one term: connects the engine to the clock, the store, the Mesos
 // master and the API.
-class Leader final : public shell::Leader, private Session::Host {
+class Leader final : public framework_host::Leader, private Session::Host {
  public:
   // What outlives the term.
   struct Process {
     io::Environment& environment;
-    shell::Shell& shell;
+    framework_host::FrameworkHost& shell;
     const ChronosOptions& options;
     Counters& counters;
     Notifier* notifier;  // Null without a webhook.

@@ -116,15 +116,15 @@ class SurveyTest : public ::testing::Test {
         }));
   }
 
-  std::vector<Testimony> Ask(const std::vector<io::Endpoint>& masters,
+  std::vector<StatusReport> Ask(const std::vector<io::Endpoint>& masters,
                              bool until_leader = false) {
-    std::optional<std::vector<Testimony>> answer;
+    std::optional<std::vector<StatusReport>> answer;
     Survey survey(clock_, network_,
                   {.masters = masters, .until_leader = until_leader},
-                  [&](auto testimonies) { answer = std::move(testimonies); });
+                  [&](auto status_reports) { answer = std::move(status_reports); });
     clock_.Advance(until_leader ? seconds(1) : seconds(20));
     EXPECT_TRUE(answer.has_value());
-    return answer.value_or(std::vector<Testimony>());
+    return answer.value_or(std::vector<StatusReport>());
   }
 
   http::testing::FakeClock clock_;
@@ -138,27 +138,27 @@ TEST_F(SurveyTest, FindsTheOthersThroughOne) {
   Serve(1, 200, Quorum(1, 2, 7));
   Serve(2, 200, Quorum(2, 2, 7));
   Serve(3, 200, Quorum(3, 2, 7));
-  const auto testimonies = Ask({At(1)});
-  EXPECT_EQ(testimonies.size(), 3);
-  ASSERT_NE(LeaderOf(testimonies), nullptr);
-  EXPECT_EQ(LeaderOf(testimonies)->master, At(2));
-  EXPECT_EQ(HealthOf(testimonies), Health::kHealthy);
-  EXPECT_EQ(Joined(QuorumLines(testimonies)),
+  const auto status_reports = Ask({At(1)});
+  EXPECT_EQ(status_reports.size(), 3);
+  ASSERT_NE(LeaderOf(status_reports), nullptr);
+  EXPECT_EQ(LeaderOf(status_reports)->master, At(2));
+  EXPECT_EQ(HealthOf(status_reports), Health::kHealthy);
+  EXPECT_EQ(Joined(QuorumLines(status_reports)),
             "healthy: 10.0.0.2:5050 leads, in epoch 7; the log has 3 members, "
             "and tolerates 1 more failure\n\n"
             "ADDRESS        STATE  LEADS  VOTES  LEARNED  ID\n"
             "10.0.0.1:5050  ok     no     yes         12  a1\n"
             "10.0.0.2:5050  ok     yes    yes         12  a2\n"
             "10.0.0.3:5050  ok     no     yes         12  a3");
-  EXPECT_EQ(json::Parse(SurveyJson(testimonies)).value()["status"].AsString(),
+  EXPECT_EQ(json::Parse(SurveyJson(status_reports)).value()["status"].AsString(),
             "healthy");
 }
 
 TEST_F(SurveyTest, EndsAtTheLeaderWhenNoMoreIsAsked) {
   Hang(1);
   Serve(2, 200, Quorum(2, 2, 7));
-  const auto testimonies = Ask({At(1), At(2)}, true);
-  ASSERT_NE(LeaderOf(testimonies), nullptr);
+  const auto status_reports = Ask({At(1), At(2)}, true);
+  ASSERT_NE(LeaderOf(status_reports), nullptr);
 }
 
 TEST_F(SurveyTest, OfTwoLeadersTheNewerCounts) {
@@ -172,13 +172,13 @@ TEST_F(SurveyTest, SeveralClustersAreNotOne) {
   for (int i = 1; i <= 3; ++i) {
     Serve(i, 200, Quorum(i, i, 1, "", absl::StrCat("c", i)));
   }
-  const auto testimonies = Ask({At(1), At(2), At(3)});
-  EXPECT_EQ(HealthOf(testimonies), Health::kUnavailable);
+  const auto status_reports = Ask({At(1), At(2), At(3)});
+  EXPECT_EQ(HealthOf(status_reports), Health::kUnavailable);
   const std::string line =
       "critical: these masters are of 3 clusters: 10.0.0.1:5050 (leads) of c1; "
       "10.0.0.2:5050 (leads) of c2; 10.0.0.3:5050 (leads) of c3\n"
       "  -> list only one cluster's masters in --master";
-  const std::string quorum = Joined(QuorumLines(testimonies));
+  const std::string quorum = Joined(QuorumLines(status_reports));
   EXPECT_EQ(quorum.rfind("unavailable: the masters are not one cluster under "
                          "one leader\n\nADDRESS ",
                          0),
@@ -186,10 +186,10 @@ TEST_F(SurveyTest, SeveralClustersAreNotOne) {
       << quorum;
   EXPECT_NE(quorum.find(line), std::string::npos) << quorum;
   // What each says of its own.
-  EXPECT_EQ(QuorumLines(testimonies).size(), 2 + 1 + 9 + 1 + 2) << quorum;
-  const std::string masters = Joined(MastersLines(testimonies));
+  EXPECT_EQ(QuorumLines(status_reports).size(), 2 + 1 + 9 + 1 + 2) << quorum;
+  const std::string masters = Joined(MastersLines(status_reports));
   EXPECT_NE(masters.find(line), std::string::npos) << masters;
-  const json::Value json = *json::Parse(SurveyJson(testimonies));
+  const json::Value json = *json::Parse(SurveyJson(status_reports));
   EXPECT_EQ(json["status"].AsString(), "unavailable");
   EXPECT_EQ(json["disagreements"][size_t{0}]["kind"].AsString(),
             "several clusters");
@@ -201,22 +201,22 @@ TEST_F(SurveyTest, WhoHasNoClusterYetIsOfNoOther) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 503, Quorum(2, 0, 0, "", ""));
   Serve(3, 200, Quorum(3, 1, 7));
-  const auto testimonies = Ask({At(1)});
-  EXPECT_TRUE(DisagreementsOf(testimonies).empty());
-  EXPECT_EQ(HealthOf(testimonies), Health::kHealthy);
+  const auto status_reports = Ask({At(1)});
+  EXPECT_TRUE(DisagreementsOf(status_reports).empty());
+  EXPECT_EQ(HealthOf(status_reports), Health::kHealthy);
 }
 
 TEST_F(SurveyTest, TwoLeadersOfOneEpochAreCritical) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 2, 7));
   Serve(3, 200, Quorum(3, 2, 7));
-  const auto testimonies = Ask({At(1)});
-  EXPECT_EQ(HealthOf(testimonies), Health::kUnavailable);
+  const auto status_reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(status_reports), Health::kUnavailable);
   const std::string line =
       "critical: 10.0.0.2:5050 leads in epoch 7, and so does 10.0.0.1:5050\n";
-  const std::string quorum = Joined(QuorumLines(testimonies));
+  const std::string quorum = Joined(QuorumLines(status_reports));
   EXPECT_NE(quorum.find(line), std::string::npos) << quorum;
-  const std::string masters = Joined(MastersLines(testimonies));
+  const std::string masters = Joined(MastersLines(status_reports));
   EXPECT_NE(masters.find(line), std::string::npos) << masters;
 }
 
@@ -224,10 +224,10 @@ TEST_F(SurveyTest, AFormerLeaderIsNamedAsThat) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 2, 9));
   Serve(3, 200, Quorum(3, 2, 9));
-  const auto testimonies = Ask({At(1)});
-  EXPECT_EQ(HealthOf(testimonies), Health::kDegraded);
-  EXPECT_FALSE(IsCritical(DisagreementsOf(testimonies)));
-  const std::string quorum = Joined(QuorumLines(testimonies));
+  const auto status_reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(status_reports), Health::kDegraded);
+  EXPECT_FALSE(IsCritical(DisagreementsOf(status_reports)));
+  const std::string quorum = Joined(QuorumLines(status_reports));
   EXPECT_EQ(quorum.rfind("degraded: 10.0.0.2:5050 leads, in epoch 9", 0), 0)
       << quorum;
   EXPECT_NE(
@@ -240,14 +240,14 @@ TEST_F(SurveyTest, AFormerLeaderIsNamedAsThat) {
 TEST_F(SurveyTest, ShowsThoseThatDoNotAnswer) {
   Serve(1, 200, Quorum(1, 1, 7, Problem(1, "note")));
   Hang(2);
-  const auto testimonies = Ask({At(1)});  // The third refuses.
-  EXPECT_EQ(HealthOf(testimonies), Health::kDegraded);
-  const std::string text = Joined(MastersLines(testimonies));
+  const auto status_reports = Ask({At(1)});  // The third refuses.
+  EXPECT_EQ(HealthOf(status_reports), Health::kDegraded);
+  const std::string text = Joined(MastersLines(status_reports));
   EXPECT_NE(text.find("10.0.0.2:5050  no answer"), std::string::npos) << text;
   EXPECT_NE(text.find("10.0.0.2:5050 does not answer in time"),
             std::string::npos);
   EXPECT_NE(text.find("10.0.0.3:5050 cannot be reached"), std::string::npos);
-  const std::string quorum = Joined(QuorumLines(testimonies));
+  const std::string quorum = Joined(QuorumLines(status_reports));
   EXPECT_NE(quorum.find("note: 10.0.0.1:5050 is odd\n  -> mend it"),
             std::string::npos)
       << quorum;
@@ -258,20 +258,20 @@ TEST_F(SurveyTest, AddsWhatTheOthersKnowOfThemselves) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 1, 7, Problem(2, "warning")));
   Serve(3, 200, Quorum(3, 1, 7, Problem(2, "critical")));
-  const auto testimonies = Ask({At(1)});
-  EXPECT_EQ(HealthOf(testimonies), Health::kDegraded);
-  const std::string quorum = Joined(QuorumLines(testimonies));
+  const auto status_reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(status_reports), Health::kDegraded);
+  const std::string quorum = Joined(QuorumLines(status_reports));
   EXPECT_NE(quorum.find("warning: 10.0.0.2:5050 is odd"), std::string::npos);
   EXPECT_EQ(quorum.find("critical"), std::string::npos) << quorum;
 }
 
 TEST_F(SurveyTest, WithoutALeader) {
   Serve(1, 503, Quorum(1, 0, 0, Problem(1, "critical")));
-  const auto testimonies = Ask({At(1)});
-  EXPECT_EQ(HealthOf(testimonies), Health::kUnavailable);
-  EXPECT_EQ(Joined(QuorumLines(testimonies)).substr(0, 33),
+  const auto status_reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(status_reports), Health::kUnavailable);
+  EXPECT_EQ(Joined(QuorumLines(status_reports)).substr(0, 33),
             "unavailable: no master leads; the");
-  const absl::Status status = NoLeader(testimonies);
+  const absl::Status status = NoLeader(status_reports);
   EXPECT_NE(status.message().find("no master leads\n  10.0.0.1:5050 is odd"),
             std::string::npos)
       << status;
@@ -281,10 +281,10 @@ TEST_F(SurveyTest, WhatIsNoMasterSaysSo) {
   Serve(1, 404, "404 Not Found.");
   Serve(2, 200, "<html>");
   Serve(3, 200, R"({"phase":1})");
-  for (const Testimony& testimony : Ask({At(1), At(2), At(3)})) {
-    EXPECT_NE(testimony.status.message().find("not as a master"),
+  for (const StatusReport& status_report : Ask({At(1), At(2), At(3)})) {
+    EXPECT_NE(status_report.status.message().find("not as a master"),
               std::string::npos)
-        << testimony.status;
+        << status_report.status;
   }
   const std::string text(NoLeader(Ask({At(9)})).message());
   EXPECT_EQ(text.rfind("no master answers\n  10.0.0.9:5050 cannot be", 0), 0)

@@ -10,13 +10,13 @@
 namespace quorate::cli {
 namespace {
 
-using Clusters = std::map<std::string, std::vector<Testimony>>;
+using Clusters = std::map<std::string, std::vector<StatusReport>>;
 
 Problem SeveralClusters(const Clusters& clusters) {
   std::vector<std::string> parts;
-  for (const auto& [id, testimonies] : clusters) {
+  for (const auto& [id, status_reports] : clusters) {
     const std::string masters = absl::StrJoin(
-        testimonies, ", ", [](std::string* out, const Testimony& one) {
+        status_reports, ", ", [](std::string* out, const StatusReport& one) {
           absl::StrAppend(out, one.master.ToString(),
                           Leads(one) ? " (leads)" : "");
         });
@@ -30,14 +30,14 @@ Problem SeveralClusters(const Clusters& clusters) {
           "joining ones an empty --work_dir"};
 }
 
-std::string EpochOf(const Testimony& leader) {
+std::string EpochOf(const StatusReport& leader) {
   return absl::StrCat(leader.quorum["leader"]["epoch"].AsUint());
 }
 
 // `other` leads as well, in the same cluster.
-Problem SecondLeader(const Testimony& newest, const Testimony& other) {
+Problem SecondLeader(const StatusReport& newest, const StatusReport& other) {
   const std::string master = other.master.ToString();
-  if (ReignOf(other) < ReignOf(newest)) {
+  if (TermOf(other) < TermOf(newest)) {
     return {"warning", "former leader", master,
             absl::StrCat("led in epoch ", EpochOf(other),
                          ", and has yet to find out that ",
@@ -53,10 +53,10 @@ Problem SecondLeader(const Testimony& newest, const Testimony& other) {
           "for a bug report"};
 }
 
-void AddLeaders(const std::vector<Testimony>& testimonies,
+void AddLeaders(const std::vector<StatusReport>& status_reports,
                 std::vector<Problem>* problems) {
-  const Testimony* newest = LeaderOf(testimonies);
-  for (const Testimony& one : testimonies) {
+  const StatusReport* newest = LeaderOf(status_reports);
+  for (const StatusReport& one : status_reports) {
     if (!Leads(one) || &one == newest) continue;
     problems->push_back(SecondLeader(*newest, one));
   }
@@ -64,9 +64,9 @@ void AddLeaders(const std::vector<Testimony>& testimonies,
 
 }  // namespace
 
-Clusters ByCluster(const std::vector<Testimony>& testimonies) {
+Clusters ByCluster(const std::vector<StatusReport>& status_reports) {
   Clusters clusters;
-  for (const Testimony& one : testimonies) {
+  for (const StatusReport& one : status_reports) {
     const absl::string_view id = one.quorum["cluster_id"].AsString();
     if (!id.empty()) clusters[std::string(id)].push_back(one);
   }
@@ -74,9 +74,9 @@ Clusters ByCluster(const std::vector<Testimony>& testimonies) {
 }
 
 std::vector<Problem> DisagreementsOf(
-    const std::vector<Testimony>& testimonies) {
+    const std::vector<StatusReport>& status_reports) {
   std::vector<Problem> problems;
-  const Clusters clusters = ByCluster(testimonies);
+  const Clusters clusters = ByCluster(status_reports);
   if (clusters.size() > 1) problems.push_back(SeveralClusters(clusters));
   for (const auto& cluster : clusters) AddLeaders(cluster.second, &problems);
   std::stable_sort(problems.begin(), problems.end(),

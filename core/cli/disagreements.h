@@ -2,7 +2,7 @@
 // them may be well by itself, as masters are that were started without
 // --masters: then every one leads a cluster of its own.
 //
-//   for (const Problem& problem : DisagreementsOf(testimonies)) ...
+//   for (const Problem& problem : DisagreementsOf(status_reports)) ...
 
 #ifndef QUORATE_CORE_CLI_DISAGREEMENTS_H_
 #define QUORATE_CORE_CLI_DISAGREEMENTS_H_
@@ -27,7 +27,7 @@ struct Problem {
 
 // "several clusters" and "two leaders" are critical; a "former leader", which
 // has yet to find out that another leads in a newer epoch, is a warning.
-std::vector<Problem> DisagreementsOf(const std::vector<Testimony>& testimonies);
+std::vector<Problem> DisagreementsOf(const std::vector<StatusReport>& status_reports);
 
 bool IsCritical(const std::vector<Problem>& problems);
 
@@ -37,8 +37,8 @@ void WriteProblem(const Problem& problem, json::JsonWriter& writer);
 
 // By the id of the cluster. Without those that do not answer, or are part of
 // none yet.
-std::map<std::string, std::vector<Testimony>> ByCluster(
-    const std::vector<Testimony>& testimonies);
+std::map<std::string, std::vector<StatusReport>> ByCluster(
+    const std::vector<StatusReport>& status_reports);
 
 }  // namespace quorate::cli
 

@@ -67,7 +67,7 @@ Survey::~Survey() = default;
 void Survey::Ask(const io::Endpoint& master) {
   if (questions_.size() >= kMaxMasters || questions_.count(master) > 0) return;
   Question& question = questions_[master];
-  question.testimony.master = master;
+  question.status_report.master = master;
   question.connection = std::make_unique<http::ClientConnection>(
       clock_, network_, master,
       http::ClientOptions{.connect_timeout = options_.timeout,
@@ -85,12 +85,12 @@ void Survey::OnAnswer(const io::Endpoint& master,
   Question& question = questions_.at(master);
   question.answered = true;
   absl::StatusOr<json::Value> quorum = ParseAnswer(response);
-  question.testimony.status = quorum.status();
+  question.status_report.status = quorum.status();
   if (!quorum.ok()) return FinishIfDone(false);
-  question.testimony.text = response->body;
-  question.testimony.quorum = *std::move(quorum);
-  AskThoseNamedBy(question.testimony.quorum);
-  FinishIfDone(Leads(question.testimony));
+  question.status_report.text = response->body;
+  question.status_report.quorum = *std::move(quorum);
+  AskThoseNamedBy(question.status_report.quorum);
+  FinishIfDone(Leads(question.status_report));
 }
 
 void Survey::AskThoseNamedBy(const json::Value& quorum) {
@@ -119,43 +119,43 @@ void Survey::FinishIfDone(bool leader_found) {
 
 void Survey::Finish() {
   if (std::exchange(finished_, true)) return;
-  std::vector<Testimony> testimonies;
+  std::vector<StatusReport> status_reports;
   for (auto& [master, question] : questions_) {
-    if (question.answered) testimonies.push_back(std::move(question.testimony));
+    if (question.answered) status_reports.push_back(std::move(question.status_report));
   }
   // A copy: it may destroy this.
   const OnDone done = done_;
-  done(std::move(testimonies));
+  done(std::move(status_reports));
 }
 
-bool Leads(const Testimony& testimony) {
-  return testimony.quorum["phase"].AsString() == "leading";
+bool Leads(const StatusReport& status_report) {
+  return status_report.quorum["phase"].AsString() == "leading";
 }
 
-std::pair<uint64_t, uint64_t> ReignOf(const Testimony& testimony) {
-  return {testimony.quorum["generation"].AsUint(),
-          testimony.quorum["leader"]["epoch"].AsUint()};
+std::pair<uint64_t, uint64_t> TermOf(const StatusReport& status_report) {
+  return {status_report.quorum["generation"].AsUint(),
+          status_report.quorum["leader"]["epoch"].AsUint()};
 }
 
-const Testimony* LeaderOf(const std::vector<Testimony>& testimonies) {
-  const Testimony* leader = nullptr;
-  for (const Testimony& testimony : testimonies) {
-    if (!Leads(testimony)) continue;
-    if (leader == nullptr || ReignOf(*leader) < ReignOf(testimony)) {
-      leader = &testimony;
+const StatusReport* LeaderOf(const std::vector<StatusReport>& status_reports) {
+  const StatusReport* leader = nullptr;
+  for (const StatusReport& status_report : status_reports) {
+    if (!Leads(status_report)) continue;
+    if (leader == nullptr || TermOf(*leader) < TermOf(status_report)) {
+      leader = &status_report;
     }
   }
   return leader;
 }
 
-absl::Status NoLeader(const std::vector<Testimony>& testimonies) {
+absl::Status NoLeader(const std::vector<StatusReport>& status_reports) {
   std::string text = "no master leads";
   bool any = false;
-  for (const Testimony& testimony : testimonies) {
-    any = any || testimony.status.ok();
-    const json::Value& problem = testimony.quorum["problems"][size_t{0}];
-    absl::StrAppend(&text, "\n  ", testimony.master.ToString(), " ",
-                    !testimony.status.ok() ? testimony.status.message()
+  for (const StatusReport& status_report : status_reports) {
+    any = any || status_report.status.ok();
+    const json::Value& problem = status_report.quorum["problems"][size_t{0}];
+    absl::StrAppend(&text, "\n  ", status_report.master.ToString(), " ",
+                    !status_report.status.ok() ? status_report.status.message()
                     : problem.is_null()
                         ? "follows"
                         : Printable(problem["what"].AsString()));

@@ -2,8 +2,8 @@
 // named, and those that they name. Not only the leader: when something is
 // wrong, it may be that nobody leads, or that nobody agrees who does.
 //
-//   Survey survey(clock, network, {.masters = {...}}, [&](auto testimonies) {
-//     const Testimony* leader = LeaderOf(testimonies);
+//   Survey survey(clock, network, {.masters = {...}}, [&](auto status_reports) {
+//     const StatusReport* leader = LeaderOf(status_reports);
 //     ...
 //   });
 
@@ -27,7 +27,7 @@
 namespace quorate::cli {
 
 // What a master answered to /quorum.
-struct Testimony {
+struct StatusReport {
   io::Endpoint master;
   // Why there is no answer, in words.
   absl::Status status;
@@ -50,7 +50,7 @@ class Survey {
     std::string authorization = {};  // The header's value, or empty.
   };
   // In order of addresses.
-  using OnDone = std::function<void(std::vector<Testimony>)>;
+  using OnDone = std::function<void(std::vector<StatusReport>)>;
 
   static constexpr size_t kMaxMasters = 100;
   // With until_leader: who else leads, or is of another cluster, has to say so
@@ -66,7 +66,7 @@ class Survey {
   struct Question {
     std::unique_ptr<http::ClientConnection> connection;
     bool answered = false;
-    Testimony testimony;
+    StatusReport status_report;
   };
 
   void Ask(const io::Endpoint& master);
@@ -87,17 +87,17 @@ class Survey {
 };
 
 // By its own account.
-bool Leads(const Testimony& testimony);
+bool Leads(const StatusReport& status_report);
 
 // The generation and the epoch of the leader that it names: of two the greater
 // is newer.
-std::pair<uint64_t, uint64_t> ReignOf(const Testimony& testimony);
+std::pair<uint64_t, uint64_t> TermOf(const StatusReport& status_report);
 
 // The one that leads, in the newest epoch; null when none says so.
-const Testimony* LeaderOf(const std::vector<Testimony>& testimonies);
+const StatusReport* LeaderOf(const std::vector<StatusReport>& status_reports);
 
 // What went wrong when no leader was found, with a line for each master.
-absl::Status NoLeader(const std::vector<Testimony>& testimonies);
+absl::Status NoLeader(const std::vector<StatusReport>& status_reports);
 
 }  // namespace quorate::cli
 

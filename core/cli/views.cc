@@ -62,20 +62,20 @@ std::string StateText(mesos::v1::TaskState state) {
 // leader's, and what the others know of themselves.
 class Problems {
  public:
-  explicit Problems(const std::vector<Testimony>& testimonies) {
-    for (Problem& problem : DisagreementsOf(testimonies)) {
+  explicit Problems(const std::vector<StatusReport>& status_reports) {
+    for (Problem& problem : DisagreementsOf(status_reports)) {
       Add(std::move(problem));
     }
-    const Testimony* leader = LeaderOf(testimonies);
+    const StatusReport* leader = LeaderOf(status_reports);
     if (leader != nullptr) AddAll(leader->quorum);
-    for (const Testimony& testimony : testimonies) {
-      if (&testimony == leader) continue;
-      if (!testimony.status.ok()) {
-        AddSilent(testimony);
+    for (const StatusReport& status_report : status_reports) {
+      if (&status_report == leader) continue;
+      if (!status_report.status.ok()) {
+        AddSilent(status_report);
       } else if (leader == nullptr) {
-        AddAll(testimony.quorum);
+        AddAll(status_report.quorum);
       } else {
-        AddOwn(testimony.quorum);
+        AddOwn(status_report.quorum);
       }
     }
   }
@@ -106,14 +106,14 @@ class Problems {
          Text(problem["remedy"])});
   }
 
-  void AddSilent(const Testimony& testimony) {
-    const std::string master = testimony.master.ToString();
+  void AddSilent(const StatusReport& status_report) {
+    const std::string master = status_report.master.ToString();
     const bool known = std::any_of(
         problems_.begin(), problems_.end(),
         [&](const Problem& problem) { return problem.master == master; });
     if (known) return;
     Add({"warning", "no answer", master,
-         std::string(testimony.status.message()),
+         std::string(status_report.status.message()),
          "check that it runs and that this machine can reach it"});
   }
 
@@ -128,26 +128,26 @@ class Problems {
 };
 
 // The leader's, or that of whoever knows most.
-const Testimony* BestOf(const std::vector<Testimony>& testimonies) {
-  const Testimony* best = LeaderOf(testimonies);
+const StatusReport* BestOf(const std::vector<StatusReport>& status_reports) {
+  const StatusReport* best = LeaderOf(status_reports);
   if (best != nullptr) return best;
-  for (const Testimony& testimony : testimonies) {
-    if (!testimony.status.ok()) continue;
+  for (const StatusReport& status_report : status_reports) {
+    if (!status_report.status.ok()) continue;
     if (best == nullptr ||
         (best->quorum["status"].AsString() == "unavailable" &&
-         testimony.quorum["status"].AsString() != "unavailable")) {
-      best = &testimony;
+         status_report.quorum["status"].AsString() != "unavailable")) {
+      best = &status_report;
     }
   }
   return best;
 }
 
-std::string Headline(const std::vector<Testimony>& testimonies,
-                     const Testimony& best) {
+std::string Headline(const std::vector<StatusReport>& status_reports,
+                     const StatusReport& best) {
   const json::Value& quorum = best.quorum;
   const json::Value& leader = quorum["leader"];
-  std::string line = absl::StrCat(ToString(HealthOf(testimonies)), ": ");
-  if (IsCritical(DisagreementsOf(testimonies))) {
+  std::string line = absl::StrCat(ToString(HealthOf(status_reports)), ": ");
+  if (IsCritical(DisagreementsOf(status_reports))) {
     return line + "the masters are not one cluster under one leader";
   }
   if (leader.is_null() || quorum["status"].AsString() == "unavailable") {
@@ -183,8 +183,8 @@ void AppendProblems(const Problems& problems, Lines* lines) {
 }
 
 // Of the log, as its leader says, or whoever knows most.
-void AddMembers(const std::vector<Testimony>& testimonies, Table* table) {
-  const Testimony* best = BestOf(testimonies);
+void AddMembers(const std::vector<StatusReport>& status_reports, Table* table) {
+  const StatusReport* best = BestOf(status_reports);
   if (best == nullptr) return;
   for (const json::Value& member : best->quorum["masters"].items()) {
     table->Add({Text(member["address"]), Text(member["state"]),
@@ -247,52 +247,52 @@ const char* ToString(Health health) {
   return kNames[static_cast<int>(health)];
 }
 
-Health HealthOf(const std::vector<Testimony>& testimonies) {
-  const Testimony* best = BestOf(testimonies);
+Health HealthOf(const std::vector<StatusReport>& status_reports) {
+  const StatusReport* best = BestOf(status_reports);
   if (best == nullptr || best->quorum["status"].AsString() == "unavailable" ||
-      IsCritical(DisagreementsOf(testimonies))) {
+      IsCritical(DisagreementsOf(status_reports))) {
     return Health::kUnavailable;
   }
-  return Problems(testimonies).any_but_notes() ? Health::kDegraded
+  return Problems(status_reports).any_but_notes() ? Health::kDegraded
                                                : Health::kHealthy;
 }
 
-Lines QuorumLines(const std::vector<Testimony>& testimonies) {
-  const Testimony* best = BestOf(testimonies);
+Lines QuorumLines(const std::vector<StatusReport>& status_reports) {
+  const StatusReport* best = BestOf(status_reports);
   if (best == nullptr) return {};
-  Lines lines = {Headline(testimonies, *best), ""};
+  Lines lines = {Headline(status_reports, *best), ""};
   Table table({{"ADDRESS"},
                {"STATE"},
                {"LEADS"},
                {"VOTES"},
                {"LEARNED", Align::kRight},
                {"ID"}});
-  const auto clusters = ByCluster(testimonies);
+  const auto clusters = ByCluster(status_reports);
   if (clusters.size() > 1) {
     for (const auto& cluster : clusters) AddMembers(cluster.second, &table);
   } else {
-    AddMembers(testimonies, &table);
+    AddMembers(status_reports, &table);
   }
   for (std::string& line : table.Lines()) lines.push_back(std::move(line));
-  AppendProblems(Problems(testimonies), &lines);
+  AppendProblems(Problems(status_reports), &lines);
   return lines;
 }
 
-Lines MastersLines(const std::vector<Testimony>& testimonies) {
+Lines MastersLines(const std::vector<StatusReport>& status_reports) {
   Table table({{"ADDRESS"}, {"ROLE"}, {"VERSION"}, {"HOSTNAME"}, {"ID"}});
   Lines trouble;
-  for (const Testimony& testimony : testimonies) {
-    const json::Value& master = testimony.quorum["master"];
-    const std::string address = testimony.master.ToString();
-    if (testimony.status.ok()) {
-      table.Add({address, RoleOf(testimony.quorum), Text(master["version"]),
+  for (const StatusReport& status_report : status_reports) {
+    const json::Value& master = status_report.quorum["master"];
+    const std::string address = status_report.master.ToString();
+    if (status_report.status.ok()) {
+      table.Add({address, RoleOf(status_report.quorum), Text(master["version"]),
                  Text(master["hostname"]), Text(master["id"])});
     } else {
       table.Add({address, "no answer", "", "", ""});
-      trouble.push_back(absl::StrCat(address, " ", testimony.status.message()));
+      trouble.push_back(absl::StrCat(address, " ", status_report.status.message()));
     }
   }
-  for (const Problem& problem : DisagreementsOf(testimonies)) {
+  for (const Problem& problem : DisagreementsOf(status_reports)) {
     for (std::string& line : LinesOf(problem))
       trouble.push_back(std::move(line));
   }
@@ -302,12 +302,12 @@ Lines MastersLines(const std::vector<Testimony>& testimonies) {
   return lines;
 }
 
-std::string SurveyJson(const std::vector<Testimony>& testimonies) {
+std::string SurveyJson(const std::vector<StatusReport>& status_reports) {
   std::string text;
   json::JsonWriter w(&text);
   w.StartObject();
-  w.Key("status").String(ToString(HealthOf(testimonies)));
-  const Testimony* leader = LeaderOf(testimonies);
+  w.Key("status").String(ToString(HealthOf(status_reports)));
+  const StatusReport* leader = LeaderOf(status_reports);
   w.Key("leader");
   if (leader == nullptr) {
     w.Null();
@@ -315,18 +315,18 @@ std::string SurveyJson(const std::vector<Testimony>& testimonies) {
     w.String(leader->master.ToString());
   }
   w.Key("disagreements").StartArray();
-  for (const Problem& problem : DisagreementsOf(testimonies)) {
+  for (const Problem& problem : DisagreementsOf(status_reports)) {
     WriteProblem(problem, w);
   }
   w.EndArray();
   w.Key("masters").StartArray();
-  for (const Testimony& testimony : testimonies) {
+  for (const StatusReport& status_report : status_reports) {
     w.StartObject();
-    w.Key("address").String(testimony.master.ToString());
-    if (testimony.status.ok()) {
-      w.Key("quorum").Raw(testimony.text);
+    w.Key("address").String(status_report.master.ToString());
+    if (status_report.status.ok()) {
+      w.Key("quorum").Raw(status_report.text);
     } else {
-      w.Key("error").String(testimony.status.message());
+      w.Key("error").String(status_report.status.message());
     }
     w.EndObject();
   }

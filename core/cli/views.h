@@ -20,15 +20,15 @@ enum class Health { kHealthy, kDegraded, kUnavailable };
 // As the leader says; degraded as well when a master does not answer, or sees
 // something wrong. Unavailable when none leads, or when they are not one
 // cluster under one leader. `testimonies` are of all masters.
-Health HealthOf(const std::vector<Testimony>& testimonies);
+Health HealthOf(const std::vector<StatusReport>& status_reports);
 const char* ToString(Health health);
 
 // How the log's members are, and what is to be done.
-Lines QuorumLines(const std::vector<Testimony>& testimonies);
+Lines QuorumLines(const std::vector<StatusReport>& status_reports);
 // Who answers, and as what; and where they contradict each other.
-Lines MastersLines(const std::vector<Testimony>& testimonies);
+Lines MastersLines(const std::vector<StatusReport>& status_reports);
 // Of both, for scripts: every answer, whole.
-std::string SurveyJson(const std::vector<Testimony>& testimonies);
+std::string SurveyJson(const std::vector<StatusReport>& status_reports);
 
 // The v1 messages, with all their lists, whole.
 std::string AgentsJson(const State& state);

@@ -4,14 +4,14 @@
 
 #include <utility>
 
-#include "core/election/news.pb.h"
+#include "core/election/announcement.pb.h"
 
 namespace quorate::election {
 
 // One detector's link.
-class Announcer::Audience final : public wire::Link::Listener {
+class Announcer::ObserverList final : public wire::Link::Listener {
  public:
-  Audience(Announcer& announcer, uint64_t id, std::unique_ptr<wire::Link> link)
+  ObserverList(Announcer& announcer, uint64_t id, std::unique_ptr<wire::Link> link)
       : announcer_(announcer), id_(id), link_(std::move(link)) {}
 
   void Start() {
@@ -19,7 +19,7 @@ class Announcer::Audience final : public wire::Link::Listener {
     Tell();
   }
   void Tell() {
-    if (!closed_ && !link_->Send(announcer_.news_)) Close();
+    if (!closed_ && !link_->Send(announcer_.announcement_)) Close();
   }
 
   void OnMessage(absl::string_view) override {}
@@ -41,7 +41,7 @@ class Announcer::Audience final : public wire::Link::Listener {
 };
 
 Announcer::Announcer(io::Clock& clock) : clock_(clock) {
-  news_ = LeaderNews().SerializeAsString();
+  announcement_ = LeaderAnnouncement().SerializeAsString();
   Repeat();
 }
 
@@ -50,21 +50,21 @@ Announcer::~Announcer() = default;
 void Announcer::Accept(std::unique_ptr<wire::Link> link) {
   if (links_.size() >= kMaxDetectors) return;  // Closes it.
   const uint64_t id = next_id_++;
-  auto& audience = links_[id];
-  audience = std::make_unique<Audience>(*this, id, std::move(link));
-  audience->Start();
+  auto& observers = links_[id];
+  observers = std::make_unique<ObserverList>(*this, id, std::move(link));
+  observers->Start();
 }
 
-void Announcer::Announce(const LeaderNews& news) {
-  std::string text = news.SerializeAsString();
-  if (text == news_) return;
-  news_ = std::move(text);
-  for (const auto& [id, audience] : links_) audience->Tell();
+void Announcer::Announce(const LeaderAnnouncement& announcement) {
+  std::string text = announcement.SerializeAsString();
+  if (text == announcement_) return;
+  announcement_ = std::move(text);
+  for (const auto& [id, observers] : links_) observers->Tell();
 }
 
 void Announcer::Repeat() {
-  repeat_ = clock_.RunAfter(kNewsInterval, [this] {
-    for (const auto& [id, audience] : links_) audience->Tell();
+  repeat_ = clock_.RunAfter(kAnnouncementInterval, [this] {
+    for (const auto& [id, observers] : links_) observers->Tell();
     Repeat();
   });
 }

@@ -1,7 +1,7 @@
 // Tells detectors, over links that they open to any master, who leads.
 //
 //   announcer.Accept(std::move(link));       // Purpose::kDetector
-//   announcer.Announce(info, reign);         // whenever it changes
+//   announcer.Announce(info, term);         // whenever it changes
 
 #ifndef QUORATE_CORE_ELECTION_ANNOUNCER_H_
 #define QUORATE_CORE_ELECTION_ANNOUNCER_H_
@@ -16,10 +16,10 @@
 
 namespace quorate::election {
 
-class LeaderNews;
+class LeaderAnnouncement;
 
 // News are repeated that often.
-inline constexpr io::Duration kNewsInterval = std::chrono::seconds(5);
+inline constexpr io::Duration kAnnouncementInterval = std::chrono::seconds(5);
 // More links are closed; whoever is refused asks another master.
 inline constexpr size_t kMaxDetectors = 100000;
 
@@ -30,19 +30,19 @@ class Announcer {
   ~Announcer();
 
   void Accept(std::unique_ptr<wire::Link> link);
-  void Announce(const LeaderNews& news);
+  void Announce(const LeaderAnnouncement& announcement);
 
   size_t listeners() const { return links_.size(); }
 
  private:
-  class Audience;
+  class ObserverList;
 
   void Repeat();
 
   io::Clock& clock_;
-  std::string news_;  // Serialized.
+  std::string announcement_;  // Serialized.
   uint64_t next_id_ = 0;
-  std::map<uint64_t, std::unique_ptr<Audience>> links_;
+  std::map<uint64_t, std::unique_ptr<ObserverList>> links_;
   io::Timer repeat_;
 };
 

@@ -7,7 +7,7 @@
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
 #include "core/election/master_names.h"
-#include "core/election/news_detector.h"
+#include "core/election/announcement_detector.h"
 
 namespace quorate::election {
 namespace {
@@ -54,24 +54,24 @@ class ZooKeeperDetector final : public Detector, public Group::Listener {
     if (members.has_value()) leader = LowestOf(*members);
     // Neither alone tells one reign from the next: a master may lead again,
     // and numbers may come back.
-    std::optional<Reign> reign;
+    std::optional<LeaderTerm> term;
     if (leader.has_value()) {
-      reign = {leader->sequence, leader->info.SerializeAsString()};
+      term = {leader->sequence, leader->info.SerializeAsString()};
     }
-    if (told_ && reign == reign_) return;
+    if (told_ && term == term_) return;
     told_ = true;
-    reign_ = std::move(reign);
+    term_ = std::move(term);
     on_leader_(InfoOf(leader));
   }
   void OnJoined(int32_t) override {}
   void OnMembershipLost(const absl::Status&) override {}
 
  private:
-  using Reign = std::pair<int32_t, std::string>;  // number and master
+  using LeaderTerm = std::pair<int32_t, std::string>;  // number and master
 
   OnLeader on_leader_;
   bool told_ = false;
-  std::optional<Reign> reign_;
+  std::optional<LeaderTerm> term_;
   Group group_;
 };
 
@@ -126,7 +126,7 @@ class NamedDetector final : public Detector {
     } else if (several_ != nullptr) {
       several_->SetMasters(location_.masters);
     } else {
-      several_ = std::make_unique<NewsDetector>(environment_, location_,
+      several_ = std::make_unique<AnnouncementDetector>(environment_, location_,
                                                 cluster_id_, on_leader_,
                                                 [this] { names_.Refresh(); });
     }
@@ -145,7 +145,7 @@ class NamedDetector final : public Detector {
   const OnLeader on_leader_;
   MasterNames names_;
   std::unique_ptr<StaticDetector> only_;
-  std::unique_ptr<NewsDetector> several_;
+  std::unique_ptr<AnnouncementDetector> several_;
   io::Timer no_leader_;
   io::Timer refresh_;
 };
@@ -273,7 +273,7 @@ std::unique_ptr<Detector> NewDetector(io::Environment& environment,
     return std::make_unique<StaticDetector>(
         environment, location.masters.front(), std::move(on_leader));
   }
-  return std::make_unique<NewsDetector>(
+  return std::make_unique<AnnouncementDetector>(
       environment, location, std::move(cluster_id), std::move(on_leader));
 }
 

@@ -95,7 +95,7 @@ class CommandExecutor::Core final : private AgentClient::Listener {
   bool shutdown_ = false;
   std::optional<absl::Status> abandoned_;
   io::Timer exit_;
-  std::unique_ptr<io::Lane> lane_;  // Created for the first group.
+  std::unique_ptr<io::WorkQueue> work_queue_;  // Created for the first group.
 };
 
 void CommandExecutor::Core::OnEvent(const Event& event) {
@@ -176,8 +176,8 @@ TaskRunner& CommandExecutor::Core::AddTask(TaskInfo task, bool nested) {
 
 // Tools find the sandbox of a pod's task at tasks/<task id>.
 void CommandExecutor::Core::LinkSandbox(const TaskRunner& runner) {
-  if (lane_ == nullptr) lane_ = environment_.NewLane("sandbox");
-  lane_->Run(
+  if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue("sandbox");
+  work_queue_->Run(
       [&disk = environment_.disk(), tasks = options_.sandbox + "/tasks",
        id = runner.id(), name = runner.nested_id()->value()] {
         absl::Status status = disk.MakeDirectories(tasks);

@@ -35,7 +35,7 @@ class Transfers::Transfer {
         on_end_(std::move(on_end)),
         download_(std::move(download)),
         stream_(std::move(stream)),
-        lane_(environment.NewLane("download")) {
+        work_queue_(environment.NewWorkQueue("download")) {
     stream_->OnClosed([this] { EndLater(); });
     Write(download_->beginning);
   }
@@ -57,7 +57,7 @@ class Transfers::Transfer {
       return;
     }
     piece_.clear();
-    lane_->Run(
+    work_queue_->Run(
         [this, size = std::min(kPieceBytes, download_->size - offset_)] {
           if (!download_->file->ReadAt(offset_, size, &piece_).ok()) {
             piece_.clear();
@@ -80,7 +80,7 @@ class Transfers::Transfer {
   const std::unique_ptr<http::Stream> stream_;
   io::Timer timer_;
   // The last member: work on it uses the others.
-  const std::unique_ptr<io::Lane> lane_;
+  const std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 Transfers::Transfers(io::Environment& environment)

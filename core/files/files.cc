@@ -179,7 +179,7 @@ class Files::Core {
   explicit Core(io::Environment& environment)
       : environment_(environment),
         transfers_(environment),
-        lane_(environment.NewLane("files")) {}
+        work_queue_(environment.NewWorkQueue("files")) {}
 
   std::map<std::string, std::string>& attached() { return attached_; }
 
@@ -216,7 +216,7 @@ class Files::Core {
     ++pending_;
     auto result =
         std::make_shared<absl::StatusOr<Result>>(absl::UnknownError("not run"));
-    lane_->Run(
+    work_queue_->Run(
         [&disk = environment_.disk(), attached = *std::move(attached),
          work = std::move(work), result] {
           absl::StatusOr<Location> location = Resolve(disk, attached);
@@ -313,7 +313,7 @@ class Files::Core {
   size_t pending_ = 0;
   Transfers transfers_;
   // The last member: it runs nothing any more while the others go.
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 Files::Files(io::Environment& environment)

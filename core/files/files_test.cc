@@ -161,7 +161,7 @@ class TreeDisk final : public io::Disk {
   std::map<std::string, Node> nodes_;
 };
 
-class InlineLane final : public io::Lane {
+class InlineWorkQueue final : public io::WorkQueue {
  public:
   void Run(std::function<void()> work, std::function<void()> done) override {
     work();
@@ -199,8 +199,8 @@ class TestEnvironment final : public io::Environment {
  public:
   ManualClock& clock() override { return clock_; }
   TreeDisk& disk() override { return disk_; }
-  std::unique_ptr<io::Lane> NewLane(absl::string_view) override {
-    return std::make_unique<InlineLane>();
+  std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view) override {
+    return std::make_unique<InlineWorkQueue>();
   }
   io::Network& network() override { std::abort(); }
   io::Random& random() override { std::abort(); }

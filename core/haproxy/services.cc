@@ -7,7 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/json/value.h"
 
 namespace quorate::haproxy {
@@ -26,7 +26,7 @@ ServicePort ParsePort(const json::Value& json) {
     const absl::string_view state = endpoint["state"].AsString();
     const bool serves =
         state == "serving" ||
-        (state == "unhealthy" && Planted(Bug::kHaproxyKeepsUnhealthy));
+        (state == "unhealthy" && Mutated(Bug::kHaproxyKeepsUnhealthy));
     const io::Endpoint server{std::string(endpoint["ip"].AsString()),
                               PortOf(endpoint["port"])};
     if (serves && IsIpv4Address(server.ip) && server.port != 0) {

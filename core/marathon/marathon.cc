@@ -6,15 +6,15 @@
 
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/api.h"
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 #include "io/transport/transport.h"
 
 namespace quorate::marathon {
 namespace {
 
-class MarathonLeader final : public shell::Leader {
+class MarathonLeader final : public framework_host::Leader {
  public:
-  MarathonLeader(std::unique_ptr<Engine> engine, shell::Shell& shell,
+  MarathonLeader(std::unique_ptr<Engine> engine, framework_host::FrameworkHost& shell,
                  io::Clock& clock, ApiOptions options)
       : engine_(std::move(engine)),
         api_(*engine_, shell, clock, std::move(options)) {}
@@ -31,9 +31,9 @@ class MarathonLeader final : public shell::Leader {
   Api api_;
 };
 
-class Marathon final : public shell::Framework {
+class Marathon final : public framework_host::Framework {
  public:
-  Marathon(io::Environment& environment, shell::Shell& shell,
+  Marathon(io::Environment& environment, framework_host::FrameworkHost& shell,
            MarathonOptions options)
       : environment_(environment), shell_(shell), options_(std::move(options)) {
     EngineOptions& engine = options_.engine;
@@ -47,8 +47,8 @@ class Marathon final : public shell::Framework {
     });
   }
 
-  absl::StatusOr<std::unique_ptr<shell::Leader>> Lead(
-      const shell::Term& term) override {
+  absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
+      const framework_host::Term& term) override {
     EngineOptions options = options_.engine;
     if (options.webui_url.empty()) {
       options.webui_url =
@@ -67,21 +67,21 @@ class Marathon final : public shell::Framework {
 
  private:
   io::Environment& environment_;
-  shell::Shell& shell_;
+  framework_host::FrameworkHost& shell_;
   MarathonOptions options_;
 };
 
 }  // namespace
 
-shell::FrameworkFactory NewFactory(MarathonOptions options) {
+framework_host::FrameworkFactory NewFactory(MarathonOptions options) {
   return [options = std::move(options)](io::Environment& environment,
-                                        shell::Shell& shell)
-             -> absl::StatusOr<std::unique_ptr<shell::Framework>> {
+                                        framework_host::FrameworkHost& shell)
+             -> absl::StatusOr<std::unique_ptr<framework_host::Framework>> {
     return std::make_unique<Marathon>(environment, shell, options);
   };
 }
 
-Engine& EngineOf(shell::Leader& leader) {
+Engine& EngineOf(framework_host::Leader& leader) {
   return static_cast<MarathonLeader&>(leader).engine();
 }
 

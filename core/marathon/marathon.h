@@ -1,7 +1,7 @@
 // Marathon as a framework for shell::Shell: the routes that every instance
 // serves, and the engine and the API of each term of leadership.
 //
-//   shell::Shell shell(environment, shell_options);
+//   framework_host::FrameworkHost shell(environment, shell_options);
 //   absl::Status started = shell.Start(marathon::NewFactory(options));
 
 #ifndef QUORATE_CORE_MARATHON_MARATHON_H_
@@ -9,7 +9,7 @@
 
 #include "core/marathon/engine/options.h"
 #include "core/marathon/spec/rules.h"
-#include "core/shell/framework.h"
+#include "core/framework_host/framework.h"
 
 namespace quorate::marathon {
 
@@ -23,10 +23,10 @@ struct MarathonOptions {
   size_t event_stream_max_outstanding_messages = 1024;
 };
 
-shell::FrameworkFactory NewFactory(MarathonOptions options);
+framework_host::FrameworkFactory NewFactory(MarathonOptions options);
 
 // The engine of a Leader that such a framework has made.
-Engine& EngineOf(shell::Leader& leader);
+Engine& EngineOf(framework_host::Leader& leader);
 
 }  // namespace quorate::marathon
 

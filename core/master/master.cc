@@ -12,9 +12,9 @@
 #include "absl/strings/strip.h"
 #include "core/allocator/limits.h"
 #include "core/auth/security.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/election/announcer.h"
-#include "core/election/news.pb.h"
+#include "core/election/announcement.pb.h"
 #include "core/files/files.h"
 #include "core/http/server.h"
 #include "core/master/agents/agents.h"
@@ -103,8 +103,8 @@ MasterOptions Completed(MasterOptions options) {
 // What a master knows of the cluster and does with it. A master that stands
 // down, and stays, gets a new one: it has another id then, and knows nothing
 // but what the registry holds.
-struct Office {
-  Office(io::Environment& environment, const MasterOptions& options,
+struct MasterComponents {
+  MasterComponents(io::Environment& environment, const MasterOptions& options,
          uint32_t ip, Leadership& leadership, LeaderProxy* proxy,
          files::Files& files)
       : context(environment, options),
@@ -133,7 +133,7 @@ struct Office {
     context.registry = &registrar;
     context.info = MakeInfo(options, environment.random().Uuid(), ip);
     RegisterMetrics(context, [&leadership] {
-      return leadership.standing().phase == Standing::Phase::kLeading;
+      return leadership.standing().phase == LeadershipState::Phase::kLeading;
     });
     for (const std::string& name : log::LogNode::MetricNames()) {
       context.metrics.AddGauge(name, [&leadership, name] {
@@ -184,7 +184,7 @@ class Master::Core final : public Leadership::Listener {
         files_(environment),
         server_(environment.clock(), {.jsonp = true},
                 [this](http::Request request, http::Responder responder) {
-                  office_->endpoints.Route(std::move(request),
+                  components_->endpoints.Route(std::move(request),
                                            std::move(responder));
                 }) {
     if (!options_.log_file.empty()) {
@@ -199,7 +199,7 @@ class Master::Core final : public Leadership::Listener {
     if (absl::Status secured = security_.Start(); !secured.ok()) return secured;
     leadership_.log().SetAuthenticator(Authenticator());
     start_time_ = environment_.clock().WallNow();
-    OpenOffice();
+    CreateComponents();
     auto port = wire::OpenPort(
         environment_.clock(), environment_.network(), options_.bind,
         {.on_http =
@@ -214,7 +214,7 @@ class Master::Core final : public Leadership::Listener {
     port_ = *std::move(port);
     LOG(INFO) << "master " << id() << " at " << options_.advertise.ToString();
     leadership_.Start();
-    leadership_.Contend(office_->context.info);
+    leadership_.Contend(components_->context.info);
     problem_log_.emplace(environment_.clock(), [this] { return Problems(); });
     return absl::OkStatus();
   }
@@ -231,8 +231,8 @@ class Master::Core final : public Leadership::Listener {
     return view;
   }
 
-  const std::string& id() const { return office_->context.id(); }
-  const Cluster& cluster() const { return office_->context.cluster; }
+  const std::string& id() const { return components_->context.id(); }
+  const Cluster& cluster() const { return components_->context.cluster; }
   const registry::RegistryState& registry() const {
     return leadership_.state();
   }
@@ -240,11 +240,11 @@ class Master::Core final : public Leadership::Listener {
 
   void CheckInvariants() const {
     cluster().CheckInvariants();
-    office_->frameworks.CheckInvariants();
-    office_->endpoints.CheckInvariants();
+    components_->frameworks.CheckInvariants();
+    components_->endpoints.CheckInvariants();
   }
   bool leads() const {
-    return leadership_.standing().phase == Standing::Phase::kLeading;
+    return leadership_.standing().phase == LeadershipState::Phase::kLeading;
   }
   uint64_t epoch() const { return leadership_.standing().epoch; }
 
@@ -253,25 +253,25 @@ class Master::Core final : public Leadership::Listener {
     return options_.security == nullptr ? nullptr : security_.links();
   }
 
-  void OpenOffice() {
-    office_ = std::make_unique<Office>(
+  void CreateComponents() {
+    components_ = std::make_unique<MasterComponents>(
         environment_, options_, ip_, leadership_,
         options_.proxy_to_leader ? &proxy_ : nullptr, files_);
-    office_->context.start_time = start_time_;
-    office_->context.security = &security_;
-    office_->endpoints.SetGate(&office_->gate);
-    office_->endpoints.SetUiProxy(&proxy_);
+    components_->context.start_time = start_time_;
+    components_->context.security = &security_;
+    components_->endpoints.SetGate(&components_->gate);
+    components_->endpoints.SetUiProxy(&proxy_);
   }
 
   // Empty in normal operation, where a report is not worth its cost.
   ProblemLog::Problems Problems() {
-    const Standing& standing = leadership_.standing();
+    const LeadershipState& standing = leadership_.standing();
     const bool follows =
         standing.leader &&
         leadership_.log().progress().state == log::LogStatus::State::kFollowing;
     if (leads() || follows) return {};
     return MakeQuorumReport(leadership_.log().status(), standing,
-                            office_->context.info)
+                            components_->context.info)
         .problems;
   }
 
@@ -299,32 +299,32 @@ class Master::Core final : public Leadership::Listener {
         return leadership_.log().Accept(std::move(link));
       case wire::Purpose::kAgent:
         if (!leads()) return;
-        return office_->agents.Accept(
-            office_->registrations.Wrap(std::move(link)));
+        return components_->agents.Accept(
+            components_->registrations.Wrap(std::move(link)));
       case wire::Purpose::kDetector:
         return announcer_.Accept(std::move(link));
     }
   }
 
   void OnLeading(uint64_t epoch) override {
-    Context& context = office_->context;
+    Context& context = components_->context;
     context.elected_time = context.clock().WallNow();
-    context.reign.set_cluster_id(leadership_.ClusterId());
-    context.reign.set_generation(leadership_.Generation());
-    context.reign.set_epoch(epoch + (Planted(Bug::kEpochAhead) ? 1 : 0));
-    office_->frameworks.Start();
-    office_->maintenance.Start();
-    office_->agents.Start();
-    office_->ui.OnLeading();
+    context.term.set_cluster_id(leadership_.ClusterId());
+    context.term.set_generation(leadership_.Generation());
+    context.term.set_epoch(epoch + (Mutated(Bug::kEpochAhead) ? 1 : 0));
+    components_->frameworks.Start();
+    components_->maintenance.Start();
+    components_->agents.Start();
+    components_->ui.OnLeading();
     // Last: it begins to make offers.
-    office_->roles.Start();
+    components_->roles.Start();
   }
 
   // What it had in hand may be in the middle of something now.
   void OnStandby() override {
-    new_office_ = environment_.clock().RunAfter(io::Duration::zero(), [this] {
-      OpenOffice();
-      leadership_.Contend(office_->context.info);
+    new_components_ = environment_.clock().RunAfter(io::Duration::zero(), [this] {
+      CreateComponents();
+      leadership_.Contend(components_->context.info);
     });
   }
 
@@ -343,20 +343,20 @@ class Master::Core final : public Leadership::Listener {
   }
 
   void OnLeaderKnown() override {
-    const Standing& standing = leadership_.standing();
-    election::LeaderNews news;
+    const LeadershipState& standing = leadership_.standing();
+    election::LeaderAnnouncement announcement;
     if (standing.leader) {
       ExitUnlessSameRegion(*standing.leader);
-      *news.mutable_leader() = *standing.leader;
+      *announcement.mutable_leader() = *standing.leader;
       auto leader = AddressOf(*standing.leader);
       if (leader.ok()) proxy_.OnLeader(*leader);
       if (standing.leader->id() == standing.log_leader_id &&
           standing.log_leader_epoch > 0) {
-        news.set_generation(leadership_.Generation());
-        news.set_epoch(standing.log_leader_epoch);
+        announcement.set_generation(leadership_.Generation());
+        announcement.set_epoch(standing.log_leader_epoch);
       }
     }
-    announcer_.Announce(news);
+    announcer_.Announce(announcement);
   }
 
   io::Environment& environment_;
@@ -368,10 +368,10 @@ class Master::Core final : public Leadership::Listener {
   election::Announcer announcer_;
   LeaderProxy proxy_;
   files::Files files_;
-  std::unique_ptr<Office> office_;
+  std::unique_ptr<MasterComponents> components_;
   http::Server server_;
   std::unique_ptr<wire::Port> port_;
-  io::Timer new_office_;
+  io::Timer new_components_;
   std::optional<ProblemLog> problem_log_;
 };
 
@@ -401,11 +401,11 @@ std::vector<QueueSize> Master::Core::queues() const {
       {"completed frameworks", cluster.completed_frameworks().size(),
        options_.max_completed_frameworks, true},
       {"offers", cluster.offers().size(), static_cast<size_t>(most_offers)},
-      {"refusals", office_->offers.refusals(),
-       allocator::kMaxRefusalsPerAgent * roles * cluster.agents().size()},
-      {"unregistered links", office_->agents.unregistered(),
+      {"refusals", components_->offers.refusals(),
+       allocator::kMaxFiltersPerAgent * roles * cluster.agents().size()},
+      {"unregistered links", components_->agents.unregistered(),
        kMaxUnregisteredLinks},
-      {"bytes of waiting registrations", office_->registrations.bytes(),
+      {"bytes of waiting registrations", components_->registrations.bytes(),
        RegistrationQueue::kMaxBytes},
       {"detectors", announcer_.listeners(), election::kMaxDetectors},
       {"HTTP connections", server_.connections(),

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::registry {
 namespace {
@@ -122,7 +122,7 @@ void Registrar::Enqueue(Operation operation, OnApplied done) {
   if (options_.observer != nullptr) {
     pending.ticket = options_.observer->OnAsked(pending.operation);
   }
-  if (Planted(Bug::kRegistryStale)) {
+  if (Mutated(Bug::kRegistryStale)) {
     pending.outcome = RegistryState(state_).Apply(pending.operation);
   }
   StoreNext();
@@ -288,7 +288,7 @@ void Registrar::OnOperations(uint64_t position, const Batch& batch) {
     if (!ours || i >= storing_.size()) continue;
     storing_[i].position = position;
     storing_[i].index = i;
-    if (!Planted(Bug::kRegistryStale)) storing_[i].outcome = outcomes[i];
+    if (!Mutated(Bug::kRegistryStale)) storing_[i].outcome = outcomes[i];
   }
   if (options_.observer != nullptr) {
     options_.observer->OnApplied(position, outcomes);

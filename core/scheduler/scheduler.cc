@@ -12,7 +12,7 @@
 #include "core/election/election.h"
 #include "core/http/client.h"
 #include "core/scheduler/subscription.h"
-#include "core/wire/reign.h"
+#include "core/wire/leader_term.h"
 
 namespace quorate::scheduler {
 namespace {
@@ -112,7 +112,7 @@ class Driver::Core {
   // While a new subscription is to take its place.
   std::unique_ptr<Subscription> former_;
   std::string stream_id_;
-  wire::Reign newest_;  // That subscribed this framework.
+  wire::LeaderTerm newest_;  // That subscribed this framework.
   std::unique_ptr<http::ClientConnection> calls_;
   size_t unanswered_ = 0;
   bool subscribed_ = false;
@@ -178,15 +178,15 @@ void Driver::Core::Subscribe() {
 
 // A master that was deposed, and has yet to find out, has nothing to say.
 void Driver::Core::OnOpen(const http::Response& head) {
-  const std::optional<wire::Reign> reign = wire::ParseReign(
-      head.headers.Get(std::string(wire::kReignHeader)).value_or(""));
-  if (reign) {
-    if (wire::IsOlder(*reign, newest_)) {
+  const std::optional<wire::LeaderTerm> term = wire::ParseTerm(
+      head.headers.Get(std::string(wire::kTermHeader)).value_or(""));
+  if (term) {
+    if (wire::IsOlder(*term, newest_)) {
       return Lose(absl::FailedPreconditionError(
-          absl::StrCat("its epoch ", reign->epoch(), " is over: epoch ",
+          absl::StrCat("its epoch ", term->epoch(), " is over: epoch ",
                        newest_.epoch(), " has begun")));
     }
-    newest_ = *reign;
+    newest_ = *term;
   }
   stream_id_ = head.headers.Get("Mesos-Stream-Id").value_or("");
   ArmLiveness(kFirstEventTimeout);

@@ -77,8 +77,8 @@ class Machine {
     std::string content;
     bool done = false;
     Environment& environment = world_.environment(0);
-    const auto lane = environment.NewLane("contract");
-    lane->Run(
+    const auto work_queue = environment.NewWorkQueue("contract");
+    work_queue->Run(
         [&] {
           content = environment.disk()
                         .ReadFile(world_.directory(0) + "/" + id + ".out")

@@ -42,7 +42,7 @@ std::string ReadAt(const File& file, uint64_t offset, size_t size) {
 }
 
 TEST_P(DiskContract, ModesOfOpen) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     const std::string path = Path("file");
     EXPECT_EQ(CodeOf(disk.Open(path, Mode::kRead)), StatusCode::kNotFound);
     EXPECT_EQ(CodeOf(disk.Open(path, Mode::kReadWrite)), StatusCode::kNotFound);
@@ -59,7 +59,7 @@ TEST_P(DiskContract, ModesOfOpen) {
 }
 
 TEST_P(DiskContract, PathsThatCannotBeOpened) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     Put(disk, Path("file"), "");
     EXPECT_EQ(CodeOf(disk.Open(Path("missing/file"), Mode::kCreate)),
               StatusCode::kNotFound);
@@ -73,7 +73,7 @@ TEST_P(DiskContract, PathsThatCannotBeOpened) {
 }
 
 TEST_P(DiskContract, ReadsAreShortOnlyAtTheEnd) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     auto file = *disk.Open(Path("file"), Mode::kCreate);
     ASSERT_TRUE(file->WriteAt(0, "0123456789").ok());
     EXPECT_EQ(ReadAt(*file, 0, 4), "0123");
@@ -85,7 +85,7 @@ TEST_P(DiskContract, ReadsAreShortOnlyAtTheEnd) {
 }
 
 TEST_P(DiskContract, HolesAreZeros) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     auto file = *disk.Open(Path("file"), Mode::kCreate);
     ASSERT_TRUE(file->WriteAt(3, "ab").ok());
     ASSERT_TRUE(file->Truncate(7).ok());
@@ -99,7 +99,7 @@ TEST_P(DiskContract, HolesAreZeros) {
 }
 
 TEST_P(DiskContract, AppendFollowsTheEnd) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     auto file = *disk.Open(Path("file"), Mode::kCreate);
     ASSERT_TRUE(file->Append("abc").ok());
     ASSERT_TRUE(file->WriteAt(0, "A").ok());
@@ -115,7 +115,7 @@ TEST_P(DiskContract, AppendFollowsTheEnd) {
 }
 
 TEST_P(DiskContract, KeepsEveryByte) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     std::string bytes(3'000'001, '\0');
     uint32_t value = 1;
     for (char& c : bytes) {
@@ -132,7 +132,7 @@ TEST_P(DiskContract, KeepsEveryByte) {
 }
 
 TEST_P(DiskContract, AnOpenFileOutlivesItsName) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     auto file = *disk.Open(Path("a"), Mode::kCreate);
     ASSERT_TRUE(file->Append("one").ok());
     ASSERT_TRUE(disk.Rename(Path("a"), Path("b")).ok());
@@ -147,7 +147,7 @@ TEST_P(DiskContract, AnOpenFileOutlivesItsName) {
 }
 
 TEST_P(DiskContract, Rename) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     Put(disk, Path("new"), "new");
     Put(disk, Path("old"), "old");
     EXPECT_EQ(CodeOf(disk.Rename(Path("missing"), Path("old"))),
@@ -169,7 +169,7 @@ TEST_P(DiskContract, Rename) {
 }
 
 TEST_P(DiskContract, Remove) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     Put(disk, Path("file"), "");
     ASSERT_TRUE(disk.MakeDirectories(Path("d")).ok());
     EXPECT_TRUE(disk.Remove(Path("file")).ok());
@@ -180,7 +180,7 @@ TEST_P(DiskContract, Remove) {
 }
 
 TEST_P(DiskContract, RemoveTree) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     ASSERT_TRUE(disk.MakeDirectories(Path("d/e")).ok());
     ASSERT_TRUE(disk.MakeDirectories(Path("kept")).ok());
     Put(disk, Path("kept/file"), "");
@@ -196,7 +196,7 @@ TEST_P(DiskContract, RemoveTree) {
 }
 
 TEST_P(DiskContract, MakeDirectories) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     EXPECT_TRUE(disk.MakeDirectories(Path("a/b/c")).ok());
     EXPECT_TRUE(disk.MakeDirectories(Path("a/b")).ok());
     EXPECT_TRUE(disk.MakeDirectories("/").ok());
@@ -209,7 +209,7 @@ TEST_P(DiskContract, MakeDirectories) {
 }
 
 TEST_P(DiskContract, List) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     for (const char* name : {"b", "a b", "B", ".hidden", "\xc3\xa9"}) {
       Put(disk, Path(name), "");
     }
@@ -221,7 +221,7 @@ TEST_P(DiskContract, List) {
 }
 
 TEST_P(DiskContract, Symlinks) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     ASSERT_TRUE(disk.MakeDirectories(Path("d")).ok());
     Put(disk, Path("d/file"), "content");
     ASSERT_TRUE(disk.Symlink(Path("missing"), Path("link")).ok());
@@ -245,7 +245,7 @@ TEST_P(DiskContract, Symlinks) {
 }
 
 TEST_P(DiskContract, RealPathsLeadThroughNoSymlink) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     ASSERT_TRUE(disk.MakeDirectories(Path("d/empty")).ok());
     Put(disk, Path("d/file"), "content");
     ASSERT_TRUE(disk.Symlink("file", Path("d/link")).ok());
@@ -279,7 +279,7 @@ TEST_P(DiskContract, RealPathsLeadThroughNoSymlink) {
 }
 
 TEST_P(DiskContract, Stat) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     Put(disk, Path("file"), "12345");
     ASSERT_TRUE(disk.MakeDirectories(Path("d")).ok());
     const auto file = disk.Stat(Path("file"));
@@ -301,7 +301,7 @@ TEST_P(DiskContract, Stat) {
 TEST_P(DiskContract, ModificationTimeIsWallTime) {
   const WallTime before = environment().clock().WallNow();
   FileInfo info;
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     Put(disk, Path("file"), "12345");
     info = disk.Stat(Path("file")).value();
   });
@@ -311,7 +311,7 @@ TEST_P(DiskContract, ModificationTimeIsWallTime) {
 }
 
 TEST_P(DiskContract, LocksExclude) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     auto lock = disk.Lock(Path("lock"));
     ASSERT_TRUE(lock.ok()) << lock.status();
     auto other = disk.Lock(Path("other"));
@@ -327,7 +327,7 @@ TEST_P(DiskContract, LocksExclude) {
 }
 
 TEST_P(DiskContract, WholeFiles) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     EXPECT_EQ(CodeOf(disk.ReadFile(Path("file"))), StatusCode::kNotFound);
     EXPECT_TRUE(disk.WriteFileDurably(Path("file"), "old and long").ok());
     EXPECT_TRUE(disk.WriteFileDurably(Path("file"), "new").ok());
@@ -337,12 +337,12 @@ TEST_P(DiskContract, WholeFiles) {
 }
 
 TEST_P(DiskContract, FilesOutliveTheProcess) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     EXPECT_TRUE(disk.WriteFileDurably(Path("synced"), "one").ok());
     Put(disk, Path("unsynced"), "two");
   });
   world().Restart(0);
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     EXPECT_EQ(Content(disk, Path("synced")), "one");
     EXPECT_EQ(Content(disk, Path("unsynced")), "two");
     EXPECT_TRUE(disk.Lock(Path("lock")).ok());
@@ -350,7 +350,7 @@ TEST_P(DiskContract, FilesOutliveTheProcess) {
 }
 
 TEST_P(DiskContract, Space) {
-  OnLane([&](Disk& disk) {
+  OnWorkQueue([&](Disk& disk) {
     const auto free = disk.FreeBytes(world().directory(0));
     const auto total = disk.TotalBytes(world().directory(0));
     ASSERT_TRUE(free.ok() && total.ok());
@@ -362,12 +362,12 @@ TEST_P(DiskContract, Space) {
 
 // ---------------------------------------------------------------------------
 
-TEST_P(LaneContract, WorkIsDoneInOrder) {
-  const std::unique_ptr<Lane> lane = environment().NewLane("a lane");
+TEST_P(WorkQueueContract, WorkIsDoneInOrder) {
+  const std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("a lane");
   std::vector<int> work;  // Read when the last piece is done.
   std::vector<int> done;
   for (int i = 0; i < 20; ++i) {
-    lane->Run([&work, i] { work.push_back(i); },
+    work_queue->Run([&work, i] { work.push_back(i); },
               [&done, i] { done.push_back(i); });
   }
   EXPECT_TRUE(done.empty()) << "done was called inside Run";
@@ -376,42 +376,42 @@ TEST_P(LaneContract, WorkIsDoneInOrder) {
   EXPECT_TRUE(std::is_sorted(done.begin(), done.end()));
 }
 
-TEST_P(LaneContract, DoneMayRunMoreWork) {
-  const std::unique_ptr<Lane> lane = environment().NewLane("lane");
+TEST_P(WorkQueueContract, DoneMayRunMoreWork) {
+  const std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("lane");
   int value = 0;
   bool done = false;
-  lane->Run([&] { value = 1; },
+  work_queue->Run([&] { value = 1; },
             [&] {
               EXPECT_EQ(value, 1);
-              lane->Run([&] { value = 2; }, [&] { done = true; });
+              work_queue->Run([&] { value = 2; }, [&] { done = true; });
               EXPECT_FALSE(done);
             });
   ASSERT_TRUE(Await([&] { return done; }));
   EXPECT_EQ(value, 2);
 }
 
-TEST_P(LaneContract, NothingIsDoneAfterDestruction) {
-  std::unique_ptr<Lane> lane = environment().NewLane("lane");
+TEST_P(WorkQueueContract, NothingIsDoneAfterDestruction) {
+  std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("lane");
   int work = 0;
   bool done = false;
   for (int i = 0; i < 100; ++i) {
-    lane->Run([&] { ++work; }, [&] { done = true; });
+    work_queue->Run([&] { ++work; }, [&] { done = true; });
   }
-  lane.reset();
+  work_queue.reset();
   const int begun = work;
   Settle();
   EXPECT_EQ(work, begun);
   EXPECT_FALSE(done);
 }
 
-TEST_P(LaneContract, MayBeDestroyedWhenDone) {
-  std::unique_ptr<Lane> lane = environment().NewLane("lane");
+TEST_P(WorkQueueContract, MayBeDestroyedWhenDone) {
+  std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("lane");
   int done = 0;
   for (int i = 0; i < 10; ++i) {
-    lane->Run([] {},
+    work_queue->Run([] {},
               [&] {
                 ++done;
-                lane.reset();
+                work_queue.reset();
               });
   }
   ASSERT_TRUE(Await([&] { return done > 0; }));
@@ -419,15 +419,15 @@ TEST_P(LaneContract, MayBeDestroyedWhenDone) {
   EXPECT_EQ(done, 1);
 }
 
-TEST_P(LaneContract, LanesAreIndependent) {
+TEST_P(WorkQueueContract, LanesAreIndependent) {
   std::map<int, int> done;
-  std::vector<std::unique_ptr<Lane>> lanes;
+  std::vector<std::unique_ptr<WorkQueue>> work_queues;
   for (int i = 0; i < 4; ++i) {
-    lanes.push_back(environment(i % 2).NewLane("lane"));
+    work_queues.push_back(environment(i % 2).NewWorkQueue("lane"));
     for (int n = 0; n < 10; ++n)
-      lanes[i]->Run([] {}, [&done, i] { ++done[i]; });
+      work_queues[i]->Run([] {}, [&done, i] { ++done[i]; });
   }
-  lanes[0].reset();
+  work_queues[0].reset();
   ASSERT_TRUE(
       Await([&] { return done[1] == 10 && done[2] == 10 && done[3] == 10; }));
   EXPECT_EQ(done[0], 0);

@@ -12,10 +12,10 @@ void Settle(ContractWorld& world, int turns) {
   ASSERT_TRUE(world.RunUntil([&] { return turns <= 0; }, kTimeout));
 }
 
-void DiskContract::OnLane(const std::function<void(Disk&)>& work) {
-  const std::unique_ptr<Lane> lane = environment().NewLane("contract");
+void DiskContract::OnWorkQueue(const std::function<void(Disk&)>& work) {
+  const std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("contract");
   bool done = false;
-  lane->Run([&] { work(environment().disk()); }, [&] { done = true; });
+  work_queue->Run([&] { work(environment().disk()); }, [&] { done = true; });
   ASSERT_TRUE(Await([&] { return done; }));
 }
 

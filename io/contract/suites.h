@@ -44,14 +44,14 @@ class NetworkContract : public ContractTest {};
 class DiskContract : public ContractTest {
  protected:
   // Runs `work` on a lane of process 0, where disk calls belong.
-  void OnLane(const std::function<void(Disk&)>& work);
+  void OnWorkQueue(const std::function<void(Disk&)>& work);
   // A path in the folder of process 0.
   std::string Path(const std::string& name) {
     return world().directory(0) + "/" + name;
   }
 };
 
-class LaneContract : public ContractTest {};
+class WorkQueueContract : public ContractTest {};
 
 class RandomContract : public ContractTest {};
 

@@ -580,9 +580,9 @@ absl::Status ProcessContainers::AddTreeUsage(const Container& container,
 
 void ProcessContainers::MeasureDirectory(const std::string& path,
                                          OnMeasured done) {
-  if (du_lane_ == nullptr) du_lane_ = NewThreadLane(loop_, "du");
+  if (du_queue_ == nullptr) du_queue_ = NewThreadWorkQueue(loop_, "du");
   auto bytes = std::make_shared<absl::StatusOr<uint64_t>>();
-  du_lane_->Run([bytes, path] { *bytes = DiskUsage(path); },
+  du_queue_->Run([bytes, path] { *bytes = DiskUsage(path); },
                 [bytes, done = std::move(done)] { done(*bytes); });
 }
 

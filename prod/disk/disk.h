@@ -44,7 +44,7 @@ class PosixDisk final : public io::Disk {
 
 // A thread of that name (its first 15 characters) that calls back on `loop`,
 // which must outlive it.
-std::unique_ptr<io::Lane> NewThreadLane(EventLoop* loop,
+std::unique_ptr<io::WorkQueue> NewThreadWorkQueue(EventLoop* loop,
                                         absl::string_view name);
 
 }  // namespace quorate::prod

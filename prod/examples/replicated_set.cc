@@ -149,7 +149,7 @@ class ReplicatedSet final : public log::LogNode::Listener {
 class Input {
  public:
   Input(io::Environment& environment, ReplicatedSet& words)
-      : words_(words), lane_(environment.NewLane("input")) {
+      : words_(words), work_queue_(environment.NewWorkQueue("input")) {
     words_.set_on_idle([this] { Read(); });
     Read();
   }
@@ -158,7 +158,7 @@ class Input {
   void Read() {
     if (reading_ || ended_) return;
     reading_ = true;
-    lane_->Run(
+    work_queue_->Run(
         [this] {
           char buffer[4096];
           const ssize_t size = read(STDIN_FILENO, buffer, sizeof(buffer));
@@ -185,7 +185,7 @@ class Input {
   bool ended_ = false;
   std::string piece_;  // of the lane, while reading
   std::string typed_;
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 struct Flags {

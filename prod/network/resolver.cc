@@ -72,9 +72,9 @@ Resolver::Lookup Resolver::LookUp(const Servers& servers,
       waiting.end());
   waiting.push_back(lookup);
   if (under_way) return lookup;
-  if (lane_ == nullptr) lane_ = NewThreadLane(loop_, "resolver");
+  if (work_queue_ == nullptr) work_queue_ = NewThreadWorkQueue(loop_, "resolver");
   auto found = std::make_shared<Found>();
-  lane_->Run(
+  work_queue_->Run(
       [servers, found, look_up = look_up_] {
         for (const std::string& server : servers) {
           const std::string host = HostOf(server);

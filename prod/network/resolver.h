@@ -60,7 +60,7 @@ class Resolver {
   // Of each look-up that is under way, who waits for it.
   std::map<Servers, std::vector<std::weak_ptr<std::function<void()>>>> waiting_;
   // Null before there is something to look up.
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::prod

@@ -91,7 +91,7 @@ TEST_F(EventLoopTest, NothingRunsAfterStop) {
 
 TEST_F(EventLoopTest, SignalsAreCalledBack) {
   // A thread that is there before does not take them.
-  const std::unique_ptr<io::Lane> lane = NewThreadLane(&loop_, "early");
+  const std::unique_ptr<io::WorkQueue> work_queue = NewThreadWorkQueue(&loop_, "early");
   std::vector<int> seen;
   loop_.HandleSignals({SIGUSR1, SIGUSR2},
                       [&](int signal) { seen.push_back(signal); });

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 #include "sim/cluster/agent_disks.h"
 

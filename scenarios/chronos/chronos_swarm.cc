@@ -11,7 +11,7 @@
 #include "core/chronos/chronos.h"
 #include "scenarios/chronos/chronos_user.h"
 #include "scenarios/scenario.h"
-#include "sim/frameworks/shell_swarm.h"
+#include "sim/frameworks/framework_host_swarm.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -24,7 +24,7 @@ constexpr io::Duration kFinishBound = 45min;
 
 Plan DrawChronosPlan(uint64_t seed) {
   io::SeededRandom random(seed);
-  Plan plan = sim::DrawShellPlan(random, /*max_agents=*/3);
+  Plan plan = sim::DrawFrameworkHostPlan(random, /*max_agents=*/3);
   plan.Add({"jobs", Plan::Kind::kSize, 1 + random.Below(6), 1, 100});
   for (const char* knob : {"run-now", "kill-job", "repost", "delete-job"}) {
     const uint64_t rate = random.Below(200);
@@ -60,7 +60,7 @@ class ChronosSwarm {
     swarm_.InjectFaults();
     swarm_.Heal();
     // An unanswered request may or may not have deleted a job.
-    for (const std::string& name : doomed_) {
+    for (const std::string& name : permanently_failed_) {
       if (user_.Call("DELETE", "/job/" + name).status == 204 &&
           deleted_.contains(name)) {
         world_.Fail(absl::StrCat("deleted job ", name, " has come back"));
@@ -85,7 +85,7 @@ class ChronosSwarm {
     for (const char* name : {"doomed0", "doomed1"}) {
       user_.AddPeriodic(name, 9999, 7s, "'command':'sleep 99999'");
       user_.Forget(name);
-      doomed_.emplace_back(name);
+      permanently_failed_.emplace_back(name);
     }
   }
 
@@ -97,7 +97,7 @@ class ChronosSwarm {
       Send(random, "POST", "/iso8601", body, [](const http::Response&) {});
     });
     swarm_.Recur("delete-job", [this](io::Random& random) {
-      const std::string& name = Any(doomed_, random);
+      const std::string& name = Any(permanently_failed_, random);
       Send(random, "DELETE", "/job/" + name, "", [this, name](const auto& r) {
         if (r.status == 204) deleted_.insert(name);
       });
@@ -127,7 +127,7 @@ class ChronosSwarm {
   // must then be killed, and no task may follow it.
   void VerifyDeletedJobs() {
     sim::RunAccounting& runs = user_.runs();
-    for (const std::string& name : doomed_) {
+    for (const std::string& name : permanently_failed_) {
       if (!world_.RunUntil([&] { return runs.Running(name) == 0; },
                            kFinishBound)) {
         return world_.FailStuck("the task of a deleted job still runs");
@@ -142,10 +142,10 @@ class ChronosSwarm {
 
   sim::World& world_;
   const Plan& plan_;
-  sim::ShellSwarm swarm_;
+  sim::FrameworkHostSwarm swarm_;
   ChronosUser user_;
   std::vector<std::string> jobs_;
-  std::vector<std::string> doomed_;
+  std::vector<std::string> permanently_failed_;
   std::set<std::string> deleted_;  // Acknowledged.
 };
 

@@ -39,7 +39,7 @@ chronos::ChronosOptions SimulatedOptions() {
 }
 
 ChronosUser::ChronosUser(sim::World& world, sim::Cluster& cluster,
-                         sim::ShellGroup& group, sim::ApiClient& client)
+                         sim::FrameworkHostGroup& group, sim::ApiClient& client)
     : world_(world),
       group_(group),
       client_(client),

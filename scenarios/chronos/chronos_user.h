@@ -11,7 +11,7 @@
 #include "sim/checkers/chronos/run_accounting.h"
 #include "sim/cluster.h"
 #include "sim/frameworks/api_client.h"
-#include "sim/frameworks/shell_group.h"
+#include "sim/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 
@@ -24,7 +24,7 @@ chronos::ChronosOptions SimulatedOptions();
 class ChronosUser {
  public:
   // All arguments outlive the user.
-  ChronosUser(sim::World& world, sim::Cluster& cluster, sim::ShellGroup& group,
+  ChronosUser(sim::World& world, sim::Cluster& cluster, sim::FrameworkHostGroup& group,
               sim::ApiClient& client);
 
   // Repeats the request until a leader has answered. `target` is relative to
@@ -63,7 +63,7 @@ class ChronosUser {
   bool AllRunsHaveEnded();
 
   sim::World& world_;
-  sim::ShellGroup& group_;
+  sim::FrameworkHostGroup& group_;
   sim::ApiClient& client_;
   const std::unique_ptr<io::Random> random_;
   sim::RunAccounting runs_;
@@ -80,7 +80,7 @@ struct ChronosCluster {
       int masters = 1);
 
   sim::Cluster cluster;
-  sim::ShellGroup group;
+  sim::FrameworkHostGroup group;
   sim::ApiClient client;
   ChronosUser user;
 };

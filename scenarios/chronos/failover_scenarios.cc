@@ -9,7 +9,7 @@
 namespace quorate::scenarios {
 namespace {
 
-using sim::ShellNode;
+using sim::FrameworkHostNode;
 
 // A failover that is shorter than the period misses no run, whenever it
 // happens, and the dependent follows each run of its parent.
@@ -23,7 +23,7 @@ SCENARIO(Chronos, LeaderCrashesMissNoRun) {
     // From just before the due time until the dependent has run.
     const io::Duration jitter = random->Between(0ms, i % 2 ? 1500ms : 150ms);
     world.After(30s + i * 60s - 100ms + jitter, "kill the leader", [&c] {
-      if (ShellNode* leader = c.group.Leader()) leader->Kill();
+      if (FrameworkHostNode* leader = c.group.Leader()) leader->Kill();
     });
   }
   world.RunFor(6min);
@@ -39,9 +39,9 @@ SCENARIO(Chronos, PowerLossDuringACommitRunsNothingTwice) {
   const auto random = world.NewRandom("story");
   c.user.AddPeriodic("job", 3, 120s, "'command':'true','retries':0");
   world.RunFor(29s);
-  for (ShellNode* node : c.group.instances()) node->SetDiskStall(300ms);
+  for (FrameworkHostNode* node : c.group.instances()) node->SetDiskStall(300ms);
   world.RunFor(random->Between(1s, 5s));
-  for (ShellNode* node : c.group.instances()) {
+  for (FrameworkHostNode* node : c.group.instances()) {
     node->LosePower();
     node->SetDiskStall(0ms);
   }
@@ -57,10 +57,10 @@ SCENARIO(Chronos, DeposedLeaderLaunchesNothing) {
   const auto random = world.NewRandom("story");
   c.user.AddPeriodic("job", 10, 10s, "'command':'sleep 1','concurrent':true");
   world.RunFor(random->Between(28s, 42s));
-  ShellNode& old = c.group.AwaitLeader();
+  FrameworkHostNode& old = c.group.AwaitLeader();
   sim::Cluster::Side store;
   for (sim::Host* server : c.cluster.zookeepers()) store.emplace_back(*server);
-  for (ShellNode* node : c.group.instances()) {
+  for (FrameworkHostNode* node : c.group.instances()) {
     if (node != &old) store.emplace_back(*node);
   }
   c.cluster.Cut({old}, store);
@@ -79,7 +79,7 @@ SCENARIO(Chronos, OutageIsRecordedAsMissedRuns) {
   c.user.AddPeriodic("strict", 6, 120s, "'command':'true','epsilon':'PT20S'");
   EXPECT_SOON(c.user.runs().starts("strict").size() == 1, 60s);
   world.RunFor(10s);
-  for (ShellNode* node : c.group.instances()) node->Kill();
+  for (FrameworkHostNode* node : c.group.instances()) node->Kill();
   world.RunFor(380s);
   c.cluster.EndDisturbances();
   c.user.Verify(15min);
@@ -138,7 +138,7 @@ SCENARIO(Chronos, RemovedFrameworkSubscribesAgain) {
   c.user.AddPeriodic("long", 1, 60s, "'command':'sleep 9999'");
   c.user.AddPeriodic("short", 2, 300s, "'command':'true'");
   world.RunFor(45s);
-  for (ShellNode* node : c.group.instances()) node->Kill();
+  for (FrameworkHostNode* node : c.group.instances()) node->Kill();
   EXPECT_SOON(c.user.runs().Running("long") == 0, 15min);
   c.cluster.EndDisturbances();
   c.user.Verify(15min);

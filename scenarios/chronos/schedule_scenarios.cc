@@ -11,14 +11,14 @@
 namespace quorate::scenarios {
 namespace {
 
-using sim::ShellNode;
+using sim::FrameworkHostNode;
 
 io::WallTime FromMillis(int64_t ms) {
   return io::WallTime(std::chrono::milliseconds(ms));
 }
 
 void SetClocks(ChronosCluster& c, io::Duration offset) {
-  for (ShellNode* node : c.group.instances()) {
+  for (FrameworkHostNode* node : c.group.instances()) {
     node->clock().SetWallOffset(offset);
   }
 }
@@ -54,7 +54,7 @@ SCENARIO(Chronos, ClockJumpsRepeatNoRun) {
 SCENARIO(Chronos, LeadersWithSkewedClocksRepeatNoRun) {
   ChronosCluster c(world);
   c.user.AddPeriodic("job", 8, 30s, "'command':'true'");
-  ShellNode& ahead = c.group.AwaitLeader();
+  FrameworkHostNode& ahead = c.group.AwaitLeader();
   SetClocks(c, -90s);
   ahead.clock().SetWallOffset(0s);
   world.RunFor(105s);

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/checkers/events/event_watcher.h"
 #include "sim/cluster.h"
 

@@ -1,7 +1,7 @@
 // What frameworks that keep services and jobs running get from a cluster.
 
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 #include "sim/workloads/service_framework.h"
 

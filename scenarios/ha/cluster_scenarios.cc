@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 
 namespace quorate::scenarios {

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/http_probe.h"
 #include "sim/cluster.h"
 

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/log_story.h"
+#include "scenarios/support/log_steps.h"
 #include "sim/cluster.h"
 #include "sim/log_cluster.h"
 #include "sim/workloads/squatter.h"
@@ -207,7 +207,7 @@ SCENARIO(BadLinks, TheLogBearsEachKind) {
       Load(world, log, 10);
       world.RunFor(1s);
     }
-    network.MendAll();
+    network.ClearAllFaults();
     network.ClearLinks();
     EXPECT_NOW(Acknowledges(world, log, 60s));
     EXPECT_SOON(log.Converged(), 60s);

@@ -8,7 +8,7 @@
 #include "core/master/state/cluster.h"
 #include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 
 namespace quorate::scenarios {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/json/value.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/http_framework.h"
 #include "scenarios/support/http_probe.h"
 #include "sim/cluster.h"

@@ -9,7 +9,7 @@
 #include "core/registry/registrar.h"
 #include "core/wire/port.h"
 #include "scenarios/scenario.h"
-#include "sim/checkers/cluster/registry_witness.h"
+#include "sim/checkers/cluster/registry_linearizability.h"
 #include "sim/checkers/log/log_agreement.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
@@ -81,7 +81,7 @@ class Registry {
     }
   }
 
-  const sim::RegistryWitness& witness() const { return witness_; }
+  const sim::RegistryLinearizability& witness() const { return witness_; }
 
   // At the first.
   void Run(const std::function<void(registry::Registrar&)>& callback) {
@@ -93,7 +93,7 @@ class Registry {
 
  private:
   sim::LogAgreement agreement_;
-  sim::RegistryWitness witness_;
+  sim::RegistryLinearizability witness_;
   sim::Network network_;
   std::vector<std::unique_ptr<sim::Host>> hosts_;
 };

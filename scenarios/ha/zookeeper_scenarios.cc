@@ -2,7 +2,7 @@
 // when one of them is away, late, or of another opinion.
 
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 #include "sim/disk/file_system.h"
 

@@ -7,7 +7,7 @@
 
 #include "core/auth/config.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 
 namespace quorate::scenarios {

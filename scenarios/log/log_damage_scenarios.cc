@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "core/log/storage/superblock.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/log_story.h"
+#include "scenarios/support/log_steps.h"
 #include "sim/cluster/log_recovery.h"
 #include "sim/log_cluster.h"
 
@@ -251,7 +251,7 @@ SCENARIO(Damage, OfARecordThatTheOthersTruncate) {
   log.Truncate(0, log.status(0).learned_upto - 1);
   EXPECT_NOW(AppendAt0(world, log));
   EXPECT_SOON(log.status(0).base > 20, 5s);
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   EXPECT_SOON(log.Converged() && log.status(2).base > 20, 20s);
   EXPECT_NOW(log.status(2).metrics["log/damaged"] == 0);
 }
@@ -530,7 +530,7 @@ SCENARIO(Damage, ARestoredBackupHelpsNobodyForget) {
   log.Cut(1, 2);
   world.RunFor(random->Between(0ms, 20ms));
   EXPECT_NOW(AppendAt0(world, log));
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   // 2 hears of the next entry, and with it of the vote of 1 for the one before.
   for (int i = 0; i < 20; ++i) {
     log.Append(0);

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/log_story.h"
+#include "scenarios/support/log_steps.h"
 #include "sim/cluster/log_recovery.h"
 #include "sim/log_cluster.h"
 
@@ -134,7 +134,7 @@ SCENARIO(Members, AMasterOfAnotherClusterIsRefused) {
   EXPECT_SOON(log.status(stranger).state == State::kLeading, 30s);
   const std::string theirs = log.status(stranger).cluster_id;
   EXPECT_NOW(ours != theirs);
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   EXPECT_SOON(!log.status(stranger).refusals.empty(), 30s);
   world.Took(sim::Fault::kWrongPath, log.host(stranger).name());
   const uint64_t before = log.acknowledged();

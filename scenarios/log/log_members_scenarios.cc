@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "core/log/paxos/messages.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/log_story.h"
+#include "scenarios/support/log_steps.h"
 #include "sim/cluster/log_recovery.h"
 #include "sim/log_cluster.h"
 
@@ -139,7 +139,7 @@ SCENARIO(Members, ARemovedMemberDisturbsNobody) {
   log.Cut(removed, leader);
   log.Cut(removed, other);
   EXPECT_NOW(ChangeMembers(world, log, {}, {removed}));
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   const uint64_t before = log.acknowledged();
   Load(world, log, 400);
   EXPECT_NOW(log.acknowledged() > before + 100);
@@ -326,7 +326,7 @@ SCENARIO(Members, AWipedDiskIsANewMember) {
     // The others must be enough, and the wiped one must not help them forget.
     log.Cut(wiped, static_cast<int>((wiped + 1 + random->Below(2)) % 3));
     Load(world, log, 20);
-    log.network().MendAll();
+    log.network().ClearAllFaults();
     REQUIRE_SOON(log.status(wiped).state == State::kJoining, 30s);
     EXPECT_SAFE(log.id(wiped) != old_id);
     EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -402,11 +402,11 @@ SCENARIO(Members, AMemberThatMissedTheSameDoesNotVouchForABackup) {
   Load(world, log, 50);
   log.Kill(victim);
   log.Restore(victim, backup);
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   log.Cut(victim, other);
   log.Start(victim);
   world.RunFor(400ms);
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   EXPECT_SOON(log.status(victim).state == State::kQuarantined, 30s);
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
@@ -611,7 +611,7 @@ SCENARIO(Members, OfTwoThatWereForcedOneGoesOn) {
   log.Start(0);
   log.Start(1);
   EXPECT_SOON(log.Leaders().size() == 2, 30s);
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   EXPECT_SOON(Leader(log) == 1 - lower, 60s);
   EXPECT_SOON(absl::StrContains(log.status(lower).explanation, "generation"),
               60s);
@@ -723,7 +723,7 @@ SCENARIO(Members, ReadsAreLinearizable) {
       }
       world.RunFor(random->Between(1ms, 100ms));
     }
-    log.network().MendAll();
+    log.network().ClearAllFaults();
     world.RunFor(random->Between(1ms, 3s));
   }
   EXPECT_NOW(log.reads_answered() > 10);

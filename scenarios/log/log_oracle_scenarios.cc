@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/log_storm.h"
+#include "scenarios/support/log_fault_phase.h"
 #include "sim/cluster/log_recovery.h"
 
 namespace quorate::scenarios {
@@ -149,10 +149,10 @@ SCENARIO(Storm, OfEverything) {
   EXPECT_SOON(log.Converged(), 30s);
   // A log that was lost is not begun anew by those that are left.
   for (int i = 0; i < log.size(); ++i) log.SetAutoInitialize(i, false);
-  LogWeather weather = DrawWeather(*world.NewRandom("faults"));
+  LogFaultPlan weather = DrawFaultPlan(*world.NewRandom("faults"));
   weather.truncation = random->Below(3) == 0;
   log.network().SetOptions(DrawNetwork(*random));
-  LogStorm storm(world, log, weather);
+  LogFaultPhase storm(world, log, weather);
   const int steps = static_cast<int>(random->Below(20));
   storm.Blow(steps);
   Catastrophe catastrophe(world, log);

@@ -34,7 +34,7 @@ void Storm(sim::LogCluster& log, io::Random& random) {
       if (i != j) log.network().Cut(log.host(i).ip(), log.host(j).ip());
       break;
     case 7:
-      log.network().MendAll();
+      log.network().ClearAllFaults();
       break;
     case 8:
       if (log.up(i)) log.process(i).Pause();
@@ -72,7 +72,7 @@ SCENARIO(Log, ALongCutEndsForEverybodyAtOnce) {
   for (int i : {0, 1, 2}) log.Cut(i, (i + 1) % 3);
   world.RunFor(14s);
   EXPECT_NOW(log.Leaders().empty());
-  log.network().MendAll();
+  log.network().ClearAllFaults();
   EXPECT_SOON(!log.Leaders().empty(), 10s);
 }
 

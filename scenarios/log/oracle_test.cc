@@ -15,7 +15,7 @@
 namespace quorate::scenarios {
 namespace {
 
-class Listener final : public sim::Spectator {
+class Listener final : public sim::WorldObserver {
  public:
   void OnNote(const Note& note) override {
     if (note.who == "oracle") ++said[note.what];
@@ -37,7 +37,7 @@ TEST(OracleTest, SaysMustAndMustNot) {
   Listener listener;
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     const Outcome outcome =
-        scenarios::Run(Story(), seed, {.spectator = &listener});
+        scenarios::Run(Story(), seed, {.observer = &listener});
     ASSERT_FALSE(outcome.failure) << *outcome.failure;
   }
   const auto times = [&](sim::Recovery recovery) {

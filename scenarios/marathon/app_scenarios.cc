@@ -208,9 +208,9 @@ SCENARIO(Marathon, ALongOutageDoesNotTimeOutATaskThatHasStarted) {
   MarathonCluster c(world);
   c.Put("/web", "'instances': 1");
   EXPECT_SOON(c.Count("/web") == 1, 10s);
-  for (sim::ShellNode* node : c.marathon.instances()) node->Kill();
+  for (sim::FrameworkHostNode* node : c.marathon.instances()) node->Kill();
   world.RunFor(10min);
-  for (sim::ShellNode* node : c.marathon.instances()) node->Restart();
+  for (sim::FrameworkHostNode* node : c.marathon.instances()) node->Restart();
   c.marathon.AwaitLeader();
   EXPECT_SOON(c.state().deployments.empty(), 1min);
   world.RunFor(1min);
@@ -298,7 +298,7 @@ SCENARIO(Marathon, AFailoverRestartsNothing) {
   EXPECT_SOON(c.Succeeded(first), 20s);
   world.RunFor(1s);
   const std::string framework = c.state().framework_id;
-  sim::ShellNode& old = c.marathon.AwaitLeader();
+  sim::FrameworkHostNode& old = c.marathon.AwaitLeader();
   old.Kill();
   c.cluster.AwaitLeader(60s).Kill();
   c.marathon.AwaitLeaderOtherThan(old);

@@ -205,7 +205,7 @@ SCENARIO(Deployment, OldVersionsAreDroppedUnlessAnInstanceRunsThem) {
     EXPECT_SOON(c.Succeeded(scaled), 20s);
   }
   world.RunFor(1s);
-  sim::ShellNode& old = c.marathon.AwaitLeader();
+  sim::FrameworkHostNode& old = c.marathon.AwaitLeader();
   old.Kill();
   c.marathon.AwaitLeaderOtherThan(old);
   EXPECT_NOW(c.workload("/web").versions.size() == 3);

@@ -31,7 +31,7 @@ MarathonCluster::MarathonCluster(sim::World& world, int agents,
   }
   cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
   if (!world.RunUntil([&] { return !state().framework_id.empty(); },
-                      sim::ShellGroup::kLeaderBound)) {
+                      sim::FrameworkHostGroup::kLeaderBound)) {
     world.FailStuck("Marathon has not subscribed");
   }
 }
@@ -130,7 +130,7 @@ std::string MarathonCluster::Put(const std::string& id,
 }
 
 const marathon::State& MarathonCluster::state() {
-  sim::ShellNode* node = marathon.Leader();
+  sim::FrameworkHostNode* node = marathon.Leader();
   return node ? marathon::EngineOf(*node->leader()).state() : no_state_;
 }
 
@@ -140,7 +140,7 @@ const marathon::Workload& MarathonCluster::workload(const std::string& id) {
 }
 
 std::string MarathonCluster::WaitReason(const std::string& id) {
-  sim::ShellNode* node = marathon.Leader();
+  sim::FrameworkHostNode* node = marathon.Leader();
   return node ? marathon::EngineOf(*node->leader()).WaitReason(workload(id))
               : "";
 }

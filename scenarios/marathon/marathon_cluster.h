@@ -22,7 +22,7 @@
 #include "core/marathon/marathon.h"
 #include "sim/cluster.h"
 #include "sim/frameworks/api_client.h"
-#include "sim/frameworks/shell_group.h"
+#include "sim/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 
@@ -72,7 +72,7 @@ class MarathonCluster {
   std::function<void()> on_change;
 
   sim::Cluster cluster;
-  sim::ShellGroup marathon;
+  sim::FrameworkHostGroup marathon;
   sim::ApiClient client;
 
  private:

@@ -58,7 +58,7 @@ Job Agenda::NextOf(Sweep& sweep) {
   ExtraFault fault;
   fault.step = (chosen + sweep.job.seed % sweep.steps) % sweep.steps;
   fault.fault_class =
-      sweep.begun % 2 == 0 ? FaultClass::kHiccup : FaultClass::kBlow;
+      sweep.begun % 2 == 0 ? FaultClass::kMinor : FaultClass::kMajor;
   ++sweep.begun;
   Job job = sweep.job;
   job.extra_fault = ToString(fault);

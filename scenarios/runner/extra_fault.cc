@@ -147,8 +147,8 @@ bool Isolate(World& world, io::Random& random, const Target& target) {
   world.After(random.Between(5s, 2min), "extra cut ends",
               [&network, ip, others] {
                 for (const std::string& other : others) {
-                  network.Mend(ip, other);
-                  network.Mend(other, ip);
+                  network.ClearFaults(ip, other);
+                  network.ClearFaults(other, ip);
                 }
               });
   return true;
@@ -178,18 +178,18 @@ bool FillDisk(World& world, io::Random& random, const Target& target) {
 }
 
 constexpr Kind kKinds[] = {
-    {"doze", FaultClass::kHiccup, false, Fault::kSuspend, Doze},
-    {"clog", FaultClass::kHiccup, true, Fault::kClog, Clog},
-    {"reset", FaultClass::kHiccup, true, Fault::kConnectionReset, Reset},
-    {"disk-stall", FaultClass::kHiccup, false, Fault::kDiskStall, StallDisk},
-    {"slow-loop", FaultClass::kHiccup, false, Fault::kSlowLoop, SlowDown},
-    {"clock-jump", FaultClass::kHiccup, false, Fault::kClockJump, JumpClock},
-    {"kill", FaultClass::kBlow, false, Fault::kKill, Kill},
-    {"power-loss", FaultClass::kBlow, false, Fault::kPowerLoss, LosePower},
-    {"sleep", FaultClass::kBlow, false, Fault::kSuspend, Sleep},
-    {"isolate", FaultClass::kBlow, false, Fault::kSegmentStalled, Isolate},
-    {"sync-fails", FaultClass::kBlow, false, Fault::kSyncFailed, FailSync},
-    {"disk-full", FaultClass::kBlow, false, Fault::kDiskFull, FillDisk},
+    {"doze", FaultClass::kMinor, false, Fault::kSuspend, Doze},
+    {"clog", FaultClass::kMinor, true, Fault::kClog, Clog},
+    {"reset", FaultClass::kMinor, true, Fault::kConnectionReset, Reset},
+    {"disk-stall", FaultClass::kMinor, false, Fault::kDiskStall, StallDisk},
+    {"slow-loop", FaultClass::kMinor, false, Fault::kSlowLoop, SlowDown},
+    {"clock-jump", FaultClass::kMinor, false, Fault::kClockJump, JumpClock},
+    {"kill", FaultClass::kMajor, false, Fault::kKill, Kill},
+    {"power-loss", FaultClass::kMajor, false, Fault::kPowerLoss, LosePower},
+    {"sleep", FaultClass::kMajor, false, Fault::kSuspend, Sleep},
+    {"isolate", FaultClass::kMajor, false, Fault::kSegmentStalled, Isolate},
+    {"sync-fails", FaultClass::kMajor, false, Fault::kSyncFailed, FailSync},
+    {"disk-full", FaultClass::kMajor, false, Fault::kDiskFull, FillDisk},
 };
 
 const Kind* FindKind(absl::string_view name) {
@@ -233,7 +233,7 @@ class Injector {
       if (step == fault_.step) Inject();
     };
     world.on_disappointment = [this] {
-      if (!injected_ || injected_->fault_class != FaultClass::kBlow) return;
+      if (!injected_ || injected_->fault_class != FaultClass::kMajor) return;
       if (world_.demand_recovery == nullptr) return;
       world_.demand_recovery();
       recovered_ = !world_.failure();
@@ -266,7 +266,7 @@ class Injector {
     if (!kind->strike(world_, *Stream("strength"), *target)) {
       injected_.reset();
       injected_now.reset();
-    } else if (kind->fault_class == FaultClass::kBlow) {
+    } else if (kind->fault_class == FaultClass::kMajor) {
       world_.DeferMissesUntil(safety_checks_);
     }
   }
@@ -320,7 +320,7 @@ bool IsExcused(const Outcome& outcome, const Injector& injector) {
   if (outcome.failure_kind == sim::FailureKind::kViolation) {
     return absl::EndsWith(outcome.cause, sim::LogAgreement::kVoteForgotten);
   }
-  return injector.injected()->fault_class == FaultClass::kBlow &&
+  return injector.injected()->fault_class == FaultClass::kMajor &&
          injector.recovered();
 }
 
@@ -340,7 +340,7 @@ uint64_t CountSafetyChecks(const Scenario& scenario, uint64_t seed) {
 }
 
 const char* NameOf(FaultClass fault_class) {
-  return fault_class == FaultClass::kBlow ? "blow" : "hiccup";
+  return fault_class == FaultClass::kMajor ? "blow" : "hiccup";
 }
 
 }  // namespace
@@ -349,7 +349,7 @@ absl::StatusOr<ExtraFault> ParseExtraFault(absl::string_view text) {
   const std::vector<std::string> parts = absl::StrSplit(text, ':');
   ExtraFault fault;
   const bool has_step = absl::SimpleAtoi(parts[0], &fault.step);
-  for (const FaultClass drawn : {FaultClass::kHiccup, FaultClass::kBlow}) {
+  for (const FaultClass drawn : {FaultClass::kMinor, FaultClass::kMajor}) {
     if (!has_step || parts.size() != 2 || parts[1] != NameOf(drawn)) continue;
     fault.fault_class = drawn;
     return fault;
@@ -389,15 +389,15 @@ const std::optional<ExtraFault>& InjectedNow() { return injected_now; }
 
 ExtraOutcome RunWithExtraFault(const Scenario& story, uint64_t seed,
                                const ExtraFault& fault,
-                               sim::Spectator* spectator) {
-  const uint64_t safety_checks = fault.fault_class == FaultClass::kBlow
+                               sim::WorldObserver* observer) {
+  const uint64_t safety_checks = fault.fault_class == FaultClass::kMajor
                                      ? CountSafetyChecks(story, seed)
                                      : 0;
   std::unique_ptr<Injector> injector;
   ExtraOutcome extra;
   extra.outcome = Run(
       story, seed,
-      {.spectator = spectator,
+      {.observer = observer,
        .prepare =
            [&](World& world) {
              injector = std::make_unique<Injector>(world, fault, safety_checks);

@@ -4,11 +4,11 @@
 //   auto fault = ParseExtraFault("3:sleep:master0");
 //   Outcome outcome = RunWithExtraFault(scenario, 7, *fault);
 //
-// A minor fault (kHiccup) is short: a host or link that stops for at most 300
+// A minor fault (kMinor) is short: a host or link that stops for at most 300
 // ms, reset connections, a slow disk or process, a jump of the wall clock. The
 // scenario must still pass as written.
 //
-// A major fault (kBlow) kills a process, cuts a host's power, suspends or
+// A major fault (kMajor) kills a process, cuts a host's power, suspends or
 // isolates it for long, or makes its disk fail or fill up. Missed expectations
 // are then tolerated if the cluster recovers after healing. The scenario still
 // runs to its last safety check, and checkers apply as usual.
@@ -31,11 +31,11 @@
 
 namespace quorate::scenarios {
 
-enum class FaultClass { kHiccup, kBlow };
+enum class FaultClass { kMinor, kMajor };
 
 struct ExtraFault {
   uint64_t step = 0;
-  FaultClass fault_class = FaultClass::kHiccup;
+  FaultClass fault_class = FaultClass::kMinor;
   // Empty: both are drawn by seed and step.
   std::string kind;    // "suspend"
   std::string target;  // "master0", or of a link "master0>agent1"
@@ -63,7 +63,7 @@ const std::optional<ExtraFault>& InjectedNow();
 // `spectator` may be null.
 ExtraOutcome RunWithExtraFault(const Scenario& story, uint64_t seed,
                                const ExtraFault& fault,
-                               sim::Spectator* spectator = nullptr);
+                               sim::WorldObserver* observer = nullptr);
 
 }  // namespace quorate::scenarios
 

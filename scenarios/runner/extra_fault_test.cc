@@ -63,7 +63,7 @@ TEST(ExtraFault, EveryKindTakesEffect) {
 
 TEST(ExtraFault, WhatWasDrawnIsReplayedExactly) {
   const uint64_t plain = scenarios::Run(Story(), 1).trace_hash;
-  for (FaultClass fault_class : {FaultClass::kHiccup, FaultClass::kBlow}) {
+  for (FaultClass fault_class : {FaultClass::kMinor, FaultClass::kMajor}) {
     std::set<std::string> kinds;
     for (uint64_t seed = 1; seed <= 30; ++seed) {
       const ExtraFault some = {.step = 1, .fault_class = fault_class};

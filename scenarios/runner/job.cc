@@ -16,7 +16,7 @@
 #include "scenarios/runner/extra_fault.h"
 #include "scenarios/runner/show.h"
 #include "scenarios/runner/variation.h"
-#include "sim/report/audience.h"
+#include "sim/report/observer_list.h"
 #include "sim/report/event_log.h"
 #include "sim/report/marks.h"
 
@@ -179,16 +179,16 @@ Result Failed(const Job& job, const Options& options, Ending ending,
 }
 
 Result RunJob(const Job& job, const Options& options, bool shown,
-              sim::Spectator* witness) {
+              sim::WorldObserver* witness) {
   // Over all runs of this process, so that each is told once.
   static auto& marks = *new sim::Marks;
-  sim::Audience audience;
-  audience.Add(&marks);
-  if (witness != nullptr) audience.Add(witness);
+  sim::ObserverList observers;
+  observers.Add(&marks);
+  if (witness != nullptr) observers.Add(witness);
   std::optional<Show> show;
-  if (shown) show.emplace(job, options, audience);
+  if (shown) show.emplace(job, options, observers);
   running = Running{job, &options, show ? &*show : nullptr};
-  const Varied varied = RunVaried(job, options, &audience);
+  const Varied varied = RunVaried(job, options, &observers);
   const Outcome& outcome = varied.outcome;
   running.reset();
 

@@ -67,7 +67,7 @@ Result Failed(const Job& job, const Options& options, Ending ending,
 // written, also when the program dies of a bug. `witness`, if there is one,
 // looks on.
 Result RunJob(const Job& job, const Options& options, bool shown,
-              sim::Spectator* witness = nullptr);
+              sim::WorldObserver* witness = nullptr);
 
 // Should the program die of a failed check while it runs a job, `tell` gets
 // the result; call it once.

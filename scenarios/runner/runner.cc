@@ -174,7 +174,7 @@ class Runner {
       ++printed_;
       if (options_.json || totals_.stories().count(scenario) == 0) continue;
       progress_.Clear();
-      std::printf("%s\n", totals_.StoryLine(scenario).c_str());
+      std::printf("%s\n", totals_.ScenarioLine(scenario).c_str());
       std::fflush(stdout);
     }
   }

@@ -70,7 +70,7 @@ std::string Setting(const sim::Plan& plan, const sim::Plan& drawn) {
 Outcome Run(const Scenario& scenario, uint64_t seed,
             const RunOptions& options) {
   sim::World world(seed);
-  world.spectator = options.spectator;
+  world.observer = options.observer;
   if (options.prepare) options.prepare(world);
   sim::Plan drawn;
   if (scenario.draw) drawn = scenario.draw(seed);

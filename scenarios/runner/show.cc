@@ -37,9 +37,9 @@ void Show::Closed::operator()(std::FILE* file) const {
   if (std::fclose(file) != 0) Refuse("the events");
 }
 
-Show::Show(const Job& job, const Options& options, sim::Audience& audience)
+Show::Show(const Job& job, const Options& options, sim::ObserverList& observers)
     : job_(job), options_(options) {
-  if (options.trace || options.html) audience.Add(&recording_);
+  if (options.trace || options.html) observers.Add(&recording_);
   if (!options.events) return;
   events_file_.reset(Open(*options.events));
   events_ = std::make_unique<sim::EventLog>(
@@ -49,7 +49,7 @@ Show::Show(const Job& job, const Options& options, sim::Audience& audience)
           Refuse(path);
         }
       });
-  audience.Add(events_.get());
+  observers.Add(events_.get());
 }
 
 void Show::Write(const Outcome& outcome, Ending ending) {

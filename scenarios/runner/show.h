@@ -10,7 +10,7 @@
 #include "scenarios/runner/job.h"
 #include "scenarios/runner/options.h"
 #include "scenarios/scenario.h"
-#include "sim/report/audience.h"
+#include "sim/report/observer_list.h"
 #include "sim/report/event_log.h"
 #include "sim/report/recording.h"
 
@@ -20,7 +20,7 @@ namespace quorate::scenarios {
 class Show {
  public:
   // All outlive the show, which joins the audience.
-  Show(const Job& job, const Options& options, sim::Audience& audience);
+  Show(const Job& job, const Options& options, sim::ObserverList& observers);
 
   // The run is over: writes the files.
   void Write(const Outcome& outcome, Ending ending);

@@ -61,7 +61,7 @@ std::string Totals::Line(double real_seconds) const {
       failures_.empty() ? "" : absl::StrCat(", ", failures_.size(), " FAILED"));
 }
 
-std::string Totals::StoryLine(size_t scenario) const {
+std::string Totals::ScenarioLine(size_t scenario) const {
   const Story& story = stories_.at(scenario);
   return absl::StrFormat(
       "%-44s %6d runs  %10d events  %8.0f simulated s  trace %s%s",

@@ -37,7 +37,7 @@ class Totals {
   // "1234 runs, 56.1/s, 7.8 simulated hours, 90 faults, 45 marks".
   std::string Line(double real_seconds) const;
   // Of one scenario, as a line of a table.
-  std::string StoryLine(size_t scenario) const;
+  std::string ScenarioLine(size_t scenario) const;
   // "12 passed, 0 failed": stories.
   std::string Verdict() const;
   // A table of the tolerated failures by reason; empty if there were none.

@@ -12,11 +12,11 @@ namespace quorate::scenarios {
 namespace {
 
 Outcome RunWithFault(const Job& job, const Options& options,
-                     sim::Spectator* spectator) {
+                     sim::WorldObserver* observer) {
   const Scenario& story = All()[job.scenario];
   const auto fault = ParseExtraFault(job.extra_fault);
   CHECK(fault.ok()) << fault.status();
-  ExtraOutcome extra = RunWithExtraFault(story, job.seed, *fault, spectator);
+  ExtraOutcome extra = RunWithExtraFault(story, job.seed, *fault, observer);
   Outcome outcome = std::move(extra.outcome);
   // Of all steps, some have nobody whom it could strike.
   if (extra.injected || outcome.failure || options.at_each_step()) {
@@ -66,9 +66,9 @@ absl::Status CheckVariation(const Options& options,
 }
 
 Varied RunVaried(const Job& job, const Options& options,
-                 sim::Spectator* spectator) {
+                 sim::WorldObserver* observer) {
   const Scenario& scenario = All()[job.scenario];
-  if (!job.extra_fault.empty()) return {RunWithFault(job, options, spectator)};
+  if (!job.extra_fault.empty()) return {RunWithFault(job, options, observer)};
   absl::StatusOr<sim::Plan> drawn;
   if (scenario.draw) {
     drawn = PlanOf(scenario, job.seed, options);
@@ -79,7 +79,7 @@ Varied RunVaried(const Job& job, const Options& options,
   const auto count = [&varied](uint64_t step) { varied.steps = step + 1; };
   varied.outcome = Run(
       scenario, job.seed,
-      {.spectator = spectator, .plan = plan, .prepare = [&](sim::World& world) {
+      {.observer = observer, .plan = plan, .prepare = [&](sim::World& world) {
          world.on_step = count;
        }});
   SayHowToKeep(scenario, job.seed, "", plan, &varied.outcome);

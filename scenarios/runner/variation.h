@@ -28,7 +28,7 @@ struct Varied {
 
 // CheckVariation has said yes. `spectator` may be null.
 Varied RunVaried(const Job& job, const Options& options,
-                 sim::Spectator* spectator);
+                 sim::WorldObserver* observer);
 
 // What a replay needs beside the seed: "" or " --set=kill=0".
 std::string FlagsOf(const Job& job, const Options& options);

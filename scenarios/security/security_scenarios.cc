@@ -10,7 +10,7 @@
 #include "core/auth/config.h"
 #include "core/auth/secret.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/http_probe.h"
 #include "sim/cluster.h"
 
@@ -31,9 +31,9 @@ constexpr io::Duration kReloadTime = 5s;
 class Editor final : public sim::Program {
  public:
   Editor(io::Environment& environment, const auth::Source& file)
-      : lane_(environment.NewLane("editor")) {
+      : work_queue_(environment.NewWorkQueue("editor")) {
     const auto status = std::make_shared<absl::Status>();
-    lane_->Run(
+    work_queue_->Run(
         [&environment, file, status] {
           *status = environment.disk().WriteFileDurably(file.path, file.text);
         },
@@ -44,7 +44,7 @@ class Editor final : public sim::Program {
   }
 
  private:
-  const std::unique_ptr<io::Lane> lane_;
+  const std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 class SecuredCluster {

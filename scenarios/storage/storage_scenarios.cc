@@ -3,7 +3,7 @@
 
 #include "core/resources/resources.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/storage/storage_cluster.h"
 #include "sim/storage/storage_swarm.h"
 

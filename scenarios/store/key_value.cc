@@ -6,13 +6,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 
 namespace quorate::scenarios {
 
-class KeyValue::Leader final : public shell::Leader {
+class KeyValue::Leader final : public framework_host::Leader {
  public:
-  Leader(KeyValue& owner, shell::Shell& shell, const shell::Term& term)
+  Leader(KeyValue& owner, framework_host::FrameworkHost& shell, const framework_host::Term& term)
       : owner_(owner),
         shell_(shell),
         term_(term),
@@ -75,16 +75,16 @@ class KeyValue::Leader final : public shell::Leader {
   }
 
   KeyValue& owner_;
-  shell::Shell& shell_;
-  const shell::Term term_;
+  framework_host::FrameworkHost& shell_;
+  const framework_host::Term term_;
   store::State expected_;  // After all commits of this term.
   size_t version_;
   std::vector<std::unique_ptr<http::Stream>> streams_;
 };
 
-class KeyValue::Framework final : public shell::Framework {
+class KeyValue::Framework final : public framework_host::Framework {
  public:
-  Framework(KeyValue& owner, shell::Shell& shell)
+  Framework(KeyValue& owner, framework_host::FrameworkHost& shell)
       : owner_(owner), shell_(shell) {
     shell.AddLocalRoute(
         "GET", "/ping", [&shell](const http::Request&, http::Responder client) {
@@ -92,18 +92,18 @@ class KeyValue::Framework final : public shell::Framework {
         });
   }
 
-  absl::StatusOr<std::unique_ptr<shell::Leader>> Lead(
-      const shell::Term& term) override {
+  absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
+      const framework_host::Term& term) override {
     return std::make_unique<Leader>(owner_, shell_, term);
   }
 
  private:
   KeyValue& owner_;
-  shell::Shell& shell_;
+  framework_host::FrameworkHost& shell_;
 };
 
-shell::FrameworkFactory KeyValue::factory() {
-  return [this](io::Environment&, shell::Shell& shell) {
+framework_host::FrameworkFactory KeyValue::factory() {
+  return [this](io::Environment&, framework_host::FrameworkHost& shell) {
     return std::make_unique<Framework>(*this, shell);
   };
 }

@@ -12,7 +12,7 @@
 #include <set>
 #include <string>
 
-#include "core/shell/framework.h"
+#include "core/framework_host/framework.h"
 #include "sim/checkers/store/commit_history.h"
 
 namespace quorate::scenarios {
@@ -26,7 +26,7 @@ class KeyValue {
 
   // Its leaders report to history(), and fail the run if two of them, or one
   // twice, receive a change with the same id.
-  shell::FrameworkFactory factory();
+  framework_host::FrameworkFactory factory();
   sim::CommitHistory& history() { return history_; }
 
  private:

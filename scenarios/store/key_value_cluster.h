@@ -9,7 +9,7 @@
 #include "scenarios/store/key_value.h"
 #include "sim/cluster.h"
 #include "sim/frameworks/api_client.h"
-#include "sim/frameworks/shell_group.h"
+#include "sim/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 
@@ -28,17 +28,17 @@ struct KeyValueCluster {
     return absl::StrCat("/change?id=", ++changes, "&put=", key);
   }
   // Returns the HTTP status.
-  int Put(const sim::ShellNode& node, const std::string& key,
+  int Put(const sim::FrameworkHostNode& node, const std::string& key,
           const std::string& value) {
     return client.Call(node.address(), "POST", Target(key), value).status;
   }
-  http::Response Get(const sim::ShellNode& node, const std::string& key) {
+  http::Response Get(const sim::FrameworkHostNode& node, const std::string& key) {
     return client.Call(node.address(), "GET", "/value?key=" + key);
   }
 
   KeyValue framework;
   sim::Cluster cluster;
-  sim::ShellGroup group;
+  sim::FrameworkHostGroup group;
   sim::ApiClient client;
   int changes = 0;
 };

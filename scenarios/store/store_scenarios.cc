@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
-#include "core/shell/transfer.h"
+#include "core/framework_host/transfer.h"
 #include "core/store/backends/zookeeper_journal.h"
 #include "core/store/journal/journal.pb.h"
 #include "scenarios/scenario.h"
@@ -17,11 +17,11 @@ namespace {
 
 using Operation = io::CoordinationSession::Operation;
 using sim::AnyStore;
-using sim::ShellNode;
+using sim::FrameworkHostNode;
 using sim::StoreKind;
 
 // Overwrites 40 keys until the leader has taken two more snapshots.
-void Churn(sim::World& world, KeyValueCluster& c, ShellNode& leader) {
+void Churn(sim::World& world, KeyValueCluster& c, FrameworkHostNode& leader) {
   const auto snapshots = [&] {
     return leader.shell()->metrics().at("store/snapshots");
   };
@@ -72,7 +72,7 @@ class ZooKeeperClient final : private io::CoordinationSession::Listener {
 };
 
 // Restarts `node`, and expects it to refuse the stored data.
-void ExpectRefusal(sim::World& world, ShellNode& node, const char* message) {
+void ExpectRefusal(sim::World& world, FrameworkHostNode& node, const char* message) {
   node.may_exit = [message](const sim::Process::Ended& ended) {
     return absl::StrContains(ended.message, message);
   };
@@ -85,15 +85,15 @@ SCENARIO(Store, SurvivesAPowerLossOfAllInstancesAfterSnapshots) {
   KeyValueCluster c(world, AnyStore(world));
   Churn(world, c, c.group.AwaitLeader());
   world.RunFor(1s);
-  for (ShellNode* node : c.group.instances()) node->LosePower();
-  for (ShellNode* node : c.group.instances()) node->Restart();
+  for (FrameworkHostNode* node : c.group.instances()) node->LosePower();
+  for (FrameworkHostNode* node : c.group.instances()) node->Restart();
   EXPECT_NOW(c.Get(c.group.AwaitLeader(), "k0").body == std::string(700, 'a'));
 }
 
 SCENARIO(Store, AnInstanceThatMissedATruncationCanLead) {
   KeyValueCluster c(world, StoreKind::kLog);
-  ShellNode& old = c.group.AwaitLeader();
-  ShellNode& absent = c.group.Other(old);
+  FrameworkHostNode& old = c.group.AwaitLeader();
+  FrameworkHostNode& absent = c.group.Other(old);
   EXPECT_NOW(c.Put(old, "deleted", "1") == 200);
   world.RunFor(1s);
   absent.Pause();
@@ -105,7 +105,7 @@ SCENARIO(Store, AnInstanceThatMissedATruncationCanLead) {
   c.cluster.EndDisturbances();
   for (int i = 0; i < 50 && c.group.Leader() != &absent; ++i) {
     world.RunFor(5s);
-    ShellNode& leader = c.group.AwaitLeader();
+    FrameworkHostNode& leader = c.group.AwaitLeader();
     if (&leader == &absent) break;
     leader.Kill();
     c.group.AwaitLeaderOtherThan(leader);
@@ -117,11 +117,11 @@ SCENARIO(Store, AnInstanceThatMissedATruncationCanLead) {
 
 SCENARIO(Store, PeersAreFoundWhenTheirNamesBeginToResolve) {
   KeyValueCluster c(world, StoreKind::kLog);
-  for (ShellNode* node : c.group.instances()) {
+  for (FrameworkHostNode* node : c.group.instances()) {
     node->Kill();
-    node->ChangeFlags([&](shell::ShellOptions& flags) {
+    node->ChangeFlags([&](framework_host::FrameworkHostOptions& flags) {
       flags.store.peers.clear();
-      for (const ShellNode* peer : c.group.instances()) {
+      for (const FrameworkHostNode* peer : c.group.instances()) {
         flags.store.named_peers.push_back(
             {peer->name(), 8080, peer == node ? peer->ip() : ""});
       }
@@ -130,7 +130,7 @@ SCENARIO(Store, PeersAreFoundWhenTheirNamesBeginToResolve) {
   }
   world.RunFor(30s);
   EXPECT_SAFE(c.group.Leader() == nullptr);
-  for (const ShellNode* node : c.group.instances()) {
+  for (const FrameworkHostNode* node : c.group.instances()) {
     c.cluster.network().SetName(node->name(), node->ip());
   }
   EXPECT_NOW(c.Put(c.group.Other(c.group.AwaitLeader()), "a", "1") == 200);
@@ -139,9 +139,9 @@ SCENARIO(Store, PeersAreFoundWhenTheirNamesBeginToResolve) {
 // After the swap, the new replica and one old one are a majority.
 SCENARIO(Store, AnEmptyReplicaReplacesALostOne) {
   KeyValueCluster c(world, StoreKind::kLog);
-  ShellNode& leader = c.group.AwaitLeader();
+  FrameworkHostNode& leader = c.group.AwaitLeader();
   EXPECT_NOW(c.Put(leader, "a", "1") == 200);
-  ShellNode& replaced = c.group.Other(leader);
+  FrameworkHostNode& replaced = c.group.Other(leader);
   replaced.Kill();
   replaced.ChangeFlags([](auto& flags) { flags.store.work_dir = "/new-disk"; });
   replaced.Restart();
@@ -153,24 +153,24 @@ SCENARIO(Store, AnEmptyReplicaReplacesALostOne) {
 SCENARIO(Store, TheLogShrinksWithThePeers) {
   KeyValueCluster c(world, StoreKind::kLog, 5);
   EXPECT_NOW(c.Put(c.group.AwaitLeader(), "a", "1") == 200);
-  const std::vector<ShellNode*>& nodes = c.group.instances();
+  const std::vector<FrameworkHostNode*>& nodes = c.group.instances();
   for (size_t i = 0; i < nodes.size(); ++i) {
     nodes[i]->Kill();
     nodes[i]->ChangeFlags([](auto& flags) { flags.store.peers.resize(3); });
     if (i < 3) nodes[i]->Restart();
   }
   world.RunFor(12min);
-  ShellNode& old = c.group.AwaitLeader();
+  FrameworkHostNode& old = c.group.AwaitLeader();
   old.Kill();
   EXPECT_NOW(c.Get(c.group.AwaitLeaderOtherThan(old), "a").body == "1");
 }
 
 SCENARIO(Store, OneInstanceIsEnoughWithZooKeeper) {
   KeyValueCluster c(world, StoreKind::kZooKeeper);
-  ShellNode& old = c.group.AwaitLeader();
-  ShellNode& survivor = c.group.Other(old);
+  FrameworkHostNode& old = c.group.AwaitLeader();
+  FrameworkHostNode& survivor = c.group.Other(old);
   EXPECT_NOW(c.Put(old, "a", "1") == 200);
-  for (ShellNode* node : c.group.instances()) {
+  for (FrameworkHostNode* node : c.group.instances()) {
     if (node != &survivor) node->LosePower();
   }
   c.group.AwaitLeaderOtherThan(old);
@@ -179,7 +179,7 @@ SCENARIO(Store, OneInstanceIsEnoughWithZooKeeper) {
 
 SCENARIO(Store, LostZooKeeperRepliesCostNoTerm) {
   KeyValueCluster c(world, StoreKind::kZooKeeper);
-  ShellNode& leader = c.group.AwaitLeader();
+  FrameworkHostNode& leader = c.group.AwaitLeader();
   const uint64_t epoch = leader.epoch();
   c.cluster.zookeeper().faults = {.max_lag = 50ms, .reply_lost = 0.3};
   Churn(world, c, leader);
@@ -226,7 +226,7 @@ SCENARIO(Store, ZooKeeperRefusesTheWriteOfADeposedLeader) {
 
 SCENARIO(Store, AMissingZnodeStopsTheInstance) {
   KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
-  ShellNode& only = c.group.AwaitLeader();
+  FrameworkHostNode& only = c.group.AwaitLeader();
   EXPECT_NOW(c.Put(only, "a", "1") == 200);
   EXPECT_NOW(ZooKeeperClient(world, c).Run(
       {{Operation::Kind::kDelete, "/keyvalue/store/000000000001"}}));
@@ -235,14 +235,14 @@ SCENARIO(Store, AMissingZnodeStopsTheInstance) {
 
 SCENARIO(Store, TheStateOfAnotherFrameworkIsRefused) {
   KeyValueCluster c(world, AnyStore(world), 1);
-  ShellNode& only = c.group.AwaitLeader();
+  FrameworkHostNode& only = c.group.AwaitLeader();
   only.ChangeFlags([](auto& flags) { flags.name = "Cron"; });
   ExpectRefusal(world, only, "belongs to KeyValue, not to Cron");
 }
 
 SCENARIO(Store, TheZnodesOfTheOriginalFrameworkAreRefused) {
   KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
-  ShellNode& only = c.group.AwaitLeader();
+  FrameworkHostNode& only = c.group.AwaitLeader();
   EXPECT_NOW(ZooKeeperClient(world, c).Run(
       {{Operation::Kind::kCreate, "/old"},
        {Operation::Kind::kCreate, "/old/state"},
@@ -252,15 +252,15 @@ SCENARIO(Store, TheZnodesOfTheOriginalFrameworkAreRefused) {
 }
 
 // Runs WriteStore in a process on the host of `node`.
-absl::Status Restore(sim::World& world, ShellNode& node,
+absl::Status Restore(sim::World& world, FrameworkHostNode& node,
                      const store::State& state, bool overwrite) {
   struct Tool final : sim::Program {
-    std::unique_ptr<shell::Transfer> transfer;
+    std::unique_ptr<framework_host::Transfer> transfer;
   };
   absl::Status result = absl::UnknownError("no result");
   sim::Process& process = node.Start("restore", [&](io::Environment& own) {
     auto tool = std::make_unique<Tool>();
-    tool->transfer = shell::WriteStore(own, node.options(), state, overwrite,
+    tool->transfer = framework_host::WriteStore(own, node.options(), state, overwrite,
                                        [&](const absl::Status& status) {
                                          result = status;
                                          own.Exit(io::kExitOk, "done");
@@ -275,22 +275,22 @@ absl::Status Restore(sim::World& world, ShellNode& node,
 // The restored log has one member, and takes in the other two by itself.
 SCENARIO(Store, ABackupMovesFromZooKeeperToAThreeInstanceLog) {
   KeyValueCluster c(world, StoreKind::kZooKeeper);
-  ShellNode& old = c.group.AwaitLeader();
+  FrameworkHostNode& old = c.group.AwaitLeader();
   Churn(world, c, old);
   absl::StatusOr<store::State> backup;
-  const auto fetch = shell::FetchState(
+  const auto fetch = framework_host::FetchState(
       c.client.process(), old.options(), c.group.Other(old).address(),
       [&](const absl::StatusOr<store::State>& state) { backup = state; });
   EXPECT_SOON(backup.ok(), 30s);
   EXPECT_NOW(absl::StrContains(Restore(world, old, {}, true).message(),
                                "stop all instances"));
 
-  for (ShellNode* node : c.group.instances()) {
+  for (FrameworkHostNode* node : c.group.instances()) {
     node->Kill();
-    node->ChangeFlags([&](shell::ShellOptions& flags) {
+    node->ChangeFlags([&](framework_host::FrameworkHostOptions& flags) {
       flags.store.zookeeper.reset();
       flags.store.work_dir = "/var/lib/keyvalue";
-      for (const ShellNode* peer : c.group.instances()) {
+      for (const FrameworkHostNode* peer : c.group.instances()) {
         flags.store.peers.push_back(peer->address());
       }
     });
@@ -299,7 +299,7 @@ SCENARIO(Store, ABackupMovesFromZooKeeperToAThreeInstanceLog) {
   EXPECT_NOW(Restore(world, old, *backup, false).ok());
   EXPECT_NOW(
       absl::StrContains(Restore(world, old, {}, false).message(), "--force"));
-  for (ShellNode* node : c.group.instances()) node->Restart();
+  for (FrameworkHostNode* node : c.group.instances()) node->Restart();
   EXPECT_NOW(&c.group.AwaitLeader() == &old);
   world.RunFor(90s);
   old.Kill();

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/scenario.h"
 #include "scenarios/store/key_value.h"
-#include "sim/frameworks/shell_swarm.h"
+#include "sim/frameworks/framework_host_swarm.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 sim::Plan DrawPlan(uint64_t seed) {
   using Kind = sim::Plan::Kind;
   const auto random = io::SeededRandom(seed).Split("store plan");
-  sim::Plan plan = sim::DrawShellPlan(*random, /*max_agents=*/0);
+  sim::Plan plan = sim::DrawFrameworkHostPlan(*random, /*max_agents=*/0);
   plan.Add({"change", Kind::kWork, 500 + random->Below(5000), 0, 100000});
   plan.Add({"read", Kind::kWork, random->Below(2000), 0, 100000});
   plan.Add({"value-bytes", Kind::kSize, uint64_t{16} << random->Below(8), 1,
@@ -23,7 +23,7 @@ sim::Plan DrawPlan(uint64_t seed) {
 
 void RunSwarm(sim::World& world, const sim::Plan& plan) {
   KeyValue framework(world);
-  sim::ShellSwarm swarm(world, plan, KeyValue::kName, framework.factory());
+  sim::FrameworkHostSwarm swarm(world, plan, KeyValue::kName, framework.factory());
   const auto ignore = [](const http::Response&) {};
   int changes = 0;
   swarm.Recur("change", [&](io::Random& random) {
@@ -45,10 +45,10 @@ void RunSwarm(sim::World& world, const sim::Plan& plan) {
   swarm.Heal();
 
   // A new term shows whether everything that was acknowledged is stored.
-  world.RunFor(sim::ShellGroup::kLeaderBound);
+  world.RunFor(sim::FrameworkHostGroup::kLeaderBound);
   swarm.group().AwaitLeader().Kill();
-  world.RunFor(sim::ShellGroup::kLeaderBound);
-  for (sim::ShellNode* node : swarm.group().instances()) {
+  world.RunFor(sim::FrameworkHostGroup::kLeaderBound);
+  for (sim::FrameworkHostNode* node : swarm.group().instances()) {
     const std::string target = absl::StrCat("/change?id=", ++changes);
     EXPECT_NOW(swarm.client().Call(node->address(), "POST", target).status ==
                200);

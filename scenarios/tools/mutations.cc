@@ -4,7 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 #include "scenarios/scenario.h"
 
 namespace quorate::scenarios {
@@ -91,9 +91,9 @@ const Mutation kMutations[] = {
      "Storm.OfEverything", "the log must go on"},
     {Bug::kHaltUnexplained, "nobody says what the log waits for",
      "Storm.OfEverything", "and no member says"},
-    {Bug::kOneCopyTold, "one of two copies hears that it is one",
+    {Bug::kOneCopyNotified, "one of two copies hears that it is one",
      "Members.AClonedDiskIsQuarantined", "Quarantined"},
-    {Bug::kQuarantinedLivesOn, "a quarantined copy counts its starts",
+    {Bug::kQuarantinedGetsNewIncarnation, "a quarantined copy counts its starts",
      "Members.AQuarantinedCopyThatRestartsCostsNoVote", "(moved).state"},
     {Bug::kCopyIsLeader, "the end of the leader's copy is the leader's",
      "Members.StoppingACopyOfTheLeaderStartsNoElection",
@@ -132,7 +132,7 @@ const Mutation kMutations[] = {
      "tasks are unreachable before the registry says so",
      "Tasks.AreUnreachableAndComeBack",
      ", and its registry has it as admitted"},
-    {Bug::kLaunchLossUntold, "a launch that is lost is not told",
+    {Bug::kLaunchLossUnreported, "a launch that is lost is not told",
      "Tasks.ALaunchIsLostOnItsWay", "no outcome was reported for"},
     {Bug::kSlowReaderKept, "a framework that does not read is not cut off",
      "Frameworks.ASlowReaderIsCutOff", "->connected()"},
@@ -166,7 +166,7 @@ const Mutation kMutations[] = {
      "Quota.IsHeldBackForItsRoleAndNotExceeded", "its limit is"},
     {Bug::kHeadroomGranted, "what a role is guaranteed is given to others",
      "Quota.IsHeldBackForItsRoleAndNotExceeded", "that others are guaranteed"},
-    {Bug::kHeadroomForNobody, "what is held back for a role is not offered",
+    {Bug::kHeadroomWithheldFromOwner, "what is held back for a role is not offered",
      "Quota.IsHeldBackForItsRoleAndNotExceeded",
      "lacks of its guarantees for a while"},
     {Bug::kOldBallotCounts, "promises for an earlier ballot count", "Swarm.Log",
@@ -237,9 +237,9 @@ Verdict Hunt(const Mutation& mutation, uint64_t max_seeds) {
   if (story == nullptr) return {std::nullopt, "its scenario does not exist"};
   std::string other;
   for (uint64_t seed = 1; seed <= max_seeds; ++seed) {
-    Plant(mutation.bug);
+    EnableMutation(mutation.bug);
     const Outcome outcome = Run(*story, seed);
-    Plant(Bug::kNone);
+    EnableMutation(Bug::kNone);
     if (!outcome.failure) continue;
     if (!absl::StrContains(outcome.cause, mutation.sees)) {
       other = absl::StrCat(", and seed ", seed,

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::scenarios {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 #include "scenarios/runner/runner.h"
 #include "scenarios/scenario.h"
 #include "scenarios/tools/mutations.h"
@@ -20,10 +20,10 @@ namespace {
 
 constexpr char kPlant[] = "--plant=";
 
-int RunPlanted(const std::string& name, char** begin, char** end) {
+int RunMutated(const std::string& name, char** begin, char** end) {
   for (const Mutation& mutation : Mutations()) {
     if (mutation.name != name) continue;
-    Plant(mutation.bug);
+    EnableMutation(mutation.bug);
     SetReplayProgram("bazel-bin/scenarios/mutations --plant='" + name + "'");
     return RunnerMain(std::vector<std::string>(begin, end));
   }
@@ -38,7 +38,7 @@ int main(int argc, char** argv) {
   using namespace quorate::scenarios;
   const size_t length = std::strlen(kPlant);
   if (argc > 1 && std::strncmp(argv[1], kPlant, length) == 0) {
-    return RunPlanted(argv[1] + length, argv + 2, argv + argc);
+    return RunMutated(argv[1] + length, argv + 2, argv + argc);
   }
   const uint64_t max_seeds = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 0;
   const std::string only = argc > 2 ? argv[2] : "";

@@ -10,7 +10,7 @@
 #include "core/http/client.h"
 #include "core/json/value.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/cluster_story.h"
+#include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 
 namespace quorate::scenarios {

@@ -6,7 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "scenarios/scenario.h"
-#include "scenarios/support/log_story.h"
+#include "scenarios/support/log_steps.h"
 #include "sim/cluster.h"
 #include "sim/log_cluster.h"
 
@@ -107,7 +107,7 @@ SCENARIO(Upgrade, MeetsAPartition) {
       Restart(log, (first + k) % 3, protocol);
       Load(world, log, 20);
       world.RunFor(random->Between(0ms, 10s));
-      if (random->Below(2) == 0) log.network().MendAll();
+      if (random->Below(2) == 0) log.network().ClearAllFaults();
     }
     log.HealAll();
     EXPECT_NOW(Acknowledges(world, log, 60s));

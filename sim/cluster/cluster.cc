@@ -60,17 +60,17 @@ Cluster::Cluster(World& world, ClusterOptions options)
       network_(world, options_.network),
       log_agreement_(world),
       master_disks_(world, log_agreement_),
-      registry_witness_(world),
+      registry_linearizability_(world),
       checks_(world, log_agreement_, master_disks_.steady_leader()),
       ensemble_(world, MakeZooKeepers(options_.zookeepers)),
       console_(world, network_, [this] { return Leader(); }) {
   log_agreement_.appends_differ = false;
   log_agreement_.on_entry = [this](uint64_t position,
                                    const log::EntryProto& entry) {
-    registry_witness_.Entry(position, entry);
+    registry_linearizability_.Entry(position, entry);
     CountMistakes();
   };
-  registry_witness_.on_framework_ended = [this](const auto& id) {
+  registry_linearizability_.on_framework_ended = [this](const auto& id) {
     checks_.FrameworkEnded(id);
   };
   console_.on_gone = [this](const auto& id) { checks_.MarkedGone(id); };
@@ -80,7 +80,7 @@ Cluster::Cluster(World& world, ClusterOptions options)
   AddFrameworks();
   for (const auto& node : nodes_) Begin(*node);
   world_.AfterEachEvent([this] { checks_.AfterEvent(); });
-  witness_ = world_.CallAsWitness([this] { return Testimony(); });
+  witness_ = world_.AddDiagnostics([this] { return StatusReport(); });
   world_.demand_recovery = [this] { Recover(); };
 }
 
@@ -136,7 +136,7 @@ void Cluster::MakeMaster(int quorum) {
     flags.on_lost_leadership = master::LostLeadership::kStandby;
   }
   flags.quorum = quorum;
-  flags.registry_observer = registry_witness_.Observe(name);
+  flags.registry_observer = registry_linearizability_.Observe(name);
   const log::LogOptions log = LogClusterOptions::SmallLog();
   flags.log_segment_bytes = log.segment_bytes;
   flags.log_reserve_bytes = log.reserve_bytes;
@@ -223,7 +223,7 @@ void Cluster::AddFrameworks() {
 
 Cluster::~Cluster() {
   world_.demand_recovery = nullptr;
-  world_.EndStory();
+  world_.EndScenario();
 }
 
 std::vector<Host*> Cluster::MakeZooKeepers(int count) {
@@ -262,7 +262,7 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
     reason = "its port was taken";
   } else if (SecondExplains(node, ended)) {
     reason = "a second process had its directory";
-  } else if (is_master && ReignExplains(node, ended)) {
+  } else if (is_master && TermExplains(node, ended)) {
     reason = ended.code == io::kExitLostLeadership
                  ? "it lost leadership after a fault"
                  : "the registry was out of reach";
@@ -293,7 +293,7 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
 // or of which the others were down, or waited for a disk, after its
 // --registry_fetch_timeout or --registry_store_timeout. Whoever was stopped for
 // long wakes when that is over.
-bool Cluster::ReignExplains(const Node& node,
+bool Cluster::TermExplains(const Node& node,
                             const Process::Ended& ended) const {
   if (ended.code == io::kExitLostLeadership) {
     // Who removed it has yet to hear that it is done.
@@ -542,7 +542,7 @@ void Cluster::Recover() {
 }
 
 // What each node says of itself, when nothing gets on.
-std::string Cluster::Testimony() {
+std::string Cluster::StatusReport() {
   std::string said;
   for (MasterNode* node : master_list_) {
     absl::StrAppend(&said, node->name(), ": ");

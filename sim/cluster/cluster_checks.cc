@@ -66,10 +66,10 @@ ClusterChecks::ClusterChecks(World& world, const LogAgreement& agreement,
     : world_(world),
       steady_leader_(steady_leader),
       one_leader_(world),
-      obedience_(world),
+      epoch_fencing_(world),
       chosen_epochs_(world, agreement),
       task_truth_(world),
-      resource_books_(world),
+      resource_accounting_(world),
       update_delivery_(world),
       admission_(world),
       framework_ends_(world),
@@ -117,8 +117,8 @@ void ClusterChecks::OnWord(FrameworkNode& framework,
 
 void ClusterChecks::Ended(const Node& master, const Process::Ended& ended) {
   for (const WatchedMaster& watched : masters_) {
-    if (watched.node != &master || !watched.reign->open()) continue;
-    watched.reign->End();
+    if (watched.node != &master || !watched.term->open()) continue;
+    watched.term->End();
     if (ended.code == io::kExitLostLeadership) {
       GaveUp(*watched.node, ended.message);
     }
@@ -186,11 +186,11 @@ void ClusterChecks::Check(WatchedMaster& watched) {
   MasterNode& node = *watched.node;
   const master::Master& master = *node.role();
   if (!master.leads()) {
-    if (watched.reign->open()) GaveUp(node, "it stands by");
-    return watched.reign->End();
+    if (watched.term->open()) GaveUp(node, "it stands by");
+    return watched.term->End();
   }
-  if (!watched.reign->open() || watched.seen.epoch != master.epoch()) {
-    watched.reign->Begin(absl::StrCat("leads in epoch ", master.epoch()));
+  if (!watched.term->open() || watched.seen.epoch != master.epoch()) {
+    watched.term->Begin(absl::StrCat("leads in epoch ", master.epoch()));
     one_leader_.Acts(master.id(), master.epoch());
   }
   const master::Cluster& cluster = master.cluster();
@@ -204,17 +204,17 @@ void ClusterChecks::Check(WatchedMaster& watched) {
   if (seen.role != &master || seen.epoch != master.epoch()) {
     seen = {.role = &master, .epoch = master.epoch()};
   }
-  if (seen.changes != cluster.changes() && Due(&seen)) CheckBooks(watched);
+  if (seen.changes != cluster.changes() && Due(&seen)) CheckAccounts(watched);
   if (IsSmall()) CheckSharing(watched);
 }
 
-void ClusterChecks::CheckBooks(WatchedMaster& watched) {
+void ClusterChecks::CheckAccounts(WatchedMaster& watched) {
   MasterNode& node = *watched.node;
   const master::Master& master = *node.role();
   const master::Cluster& cluster = master.cluster();
   Seen& seen = watched.seen;
   for (const master::Agent* agent : cluster.ChangedSince(seen.changes)) {
-    resource_books_.Check(node.name(), BooksOf(cluster, *agent));
+    resource_accounting_.Check(node.name(), AccountsOf(cluster, *agent));
     for (const std::string& id : agent->offers) {
       seen.offers = std::max(seen.offers, OfferNumber(id));
     }
@@ -304,8 +304,8 @@ void ClusterChecks::Check(WatchedAgent& watched) {
   // Zero until a restarted agent has read its checkpoint.
   if (agent.epoch() != 0 && (began || agent.epoch() != seen.epoch)) {
     seen.epoch = agent.epoch();
-    obedience_.Obeys(DirectoryOf(world_, node.name()), agent.epoch());
-    chosen_epochs_.Obeys(node.name(), agent.epoch());
+    epoch_fencing_.Accepts(DirectoryOf(world_, node.name()), agent.epoch());
+    chosen_epochs_.Accepts(node.name(), agent.epoch());
   }
   if (!agent.id().empty() && agent.id() != watched.id) {
     // It began anew, without a memory of what it was.
@@ -323,8 +323,8 @@ void ClusterChecks::CheckWorkload(WatchedAgent& watched) {
   const uint64_t signature = Signature(agent.workload());
   if (watched.seen.changes != signature) {
     watched.seen.changes = signature;
-    resource_books_.Check(watched.node->name(),
-                          BooksOf(watched.id, agent.total(), agent.workload()));
+    resource_accounting_.Check(watched.node->name(),
+                          AccountsOf(watched.id, agent.total(), agent.workload()));
   }
   if (!world_.failure()) agent.CheckInvariants();
 }
@@ -383,9 +383,9 @@ std::string ClusterChecks::Unsettled(MasterNode& leader) {
       absl::StrAppend(&unsettled, node->name(), " is not registered; ");
       continue;
     }
-    absl::StrAppend(&unsettled, ResourceBooks::Differences(
-                                    BooksOf(cluster, *known),
-                                    BooksOf(agent->id(), agent->total(),
+    absl::StrAppend(&unsettled, ResourceAccounting::Differences(
+                                    AccountsOf(cluster, *known),
+                                    AccountsOf(agent->id(), agent->total(),
                                             agent->workload())));
     absl::StrAppend(&unsettled, ContainerLeaks(*node, agent->workload()));
   }

@@ -16,11 +16,11 @@
 #include "sim/checkers/cluster/chosen_epochs.h"
 #include "sim/checkers/cluster/fair_shares.h"
 #include "sim/checkers/cluster/framework_ends.h"
-#include "sim/checkers/cluster/obedience.h"
+#include "sim/checkers/cluster/epoch_fencing.h"
 #include "sim/checkers/cluster/one_leader.h"
 #include "sim/checkers/cluster/queue_bounds.h"
 #include "sim/checkers/cluster/quota.h"
-#include "sim/checkers/cluster/resource_books.h"
+#include "sim/checkers/cluster/resource_accounting.h"
 #include "sim/checkers/cluster/task_truth.h"
 #include "sim/checkers/cluster/update_delivery.h"
 #include "sim/checkers/log/steady_leader.h"
@@ -70,7 +70,7 @@ class ClusterChecks {
   TaskTruth& task_truth() { return task_truth_; }
   OneLeader& one_leader() { return one_leader_; }
   UpdateDelivery& update_delivery() { return update_delivery_; }
-  ResourceBooks& resource_books() { return resource_books_; }
+  ResourceAccounting& resource_accounting() { return resource_accounting_; }
   QueueBounds& queue_bounds() { return queue_bounds_; }
   QuotaKept& quota() { return quota_; }
   FairShares& fair_shares() { return fair_shares_; }
@@ -90,7 +90,7 @@ class ClusterChecks {
   };
   struct WatchedMaster {
     MasterNode* node;
-    std::unique_ptr<OpenSpan> reign;
+    std::unique_ptr<OpenSpan> term;
     Seen seen;
   };
   struct WatchedAgent {
@@ -106,7 +106,7 @@ class ClusterChecks {
   void Check(WatchedMaster& master);
   void GaveUp(MasterNode& master, absl::string_view reason);
   // When something has changed in it.
-  void CheckBooks(WatchedMaster& master);
+  void CheckAccounts(WatchedMaster& master);
   // After offers, and each second.
   void CheckSharing(WatchedMaster& master);
   void Check(WatchedAgent& agent);
@@ -125,10 +125,10 @@ class ClusterChecks {
   World& world_;
   SteadyLeader& steady_leader_;
   OneLeader one_leader_;
-  Obedience obedience_;
+  EpochFencing epoch_fencing_;
   ChosenEpochs chosen_epochs_;
   TaskTruth task_truth_;
-  ResourceBooks resource_books_;
+  ResourceAccounting resource_accounting_;
   UpdateDelivery update_delivery_;
   Admission admission_;
   FrameworkEnds framework_ends_;

@@ -62,10 +62,10 @@ class LogReplica final : public Program, public log::LogNode::Listener {
     if (epoch != 0 && !std::exchange(follows_, true)) on_following_();
   }
   void OnLostLeadership(const absl::Status& reason) override {
-    EndReign();
+    EndTerm();
     on_deposed_(reason);
   }
-  void EndReign() {
+  void EndTerm() {
     leads_.End();
     electing = false;
   }
@@ -103,7 +103,7 @@ LogCluster::LogCluster(World& world, LogClusterOptions options)
   for (int i = 0; i < options_.replicas; ++i) {
     AddMachine(options_.replicas / 2 + 1);
   }
-  witness_ = world.CallAsWitness([this] { return Testimony(); });
+  witness_ = world.AddDiagnostics([this] { return StatusReport(); });
   world.demand_recovery = [this] { Recover(); };
   for (int i = 0; i < options_.replicas; ++i) Start(i);
 }
@@ -128,30 +128,30 @@ void LogCluster::Recover() {
   AwaitRecovery(world_, *this);
 }
 
-std::string LogCluster::Testimony() {
-  std::string testimony;
+std::string LogCluster::StatusReport() {
+  std::string status_report;
   for (int i = 0; i < size(); ++i) {
-    absl::StrAppend(&testimony, "  replica", i, " ");
+    absl::StrAppend(&status_report, "  replica", i, " ");
     if (!up(i)) {
       const auto& ended = process(i).ended();
-      absl::StrAppend(&testimony,
+      absl::StrAppend(&status_report,
                       "is down: ", ended ? ended->message : "with its host",
                       "\n");
       continue;
     }
     const log::LogStatus view = status(i);
-    absl::StrAppend(&testimony, log::ToString(view.state), " ",
+    absl::StrAppend(&status_report, log::ToString(view.state), " ",
                     view.voting ? "votes" : "does not vote", ", promised ",
                     view.promised_round, ", learned ", view.learned_upto, ", ",
                     view.members.size(), " members since ",
                     view.config_position, ": ", view.explanation, "\n");
   }
-  return testimony;
+  return status_report;
 }
 
 LogCluster::~LogCluster() {
   world_.demand_recovery = nullptr;
-  world_.EndStory();
+  world_.EndScenario();
 }
 
 int LogCluster::Add(int quorum) {
@@ -326,7 +326,7 @@ void LogCluster::CutOneWay(int from, int to) {
 }
 
 void LogCluster::HealAll() {
-  network_.MendAll();
+  network_.ClearAllFaults();
   network_.ClearLinks();
   for (int i = 0; i < size(); ++i) {
     if (machines_[i].retired) continue;
@@ -383,7 +383,7 @@ void LogCluster::TransferLeadership(int i) {
     node(i)->TransferLeadership();
     // A candidate has nothing to transfer, and abandons its election.
     if (!options_.builtin_election) node(i)->Resign();
-    replica(i)->EndReign();
+    replica(i)->EndTerm();
   });
 }
 

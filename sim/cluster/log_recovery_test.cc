@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 #include "gtest/gtest.h"
 
 namespace quorate::sim {
@@ -52,14 +52,14 @@ TEST(LogRecoveryTest, WhatIsRight) {
 
 // At first nobody can say anything: the disks have yet to be opened.
 TEST(LogRecoveryTest, ALogThatHaltsInSilence) {
-  Plant(Bug::kHaltUnexplained);
+  EnableMutation(Bug::kHaltUnexplained);
   const std::string said = After(
       [](LogCluster& log) {
         log.Retire(0);
         log.Retire(1);
       },
       Recovery::kMustNot);
-  Plant(Bug::kNone);
+  EnableMutation(Bug::kNone);
   EXPECT_TRUE(absl::StrContains(said, "no member says so")) << said;
 }
 

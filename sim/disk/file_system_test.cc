@@ -379,9 +379,9 @@ TEST(DiskStallTest, CallsTakeLongNowAndThen) {
   faults.stall = 1;
   computer.files.SetFaults(faults);
   Process& process = *computer.host.processes().back();
-  auto lane = process.NewLane("test");
+  auto work_queue = process.NewWorkQueue("test");
   bool done = false;
-  lane->Run([&] { (void)process.disk().MakeDirectories("/d"); },
+  work_queue->Run([&] { (void)process.disk().MakeDirectories("/d"); },
             [&] { done = true; });
   computer.world.RunFor(9ms);
   EXPECT_FALSE(done);

@@ -51,7 +51,7 @@ void Link::Assign(bool cut) {
 }
 
 void Link::Show(const char* what, bool begins) {
-  if (world_.spectator == nullptr) return;
+  if (world_.observer == nullptr) return;
   world_.Span(NameOf(from_), absl::StrCat(what, NameOf(to_)), begins);
 }
 
@@ -73,7 +73,7 @@ void Link::Cut() {
   SetCut(true);
 }
 
-void Link::Mend() {
+void Link::ClearFaults() {
   ++flapping_;
   SetCut(false);
 }

@@ -64,7 +64,7 @@ class Link {
 
   // Each ends flapping.
   void Cut();
-  void Mend();
+  void ClearFaults();
   // As Mend, without a note; whether it was cut.
   bool Heal();
   // Is cut and mended again and again, each for 50 ms to 10 s.

@@ -266,11 +266,11 @@ void Network::Flap(const std::string& from, const std::string& to) {
   link(from, to).Flap();
 }
 
-void Network::Mend(const std::string& from, const std::string& to) {
-  link(from, to).Mend();
+void Network::ClearFaults(const std::string& from, const std::string& to) {
+  link(from, to).ClearFaults();
 }
 
-void Network::MendAll() {
+void Network::ClearAllFaults() {
   bool any = false;
   for (Link& link : links_) any = link.Heal() || any;
   if (any) world_.Note("network", "is whole again", uint64_t{0});

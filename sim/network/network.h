@@ -6,7 +6,7 @@
 //   network.SetLink(a, b, {.loss = 0.1, .bytes_per_second = 10'000});
 //   network.Clog(a, b, 20s);
 //   network.ResetConnections(a, b);
-//   network.MendAll();
+//   network.ClearAllFaults();
 //   network.ClearLinks();
 //
 // Addresses are ips, and all but connections have a direction. While a link is
@@ -81,8 +81,8 @@ class Network {
   // The same again and again, each for 50 ms to 10 s.
   void Flap(const std::string& from, const std::string& to);
   // Both end so.
-  void Mend(const std::string& from, const std::string& to);
-  void MendAll();
+  void ClearFaults(const std::string& from, const std::string& to);
+  void ClearAllFaults();
   bool Reaches(const std::string& from, const std::string& to) const;
 
   // Replaces what was set for that link.

@@ -23,7 +23,7 @@ TEST(NetworkTest, AShortCutDelaysWhatIsSent) {
   talk.client_end->Write("hello");
   talk.world.RunFor(2s);
   EXPECT_EQ(talk.server_sink.received, "");
-  talk.network.MendAll();
+  talk.network.ClearAllFaults();
   talk.world.RunFor(2s);
   EXPECT_EQ(talk.server_sink.received, "hello");
   EXPECT_FALSE(talk.client_sink.closed);
@@ -46,7 +46,7 @@ TEST(NetworkTest, AfterALongCutItStaysSilentAboutAsLong) {
     if (both) talk.network.Cut("10.0.0.2", "10.0.0.1");
     talk.client_end->Write("hello");
     talk.world.RunFor(13s);
-    talk.network.MendAll();
+    talk.network.ClearAllFaults();
     // No news for the kernel, which waits for an answer to the first.
     talk.client_end->Write(" again");
     talk.world.RunFor(5s);
@@ -57,7 +57,7 @@ TEST(NetworkTest, AfterALongCutItStaysSilentAboutAsLong) {
     talk.network.Cut("10.0.0.1", "10.0.0.2");
     talk.client_end->Write("!");
     talk.world.RunFor(1s);
-    talk.network.MendAll();
+    talk.network.ClearAllFaults();
     talk.world.RunFor(1s);
     EXPECT_EQ(talk.server_sink.received, "hello again!");
   }
@@ -114,7 +114,7 @@ TEST(NetworkTest, AnythingThatIsHeardAfterACutIsAnAnswer) {
   talk.client_end->Write("request");
   talk.world.RunFor(2s);
   ASSERT_EQ(talk.server_sink.received, "request");
-  talk.network.MendAll();
+  talk.network.ClearAllFaults();
   talk.server_end->Write("response");
   talk.world.RunFor(10s);
   EXPECT_EQ(talk.client_sink.received, "response");
@@ -156,7 +156,7 @@ TEST(NetworkTest, ConnectingOutlastsAShortCut) {
   auto connector = talk.client.network().Connect(
       {"10.0.0.2", 80}, 5s, [&](auto result) { status = result.status(); });
   talk.world.RunFor(500ms);
-  talk.network.MendAll();
+  talk.network.ClearAllFaults();
   talk.world.RunFor(600ms);
   EXPECT_TRUE(status.ok()) << status;
 }
@@ -195,7 +195,7 @@ TEST(NetworkTest, WithoutAnswersAWindowIsSentAndNoMore) {
   EXPECT_EQ(talk.client_end->queued_bytes(), much.size() - window);
   talk.world.RunFor(10s);
   EXPECT_EQ(talk.server_sink.received.size(), window);
-  talk.network.MendAll();
+  talk.network.ClearAllFaults();
   talk.world.RunFor(10s);
   EXPECT_EQ(talk.server_sink.received, much);
   EXPECT_FALSE(talk.client_sink.closed);
@@ -218,7 +218,7 @@ TEST(NetworkTest, AnIdleConnectionSurvivesADeadDirection) {
   Talk talk(1);
   talk.network.Cut("10.0.0.2", "10.0.0.1");
   talk.world.RunFor(60s);
-  talk.network.MendAll();
+  talk.network.ClearAllFaults();
   talk.client_end->Write("hello");
   talk.world.RunFor(1s);
   EXPECT_EQ(talk.server_sink.received, "hello");
@@ -270,7 +270,7 @@ TEST(NetworkTest, AMachineWithoutPowerSendsNothingAgain) {
       talk.acceptor.reset();
       talk.world.RunFor(1s);
       talk.b.Boot();
-      talk.network.MendAll();
+      talk.network.ClearAllFaults();
       talk.world.RunFor(50s);
       EXPECT_FALSE(talk.client_sink.closed);
       talk.world.RunFor(60s);
@@ -290,7 +290,7 @@ TEST(NetworkTest, AMachineThatHasBootedResetsWhatItDoesNotKnow) {
   talk.client_end->Write("who are you?");
   talk.world.RunFor(1s);
   EXPECT_FALSE(talk.client_sink.closed);
-  talk.network.MendAll();
+  talk.network.ClearAllFaults();
   talk.world.RunFor(5s);
   EXPECT_TRUE(talk.client_sink.closed);
 }
@@ -421,9 +421,9 @@ TEST(LinkTest, OptionsThatAreOffLeaveTheTraceAsItIs) {
     Talk talk(1);
     if (touch) {
       talk.network.SetLink(kA, kB, {});
-      talk.network.MendAll();
+      talk.network.ClearAllFaults();
       talk.network.ClearLinks();
-      talk.network.Mend(kA, kB);
+      talk.network.ClearFaults(kA, kB);
     }
     talk.client_end->Write("hello");
     talk.world.RunFor(1s);
@@ -442,7 +442,7 @@ TEST(LinkTest, AFlappingLinkDelaysAndEndsWhenMended) {
   }
   EXPECT_GT(talk.Count(Fault::kLinkFlapped), 5);
   EXPECT_EQ(talk.Count(Fault::kOneWayCut), talk.Count(Fault::kSegmentStalled));
-  talk.network.Mend(kA, kB);
+  talk.network.ClearFaults(kA, kB);
   talk.world.RunFor(1s);
   const uint64_t flapped = talk.Count(Fault::kLinkFlapped);
   for (int i = 0; i < 100; ++i) {

@@ -287,10 +287,10 @@ bool Stream::Waits(int from) const {
 void Stream::WatchSilence(int from) {
   End& end = ends_[from];
   if (!Waits(from)) end.silent_since = network_.world_.now();
-  if (!std::exchange(end.watched, true)) AwaitNews(from);
+  if (!std::exchange(end.watched, true)) AwaitAnnouncement(from);
 }
 
-void Stream::AwaitNews(int from) {
+void Stream::AwaitAnnouncement(int from) {
   World& world = network_.world_;
   After(ends_[from].silent_since + kUrgentSilence - world.now(), "silence",
         [this, from, &world] {
@@ -301,7 +301,7 @@ void Stream::AwaitNews(int from) {
             return GiveUp(from);
           }
           end.watched = true;
-          AwaitNews(from);
+          AwaitAnnouncement(from);
         });
 }
 
@@ -389,8 +389,8 @@ void Stream::Arrive(int to, InFlight& packet, bool first) {
   End& end = ends_[to];
   World& world = network_.world_;
   const std::string& sender = other(to).process->name();
-  if (world.spectator != nullptr) {
-    world.spectator->OnPacket(sender, end.process->name(), packet.sent,
+  if (world.observer != nullptr) {
+    world.observer->OnPacket(sender, end.process->name(), packet.sent,
                               world.now(), packet.bytes.size());
   }
   world.Note(end.process->name(), NameOf(packet.packet), packet.bytes, sender);
@@ -414,7 +414,7 @@ void Stream::Arrive(int to, InFlight& packet, bool first) {
   }
   // One callback an event, so that checkers see what each does.
   if (!first) return Deliver(to);
-  if (!HasNews(to)) return;
+  if (!HasAnnouncement(to)) return;
   end.delivering = true;
   end.process->Run([self = shared_from_this(), to] { self->DeliverNow(to); });
 }
@@ -428,7 +428,7 @@ void Stream::Refuse(int from) {
 }
 
 // For its listener, who is not to be told of it already.
-bool Stream::HasNews(int to) const {
+bool Stream::HasAnnouncement(int to) const {
   const End& end = ends_[to];
   if (end.delivering || end.close_told || end.connection == nullptr) {
     return false;
@@ -438,7 +438,7 @@ bool Stream::HasNews(int to) const {
 
 void Stream::Deliver(int to) {
   End& end = ends_[to];
-  if (!HasNews(to)) return;
+  if (!HasAnnouncement(to)) return;
   end.delivering = true;
   end.process->Later(io::Duration::zero(), "data",
                      [self = shared_from_this(), to] { self->DeliverNow(to); });

@@ -173,7 +173,7 @@ class Stream final : public Runner,
   // Something that `from` has written.
   bool Waits(int from) const;
   void WatchSilence(int from);
-  void AwaitNews(int from);
+  void AwaitAnnouncement(int from);
   void Acknowledge(int from, io::Instant sent);
   void OnAnswer(int from);
   void AwaitAnswer(int from);
@@ -181,7 +181,7 @@ class Stream final : public Runner,
   void TearDown();
   // Takes the bytes. `first` of those that arrive with one event.
   void Arrive(int to, InFlight& packet, bool first);
-  bool HasNews(int to) const;
+  bool HasAnnouncement(int to) const;
   void Deliver(int to);
   void DeliverNow(int to);
   void NoteTaken(int to, size_t bytes);

@@ -16,7 +16,7 @@
 
 namespace quorate::sim {
 
-class BlackBox final : public Spectator {
+class BlackBox final : public WorldObserver {
  public:
   BlackBox();
   ~BlackBox() override;

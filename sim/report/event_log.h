@@ -2,7 +2,7 @@
 // be compared: the first line that differs is where they part.
 //
 //   EventLog log([&](absl::string_view lines) { file << lines; });
-//   world.spectator = &log;
+//   world.observer = &log;
 //
 // An event is "E", its time in nanoseconds, the trace's hash, and its kind;
 // what was noted follows as "N", the time, who, what, whom and the number.
@@ -21,7 +21,7 @@
 
 namespace quorate::sim {
 
-class EventLog final : public Spectator {
+class EventLog final : public WorldObserver {
  public:
   using Write = std::function<void(absl::string_view lines)>;
 

@@ -20,7 +20,7 @@
 
 namespace quorate::sim {
 
-class Marks final : public Spectator {
+class Marks final : public WorldObserver {
  public:
   void OnEvent(io::Instant when, const char* kind, uint64_t hash) override;
   void OnNote(const Note& note) override;

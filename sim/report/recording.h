@@ -1,7 +1,7 @@
 // What happened in a run, kept for the pages that show it.
 //
 //   Recording recording;
-//   world.spectator = &recording;
+//   world.observer = &recording;
 //   ...                             // the story, and the end of its cluster
 //   recording.Close(world.now());
 //   std::string trace = ChromeTrace(recording);
@@ -22,7 +22,7 @@
 
 namespace quorate::sim {
 
-class Recording final : public Spectator {
+class Recording final : public WorldObserver {
  public:
   // Of a longer run the latest are kept: those before its failure.
   static constexpr size_t kMaxNotes = 400'000;

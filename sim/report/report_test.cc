@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "sim/report/audience.h"
+#include "sim/report/observer_list.h"
 #include "sim/report/chrome_trace.h"
 #include "sim/report/event_log.h"
 #include "sim/report/marks.h"
@@ -23,16 +23,16 @@ using std::chrono_literals::operator""s;
 
 // Two nodes, of which one leads for a while.
 struct Play {
-  explicit Play(Spectator* spectator) {
-    world.spectator = spectator;
+  explicit Play(WorldObserver* observer) {
+    world.observer = observer;
     world.Span("node1", "runs", true);
     world.After(1ms, "beat", [this] {
       world.Note("node1", "beats", uint64_t{1});
       leads.Begin("leads in epoch 1");
     });
     world.After(2ms, "packet", [this] {
-      if (world.spectator != nullptr) {
-        world.spectator->OnPacket("node1", "node2", io::Instant(1ms),
+      if (world.observer != nullptr) {
+        world.observer->OnPacket("node1", "node2", io::Instant(1ms),
                                   world.now(), 3);
       }
       world.Note("node2", "receives data from", "abc", "node1");
@@ -48,7 +48,7 @@ struct Play {
   OpenSpan leads{world, "node1"};
 };
 
-TEST(SpectatorTest, ChangesNothing) {
+TEST(WorldObserverTest, ChangesNothing) {
   Recording recording;
   EXPECT_EQ(Play(&recording).world.trace_hash(),
             Play(nullptr).world.trace_hash());
@@ -76,7 +76,7 @@ TEST(RecordingTest, KeepsWhatHappened) {
 TEST(RecordingTest, ShowsHowLongAFaultLasts) {
   Recording recording;
   Talk talk(1);
-  talk.world.spectator = &recording;
+  talk.world.observer = &recording;
   const auto link = [&](const LinkOptions& options) {
     talk.network.SetLink("10.0.0.1", "10.0.0.2", options);
   };
@@ -108,7 +108,7 @@ TEST(RecordingTest, ShowsHowLongAFaultLasts) {
     EXPECT_EQ(last.ends, talk.world.now()) << name;
   }
   EXPECT_EQ(recording.spans().size(), faults.size());
-  talk.world.spectator = nullptr;
+  talk.world.observer = nullptr;
 }
 
 TEST(RecordingTest, KeepsTheLatest) {
@@ -125,7 +125,7 @@ TEST(WorldTest, ClearingUpIsNoPartOfTheStory) {
   Recording recording;
   Play play(&recording);
   const uint64_t hash = play.world.trace_hash();
-  play.world.EndStory();
+  play.world.EndScenario();
   play.world.Note("node1", "is killed", uint64_t{9});
   play.world.Took(Fault::kKill, "node1");
   EXPECT_EQ(play.world.trace_hash(), hash);
@@ -178,7 +178,7 @@ std::string LogOf(uint64_t number) {
     text.append(lines.data(), lines.size());
   });
   World world(1);
-  world.spectator = &log;
+  world.observer = &log;
   for (uint64_t i = 0; i < 20; ++i) {
     world.After(1ms, "beat", [&world, i, number] {
       world.Note("node1", "beats", i == 10 ? number : i);

@@ -12,7 +12,7 @@
 #include "io/random.h"
 #include "sim/checkers/events/event_watcher.h"
 #include "sim/storage/storage_cluster.h"
-#include "sim/swarm/weather.h"
+#include "sim/swarm/fault_injector.h"
 
 namespace quorate::sim {
 namespace {
@@ -49,7 +49,7 @@ class StorageSwarm {
     AddVictims();
     AddVolumeWork();
     AddOperatorWork();
-    cluster.network().SetOptions(Weather::NetworkOf(plan_));
+    cluster.network().SetOptions(FaultInjector::NetworkOf(plan_));
     weather_.Begin();
     world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
     *working_ = false;
@@ -193,7 +193,7 @@ class StorageSwarm {
   const Plan& plan_;
   StorageCluster storage_;
   EventWatcher events_;
-  Weather weather_;
+  FaultInjector weather_;
   int created_ = 0;
   const std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
 };
@@ -219,8 +219,8 @@ Plan DrawStoragePlan(uint64_t seed) {
   plan.Add(
       {"drain", Kind::kWork, random->Below(3) == 0 ? 0 : drains, 0, 10000});
   plan.Add({"reactivate", Kind::kWork, random->Below(300), 0, 10000});
-  Weather::Draw(*random, plan);
-  Weather::DrawRestarts(*random, plan);
+  FaultInjector::Draw(*random, plan);
+  FaultInjector::DrawRestarts(*random, plan);
   return plan;
 }
 

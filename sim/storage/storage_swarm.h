@@ -1,6 +1,6 @@
 // A swarm in which frameworks create, resize, use and destroy persistent
 // volumes and an operator reserves and drains, under the faults of
-// sim/swarm/weather.h.
+// sim/swarm/fault_injector.h.
 
 #ifndef QUORATE_SIM_STORAGE_STORAGE_SWARM_H_
 #define QUORATE_SIM_STORAGE_STORAGE_SWARM_H_

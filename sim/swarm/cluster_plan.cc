@@ -1,6 +1,6 @@
 #include "io/random.h"
 #include "sim/swarm/cluster_swarm.h"
-#include "sim/swarm/weather.h"
+#include "sim/swarm/fault_injector.h"
 
 namespace quorate::sim {
 namespace {
@@ -50,7 +50,7 @@ Plan DrawClusterPlan(uint64_t seed) {
   plan.Add({"heal-core", Kind::kOption, random->Below(2), 0, 1});
   plan.Add({"launch", Kind::kWork, random->Below(1000), 0, 100000});
   plan.Add({"kill-task", Kind::kWork, random->Below(300), 0, 100000});
-  Weather::Draw(*random, plan);
+  FaultInjector::Draw(*random, plan);
   drawn("session-expiry", Kind::kFault, 100);
   drawn("session-move", Kind::kFault, 100);
   drawn("container-kill", Kind::kFault, 200);
@@ -58,7 +58,7 @@ Plan DrawClusterPlan(uint64_t seed) {
   for (const char* permille : kPermille) {
     drawn(permille, Kind::kStrength, 100);
   }
-  Weather::DrawRestarts(*random, plan);
+  FaultInjector::DrawRestarts(*random, plan);
   drawn("access-denied", Kind::kFault, 50);
   drawn("sequence-overflow", Kind::kFault, 30);
   drawn("zookeeper-rollback", Kind::kFault, 100);

@@ -18,7 +18,7 @@
 #include "sim/log_cluster.h"
 #include "sim/swarm/member_faults.h"
 #include "sim/swarm/protocol_probes.h"
-#include "sim/swarm/weather.h"
+#include "sim/swarm/fault_injector.h"
 #include "sim/workloads/service_framework.h"
 
 namespace quorate::sim {
@@ -93,7 +93,7 @@ class ClusterSwarm {
     AddServices();
     probes_.emplace(world_, cluster_, plan_);
     Misbehave();
-    cluster_.network().SetOptions(Weather::NetworkOf(plan_));
+    cluster_.network().SetOptions(FaultInjector::NetworkOf(plan_));
     weather_.Begin();
     world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
     const io::Duration absence = members_.BeginAbsence(plan_, MastersForget());
@@ -158,7 +158,7 @@ class ClusterSwarm {
   void KeepLeader();
   void HealCore();
   std::vector<size_t> CoreOfMasters(io::Random& random);
-  void DoomMinority(io::Random& random);
+  void FailMinorityPermanently(io::Random& random);
   void AwaitAnyTask(absl::string_view prefix);
 
   World& world_;
@@ -172,7 +172,7 @@ class ClusterSwarm {
   std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
   std::optional<ServiceFramework> services_;
   std::optional<ProtocolProbes> probes_;
-  Weather weather_;
+  FaultInjector weather_;
   MemberFaults members_;
 };
 
@@ -742,9 +742,9 @@ void ClusterSwarm::HealCore() {
   // nothing is promised.
   if (services_) services_->AwaitInstances(kServing);
   // Whatever becomes of the others, for ever.
-  if (MembersChange()) DoomMinority(*random);
+  if (MembersChange()) FailMinorityPermanently(*random);
   for (size_t i = 0; i < masters + servers + agents; ++i) {
-    if (!weather_.Spared(i) && random->Below(4) > 0) weather_.Doom(i, *random);
+    if (!weather_.Spared(i) && random->Below(4) > 0) weather_.FailPermanently(i, *random);
   }
   for (int i = 0; i < 3 && !world_.failure(); ++i) {
     world_.RunFor(random->Between(5s, 40s));
@@ -753,7 +753,7 @@ void ClusterSwarm::HealCore() {
 }
 
 // Of the masters that vote in the end.
-void ClusterSwarm::DoomMinority(io::Random& random) {
+void ClusterSwarm::FailMinorityPermanently(io::Random& random) {
   world_.RunFor(kLongestChange);
   std::vector<size_t> voters;
   for (size_t i = 0; i < cluster_.masters().size(); ++i) {
@@ -762,7 +762,7 @@ void ClusterSwarm::DoomMinority(io::Random& random) {
   for (const size_t quorum = voters.size() / 2 + 1; voters.size() > quorum;) {
     const size_t doomed = voters[random.Below(voters.size())];
     std::erase(voters, doomed);
-    weather_.Doom(doomed, random);
+    weather_.FailPermanently(doomed, random);
   }
 }
 

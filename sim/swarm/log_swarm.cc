@@ -10,7 +10,7 @@
 #include "sim/cluster/log_recovery.h"
 #include "sim/log_cluster.h"
 #include "sim/swarm/member_faults.h"
-#include "sim/swarm/weather.h"
+#include "sim/swarm/fault_injector.h"
 
 namespace quorate::sim {
 namespace {
@@ -196,7 +196,7 @@ class LogSwarm {
   LogCluster log_;
   std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
   std::vector<Process*> second_processes_;
-  Weather weather_;
+  FaultInjector weather_;
   MemberFaults members_;
 };
 
@@ -212,7 +212,7 @@ void LogSwarm::WarmUp() {
   AddDamage();
   AddSecondProcess();
   AddWork();
-  log_.network().SetOptions(Weather::NetworkOf(plan_));
+  log_.network().SetOptions(FaultInjector::NetworkOf(plan_));
 }
 
 void LogSwarm::AddVictim(int i) {
@@ -469,7 +469,7 @@ void LogSwarm::SufferOn(const std::vector<int>& core) {
   auto random = world_.NewRandom("suffer on");
   for (int i = 0; i < log_.size(); ++i) {
     if (std::count(core.begin(), core.end(), i) > 0) continue;
-    if (random->Below(4) > 0) weather_.Doom(static_cast<size_t>(i), *random);
+    if (random->Below(4) > 0) weather_.FailPermanently(static_cast<size_t>(i), *random);
   }
   // The leader may be one of them, who has to notice first.
   const io::Duration longest =
@@ -481,7 +481,7 @@ void LogSwarm::SufferOn(const std::vector<int>& core) {
     world_.RunFor(random->Between(10ms, 5s));
   }
   // A leader that suffers need not have reached them all.
-  log_.network().MendAll();
+  log_.network().ClearAllFaults();
   AwaitAppend(core, longest);
   AwaitEverything(core);
   ReadBack(core);
@@ -591,7 +591,7 @@ Plan DrawLogPlan(uint64_t seed) {
   plan.Add({"heal-core", Kind::kOption, random->Below(2), 0, 1});
   DrawOptions(*random, plan);
   DrawWork(*random, plan);
-  Weather::Draw(*random, plan);
+  FaultInjector::Draw(*random, plan);
   plan.Add({"second-process", Kind::kFault,
             random->Below(5) == 0 ? 1 + random->Below(50) : 0, 0, 10000});
   for (const char* lie : kLies) {
@@ -599,7 +599,7 @@ Plan DrawLogPlan(uint64_t seed) {
     const bool on = random->Below(5) == 0;
     plan.Add({lie, Kind::kFault, on ? drawn : 0, 0, 10000});
   }
-  Weather::DrawRestarts(*random, plan);
+  FaultInjector::DrawRestarts(*random, plan);
   for (const char* lie : kMediumLies) {
     const uint64_t drawn = 1 + random->Below(30);
     const bool on = random->Below(8) == 0;

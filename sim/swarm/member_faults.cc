@@ -10,7 +10,7 @@ void MemberFaults::AddDiskKinds(const DiskKnobs& knobs) {
   // Two copies of a member are found out by who hears of both. Releases that do
   // not understand each other can divide the log into two majorities, each with
   // a copy: nobody could know.
-  if (weather_.Strikes(knobs.clone)) weather_.KeepCompatible();
+  if (weather_.Injects(knobs.clone)) weather_.KeepCompatible();
   const auto any = [this](io::Random& random) {
     return static_cast<int>(random.Below(log_.founders));
   };

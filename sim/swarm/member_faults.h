@@ -19,7 +19,7 @@
 
 #include "sim/cluster/log_disks.h"
 #include "sim/disk/file_system.h"
-#include "sim/swarm/weather.h"
+#include "sim/swarm/fault_injector.h"
 
 namespace quorate::sim {
 
@@ -47,7 +47,7 @@ class MemberFaults {
   };
 
   // The weather outlives this.
-  MemberFaults(Weather& weather, Log log)
+  MemberFaults(FaultInjector& weather, Log log)
       : weather_(weather), log_(std::move(log)) {}
 
   void AddDiskKinds(const DiskKnobs& knobs);
@@ -76,7 +76,7 @@ class MemberFaults {
   bool may_be_replaced() const { return may_be_replaced_; }
 
  private:
-  Weather& weather_;
+  FaultInjector& weather_;
   const Log log_;
   std::map<int, FileSystem::NodePtr> backups_;
   std::map<int, std::string> lost_;

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 #include "sim/swarm/cluster_swarm.h"
 #include "sim/swarm/log_swarm.h"
 #include "sim/swarm/plan.h"
@@ -186,7 +186,7 @@ TEST_F(SwarmTest, FindsAMasterThatHasForgottenAPromise) {
   for (const char* knob : {"power-loss", "disk-death", "session-expiry"}) {
     ASSERT_TRUE(calm.Set(knob, 1500).ok());
   }
-  Plant(Bug::kAcceptKeepsPromise);
+  EnableMutation(Bug::kAcceptKeepsPromise);
   bool found = false;
   for (uint64_t seed = 1; seed <= 100 && !found; ++seed) {
     World world(seed);
@@ -194,21 +194,21 @@ TEST_F(SwarmTest, FindsAMasterThatHasForgottenAPromise) {
     found = absl::StrContains(world.failure().value_or(""),
                               "has lost nothing, and is quarantined");
   }
-  Plant(Bug::kNone);
+  EnableMutation(Bug::kNone);
   EXPECT_TRUE(found);
 }
 
 TEST_F(SwarmTest, FindsAMasterThatAnswersTooEarly) {
-  Plant(Bug::kPromiseBeforeDurable);
+  EnableMutation(Bug::kPromiseBeforeDurable);
   World world(1);
   kCluster.run(world, Calm(kCluster, 1));
-  Plant(Bug::kNone);
+  EnableMutation(Bug::kNone);
   EXPECT_TRUE(absl::StrContains(world.failure().value_or(""),
                                 "before that is durable"));
 }
 
 // Keeps what was noted of anybody.
-class Notebook final : public Spectator {
+class Notebook final : public WorldObserver {
  public:
   void OnNote(const Note& note) override { noted.insert(note.what); }
   std::set<std::string> noted;
@@ -226,7 +226,7 @@ TEST_F(SwarmTest, MastersSufferThoughTheMembersChange) {
        ++seed) {
     ASSERT_LE(seed, 40);
     World world(seed);
-    world.spectator = &notebook;
+    world.observer = &notebook;
     RunClusterSwarm(world, calm);
     ASSERT_FALSE(world.failure()) << *world.failure();
   }
@@ -240,7 +240,7 @@ TEST_F(SwarmTest, SomeSufferForEver) {
     Notebook notebook;
     for (uint64_t seed = 1; seed <= 20; ++seed) {
       World world(seed);
-      world.spectator = &notebook;
+      world.observer = &notebook;
       swarm.run(world, calm);
       ASSERT_FALSE(world.failure()) << *world.failure();
     }
@@ -259,7 +259,7 @@ TEST_F(SwarmTest, HoldsTheLogToEachWordOfTheOracle) {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     ASSERT_TRUE(calm.Set("ruin", 1 + seed % 3).ok());
     World world(seed);
-    world.spectator = &notebook;
+    world.observer = &notebook;
     RunLogSwarm(world, calm);
     ASSERT_FALSE(world.failure()) << *world.failure();
   }
@@ -271,7 +271,7 @@ TEST_F(SwarmTest, HoldsTheLogToEachWordOfTheOracle) {
 // Nothing else brings a leader down here.
 TEST_F(SwarmTest, FindsAgentsThatStayWithTheirFirstLeader) {
   Plan calm = Calm(kCluster, 1);
-  Plant(Bug::kFirstLeaderForEver);
+  EnableMutation(Bug::kFirstLeaderForEver);
   std::vector<std::string> found;
   for (uint64_t heal_core : {0, 1}) {
     ASSERT_TRUE(calm.Set("heal-core", heal_core).ok());
@@ -283,20 +283,20 @@ TEST_F(SwarmTest, FindsAgentsThatStayWithTheirFirstLeader) {
     }
     found.push_back(failure);
   }
-  Plant(Bug::kNone);
+  EnableMutation(Bug::kNone);
   EXPECT_EQ(found[0], "");
   EXPECT_TRUE(absl::StrContains(found[1], "no task ends")) << found[1];
 }
 
 // Notes whether a framework has heard that.
-class Listener final : public Spectator {
+class Listener final : public WorldObserver {
  public:
-  explicit Listener(absl::string_view news) : news_(news) {}
-  void OnNote(const Note& note) override { heard |= note.whom == news_; }
+  explicit Listener(absl::string_view announcement) : announcement_(announcement) {}
+  void OnNote(const Note& note) override { heard |= note.whom == announcement_; }
   bool heard = false;
 
  private:
-  const absl::string_view news_;
+  const absl::string_view announcement_;
 };
 
 // No spell lasts as long as a master waits for an agent.
@@ -307,7 +307,7 @@ TEST_F(SwarmTest, AnAbsenceOutlastsTheTimeouts) {
   Listener listener("instance1 is TASK_UNREACHABLE");
   for (uint64_t seed = 1; seed <= 40 && !listener.heard; ++seed) {
     World world(seed);
-    world.spectator = &listener;
+    world.observer = &listener;
     RunClusterSwarm(world, calm);
     ASSERT_FALSE(world.failure()) << *world.failure();
   }
@@ -321,7 +321,7 @@ TEST_F(SwarmTest, OfServices) {
   ASSERT_TRUE(calm.Set("services", 2).ok());
   World world(1);
   Listener listener("instance1 is TASK_RUNNING");
-  world.spectator = &listener;
+  world.observer = &listener;
   RunClusterSwarm(world, calm);
   EXPECT_FALSE(world.failure()) << *world.failure();
   EXPECT_TRUE(listener.heard);

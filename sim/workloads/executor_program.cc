@@ -122,8 +122,8 @@ class Surroundings final : public io::Environment {
   io::Random& random() override { return real_.random(); }
   io::Coordination& coordination() override { return real_.coordination(); }
   io::Containers& containers() override { return real_.containers(); }
-  std::unique_ptr<io::Lane> NewLane(absl::string_view name) override {
-    return real_.NewLane(name);
+  std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view name) override {
+    return real_.NewWorkQueue(name);
   }
   void Exit(int code, absl::string_view message) override {
     real_.Exit(code, message);

@@ -14,7 +14,7 @@ using mesos::v1::scheduler::Event;
 constexpr char kRole[] = "*";
 constexpr double kFailoverSeconds = 24 * 3600;
 // Leaves most offers to the cluster's other frameworks, and stays below
-// FairShares::kLongestRefusal.
+// FairShares::kLongestFilter.
 constexpr double kRefuseSeconds = 5;
 
 }  // namespace

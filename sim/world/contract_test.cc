@@ -66,7 +66,7 @@ class SimContractWorld final : public io::contract::ContractWorld {
   }
   void HealCoordination(int process) override {
     for (const Host* server : ensemble_.servers()) {
-      network_.Mend(ip(process), server->ip());
+      network_.ClearFaults(ip(process), server->ip());
     }
   }
   void StopCoordinationServer(int server) override {
@@ -105,7 +105,7 @@ INSTANTIATE_TEST_SUITE_P(Sim, CoordinationContract,
                          Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, DiskContract, Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, EnsembleContract, Values(&sim::NewContractWorld));
-INSTANTIATE_TEST_SUITE_P(Sim, LaneContract, Values(&sim::NewContractWorld));
+INSTANTIATE_TEST_SUITE_P(Sim, WorkQueueContract, Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, NetworkContract, Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, RandomContract, Values(&sim::NewContractWorld));
 

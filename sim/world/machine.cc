@@ -238,10 +238,10 @@ class Process::VirtualDisk final : public ProcessDisk {
 
 // Work runs inline at one instant; its result is told when its disk calls
 // would have been over.
-class Process::VirtualLane final : public io::Lane {
+class Process::VirtualWorkQueue final : public io::WorkQueue {
  public:
-  explicit VirtualLane(Process& process) : process_(process) {}
-  ~VirtualLane() override { *life_ = false; }
+  explicit VirtualWorkQueue(Process& process) : process_(process) {}
+  ~VirtualWorkQueue() override { *life_ = false; }
 
   void Run(std::function<void()> work, std::function<void()> done) override {
     queue_.push_back({std::move(work), std::move(done)});
@@ -500,8 +500,8 @@ io::Network& Process::network() { return *network_; }
 io::Disk& Process::disk() { return *disk_; }
 io::Coordination& Process::coordination() { return *coordination_; }
 io::Containers& Process::containers() { return *containers_; }
-std::unique_ptr<io::Lane> Process::NewLane(absl::string_view) {
-  return std::make_unique<VirtualLane>(*this);
+std::unique_ptr<io::WorkQueue> Process::NewWorkQueue(absl::string_view) {
+  return std::make_unique<VirtualWorkQueue>(*this);
 }
 
 }  // namespace quorate::sim

@@ -193,7 +193,7 @@ class Process final : public io::Environment {
   io::Random& random() override { return *random_; }
   io::Coordination& coordination() override;
   io::Containers& containers() override;
-  std::unique_ptr<io::Lane> NewLane(absl::string_view name) override;
+  std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view name) override;
   void Exit(int code, absl::string_view message) override;
 
  private:
@@ -201,7 +201,7 @@ class Process final : public io::Environment {
   class Life;
   class VirtualClock;
   class VirtualDisk;
-  class VirtualLane;
+  class VirtualWorkQueue;
 
   bool RunsAtOnce() const {
     return alive_ && slow_loop_ == io::Duration::zero() && !paused();

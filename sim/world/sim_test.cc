@@ -240,10 +240,10 @@ TEST(DiskTest, AProcessMayDieAtAnyDiskCall) {
     Host host(world, network, "a", "10.0.0.1");
     Process& process = StartIdle(host);
     process.DieAtDiskCall(n, false);
-    auto lane = process.NewLane("test");
+    auto work_queue = process.NewWorkQueue("test");
     bool done = false;
     std::vector<bool> results;
-    lane->Run(
+    work_queue->Run(
         [&] {
           for (int i = 0; i < 3; ++i) {
             results.push_back(process.disk().MakeDirectories("/d").ok());
@@ -258,16 +258,16 @@ TEST(DiskTest, AProcessMayDieAtAnyDiskCall) {
 }
 
 // The loop may hear late that a piece of work is done.
-TEST(LaneTest, TheNextPieceMayBeginBeforeTheLoopHearsOfTheLast) {
+TEST(WorkQueueTest, TheNextPieceMayBeginBeforeTheLoopHearsOfTheLast) {
   std::set<std::string> orders;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     World world(seed);
     Network network(world, {});
     Host host(world, network, "a", "10.0.0.1");
-    auto lane = StartIdle(host).NewLane("test");
+    auto work_queue = StartIdle(host).NewWorkQueue("test");
     std::string order;
     for (const char* piece : {"a", "b"}) {
-      lane->Run([&order, piece] { order += piece; },
+      work_queue->Run([&order, piece] { order += piece; },
                 [&order] { order += "!"; });
     }
     world.RunFor(1s);
@@ -409,7 +409,7 @@ TEST_F(ZooKeeperTest, AReplyMayGetLostAfterTheDeed) {
     world_.RunFor(io::Duration(i * 10'000));
     for (Host* server : {&z1_, &z2_, &z3_}) Cut(a_, *server);
     world_.RunFor(5s);
-    network_.MendAll();
+    network_.ClearAllFaults();
     world_.RunFor(5s);
     ASSERT_TRUE(status.has_value());
     if (absl::IsUnavailable(*status) && b_client_->Exists(path)) {

@@ -39,7 +39,7 @@ uint64_t StableHash(absl::string_view bytes) {
   return hash;
 }
 
-std::string ToString(const Spectator::Note& note) {
+std::string ToString(const WorldObserver::Note& note) {
   const double seconds =
       std::chrono::duration<double>(note.when.time_since_epoch()).count();
   return absl::StrFormat("%12.6f  %-14s %s%s%s %d", seconds, note.who,
@@ -76,7 +76,7 @@ bool World::RunNext(io::Instant until) {
     now_ = event.when;
     Fold(static_cast<uint64_t>(now_.time_since_epoch().count()));
     Fold(HashOf(event.kind));
-    if (spectator != nullptr) spectator->OnEvent(now_, event.kind, hash_);
+    if (observer != nullptr) observer->OnEvent(now_, event.kind, hash_);
     if (event.runner == nullptr) {
       event.callback();
     } else {
@@ -134,12 +134,12 @@ void World::Fold(uint64_t value) {
 void World::Record(absl::string_view who, const char* what,
                    absl::string_view whom, uint64_t number) {
   // What happens after a failure is only its clearing up.
-  if (failure_ || story_over_) return;
+  if (failure_ || scenario_over_) return;
   Fold(StableHash(who));
   Fold(HashOf(what));
   Fold(number);
-  if (spectator != nullptr) {
-    spectator->OnNote({now_, who, what, whom, number});
+  if (observer != nullptr) {
+    observer->OnNote({now_, who, what, whom, number});
   }
   NoteRecord& note = notes_[next_note_++ % kNotes];
   note.when = now_;
@@ -153,21 +153,21 @@ void World::Note(absl::string_view who, const char* what, uint64_t number) {
   Record(who, what, "", number);
 }
 
-void World::EndStory() {
-  story_over_ = true;
+void World::EndScenario() {
+  scenario_over_ = true;
   checks_.clear();
-  spectator = nullptr;
+  observer = nullptr;
 }
 
 void World::Note(absl::string_view who, const char* what,
                  absl::string_view bytes, absl::string_view whom) {
-  if (failure_ || story_over_) return;
+  if (failure_ || scenario_over_) return;
   Fold(StableHash(bytes));
   Record(who, what, whom, bytes.size());
 }
 
 void World::Took(Fault fault, absl::string_view who) {
-  if (failure_ || story_over_) return;
+  if (failure_ || scenario_over_) return;
   faults_.Add(fault);
   faults_of_[std::string(who)].Add(fault);
   Record(who, NameOf(fault), "", faults_.of(fault));
@@ -180,7 +180,7 @@ const FaultCounts& World::faults_of(absl::string_view who) const {
 }
 
 void World::Span(absl::string_view who, absl::string_view name, bool begins) {
-  if (spectator != nullptr) spectator->OnSpan(now_, who, name, begins);
+  if (observer != nullptr) observer->OnSpan(now_, who, name, begins);
 }
 
 void OpenSpan::Begin(std::string name) {
@@ -205,7 +205,7 @@ void World::FailExpectation(std::string cause) {
 
 void World::FailStuck(std::string cause) {
   if (failure_ || miss_) return;
-  for (const auto& called : witnesses_) {
+  for (const auto& called : diagnostics_) {
     if (const Witness witness = called.lock()) {
       absl::StrAppend(&cause, "\n", (*witness)());
     }
@@ -214,7 +214,7 @@ void World::FailStuck(std::string cause) {
 }
 
 void World::Tolerate(absl::string_view reason) {
-  if (!failure_ && !story_over_) ++tolerated_[std::string(reason)];
+  if (!failure_ && !scenario_over_) ++tolerated_[std::string(reason)];
 }
 
 void World::DeferMissesUntil(uint64_t safety_checks) {

@@ -44,7 +44,7 @@ enum class FailureKind {
 };
 
 // Looks on and changes nothing, so that runs are the same with it and without.
-class Spectator {
+class WorldObserver {
  public:
   struct Note {
     io::Instant when;
@@ -54,7 +54,7 @@ class Spectator {
     uint64_t number = 0;     // of bytes, if bytes were noted
   };
 
-  virtual ~Spectator() = default;
+  virtual ~WorldObserver() = default;
   // An event begins; `kind` lives for ever. `hash` is that of the trace so far.
   virtual void OnEvent(io::Instant, const char* /*kind*/, uint64_t /*hash*/) {}
   virtual void OnNote(const Note&) {}
@@ -71,7 +71,7 @@ class Spectator {
 };
 
 // A line of a report.
-std::string ToString(const Spectator::Note& note);
+std::string ToString(const WorldObserver::Note& note);
 
 // Somebody of whom events are, and who decides when their callbacks run: at
 // once, later, or never.
@@ -95,7 +95,7 @@ class World {
   // The network of this world; null before there is one.
   Network* network = nullptr;
   // Null: nobody looks on. Outlives its use.
-  Spectator* spectator = nullptr;
+  WorldObserver* observer = nullptr;
   // Called when the story begins to wait, with how often it has by then: the
   // steps of a story.
   std::function<void(uint64_t step)> on_step;
@@ -151,7 +151,7 @@ class World {
   }
   // What follows is only the clearing up of a cluster: it is not checked, not
   // noted, counts no faults, and has no spectator.
-  void EndStory();
+  void EndScenario();
 
   // Ends the run as failed: a property was violated. The first cause counts.
   void Fail(std::string cause);
@@ -175,10 +175,10 @@ class World {
   uint64_t safety_checks() const { return safety_checks_; }
   // Asked what it has to say when a run does not get on, while it lives.
   using Witness = std::shared_ptr<const std::function<std::string()>>;
-  [[nodiscard]] Witness CallAsWitness(std::function<std::string()> say) {
+  [[nodiscard]] Witness AddDiagnostics(std::function<std::string()> say) {
     auto witness =
         std::make_shared<const std::function<std::string()>>(std::move(say));
-    witnesses_.push_back(witness);
+    diagnostics_.push_back(witness);
     return witness;
   }
   const std::optional<std::string>& failure() const { return failure_; }
@@ -223,7 +223,7 @@ class World {
   std::array<std::pair<const char*, uint64_t>, 256> kind_hashes_{};
   uint64_t events_run_ = 0;
   uint64_t hash_ = 0xcbf29ce484222325;
-  std::vector<std::weak_ptr<const std::function<std::string()>>> witnesses_;
+  std::vector<std::weak_ptr<const std::function<std::string()>>> diagnostics_;
   std::vector<NoteRecord> notes_;
   size_t next_note_ = 0;
   std::vector<std::function<void()>> checks_;
@@ -239,7 +239,7 @@ class World {
   FaultCounts faults_;
   std::map<std::string, FaultCounts> faults_of_;
   uint64_t steps_ = 0;
-  bool story_over_ = false;
+  bool scenario_over_ = false;
 };
 
 // A span of which one is open at a time, and which ends with this object:

@@ -232,7 +232,7 @@ TEST(ConnectionTest, WatchesAreToldAfterTheNextConnection) {
   service.world.RunFor(5s);
   EXPECT_EQ(changes, 0);
   EXPECT_EQ(service.count(Fault::kWatchLate), 0u);
-  service.network.MendAll();
+  service.network.ClearAllFaults();
   service.world.RunFor(500ms);
   EXPECT_EQ(changes, 1);
   EXPECT_EQ(service.count(Fault::kWatchLate), 1u);

@@ -153,9 +153,9 @@ absl::Status Checkpoints::WriteAgent(const AgentRecord& record) {
   return WriteLink(paths_.MetaAgents(), id);
 }
 
-absl::Status Checkpoints::WriteReign(absl::string_view agent_id,
-                                     const wire::Reign& reign) {
-  return WriteFile(paths_.MetaAgent(agent_id), "reign", EncodeRecord(reign));
+absl::Status Checkpoints::WriteTerm(absl::string_view agent_id,
+                                     const wire::LeaderTerm& term) {
+  return WriteFile(paths_.MetaAgent(agent_id), "reign", EncodeRecord(term));
 }
 
 absl::Status Checkpoints::WriteFramework(const Run& run,

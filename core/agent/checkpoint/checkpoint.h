@@ -81,7 +81,7 @@ struct RecoveredFramework {
 struct RecoveredAgent {
   std::string boot_id;  // Of the machine then; empty if it is not known.
   AgentRecord record;
-  std::optional<wire::Reign> reign;
+  std::optional<wire::LeaderTerm> term;
   std::vector<RecoveredFramework> frameworks;
   // What was damaged and has been given up.
   std::vector<std::string> errors;
@@ -122,7 +122,7 @@ class Checkpoints {
 
   absl::Status WriteBootId(absl::string_view boot_id);
   absl::Status WriteAgent(const AgentRecord& record);
-  absl::Status WriteReign(absl::string_view agent_id, const wire::Reign& reign);
+  absl::Status WriteTerm(absl::string_view agent_id, const wire::LeaderTerm& term);
 
   // These take what EncodeRecord has made. Of a FrameworkInfo:
   absl::Status WriteFramework(const Run& run, const std::string& record);

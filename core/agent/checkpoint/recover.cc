@@ -99,10 +99,10 @@ absl::StatusOr<bool> Reader::ReadAgent() {
   const std::string directory = paths_.MetaAgent(*latest);
   auto found = ReadRecord(directory + "/slave.info", &recovered_.record);
   if (!found.ok() || !*found) return found;
-  wire::Reign reign;
-  found = ReadRecord(directory + "/reign", &reign);
+  wire::LeaderTerm term;
+  found = ReadRecord(directory + "/reign", &term);
   if (!found.ok()) return found;
-  if (*found) recovered_.reign = std::move(reign);
+  if (*found) recovered_.term = std::move(term);
   return true;
 }
 

@@ -10,13 +10,13 @@ Store::Store(io::Environment& environment, const std::string& work_dir)
     : environment_(environment),
       paths_(work_dir),
       checkpoints_(std::make_unique<Checkpoints>(environment.disk(), work_dir)),
-      lane_(environment.NewLane("checkpoints")) {}
+      work_queue_(environment.NewWorkQueue("checkpoints")) {}
 
 Store::~Store() = default;
 
 void Store::Try(Work work, std::function<void(const absl::Status&)> done) {
   auto outcome = std::make_shared<absl::Status>();
-  lane_->Run(
+  work_queue_->Run(
       [this, outcome, work = std::move(work)] {
         *outcome = failed_ ? absl::AbortedError("an earlier write has failed")
                            : work(*checkpoints_);

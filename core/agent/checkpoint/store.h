@@ -39,7 +39,7 @@ class Store {
   // Both are for work on the lane only.
   std::unique_ptr<Checkpoints> checkpoints_;
   bool failed_ = false;
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::agent

@@ -14,7 +14,7 @@
 #include "core/agent/containerizer/orphans.h"
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/containerizer/requirements.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/metrics/metrics.h"
 
 namespace quorate::agent {
@@ -154,7 +154,7 @@ void Containerizer::OnRecordsLoaded(
 }
 
 void Containerizer::RecoverSteps() {
-  if (Planted(Bug::kLaunchStepsNotRecovered)) return OnRecovered();
+  if (Mutated(Bug::kLaunchStepsNotRecovered)) return OnRecovered();
   std::vector<agent::Launch*> live;
   for (const auto& [id, container] : containers_) {
     if (container->phase != Phase::kQueued) live.push_back(&container->launch);
@@ -310,7 +310,7 @@ bool Containerizer::Fail(Container& container, const absl::Status& status) {
     container.termination.reason = TaskStatus::REASON_CONTAINER_LAUNCH_FAILED;
   }
   container.termination.message = std::string(container.launch_error.message());
-  if (Planted(Bug::kFailedLaunchNotUndone)) container.progress.entered = 0;
+  if (Mutated(Bug::kFailedLaunchNotUndone)) container.progress.entered = 0;
   container.phase = Phase::kDraining;
   const std::string id = container.id();
   Destroy(id);

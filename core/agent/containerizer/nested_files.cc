@@ -60,11 +60,11 @@ absl::Status MakeBelow(io::Disk& disk, std::string path,
 NestedFiles::NestedFiles(io::Environment& environment, std::string directory)
     : disk_(environment.disk()),
       directory_(std::move(directory)),
-      lane_(environment.NewLane("containers")) {}
+      work_queue_(environment.NewWorkQueue("containers")) {}
 
 void NestedFiles::Run(std::function<absl::Status()> work, Done done) {
   auto status = std::make_shared<absl::Status>();
-  lane_->Run([status, work = std::move(work)] { *status = work(); },
+  work_queue_->Run([status, work = std::move(work)] { *status = work(); },
              [status, done = std::move(done)] { done(*status); });
 }
 

@@ -46,7 +46,7 @@ class NestedFiles {
 
   io::Disk& disk_;
   const std::string directory_;
-  const std::unique_ptr<io::Lane> lane_;
+  const std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::agent

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::agent {
 
@@ -18,7 +18,7 @@ void Orphans::Destroy(const std::vector<io::ContainerInfo>& running,
     const std::string root = id.substr(0, id.find('.'));
     const bool is_helper = root != id && container.parent.empty();
     if (known.count(is_helper ? root : id) > 0) continue;
-    if (Planted(Bug::kOrphanedContainersKept)) continue;
+    if (Mutated(Bug::kOrphanedContainersKept)) continue;
     LOG(INFO) << "destroying orphaned container " << id;
     environment_.containers().Destroy(id);
     // A helper may be an executor's own child, which has a waiter already.

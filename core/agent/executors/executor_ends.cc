@@ -9,7 +9,7 @@
 #include "core/agent/executors/executors.h"
 #include "core/agent/executors/launching.h"
 #include "core/base/logging.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::agent {
 
@@ -174,7 +174,7 @@ void Executors::Restore(std::vector<RecoveredFramework> frameworks,
     }
     for (const auto& [id, executor] : framework.executors) {
       const auto pid = pids.find(executor->run->container_id);
-      if (rebooted || pid == pids.end() || Planted(Bug::kExecutorsForgotten)) {
+      if (rebooted || pid == pids.end() || Mutated(Bug::kExecutorsForgotten)) {
         missing.push_back(executor->run);
         continue;
       }

@@ -9,7 +9,7 @@
 #include "core/agent/checkpoint/records.h"
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/operations/volume_users.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/resources/operations.h"
 
 namespace quorate::agent {
@@ -185,7 +185,7 @@ void Operations::Commit(Operation operation, absl::StatusOr<Change> change) {
   step_ = Step::kWriting;
   auto done = [this, operation = std::move(operation),
                change = *std::move(change)] { OnCommitted(operation, change); };
-  if (Planted(Bug::kOperationBeforeDurable)) {
+  if (Mutated(Bug::kOperationBeforeDurable)) {
     WriteLater();
     return context_.store.Write([](Checkpoints&) { return absl::OkStatus(); },
                                 done);

@@ -28,9 +28,9 @@ class DiskQueue {
   template <typename Work, typename Done>
   void Run(Work work, Done done) {
     using Result = std::invoke_result_t<Work&, io::Disk&>;
-    if (lane_ == nullptr) lane_ = environment_.NewLane(name_);
+    if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue(name_);
     auto result = std::make_shared<std::optional<Result>>();
-    lane_->Run([result, work = std::move(work),
+    work_queue_->Run([result, work = std::move(work),
                 &disk = environment_.disk()] { result->emplace(work(disk)); },
                [result, done = std::move(done)] { done(std::move(**result)); });
   }
@@ -38,7 +38,7 @@ class DiskQueue {
  private:
   io::Environment& environment_;
   const std::string name_;
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 // Creates or replaces a file, without syncing it.

@@ -3,7 +3,7 @@
 #include "core/agent/fetcher/fetch_step.h"
 #include "core/agent/images/image_step.h"
 #include "core/agent/networks/network_step.h"
-#include "core/agent/runtime/runtime_step.h"
+#include "core/agent/oci/runtime_step.h"
 #include "core/agent/volumes/persistent_volume_step.h"
 #include "core/agent/volumes/volume_step.h"
 

@@ -201,14 +201,14 @@ void Recovery::Finish() {
 void Recovery::Secure() {
   // The process before may have died between writing the reign and syncing it:
   // what was read is not durable yet, and this agent is about to rely on it.
-  std::optional<std::pair<std::string, wire::Reign>> reign;
-  if (recovered_.has_value() && recovered_->reign.has_value()) {
-    reign.emplace(recovered_->record.info().id().value(), *recovered_->reign);
+  std::optional<std::pair<std::string, wire::LeaderTerm>> term;
+  if (recovered_.has_value() && recovered_->term.has_value()) {
+    term.emplace(recovered_->record.info().id().value(), *recovered_->term);
   }
   std::optional<AgentRecord> record;
   if (recovered_.has_value()) record = UpdatedRecord(recovered_->record, info_);
   store_.Try(
-      [&options = options_, &disk = environment_.disk(), reign,
+      [&options = options_, &disk = environment_.disk(), term,
        record](Checkpoints& checkpoints) {
         absl::Status status = checkpoints.WriteBootId(options.boot_id);
         if (status.ok() && record) status = checkpoints.WriteAgent(*record);
@@ -216,8 +216,8 @@ void Recovery::Secure() {
           status = disk.WriteFileDurably(AddressFile(checkpoints.paths()),
                                          options.advertise.ip);
         }
-        if (!status.ok() || !reign.has_value()) return status;
-        return checkpoints.WriteReign(reign->first, reign->second);
+        if (!status.ok() || !term.has_value()) return status;
+        return checkpoints.WriteTerm(term->first, term->second);
       },
       [this](const absl::Status& status) {
         if (absl::IsResourceExhausted(status)) {
@@ -237,10 +237,10 @@ void Recovery::Secure() {
         if (recovered_.has_value()) {
           identity.agent_id = recovered_->record.info().id().value();
           identity.cluster_id = recovered_->record.cluster_id();
-          identity.reign.set_cluster_id(identity.cluster_id);
-          identity.reign.set_epoch(0);
-          if (recovered_->reign.has_value())
-            identity.reign = *recovered_->reign;
+          identity.term.set_cluster_id(identity.cluster_id);
+          identity.term.set_epoch(0);
+          if (recovered_->term.has_value())
+            identity.term = *recovered_->term;
         }
         recovered_.reset();
         listener_->OnRecovered(std::move(identity));

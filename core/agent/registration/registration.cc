@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::agent {
 namespace {
@@ -24,43 +24,43 @@ constexpr io::Duration kMaxPingTimeout = std::chrono::hours(24);
 constexpr io::Duration kDescribeRetry = std::chrono::milliseconds(20);
 constexpr size_t kMaxDeferred = 100000;
 
-auto Age(const wire::Reign& reign) {
-  return std::make_tuple(reign.generation(), reign.epoch());
+auto Age(const wire::LeaderTerm& term) {
+  return std::make_tuple(term.generation(), term.epoch());
 }
 
-bool IsSame(const wire::Reign& a, const wire::Reign& b) {
+bool IsSame(const wire::LeaderTerm& a, const wire::LeaderTerm& b) {
   return a.cluster_id() == b.cluster_id() && Age(a) == Age(b);
 }
 
 // Of a message by which a master commands; null for all others.
-const wire::Reign* ReignOf(const wire::AgentMessage& message) {
+const wire::LeaderTerm* TermOf(const wire::AgentMessage& message) {
   switch (message.kind_case()) {
     case wire::AgentMessage::kPing:
-      return &message.ping().reign();
+      return &message.ping().term();
     case wire::AgentMessage::kRunTask:
-      return &message.run_task().reign();
+      return &message.run_task().term();
     case wire::AgentMessage::kKillTask:
-      return &message.kill_task().reign();
+      return &message.kill_task().term();
     case wire::AgentMessage::kStatusUpdateAcknowledgement:
-      return &message.status_update_acknowledgement().reign();
+      return &message.status_update_acknowledgement().term();
     case wire::AgentMessage::kShutdownFramework:
-      return &message.shutdown_framework().reign();
+      return &message.shutdown_framework().term();
     case wire::AgentMessage::kShutdownExecutor:
-      return &message.shutdown_executor().reign();
+      return &message.shutdown_executor().term();
     case wire::AgentMessage::kShutdownAgent:
-      return &message.shutdown_agent().reign();
+      return &message.shutdown_agent().term();
     case wire::AgentMessage::kReconcileTasks:
-      return &message.reconcile_tasks().reign();
+      return &message.reconcile_tasks().term();
     case wire::AgentMessage::kFrameworkMessage:
-      return &message.framework_message().reign();
+      return &message.framework_message().term();
     case wire::AgentMessage::kFrameworkReturned:
-      return &message.framework_returned().reign();
+      return &message.framework_returned().term();
     case wire::AgentMessage::kApplyOperation:
-      return &message.apply_operation().reign();
+      return &message.apply_operation().term();
     case wire::AgentMessage::kAcknowledgeOperationStatus:
-      return &message.acknowledge_operation_status().reign();
+      return &message.acknowledge_operation_status().term();
     case wire::AgentMessage::kDrainAgent:
-      return &message.drain_agent().reign();
+      return &message.drain_agent().term();
     default:
       return nullptr;
   }
@@ -104,7 +104,7 @@ Registration::Registration(io::Environment& environment,
 void Registration::Start(const io::Endpoint& self, Identity identity) {
   self_ = self;
   identity_ = std::move(identity);
-  newest_ = identity_.reign;
+  newest_ = identity_.term;
   Detect();
 }
 
@@ -136,7 +136,7 @@ void Registration::OnLeader(const std::optional<MasterInfo>& leader) {
   // Without news the link to the last leader is as good as any.
   if (!leader.has_value()) return;
   if (dialer_ != nullptr &&
-      (IsSameMaster(*leader, dialed_) || Planted(Bug::kFirstLeaderForEver))) {
+      (IsSameMaster(*leader, dialed_) || Mutated(Bug::kFirstLeaderForEver))) {
     return;
   }
   HangUp();
@@ -249,24 +249,24 @@ absl::Status Registration::CheckId(const std::string& agent_id) const {
       absl::StrCat("it assigned this agent the different id '", agent_id, "'"));
 }
 
-absl::Status Registration::CheckReign(const wire::Reign& reign) const {
-  if (newest_.has_epoch() && reign.cluster_id() != newest_.cluster_id()) {
+absl::Status Registration::CheckTerm(const wire::LeaderTerm& term) const {
+  if (newest_.has_epoch() && term.cluster_id() != newest_.cluster_id()) {
     return absl::FailedPreconditionError("it belongs to another cluster");
   }
-  if (Age(reign) < Age(newest_) && !Planted(Bug::kEpochIgnored)) {
+  if (Age(term) < Age(newest_) && !Mutated(Bug::kEpochIgnored)) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "stale epoch ", reign.epoch(),
+        "stale epoch ", term.epoch(),
         "; this agent has already accepted epoch ", newest_.epoch()));
   }
   return absl::OkStatus();
 }
 
 void Registration::OnAnswer(const std::string& agent_id,
-                            const wire::Reign& reign, int64_t ping_timeout_ns) {
+                            const wire::LeaderTerm& term, int64_t ping_timeout_ns) {
   // A repeated answer is not news.
   if (phase_ != Phase::kRegistering) return;
   absl::Status checked = CheckId(agent_id);
-  if (checked.ok()) checked = CheckReign(reign);
+  if (checked.ok()) checked = CheckTerm(term);
   if (!checked.ok()) {
     LOG(ERROR) << "ignoring master " << dialed_.address().ip() << ":"
                << dialed_.address().port() << ": " << checked.message();
@@ -276,14 +276,14 @@ void Registration::OnAnswer(const std::string& agent_id,
   ping_timeout_ = std::clamp(io::Duration(ping_timeout_ns), kMinPingTimeout,
                              kMaxPingTimeout);
   phase_ = Phase::kPersisting;
-  newest_ = reign;
-  Persist(agent_id, reign);
+  newest_ = term;
+  Persist(agent_id, term);
 }
 
 void Registration::Persist(const std::string& agent_id,
-                           const wire::Reign& reign) {
+                           const wire::LeaderTerm& term) {
   const uint64_t attempt = ++attempt_;
-  if (!identity_.agent_id.empty() && IsSame(reign, identity_.reign)) {
+  if (!identity_.agent_id.empty() && IsSame(term, identity_.term)) {
     return OnPersisted(attempt);
   }
   std::optional<AgentRecord> record;
@@ -293,17 +293,17 @@ void Registration::Persist(const std::string& agent_id,
     record.emplace();
     record->mutable_info()->Swap(description.mutable_agent_info());
     record->mutable_info()->mutable_id()->set_value(agent_id);
-    record->set_cluster_id(reign.cluster_id());
+    record->set_cluster_id(term.cluster_id());
   }
   store_.Write(
-      [agent_id, reign, record](Checkpoints& checkpoints) {
-        const absl::Status status = checkpoints.WriteReign(agent_id, reign);
+      [agent_id, term, record](Checkpoints& checkpoints) {
+        const absl::Status status = checkpoints.WriteTerm(agent_id, term);
         if (!status.ok() || !record.has_value()) return status;
         return checkpoints.WriteAgent(*record);
       },
-      [this, attempt, agent_id, reign] {
+      [this, attempt, agent_id, term] {
         // True from now on, whatever has become of the link.
-        identity_ = {agent_id, reign.cluster_id(), reign};
+        identity_ = {agent_id, term.cluster_id(), term};
         OnPersisted(attempt);
       });
 }
@@ -312,7 +312,7 @@ void Registration::OnPersisted(uint64_t attempt) {
   if (attempt != attempt_ || phase_ != Phase::kPersisting) return;
   phase_ = Phase::kRegistered;
   LOG(INFO) << "registered as " << identity_.agent_id << " in epoch "
-            << identity_.reign.epoch();
+            << identity_.term.epoch();
   ArmPingTimeout();
   listener_->OnRegistered(identity_.agent_id);
   while (registered() && attempt == attempt_ && !deferred_.empty()) {
@@ -338,12 +338,12 @@ void Registration::OnMessage(absl::string_view payload) {
   }
   if (message.has_agent_registered()) {
     const auto& answer = message.agent_registered();
-    return OnAnswer(answer.agent_id().value(), answer.reign(),
+    return OnAnswer(answer.agent_id().value(), answer.term(),
                     answer.ping_timeout_ns());
   }
   if (message.has_agent_reregistered()) {
     const auto& answer = message.agent_reregistered();
-    return OnAnswer(answer.agent_id().value(), answer.reign(),
+    return OnAnswer(answer.agent_id().value(), answer.term(),
                     answer.ping_timeout_ns());
   }
   if (phase_ != Phase::kPersisting) return Dispatch(std::move(message));
@@ -355,13 +355,13 @@ QueueSize Registration::queue() const {
 }
 
 void Registration::Dispatch(wire::AgentMessage message) {
-  const wire::Reign* reign = ReignOf(message);
-  if (reign == nullptr) return;
+  const wire::LeaderTerm* term = TermOf(message);
+  if (term == nullptr) return;
   // A master may refuse to register an agent.
   const bool refused = message.has_shutdown_agent() &&
-                       phase_ == Phase::kRegistering && CheckReign(*reign).ok();
-  if (!refused && !(registered() && IsSame(*reign, identity_.reign))) {
-    LOG(WARNING) << "dropping a message of epoch " << reign->epoch();
+                       phase_ == Phase::kRegistering && CheckTerm(*term).ok();
+  if (!refused && !(registered() && IsSame(*term, identity_.term))) {
+    LOG(WARNING) << "dropping a message of epoch " << term->epoch();
     return;
   }
   if (message.has_ping()) return OnPing(message.ping());

@@ -48,7 +48,7 @@ class Registration final : private wire::Dialer::Listener {
   struct Identity {
     std::string agent_id;
     std::string cluster_id;
-    wire::Reign reign;  // The newest that was obeyed.
+    wire::LeaderTerm term;  // The newest that was obeyed.
   };
 
   // All arguments outlive the object.
@@ -98,11 +98,11 @@ class Registration final : private wire::Dialer::Listener {
   void Register();
   void RegisterLater();
   void Dispatch(wire::AgentMessage message);
-  void OnAnswer(const std::string& agent_id, const wire::Reign& reign,
+  void OnAnswer(const std::string& agent_id, const wire::LeaderTerm& term,
                 int64_t ping_timeout_ns);
   absl::Status CheckId(const std::string& agent_id) const;
-  absl::Status CheckReign(const wire::Reign& reign) const;
-  void Persist(const std::string& agent_id, const wire::Reign& reign);
+  absl::Status CheckTerm(const wire::LeaderTerm& term) const;
+  void Persist(const std::string& agent_id, const wire::LeaderTerm& term);
   void OnPersisted(uint64_t attempt);
   void OnPing(const wire::Ping& ping);
   void ArmPingTimeout();
@@ -115,7 +115,7 @@ class Registration final : private wire::Dialer::Listener {
 
   io::Endpoint self_;
   Identity identity_;   // Durable.
-  wire::Reign newest_;  // None older is obeyed; may not be durable yet.
+  wire::LeaderTerm newest_;  // None older is obeyed; may not be durable yet.
   std::unique_ptr<election::Detector> detector_;
   std::optional<mesos::v1::MasterInfo> leader_;
   mesos::v1::MasterInfo dialed_;  // To whom dialer_ is.

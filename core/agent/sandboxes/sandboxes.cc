@@ -107,7 +107,7 @@ Sandboxes::Sandboxes(io::Environment& environment, const AgentOptions& options,
       succeeded_(metrics.AddCounter("gc/path_removals_succeeded")),
       failed_(metrics.AddCounter("gc/path_removals_failed")),
       walk_(environment.disk(), options.work_dir),
-      lane_(environment.NewLane("sandboxes")) {
+      work_queue_(environment.NewWorkQueue("sandboxes")) {
   metrics.AddGauge("gc/path_removals_pending",
                    [this] { return static_cast<double>(kept_.size()); });
   metrics.AddGauge("slave/executor_directory_max_allowed_age_secs", [this] {
@@ -134,7 +134,7 @@ void Sandboxes::Survey() {
   };
   auto result = std::make_shared<Result>();
   const bool has_room = kept_.size() < kMaxKept;
-  lane_->Run(
+  work_queue_->Run(
       [this, result, has_room] {
         if (has_room && !walk_.over()) result->found = walk_.Next();
         result->used = ShareUsed(environment_.disk(), options_.work_dir);
@@ -173,7 +173,7 @@ void Sandboxes::DeleteSome(io::Duration keep_for) {
   }
   if (due.empty()) return walk_.over() ? Rest() : Survey();
   auto outcomes = std::make_shared<std::vector<absl::Status>>();
-  lane_->Run(
+  work_queue_->Run(
       [this, due, outcomes] {
         for (const std::string& path : due) {
           outcomes->push_back(environment_.disk().RemoveTree(path));

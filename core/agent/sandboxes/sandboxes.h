@@ -99,7 +99,7 @@ class Sandboxes {
   io::Timer timer_;
   SandboxWalk walk_;
   // Large trees take their time. Uses walk_.
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::agent

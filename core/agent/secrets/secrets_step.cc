@@ -36,8 +36,8 @@ class SecretsStep final : public LaunchStep {
       SetVariables(work->command, &launch.spec);
       return done(absl::OkStatus());
     }
-    if (lane_ == nullptr) lane_ = environment_.NewLane("secrets");
-    lane_->Run(
+    if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue("secrets");
+    work_queue_->Run(
         [this, work] {
           work->status =
               work->references.Resolve(environment_.disk(), secrets_dir_);
@@ -59,7 +59,7 @@ class SecretsStep final : public LaunchStep {
 
   io::Environment& environment_;
   const std::string secrets_dir_;
-  std::unique_ptr<io::Lane> lane_;  // Created for the first reference.
+  std::unique_ptr<io::WorkQueue> work_queue_;  // Created for the first reference.
 };
 
 }  // namespace

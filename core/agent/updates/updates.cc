@@ -6,7 +6,7 @@
 
 #include "core/agent/checkpoint/records.h"
 #include "core/api/local_message.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::agent {
 namespace {
@@ -154,7 +154,7 @@ void Updates::CarryOut(StatusUpdates::Outputs outputs) {
   for (Output& output : outputs) {
     if (output.write > 0) {
       Persist(output);
-    } else if (output.after > durable_ && !Planted(Bug::kUpdateBeforeDurable)) {
+    } else if (output.after > durable_ && !Mutated(Bug::kUpdateBeforeDurable)) {
       waiting_.push_back(std::move(output));
     } else {
       ready.push_back(std::move(output));
@@ -195,12 +195,12 @@ void Updates::Release(const Output& output) {
       return listener_->OnAccepted(update);
     case Output::Kind::kForward:
       listener_->OnForward(update);
-      if (Planted(Bug::kForwardAcknowledges)) {
+      if (Mutated(Bug::kForwardAcknowledges)) {
         Acknowledge(update.stream, update.uuid);
       }
       return;
     case Output::Kind::kFinished:
-      if (!Planted(Bug::kStreamsKept)) runs_.erase(update.stream);
+      if (!Mutated(Bug::kStreamsKept)) runs_.erase(update.stream);
       return listener_->OnFinished(update);
     case Output::Kind::kPersistUpdate:
     case Output::Kind::kPersistAcknowledgement:

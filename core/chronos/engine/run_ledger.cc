@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::chronos {
 namespace {
@@ -67,7 +67,7 @@ void RunLedger::OpenDueRuns(Job& job, Millis now) {
     Record(job, *run, Run::MISSED,
            "it had not been launched when the next run was due", now);
   }
-  if (due.count > 1 && !Planted(Bug::kChronosSkipsSilently)) {
+  if (due.count > 1 && !Mutated(Bug::kChronosSkipsSilently)) {
     Run& earlier = NewRun(job, Run::SCHEDULE, due.first);
     if (due.count > 2) {
       earlier.set_range_count(due.count - 1);

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/logging.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/chronos/mesos/matching.h"
 
 namespace quorate::chronos {
@@ -138,7 +138,7 @@ void Session::OnOffer(const Offer& offer, Millis now) {
   Offer::Operation& operation = *accept.add_operations();
   operation.set_type(Offer::Operation::LAUNCH);
   operation.mutable_launch()->Swap(&launch);
-  if (Planted(Bug::kChronosLaunchBeforeDurable)) return Send(std::move(call));
+  if (Mutated(Bug::kChronosLaunchBeforeDurable)) return Send(std::move(call));
   SendWhenDurable(std::move(call));
 }
 
@@ -146,7 +146,7 @@ void Session::OnUpdate(const mesos::v1::TaskStatus& status) {
   unconfirmed_.erase(status.task_id().value());
   engine_.tasks().OnUpdate(ToTaskUpdate(status), host_.Advance());
   if (!status.has_uuid()) return host_.Commit(nullptr);
-  if (Planted(Bug::kChronosAckBeforeDurable)) driver_->Acknowledge(status);
+  if (Mutated(Bug::kChronosAckBeforeDurable)) driver_->Acknowledge(status);
   // If the driver drops the acknowledgement, the agent sends the update again.
   host_.Commit([this, status, subscription = subscription_] {
     if (subscription == subscription_) driver_->Acknowledge(status);

@@ -36,17 +36,17 @@ void LeaderClient::AskMasters(const std::vector<io::Endpoint>& masters) {
                       .timeout = options_.timeout,
                       .until_leader = true,
                       .authorization = options_.authorization},
-      [this](const std::vector<Testimony>& reports) { OnSurvey(reports); });
+      [this](const std::vector<StatusReport>& reports) { OnSurvey(reports); });
 }
 
-void LeaderClient::OnSurvey(const std::vector<Testimony>& reports) {
-  const Testimony* leader = LeaderOf(reports);
+void LeaderClient::OnSurvey(const std::vector<StatusReport>& reports) {
+  const StatusReport* leader = LeaderOf(reports);
   if (leader == nullptr) {
     return Finish(absl::UnavailableError(NoLeader(reports).message()));
   }
   // The one master that the user has named may be the next to fail.
   options_.masters.masters.clear();
-  for (const Testimony& report : reports) {
+  for (const StatusReport& report : reports) {
     options_.masters.masters.push_back(report.master);
   }
   // The survey leaves out masters that answer late, and skips duplicates.

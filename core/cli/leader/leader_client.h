@@ -38,7 +38,7 @@ class LeaderClient {
  private:
   void FindLeader();
   void AskMasters(const std::vector<io::Endpoint>& masters);
-  void OnSurvey(const std::vector<Testimony>& reports);
+  void OnSurvey(const std::vector<StatusReport>& reports);
   void Transmit();
   void OnResponse(const absl::StatusOr<http::Response>& response);
   void Finish(absl::StatusOr<std::string> outcome);

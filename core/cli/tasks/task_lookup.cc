@@ -151,11 +151,11 @@ void TaskLookup::FindLeader(const std::vector<io::Endpoint>& masters) {
                       .timeout = timeout_,
                       .until_leader = true,
                       .authorization = query_.authorization},
-      [this](const std::vector<Testimony>& reports) { AskLeader(reports); });
+      [this](const std::vector<StatusReport>& reports) { AskLeader(reports); });
 }
 
-void TaskLookup::AskLeader(const std::vector<Testimony>& reports) {
-  const Testimony* leader = LeaderOf(reports);
+void TaskLookup::AskLeader(const std::vector<StatusReport>& reports) {
+  const StatusReport* leader = LeaderOf(reports);
   if (leader == nullptr) return done_(NoLeader(reports));
   leader_ = std::make_unique<http::ClientConnection>(
       environment_.clock(), environment_.network(), leader->master,

@@ -56,7 +56,7 @@ class TaskLookup {
 
  private:
   void FindLeader(const std::vector<io::Endpoint>& masters);
-  void AskLeader(const std::vector<Testimony>& reports);
+  void AskLeader(const std::vector<StatusReport>& reports);
 
   io::Environment& environment_;
   const io::Duration timeout_;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/node/log_core.h"
 #include "core/log/paxos/messages.h"
 
@@ -43,7 +43,7 @@ void LogNode::Core::CatchUp() {
 // everybody has been asked, also if some are heard and do not hear.
 void LogNode::Core::AskAnother() {
   // Followers hear nothing of each other unless they ask.
-  if (!Planted(Bug::kOnlyLeaderAsked)) SendHelloIfDue();
+  if (!Mutated(Bug::kOnlyLeaderAsked)) SendHelloIfDue();
   const auto has_more = [this](const std::pair<const MemberId, PeerFacts>& it) {
     return it.second.learned_upto > WholeUpto() &&
            Now() - it.second.heard < kRecently;
@@ -219,7 +219,7 @@ void LogNode::Core::Read(uint64_t from, uint64_t to, LogNode::OnRead done) {
           if (entry->type() == APPEND) {
             for (const std::string& payload : entry->payload()) {
               range.entries.push_back({position, payload});
-              if (Planted(Bug::kBatchReadInPart)) break;
+              if (Mutated(Bug::kBatchReadInPart)) break;
             }
           }
           ++position;

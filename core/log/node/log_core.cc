@@ -7,7 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
 
 namespace quorate::log {
@@ -44,7 +44,7 @@ LogNode::Core::Core(io::Environment& environment, LogOptions options,
 
 MemberId LogNode::Core::FreshId() {
   MemberId id = random_->UuidBytes();
-  if (Planted(Bug::kWipedKeepsId)) {
+  if (Mutated(Bug::kWipedKeepsId)) {
     id = options_.address.ToString();
     id.resize(kMemberIdBytes, '.');
   }
@@ -85,7 +85,7 @@ void LogNode::Core::Start() {
 }
 
 void LogNode::Core::OnOpened(ReplicaState state) {
-  acquaintances_.emplace(me(), state.seen);
+  peer_history_.emplace(me(), state.seen);
   acceptor_.emplace(me(), std::move(state));
   acceptor_->set_max_pending_bytes(max_entry_bytes());
   acceptor_->set_max_votes_ahead(max_votes_ahead());
@@ -170,7 +170,7 @@ void LogNode::Core::BecomeActive() {
     UpdateVoting();
     Settle();
   });
-  acquaintances_->OnConfig(MembersOf(config()));
+  peer_history_->OnConfig(MembersOf(config()));
   if (options_.builtin_election) {
     election_.emplace(me(),
                       Election::Options{options_.min_election_timeout,
@@ -184,7 +184,7 @@ void LogNode::Core::BecomeActive() {
 
 // Not before others have said what they remember of this replica.
 void LogNode::Core::UpdateVoting() {
-  const bool told = handshake_->done() || Planted(Bug::kHandshakeSkipped);
+  const bool told = handshake_->done() || Mutated(Bug::kHandshakeSkipped);
   acceptor_->set_voting(told && !quarantined() && !outdated());
 }
 
@@ -304,7 +304,7 @@ void LogNode::Core::Tick() {
     CarryMembership(std::move(output));
   }
   WatchForLeader();
-  if (acquaintances_->changed()) acceptor_->RequestWrite();
+  if (peer_history_->changed()) acceptor_->RequestWrite();
   NoteSight();
   if (!ready_) return;
   Repair();
@@ -492,7 +492,7 @@ void LogNode::Core::OnConfigInForce(uint64_t position) {
   }
   handshake_->OnConfig(members);
   UpdateVoting();
-  acquaintances_->OnConfig(members);
+  peer_history_->OnConfig(members);
   if (election_) election_->OnConfig(members);
   if (quorum_check_) quorum_check_->OnConfig(members, Now());
   if (reads_) reads_->OnConfig(members);
@@ -508,7 +508,7 @@ void LogNode::Core::ApplyTruncation(uint64_t position,
   Truncation truncation;
   CHECK(truncation.ParseFromString(entry.payload(0)));
   TruncateTo(std::min(truncation.to(), position) +
-             (Planted(Bug::kTruncatesMore) ? 1 : 0));
+             (Mutated(Bug::kTruncatesMore) ? 1 : 0));
 }
 
 void LogNode::Core::TruncateTo(uint64_t to) {
@@ -518,7 +518,7 @@ void LogNode::Core::TruncateTo(uint64_t to) {
   Base base;
   base.set_position(to);
   base.set_config_position(in_force->first);
-  *base.mutable_config() = Planted(Bug::kTruncationForgetsConfig)
+  *base.mutable_config() = Mutated(Bug::kTruncationForgetsConfig)
                                ? identity().members()
                                : in_force->second;
   configs_.erase(configs_.begin(), in_force);
@@ -597,7 +597,7 @@ void LogNode::Core::Flush() {
   flushed_write_ = acceptor_->writes();
   DurableWrite write = acceptor_->TakeWrite();
   // What was seen of the others travels along: it trails by a vote at most.
-  if (persistence_.CanNote()) write.seen = acquaintances_->TakeChanged();
+  if (persistence_.CanNote()) write.seen = peer_history_->TakeChanged();
   persistence_.Write(std::move(write));
 }
 

@@ -262,7 +262,7 @@ class LogNode::Core final : public Peers::Listener,
   std::optional<Acceptor> acceptor_;
   std::optional<Formation> formation_;
   std::optional<Handshake> handshake_;
-  std::optional<Acquaintances> acquaintances_;
+  std::optional<PeerHistory> peer_history_;
   std::optional<Election> election_;
   std::optional<Proposer> proposer_;
 

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/node/log_core.h"
 #include "core/log/paxos/messages.h"
 
@@ -54,13 +54,13 @@ void LogNode::Core::TryToLead() {
                           "cannot lead"));
   }
   uint64_t round = std::max(acceptor_->promised().round, highest_round_) + 1;
-  if (Planted(Bug::kBallotReused) && acceptor_->promised().member == me()) {
+  if (Mutated(Bug::kBallotReused) && acceptor_->promised().member == me()) {
     round = acceptor_->promised().round;
   }
   ++elections_;
   stood_ = Now();
   proposer_.emplace(me(), MembersOf(config()), Ballot{round, me()}, applied_);
-  if (Planted(Bug::kQuorumOfFlag)) proposer_->PlantQuorum(options_.quorum);
+  if (Mutated(Bug::kQuorumOfFlag)) proposer_->MutateQuorum(options_.quorum);
   LOG(INFO) << "trying to lead the log in round " << round;
   Proposer::Output output;
   proposer_->Start(&output);
@@ -117,7 +117,7 @@ void LogNode::Core::Lead() {
   leading_ = true;
   const io::Instant now = Now();
   const uint64_t epoch =
-      Planted(Bug::kEpochCounted) ? elections_ : *proposer_->epoch();
+      Mutated(Bug::kEpochCounted) ? elections_ : *proposer_->epoch();
   leader_ = me();
   leader_ballot_ = proposer_->ballot();
   leader_address_ = options_.address.ToString();
@@ -277,7 +277,7 @@ void LogNode::Core::NextAppend() {
     if (append.type != entry->type() || !fits) break;
     if (append.type == TRUNCATE && !under_way_.empty()) break;
     bytes += append.payload.size();
-    if (Planted(Bug::kAckBeforeChosen)) append.done(applied_);
+    if (Mutated(Bug::kAckBeforeChosen)) append.done(applied_);
     entry->add_payload(std::move(append.payload));
     under_way_.push_back(std::move(append.done));
     appends_.pop_front();
@@ -355,7 +355,7 @@ void LogNode::Core::Barrier(OnDone done) {
   if (barriers_.size() >= kMaxAppends) {
     return done(absl::ResourceExhaustedError("too many reads are waiting"));
   }
-  if (Planted(Bug::kReadWithoutQuorum)) return done(absl::OkStatus());
+  if (Mutated(Bug::kReadWithoutQuorum)) return done(absl::OkStatus());
   const uint64_t id = next_request_++;
   barriers_[id] = std::move(done);
   reads_->Read(id);

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/node/log_core.h"
 #include "core/log/paxos/messages.h"
 
@@ -31,7 +31,7 @@ void LogNode::Core::OnPeerDown(const MemberId& member,
                                const io::Endpoint& address) {
   if (!election_ || member.empty() || member != leader_) return;
   // Elsewhere it is a process on a copy of the leader's disk.
-  if (address.ToString() != leader_address_ && !Planted(Bug::kCopyIsLeader)) {
+  if (address.ToString() != leader_address_ && !Mutated(Bug::kCopyIsLeader)) {
     return;
   }
   election_->OnLeaderGone(Now());
@@ -91,15 +91,15 @@ void LogNode::Core::OnOtherGeneration(const LogMessage& message) {
 
 // Whether it comes from the latest life of that replica, and the only one.
 bool LogNode::Core::Admit(const LogMessage& message) {
-  switch (acquaintances_->OnHeader(message.from(), message.incarnation(),
+  switch (peer_history_->OnHeader(message.from(), message.incarnation(),
                                    message.boot_nonce())) {
-    case Acquaintances::Verdict::kAccept:
+    case PeerHistory::Verdict::kAccept:
       break;
     // An answer is not answered: the other side may think the same of us.
-    case Acquaintances::Verdict::kOlderLife:
+    case PeerHistory::Verdict::kOlderIncarnation:
       if (!message.has_hello_reply()) TellEach(message.from(), false);
       return false;
-    case Acquaintances::Verdict::kCloned:
+    case PeerHistory::Verdict::kCloned:
       if (!message.has_hello_reply()) TellEach(message.from(), true);
       return false;
   }
@@ -172,7 +172,7 @@ void LogNode::Core::HandleReply(const LogMessage& message) {
   Proposer::Output output;
   switch (message.kind_case()) {
     case LogMessage::kPromiseReply:
-      acquaintances_->OnPromised(from,
+      peer_history_->OnPromised(from,
                                  FromProto(message.promise_reply().promised()));
       if (!proposer_) break;
       proposer_->OnPromiseReply(from, message.promise_reply(), &output);
@@ -186,7 +186,7 @@ void LogNode::Core::HandleReply(const LogMessage& message) {
       break;
     case LogMessage::kWriteReply:
       if (message.write_reply().result() == OK) {
-        acquaintances_->OnVoted(from, message.write_reply().position() + 1);
+        peer_history_->OnVoted(from, message.write_reply().position() + 1);
       }
       if (!proposer_) break;
       proposer_->OnWriteReply(from, message.write_reply(), &output);
@@ -279,7 +279,7 @@ void LogNode::Core::OnHello(const LogMessage& message) {
 
 HelloReply LogNode::Core::WhatIsSeenOf(const MemberId& id) const {
   HelloReply reply;
-  if (auto seen = acquaintances_->SeenOf(id)) *reply.mutable_seen() = *seen;
+  if (auto seen = peer_history_->SeenOf(id)) *reply.mutable_seen() = *seen;
   *reply.mutable_genesis() = identity().members();
   return reply;
 }
@@ -304,7 +304,7 @@ void LogNode::Core::TellEach(const MemberId& id, bool cloned) {
 }
 
 void LogNode::Core::OnHelloReply(const LogMessage& message) {
-  if (Planted(Bug::kHandshakeSkipped)) return;
+  if (Mutated(Bug::kHandshakeSkipped)) return;
   Handshake::Output output;
   handshake_->OnProgress(acceptor_->promised(), acceptor_->voted_end());
   handshake_->OnReply(message.from(), message.hello_reply(), &output);
@@ -340,12 +340,12 @@ void LogNode::Core::OnWrite(const MemberId& from, Write* write,
     NoteCommit(write->position(), from);
   }
   for (const MemberEnd& acked : write->acked()) {
-    if (acked.id() == from) acquaintances_->OnVoted(from, acked.end());
+    if (acked.id() == from) peer_history_->OnVoted(from, acked.end());
     if (acked.id() != me()) {
-      acquaintances_->OnOthersVote(acked.id(), acked.end());
+      peer_history_->OnOthersVote(acked.id(), acked.end());
     }
   }
-  if (Planted(Bug::kConfigOnAccept) && write->entry().type() == CONFIG &&
+  if (Mutated(Bug::kConfigOnAccept) && write->entry().type() == CONFIG &&
       configs_[write->position()].ParseFromString(write->entry().payload(0))) {
     OnConfigInForce(write->position());
   }
@@ -383,8 +383,8 @@ void LogNode::Core::OnHeartbeatReply(const LogMessage& message) {
   const HeartbeatReply& reply = message.heartbeat_reply();
   const MemberId& from = message.from();
   const Ballot promised = FromProto(reply.promised());
-  acquaintances_->OnPromised(from, promised);
-  acquaintances_->OnVoted(from, reply.end());
+  peer_history_->OnPromised(from, promised);
+  peer_history_->OnVoted(from, reply.end());
   if (auto facts = facts_.find(from); facts != facts_.end()) {
     facts->second.declared_quorum = reply.declared_quorum();
     facts->second.address = reply.address();
@@ -458,7 +458,7 @@ void LogNode::Core::Stamp(const MemberId& to, LogMessage* message) const {
   message->set_cluster_id(cluster_id_);
   message->set_generation(identity().generation());
   message->set_from(me());
-  if (identity().has_last_life() && !Planted(Bug::kQuarantinedLivesOn)) {
+  if (identity().has_last_life() && !Mutated(Bug::kQuarantinedGetsNewIncarnation)) {
     message->set_incarnation(identity().last_life().incarnation());
     message->set_boot_nonce(identity().last_life().boot_nonce());
   } else {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/node/log_core.h"
 #include "core/log/paxos/messages.h"
 
@@ -57,7 +57,7 @@ std::string LogNode::Core::Outdated() const {
 
 // Why nothing goes on, if nothing does.
 Explanation LogNode::Core::Explain() const {
-  if (Planted(Bug::kHaltUnexplained)) return {};
+  if (Mutated(Bug::kHaltUnexplained)) return {};
   if (outdated())
     return {Outdated(), "move its directory away, start it empty"};
   switch (State()) {
@@ -154,7 +154,7 @@ LogStatus::Peer LogNode::Core::Describe(const MemberId& id,
       facts.heard == io::Instant() ? io::Duration::max() : Now() - facts.heard;
   const bool there =
       facts.said_hello != io::Instant() && Now() - facts.said_hello <= kSilent;
-  if (acquaintances_->cloned(id)) {
+  if (peer_history_->cloned(id)) {
     peer.state = "cloned";
   } else if (facts.status == QUARANTINED && (there || peer.silent <= kSilent)) {
     peer.state = "quarantined";

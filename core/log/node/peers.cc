@@ -7,7 +7,7 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::log {
 
@@ -132,7 +132,7 @@ bool Peers::SendToProcesses(const MemberId* to, absl::string_view payload) {
   std::vector<Process> reached;
   const auto send = [&](auto& link, bool again) {
     if (to != nullptr && link.member() != *to) return;
-    if (Planted(Bug::kOneCopyTold) && to != nullptr && !reached.empty()) return;
+    if (Mutated(Bug::kOneCopyNotified) && to != nullptr && !reached.empty()) return;
     const Process process(link.member(), link.address());
     if (!again && std::ranges::count(reached, process) != 0) return;
     if (link.Send(payload)) reached.push_back(process);
@@ -151,7 +151,7 @@ bool Peers::Send(const MemberId& to, absl::string_view payload) {
 }
 
 void Peers::SendToEach(const MemberId& to, absl::string_view payload) {
-  if (Planted(Bug::kOneCopyTold)) return void(Send(to, payload));
+  if (Mutated(Bug::kOneCopyNotified)) return void(Send(to, payload));
   for (auto& [address, dialed] : dialed_) {
     if (dialed->member() == to) dialed->Send(payload);
   }

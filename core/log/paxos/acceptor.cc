@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::log {
 namespace {
@@ -130,10 +130,10 @@ SlotProto Acceptor::Describe(uint64_t position) const {
     return described;
   }
   auto found = slots_.find(position);
-  const bool blind = position < blind_below_ && !Planted(Bug::kDamagedIsNone);
+  const bool blind = position < blind_below_ && !Mutated(Bug::kDamagedIsNone);
   if (found == slots_.end()) {
     const bool unknown =
-        blind || (InHole(position) && !Planted(Bug::kDamagedIsNone));
+        blind || (InHole(position) && !Mutated(Bug::kDamagedIsNone));
     described.set_state(unknown ? SlotProto::UNKNOWN : SlotProto::NONE);
     return described;
   }
@@ -145,7 +145,7 @@ SlotProto Acceptor::Describe(uint64_t position) const {
   }
   const Slot& slot = found->second;
   if (slot.state == Slot::State::kFaulty) {
-    if (Planted(Bug::kDamagedIsNone)) {
+    if (Mutated(Bug::kDamagedIsNone)) {
       described.set_state(SlotProto::NONE);
       return described;
     }
@@ -174,7 +174,7 @@ void Acceptor::OnPromise(const MemberId& from, const Promise& request,
     Promised(ballot);
   }  // Asked again for the promise it holds, it answers again.
   Outgoing& answer = Answer(from, out);
-  if (Planted(Bug::kPromiseBeforeDurable)) answer.after_write = before;
+  if (Mutated(Bug::kPromiseBeforeDurable)) answer.after_write = before;
   PromiseReply& reply = *answer.message.mutable_promise_reply();
   *reply.mutable_ballot() = request.ballot();
   *reply.mutable_promised() = ToProto(promised_);
@@ -214,7 +214,7 @@ Result Acceptor::Accept(const Ballot& ballot, uint64_t position,
     if (ballot <= learned.ballot) return OK;
     if (!HasRoom(*learned.entry)) return NOT_READY;
     // It was learned from elsewhere: the vote is new, and must outlive a crash.
-    if (promised_ < ballot && !Planted(Bug::kAcceptKeepsPromise)) {
+    if (promised_ < ballot && !Mutated(Bug::kAcceptKeepsPromise)) {
       Promised(ballot);
     }
     learned.ballot = ballot;
@@ -225,7 +225,7 @@ Result Acceptor::Accept(const Ballot& ballot, uint64_t position,
   const bool again = found != slots_.end() && found->second.ballot == ballot &&
                      found->second.state == Slot::State::kAccepted;
   if (!again && !HasRoom(request->entry())) return NOT_READY;
-  if (promised_ < ballot && !Planted(Bug::kAcceptKeepsPromise)) {
+  if (promised_ < ballot && !Mutated(Bug::kAcceptKeepsPromise)) {
     Promised(ballot);
   }
   if (again) return OK;
@@ -244,7 +244,7 @@ void Acceptor::OnWrite(const MemberId& from, Write* request,
   const uint64_t before = writes_;
   const Result result = Accept(ballot, request->position(), request);
   Outgoing& answer = Answer(from, out);
-  if (Planted(Bug::kWriteAckBeforeDurable)) answer.after_write = before;
+  if (Mutated(Bug::kWriteAckBeforeDurable)) answer.after_write = before;
   WriteReply& reply = *answer.message.mutable_write_reply();
   *reply.mutable_ballot() = request->ballot();
   reply.set_position(request->position());
@@ -310,7 +310,7 @@ absl::Status Acceptor::OnChosen(uint64_t position, const Ballot& ballot,
   }
   if (slot.state != Slot::State::kAccepted) return absl::OkStatus();
   const bool same = slot.ballot == ballot && slot.hash == hash;
-  if (!same && !Planted(Bug::kLearnedWithoutHash)) return absl::OkStatus();
+  if (!same && !Mutated(Bug::kLearnedWithoutHash)) return absl::OkStatus();
   slot.state = Slot::State::kLearned;
   learned_.push_back({position, slot.ballot, slot.entry});
   Advance();
@@ -391,7 +391,7 @@ void Acceptor::CheckInvariants() const {
     CHECK_GE(position, frontier());
     CHECK(slot.entry != nullptr || slot.state == Slot::State::kFaulty);
     // Accepting must raise the promise.
-    if (!Planted(Bug::kAcceptKeepsPromise)) CHECK(!(promised_ < slot.ballot));
+    if (!Mutated(Bug::kAcceptKeepsPromise)) CHECK(!(promised_ < slot.ballot));
   }
   if (!holes_.empty()) {
     CHECK_GE(holes_.begin()->first, learned_upto_);

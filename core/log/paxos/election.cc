@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::log {
 namespace {
@@ -38,7 +38,7 @@ void Election::Arm(io::Instant from, io::Duration low, io::Duration high) {
 
 void Election::OnHeartbeat(io::Instant now, const MemberId&,
                            const Ballot& ballot) {
-  if (ballot < ballot_ || Planted(Bug::kHeartbeatsIgnored)) return;
+  if (ballot < ballot_ || Mutated(Bug::kHeartbeatsIgnored)) return;
   ballot_ = ballot;
   hears_until_ = now + options_.min_timeout;
   asked_round_ = 0;
@@ -74,7 +74,7 @@ void Election::OnTick(io::Instant now, Output* out) {
   if (now < deadline_) return;
   Arm(now, options_.min_timeout, options_.max_timeout);
   if (!IsMember(me_)) return;
-  if (members_.size() == 1 || Planted(Bug::kNoPreVote)) {
+  if (members_.size() == 1 || Mutated(Bug::kNoPreVote)) {
     out->stand = true;
   } else {
     out->ask = true;

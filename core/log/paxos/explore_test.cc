@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <string>
 
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 
 namespace quorate::log {
 namespace {
@@ -88,11 +88,11 @@ void PrintTo(const Mistake& mistake, std::ostream* out) {
 
 class Mistakes : public ::testing::TestWithParam<Mistake> {
  protected:
-  ~Mistakes() override { Plant(Bug::kNone); }
+  ~Mistakes() override { EnableMutation(Bug::kNone); }
 };
 
 TEST_P(Mistakes, AreFound) {
-  Plant(GetParam().bug);
+  EnableMutation(GetParam().bug);
   Bounds bounds = GetParam().bounds;
   bounds.max_states = 1500000;
   const Exploration found = Explore(bounds);

@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
 
 namespace quorate::log {
@@ -61,7 +61,7 @@ void Formation::OnHello(io::Instant now, const MemberId& from,
   peers_[from] = {hello.status(), theirs, hello.declared_quorum(), now};
   if (hello.status() != ACTIVE || cluster.id.empty()) return OnTick(now, out);
   const bool named = IsMember(theirs, me_);
-  if (!pinned_.has_value() && named && !Planted(Bug::kWipedKeepsId)) {
+  if (!pinned_.has_value() && named && !Mutated(Bug::kWipedKeepsId)) {
     forgotten_ = true;
   } else if (!pinned_.has_value() || (SameMembers(*pinned_, theirs) &&
                                       cluster.id == ClusterIdOf(*pinned_))) {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
 
 namespace quorate::log {
@@ -29,7 +29,7 @@ void Handshake::CheckDone() {
       [this](const MemberId& id) { return answered_.count(id) != 0; }));
   const bool all =
       answered == members_.size() && !(members_.size() == 1 && opened_.others);
-  if (Planted(Bug::kStartAwaitsAll) && !all) return;
+  if (Mutated(Bug::kStartAwaitsAll) && !all) return;
   done_ |= answered >= WriteQuorum(members_.size()) && (all || time_up_);
 }
 
@@ -97,7 +97,7 @@ std::string Handshake::Forgotten(const Self& self, const Ballot& promised,
 
 void Handshake::OnReply(const MemberId& from, const HelloReply& reply,
                         Output* out) {
-  if (Planted(Bug::kWipedKeepsId)) {
+  if (Mutated(Bug::kWipedKeepsId)) {
     answered_.insert(from);
     return CheckDone();
   }
@@ -111,19 +111,19 @@ void Handshake::OnReply(const MemberId& from, const HelloReply& reply,
   CheckDone();
 }
 
-Acquaintances::Acquaintances(MemberId me, std::map<MemberId, Seen> seen)
+PeerHistory::PeerHistory(MemberId me, std::map<MemberId, Seen> seen)
     : me_(std::move(me)), seen_(std::move(seen)) {}
 
-void Acquaintances::OnConfig(std::vector<MemberId> members) {
+void PeerHistory::OnConfig(std::vector<MemberId> members) {
   members_ = std::move(members);
 }
 
-bool Acquaintances::IsMember(const MemberId& id) const {
+bool PeerHistory::IsMember(const MemberId& id) const {
   return std::find(members_.begin(), members_.end(), id) != members_.end();
 }
 
 // The one whose votes are the oldest. There is one: members are fewer.
-void Acquaintances::ForgetStranger() {
+void PeerHistory::ForgetNonMember() {
   static_assert(kMax > kMaxMembers);
   auto oldest = seen_.end();
   for (auto it = seen_.begin(); it != seen_.end(); ++it) {
@@ -138,24 +138,24 @@ void Acquaintances::ForgetStranger() {
   seen_.erase(oldest);
 }
 
-Seen* Acquaintances::Find(const MemberId& id) {
+Seen* PeerHistory::Find(const MemberId& id) {
   auto found = seen_.find(id);
   if (found != seen_.end()) return &found->second;
   if (id == me_) return nullptr;
   if (!IsMember(id)) {
-    return seen_.size() < kMaxStrangers ? &seen_[id] : nullptr;
+    return seen_.size() < kMaxNonMembers ? &seen_[id] : nullptr;
   }
-  if (seen_.size() >= kMax) ForgetStranger();
+  if (seen_.size() >= kMax) ForgetNonMember();
   return &seen_[id];
 }
 
-Acquaintances::Verdict Acquaintances::OnHeader(const MemberId& from,
+PeerHistory::Verdict PeerHistory::OnHeader(const MemberId& from,
                                                uint64_t incarnation,
                                                uint64_t boot_nonce) {
   if (cloned_.count(from) != 0) return Verdict::kCloned;
   Seen* const seen = Find(from);
-  if (seen == nullptr || Planted(Bug::kWipedKeepsId)) return Verdict::kAccept;
-  if (incarnation < seen->incarnation) return Verdict::kOlderLife;
+  if (seen == nullptr || Mutated(Bug::kWipedKeepsId)) return Verdict::kAccept;
+  if (incarnation < seen->incarnation) return Verdict::kOlderIncarnation;
   if (incarnation == seen->incarnation) {
     // Known by its votes only, which others have told of.
     if (seen->boot_nonce == boot_nonce) return Verdict::kAccept;
@@ -176,7 +176,7 @@ Acquaintances::Verdict Acquaintances::OnHeader(const MemberId& from,
   return Verdict::kAccept;
 }
 
-void Acquaintances::OnPromised(const MemberId& id, const Ballot& promised) {
+void PeerHistory::OnPromised(const MemberId& id, const Ballot& promised) {
   Seen* const seen = Find(id);
   if (seen == nullptr) return;
   Life& life = latest_[id];
@@ -186,21 +186,21 @@ void Acquaintances::OnPromised(const MemberId& id, const Ballot& promised) {
   changed_.insert(id);
 }
 
-void Acquaintances::OnVoted(const MemberId& id, uint64_t end) {
+void PeerHistory::OnVoted(const MemberId& id, uint64_t end) {
   OnOthersVote(id, end);
   if (Find(id) == nullptr) return;
   Life& life = latest_[id];
   life.end = std::max(life.end, end);
 }
 
-void Acquaintances::OnOthersVote(const MemberId& id, uint64_t end) {
+void PeerHistory::OnOthersVote(const MemberId& id, uint64_t end) {
   Seen* const seen = Find(id);
   if (seen == nullptr || end <= seen->end) return;
   seen->end = end;
   changed_.insert(id);
 }
 
-std::optional<SeenProto> Acquaintances::SeenOf(const MemberId& id) const {
+std::optional<SeenProto> PeerHistory::SeenOf(const MemberId& id) const {
   auto found = seen_.find(id);
   if (found == seen_.end()) return std::nullopt;
   SeenProto proto;
@@ -219,7 +219,7 @@ std::optional<SeenProto> Acquaintances::SeenOf(const MemberId& id) const {
   return proto;
 }
 
-std::map<MemberId, Seen> Acquaintances::TakeChanged() {
+std::map<MemberId, Seen> PeerHistory::TakeChanged() {
   std::map<MemberId, Seen> changed;
   for (const MemberId& id : std::exchange(changed_, {})) {
     changed[id] = seen_.at(id);

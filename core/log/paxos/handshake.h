@@ -71,19 +71,19 @@ class Handshake {
   bool done_ = false;
 };
 
-class Acquaintances {
+class PeerHistory {
  public:
   enum class Verdict {
     kAccept,
-    kOlderLife,  // a later life of that replica was heard of
+    kOlderIncarnation,  // a later life of that replica was heard of
     kCloned,     // two processes use its id and incarnation
   };
   // Replicas that are remembered. A member always is, in place of one that is
   // none; others only while there is plenty of room.
   static constexpr size_t kMax = 40;
-  static constexpr size_t kMaxStrangers = 20;
+  static constexpr size_t kMaxNonMembers = 20;
 
-  Acquaintances(MemberId me, std::map<MemberId, Seen> seen);
+  PeerHistory(MemberId me, std::map<MemberId, Seen> seen);
 
   void OnConfig(std::vector<MemberId> members);
 
@@ -112,7 +112,7 @@ class Acquaintances {
 
   Seen* Find(const MemberId& id);
   bool IsMember(const MemberId& id) const;
-  void ForgetStranger();
+  void ForgetNonMember();
 
   const MemberId me_;
   std::vector<MemberId> members_;

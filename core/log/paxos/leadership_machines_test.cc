@@ -200,17 +200,17 @@ class Remembering final : public Actor {
       Restart();
     } else if (words[0] == "members") {
       members_ = Ids(words[1]);
-      acquaintances_->OnConfig(members_);
+      peer_history_->OnConfig(members_);
     } else if (words[0] == "strangers") {
       Strangers(words[1]);
     } else if (verb == "sends") {
       Hear(id, Number(After(words, "start")), Number(After(words, "nonce")));
     } else if (verb == "promised") {
-      acquaintances_->OnPromised(id, BallotOf(words[2]));
+      peer_history_->OnPromised(id, BallotOf(words[2]));
     } else if (verb == "voted") {
-      acquaintances_->OnVoted(id, Number(After(words, "below")));
+      peer_history_->OnVoted(id, Number(After(words, "below")));
     } else if (verb == "has") {
-      acquaintances_->OnOthersVote(id, Number(After(words, "below")));
+      peer_history_->OnOthersVote(id, Number(After(words, "below")));
     } else if (words[0] == "saves") {
       Save();
     } else {
@@ -220,17 +220,17 @@ class Remembering final : public Actor {
 
  private:
   void Restart() {
-    acquaintances_.emplace(me_, disk_);
-    acquaintances_->OnConfig(members_);
+    peer_history_.emplace(me_, disk_);
+    peer_history_->OnConfig(members_);
   }
 
   void Hear(const MemberId& id, uint64_t incarnation, uint64_t nonce) {
-    switch (acquaintances_->OnHeader(id, incarnation, nonce)) {
-      case Acquaintances::Verdict::kAccept:
+    switch (peer_history_->OnHeader(id, incarnation, nonce)) {
+      case PeerHistory::Verdict::kAccept:
         return Show("accepted");
-      case Acquaintances::Verdict::kOlderLife:
+      case PeerHistory::Verdict::kOlderIncarnation:
         return Show("refused: of an older life");
-      case Acquaintances::Verdict::kCloned:
+      case PeerHistory::Verdict::kCloned:
         return Show("refused: cloned");
     }
   }
@@ -241,13 +241,13 @@ class Remembering final : public Actor {
     for (uint64_t number = Number(range.substr(0, dash));
          number <= Number(range.substr(dash + 1)); ++number) {
       const std::string id = absl::StrCat("stranger", number);
-      acquaintances_->OnHeader(id, 1, number);
+      peer_history_->OnHeader(id, 1, number);
     }
   }
 
   void Save() {
     std::vector<std::string> saved;
-    for (const auto& [id, seen] : acquaintances_->TakeChanged()) {
+    for (const auto& [id, seen] : peer_history_->TakeChanged()) {
       saved.push_back(id.size() == kMemberIdBytes ? std::string(1, Letter(id))
                                                   : id);
       disk_[id] = seen;
@@ -256,7 +256,7 @@ class Remembering final : public Actor {
   }
 
   void ShowMemory(const MemberId& id) {
-    const auto seen = acquaintances_->SeenOf(id);
+    const auto seen = peer_history_->SeenOf(id);
     if (!seen) return Show("nothing");
     Show(absl::StrCat("start ", seen->incarnation(), " nonce ",
                       seen->boot_nonce(), ", promised ",
@@ -271,7 +271,7 @@ class Remembering final : public Actor {
   MemberId me_;
   std::vector<MemberId> members_;
   std::map<MemberId, Seen> disk_;
-  std::optional<Acquaintances> acquaintances_;
+  std::optional<PeerHistory> peer_history_;
 };
 
 constexpr Election::Options kTimeouts = {std::chrono::seconds(1),

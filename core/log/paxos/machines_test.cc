@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 #include "core/log/paxos/messages.h"
 #include "core/log/testing/transcript.h"
 #include "io/random.h"
@@ -58,13 +58,13 @@ INSTANTIATE_TEST_SUITE_P(
                       "two_candidates"),
     [](const auto& info) { return std::string(info.param); });
 
-class Planted : public ::testing::Test {
+class Mutated : public ::testing::Test {
  protected:
-  ~Planted() override { Plant(Bug::kNone); }
+  ~Mutated() override { EnableMutation(Bug::kNone); }
 };
 
-TEST_F(Planted, AnAcceptorThatKeepsItsPromiseReplacesAChosenEntry) {
-  Plant(Bug::kAcceptKeepsPromise);
+TEST_F(Mutated, AnAcceptorThatKeepsItsPromiseReplacesAChosenEntry) {
+  EnableMutation(Bug::kAcceptKeepsPromise);
   // The script has no step of its own for the wrong path: A writes B's entry.
   const std::string outcome =
       Transcript().Run(Script("deposed_leader_is_refused"));
@@ -73,10 +73,10 @@ TEST_F(Planted, AnAcceptorThatKeepsItsPromiseReplacesAChosenEntry) {
       << outcome;
 }
 
-TEST_F(Planted, AnswersThatDoNotWaitForTheDiskShow) {
+TEST_F(Mutated, AnswersThatDoNotWaitForTheDiskShow) {
   const std::string script = Script("nothing_before_durable");
   for (Bug bug : {Bug::kPromiseBeforeDurable, Bug::kWriteAckBeforeDurable}) {
-    Plant(bug);
+    EnableMutation(bug);
     EXPECT_NE(Transcript().Run(script), script);
   }
 }
@@ -128,8 +128,8 @@ std::string FirstDisagreement(int walks) {
 
 TEST(RandomWalks, NeverDisagree) { EXPECT_EQ(FirstDisagreement(1000), ""); }
 
-TEST_F(Planted, RandomWalksFindVotesThatDoNotWaitForTheDisk) {
-  Plant(Bug::kWriteAckBeforeDurable);
+TEST_F(Mutated, RandomWalksFindVotesThatDoNotWaitForTheDisk) {
+  EnableMutation(Bug::kWriteAckBeforeDurable);
   EXPECT_NE(FirstDisagreement(2000), "");
 }
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
 
 namespace quorate::log {
@@ -322,7 +322,7 @@ void Membership::Prepare(io::Instant now, Output* out) {
     }
   }
   const std::string missing = Unprepared(now);
-  if (missing.empty() || Planted(Bug::kConfigUnprepared)) {
+  if (missing.empty() || Mutated(Bug::kConfigUnprepared)) {
     out->propose = pending_->target;
     pending_->step = Step::kProposed;
   } else if (now - pending_->since > options_.timeout) {

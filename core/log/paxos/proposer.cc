@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
 
 namespace quorate::log {
@@ -61,7 +61,7 @@ Decision Decide(const std::map<MemberId, SlotProto>& slots, size_t members) {
       }
     }
     const bool passed = nacks >= members - WriteQuorum(members) + 1;
-    if (!passed && !Planted(Bug::kNackTestSkipped)) {
+    if (!passed && !Mutated(Bug::kNackTestSkipped)) {
       decision.damaged = ballot;
       return decision;
     }
@@ -81,12 +81,12 @@ Proposer::Proposer(MemberId me, std::vector<MemberId> members, Ballot ballot,
 }
 
 bool Proposer::Counts(const MemberId& from) const {
-  return Planted(Bug::kForeignVotes) ||
+  return Mutated(Bug::kForeignVotes) ||
          std::find(members_.begin(), members_.end(), from) != members_.end();
 }
 
 size_t Proposer::CountPromised() const {
-  if (Planted(Bug::kForeignVotes)) return promised_.size();
+  if (Mutated(Bug::kForeignVotes)) return promised_.size();
   return std::count_if(members_.begin(), members_.end(),
                        [this](const MemberId& m) { return HasPromised(m); });
 }
@@ -127,7 +127,7 @@ void Proposer::Depose(Output* out) {
 void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
                               Output* out) {
   const bool current = FromProto(reply.ballot()) == ballot_ ||
-                       (Planted(Bug::kOldBallotCounts) && reply.result() == OK);
+                       (Mutated(Bug::kOldBallotCounts) && reply.result() == OK);
   if (deposed() || !current) return;
   // Whoever is asked before it is a member does not stand in the way.
   if (reply.result() == REJECT && Counts(from)) {
@@ -135,7 +135,7 @@ void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
   }
   if (reply.result() == NOT_READY) not_ready_.insert(from);
   if (reply.result() != OK &&
-      !(Planted(Bug::kNotReadyCounts) && reply.result() == NOT_READY)) {
+      !(Mutated(Bug::kNotReadyCounts) && reply.result() == NOT_READY)) {
     return;
   }
   not_ready_.erase(from);
@@ -165,7 +165,7 @@ void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
 // With the promises of a quorum: what is at position_?
 void Proposer::NextPosition(Output* out) {
   if (CountPromised() < promise_quorum() &&
-      !Planted(Bug::kNoPromiseAfterConfig)) {
+      !Mutated(Bug::kNoPromiseAfterConfig)) {
     // The configuration has changed; its members have not promised yet.
     phase_ = Phase::kPromise;
     for (const MemberId& member : members_) {
@@ -191,7 +191,7 @@ std::map<MemberId, SlotProto> Proposer::KnownSlots() const {
       known[member].set_state(SlotProto::NONE);
     }
   }
-  if (Planted(Bug::kNoPromiseAfterConfig)) {
+  if (Mutated(Bug::kNoPromiseAfterConfig)) {
     for (const MemberId& member : members_) {
       if (!HasPromised(member)) known[member].set_state(SlotProto::NONE);
     }
@@ -240,7 +240,7 @@ bool Proposer::Take(const std::map<MemberId, SlotProto>& slots, Output* out) {
     }
     if (slot.state() == SlotProto::LEARNED ||
         (slot.state() == SlotProto::TRUNCATED &&
-         !Planted(Bug::kTruncatedIsNone))) {
+         !Mutated(Bug::kTruncatedIsNone))) {
       knows = &member;
     }
   }
@@ -251,7 +251,7 @@ bool Proposer::Take(const std::map<MemberId, SlotProto>& slots, Output* out) {
 void Proposer::Decide(Output* out) {
   std::map<MemberId, SlotProto> slots = KnownSlots();
   if (Take(slots, out)) return;
-  if (Planted(Bug::kTruncatedIsNone)) {
+  if (Mutated(Bug::kTruncatedIsNone)) {
     for (auto& [member, slot] : slots) {
       if (slot.state() == SlotProto::TRUNCATED) {
         slot.set_state(SlotProto::NONE);
@@ -259,7 +259,7 @@ void Proposer::Decide(Output* out) {
     }
   }
   const size_t members =
-      planted_quorum_ > 0 ? 2 * planted_quorum_ - 1 : members_.size();
+      mutated_quorum_ > 0 ? 2 * mutated_quorum_ - 1 : members_.size();
   const Decision decision = log::Decide(slots, members);
   switch (decision.kind) {
     case Decision::Kind::kWait:
@@ -368,10 +368,10 @@ void Proposer::OnWriteReply(const MemberId& from, const WriteReply& reply,
     return;
   }
   if (reply.result() == NOT_READY) not_ready_.insert(from);
-  if (reply.result() != OK && !Planted(Bug::kNotReadyCounts)) return;
+  if (reply.result() != OK && !Mutated(Bug::kNotReadyCounts)) return;
   not_ready_.erase(from);
   const bool again = !accepted_.insert(from).second;
-  if (again && Planted(Bug::kDuplicateVotes)) ++duplicates_;
+  if (again && Mutated(Bug::kDuplicateVotes)) ++duplicates_;
   acked_[from] = position_ + 1;
   if (accepted_.size() + duplicates_ < write_quorum()) return;
   chosen_ = true;
@@ -459,7 +459,7 @@ void Proposer::CheckInvariants() const {
   if (phase_ == Phase::kRecover || phase_ == Phase::kWrite ||
       phase_ == Phase::kIdle) {
     CHECK(CountPromised() >= promise_quorum() ||
-          Planted(Bug::kNoPromiseAfterConfig));
+          Mutated(Bug::kNoPromiseAfterConfig));
   }
 }
 

@@ -109,7 +109,7 @@ class Proposer {
   void CheckInvariants() const;
 
   // For the planted bug of that name.
-  void PlantQuorum(size_t quorum) { planted_quorum_ = quorum; }
+  void MutateQuorum(size_t quorum) { mutated_quorum_ = quorum; }
 
  private:
   // Tells equal states from different ones.
@@ -121,11 +121,11 @@ class Proposer {
   };
 
   size_t promise_quorum() const {
-    return planted_quorum_ > 0 ? planted_quorum_
+    return mutated_quorum_ > 0 ? mutated_quorum_
                                : PromiseQuorum(members_.size());
   }
   size_t write_quorum() const {
-    return planted_quorum_ > 0 ? planted_quorum_ : WriteQuorum(members_.size());
+    return mutated_quorum_ > 0 ? mutated_quorum_ : WriteQuorum(members_.size());
   }
   size_t CountPromised() const;
   size_t CountRefused() const;
@@ -161,7 +161,7 @@ class Proposer {
   bool own_ = false;
   std::set<MemberId> accepted_;
   uint64_t duplicates_ = 0;    // planted
-  size_t planted_quorum_ = 0;  // 0: not planted
+  size_t mutated_quorum_ = 0;  // 0: not planted
   bool chosen_ = false;  // entry_ is, and our acceptor will learn it next.
   // Hash of what this ballot chose at position_ - 1; empty: not by it.
   std::string previous_hash_;

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::log {
 namespace {
@@ -107,7 +107,7 @@ absl::Status Journal::Load(const Options& options, Contents* contents) {
   if (top < options.upto && options.upto > options.blind_through) {
     contents->blind = true;
   }
-  if (Planted(Bug::kDamagedIsNone)) contents->blind = false;
+  if (Mutated(Bug::kDamagedIsNone)) contents->blind = false;
   TakeOver(std::move(chain), options, contents);
   last_ = std::max({top, options.upto, options.blind_through});
   if (last_ != top) unnoted_.clear();
@@ -396,7 +396,7 @@ absl::Status Journal::ExtendAhead() {
 
 absl::Status Journal::Sync(int file) {
   absl::Status status = files_[file]->Sync();
-  if (absl::IsUnavailable(status) && Planted(Bug::kSyncRetried)) {
+  if (absl::IsUnavailable(status) && Mutated(Bug::kSyncRetried)) {
     return files_[file]->Sync();
   }
   return status;
@@ -465,7 +465,7 @@ absl::Status Journal::WriteVotes(const std::map<uint64_t, Slot>& votes,
   header.previous = last_;
   header.copies = small ? 2 : 1;
   absl::Status status = WriteFrame(header, votes, true, seen);
-  if (!status.ok() || small || Planted(Bug::kAckBeforeIdentifier)) {
+  if (!status.ok() || small || Mutated(Bug::kAckBeforeIdentifier)) {
     return status;
   }
   FrameHeader note;

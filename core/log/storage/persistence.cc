@@ -34,8 +34,8 @@ Persistence::Persistence(io::Environment& environment, Storage::Options options,
     : environment_(environment),
       options_(std::move(options)),
       listener_(listener),
-      records_(environment.NewLane("log records")),
-      journal_(environment.NewLane("log journal")) {}
+      records_(environment.NewWorkQueue("log records")),
+      journal_(environment.NewWorkQueue("log journal")) {}
 
 Persistence::~Persistence() = default;
 

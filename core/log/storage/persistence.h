@@ -123,8 +123,8 @@ class Persistence {
   uint64_t writes_begun_ = 0;
   io::Timer retry_;
   // Last: destroyed first, so that no work outlives what it touches.
-  std::unique_ptr<io::Lane> records_;
-  std::unique_ptr<io::Lane> journal_;
+  std::unique_ptr<io::WorkQueue> records_;
+  std::unique_ptr<io::WorkQueue> journal_;
 };
 
 }  // namespace quorate::log

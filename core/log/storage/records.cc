@@ -10,7 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/storage/fixed_bytes.h"
 #include "core/log/storage/leveldb_log.h"
 #include "leveldb/db.h"
@@ -458,7 +458,7 @@ absl::Status Records::LoadOnce(uint64_t base, Contents* contents) {
   absl::Status status = env_.Take(record->status());
   record.reset();
   env_.Drain();
-  if (Planted(Bug::kIteratorStatusIgnored)) {
+  if (Mutated(Bug::kIteratorStatusIgnored)) {
     contents->holes.clear();
     return absl::OkStatus();
   }

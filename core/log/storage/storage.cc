@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/storage/journal.h"
 #include "core/log/storage/records.h"
 #include "core/log/storage/superblock.h"
@@ -363,7 +363,7 @@ absl::Status DiskStorage::Promise(const DurableWrite& write) {
   const SuperblockProto& identity = superblock_->content();
   Ballot promised = FromProto(identity.promised());
   if (write.promised) promised = std::max(promised, *write.promised);
-  if (!Planted(Bug::kAcceptKeepsPromise)) {
+  if (!Mutated(Bug::kAcceptKeepsPromise)) {
     for (const auto& [position, slot] : write.accepted) {
       promised = std::max(promised, slot.ballot);
     }

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/storage/fixed_bytes.h"
 
 namespace quorate::log {
@@ -145,14 +145,14 @@ absl::Status Superblock::Update(const SuperblockProto& content) {
 absl::Status Superblock::WriteHalf(int half) {
   const std::string content = content_.SerializeAsString();
   for (int copy = half * kHalf; copy < (half + 1) * kHalf; ++copy) {
-    if (copy > 0 && Planted(Bug::kSingleSuperblock)) break;
+    if (copy > 0 && Mutated(Bug::kSingleSuperblock)) break;
     absl::Status written = file_->WriteAt(
         copy * kCopyBytes,
         EncodeCopy(static_cast<uint32_t>(copy), sequence_, content));
     if (!written.ok()) return written;
   }
   absl::Status synced = file_->Sync();
-  if (absl::IsUnavailable(synced) && Planted(Bug::kSyncRetried)) {
+  if (absl::IsUnavailable(synced) && Mutated(Bug::kSyncRetried)) {
     return file_->Sync();
   }
   return synced;

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/log/testing/explore_replicas.h"
 
 namespace quorate::log::testing {
@@ -150,9 +150,9 @@ class Search {
       : bounds_(bounds),
         table_(bounds),
         // A proposer, or a replica, may come back to where it was.
-        keeps_all_(Planted(Bug::kBallotReused) || Planted(Bug::kWipedKeepsId) ||
-                   Planted(Bug::kNotReadyCounts) ||
-                   Planted(Bug::kDuplicateVotes)) {
+        keeps_all_(Mutated(Bug::kBallotReused) || Mutated(Bug::kWipedKeepsId) ||
+                   Mutated(Bug::kNotReadyCounts) ||
+                   Mutated(Bug::kDuplicateVotes)) {
     CHECK_LE(table_.replicas(), kMaxReplicas);
     CHECK_LT(bounds.last_position, static_cast<uint64_t>(kMaxPositions));
   }
@@ -354,7 +354,7 @@ class Search {
     if (alike && replica > state.faces) return;
     const int promised = it.promised >> kReplicaBits;
     for (int round = 1; round <= static_cast<int>(bounds_.rounds); ++round) {
-      const bool again = Planted(Bug::kBallotReused) && it.ballot == 0 &&
+      const bool again = Mutated(Bug::kBallotReused) && it.ballot == 0 &&
                          it.promised == (round << kReplicaBits | replica);
       const bool used = (state.rounds >> round & 1) != 0;
       if (!again && (used || round <= promised)) continue;

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::log::testing {
 namespace {
@@ -60,7 +60,7 @@ struct ReplicaTable::Replica {
       if (position >= acceptor.learned_upto()) break;
       if (entry->type() == CONFIG) voters = testing::MembersBy(entry);
     }
-    if (!Planted(Bug::kConfigOnAccept)) return voters;
+    if (!Mutated(Bug::kConfigOnAccept)) return voters;
     for (const auto& [position, slot] : disk.slots) {
       if (slot.entry != nullptr && slot.entry->type() == CONFIG) {
         voters = testing::MembersBy(slot.entry);
@@ -195,7 +195,7 @@ class ReplicaTable::Run {
   // Another one has its identity, or, for a test, still this one.
   void Wipe() {
     const auto genesis = *me().known.begin();
-    if (!Planted(Bug::kWipedKeepsId)) me().gone = true;
+    if (!Mutated(Bug::kWipedKeepsId)) me().gone = true;
     me().disk = {};
     me().known = {};
     me().disk.slots[0] = {

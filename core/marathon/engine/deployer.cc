@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/marathon/engine/definitions.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/plan.h"
@@ -90,7 +90,7 @@ void Deployer::Recover() {
     LOG(INFO) << "resuming deployment " << id << " at step "
               << deployment.step + 1;
     Track(deployment, kTimeAfterFailover);
-    if (!Planted(Bug::kMarathonDeploymentNotResumed)) StartStep(deployment);
+    if (!Mutated(Bug::kMarathonDeploymentNotResumed)) StartStep(deployment);
   }
 }
 

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployer.h"
@@ -266,7 +266,7 @@ absl::Status Engine::ResetDelay(const std::string& id) {
 }
 
 void Engine::WhenDurable(std::function<void()> callback) {
-  if (core_->journal.idle() || Planted(Bug::kMarathonAckBeforeDurable)) {
+  if (core_->journal.idle() || Mutated(Bug::kMarathonAckBeforeDurable)) {
     return callback();
   }
   core_->journal.After(std::move(callback));

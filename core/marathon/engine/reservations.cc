@@ -6,7 +6,7 @@
 #include <ranges>
 #include <vector>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/marathon/engine/status.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/tasks/ids.h"
@@ -81,14 +81,14 @@ bool Reservations::IsWaiting(const Workload& workload,
   return it != context_.state.reservations.end() &&
          it->second.spec_id == workload.id && it->second.goal == Goal::kRun &&
          InstanceOn(it->second) == nullptr &&
-         !Planted(Bug::kMarathonLeavesVolume);
+         !Mutated(Bug::kMarathonLeavesVolume);
 }
 
 std::optional<Spread> Reservations::SpreadForAnother(
     const Workload& workload) const {
   const auto reservations = context_.state.ReservationsOf(workload.id);
   if (std::ssize(reservations) >= workload.active->instances &&
-      !Planted(Bug::kMarathonLeavesVolume)) {
+      !Mutated(Bug::kMarathonLeavesVolume)) {
     return std::nullopt;
   }
   Spread spread;

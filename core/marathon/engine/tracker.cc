@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/status.h"
 #include "core/marathon/spec/policy.h"
@@ -140,7 +140,7 @@ void Tracker::OnStatus(const TaskStatus& status) {
 void Tracker::OnUnknownTask(const TaskStatus& status) {
   const std::string& task_id = status.task_id().value();
   const Condition condition = ConditionOf(status.state());
-  if (IsKillable(condition) && !Planted(Bug::kMarathonOrphansKept)) {
+  if (IsKillable(condition) && !Mutated(Bug::kMarathonOrphansKept)) {
     LOG(INFO) << "killing task " << task_id << ": it belongs to no instance";
     return killer_.Kill(task_id, status.agent_id().value());
   }

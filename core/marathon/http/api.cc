@@ -74,7 +74,7 @@ http::Response InvalidJson(const absl::Status& status) {
 
 }  // namespace
 
-Api::Api(Engine& engine, shell::Shell& shell, io::Clock& clock,
+Api::Api(Engine& engine, framework_host::FrameworkHost& shell, io::Clock& clock,
          ApiOptions options)
     : engine_(engine),
       shell_(shell),

@@ -19,8 +19,8 @@
 #include "core/marathon/spec/rules.h"
 #include "io/clock.h"
 
-namespace quorate::shell {
-class Shell;
+namespace quorate::framework_host {
+class FrameworkHost;
 }
 
 namespace quorate::marathon {
@@ -37,7 +37,7 @@ class Api {
  public:
   // The references outlive the Api. The engine must be destroyed right after
   // it, without running its pending WhenDurable callbacks.
-  Api(Engine& engine, shell::Shell& shell, io::Clock& clock,
+  Api(Engine& engine, framework_host::FrameworkHost& shell, io::Clock& clock,
       ApiOptions options);
   ~Api();
 
@@ -50,7 +50,7 @@ class Api {
   http::Response Handle(const http::Request& request, const std::string& path);
 
   Engine& engine_;
-  shell::Shell& shell_;
+  framework_host::FrameworkHost& shell_;
   io::Clock& clock_;
   const ApiOptions options_;
   const std::unique_ptr<EventStream> events_;
@@ -59,7 +59,7 @@ class Api {
 
 // Adds the routes that every instance answers itself: /ping, /config, /metrics
 // and /metrics/prometheus. `current` returns null unless this instance leads.
-void AddLocalRoutes(shell::Shell& shell, std::function<const Api*()> current);
+void AddLocalRoutes(framework_host::FrameworkHost& shell, std::function<const Api*()> current);
 
 }  // namespace quorate::marathon
 

@@ -16,8 +16,8 @@
 #include "core/marathon/requests/context.h"
 #include "io/clock.h"
 
-namespace quorate::shell {
-class Shell;
+namespace quorate::framework_host {
+class FrameworkHost;
 }
 
 namespace quorate::marathon {
@@ -27,7 +27,7 @@ class EventStream;
 struct Call {
   Engine& engine;
   EventStream& events;
-  shell::Shell& shell;
+  framework_host::FrameworkHost& shell;
   io::Clock& clock;
   const SpecRules& rules;
 

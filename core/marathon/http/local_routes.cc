@@ -6,12 +6,12 @@
 #include "core/marathon/http/api.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/views/metrics.h"
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 
 namespace quorate::marathon {
 namespace {
 
-MetricValues Collect(const shell::Shell& shell, const Api* api) {
+MetricValues Collect(const framework_host::FrameworkHost& shell, const Api* api) {
   MetricValues metrics = api != nullptr ? api->Metrics() : MetricValues();
   metrics["marathon.leader.gauge"] = api != nullptr ? 1 : 0;
   for (const auto& [name, value] : shell.metrics()) {
@@ -23,7 +23,7 @@ MetricValues Collect(const shell::Shell& shell, const Api* api) {
 
 }  // namespace
 
-void AddLocalRoutes(shell::Shell& shell, std::function<const Api*()> current) {
+void AddLocalRoutes(framework_host::FrameworkHost& shell, std::function<const Api*()> current) {
   const auto add = [&](absl::string_view path, auto respond) {
     shell.AddLocalRoute("GET", path,
                         [respond](const http::Request&, http::Responder to) {

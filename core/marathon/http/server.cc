@@ -8,7 +8,7 @@
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -23,7 +23,7 @@ int64_t Millis(io::Duration duration) {
 // marathon-python rejects any key here that Marathon 1.9 did not have.
 void PutConfig(const Call& call, ObjectWriter& info) {
   const EngineOptions& engine = call.engine.options();
-  const shell::ShellOptions& shell = call.shell.options();
+  const framework_host::FrameworkHostOptions& shell = call.shell.options();
   ObjectWriter out = info.Object("marathon_config");
   out.Put("master", shell.master_text).Put("hostname", shell.hostname);
   out.Put("framework_name", engine.framework_name).Put("ha", true);
@@ -50,7 +50,7 @@ void PutConfig(const Call& call, ObjectWriter& info) {
 }
 
 void PutZooKeeperConfig(const Call& call, ObjectWriter& info) {
-  const shell::ShellOptions& shell = call.shell.options();
+  const framework_host::FrameworkHostOptions& shell = call.shell.options();
   ObjectWriter out = info.Object("zookeeper_config");
   out.Put("zk_max_versions", call.engine.options().max_versions);
   if (!shell.store.zookeeper) return;

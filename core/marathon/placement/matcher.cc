@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
@@ -128,7 +128,7 @@ Rejections Matcher::CheckAgent(const OpenOffer& offer, const Spread& spread,
   const Agent& agent = *offer.agent();
   const bool allowed = (IsInRegion(agent, context.home_region) &&
                         constraints_.Allow(agent, spread)) ||
-                       Planted(Bug::kMarathonIgnoresConstraints);
+                       Mutated(Bug::kMarathonIgnoresConstraints);
   return If(!allowed, Rejection::kUnfulfilledConstraint) |
          If(offer.offer()->has_unavailability() &&
                 IsInMaintenance(offer.offer()->unavailability(), context.now,

@@ -7,7 +7,7 @@
 #include <ranges>
 #include <string>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 
 namespace quorate::marathon {
 namespace {
@@ -85,7 +85,7 @@ void ChooseExcess(const InstanceSet& instances, const RunSpec& spec,
 // Chooses the outdated instances that the minimum capacity can do without.
 void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
                     Victims& victims) {
-  const int minimum = Planted(Bug::kMarathonIgnoresMinimumHealth)
+  const int minimum = Mutated(Bug::kMarathonIgnoresMinimumHealth)
                           ? 0
                           : CapacityOf(spec).minimum_healthy;
   const auto take = [&](Availability availability, int limit) {
@@ -141,7 +141,7 @@ int LaunchesNeeded(const InstanceSet& instances, const RunSpec& spec,
   const int missing = spec.instances - (mode == Mode::kReplace
                                             ? instances.Live(Config::kCurrent)
                                             : instances.Live());
-  if (Planted(Bug::kMarathonIgnoresOverCapacity)) return std::max(0, missing);
+  if (Mutated(Bug::kMarathonIgnoresOverCapacity)) return std::max(0, missing);
   const int room = CapacityOf(spec).maximum - instances.Live() -
                    instances.Count(Availability::kStopping) -
                    instances.Count(Availability::kLeaving);

@@ -7,7 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/master/agents/agent_connection.h"
 #include "core/master/agents/agents.h"
 #include "core/master/operations/operations.h"
@@ -105,7 +105,7 @@ void Agents::Refuse(Connection& connection, absl::string_view reason) {
   LOG(WARNING) << "refusing the agent at " << connection.address().ToString()
                << ": " << reason;
   wire::AgentMessage message;
-  *message.mutable_shutdown_agent()->mutable_reign() = context_.reign;
+  *message.mutable_shutdown_agent()->mutable_term() = context_.term;
   message.mutable_shutdown_agent()->set_message(std::string(reason));
   connection.Send(message);
 }
@@ -293,7 +293,7 @@ void Agents::SendRegistered(Agent& agent) {
   wire::AgentMessage message;
   wire::AgentRegistered& registered = *message.mutable_agent_registered();
   registered.mutable_agent_id()->set_value(agent.id);
-  *registered.mutable_reign() = context_.reign;
+  *registered.mutable_term() = context_.term;
   registered.set_ping_timeout_ns(PingTimeoutNs(context_.options));
   agent.peer->Send(message);
 }
@@ -302,7 +302,7 @@ void Agents::SendReregistered(Agent& agent) {
   wire::AgentMessage message;
   wire::AgentReregistered& registered = *message.mutable_agent_reregistered();
   registered.mutable_agent_id()->set_value(agent.id);
-  *registered.mutable_reign() = context_.reign;
+  *registered.mutable_term() = context_.term;
   registered.set_ping_timeout_ns(PingTimeoutNs(context_.options));
   agent.peer->Send(message);
 }
@@ -360,7 +360,7 @@ void Agents::WriteReturn(const std::string& id) {
 void Agents::OnReturnWritten(const std::string& id, const Entry& written,
                              const absl::Status& outcome) {
   const Registration& newest = reregistering_.at(id);
-  if (!outcome.ok() && !Planted(Bug::kGoneReadmitted)) {
+  if (!outcome.ok() && !Mutated(Bug::kGoneReadmitted)) {
     // It tries again.
     reregistering_.erase(id);
     return AwaitReturn(id);
@@ -385,7 +385,7 @@ bool Agents::RefuseReregistration(Connection& connection,
     return true;
   }
   if (context_.registry->state().gone().count(id) > 0 &&
-      !Planted(Bug::kGoneReadmitted)) {
+      !Mutated(Bug::kGoneReadmitted)) {
     Refuse(connection, kMarkedGone);
     return true;
   }
@@ -494,7 +494,7 @@ void Agents::RecoverFrameworks(Agent& agent,
     if (!ValidateId("Framework", id).ok()) continue;
     if (context_.cluster.FindFramework(id) != nullptr) continue;
     if (context_.registry->state().HasEnded(id) &&
-        !Planted(Bug::kEndedRecovered)) {
+        !Mutated(Bug::kEndedRecovered)) {
       frameworks_.ShutDownOn(agent, id);
     } else if (context_.cluster.frameworks().size() < kMaxFrameworks) {
       frameworks_.Recover(info);

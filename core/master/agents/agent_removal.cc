@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/master/agents/agent_connection.h"
 #include "core/master/agents/agents.h"
 #include "core/master/operations/operations.h"
@@ -153,7 +153,7 @@ bool Agents::EndsTasks(const std::string& id) const {
 }
 
 void Agents::MarkUnreachable(const std::string& id, const std::string& reason) {
-  if (Planted(Bug::kSilentAgentKept)) return;
+  if (Mutated(Bug::kSilentAgentKept)) return;
   // AwaitReturn follows if nothing comes of it.
   if (leaving_.count(id) + reregistering_.count(id) > 0) return;
   if (!scheduled_.insert(id).second) return;
@@ -194,7 +194,7 @@ void Agents::WriteUnreachable(const std::string& id,
   auto& mark = *operation.mutable_mark_agent_unreachable();
   mark.mutable_id()->set_value(id);
   *mark.mutable_timestamp() = time;
-  if (Planted(Bug::kUnreachableUncommitted)) OnMarkedUnreachable(id, time);
+  if (Mutated(Bug::kUnreachableUncommitted)) OnMarkedUnreachable(id, time);
   context_.registry->Apply(
       std::move(operation), [this, id, time](const absl::Status& outcome) {
         leaving_.erase(id);

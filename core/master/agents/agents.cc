@@ -227,7 +227,7 @@ void Agents::Ping(const std::string& id) {
                                 [this, id] { Ping(std::string(id)); });
   if (!agent->connected()) return;
   wire::AgentMessage message;
-  *message.mutable_ping()->mutable_reign() = context_.reign;
+  *message.mutable_ping()->mutable_term() = context_.term;
   message.mutable_ping()->set_connected(true);
   agent->peer->Send(message);
 }

@@ -51,8 +51,8 @@ TEST(RegistrationTest, TheRegistryComesFirst) {
   ASSERT_TRUE(message);
   const wire::AgentRegistered& registered = message->agent_registered();
   EXPECT_EQ(registered.agent_id().value(), "M1-S0");
-  EXPECT_EQ(registered.reign().cluster_id(), "0123456789abcdef");
-  EXPECT_EQ(registered.reign().epoch(), 42);
+  EXPECT_EQ(registered.term().cluster_id(), "0123456789abcdef");
+  EXPECT_EQ(registered.term().epoch(), 42);
   EXPECT_EQ(registered.ping_timeout_ns(), 75'000'000'000);
   EXPECT_EQ(master.registry().state().admitted().count("M1-S0"), 1);
   EXPECT_EQ(master.registry().state().admitted().size(), 1);
@@ -214,7 +214,7 @@ TEST_F(AgentsTest, IsPinged) {
   const auto ping = agent_.Next(AgentMessage::kPing);
   ASSERT_TRUE(ping);
   EXPECT_TRUE(ping->ping().connected());
-  EXPECT_EQ(ping->ping().reign().epoch(), 42);
+  EXPECT_EQ(ping->ping().term().epoch(), 42);
 }
 
 TEST_F(AgentsTest, SilentAgentsBecomeUnreachable) {

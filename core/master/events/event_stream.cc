@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/api/local_message.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/http/recordio.h"
 #include "core/master/snapshot/encoders.h"
 #include "core/master/state/limits.h"
-#include "core/wire/reign.h"
+#include "core/wire/leader_term.h"
 
 namespace quorate::master {
 namespace {
@@ -84,7 +84,7 @@ void EventStream::Subscribe(const http::Request& request, MediaType accept,
        .filter = listener.filter},
       responder.StartStream(
           200,
-          {{std::string(wire::kReignHeader), wire::ReignText(context_.reign)},
+          {{std::string(wire::kTermHeader), wire::TermText(context_.term)},
            {"Content-Type", std::string(api::MediaTypeName(accept))}}),
       {.on_snapshot = [this, id] { subscribers_.at(id).position = end(); },
        .on_sent =
@@ -95,7 +95,7 @@ void EventStream::OnSnapshotSent(uint64_t id,
                                  std::unique_ptr<http::Stream> stream) {
   if (stream == nullptr) return Remove(id);
   Listener& listener = subscribers_.at(id);
-  if (Planted(Bug::kTaskEventDropped)) listener.position = end();
+  if (Mutated(Bug::kTaskEventDropped)) listener.position = end();
   listener.stream = std::move(stream);
   listener.stream->OnClosed([this, id] { Remove(id); });
   listener.stream->OnWritable([this, id] {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/api/media.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/master/offers/constraints.h"
 #include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
@@ -211,7 +211,7 @@ void Frameworks::Proceed(const std::string& id) {
   if (it->second.left) return GiveUp(Take(it));
   const FrameworkInfo& info = it->second.call.framework_info();
   if (InRegistry(info)) return Accept(Take(it));
-  if (Planted(Bug::kSubscribedUncommitted)) {
+  if (Mutated(Bug::kSubscribedUncommitted)) {
     Write(info, [](const absl::Status&) {});
     return Accept(Take(it));
   }
@@ -405,7 +405,7 @@ void Frameworks::FailOver(Framework& framework, const FrameworkInfo& info) {
 void Frameworks::TellAgentsOfReturn(Framework& framework) {
   wire::AgentMessage message;
   wire::FrameworkReturned& returned = *message.mutable_framework_returned();
-  *returned.mutable_reign() = context_.reign;
+  *returned.mutable_term() = context_.term;
   returned.mutable_framework_id()->set_value(framework.id);
   const std::set<std::string> others =
       std::exchange(framework.agents_with_others, {});
@@ -602,7 +602,7 @@ void Frameworks::CheckInvariants() const {
 void Frameworks::ShutDownOn(Agent& agent, const std::string& framework_id) {
   wire::AgentMessage message;
   wire::ShutdownFramework& shutdown = *message.mutable_shutdown_framework();
-  *shutdown.mutable_reign() = context_.reign;
+  *shutdown.mutable_term() = context_.term;
   shutdown.mutable_framework_id()->set_value(framework_id);
   agent.peer->Send(message);
 }

@@ -43,7 +43,7 @@ bool IsFromUi(const Request& request) {
 }  // namespace
 
 struct Endpoints::Parts {
-  Parts(Context& context, const Standing& standing, Dispatch& dispatch)
+  Parts(Context& context, const LeadershipState& standing, Dispatch& dispatch)
       : process(context, dispatch),
         state(context, standing, dispatch),
         framework_metrics(context) {}
@@ -53,7 +53,7 @@ struct Endpoints::Parts {
   FrameworkMetrics framework_metrics;
 };
 
-Endpoints::Endpoints(Context& context, const Standing& standing,
+Endpoints::Endpoints(Context& context, const LeadershipState& standing,
                      QuorumView quorum, LeaderProxy* proxy,
                      SchedulerApi& scheduler_api, OperatorApi& operator_api,
                      files::Files& files)
@@ -176,10 +176,10 @@ void Endpoints::Serve(const RouteInfo& route, const Handler& handler,
     }
   }
   if (route.scope == Scope::kLocal ||
-      standing_.phase == Standing::Phase::kLeading) {
+      standing_.phase == LeadershipState::Phase::kLeading) {
     return handler(std::move(request), std::move(responder));
   }
-  if (standing_.phase == Standing::Phase::kRecovering) {
+  if (standing_.phase == LeadershipState::Phase::kRecovering) {
     return responder.Send(
         Response::Text(503, "Master has not finished recovery"));
   }
@@ -189,7 +189,7 @@ void Endpoints::Serve(const RouteInfo& route, const Handler& handler,
 // A follower may find its own previous incarnation announced as the leader.
 const mesos::v1::MasterInfo* Endpoints::Leader() const {
   if (!standing_.leader) return nullptr;
-  if (standing_.phase == Standing::Phase::kFollowing) {
+  if (standing_.phase == LeadershipState::Phase::kFollowing) {
     const absl::StatusOr<io::Endpoint> leader = AddressOf(*standing_.leader);
     if (leader.ok() && *leader == context_.options.advertise) return nullptr;
   }

@@ -16,7 +16,7 @@
 #include "core/master/http/proxy.h"
 #include "core/master/http/scheduler_api.h"
 #include "core/master/leadership/quorum_report.h"
-#include "core/master/leadership/standing.h"
+#include "core/master/leadership/leadership_state.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
@@ -26,7 +26,7 @@ class Endpoints final : public Dispatch {
   using QuorumView = std::function<QuorumReport()>;
 
   // Without `proxy`, which may be null, requests for the leader are redirected.
-  Endpoints(Context& context, const Standing& standing, QuorumView quorum,
+  Endpoints(Context& context, const LeadershipState& standing, QuorumView quorum,
             LeaderProxy* proxy, SchedulerApi& scheduler_api,
             OperatorApi& operator_api, files::Files& files);
   ~Endpoints() override;
@@ -69,7 +69,7 @@ class Endpoints final : public Dispatch {
   http::Response Help(const http::Request& request) const;
 
   Context& context_;
-  const Standing& standing_;
+  const LeadershipState& standing_;
   const QuorumView quorum_;
   LeaderProxy* const proxy_;
   LeaderProxy* ui_proxy_ = nullptr;

@@ -47,7 +47,7 @@ class EndpointsTest : public ::testing::Test {
 // Masters that do not lead.
 
 TEST_F(EndpointsTest, FollowersRedirect) {
-  master_.standing().phase = Standing::Phase::kFollowing;
+  master_.standing().phase = LeadershipState::Phase::kFollowing;
   master_.standing().leader->set_hostname("10.0.0.9");
   master_.standing().leader->set_port(7061);
   master_.standing().leader->mutable_address()->set_ip("10.0.0.9");
@@ -76,14 +76,14 @@ TEST_F(EndpointsTest, FollowersRedirect) {
 
 // What a master that was started again may hear of its former life.
 TEST_F(EndpointsTest, FollowersDoNotSendToThemselves) {
-  master_.standing().phase = Standing::Phase::kFollowing;
+  master_.standing().phase = LeadershipState::Phase::kFollowing;
   for (const char* path : {"/state", "/master/slaves", "/redirect"}) {
     EXPECT_EQ(AnswerTo(master_.Get(path)), "503 No leader elected") << path;
   }
 }
 
 TEST_F(EndpointsTest, FollowersAnswerForThemselves) {
-  master_.standing().phase = Standing::Phase::kFollowing;
+  master_.standing().phase = LeadershipState::Phase::kFollowing;
   master_.standing().leader.reset();
   for (const char* path : {"/health", "/version", "/flags", "/metrics/snapshot",
                            "/master/health", "/files/debug"}) {
@@ -94,7 +94,7 @@ TEST_F(EndpointsTest, FollowersAnswerForThemselves) {
 }
 
 TEST_F(EndpointsTest, ARecoveringLeaderAsksForPatience) {
-  master_.standing().phase = Standing::Phase::kRecovering;
+  master_.standing().phase = LeadershipState::Phase::kRecovering;
   EXPECT_EQ(AnswerTo(master_.Get("/state")),
             "503 Master has not finished recovery");
   EXPECT_EQ(AnswerTo(master_.Post("/api/v1/scheduler", "")),
@@ -109,7 +109,7 @@ TEST_F(EndpointsTest, QuorumTellsWhetherTheClusterServes) {
     EXPECT_EQ(Json(path)["status"].AsString(), "healthy");
     EXPECT_EQ(Json(path)["leader"]["address"].AsString(), "10.0.0.1:5050");
   }
-  master_.standing().phase = Standing::Phase::kFollowing;
+  master_.standing().phase = LeadershipState::Phase::kFollowing;
   master_.standing().leader.reset();
   master_.log().state = log::LogStatus::State::kFollowing;
   EXPECT_EQ(master_.Get("/quorum").status, 503);

@@ -14,7 +14,7 @@
 #include "core/master/tasks/accept.h"
 #include "core/master/tasks/reconciliation.h"
 #include "core/master/tasks/validation.h"
-#include "core/wire/reign.h"
+#include "core/wire/leader_term.h"
 
 namespace quorate::master {
 namespace {
@@ -119,7 +119,7 @@ void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
   subscription.stream_id = context_.environment.random().Uuid();
   subscription.stream = responder.StartStream(
       200, {{kStreamId, subscription.stream_id},
-            {std::string(wire::kReignHeader), wire::ReignText(context_.reign)},
+            {std::string(wire::kTermHeader), wire::TermText(context_.term)},
             {"Content-Type", std::string(api::MediaTypeName(*accept.type))}});
   frameworks_.Subscribe(call.subscribe(), std::move(subscription));
 }
@@ -207,7 +207,7 @@ void SchedulerApi::SendToExecutor(Framework& framework,
   ++context_.metrics.AddCounter("master/valid_framework_to_executor_messages");
   wire::AgentMessage message;
   wire::FrameworkMessage& to = *message.mutable_framework_message();
-  *to.mutable_reign() = context_.reign;
+  *to.mutable_term() = context_.term;
   to.mutable_framework_id()->set_value(framework.id);
   *to.mutable_executor_id() = call.executor_id();
   to.set_data(call.data());
@@ -220,7 +220,7 @@ void SchedulerApi::ShutDownExecutor(Framework& framework,
   if (agent == nullptr || !agent->connected()) return;
   wire::AgentMessage message;
   wire::ShutdownExecutor& shutdown = *message.mutable_shutdown_executor();
-  *shutdown.mutable_reign() = context_.reign;
+  *shutdown.mutable_term() = context_.term;
   shutdown.mutable_framework_id()->set_value(framework.id);
   *shutdown.mutable_executor_id() = call.executor_id();
   agent->peer->Send(message);

@@ -58,7 +58,7 @@ std::string Parameter(const Request& request, const std::string& key) {
 
 }  // namespace
 
-StateRoutes::StateRoutes(Context& context, const Standing& standing,
+StateRoutes::StateRoutes(Context& context, const LeadershipState& standing,
                          Dispatch& dispatch)
     : standing_(standing), reads_(context), events_(context, reads_) {
   AddRoutes(dispatch);

@@ -6,14 +6,14 @@
 
 #include "core/master/events/event_stream.h"
 #include "core/master/http/dispatch.h"
-#include "core/master/leadership/standing.h"
+#include "core/master/leadership/leadership_state.h"
 #include "core/master/snapshot/state_reads.h"
 
 namespace quorate::master {
 
 class StateRoutes {
  public:
-  StateRoutes(Context& context, const Standing& standing, Dispatch& dispatch);
+  StateRoutes(Context& context, const LeadershipState& standing, Dispatch& dispatch);
 
   void CheckInvariants() const { reads_.CheckInvariants(); }
 
@@ -23,7 +23,7 @@ class StateRoutes {
   void AnswerClassic(Query::Kind kind, const http::Request& request,
                      http::Responder responder);
 
-  const Standing& standing_;
+  const LeadershipState& standing_;
   StateReads reads_;
   EventStream events_;
 };

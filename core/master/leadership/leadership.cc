@@ -192,7 +192,7 @@ void Leadership::OnForeignRecord(const absl::Status& why) {
              absl::StrCat(words,
                           ". Until then this master is not announced "
                           "there"));
-  if (standing_.phase == Standing::Phase::kLeading) {
+  if (standing_.phase == LeadershipState::Phase::kLeading) {
     return AnnounceAfter(kRecordInterval);
   }
   record_timer_ =
@@ -256,7 +256,7 @@ void Leadership::UpdateCandidacy() {
   if (!contends_ || !record_checked_) return;
   if (contender_ != nullptr && stands_ == votes_) return;
   // The log ends the reign itself, when its own removal is done.
-  if (standing_.phase == Standing::Phase::kLeading) return;
+  if (standing_.phase == LeadershipState::Phase::kLeading) return;
   StopRecovering();
   stands_ = votes_;
   LOG_IF(INFO, !stands_)
@@ -269,13 +269,13 @@ void Leadership::UpdateCandidacy() {
 }
 
 void Leadership::StopRecovering() {
-  if (standing_.phase != Standing::Phase::kRecovering) return;
-  standing_.phase = Standing::Phase::kFollowing;
+  if (standing_.phase != LeadershipState::Phase::kRecovering) return;
+  standing_.phase = LeadershipState::Phase::kFollowing;
   record_.reset();
   claim_timer_.Cancel();
   SetProblem(&record_problem_, "");
   registrar_.Resign();
-  ForgetOwnReign();
+  ForgetOwnTerm();
 }
 
 election::GroupOptions Leadership::ZooKeeperGroup() const {
@@ -341,7 +341,7 @@ void Leadership::OnLogLeader(
 
 void Leadership::OnElected() {
   LOG(INFO) << "elected; recovering the registry";
-  standing_.phase = Standing::Phase::kRecovering;
+  standing_.phase = LeadershipState::Phase::kRecovering;
   Recover();
 }
 
@@ -392,7 +392,7 @@ void Leadership::OnRecovered(const absl::StatusOr<uint64_t>& epoch) {
 }
 
 void Leadership::BeginToLead(uint64_t epoch) {
-  standing_.phase = Standing::Phase::kLeading;
+  standing_.phase = LeadershipState::Phase::kLeading;
   standing_.epoch = epoch;
   LOG(INFO) << "leading, in epoch " << epoch;
   if (elects_itself() && options_.zk) Announce();
@@ -404,8 +404,8 @@ void Leadership::OnDeposed(const absl::Status& reason) {
 }
 
 void Leadership::OnLost(absl::string_view reason) {
-  if (standing_.phase == Standing::Phase::kFollowing) return;
-  standing_.phase = Standing::Phase::kFollowing;
+  if (standing_.phase == LeadershipState::Phase::kFollowing) return;
+  standing_.phase = LeadershipState::Phase::kFollowing;
   standing_.epoch = 0;
   record_.reset();
   claim_timer_.Cancel();
@@ -417,7 +417,7 @@ void Leadership::OnLost(absl::string_view reason) {
     record_timer_.Cancel();
     SetProblem(&election_problem_, "");
   }
-  ForgetOwnReign();
+  ForgetOwnTerm();
   if (options_.on_lost_leadership == LostLeadership::kExit) {
     return environment_.Exit(io::kExitLostLeadership, reason);
   }
@@ -427,7 +427,7 @@ void Leadership::OnLost(absl::string_view reason) {
 }
 
 // Who leads now is told later, perhaps much later: until then nobody does.
-void Leadership::ForgetOwnReign() {
+void Leadership::ForgetOwnTerm() {
   if (standing_.leader && standing_.leader->id() == me_.id()) {
     OnLeader(std::nullopt);
   }

@@ -29,7 +29,7 @@
 #include "core/election/election.h"
 #include "core/election/group.h"
 #include "core/election/master_names.h"
-#include "core/master/leadership/standing.h"
+#include "core/master/leadership/leadership_state.h"
 #include "core/master/state/context.h"
 #include "core/registry/registrar.h"
 
@@ -62,7 +62,7 @@ class Leadership final : public RegistryWriter,
   // Puts this master forward, under that name.
   void Contend(const mesos::v1::MasterInfo& me);
 
-  const Standing& standing() const { return standing_; }
+  const LeadershipState& standing() const { return standing_; }
   log::LogNode& log() { return registrar_.log(); }
 
   // What agents and frameworks know the cluster by: that of the log, unless the
@@ -118,7 +118,7 @@ class Leadership final : public RegistryWriter,
   void OnRecovered(const absl::StatusOr<uint64_t>& epoch);
   void OnLogLeader(const std::optional<registry::Registrar::Leader>& leader);
   void OnLost(absl::string_view reason);
-  void ForgetOwnReign();
+  void ForgetOwnTerm();
   void SetProblem(std::string* problem, const std::string& words);
   void JoinReplicas();
   void SetPeers();
@@ -130,7 +130,7 @@ class Leadership final : public RegistryWriter,
   const MasterOptions& options_;
   Listener* const listener_;
   mesos::v1::MasterInfo me_;
-  Standing standing_;
+  LeadershipState standing_;
   registry::Registrar registrar_;
   // Null unless --masters has host names.
   std::unique_ptr<election::MasterNames> names_;

@@ -100,7 +100,7 @@ std::string NameOf(const Member& member) {
 
 class Reporter {
  public:
-  Reporter(const LogStatus& log, const Standing& standing,
+  Reporter(const LogStatus& log, const LeadershipState& standing,
            const mesos::v1::MasterInfo& me)
       : log_(log), standing_(standing) {
     report_.phase = standing.phase;
@@ -110,7 +110,7 @@ class Reporter {
     report_.generation = log.generation;
     report_.voters = log.members.size();
     report_.quorum = log.members.size() / 2 + 1;
-    report_.complete = standing.phase == Standing::Phase::kLeading &&
+    report_.complete = standing.phase == LeadershipState::Phase::kLeading &&
                        log.state == LogStatus::State::kLeading;
   }
 
@@ -297,7 +297,7 @@ class Reporter {
 
   void JudgeLeadership() {
     switch (standing_.phase) {
-      case Standing::Phase::kLeading:
+      case LeadershipState::Phase::kLeading:
         if (!report_.complete) {
           return Add(Severity::kCritical, "no leader",
                      "is losing its leadership of the log",
@@ -305,9 +305,9 @@ class Reporter {
         }
         report_.epoch = standing_.epoch;
         return CountVotes();
-      case Standing::Phase::kRecovering:
+      case LeadershipState::Phase::kRecovering:
         return JudgeRecovery();
-      case Standing::Phase::kFollowing:
+      case LeadershipState::Phase::kFollowing:
         return JudgeLeader();
     }
   }
@@ -358,7 +358,7 @@ class Reporter {
 
   // Of a master that follows: it knows nothing that keeps another from leading.
   bool HasLeader() const {
-    if (standing_.phase != Standing::Phase::kFollowing) return false;
+    if (standing_.phase != LeadershipState::Phase::kFollowing) return false;
     switch (log_.state) {
       case LogStatus::State::kOpening:
       case LogStatus::State::kForming:
@@ -457,7 +457,7 @@ class Reporter {
   }
 
   const LogStatus& log_;
-  const Standing& standing_;
+  const LeadershipState& standing_;
   QuorumReport report_;
 };
 
@@ -471,7 +471,7 @@ const char* ToString(Severity severity) {
   return kNames[static_cast<int>(severity)];
 }
 
-const char* ToString(Standing::Phase phase) {
+const char* ToString(LeadershipState::Phase phase) {
   constexpr const char* kNames[] = {"following", "recovering", "leading"};
   return kNames[static_cast<int>(phase)];
 }
@@ -523,7 +523,7 @@ void WriteProblems(JsonWriter& w, const std::vector<Problem>& problems) {
 
 }  // namespace
 
-QuorumReport MakeQuorumReport(const LogStatus& log, const Standing& standing,
+QuorumReport MakeQuorumReport(const LogStatus& log, const LeadershipState& standing,
                               const mesos::v1::MasterInfo& me) {
   return Reporter(log, standing, me).Make();
 }

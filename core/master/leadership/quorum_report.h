@@ -15,7 +15,7 @@
 
 #include "core/api/mesos.pb.h"
 #include "core/log/log_node.h"
-#include "core/master/leadership/standing.h"
+#include "core/master/leadership/leadership_state.h"
 #include "io/clock.h"
 
 namespace quorate::master {
@@ -59,7 +59,7 @@ struct QuorumReport {
   Health health = Health::kUnavailable;
   // Only the leader hears of every master. The others tell what they know.
   bool complete = false;
-  Standing::Phase phase = Standing::Phase::kFollowing;
+  LeadershipState::Phase phase = LeadershipState::Phase::kFollowing;
   uint64_t epoch = 0;  // of the leader; 0: not known
   std::optional<mesos::v1::MasterInfo> leader;
   mesos::v1::MasterInfo me;
@@ -75,7 +75,7 @@ struct QuorumReport {
 };
 
 QuorumReport MakeQuorumReport(const log::LogStatus& log,
-                              const Standing& standing,
+                              const LeadershipState& standing,
                               const mesos::v1::MasterInfo& me);
 
 // As /quorum answers.

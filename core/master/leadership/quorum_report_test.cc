@@ -40,7 +40,7 @@ LogStatus::Peer Peer(int number, const std::string& state = "ok") {
 // One master of three, as it sees them; all is well.
 struct Seen {
   LogStatus log;
-  Standing standing;
+  LeadershipState standing;
 
   static Seen ByTheLeader() {
     Seen seen;
@@ -55,7 +55,7 @@ struct Seen {
     seen.log.voting = true;
     seen.log.declared_quorum = 2;
     seen.log.peers = {Peer(2), Peer(3)};
-    seen.standing.phase = Standing::Phase::kLeading;
+    seen.standing.phase = LeadershipState::Phase::kLeading;
     seen.standing.epoch = 7;
     seen.standing.leader = InfoOf(1);
     return seen;
@@ -69,7 +69,7 @@ struct Seen {
     seen.log.leader_address = "10.0.0.2:5050";
     seen.log.peers[1].state = "silent";
     seen.log.peers[1].silent = seconds(60);
-    seen.standing.phase = Standing::Phase::kFollowing;
+    seen.standing.phase = LeadershipState::Phase::kFollowing;
     seen.standing.epoch = 0;
     seen.standing.leader = InfoOf(2);
     seen.standing.log_leader_id = "id2";
@@ -258,14 +258,14 @@ TEST(QuorumReport, OfALeaderAboutItself) {
           "degraded/1: warning election 10.0.0.1:5050,", "not announced",
           "ZooKeeper runs"},
          {[](Seen& seen) {
-            seen.standing.phase = Standing::Phase::kRecovering;
+            seen.standing.phase = LeadershipState::Phase::kRecovering;
             seen.log.state = State::kElecting;
             seen.log.explanation = "waiting for r2";
           },
           "unavailable/unknown: critical recovering 10.0.0.1:5050,",
           "waiting for r2", kWaitOnly},
          {[](Seen& seen) {
-            seen.standing.phase = Standing::Phase::kRecovering;
+            seen.standing.phase = LeadershipState::Phase::kRecovering;
             seen.log.state = State::kElecting;
             seen.log.peers[0].state = seen.log.peers[1].state = "silent";
             seen.log.peers[0].protocol_version = 0;
@@ -276,7 +276,7 @@ TEST(QuorumReport, OfALeaderAboutItself) {
           "does not lead yet", "start the masters that do not run: 2 of 3"},
          // The log has elected it; the record of the cluster is in the way.
          {[](Seen& seen) {
-            seen.standing.phase = Standing::Phase::kRecovering;
+            seen.standing.phase = LeadershipState::Phase::kRecovering;
             seen.standing.election_problem = "cannot write the record: NoAuth";
           },
           "unavailable/unknown: critical election 10.0.0.1:5050,", "NoAuth",

@@ -159,7 +159,7 @@ void Drains::KillAll(Agent& agent) {
   const mesos::v1::DrainConfig& config = agent.drain_info->config();
   if (!agent.Has("AGENT_DRAINING")) return tasks_.KillAllOn(agent, config);
   wire::AgentMessage message;
-  *message.mutable_drain_agent()->mutable_reign() = context_.reign;
+  *message.mutable_drain_agent()->mutable_term() = context_.term;
   *message.mutable_drain_agent()->mutable_config() = config;
   agent.peer->Send(message);
 }

@@ -123,7 +123,7 @@ void InverseOffers::Answer(Framework& framework, const Ids& ids,
     *request.status.mutable_timestamp() = MakeTime(context_.clock().WallNow());
     request.filtered_until =
         context_.clock().Now() +
-        allocator::RefusalDuration(filters.refuse_seconds());
+        allocator::FilterDuration(filters.refuse_seconds());
   }
 }
 

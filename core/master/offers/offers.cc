@@ -10,7 +10,7 @@
 #include "core/allocator/allocator.h"
 #include "core/api/local_message.h"
 #include "core/base/logging.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/master/offers/constraints.h"
 #include "core/master/offers/whitelist.h"
 #include "core/master/state/events.h"
@@ -94,7 +94,7 @@ void Offers::AddMetrics() {
       "allocator/mesos/offer_filters/roles/{role}/active",
       metrics::Kind::kGauge, "Offer filters of the role.",
       [this](const metrics::Metrics::Emit& emit) {
-        for (const auto& [role, count] : allocator_->RefusalsByRole()) {
+        for (const auto& [role, count] : allocator_->FiltersByRole()) {
           emit({role}, static_cast<double>(count));
         }
       });
@@ -165,7 +165,7 @@ void Offers::UpdateSupplies() {
     // What is on a disconnected agent counts for those who have it.
     const bool gives =
         agent->connected() && IsWhitelisted(*agent) &&
-        (!agent->deactivated || Planted(Bug::kDrainedAgentOffered));
+        (!agent->deactivated || Mutated(Bug::kDrainedAgentOffered));
     allocator_->SetSupplyFrom(
         {.agent_id = agent->id,
          .available = gives ? Cluster::Available(*agent) : Resources(),
@@ -181,7 +181,7 @@ std::vector<allocator::Demand> Offers::Demands() const {
   std::vector<allocator::Demand> demands;
   for (const auto& [id, framework] : context_.cluster.frameworks()) {
     if (!framework->connected()) continue;
-    if (framework->reregistered_time && Planted(Bug::kReturnedUnserved)) {
+    if (framework->reregistered_time && Mutated(Bug::kReturnedUnserved)) {
       continue;
     }
     for (std::string& role : framework->roles()) {

@@ -51,7 +51,7 @@ Whitelist::Whitelist(io::Environment& environment, std::string path,
     : environment_(environment),
       path_(std::move(path)),
       on_change_(std::move(on_change)),
-      lane_(environment.NewLane("whitelist")) {
+      work_queue_(environment.NewWorkQueue("whitelist")) {
   Read();
 }
 
@@ -61,7 +61,7 @@ bool Whitelist::Allows(absl::string_view hostname) const {
 
 void Whitelist::Read() {
   auto hosts = std::make_shared<absl::StatusOr<std::set<std::string>>>();
-  lane_->Run(
+  work_queue_->Run(
       [this, hosts] { *hosts = ReadWhitelist(environment_.disk(), path_); },
       [this, hosts] { OnRead(std::move(*hosts)); });
 }

@@ -49,7 +49,7 @@ class Whitelist {
   absl::Status last_error_;
   io::Timer timer_;
   // Last, so that it waits for a read before the other members are destroyed.
-  const std::unique_ptr<io::Lane> lane_;
+  const std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::master

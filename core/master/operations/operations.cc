@@ -306,7 +306,7 @@ std::string Operations::Start(Agent& agent, const std::string& framework_id,
             << framework_id << " on agent " << agent.id;
   wire::AgentMessage message;
   wire::ApplyOperation& apply = *message.mutable_apply_operation();
-  *apply.mutable_reign() = context_.reign;
+  *apply.mutable_term() = context_.term;
   *apply.mutable_info() = info;
   apply.set_operation_uuid(uuid);
   Operation operation;
@@ -387,7 +387,7 @@ void Operations::AcknowledgeToAgent(Agent& agent, const std::string& uuid) {
   if (agent.connected()) {
     wire::AgentMessage message;
     auto& acknowledgement = *message.mutable_acknowledge_operation_status();
-    *acknowledgement.mutable_reign() = context_.reign;
+    *acknowledgement.mutable_term() = context_.term;
     acknowledgement.set_operation_uuid(uuid);
     agent.peer->Send(message);
   }

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
 
@@ -451,7 +451,7 @@ Resources Cluster::OfferedOn(const Agent& agent) const {
 }
 
 Resources Cluster::Available(const Agent& agent) {
-  const Resources held = Planted(Bug::kOfferedIsAvailable)
+  const Resources held = Mutated(Bug::kOfferedIsAvailable)
                              ? agent.used
                              : agent.used + agent.offered;
   if (!agent.total.Contains(held)) return Resources();

@@ -71,7 +71,7 @@ struct Context {
   io::WallTime start_time;
   std::optional<io::WallTime> elected_time;
   // Set when elected, together.
-  wire::Reign reign;
+  wire::LeaderTerm term;
   RegistryWriter* registry = nullptr;
 
   Cluster cluster;

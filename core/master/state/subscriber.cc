@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/api/scheduler.pb.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/http/recordio.h"
 #include "core/master/state/limits.h"
 
@@ -99,7 +99,7 @@ void Subscriber::StartHeartbeats() {
 }
 
 void Subscriber::CutOff() {
-  if (Planted(Bug::kSlowReaderKept)) return;
+  if (Mutated(Bug::kSlowReaderKept)) return;
   LOG(WARNING) << "disconnecting the subscriber with stream " << stream_id_
                << ": it has left " << queued_bytes() << " bytes unread";
   Lose();

@@ -12,7 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/master/auth/checks.h"
 #include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
@@ -67,7 +67,7 @@ class Acceptance {
       const std::string& value = id.value();
       const Offer* offer = context_.cluster.FindOffer(value);
       if (offer == nullptr || (offer->framework_id != framework_.id &&
-                               !Planted(Bug::kForeignOfferAccepted))) {
+                               !Mutated(Bug::kForeignOfferAccepted))) {
         return absl::InvalidArgumentError(
             absl::StrCat("Offer ", value, " is no longer valid"));
       }
@@ -231,7 +231,7 @@ class Acceptance {
     }
     // Both may name the same port.
     remaining_ -= demand->task + demand->executor;
-    if (Planted(Bug::kVolumeSharedByTasks)) {
+    if (Mutated(Bug::kVolumeSharedByTasks)) {
       remaining_ += PersistentVolumes(demand->task);
     }
     tasks_.Launch(framework_, *agent_, info, *std::move(demand), first_.role);

@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/local_message.h"
 #include "core/base/logging.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/master/state/events.h"
 #include "core/master/state/limits.h"
 #include "core/master/tasks/reconciliation.h"
 #include "core/resources/roles.h"
-#include "core/wire/reign.h"
+#include "core/wire/leader_term.h"
 
 namespace quorate::master {
 namespace {
@@ -177,12 +177,12 @@ void Tasks::Run(Framework& framework, Agent& agent, const TaskInfo& task,
                 const wire::Launch& place) {
   api::LocalMessage<wire::AgentMessage> message;
   wire::RunTask& run = *message->mutable_run_task();
-  run.unsafe_arena_set_allocated_reign(api::Borrow(context_.reign));
+  run.unsafe_arena_set_allocated_reign(api::Borrow(context_.term));
   run.unsafe_arena_set_allocated_framework_info(api::Borrow(framework.info));
   run.unsafe_arena_set_allocated_task(api::Borrow(task));
   wire::Launch& launch = *run.mutable_launch() = place;
-  launch.set_generation(context_.reign.generation());
-  launch.set_epoch(context_.reign.epoch());
+  launch.set_generation(context_.term.generation());
+  launch.set_epoch(context_.term.epoch());
   launch.set_number(++launches_);
   if (task.has_executor()) {
     run.set_launch_executor(demand.is_new_executor);
@@ -218,7 +218,7 @@ void Tasks::Kill(Framework& framework, const Call::Kill& call) {
     return;
   }
   if (!agent.connected()) {
-    if (Planted(Bug::kPendingKillDropped)) return;
+    if (Mutated(Bug::kPendingKillDropped)) return;
     LOG_IF(INFO, LogsInfo())
         << "killing task " << id << " of framework " << framework.id
         << " when agent " << agent.id << " is back";
@@ -254,7 +254,7 @@ void Tasks::ShutDownIdleExecutorsOn(Agent& agent) {
     for (const auto& [id, executor] : executors) {
       wire::AgentMessage message;
       wire::ShutdownExecutor& shutdown = *message.mutable_shutdown_executor();
-      *shutdown.mutable_reign() = context_.reign;
+      *shutdown.mutable_term() = context_.term;
       shutdown.mutable_framework_id()->set_value(framework_id);
       shutdown.mutable_executor_id()->set_value(id);
       agent.peer->Send(message);
@@ -269,7 +269,7 @@ void Tasks::SendKill(Agent& agent, const std::string& framework_id,
                            << framework_id << " on agent " << agent.id;
   wire::AgentMessage message;
   wire::KillTask& kill = *message.mutable_kill_task();
-  *kill.mutable_reign() = context_.reign;
+  *kill.mutable_term() = context_.term;
   kill.mutable_framework_id()->set_value(framework_id);
   kill.mutable_task_id()->set_value(task_id);
   if (policy.has_grace_period()) *kill.mutable_kill_policy() = policy;
@@ -302,7 +302,7 @@ void Tasks::SendAcknowledgement(Agent& agent, const std::string& framework_id,
                                 const std::string& uuid) {
   api::LocalMessage<wire::AgentMessage> message;
   auto& acknowledgement = *message->mutable_status_update_acknowledgement();
-  acknowledgement.unsafe_arena_set_allocated_reign(api::Borrow(context_.reign));
+  acknowledgement.unsafe_arena_set_allocated_reign(api::Borrow(context_.term));
   acknowledgement.mutable_framework_id()->set_value(framework_id);
   acknowledgement.unsafe_arena_set_allocated_task_id(api::Borrow(task_id));
   acknowledgement.set_uuid(uuid);
@@ -584,7 +584,7 @@ void Tasks::ReadmitExecutors(Agent& agent,
 
 // A launch, or the end of a task, may have been lost with the connection.
 void Tasks::AskAboutUnlisted(Agent& agent, const std::set<Key>& listed) {
-  if (Planted(Bug::kLaunchLossUntold)) return;
+  if (Mutated(Bug::kLaunchLossUnreported)) return;
   for (const auto& [framework_id, tasks] : agent.tasks) {
     std::vector<std::string> unlisted;
     for (const std::string& id : tasks) {
@@ -599,7 +599,7 @@ void Tasks::AskAbout(Agent& agent, const Framework& framework,
                      const std::vector<std::string>& task_ids) {
   wire::AgentMessage message;
   wire::ReconcileTasks& question = *message.mutable_reconcile_tasks();
-  *question.mutable_reign() = context_.reign;
+  *question.mutable_term() = context_.term;
   *question.mutable_framework_info() = framework.info;
   for (const std::string& id : task_ids) {
     question.add_task_ids()->set_value(id);

@@ -79,7 +79,7 @@ TEST_F(TasksTest, FromLaunchToCompletion) {
             "202 ");
   auto run = agent_.Next(AgentMessage::kRunTask);
   ASSERT_TRUE(run);
-  EXPECT_EQ(run->run_task().reign().epoch(), 42);
+  EXPECT_EQ(run->run_task().term().epoch(), 42);
   EXPECT_EQ(run->run_task().framework_info().id().value(), framework_.id());
   EXPECT_EQ(run->run_task().task().resources(0).allocation_info().role(), "*");
 

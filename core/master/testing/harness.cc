@@ -14,7 +14,7 @@
 namespace quorate::master::testing {
 namespace {
 
-class InlineLane final : public io::Lane {
+class InlineWorkQueue final : public io::WorkQueue {
  public:
   void Run(std::function<void()> work, std::function<void()> done) override {
     work();
@@ -85,8 +85,8 @@ MasterOptions WithDefaults(MasterOptions options) {
 
 }  // namespace
 
-std::unique_ptr<io::Lane> HarnessEnvironment::NewLane(absl::string_view) {
-  return std::make_unique<InlineLane>();
+std::unique_ptr<io::WorkQueue> HarnessEnvironment::NewWorkQueue(absl::string_view) {
+  return std::make_unique<InlineWorkQueue>();
 }
 io::Network& HarnessEnvironment::network() { LOG(FATAL) << "unused"; }
 io::Disk& HarnessEnvironment::disk() { LOG(FATAL) << "unused"; }
@@ -180,9 +180,9 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
   context_.info.mutable_address()->set_port(5050);
   context_.start_time = environment_.clock().WallNow();
   context_.elected_time = environment_.clock().WallNow();
-  context_.reign.set_cluster_id("0123456789abcdef");
-  context_.reign.set_epoch(42);
-  standing_.phase = Standing::Phase::kLeading;
+  context_.term.set_cluster_id("0123456789abcdef");
+  context_.term.set_epoch(42);
+  standing_.phase = LeadershipState::Phase::kLeading;
   standing_.epoch = 42;
   standing_.leader = context_.info;
   log_.state = log::LogStatus::State::kLeading;
@@ -190,7 +190,7 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
   log_.member_id = "self";
   log_.members = {log_.member_id};
   RegisterMetrics(context_, [this] {
-    return standing_.phase == Standing::Phase::kLeading;
+    return standing_.phase == LeadershipState::Phase::kLeading;
   });
   frameworks_.Start();
   maintenance_.Start();

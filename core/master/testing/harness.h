@@ -29,7 +29,7 @@
 #include "core/master/http/endpoints.h"
 #include "core/master/http/operator_api.h"
 #include "core/master/http/scheduler_api.h"
-#include "core/master/leadership/standing.h"
+#include "core/master/leadership/leadership_state.h"
 #include "core/master/maintenance/maintenance.h"
 #include "core/master/offers/offers.h"
 #include "core/master/operations/operations.h"
@@ -44,7 +44,7 @@ class HarnessEnvironment final : public io::Environment {
  public:
   http::testing::FakeClock& clock() override { return clock_; }
   io::Random& random() override { return random_; }
-  std::unique_ptr<io::Lane> NewLane(absl::string_view name) override;
+  std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view name) override;
   // Not used by what is tested.
   io::Network& network() override;
   io::Disk& disk() override;
@@ -140,7 +140,7 @@ class Harness {
   void Run(io::Duration time = std::chrono::milliseconds(5));
 
   Context& context() { return context_; }
-  Standing& standing() { return standing_; }
+  LeadershipState& standing() { return standing_; }
   // As of the only member of its log, which leads.
   log::LogStatus& log() { return log_; }
   FakeRegistry& registry() { return registry_; }
@@ -162,7 +162,7 @@ class Harness {
   const MasterOptions options_;
   Context context_;
   FakeRegistry registry_;
-  Standing standing_;
+  LeadershipState standing_;
   log::LogStatus log_;
   Offers offers_;
   Operations operations_;

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/election/group.h"
 #include "core/store/journal/journal.pb.h"
 
@@ -301,7 +301,7 @@ void ZooKeeperJournal::BeginWrite(Head head,
        .path = head_path_,
        .data = head.Encode(),
        .version = head_.version.value_or(-1)}};
-  if (Planted(Bug::kStoreUnfenced)) {
+  if (Mutated(Bug::kStoreUnfenced)) {
     operations.erase(operations.begin());
     operations.front().version = -1;
   }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/planted.h"
+#include "core/base/mutation.h"
 #include "core/store/journal/journal.pb.h"
 
 namespace quorate::store {
@@ -124,7 +124,7 @@ void Writer::OnAppended(uint64_t position) {
   counters_.commits += done.callbacks.size();
   if (snapshot_ && snapshot_->complete) {
     ++counters_.snapshots;
-    if (Planted(Bug::kStoreTruncatesSnapshot)) snapshot_->position = position;
+    if (Mutated(Bug::kStoreTruncatesSnapshot)) snapshot_->position = position;
     journal_.Truncate(*std::exchange(snapshot_, std::nullopt)->position);
   }
   for (const std::function<void()>& on_durable : done.callbacks) {

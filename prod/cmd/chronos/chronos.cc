@@ -2,10 +2,10 @@
 
 #include "core/chronos/chronos.h"
 
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 #include "core/web/site.h"
 #include "prod/cmd/chronos/chronos_flags.h"
-#include "prod/shell/framework_main.h"
+#include "prod/framework_host/framework_main.h"
 #include "prod/web/bundles.h"
 
 int main(int argc, char** argv) {

@@ -58,7 +58,7 @@ ManagedHaproxy::ManagedHaproxy(EventLoop* loop, io::Environment& environment,
       socket_path_(
           absl::StrCat("/proc/self/fd/", directory_.get(), "/master.sock")),
       tools_(loop),
-      lane_(environment.NewLane("haproxy files")) {}
+      work_queue_(environment.NewWorkQueue("haproxy files")) {}
 
 void ManagedHaproxy::Start(std::string fallback,
                            std::function<void()> on_ready) {
@@ -192,7 +192,7 @@ void ManagedHaproxy::SetLoaded(std::string config) {
 void ManagedHaproxy::Write(const std::string& path, std::string text,
                            Done done) {
   const auto status = std::make_shared<absl::Status>();
-  lane_->Run(
+  work_queue_->Run(
       [this, path, text = std::move(text), status] {
         *status = environment_.disk().WriteFileDurably(path, text);
       },

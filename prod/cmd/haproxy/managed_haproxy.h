@@ -86,7 +86,7 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   std::unique_ptr<io::Job> job_;
   io::Timer poll_;
   io::Timer hard_stop_;
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
 };
 
 }  // namespace quorate::prod

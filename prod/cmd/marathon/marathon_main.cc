@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "core/marathon/marathon.h"
-#include "core/shell/shell.h"
+#include "core/framework_host/framework_host.h"
 #include "core/web/site.h"
 #include "io/transport/transport.h"
 #include "prod/cmd/marathon/marathon_flags.h"
-#include "prod/shell/framework_main.h"
+#include "prod/framework_host/framework_main.h"
 #include "prod/tls/network.h"
 #include "prod/web/bundles.h"
 
@@ -26,8 +26,8 @@ int main(int argc, char** argv) {
   std::unique_ptr<io::Network> tls;
   program.Run(
       argc, argv,
-      [&](io::Environment& environment, shell::Shell& shell)
-          -> absl::StatusOr<std::unique_ptr<shell::Framework>> {
+      [&](io::Environment& environment, framework_host::FrameworkHost& shell)
+          -> absl::StatusOr<std::unique_ptr<framework_host::Framework>> {
         web::AddSite(prod::MarathonUi(), "/ui/",
                      [&](absl::string_view path, http::Handler handler) {
                        shell.AddLocalRoute("GET", path, std::move(handler));

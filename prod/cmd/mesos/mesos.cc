@@ -152,7 +152,7 @@ class Command {
   }
 
  private:
-  using Testimonies = std::vector<cli::Testimony>;
+  using StatusReports = std::vector<cli::StatusReport>;
 
   // A program's own version needs nobody.
   void Failed(const absl::Status& status) {
@@ -170,26 +170,26 @@ class Command {
                              .timeout = flags_.timeout,
                              .until_leader = !all,
                              .authorization = flags_.authorization},
-        [this, all](const Testimonies& testimonies) {
-          if (all) ShowSurvey(testimonies);
-          AskLeader(testimonies);
+        [this, all](const StatusReports& status_reports) {
+          if (all) ShowSurvey(status_reports);
+          AskLeader(status_reports);
         });
   }
 
-  [[noreturn]] void ShowSurvey(const Testimonies& testimonies) {
-    if (name_ == "version") ShowVersions(testimonies);
+  [[noreturn]] void ShowSurvey(const StatusReports& status_reports) {
+    if (name_ == "version") ShowVersions(status_reports);
     const bool any =
-        std::any_of(testimonies.begin(), testimonies.end(),
+        std::any_of(status_reports.begin(), status_reports.end(),
                     [](const auto& one) { return one.status.ok(); });
-    if (!any) Fail(flags_, cli::NoLeader(testimonies).message());
+    if (!any) Fail(flags_, cli::NoLeader(status_reports).message());
     if (flags_.json) {
-      std::printf("%s\n", cli::SurveyJson(testimonies).c_str());
+      std::printf("%s\n", cli::SurveyJson(status_reports).c_str());
     } else {
-      Print(name_ == "quorum" ? cli::QuorumLines(testimonies)
-                              : cli::MastersLines(testimonies));
+      Print(name_ == "quorum" ? cli::QuorumLines(status_reports)
+                              : cli::MastersLines(status_reports));
     }
-    if (name_ == "masters") End(MastersCode(testimonies));
-    switch (cli::HealthOf(testimonies)) {
+    if (name_ == "masters") End(MastersCode(status_reports));
+    switch (cli::HealthOf(status_reports)) {
       case cli::Health::kHealthy:
         End(kOk);
       case cli::Health::kDegraded:
@@ -200,29 +200,29 @@ class Command {
     End(kError);
   }
 
-  static ExitCode MastersCode(const Testimonies& testimonies) {
-    const auto disagreements = cli::DisagreementsOf(testimonies);
+  static ExitCode MastersCode(const StatusReports& status_reports) {
+    const auto disagreements = cli::DisagreementsOf(status_reports);
     if (cli::IsCritical(disagreements)) return kDown;
     const bool whole =
-        std::all_of(testimonies.begin(), testimonies.end(),
+        std::all_of(status_reports.begin(), status_reports.end(),
                     [](const auto& one) { return one.status.ok(); });
     return whole && disagreements.empty() ? kOk : kDegraded;
   }
 
-  [[noreturn]] void ShowVersions(const Testimonies& testimonies) {
+  [[noreturn]] void ShowVersions(const StatusReports& status_reports) {
     std::string text;
     json::JsonWriter writer(&text);
     cli::Lines lines = {absl::StrCat("mesos ", kVersion)};
     writer.StartObject();
     writer.Key("version").String(kVersion);
     writer.Key("masters").StartObject();
-    for (const cli::Testimony& testimony : testimonies) {
-      const std::string address = testimony.master.ToString();
-      const auto version = testimony.quorum["master"]["version"].AsString();
-      if (testimony.status.ok()) writer.Key(address).String(version);
+    for (const cli::StatusReport& status_report : status_reports) {
+      const std::string address = status_report.master.ToString();
+      const auto version = status_report.quorum["master"]["version"].AsString();
+      if (status_report.status.ok()) writer.Key(address).String(version);
       lines.push_back(absl::StrCat(
           "master ",
-          testimony.status.ok() ? version : testimony.status.message(), ", ",
+          status_report.status.ok() ? version : status_report.status.message(), ", ",
           address));
     }
     writer.EndObject().EndObject();
@@ -230,12 +230,12 @@ class Command {
     End(kOk);
   }
 
-  void AskLeader(const Testimonies& testimonies) {
-    const cli::Testimony* leader = cli::LeaderOf(testimonies);
+  void AskLeader(const StatusReports& status_reports) {
+    const cli::StatusReport* leader = cli::LeaderOf(status_reports);
     if (leader == nullptr) {
-      Fail(flags_, cli::NoLeader(testimonies).message());
+      Fail(flags_, cli::NoLeader(status_reports).message());
     }
-    Warn(testimonies, *leader);
+    Warn(status_reports, *leader);
     connection_ = std::make_unique<http::ClientConnection>(
         environment_.clock(), environment_.network(), leader->master,
         http::ClientOptions{.connect_timeout = flags_.timeout,
@@ -257,9 +257,9 @@ class Command {
   }
 
   // Of what is shown may be another's.
-  static void Warn(const Testimonies& testimonies,
-                   const cli::Testimony& leader) {
-    const auto disagreements = cli::DisagreementsOf(testimonies);
+  static void Warn(const StatusReports& status_reports,
+                   const cli::StatusReport& leader) {
+    const auto disagreements = cli::DisagreementsOf(status_reports);
     if (disagreements.empty()) return;
     for (const cli::Problem& problem : disagreements) {
       for (const std::string& line : cli::LinesOf(problem)) {

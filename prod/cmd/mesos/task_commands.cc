@@ -259,8 +259,8 @@ class TaskCommand {
   // On a thread, because epoll cannot watch regular files.
   void ReadInput() {
     if (std::exchange(reading_, true)) return;
-    if (lane_ == nullptr) lane_ = environment_.NewLane("stdin");
-    lane_->Run(
+    if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue("stdin");
+    work_queue_->Run(
         [this] {
           input_.resize(kInputBytes);
           const ssize_t n = Blocking(STDIN_FILENO, POLLIN, [this] {
@@ -318,7 +318,7 @@ class TaskCommand {
   std::unique_ptr<cli::LogReader> logs_;
   std::unique_ptr<cli::ExecClient> exec_;
   std::optional<termios> saved_terminal_;
-  std::unique_ptr<io::Lane> lane_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
   bool reading_ = false;  // A read is under way, or the input has ended.
   std::string input_;
   int input_error_ = 0;

@@ -155,14 +155,14 @@ class FakeAgent final : private wire::Dialer::Listener {
   void AddTasks(wire::ReregisterAgent* message) const;
 
   void OnMessage(absl::string_view payload) override;
-  void OnRegistered(const std::string& id, const wire::Reign& reign,
+  void OnRegistered(const std::string& id, const wire::LeaderTerm& term,
                     int64_t ping_timeout_ns);
   void OnPing();
   void AwaitPing();
-  bool Obeys(const wire::Reign& reign) const {
+  bool Accepts(const wire::LeaderTerm& term) const {
     return !newest_.has_epoch() ||
-           (reign.cluster_id() == newest_.cluster_id() &&
-            std::make_pair(reign.generation(), reign.epoch()) >=
+           (term.cluster_id() == newest_.cluster_id() &&
+            std::make_pair(term.generation(), term.epoch()) >=
                 std::make_pair(newest_.generation(), newest_.epoch()));
   }
 
@@ -170,7 +170,7 @@ class FakeAgent final : private wire::Dialer::Listener {
   const std::unique_ptr<io::Random> random_;
   const io::Endpoint address_;
   std::string id_;
-  wire::Reign newest_;
+  wire::LeaderTerm newest_;
   std::unique_ptr<election::Detector> detector_;
   std::string dialed_;
   std::unique_ptr<wire::Dialer> dialer_;
@@ -243,39 +243,39 @@ void FakeAgent::OnMessage(absl::string_view payload) {
       message.ParseFromArray(payload.data(), static_cast<int>(payload.size())));
   if (message.has_agent_registered()) {
     const wire::AgentRegistered& answer = message.agent_registered();
-    OnRegistered(answer.agent_id().value(), answer.reign(),
+    OnRegistered(answer.agent_id().value(), answer.term(),
                  answer.ping_timeout_ns());
   } else if (message.has_agent_reregistered()) {
     const wire::AgentReregistered& answer = message.agent_reregistered();
-    OnRegistered(answer.agent_id().value(), answer.reign(),
+    OnRegistered(answer.agent_id().value(), answer.term(),
                  answer.ping_timeout_ns());
   } else if (message.has_ping()) {
-    if (!registered_ || !Obeys(message.ping().reign())) return;
+    if (!registered_ || !Accepts(message.ping().term())) return;
     OnPing();
     if (message.ping().connected()) return;
     registered_ = false;
     backoff_ = context_.backoff;
     Register();
   } else if (message.has_shutdown_agent()) {
-    context_.Tell("refused", id_, message.shutdown_agent().reign().epoch());
+    context_.Tell("refused", id_, message.shutdown_agent().term().epoch());
   }
 }
 
-void FakeAgent::OnRegistered(const std::string& id, const wire::Reign& reign,
+void FakeAgent::OnRegistered(const std::string& id, const wire::LeaderTerm& term,
                              int64_t ping_timeout_ns) {
   if (registered_) return;
-  if (!Obeys(reign)) {
-    return context_.Tell("disobeyed", id_, reign.epoch());
+  if (!Accepts(term)) {
+    return context_.Tell("disobeyed", id_, term.epoch());
   }
   const bool first = id_.empty();
   CHECK(first || id == id_) << "the master calls agent " << id_ << " " << id;
   id_ = id;
-  newest_ = reign;
+  newest_ = term;
   registered_ = true;
   register_.Cancel();
   ping_timeout_ = io::Duration(ping_timeout_ns);
   AwaitPing();
-  context_.Tell(first ? "admitted" : "registered", id_, reign.epoch());
+  context_.Tell(first ? "admitted" : "registered", id_, term.epoch());
   if (!first || !context_.report_tasks) return;
   registered_ = false;
   Register();

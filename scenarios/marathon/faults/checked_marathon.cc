@@ -49,12 +49,12 @@ std::string TestApp::ToJson() const {
   return json;
 }
 
-shell::FrameworkFactory CheckedMarathon::Factory() {
+framework_host::FrameworkFactory CheckedMarathon::Factory() {
   return marathon::NewFactory({});
 }
 
 CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
-                                 sim::ShellGroup& group, sim::ApiClient& client)
+                                 sim::FrameworkHostGroup& group, sim::ApiClient& client)
     : world_(world),
       cluster_(cluster),
       group_(group),
@@ -67,7 +67,7 @@ CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
     truth_.Watch(*agent);
     volumes_.Watch(*agent);
   }
-  for (sim::ShellNode* node : group.instances()) {
+  for (sim::FrameworkHostNode* node : group.instances()) {
     node->on_check = [this, node] { Check(*node); };
     Check(*node);
   }
@@ -76,7 +76,7 @@ CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
 
 CheckedMarathon::~CheckedMarathon() {
   if (haproxy_ != nullptr) haproxy_->on_change = nullptr;
-  for (sim::ShellNode* node : group_.instances()) {
+  for (sim::FrameworkHostNode* node : group_.instances()) {
     node->on_check = nullptr;
     node->unsettled = nullptr;
   }
@@ -97,14 +97,14 @@ void CheckedMarathon::EnableVolumes() {
 
 sim::HaproxyNode& CheckedMarathon::AddHaproxy() {
   std::vector<io::Endpoint> marathons;
-  for (const sim::ShellNode* node : group_.instances())
+  for (const sim::FrameworkHostNode* node : group_.instances())
     marathons.push_back(node->address());
   haproxy_ = &cluster_.Add<sim::HaproxyNode>("haproxy", marathons);
   haproxy_->on_change = [this] { backends_.Check(haproxy_->Servers()); };
   return *haproxy_;
 }
 
-void CheckedMarathon::Check(sim::ShellNode& node) {
+void CheckedMarathon::Check(sim::FrameworkHostNode& node) {
   const uint64_t epoch = node.epoch();
   if (epoch == 0) return;
   const marathon::State& known = marathon::EngineOf(*node.leader()).state();
@@ -120,23 +120,23 @@ void CheckedMarathon::Check(sim::ShellNode& node) {
 }
 
 const marathon::State* CheckedMarathon::state() {
-  sim::ShellNode* const leader = group_.Leader();
+  sim::FrameworkHostNode* const leader = group_.Leader();
   if (leader == nullptr || leader->epoch() < newest_epoch_) return nullptr;
   return &marathon::EngineOf(*leader->leader()).state();
 }
 
-CheckedMarathon::Outcome CheckedMarathon::Put(const sim::ShellNode& via,
+CheckedMarathon::Outcome CheckedMarathon::Put(const sim::FrameworkHostNode& via,
                                               const TestApp& app, bool force) {
   return Change(via, app.id, force, &app);
 }
 
-CheckedMarathon::Outcome CheckedMarathon::Delete(const sim::ShellNode& via,
+CheckedMarathon::Outcome CheckedMarathon::Delete(const sim::FrameworkHostNode& via,
                                                  const std::string& app,
                                                  bool force) {
   return Change(via, app, force, nullptr);
 }
 
-CheckedMarathon::Outcome CheckedMarathon::Change(const sim::ShellNode& via,
+CheckedMarathon::Outcome CheckedMarathon::Change(const sim::FrameworkHostNode& via,
                                                  const std::string& app,
                                                  bool force,
                                                  const TestApp* definition) {
@@ -164,7 +164,7 @@ CheckedMarathon::Outcome CheckedMarathon::Change(const sim::ShellNode& via,
   return outcome;
 }
 
-void CheckedMarathon::KillTask(const sim::ShellNode& via,
+void CheckedMarathon::KillTask(const sim::FrameworkHostNode& via,
                                const sim::RunningTasks::Task& task, bool wipe) {
   requested_kills_.insert(task.id);
   if (wipe) volumes_.MayRelease(task.id.substr(0, task.id.rfind("._app.")));

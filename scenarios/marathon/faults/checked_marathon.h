@@ -17,7 +17,7 @@
 #include "sim/checkers/marathon/resident_volumes.h"
 #include "sim/checkers/marathon/running_tasks.h"
 #include "sim/frameworks/api_client.h"
-#include "sim/frameworks/shell_group.h"
+#include "sim/frameworks/framework_host_group.h"
 #include "sim/haproxy/haproxy_node.h"
 
 namespace quorate::scenarios {
@@ -49,20 +49,20 @@ struct TestApp {
 class CheckedMarathon {
  public:
   static constexpr char kName[] = "Marathon";
-  static shell::FrameworkFactory Factory();
+  static framework_host::FrameworkFactory Factory();
 
   // The HTTP status, once there is one; 0 if the connection failed.
   using Outcome = std::shared_ptr<const std::optional<int>>;
 
   // All arguments outlive this object, and no request may be answered after it.
   CheckedMarathon(sim::World& world, sim::Cluster& cluster,
-                  sim::ShellGroup& group, sim::ApiClient& client);
+                  sim::FrameworkHostGroup& group, sim::ApiClient& client);
   ~CheckedMarathon();
 
-  Outcome Put(const sim::ShellNode& via, const TestApp& app,
+  Outcome Put(const sim::FrameworkHostNode& via, const TestApp& app,
               bool force = false);
-  Outcome Delete(const sim::ShellNode& via, const std::string& app, bool force);
-  void KillTask(const sim::ShellNode& via, const sim::RunningTasks::Task& task,
+  Outcome Delete(const sim::FrameworkHostNode& via, const std::string& app, bool force);
+  void KillTask(const sim::FrameworkHostNode& via, const sim::RunningTasks::Task& task,
                 bool wipe = false);
 
   // Restarts the agents with the launch steps that persistent volumes need.
@@ -85,13 +85,13 @@ class CheckedMarathon {
     std::unique_ptr<sim::Decisions> decisions;
   };
 
-  void Check(sim::ShellNode& node);
-  Outcome Change(const sim::ShellNode& via, const std::string& app, bool force,
+  void Check(sim::FrameworkHostNode& node);
+  Outcome Change(const sim::FrameworkHostNode& via, const std::string& app, bool force,
                  const TestApp* definition);
 
   sim::World& world_;
   sim::Cluster& cluster_;
-  sim::ShellGroup& group_;
+  sim::FrameworkHostGroup& group_;
   sim::ApiClient& client_;
   sim::RunningTasks truth_;
   // Destroyed before `truth_`, because both chain the hooks of the hosts.

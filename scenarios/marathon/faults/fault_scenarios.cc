@@ -9,7 +9,7 @@
 namespace quorate::scenarios {
 namespace {
 
-using sim::ShellNode;
+using sim::FrameworkHostNode;
 using Setup = MarathonSetup;
 
 TestApp Service() {
@@ -27,7 +27,7 @@ SCENARIO(MarathonFaults, AnUpgradeSurvivesTheDeathOfTwoLeaders) {
   ++app.revision;
   s.Put(app);
   for (int i = 0; i < 2; ++i) {
-    ShellNode& old = s.group.AwaitLeader();
+    FrameworkHostNode& old = s.group.AwaitLeader();
     world.RunFor(s.random->Between(0s, 5s));
     old.Kill();
     s.group.AwaitLeaderOtherThan(old);
@@ -46,12 +46,12 @@ SCENARIO(MarathonFaults, ADeposedLeaderDoesNotDisturbAnUpgrade) {
   s.Require(app, 6, 10);
   ++app.revision;
   s.Put(app);
-  ShellNode& old = s.group.AwaitLeader();
+  FrameworkHostNode& old = s.group.AwaitLeader();
   world.RunFor(s.random->Between(0s, 5s));
   old.Pause();
   s.group.AwaitLeaderOtherThan(old);
   world.RunFor(s.random->Between(0s, 5s));
-  for (const ShellNode* other : s.group.instances()) {
+  for (const FrameworkHostNode* other : s.group.instances()) {
     if (other != &old) s.cluster.Cut({old}, {*other});
   }
   for (const sim::Host* server : s.cluster.zookeepers()) {
@@ -78,7 +78,7 @@ SCENARIO(MarathonFaults, AnUpgradeSurvivesAFailoverOfTheMesosMaster) {
 // A slow disk widens the window between a request and its durability.
 SCENARIO(MarathonFaults, AnAcknowledgedChangeSurvivesAPowerLoss) {
   Setup s(world, /*instances=*/1);
-  ShellNode& only = s.group.AwaitLeader();
+  FrameworkHostNode& only = s.group.AwaitLeader();
   TestApp app{.instances = 2};
   for (; app.revision <= 3; ++app.revision) {
     only.SetDiskStall(50ms, world.elapsed() + 1s);
@@ -103,7 +103,7 @@ SCENARIO(MarathonFaults, TasksOfAReturningAgentAreKilledAsOrphans) {
   s.cluster.Cut({*absent}, s.cluster.Others(*absent));
   EXPECT_SOON(s.marathon.truth().Of(app.id).size() > 3, 5min);
   // The next leader has never known the tasks that come back.
-  ShellNode& old = s.group.AwaitLeader();
+  FrameworkHostNode& old = s.group.AwaitLeader();
   old.Kill();
   s.group.AwaitLeaderOtherThan(old);
   s.cluster.Heal();
@@ -114,7 +114,7 @@ SCENARIO(MarathonFaults, ConstraintsHoldAcrossAFailover) {
   Setup s(world);
   TestApp app{.instances = 2, .constraint = R"("UNIQUE")"};
   s.Deploy(app);
-  ShellNode& old = s.group.AwaitLeader();
+  FrameworkHostNode& old = s.group.AwaitLeader();
   old.Kill();
   s.group.AwaitLeaderOtherThan(old);
   app.instances = 4;

@@ -65,7 +65,7 @@ SCENARIO(MarathonHaproxy, TheServersStayWhileMarathonIsAway) {
   Setup s(world, 3);
   const auto servers = s.haproxy.Servers();
   world.RunFor(2s);
-  for (sim::ShellNode* node : s.group.instances()) node->LosePower();
+  for (sim::FrameworkHostNode* node : s.group.instances()) node->LosePower();
   s.haproxy.LosePower();
   s.haproxy.Restart();
   const auto has_changed = [&] { return s.haproxy.Servers() != servers; };
@@ -79,7 +79,7 @@ SCENARIO(MarathonHaproxy, TheServersStayWhileMarathonIsAway) {
 
 SCENARIO(MarathonHaproxy, ItTurnsToAnotherInstanceWhenOneFallsSilent) {
   Setup s(world, 1);
-  sim::ShellNode& followed = *s.group.instances().front();
+  sim::FrameworkHostNode& followed = *s.group.instances().front();
   followed.LosePower();
   const io::Instant lost_at = world.now();
   s.group.AwaitLeaderOtherThan(followed);

@@ -11,7 +11,7 @@
 #include "scenarios/marathon/faults/checked_marathon.h"
 #include "scenarios/marathon/faults/operator.h"
 #include "scenarios/scenario.h"
-#include "sim/frameworks/shell_swarm.h"
+#include "sim/frameworks/framework_host_swarm.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -19,7 +19,7 @@ namespace {
 sim::Plan DrawPlan(uint64_t seed) {
   using Kind = sim::Plan::Kind;
   const auto random = io::SeededRandom(seed).Split("marathon plan");
-  sim::Plan plan = sim::DrawShellPlan(*random, /*max_agents=*/4);
+  sim::Plan plan = sim::DrawFrameworkHostPlan(*random, /*max_agents=*/4);
   plan.Add({"apps", Kind::kSize, 1 + random->Below(4), 1, 100});
   plan.Add({"most-instances", Kind::kSize, 1 + random->Below(6), 1, 100});
   plan.Add({"deploy", Kind::kWork, 50 + random->Below(300), 0, 100000});
@@ -80,7 +80,7 @@ class MarathonSwarm {
   std::string AnyApp(io::Random& random) const {
     return AppId(random.Below(plan_.at("apps")));
   }
-  const sim::ShellNode& Via(io::Random& random) {
+  const sim::FrameworkHostNode& Via(io::Random& random) {
     return swarm_.group().Any(random);
   }
   bool Force(io::Random& random) const {
@@ -250,7 +250,7 @@ class MarathonSwarm {
 
   sim::World& world_;
   const sim::Plan& plan_;
-  sim::ShellSwarm swarm_;
+  sim::FrameworkHostSwarm swarm_;
   CheckedMarathon marathon_;
   Operator master_;
   sim::HaproxyNode* haproxy_ = nullptr;

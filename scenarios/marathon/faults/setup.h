@@ -76,7 +76,7 @@ struct MarathonSetup {
   sim::World& world;
   const std::unique_ptr<io::Random> random;
   sim::Cluster cluster;
-  sim::ShellGroup group;
+  sim::FrameworkHostGroup group;
   sim::ApiClient client;
   CheckedMarathon marathon;
   Operator master;

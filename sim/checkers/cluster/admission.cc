@@ -39,27 +39,27 @@ void Admission::GoneByOperator(absl::string_view who,
                            "entry of the registry has ever said so"));
 }
 
-void Admission::CheckDropped(const std::string& who, Reign& reign,
+void Admission::CheckDropped(const std::string& who, LeaderTerm& term,
                              const master::Cluster& cluster,
                              const registry::RegistryState& registry) {
-  for (const std::string& id : reign.agents) {
+  for (const std::string& id : term.agents) {
     if (cluster.agents().count(id) > 0 || registry.admitted().count(id) == 0) {
       continue;
     }
     world_.Fail(absl::StrCat(who, " has dropped agent ", id,
                              ", and its registry has it as admitted"));
   }
-  reign.agents.clear();
-  for (const auto& [id, agent] : cluster.agents()) reign.agents.push_back(id);
+  term.agents.clear();
+  for (const auto& [id, agent] : cluster.agents()) term.agents.push_back(id);
 }
 
 void Admission::Check(const std::string& who, uint64_t epoch,
                       const master::Cluster& cluster,
                       const registry::RegistryState& registry) {
   Committed(registry);
-  Reign& reign = reigns_[who];
-  if (reign.epoch != epoch) reign = {epoch, {}};
-  CheckDropped(who, reign, cluster, registry);
+  LeaderTerm& term = terms_[who];
+  if (term.epoch != epoch) term = {epoch, {}};
+  CheckDropped(who, term, cluster, registry);
   for (const auto& [id, agent] : cluster.agents()) {
     Registered(who, id, registry);
   }

@@ -58,17 +58,17 @@ class Admission {
 
  private:
   // Which agents a leader had at the last look.
-  struct Reign {
+  struct LeaderTerm {
     uint64_t epoch = 0;
     std::vector<std::string> agents;
   };
 
-  void CheckDropped(const std::string& who, Reign& reign,
+  void CheckDropped(const std::string& who, LeaderTerm& term,
                     const master::Cluster& cluster,
                     const registry::RegistryState& registry);
 
   World& world_;
-  std::map<std::string, Reign> reigns_;  // the latest of each
+  std::map<std::string, LeaderTerm> terms_;  // the latest of each
   std::set<std::string> unreachable_;    // At some time.
   std::set<std::string> gone_;
 };

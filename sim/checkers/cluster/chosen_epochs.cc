@@ -4,7 +4,7 @@
 
 namespace quorate::sim {
 
-void ChosenEpochs::Obeys(const std::string& agent, uint64_t epoch) {
+void ChosenEpochs::Accepts(const std::string& agent, uint64_t epoch) {
   if (epoch == known_) return;
   if (!agreement_.IsEpoch(epoch)) {
     return world_.Fail(absl::StrCat(agent, " accepts a master of epoch ", epoch,

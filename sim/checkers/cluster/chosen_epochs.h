@@ -21,7 +21,7 @@ class ChosenEpochs {
 
   // The agent of this work directory obeys a master of that epoch; may be
   // told again.
-  void Obeys(const std::string& agent, uint64_t epoch);
+  void Accepts(const std::string& agent, uint64_t epoch);
 
  private:
   World& world_;

@@ -15,8 +15,8 @@ TEST(ChosenEpochsTest, NoCommandOfAnEpochThatWasNotChosen) {
     Choose(agreement, 2, AppendOf("x"));
     Vote(agreement, 3, LeaderOf(2, "b"), {"a"}, {"a", "b", "c"});
     ChosenEpochs checker(world, agreement);
-    checker.Obeys("agent", 1);
-    checker.Obeys("agent", epoch);
+    checker.Accepts("agent", 1);
+    checker.Accepts("agent", epoch);
     return world.failure().value_or("");
   };
   EXPECT_EQ(obeys(1), "");

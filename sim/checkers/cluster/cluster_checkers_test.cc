@@ -15,7 +15,7 @@
 #include "sim/checkers/cluster/admission.h"
 #include "sim/checkers/cluster/framework_ends.h"
 #include "sim/checkers/cluster/queue_bounds.h"
-#include "sim/checkers/cluster/resource_books.h"
+#include "sim/checkers/cluster/resource_accounting.h"
 #include "sim/checkers/cluster/task_truth.h"
 #include "sim/checkers/cluster/update_delivery.h"
 #include "sim/containers/containers.h"
@@ -308,34 +308,34 @@ TEST(TaskTruthTest, ToldWhatIsNotSo) {
 
 Resources Parse(absl::string_view text) { return *Resources::ParseText(text); }
 
-std::string BooksVerdict(const Books& books) {
-  return Verdict<ResourceBooks>(
-      [&](ResourceBooks& c) { c.Check("master0", books); });
+std::string AccountsVerdict(const Accounts& accounts) {
+  return Verdict<ResourceAccounting>(
+      [&](ResourceAccounting& c) { c.Check("master0", accounts); });
 }
 
-TEST(ResourceBooksTest, NothingIsGivenAwayTwice) {
-  Books books{.agent = "a", .total = Parse("cpus:4;mem:100;ports:[1-9]")};
-  EXPECT_EQ(BooksVerdict(books), "");
-  books.held["task f t"] = Parse("cpus:3;ports:[1-5]");
-  books.held["offer 1"] = Parse("cpus:1;ports:[6-9]");
-  EXPECT_EQ(BooksVerdict(books), "");
-  books.held["offer 2"] = Parse("cpus:0.001");
-  EXPECT_NE(BooksVerdict(books), "");
+TEST(ResourceAccountingTest, NothingIsGivenAwayTwice) {
+  Accounts accounts{.agent = "a", .total = Parse("cpus:4;mem:100;ports:[1-9]")};
+  EXPECT_EQ(AccountsVerdict(accounts), "");
+  accounts.held["task f t"] = Parse("cpus:3;ports:[1-5]");
+  accounts.held["offer 1"] = Parse("cpus:1;ports:[6-9]");
+  EXPECT_EQ(AccountsVerdict(accounts), "");
+  accounts.held["offer 2"] = Parse("cpus:0.001");
+  EXPECT_NE(AccountsVerdict(accounts), "");
   // A sum would say that ports 1 to 5 are in use, which they may be.
-  books.held["offer 2"] = Parse("ports:[5-5]");
-  EXPECT_NE(BooksVerdict(books), "");
-  books.held["offer 2"] = Parse("disk:1");
-  EXPECT_NE(BooksVerdict(books), "");
+  accounts.held["offer 2"] = Parse("ports:[5-5]");
+  EXPECT_NE(AccountsVerdict(accounts), "");
+  accounts.held["offer 2"] = Parse("disk:1");
+  EXPECT_NE(AccountsVerdict(accounts), "");
 }
 
-TEST(ResourceBooksTest, WhatIsMissingIsAViolation) {
-  Books books{.agent = "a", .total = Parse("cpus:4")};
-  books.wrong = "task f t is there and not known; ";
-  EXPECT_NE(BooksVerdict(books), "");
+TEST(ResourceAccountingTest, WhatIsMissingIsAViolation) {
+  Accounts accounts{.agent = "a", .total = Parse("cpus:4")};
+  accounts.wrong = "task f t is there and not known; ";
+  EXPECT_NE(AccountsVerdict(accounts), "");
 }
 
 // An agent that holds a task of unreadable resources.
-TEST(ResourceBooksTest, WhatCannotBeReadIsAViolation) {
+TEST(ResourceAccountingTest, WhatCannotBeReadIsAViolation) {
   agent::Workload workload;
   mesos::v1::FrameworkInfo info;
   info.mutable_id()->set_value("f");
@@ -349,11 +349,11 @@ TEST(ResourceBooksTest, WhatCannotBeReadIsAViolation) {
   resource.set_type(mesos::v1::Value::SCALAR);
   resource.mutable_scalar()->set_value(-1);
   framework.executors["e"] = std::move(executor);
-  EXPECT_NE(BooksVerdict(BooksOf("a", Parse("cpus:4"), workload)), "");
+  EXPECT_NE(AccountsVerdict(AccountsOf("a", Parse("cpus:4"), workload)), "");
 }
 
 // What is ended with its framework belongs to others already, but has to end.
-TEST(ResourceBooksTest, OfAFrameworkThatWasRemoved) {
+TEST(ResourceAccountingTest, OfAFrameworkThatWasRemoved) {
   agent::Workload workload;
   mesos::v1::FrameworkInfo info;
   info.mutable_id()->set_value("f");
@@ -364,29 +364,29 @@ TEST(ResourceBooksTest, OfAFrameworkThatWasRemoved) {
   executor->state = agent::Executor::State::kRunning;
   Parse("cpus:5").ToProto(executor->tasks["t"].info.mutable_resources());
   framework.executors["e"] = std::move(executor);
-  const auto books = [&] { return BooksOf("a", Parse("cpus:4"), workload); };
-  EXPECT_NE(BooksVerdict(books()), "");
+  const auto accounts = [&] { return AccountsOf("a", Parse("cpus:4"), workload); };
+  EXPECT_NE(AccountsVerdict(accounts()), "");
   framework.terminating = true;
-  EXPECT_EQ(BooksVerdict(books()), "");
-  const Books master{.agent = "a", .total = Parse("cpus:4")};
-  EXPECT_NE(ResourceBooks::Differences(master, books()), "");
+  EXPECT_EQ(AccountsVerdict(accounts()), "");
+  const Accounts master{.agent = "a", .total = Parse("cpus:4")};
+  EXPECT_NE(ResourceAccounting::Differences(master, accounts()), "");
 }
 
-TEST(ResourceBooksTest, Conservation) {
-  Books master{.agent = "a", .total = Parse("cpus:4")};
-  Books agent = master;
+TEST(ResourceAccountingTest, Conservation) {
+  Accounts master{.agent = "a", .total = Parse("cpus:4")};
+  Accounts agent = master;
   master.held["task f t"] = agent.held["task f t"] = Parse("cpus:1");
   // Of no concern to the agent.
   master.held["offer 1"] = Parse("cpus:3");
-  EXPECT_EQ(ResourceBooks::Differences(master, agent), "");
+  EXPECT_EQ(ResourceAccounting::Differences(master, agent), "");
   agent.held["task f u"] = Parse("cpus:1");
-  EXPECT_NE(ResourceBooks::Differences(master, agent), "");
+  EXPECT_NE(ResourceAccounting::Differences(master, agent), "");
   master.held["task f u"] = Parse("cpus:2");
-  EXPECT_NE(ResourceBooks::Differences(master, agent), "");
+  EXPECT_NE(ResourceAccounting::Differences(master, agent), "");
   master.held["task f u"] = Parse("cpus:1");
-  EXPECT_EQ(ResourceBooks::Differences(master, agent), "");
+  EXPECT_EQ(ResourceAccounting::Differences(master, agent), "");
   agent.total = Parse("cpus:5");
-  EXPECT_NE(ResourceBooks::Differences(master, agent), "");
+  EXPECT_NE(ResourceAccounting::Differences(master, agent), "");
 }
 
 using Delivery = UpdateDelivery;

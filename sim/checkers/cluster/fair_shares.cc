@@ -78,7 +78,7 @@ void FairShares::Memory::NoteOffers(io::Instant now, const Sharing& sharing) {
     outstanding_.insert({{holding.taker, holding.agent}, holding.all});
   }
   const auto is_over = [now](const auto& entry) {
-    return now - entry.second > kLongestRefusal;
+    return now - entry.second > kLongestFilter;
   };
   for (auto& [offered, amounts] : past_) std::erase_if(amounts, is_over);
   std::erase_if(past_, [](const auto& entry) { return entry.second.empty(); });
@@ -95,7 +95,7 @@ bool FairShares::Memory::MayHaveRefused(const Offered& offered,
 
 bool FairShares::Memory::CatchesUp(io::Instant now, uint64_t pauses) {
   if (std::exchange(pauses_, pauses) != pauses) resumed_ = now;
-  return pauses > 0 && now - resumed_ <= kLongestRefusal;
+  return pauses > 0 && now - resumed_ <= kLongestFilter;
 }
 
 void FairShares::Check(absl::string_view who, io::Instant now,

@@ -24,7 +24,7 @@ class FairShares {
  public:
   // After which the resources of an agent are offered again, whatever simulated
   // frameworks say.
-  static constexpr io::Duration kLongestRefusal = std::chrono::seconds(6);
+  static constexpr io::Duration kLongestFilter = std::chrono::seconds(6);
 
   // `world` outlives the checker; a violation fails its run.
   explicit FairShares(World& world) : world_(world) {}

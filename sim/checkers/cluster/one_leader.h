@@ -21,7 +21,7 @@ class OneLeader {
   void Acts(const std::string& master_id, uint64_t epoch);
 
   // How many masters have led so far.
-  size_t reigns() const { return leaders_.size(); }
+  size_t terms() const { return leaders_.size(); }
 
  private:
   World& world_;

@@ -186,7 +186,7 @@ TEST_F(FairSharesTest, APauseIsNoExcuseForEver) {
   world_.Took(Fault::kPause, "m");
   shares.Check("m", world_.now(), sharing_);
   EXPECT_EQ(Said(), "");
-  shares.Check("m", world_.now() + 2 * FairShares::kLongestRefusal, sharing_);
+  shares.Check("m", world_.now() + 2 * FairShares::kLongestFilter, sharing_);
   EXPECT_NE(Said(), "");
 }
 

@@ -175,7 +175,7 @@ TEST(LinearizabilityTest, AStaleReadIsFound) {
     shape.keys = 1 + random.Below(2);
     shape.unknown = 10 + random.Below(20);
     std::vector<Call> calls = DrawHistory(random, shape);
-    if (!PlantStaleRead(random, calls)) continue;
+    if (!InsertStaleRead(random, calls)) continue;
     int asked = 0;
     const auto verdict = CheckLinearizable(
         RegisterModel(), calls, {.give_up = [&] { return ++asked > 20; }});

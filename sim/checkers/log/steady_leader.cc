@@ -27,8 +27,8 @@ std::pair<uint64_t, const std::string&> Order(const log::BallotProto& ballot) {
 }  // namespace
 
 const SteadyLeader::Backing* SteadyLeader::Replica::Find(
-    const BallotKey& reign) const {
-  const auto found = std::ranges::find(backings, reign, &Backing::reign);
+    const BallotKey& term) const {
+  const auto found = std::ranges::find(backings, term, &Backing::term);
   return found == backings.end() ? nullptr : &*found;
 }
 
@@ -78,14 +78,14 @@ void SteadyLeader::Stands(Replica& replica, const BallotKey& ballot) {
   }
 }
 
-void SteadyLeader::Backs(Replica& replica, const log::BallotProto& reign,
+void SteadyLeader::Backs(Replica& replica, const log::BallotProto& term,
                          const std::string& member) {
   const io::Instant now = world_.now();
   for (auto it = replica.backings.rbegin(); it != replica.backings.rend();
        ++it) {
     Backing& backing = *it;
-    if (backing.reign.first != reign.round() ||
-        backing.reign.second != reign.member()) {
+    if (backing.term.first != term.round() ||
+        backing.term.second != term.member()) {
       continue;
     }
     if (now - backing.last > kGap) {
@@ -95,7 +95,7 @@ void SteadyLeader::Backs(Replica& replica, const log::BallotProto& reign,
     backing.last = now;
     return;
   }
-  replica.backings.push_back({Order(reign), member, now, now});
+  replica.backings.push_back({Order(term), member, now, now});
 }
 
 void SteadyLeader::Configured(uint64_t position,

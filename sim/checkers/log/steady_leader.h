@@ -57,7 +57,7 @@ class SteadyLeader {
   using BallotKey = std::pair<uint64_t, std::string>;
   // Of a reign, by its leader or a member: since when without a gap, and until.
   struct Backing {
-    BallotKey reign;
+    BallotKey term;
     std::string member;
     io::Instant first;
     io::Instant last;
@@ -74,13 +74,13 @@ class SteadyLeader {
     std::vector<Backing> backings;
     io::Instant quarantined;
 
-    const Backing* Find(const BallotKey& reign) const;
+    const Backing* Find(const BallotKey& term) const;
     io::Instant LastTrouble() const;
   };
 
   Replica& On(Host& host);
   void Stands(Replica& replica, const BallotKey& ballot);
-  void Backs(Replica& replica, const log::BallotProto& reign,
+  void Backs(Replica& replica, const log::BallotProto& term,
              const std::string& member);
   bool IsMisled(const Replica& replica, const Ensemble* elector) const;
   bool HasMajority(const Replica& leader, io::Instant since) const;

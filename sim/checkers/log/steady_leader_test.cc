@@ -20,9 +20,9 @@ using std::chrono_literals::operator""s;
 
 // "m0" leads three members in round 1, and has been backed by both others for
 // half a minute.
-class Reign {
+class LeaderTerm {
  public:
-  Reign() {
+  LeaderTerm() {
     for (int i = 0; i < 3; ++i) {
       hosts_.emplace_back(world, network, Id(i),
                           absl::StrCat("10.0.0.", i + 1));
@@ -94,34 +94,34 @@ class Reign {
   std::deque<Host> hosts_;
 };
 
-bool Excuses(const std::function<void(Reign&)>& story) {
-  Reign reign;
-  story(reign);
-  return reign.MayGiveUp();
+bool Excuses(const std::function<void(LeaderTerm&)>& story) {
+  LeaderTerm term;
+  story(term);
+  return term.MayGiveUp();
 }
 
 TEST(SteadyLeaderTest, WhoIsWellStays) {
-  EXPECT_FALSE(Excuses([](Reign&) {}));
+  EXPECT_FALSE(Excuses([](LeaderTerm&) {}));
   // However quiet the others have become.
-  EXPECT_FALSE(Excuses([](Reign& r) { r.Beat(10s, {}); }));
+  EXPECT_FALSE(Excuses([](LeaderTerm& r) { r.Beat(10s, {}); }));
 }
 
 TEST(SteadyLeaderTest, OnlyTheTroubleOfAMajorityIsAReason) {
-  const std::function<void(Reign&, int)> troubles[] = {
-      [](Reign& r, int i) { r.process(i).Kill(); },
-      [](Reign& r, int i) { r.process(i).Pause(); },
-      [](Reign& r, int i) { r.host(i).Suspend(); },
-      [](Reign& r, int i) { r.Cut(i); },
-      [](Reign& r, int i) {
+  const std::function<void(LeaderTerm&, int)> troubles[] = {
+      [](LeaderTerm& r, int i) { r.process(i).Kill(); },
+      [](LeaderTerm& r, int i) { r.process(i).Pause(); },
+      [](LeaderTerm& r, int i) { r.host(i).Suspend(); },
+      [](LeaderTerm& r, int i) { r.Cut(i); },
+      [](LeaderTerm& r, int i) {
         FileSystem::Node file;
         r.host(i).files().SetFull(true);
         EXPECT_FALSE(r.host(i).files().Write(file, 0, "vote").ok());
       },
-      [](Reign& r, int i) { r.checker.Quarantined(r.host(i)); },
+      [](LeaderTerm& r, int i) { r.checker.Quarantined(r.host(i)); },
   };
   for (const auto& trouble : troubles) {
-    EXPECT_FALSE(Excuses([&](Reign& r) { trouble(r, 1); }));
-    EXPECT_TRUE(Excuses([&](Reign& r) {
+    EXPECT_FALSE(Excuses([&](LeaderTerm& r) { trouble(r, 1); }));
+    EXPECT_TRUE(Excuses([&](LeaderTerm& r) {
       trouble(r, 1);
       trouble(r, 2);
     }));
@@ -130,7 +130,7 @@ TEST(SteadyLeaderTest, OnlyTheTroubleOfAMajorityIsAReason) {
 
 TEST(SteadyLeaderTest, WhatIsLongOverIsNoReason) {
   const auto paused = [](io::Duration ago) {
-    return Excuses([ago](Reign& r) {
+    return Excuses([ago](LeaderTerm& r) {
       r.process(0).Pause();
       r.process(0).Resume();
       r.Beat(ago, {1, 2});
@@ -142,7 +142,7 @@ TEST(SteadyLeaderTest, WhatIsLongOverIsNoReason) {
 
 TEST(SteadyLeaderTest, WhoHasNotVotedSinceItsTroubleDoesNotCount) {
   const auto restarted = [](bool silent) {
-    return Excuses([silent](Reign& r) {
+    return Excuses([silent](LeaderTerm& r) {
       r.process(1).Kill();
       r.Start(1);
       r.Beat(10s, {1}, silent);
@@ -155,12 +155,12 @@ TEST(SteadyLeaderTest, WhoHasNotVotedSinceItsTroubleDoesNotCount) {
 
 TEST(SteadyLeaderTest, ARivalNeedsAReasonWhenItIsEncouraged) {
   const auto challenged = [](bool in_trouble) {
-    return Excuses([=](Reign& r) {
+    return Excuses([=](LeaderTerm& r) {
       r.Cut(1);
       r.Cut(2);
       r.Beat(1s, {});
       if (in_trouble) r.Encourage(1, 2);
-      r.network.Mend(r.host(0).ip(), r.host(2).ip());
+      r.network.ClearFaults(r.host(0).ip(), r.host(2).ip());
       r.Beat(20s, {2});
       if (!in_trouble) r.Encourage(1, 2);
       r.Stand(1, 2);
@@ -172,7 +172,7 @@ TEST(SteadyLeaderTest, ARivalNeedsAReasonWhenItIsEncouraged) {
 
 TEST(SteadyLeaderTest, AChangeOfTheMembersIsAReason) {
   const auto changed = [](const char* third, io::Duration ago) {
-    return Excuses([=](Reign& r) {
+    return Excuses([=](LeaderTerm& r) {
       r.checker.Configured(2, {"m1", "m2", third});
       r.Beat(ago, {1, 2});
     });
@@ -184,7 +184,7 @@ TEST(SteadyLeaderTest, AChangeOfTheMembersIsAReason) {
 
 TEST(SteadyLeaderTest, SoIsTroubleWithZooKeeperIfThatElects) {
   const auto restored = [](bool elects, io::Duration ago) {
-    Reign r;
+    LeaderTerm r;
     Ensemble zookeeper(r.world, {&r.host(2)});
     zookeeper.RollBack(zookeeper.BackUp());
     r.Beat(ago, {1, 2});

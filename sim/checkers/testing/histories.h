@@ -82,7 +82,7 @@ inline std::vector<Call> DrawHistory(io::Random& random,
 
 // Has one read of a register answer what was overwritten, for certain, before
 // it began. False if there is no such read.
-inline bool PlantStaleRead(io::Random& random, std::vector<Call>& calls) {
+inline bool InsertStaleRead(io::Random& random, std::vector<Call>& calls) {
   const size_t first = random.Below(calls.size());
   for (size_t i = 0; i < calls.size(); ++i) {
     Call& read = calls[(first + i) % calls.size()];

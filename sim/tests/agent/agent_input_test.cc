@@ -27,7 +27,7 @@ wire::AgentMessage MakeTask(const AgentWorld& w, const std::string& id) {
 }
 
 void Send(AgentWorld& w, wire::AgentMessage message) {
-  *message.mutable_run_task()->mutable_reign() = w.master().Reign();
+  *message.mutable_run_task()->mutable_term() = w.master().LeaderTerm();
   w.master().Send(std::move(message));
 }
 

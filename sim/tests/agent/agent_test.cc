@@ -188,7 +188,7 @@ TEST(AgentTest, WhatItCannotRunFailsWithAReason) {
   w.Begin();
   wire::AgentMessage message;
   wire::RunTask& run = *message.mutable_run_task();
-  *run.mutable_reign() = w.master().Reign();
+  *run.mutable_term() = w.master().LeaderTerm();
   *run.mutable_framework_info() = w.Framework();
   run.mutable_task()->set_name("t");
   run.mutable_task()->mutable_task_id()->set_value("t");
@@ -563,7 +563,7 @@ TEST(AgentTest, AFrameworkThatIsShutDownLeavesNothingRunning) {
   ASSERT_TRUE(w.AwaitState("b", mesos::v1::TASK_RUNNING));
   const size_t updates = w.script.updates.size();
   wire::AgentMessage message;
-  *message.mutable_shutdown_framework()->mutable_reign() = w.master().Reign();
+  *message.mutable_shutdown_framework()->mutable_term() = w.master().LeaderTerm();
   message.mutable_shutdown_framework()->mutable_framework_id()->set_value(
       "framework-1");
   w.master().Send(message);
@@ -604,7 +604,7 @@ TEST(AgentTest, ShutDownDuringARegistrationUnregisters) {
   wire::AgentMessage answer;
   auto& registered = *answer.mutable_agent_registered();
   registered.mutable_agent_id()->set_value("master-S0");
-  *registered.mutable_reign() = w.master().Reign();
+  *registered.mutable_term() = w.master().LeaderTerm();
   registered.set_ping_timeout_ns(io::Duration(minutes(1)).count());
   w.master().Send(answer);
   ASSERT_TRUE(w.RunUntil([&] { return !w.agent_process->alive(); }));

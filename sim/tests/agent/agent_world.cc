@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/election/news.pb.h"
+#include "core/election/announcement.pb.h"
 
 namespace quorate::sim {
 namespace {
@@ -64,12 +64,12 @@ ScriptedMaster::ScriptedMaster(io::Environment& environment,
   Ping();
 }
 
-wire::Reign ScriptedMaster::Reign() const {
-  wire::Reign reign;
-  reign.set_cluster_id(script_.cluster_id);
-  reign.set_generation(script_.generation);
-  reign.set_epoch(script_.epoch);
-  return reign;
+wire::LeaderTerm ScriptedMaster::LeaderTerm() const {
+  wire::LeaderTerm term;
+  term.set_cluster_id(script_.cluster_id);
+  term.set_generation(script_.generation);
+  term.set_epoch(script_.epoch);
+  return term;
 }
 
 void ScriptedMaster::Send(wire::AgentMessage message) {
@@ -77,14 +77,14 @@ void ScriptedMaster::Send(wire::AgentMessage message) {
 }
 
 void ScriptedMaster::Announce() {
-  election::LeaderNews news;
-  mesos::v1::MasterInfo& leader = *news.mutable_leader();
+  election::LeaderAnnouncement announcement;
+  mesos::v1::MasterInfo& leader = *announcement.mutable_leader();
   leader.set_id(script_.id);
   leader.set_ip(0);
   leader.set_port(kMasterPort);
   leader.mutable_address()->set_ip("10.0.0.1");
   leader.mutable_address()->set_port(kMasterPort);
-  announcer_.Announce(news);
+  announcer_.Announce(announcement);
 }
 
 void ScriptedMaster::OnMessage(absl::string_view payload) {
@@ -103,14 +103,14 @@ void ScriptedMaster::OnMessage(absl::string_view payload) {
   if (message.has_register_agent()) {
     auto& registered = *answer.mutable_agent_registered();
     registered.mutable_agent_id()->set_value(script_.agent_id);
-    *registered.mutable_reign() = Reign();
+    *registered.mutable_term() = LeaderTerm();
     registered.set_ping_timeout_ns(kPingTimeout.count());
     Send(answer);
   } else if (message.has_reregister_agent()) {
     auto& reregistered = *answer.mutable_agent_reregistered();
     *reregistered.mutable_agent_id() =
         message.reregister_agent().agent_info().id();
-    *reregistered.mutable_reign() = Reign();
+    *reregistered.mutable_term() = LeaderTerm();
     reregistered.set_ping_timeout_ns(kPingTimeout.count());
     Send(answer);
   }
@@ -132,7 +132,7 @@ void ScriptedMaster::OnUpdate(const wire::StatusUpdate& update) {
   if (!script_.acknowledges) return;
   wire::AgentMessage message;
   auto& acknowledgement = *message.mutable_status_update_acknowledgement();
-  *acknowledgement.mutable_reign() = Reign();
+  *acknowledgement.mutable_term() = LeaderTerm();
   *acknowledgement.mutable_framework_id() = update.framework_id();
   *acknowledgement.mutable_task_id() = status.task_id();
   acknowledgement.set_uuid(status.uuid());
@@ -142,7 +142,7 @@ void ScriptedMaster::OnUpdate(const wire::StatusUpdate& update) {
 void ScriptedMaster::Ping() {
   ping_ = environment_.clock().RunAfter(kPingInterval, [this] {
     wire::AgentMessage message;
-    *message.mutable_ping()->mutable_reign() = Reign();
+    *message.mutable_ping()->mutable_term() = LeaderTerm();
     message.mutable_ping()->set_connected(true);
     if (script_.pings) Send(message);
     Ping();
@@ -227,7 +227,7 @@ void AgentWorld::Launch(const std::string& task_id,
                         const std::string& command) {
   wire::AgentMessage message;
   wire::RunTask& run = *message.mutable_run_task();
-  *run.mutable_reign() = master().Reign();
+  *run.mutable_term() = master().LeaderTerm();
   *run.mutable_framework_info() = Framework();
   run.mutable_launch()->set_number(++launches_);
   mesos::v1::TaskInfo& task = *run.mutable_task();
@@ -246,7 +246,7 @@ void AgentWorld::Launch(const std::string& task_id,
 void AgentWorld::Kill(const std::string& task_id) {
   wire::AgentMessage message;
   wire::KillTask& kill = *message.mutable_kill_task();
-  *kill.mutable_reign() = master().Reign();
+  *kill.mutable_term() = master().LeaderTerm();
   kill.mutable_framework_id()->set_value("framework-1");
   kill.mutable_task_id()->set_value(task_id);
   master().Send(message);

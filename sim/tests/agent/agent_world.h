@@ -48,7 +48,7 @@ class ScriptedMaster final : public Program, private wire::Link::Listener {
   // Tells agents that look for a leader that it is one.
   void Announce();
   bool connected() const { return link_ != nullptr; }
-  wire::Reign Reign() const;
+  wire::LeaderTerm LeaderTerm() const;
   io::Environment& environment() { return environment_; }
 
  private:

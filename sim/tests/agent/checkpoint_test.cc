@@ -43,11 +43,11 @@ class CheckpointTest : public testing::Test {
     agent.mutable_info()->set_hostname("host");
     agent.mutable_info()->mutable_id()->set_value("S0");
     agent.set_cluster_id("cluster");
-    wire::Reign reign;
-    reign.set_epoch(7);
+    wire::LeaderTerm term;
+    term.set_epoch(7);
     absl::Status status = checkpoints.Lock();
     if (status.ok()) status = checkpoints.WriteBootId("boot");
-    if (status.ok()) status = checkpoints.WriteReign("S0", reign);
+    if (status.ok()) status = checkpoints.WriteTerm("S0", term);
     if (status.ok()) status = checkpoints.WriteAgent(agent);
     if (status.ok()) status = Begin(checkpoints, run_);
     for (const char* uuid : {"first", "second", "third"}) {
@@ -159,7 +159,7 @@ TEST_F(CheckpointTest, FindsWhatWasWritten) {
   const RecoveredAgent& agent = **recovered;
   EXPECT_EQ(agent.boot_id, "boot");
   EXPECT_EQ(agent.record.cluster_id(), "cluster");
-  EXPECT_EQ(agent.reign->epoch(), 7u);
+  EXPECT_EQ(agent.term->epoch(), 7u);
   EXPECT_EQ(agent.frameworks.at(0).executors.at(0).container_id, "c");
   EXPECT_EQ(Updates(agent), (Uuids{"first", "second", "third"}));
 }
@@ -372,9 +372,9 @@ TEST_F(CheckpointTest, OtherDamageIsRefusedOrGivenUp) {
 
 TEST_F(CheckpointTest, RecordsAfterDamageThatWasGivenUpAreFound) {
   WriteAll();
-  wire::Reign reign;
-  reign.set_cluster_id("x");
-  Overwrite(kLog, *disk_.ReadFile(kLog) + EncodeRecord(reign));
+  wire::LeaderTerm term;
+  term.set_cluster_id("x");
+  Overwrite(kLog, *disk_.ReadFile(kLog) + EncodeRecord(term));
   EXPECT_TRUE(absl::IsDataLoss(Recover(true).status()));
   ASSERT_TRUE(Recover(false).ok());
   Append("next");
@@ -582,9 +582,9 @@ TEST_F(CheckpointTest, EveryFlippedBitOfARecordIsNoticed) {
 TEST_F(CheckpointTest, ARecordOfAnotherKindIsDamage) {
   for (const char* path : {"/work/meta/slaves/S0/slave.info", kLog}) {
     WriteAll();
-    wire::Reign reign;
-    reign.set_cluster_id("x");
-    Overwrite(path, EncodeRecord(reign));
+    wire::LeaderTerm term;
+    term.set_cluster_id("x");
+    Overwrite(path, EncodeRecord(term));
     const absl::Status refused = Recover(true).status();
     EXPECT_TRUE(absl::IsDataLoss(refused)) << path << ": " << refused;
     EXPECT_TRUE(absl::StrContains(refused.message(), " is not ")) << refused;

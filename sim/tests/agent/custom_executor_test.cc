@@ -178,7 +178,7 @@ class CustomExecutorTest : public Test {
               const std::function<void(wire::RunTask&)>& change = {}) {
     wire::AgentMessage message;
     wire::RunTask& run = *message.mutable_run_task();
-    *run.mutable_reign() = w.master().Reign();
+    *run.mutable_term() = w.master().LeaderTerm();
     *run.mutable_framework_info() = w.Framework();
     mesos::v1::TaskInfo& task = *run.mutable_task();
     task.set_name(task_id);
@@ -299,7 +299,7 @@ TEST_F(CustomExecutorTest, MessagesGoBothWays) {
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
   wire::AgentMessage message;
   wire::FrameworkMessage& sent = *message.mutable_framework_message();
-  *sent.mutable_reign() = w.master().Reign();
+  *sent.mutable_term() = w.master().LeaderTerm();
   sent.mutable_framework_id()->set_value("framework-1");
   sent.mutable_executor_id()->set_value("custom-1");
   sent.set_data("ping");
@@ -314,7 +314,7 @@ TEST_F(CustomExecutorTest, ShutDownIsToldAndThenEnforced) {
   Launch("a");
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
   wire::AgentMessage message;
-  *message.mutable_shutdown_executor()->mutable_reign() = w.master().Reign();
+  *message.mutable_shutdown_executor()->mutable_term() = w.master().LeaderTerm();
   message.mutable_shutdown_executor()->mutable_framework_id()->set_value(
       "framework-1");
   message.mutable_shutdown_executor()->mutable_executor_id()->set_value(
@@ -476,7 +476,7 @@ TEST_F(CustomExecutorTest, AnEndDuringRegistrationIsTold) {
   wire::AgentMessage answer;
   auto& reregistered = *answer.mutable_agent_reregistered();
   reregistered.mutable_agent_id()->set_value("master-S0");
-  *reregistered.mutable_reign() = w.master().Reign();
+  *reregistered.mutable_term() = w.master().LeaderTerm();
   reregistered.set_ping_timeout_ns(io::Duration(minutes(1)).count());
   w.master().Send(answer);
   EXPECT_EQ(Exits(), 1);

@@ -141,7 +141,7 @@ TEST_F(SandboxesTest, FrameworksThatAreForgottenLeaveNoRecords) {
   for (int i = 0; i < 60; ++i) {
     wire::AgentMessage message;
     wire::RunTask& run = *message.mutable_run_task();
-    *run.mutable_reign() = w.master().Reign();
+    *run.mutable_term() = w.master().LeaderTerm();
     *run.mutable_framework_info() = w.Framework();
     run.mutable_framework_info()->mutable_id()->set_value(absl::StrCat("f", i));
     run.mutable_task()->set_name("t");

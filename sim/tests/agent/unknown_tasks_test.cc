@@ -16,7 +16,7 @@ using std::chrono::seconds;
 void Reconcile(AgentWorld& w, const std::string& task_id) {
   wire::AgentMessage message;
   wire::ReconcileTasks& reconcile = *message.mutable_reconcile_tasks();
-  *reconcile.mutable_reign() = w.master().Reign();
+  *reconcile.mutable_term() = w.master().LeaderTerm();
   *reconcile.mutable_framework_info() = w.Framework();
   reconcile.add_task_ids()->set_value(task_id);
   w.master().Send(message);
@@ -39,7 +39,7 @@ TEST(UnknownTasksTest, UpdatesOfAFrameworkThatIsShutDownAreGivenUp) {
   Reconcile(w, "unknown");
   ASSERT_TRUE(w.AwaitState("unknown", mesos::v1::TASK_DROPPED));
   wire::AgentMessage message;
-  *message.mutable_shutdown_framework()->mutable_reign() = w.master().Reign();
+  *message.mutable_shutdown_framework()->mutable_term() = w.master().LeaderTerm();
   message.mutable_shutdown_framework()->mutable_framework_id()->set_value(
       "framework-1");
   w.master().Send(message);

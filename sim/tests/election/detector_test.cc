@@ -12,7 +12,7 @@
 #include "core/api/mesos.pb.h"
 #include "core/election/announcer.h"
 #include "core/election/election.h"
-#include "core/election/news.pb.h"
+#include "core/election/announcement.pb.h"
 #include "core/wire/port.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
@@ -28,24 +28,24 @@ using std::chrono::seconds;
 constexpr uint16_t kPort = 5050;
 const std::string kCluster(16, 'c');
 
-election::LeaderNews News(const std::string& leader, uint64_t epoch) {
-  election::LeaderNews news;
-  if (leader.empty()) return news;
-  news.mutable_leader()->set_id(leader);
-  news.mutable_leader()->set_ip(0);
-  news.mutable_leader()->set_port(kPort);
-  news.set_generation(0);
-  news.set_epoch(epoch);
-  return news;
+election::LeaderAnnouncement News(const std::string& leader, uint64_t epoch) {
+  election::LeaderAnnouncement announcement;
+  if (leader.empty()) return announcement;
+  announcement.mutable_leader()->set_id(leader);
+  announcement.mutable_leader()->set_ip(0);
+  announcement.mutable_leader()->set_port(kPort);
+  announcement.set_generation(0);
+  announcement.set_epoch(epoch);
+  return announcement;
 }
 
 // Tells who leads, and nothing else.
 class Teller final : public Program {
  public:
   Teller(io::Environment& environment, const std::string& ip,
-         const std::string& cluster_id, const election::LeaderNews& news)
+         const std::string& cluster_id, const election::LeaderAnnouncement& announcement)
       : announcer(environment.clock()) {
-    announcer.Announce(news);
+    announcer.Announce(announcement);
     auto port = wire::OpenPort(
         environment.clock(), environment.network(), {ip, kPort},
         {.on_http = [](std::unique_ptr<io::Connection>, const std::string&) {},
@@ -96,16 +96,16 @@ class DetectorTest : public testing::TestWithParam<uint64_t> {
     }
   }
 
-  void StartMaster(int i, const election::LeaderNews& news,
+  void StartMaster(int i, const election::LeaderAnnouncement& announcement,
                    const std::string& cluster_id = kCluster) {
     Host& host = *hosts_[i];
-    host.Start("master", [&host, cluster_id, news](io::Environment& e) {
-      return std::make_unique<Teller>(e, host.ip(), cluster_id, news);
+    host.Start("master", [&host, cluster_id, announcement](io::Environment& e) {
+      return std::make_unique<Teller>(e, host.ip(), cluster_id, announcement);
     });
   }
-  void Announce(int i, const election::LeaderNews& news) {
+  void Announce(int i, const election::LeaderAnnouncement& announcement) {
     static_cast<Teller*>(hosts_[i]->processes().front()->program())
-        ->announcer.Announce(news);
+        ->announcer.Announce(announcement);
   }
   void StartAsker(const std::string& cluster_id = "") {
     asker_.Start("asker", [this, cluster_id](io::Environment& e) {
@@ -190,16 +190,16 @@ TEST_P(DetectorTest, ASilentMasterIsLeftAfter15Seconds) {
   EXPECT_TRUE(AwaitTold({"a", "b"}, seconds(17)));
 }
 
-election::LeaderNews NewsOfFirst(const std::string& leader, uint64_t epoch) {
-  election::LeaderNews news = News(leader, epoch);
-  news.mutable_leader()->mutable_address()->set_ip("10.0.0.1");
-  news.mutable_leader()->mutable_address()->set_port(kPort);
-  return news;
+election::LeaderAnnouncement AnnouncementOfFirst(const std::string& leader, uint64_t epoch) {
+  election::LeaderAnnouncement announcement = News(leader, epoch);
+  announcement.mutable_leader()->mutable_address()->set_ip("10.0.0.1");
+  announcement.mutable_leader()->mutable_address()->set_port(kPort);
+  return announcement;
 }
 
 // Nor does whoever was told by the leader itself at first.
 TEST_P(DetectorTest, ASilentLeaderIsLeftAtOnce) {
-  for (int i = 0; i < 3; ++i) StartMaster(i, NewsOfFirst("a", 5));
+  for (int i = 0; i < 3; ++i) StartMaster(i, AnnouncementOfFirst("a", 5));
   StartAsker();
   world_.RunFor(seconds(35));
   EXPECT_NE(asked(), 0);
@@ -210,7 +210,7 @@ TEST_P(DetectorTest, ASilentLeaderIsLeftAtOnce) {
 
 // It is left once, and never again if nobody else answers.
 TEST_P(DetectorTest, ALeaderThatAloneAnswersIsBelieved) {
-  StartMaster(0, NewsOfFirst("a", 5));
+  StartMaster(0, AnnouncementOfFirst("a", 5));
   // That silent host is not refusing: asking it takes its time.
   hosts_[1]->LosePower();
   StartAsker();
@@ -224,7 +224,7 @@ TEST_P(DetectorTest, ALeaderThatAloneAnswersIsBelieved) {
 }
 
 TEST_P(DetectorTest, WhoLeavesTheLeaderStaysInItsCluster) {
-  StartMaster(0, NewsOfFirst("a", 5));
+  StartMaster(0, AnnouncementOfFirst("a", 5));
   StartAsker();
   ASSERT_TRUE(AwaitTold({"a"}, seconds(3)));
   StartMaster(1, News("foreign", 50), std::string(16, 'f'));

@@ -9,7 +9,7 @@
 
 #include "core/log/storage/records.h"
 #include "io/random.h"
-#include "sim/tests/log/log_life.h"
+#include "sim/tests/log/log_workload.h"
 
 namespace quorate::log {
 namespace {

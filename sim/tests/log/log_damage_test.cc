@@ -13,10 +13,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 #include "core/log/storage/frame.h"
 #include "io/random.h"
-#include "sim/tests/log/log_life.h"
+#include "sim/tests/log/log_workload.h"
 
 namespace quorate::log {
 namespace {
@@ -757,26 +757,26 @@ TEST(LogDamage, TheJournalTakesItsTurns) {
 // Each mistake that the tests here are for is found by them.
 TEST(LogDamage, PlantedBugsAreFound) {
   const auto sweep_finds = [](Bug bug) {
-    Plant(bug);
+    EnableMutation(bug);
     const Lived lived;
     int wrong = 0;
     for (Damage damage : {Damage::kFlip, Damage::kZero}) {
       const Tally tally = Sweep(lived, damage, false);
       wrong += tally.wrong + tally.refused;
     }
-    Plant(Bug::kNone);
+    EnableMutation(Bug::kNone);
     return wrong;
   };
   EXPECT_EQ(sweep_finds(Bug::kNone), 0);
   EXPECT_GT(sweep_finds(Bug::kAckBeforeIdentifier), 0);
   EXPECT_GT(sweep_finds(Bug::kSingleSuperblock), 0);
   EXPECT_GT(sweep_finds(Bug::kIteratorStatusIgnored), 0);
-  Plant(Bug::kSyncRetried);
+  EnableMutation(Bug::kSyncRetried);
   int found = 0;
   for (uint64_t call = CountCalls(); call > 300; --call) {
     found += SyncFails(call).empty() ? 0 : 1;
   }
-  Plant(Bug::kNone);
+  EnableMutation(Bug::kNone);
   EXPECT_GT(found, 0);
 }
 

@@ -16,7 +16,7 @@
 #include "core/log/log_node.h"
 #include "core/log/storage/persistence.h"
 #include "sim/network/network.h"
-#include "sim/tests/log/log_life.h"
+#include "sim/tests/log/log_workload.h"
 #include "sim/world/machine.h"
 #include "sim/world/world.h"
 
@@ -38,8 +38,8 @@ class OnDisk final : public io::Environment {
   io::Random& random() override { return process_.random(); }
   io::Coordination& coordination() override { return process_.coordination(); }
   io::Containers& containers() override { return process_.containers(); }
-  std::unique_ptr<io::Lane> NewLane(absl::string_view name) override {
-    return process_.NewLane(name);
+  std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view name) override {
+    return process_.NewWorkQueue(name);
   }
   void Exit(int code, absl::string_view message) override {
     process_.Exit(code, message);

@@ -11,7 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/tests/log/log_life.h"
+#include "sim/tests/log/log_workload.h"
 
 namespace quorate::log {
 namespace {

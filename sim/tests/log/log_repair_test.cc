@@ -7,7 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "sim/log_cluster.h"
-#include "sim/tests/log/log_life.h"
+#include "sim/tests/log/log_workload.h"
 
 namespace quorate::log {
 namespace {

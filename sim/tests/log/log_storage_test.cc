@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/log/storage/superblock.h"
 #include "io/random.h"
-#include "sim/tests/log/log_life.h"
+#include "sim/tests/log/log_workload.h"
 
 namespace quorate::log {
 namespace {

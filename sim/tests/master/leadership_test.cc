@@ -38,7 +38,7 @@ class Alone final : public sim::Program, public Leadership::Listener {
   }
 
   bool leads() const {
-    return leadership_.standing().phase == Standing::Phase::kLeading;
+    return leadership_.standing().phase == LeadershipState::Phase::kLeading;
   }
   Leadership& leadership() { return leadership_; }
 

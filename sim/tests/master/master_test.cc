@@ -315,7 +315,7 @@ TEST(MasterTest, ALeaderOnTheMinoritySideStepsDown) {
         << seed;
     EXPECT_EQ(w.processes[*leader]->ended()->code, io::kExitLostLeadership)
         << w.processes[*leader]->ended()->message;
-    w.network.MendAll();
+    w.network.ClearAllFaults();
     w.Start(*leader);
     w.world.RunFor(seconds(30));
     EXPECT_TRUE(w.master(*next)->view().elected);
@@ -354,7 +354,7 @@ TEST(MasterTest, AFormerLeaderThatHearsNobodyKnowsNoLeader) {
     EXPECT_EQ(w.master(*leader)->view().election_problem,
               "ZooKeeper at 10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181 does not "
               "answer");
-    w.network.MendAll();
+    w.network.ClearAllFaults();
     w.world.RunFor(seconds(20));
     EXPECT_EQ(w.master(*leader)->view().election_problem, "");
     EXPECT_EQ(w.Get(*leader, "/redirect").status, 307);

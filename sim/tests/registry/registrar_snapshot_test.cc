@@ -202,7 +202,7 @@ TEST_F(SnapshotTest, TheNextOneTruncatesIfItCouldNot) {
   EXPECT_EQ(history_.whole.size(), 1u);
   EXPECT_EQ(LogOf(1).base, 0u);
   observers_[0]->on_part = nullptr;
-  network_.MendAll();
+  network_.ClearAllFaults();
   Admit(1, "b", 100);
   ExpectAgreement();
   EXPECT_GT(LogOf(1).base, 0u);
@@ -356,7 +356,7 @@ class Storm : public Registrars {
 
   void Run() {
     for (int round = 0; round < 12; ++round) {
-      Reign();
+      LeaderTerm();
       End();
     }
     for (int i = 0; i < kHosts; ++i) BringBack(i);
@@ -381,7 +381,7 @@ class Storm : public Registrars {
 
   const History& history() const { return history_; }
   int bases = 0;
-  int reigns = 0;
+  int terms = 0;
 
  private:
   enum class Fate { kAdmitted, kUnreachable, kRemoved, kUnknown };
@@ -414,13 +414,13 @@ class Storm : public Registrars {
     return Recover(i).ok();
   }
 
-  void Reign() {
+  void LeaderTerm() {
     const int standby = static_cast<int>(random_->Below(kHosts));
     int next = static_cast<int>(random_->Below(kHosts));
     if (next == standby) next = (next + 1) % kHosts;
     for (int i = 0; i < kHosts; ++i) BringBack(i);
     if (!Lead(next)) return;
-    ++reigns;
+    ++terms;
     if (Chance(0.6)) TakeDown(standby);
     interrupted_ = false;
     if (Chance(0.8)) InterruptAtPart(random_->Below(15));
@@ -499,7 +499,7 @@ TEST(SnapshotStormTest, LeadersDieWhileTheyWriteThem) {
   size_t whole = 0;
   int broken = 0;
   int bases = 0;
-  int reigns = 0;
+  int terms = 0;
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     Storm storm(seed);
@@ -508,13 +508,13 @@ TEST(SnapshotStormTest, LeadersDieWhileTheyWriteThem) {
     whole += storm.history().whole.size();
     broken += storm.history().broken;
     bases += storm.bases;
-    reigns += storm.reigns;
+    terms += storm.terms;
   }
   // What it is about has happened.
   EXPECT_GT(whole, 100u);
   EXPECT_GT(broken, 100);
   EXPECT_GT(bases, 30);
-  EXPECT_GT(reigns, 200);
+  EXPECT_GT(terms, 200);
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "core/base/planted_bugs.h"
+#include "core/base/enable_mutation.h"
 #include "core/log/tool/client.h"
 #include "sim/tests/registry/registrars.h"
 
@@ -179,10 +179,10 @@ TEST_F(RegistrarTest, WhoIsNoMemberCannotLead) {
 // Two that are asked for together, each of which would be the first.
 TEST_F(RegistrarTest, TheWitnessSeesAnswersOfAStaleState) {
   ASSERT_TRUE(Recover(0).ok());
-  Plant(Bug::kRegistryStale);
+  EnableMutation(Bug::kRegistryStale);
   Submit(0, {"a", "b", "b"});
   world_.RunFor(seconds(1));
-  Plant(Bug::kNone);
+  EnableMutation(Bug::kNone);
   ASSERT_TRUE(world_.failure());
   EXPECT_NE(world_.failure()->find("in order it is ALREADY_EXISTS"),
             std::string::npos)

@@ -15,7 +15,7 @@
 
 #include "core/registry/registrar.h"
 #include "core/wire/port.h"
-#include "sim/checkers/cluster/registry_witness.h"
+#include "sim/checkers/cluster/registry_linearizability.h"
 #include "sim/checkers/log/log_agreement.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
@@ -150,7 +150,7 @@ class Registrars {
   std::vector<std::unique_ptr<Observer>> observers_;
   sim::World world_;
   sim::LogAgreement agreement_{world_};
-  sim::RegistryWitness witness_{world_};
+  sim::RegistryLinearizability witness_{world_};
   std::set<int> unwatched_;
   bool expects_failure_ = false;
   sim::Network network_;

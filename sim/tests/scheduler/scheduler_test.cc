@@ -39,7 +39,7 @@ struct MasterScript {
   std::string location;  // Of a redirect.
   bool heartbeats = true;
   bool answers_calls = true;  // Of those that are no SUBSCRIBE.
-  std::string reign;
+  std::string term;
   std::string framework_id = "framework-1";
 
   std::vector<Call> calls;  // SUBSCRIBE as well.
@@ -140,7 +140,7 @@ class SchedulerMaster final : public Program {
     stream_ = responder.StartStream(
         200, {{"Content-Type", std::string(api::MediaTypeName(media))},
               {"Mesos-Stream-Id", absl::StrCat("stream-", ++streams_)},
-              {"Quorate-Reign", script_.reign}});
+              {"Quorate-Reign", script_.term}});
     stream_->OnClosed([this] { ++script_.streams_left; });
     Event event;
     event.set_type(Event::SUBSCRIBED);
@@ -364,19 +364,19 @@ TEST_F(SchedulerTest, FollowsARedirect) {
 }
 
 TEST_F(SchedulerTest, AReignThatIsOverIsLeft) {
-  script_.reign = "00ff/0/9";
+  script_.term = "00ff/0/9";
   SchedulerMaster& master = StartMaster(first_, &script_);
   StartRecorder();
   ASSERT_TRUE(AwaitTold("subscribed framework-1"));
-  script_.reign = "00ff/0/8";
+  script_.term = "00ff/0/8";
   master.EndStream();
   EXPECT_FALSE(AwaitTold("subscribed framework-1", 2));
   EXPECT_GT(script_.calls.size(), 2u);
-  script_.reign = "00ff/1/3";
+  script_.term = "00ff/1/3";
   EXPECT_TRUE(AwaitTold("subscribed framework-1", 2));
   master.EndStream();
   // Another cluster counts anew.
-  script_.reign = "00aa/0/1";
+  script_.term = "00aa/0/1";
   EXPECT_TRUE(AwaitTold("subscribed framework-1", 3));
 }
 

@@ -1,0 +1,138 @@
+#include "core/agent/oci/bundle_writer.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/images/image_step.h"
+#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/oci/seccomp.h"
+#include "io/guarded_path.h"
+
+namespace quorate::agent {
+namespace {
+
+constexpr char kConfigFile[] = "/config.json";
+
+// The container has its own terminals.
+bool IsTerminalDevice(const std::string& path) {
+  return absl::StartsWith(path, "/dev/pts/") || path == "/dev/ptmx" ||
+         path == "/dev/console";
+}
+
+absl::Status MakeMountPoint(io::Disk& disk, const io::Mount& pin) {
+  const auto source = disk.Stat(io::Unguard(pin.source));
+  if (!source.ok()) return source.status();
+  if (source->type == io::FileInfo::Type::kDirectory) {
+    return disk.MakeDirectories(pin.target);
+  }
+  const absl::Status made =
+      disk.MakeDirectories(pin.target.substr(0, pin.target.rfind('/')));
+  return made.ok() ? WriteFile(disk, pin.target, "") : made;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
+    ContainerPlan plan, const RuntimeOptions& options,
+    const io::RuntimeHost& host) {
+  const absl::StatusOr<StoredImage> image = ReadBundleImage(disk_, bundle_);
+  if (!image.ok()) return image.status();
+  absl::Status status = ApplyImage(*image, options, &plan);
+  if (status.ok()) status = AddDevices(&plan);
+  if (status.ok()) status = AddSeccomp(host, &plan);
+  for (const io::Mount& pin : plan.pins) {
+    status.Update(MakeMountPoint(disk_, pin));
+  }
+  if (!status.ok()) return status;
+
+  const auto user = Resolve(ChooseUser(plan, *image), plan.parameters.groups);
+  if (!user.ok()) return user.status();
+  plan.oci.user = *user;
+  plan.oci.environment.emplace("HOME", user->home);
+  if (user->uid != 0) {
+    for (const io::SandboxPath& path : plan.writable) {
+      status.Update(runtime_.GrantAccess(path, *user));
+    }
+  }
+
+  std::vector<std::string> command = plan.oci.arguments;
+  if (plan.init)
+    plan.oci.arguments.insert(plan.oci.arguments.begin(), kInitPath);
+  status.Update(WriteFile(disk_, bundle_ + kConfigFile, OciConfig(plan.oci)));
+  if (!status.ok()) return status;
+  return command;
+}
+
+absl::Status BundleWriter::WriteProcess(OciExec exec, const std::string& user,
+                                        const std::string& path) {
+  if (!user.empty()) {
+    auto ids = Resolve({user, /*on_host=*/user != "root"}, {});
+    if (!ids.ok()) return ids.status();
+    exec.user = *std::move(ids);
+  }
+  const auto config = disk_.ReadFile(bundle_ + kConfigFile);
+  if (!config.ok()) return config.status();
+  const absl::StatusOr<std::string> process = OciExecProcess(*config, exec);
+  if (!process.ok()) return process.status();
+  return WriteFile(disk_, path, *process);
+}
+
+absl::StatusOr<io::UserIds> BundleWriter::Resolve(
+    const UserChoice& user, const std::vector<std::string>& groups) {
+  AccountFiles files;
+  for (const auto& [path, content] : {std::pair("/etc/passwd", &files.passwd),
+                                      std::pair("/etc/group", &files.group)}) {
+    const auto text = runtime_.ReadImageFile(bundle_, path);
+    if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
+    *content = text.value_or("");
+  }
+  absl::StatusOr<io::UserIds> ids = absl::NotFoundError("");
+  if (user.on_host) ids = runtime_.FindHostUser(user.name);
+  if (absl::IsNotFound(ids.status())) ids = ResolveImageUser(user.name, files);
+  if (!ids.ok()) return ids;
+  for (const std::string& group : groups) {
+    const absl::StatusOr<uint32_t> gid = ResolveImageGroup(group, files);
+    if (!gid.ok()) return gid.status();
+    ids->groups.push_back(*gid);
+  }
+  return ids;
+}
+
+absl::Status BundleWriter::AddDevices(ContainerPlan* plan) {
+  std::vector<DockerParameters::Device> wanted = plan->parameters.devices;
+  if (plan->oci.privileged) wanted.push_back({"/dev", "/dev", "rwm"});
+  for (const DockerParameters::Device& device : wanted) {
+    auto nodes = runtime_.ListDevices(device.host_path);
+    if (nodes.ok() && nodes->empty()) {
+      nodes = absl::InvalidArgumentError(device.host_path + " is not a device");
+    }
+    if (!nodes.ok()) return Annotate("Cannot add a device", nodes.status());
+    for (io::DeviceNode& node : *nodes) {
+      node.path.replace(0, device.host_path.size(), device.container_path);
+      if (IsTerminalDevice(node.path)) continue;
+      plan->oci.devices.push_back({std::move(node), device.access});
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status BundleWriter::AddSeccomp(const io::RuntimeHost& host,
+                                      ContainerPlan* plan) {
+  if (plan->seccomp_profile.empty()) return absl::OkStatus();
+  absl::StatusOr<std::string> profile = disk_.ReadFile(plan->seccomp_profile);
+  if (profile.ok()) {
+    profile = ConvertSeccompProfile(*profile, host.architecture,
+                                    plan->oci.capabilities.bounding);
+  }
+  if (!profile.ok()) {
+    return Annotate(
+        absl::StrCat("Cannot use the seccomp profile ", plan->seccomp_profile,
+                     " (see the agent's --seccomp_config_dir)"),
+        profile.status());
+  }
+  plan->oci.seccomp = *std::move(profile);
+  return absl::OkStatus();
+}
+
+}  // namespace quorate::agent

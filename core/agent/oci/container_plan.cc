@@ -1,0 +1,285 @@
+#include "core/agent/oci/container_plan.h"
+
+#include <algorithm>
+#include <bit>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/agent/provisioning/launches.h"
+#include "io/guarded_path.h"
+
+namespace quorate::agent {
+namespace {
+
+using mesos::v1::CommandInfo;
+using mesos::v1::LinuxInfo;
+
+constexpr char kDefaultPath[] =
+    "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+// Docker's: AUDIT_WRITE, CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, MKNOD,
+// NET_BIND_SERVICE, NET_RAW, SETFCAP, SETGID, SETPCAP, SETUID and SYS_CHROOT.
+constexpr uint64_t kDefaultCapabilities = 0xa80425fb;
+constexpr uint64_t kAll = ~uint64_t{0};
+
+absl::Status PlanCapabilities(const io::Isolation& isolation,
+                              const io::RuntimeHost& host,
+                              ContainerPlan* plan) {
+  const DockerParameters& parameters = plan->parameters;
+  io::Capabilities& capabilities = plan->oci.capabilities;
+  const uint64_t standard = kDefaultCapabilities & host.capabilities;
+  capabilities =
+      isolation.capabilities.value_or(io::Capabilities{standard, standard});
+  plan->oci.ambient_capabilities = isolation.capabilities.has_value();
+  const uint64_t added = parameters.added_capabilities;
+  const uint64_t dropped = parameters.dropped_capabilities;
+  // Capabilities that the operator or LinuxInfo have fixed are an upper bound.
+  const uint64_t allowed =
+      isolation.capabilities ? capabilities.bounding : host.capabilities;
+  if (parameters.privileged && isolation.capabilities.has_value()) {
+    return absl::PermissionDeniedError(
+        "A container cannot be privileged while its LinuxInfo or the agent's "
+        "flags restrict its capabilities");
+  }
+  if (added != kAll && (added & ~allowed) != 0) {
+    return absl::PermissionDeniedError(
+        absl::StrCat("This agent cannot grant ",
+                     CapabilityName(std::countr_zero(added & ~allowed))));
+  }
+  for (uint64_t* set : {&capabilities.effective, &capabilities.bounding}) {
+    *set = added == kAll ? allowed & ~dropped : (*set & ~dropped) | added;
+    if (parameters.privileged) *set = allowed;
+  }
+  return absl::OkStatus();
+}
+
+// Otherwise the host stands for the container's parent.
+bool IsInPod(const Launch& launch) {
+  return launch.parent != nullptr &&
+         launch.parent->config.sandbox != launch.config.sandbox;
+}
+
+void PlanNamespaces(const Launch& launch, ContainerPlan* plan) {
+  OciContainer& oci = plan->oci;
+  const LinuxInfo& linux_info = launch.config.container.linux_info();
+  oci.namespaces = {
+      {"cgroup", ""}, {"ipc", ""}, {"mount", ""}, {"pid", ""}, {"uts", ""}};
+  if (!launch.isolation.network_namespace.empty()) {
+    oci.namespaces["network"] = launch.isolation.network_namespace;
+  }
+  const auto share = [&](const char* type, bool with_host, bool with_parent) {
+    if (with_parent && IsInPod(launch)) {
+      oci.namespaces[type] = absl::StrCat(
+          "/proc/", launch.parent->status.executor_pid(), "/ns/", type);
+    } else if (with_host || with_parent) {
+      oci.namespaces.erase(type);
+    }
+    return with_host || with_parent;
+  };
+  const bool shared_pid =
+      share("pid", plan->parameters.host_pid, linux_info.share_pid_namespace());
+  if (share("ipc", plan->parameters.host_ipc,
+            linux_info.ipc_mode() == LinuxInfo::SHARE_PARENT)) {
+    oci.shared_shm = "/dev/shm";
+  }
+  // A Docker image may expect its entry point to be pid 1.
+  plan->init =
+      !shared_pid &&
+      plan->parameters.init.value_or(
+          !IsDockerType(launch.config.container) ||
+          (launch.config.command.shell() && launch.config.command.has_value()));
+  oci.hostname = launch.isolation.hostname;
+  oci.shm_bytes = std::max(plan->parameters.shm_bytes,
+                           uint64_t{linux_info.shm_size()} << 20);
+}
+
+void PlanMounts(const Launch& launch, const RuntimeOptions& options,
+                const io::RuntimeHost& host, ContainerPlan* plan) {
+  std::vector<io::Mount>& mounts = plan->oci.mounts;
+  const io::SandboxPath sandbox = SandboxOf(launch);
+  mounts.push_back({io::Guard(sandbox), options.sandbox_directory});
+  plan->writable.push_back(sandbox);
+  for (io::Mount mount : launch.isolation.mounts) {
+    mount.target = io::Unguard(mount.target);
+    absl::string_view rest = mount.target;
+    if (absl::ConsumePrefix(&rest, launch.config.sandbox + "/")) {
+      mount.target = absl::StrCat(options.sandbox_directory, "/", rest);
+    }
+    const auto source = io::ParseGuarded(mount.source);
+    if (!mount.read_only && source.has_value()) {
+      plan->writable.push_back(*source);
+    }
+    mounts.push_back(std::move(mount));
+  }
+  // The root of a guarded path is trusted.
+  for (io::Mount& mount : mounts) {
+    const auto source = io::ParseGuarded(mount.source);
+    if (source && source->relative.empty()) mount.source = source->root;
+  }
+  if (plan->init) mounts.push_back({host.init_program, kInitPath, true});
+  plan->oci.tmpfs = plan->parameters.tmpfs;
+  plan->oci.read_only_root = plan->parameters.read_only;
+}
+
+void PlanEnvironment(const Launch& launch, const RuntimeOptions& options,
+                     ContainerPlan* plan) {
+  std::map<std::string, std::string>& environment = plan->oci.environment;
+  environment = launch.spec.environment;
+  environment.erase("PATH");  // The agent's default must not hide the image's.
+  for (const auto& own : {OwnVariables(launch), plan->parameters.environment}) {
+    for (const auto& [name, value] : own) environment[name] = value;
+  }
+  environment["MESOS_SANDBOX"] = options.sandbox_directory;
+  environment["MESOS_CONTAINER_NAME"] = "mesos-" + launch.config.id;
+  if (environment.contains("MESOS_DIRECTORY")) {
+    environment["MESOS_DIRECTORY"] = options.sandbox_directory;
+  }
+  if (launch.isolation.terminal) environment.emplace("TERM", "xterm");
+}
+
+// The limit is enforced further up. It is repeated on the container's own
+// cgroup, where programs such as the JVM look for it, unless it can change.
+std::optional<uint64_t> VisibleMemoryLimit(const Launch& launch) {
+  if (launch.parent == nullptr) return std::nullopt;
+  return (IsInPod(launch) ? launch : *launch.parent)
+      .isolation.limits.memory_bytes;
+}
+
+std::vector<std::string> ArgumentsOf(const ContainerPlan& plan,
+                                     const StoredImage& image) {
+  const CommandInfo& command = plan.config.command;
+  if (command.shell() && command.has_value()) {
+    return {"/bin/sh", "-c", command.value()};
+  }
+  std::vector<std::string> given(command.arguments().begin(),
+                                 command.arguments().end());
+  if (!command.value().empty()) {
+    if (!IsDockerType(plan.config.container)) {
+      // `arguments` starts with argv[0], which a runtime cannot set apart.
+      given.resize(std::max<size_t>(given.size(), 1));
+      given[0] = command.value();
+      return given;
+    }
+    given.insert(given.begin(), command.value());
+  }
+  std::vector<std::string> arguments;
+  if (const auto& entrypoint = plan.parameters.entrypoint) {
+    if (!entrypoint->empty()) arguments.push_back(*entrypoint);
+  } else {
+    arguments.assign(image.entrypoint().begin(), image.entrypoint().end());
+    if (given.empty()) given.assign(image.cmd().begin(), image.cmd().end());
+  }
+  arguments.insert(arguments.end(), given.begin(), given.end());
+  return arguments;
+}
+
+}  // namespace
+
+absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
+                                            const RuntimeOptions& options,
+                                            const io::RuntimeHost& host) {
+  auto parameters = ParseDockerParameters(launch.config.container);
+  if (!parameters.ok()) return parameters.status();
+  ContainerPlan plan{.config = launch.config, .parameters = *parameters};
+  const absl::Status granted = PlanCapabilities(launch.isolation, host, &plan);
+  if (!granted.ok()) return granted;
+  if (IsInPod(launch) &&
+      launch.config.container.linux_info().ipc_mode() ==
+          LinuxInfo::SHARE_PARENT &&
+      (launch.parent->isolation.ipc != io::Isolation::Namespace::kHost ||
+       HasImage(launch.parent->config.container))) {
+    return absl::UnimplementedError(
+        "A task with an image cannot share the private /dev/shm of its "
+        "executor; remove ipc_mode SHARE_PARENT");
+  }
+  PlanNamespaces(launch, &plan);
+  PlanMounts(launch, options, host, &plan);
+  PlanEnvironment(launch, options, &plan);
+
+  OciContainer& oci = plan.oci;
+  std::map<int, io::Rlimit> rlimits;
+  for (const auto& limits : {launch.isolation.rlimits, parameters->rlimits}) {
+    for (const io::Rlimit& limit : limits) rlimits[limit.resource] = limit;
+  }
+  for (const auto& [resource, limit] : rlimits) oci.rlimits.push_back(limit);
+  oci.terminal = launch.isolation.terminal;
+  oci.privileged = parameters->privileged;
+  oci.no_new_privileges =
+      launch.isolation.no_new_privileges || parameters->no_new_privileges;
+  oci.sysctls = parameters->sysctls;
+  for (const auto& [name, value] : parameters->labels) {
+    // Runtimes take instructions from annotations in their own namespaces.
+    oci.annotations["label." + name] = value;
+  }
+  oci.cgroup = "runc-" + launch.config.id;
+  oci.memory_bytes = VisibleMemoryLimit(launch);
+  oci.pids_limit = parameters->pids_limit;
+
+  const auto& seccomp = launch.config.container.linux_info().seccomp();
+  if (!oci.privileged && !parameters->seccomp_unconfined &&
+      !seccomp.unconfined()) {
+    plan.seccomp_profile =
+        absl::StrCat(options.seccomp_config_dir, "/",
+                     seccomp.has_profile_name() ? seccomp.profile_name()
+                                                : options.seccomp_profile_name);
+  }
+  return plan;
+}
+
+void PinMounts(const std::string& directory, ContainerPlan* plan) {
+  for (io::Mount& mount : plan->oci.mounts) {
+    if (!io::ParseGuarded(mount.source).has_value()) continue;
+    const std::string pin = absl::StrCat(directory, "/", plan->pins.size());
+    plan->pins.push_back({std::exchange(mount.source, pin), pin});
+  }
+}
+
+absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
+                        ContainerPlan* plan) {
+  OciContainer& oci = plan->oci;
+  oci.arguments = ArgumentsOf(*plan, image);
+  if (oci.arguments.empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("The task has no command, and image '", image.reference(),
+                     "' has neither an ENTRYPOINT nor a CMD"));
+  }
+  std::map<std::string, std::string> defaults = {{"PATH", kDefaultPath}};
+  for (const std::string& variable : image.env())
+    AddVariable(variable, &defaults);
+  oci.environment.merge(defaults);
+
+  oci.directory = plan->parameters.workdir.empty() ? image.working_dir()
+                                                   : plan->parameters.workdir;
+  if (oci.directory.empty() && !IsDockerType(plan->config.container)) {
+    oci.directory = options.sandbox_directory;
+  }
+  if (!absl::StartsWith(oci.directory, "/")) oci.directory.insert(0, "/");
+  return absl::OkStatus();
+}
+
+UserChoice ChooseUser(const ContainerPlan& plan, const StoredImage& image) {
+  if (!plan.parameters.user.empty()) return {plan.parameters.user};
+  const ContainerConfig& config = plan.config;
+  const bool is_root = config.user.empty() || config.user == "root";
+  if (!config.user.empty() && !config.command.user().empty()) {
+    return {config.user, /*on_host=*/!is_root};
+  }
+  // In a MESOS container the image must not override a framework's user.
+  if (!is_root && !IsDockerType(config.container)) {
+    return {config.user, /*on_host=*/true};
+  }
+  return {image.user()};
+}
+
+std::map<std::string, std::string> OwnVariables(const Launch& launch) {
+  std::map<std::string, std::string> variables;
+  for (const auto& variable : launch.config.command.environment().variables()) {
+    const auto it = launch.spec.environment.find(variable.name());
+    if (it != launch.spec.environment.end()) variables.insert(*it);
+  }
+  return variables;
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,64 @@
+// Decides how a container with an image runs, from the launch, its Docker
+// parameters and the image's configuration. These functions are pure.
+
+#ifndef QUORATE_CORE_AGENT_OCI_CONTAINER_PLAN_H_
+#define QUORATE_CORE_AGENT_OCI_CONTAINER_PLAN_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/agent/containerizer/launch_step.h"
+#include "core/agent/images/image.pb.h"
+#include "core/agent/provisioning/docker_parameters.h"
+#include "core/agent/provisioning/options.h"
+#include "core/agent/oci/oci_spec.h"
+#include "io/container_runtime.h"
+#include "io/sandbox_path.h"
+
+namespace quorate::agent {
+
+// Where the container sees io::RuntimeHost::init_program.
+inline constexpr char kInitPath[] = "/dev/init";
+
+// What a launch asks for. It holds no references, so a lane can complete it.
+struct ContainerPlan {
+  ContainerConfig config;
+  DockerParameters parameters;
+  // Lacks whatever depends on the image or on the host's files.
+  OciContainer oci;
+  std::string seccomp_profile;  // A path. Empty: unconfined.
+  bool init = false;            // Starts the command through kInitPath.
+  // The sandbox and the volumes in it, where the container's user must write.
+  std::vector<io::SandboxPath> writable;
+  // Mounted before the runtime starts; see PinMounts.
+  std::vector<io::Mount> pins;
+};
+
+absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
+                                            const RuntimeOptions& options,
+                                            const io::RuntimeHost& host);
+
+// The runtime follows symbolic links in the source of a mount, and a task can
+// put one into a sandbox at any time. Each guarded source (io/guarded_path.h)
+// is therefore first mounted in `directory`, and the runtime takes it from
+// there.
+void PinMounts(const std::string& directory, ContainerPlan* plan);
+
+// Sets the arguments and the working directory, and adds the image's variables.
+absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
+                        ContainerPlan* plan);
+
+struct UserChoice {
+  std::string name;      // "USER[:GROUP]"; empty for root.
+  bool on_host = false;  // Look for it on the host before the image.
+};
+UserChoice ChooseUser(const ContainerPlan& plan, const StoredImage& image);
+
+// The variables that the launch's CommandInfo names, with secrets resolved.
+std::map<std::string, std::string> OwnVariables(const Launch& launch);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_OCI_CONTAINER_PLAN_H_

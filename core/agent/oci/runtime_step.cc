@@ -1,0 +1,172 @@
+#include "core/agent/oci/runtime_step.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/provisioning/launches.h"
+#include "core/agent/oci/bundle_writer.h"
+#include "core/agent/oci/container_plan.h"
+
+namespace quorate::agent {
+namespace {
+
+constexpr io::Duration kDeleteTimeout = std::chrono::minutes(1);
+constexpr char kProcessFile[] = "/process.json";
+
+// The container with an image that a debug container runs in, or null.
+const Launch* JoinedContainer(const Launch& launch) {
+  if (launch.config.network_only) return nullptr;
+  const Launch* container = &launch;
+  while (container->config.kind == ContainerConfig::Kind::kDebug &&
+         container->parent != nullptr) {
+    container = container->parent;
+  }
+  const bool joins =
+      container != &launch && HasImage(container->config.container);
+  return joins ? container : nullptr;
+}
+
+}  // namespace
+
+RuntimeStep::RuntimeStep(io::Environment& environment,
+                         ProvisioningOptions options,
+                         std::unique_ptr<io::ContainerRuntime> runtime)
+    : clock_(environment.clock()),
+      options_(std::move(options)),
+      runtime_(std::move(runtime)),
+      queue_(environment, "oci-bundles") {}
+
+absl::Status RuntimeStep::Check(const ContainerConfig& config) const {
+  const auto& seccomp = config.container.linux_info().seccomp();
+  if (seccomp.has_profile_name()) {
+    const std::string& name = seccomp.profile_name();
+    if (!HasImage(config.container) || seccomp.unconfined()) {
+      return absl::InvalidArgumentError(
+          "A seccomp profile applies only to a container that has an image "
+          "and is not unconfined");
+    }
+    if (name.find_first_of(std::string("/\0", 2)) != name.npos) {
+      return absl::InvalidArgumentError(
+          "seccomp.profile_name must be the name of a file in the agent's "
+          "--seccomp_config_dir");
+    }
+  }
+  if (!HasImage(config.container)) return absl::OkStatus();
+  const auto parameters = ParseDockerParameters(config.container);
+  if (!parameters.ok()) return parameters.status();
+  return Annotate("This agent cannot run images", runtime_->Host().status());
+}
+
+void RuntimeStep::Prepare(Launch& launch, Done done) {
+  if (HasImage(launch.config.container)) return Run(launch, std::move(done));
+  const Launch* container = JoinedContainer(launch);
+  if (container == nullptr) return done(absl::OkStatus());
+  Join(launch, *container, std::move(done));
+}
+
+void RuntimeStep::Run(Launch& launch, Done done) {
+  const absl::StatusOr<io::RuntimeHost> host = runtime_->Host();
+  if (!host.ok()) return done(host.status());
+  auto plan = PlanContainer(launch, options_.runtime, *host);
+  if (!plan.ok()) return done(plan.status());
+  const std::string bundle = options_.BundleDir(launch.config.id);
+  PinMounts(bundle + "/pins", &*plan);
+  launch.isolation.mounts = plan->pins;
+  queue_.Run(
+      [this, bundle, plan = *std::move(plan), host = *host](io::Disk& disk) {
+        return BundleWriter(disk, *runtime_, bundle)
+            .WriteConfig(plan, options_.runtime, host);
+      },
+      [this, &launch, bundle, done = std::move(done)](
+          const absl::StatusOr<std::vector<std::string>>& command) {
+        if (!command.ok()) return done(command.status());
+        launch.spec.program = command->front();
+        launch.spec.arguments = *command;
+        launch.spec.user.clear();  // The sandbox keeps its owner.
+        runtime_->RunBundle(bundle, &launch.spec, &launch.isolation);
+        done(absl::OkStatus());
+      });
+}
+
+void RuntimeStep::Join(Launch& launch, const Launch& container, Done done) {
+  OciExec exec{.arguments = launch.spec.arguments,
+               .environment = OwnVariables(launch),
+               .terminal = launch.isolation.terminal};
+  exec.arguments.resize(std::max<size_t>(exec.arguments.size(), 1));
+  exec.arguments[0] = launch.spec.program;
+  const std::string bundle = options_.BundleDir(container.config.id);
+  const std::string directory = ProcessDir(launch, container);
+  const std::string user =
+      launch.config.command.user().empty() ? "" : launch.config.user;
+  queue_.Run(
+      [this, bundle, directory, exec, user](io::Disk& disk) {
+        const absl::Status made = disk.MakeDirectories(directory);
+        if (!made.ok()) return made;
+        return BundleWriter(disk, *runtime_, bundle)
+            .WriteProcess(exec, user, directory + kProcessFile);
+      },
+      [this, &launch, bundle, directory,
+       done = std::move(done)](const absl::Status& written) {
+        if (!written.ok()) return done(written);
+        launch.spec.user.clear();
+        runtime_->JoinBundle(bundle, directory + kProcessFile, &launch.spec,
+                             &launch.isolation);
+        done(absl::OkStatus());
+      });
+}
+
+std::string RuntimeStep::ProcessDir(const Launch& launch,
+                                    const Launch& container) const {
+  return absl::StrCat(options_.BundleDir(container.config.id), "/exec/",
+                      launch.config.id);
+}
+
+void RuntimeStep::Cleanup(const Launch& launch, Done done) {
+  if (HasImage(launch.config.container)) {
+    return Delete(launch.config.id, std::move(done));
+  }
+  const Launch* container = JoinedContainer(launch);
+  if (container == nullptr) return done(absl::OkStatus());
+  queue_.Run([directory = ProcessDir(launch, *container)](
+                 io::Disk& disk) { return RemoveIfPresent(disk, directory); },
+             std::move(done));
+}
+
+void RuntimeStep::Delete(const std::string& id, Done done) {
+  const auto finish = [this, id, done = std::move(done)](absl::Status status) {
+    const auto node = deletions_.extract(id);  // Owns this callback.
+    done(Annotate("cannot delete the runtime's state", status));
+  };
+  Deletion& deletion = deletions_[id];
+  deletion.job = runtime_->Delete(options_.BundleDir(id), finish);
+  deletion.deadline = clock_.RunAfter(kDeleteTimeout, [finish] {
+    finish(absl::DeadlineExceededError("timed out"));
+  });
+}
+
+void RuntimeStep::Recover(const std::vector<Launch*>& live, Done done) {
+  queue_.Run(
+      [this](io::Disk& disk) {
+        return ListIfPresent(disk, options_.BundlesDir());
+      },
+      [this, live = IdsOf(live),
+       done = std::move(done)](absl::StatusOr<std::vector<std::string>> ids) {
+        if (!ids.ok()) return done(ids.status());
+        std::erase_if(*ids, [&](const auto& id) { return live.contains(id); });
+        DeleteAll(*std::move(ids), absl::OkStatus(), done);
+      });
+}
+
+void RuntimeStep::DeleteAll(std::vector<std::string> ids, absl::Status status,
+                            Done done) {
+  if (ids.empty()) return done(std::move(status));
+  const std::string id = std::move(ids.back());
+  ids.pop_back();
+  Delete(id, [this, ids = std::move(ids), status = std::move(status),
+              done = std::move(done)](const absl::Status& deleted) {
+    DeleteAll(ids, status.ok() ? deleted : status, done);
+  });
+}
+
+}  // namespace quorate::agent

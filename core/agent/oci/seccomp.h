@@ -1,0 +1,23 @@
+// Converts a seccomp profile from Docker's format to that of the OCI runtime
+// specification.
+
+#ifndef QUORATE_CORE_AGENT_OCI_SECCOMP_H_
+#define QUORATE_CORE_AGENT_OCI_SECCOMP_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+
+namespace quorate::agent {
+
+// Keeps the rules whose conditions hold for `architecture` ("amd64") and for a
+// container with the bounding set `capabilities`. Returns JSON.
+absl::StatusOr<std::string> ConvertSeccompProfile(
+    absl::string_view profile, absl::string_view architecture,
+    uint64_t capabilities);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_OCI_SECCOMP_H_

@@ -1,0 +1,19 @@
+#include "core/framework_host/framework.h"
+
+#include <string>
+#include <utility>
+
+#include "core/json/writer.h"
+
+namespace quorate::framework_host {
+
+http::Response Framework::Error(int status, absl::string_view message) const {
+  std::string body;
+  json::JsonWriter writer(&body);
+  writer.StartObject().Key("message").String(message).EndObject();
+  http::Response response = http::Response::Json(std::move(body));
+  response.status = status;
+  return response;
+}
+
+}  // namespace quorate::framework_host

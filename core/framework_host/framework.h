@@ -1,0 +1,73 @@
+// What a highly available framework implements in order to run in a Shell.
+//
+//   class Cron final : public framework_host::Framework {
+//    public:
+//     Cron(io::Environment& environment, framework_host::FrameworkHost& shell) {
+//       shell.AddLocalRoute("GET", "/ping", ...);
+//     }
+//     absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
+//         const framework_host::Term& term) override {
+//       return CronLeader::Recover(term.store.state(), ...);
+//     }
+//   };
+
+#ifndef QUORATE_CORE_FRAMEWORK_HOST_FRAMEWORK_H_
+#define QUORATE_CORE_FRAMEWORK_HOST_FRAMEWORK_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/http/server.h"
+#include "core/store/store.h"
+#include "io/environment.h"
+
+namespace quorate::framework_host {
+
+class FrameworkHost;
+
+// One period of leadership of this instance.
+struct Term {
+  // Greater than the epoch of every earlier term on the same store.
+  uint64_t epoch = 0;
+  // Holds everything that earlier terms committed. Outlives the Leader.
+  store::Store& store;
+};
+
+// All that a framework does only while it leads: its scheduler driver, its
+// timers and its API. The shell destroys it when the term ends, never from
+// inside one of its own calls. No commit callback runs afterwards, and the
+// requests that it has not answered get a 503.
+class Leader {
+ public:
+  virtual ~Leader() = default;
+
+  // Every request that matches no local route, whichever instance received it.
+  virtual void Serve(http::Request request, http::Responder responder) = 0;
+};
+
+// The part of a framework that lives as long as the process.
+class Framework {
+ public:
+  virtual ~Framework() = default;
+
+  // Called when this instance has been elected. An error, such as a stored
+  // value that does not parse, ends the process with that message.
+  virtual absl::StatusOr<std::unique_ptr<Leader>> Lead(const Term& term) = 0;
+
+  // Formats the shell's own errors (502, 503). The default body is
+  // {"message": message}.
+  virtual http::Response Error(int status, absl::string_view message) const;
+};
+
+// The production `main` and the simulator both create a framework with one of
+// these. Both arguments outlive the framework. An error ends the process.
+using FrameworkFactory =
+    std::function<absl::StatusOr<std::unique_ptr<Framework>>(
+        io::Environment& environment, FrameworkHost& shell)>;
+
+}  // namespace quorate::framework_host
+
+#endif  // QUORATE_CORE_FRAMEWORK_HOST_FRAMEWORK_H_

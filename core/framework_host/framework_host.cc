@@ -1,0 +1,354 @@
+#include "core/framework_host/framework_host.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/auth/security.h"
+#include "core/log/log_node.h"
+#include "core/framework_host/dispatcher.h"
+#include "core/store/backup_file.h"
+#include "core/store/candidate.h"
+#include "core/wire/port.h"
+#include "io/transport/transport.h"
+
+namespace quorate::framework_host {
+namespace {
+
+constexpr io::Duration kLeaderlessWarningInterval = std::chrono::seconds(15);
+
+// What the responses of one term share.
+struct TermResponses {
+  std::string leader_header;  // "X-Marathon-Leader"
+  std::string leader_url;
+  std::optional<http::Response> after_end;  // Set when the term ends.
+};
+
+// Names the leader in each response, and replaces the 500 of a responder that
+// is destroyed with its term.
+class LeaderSink final : public http::Responder::Sink {
+ public:
+  LeaderSink(http::Responder responder,
+             std::shared_ptr<const TermResponses> term)
+      : responder_(std::move(responder)), term_(std::move(term)) {}
+
+  void Send(http::Response response) override {
+    if (term_->after_end) return responder_.Send(*term_->after_end);
+    response.headers.Set(term_->leader_header, term_->leader_url);
+    responder_.Send(std::move(response));
+  }
+
+  std::unique_ptr<http::Stream> StartStream(
+      int status, http::Headers headers,
+      std::optional<uint64_t> length) override {
+    headers.Set(term_->leader_header, term_->leader_url);
+    return responder_.StartStream(status, std::move(headers), length);
+  }
+
+ private:
+  http::Responder responder_;
+  const std::shared_ptr<const TermResponses> term_;
+};
+
+std::string RouteKey(absl::string_view method, absl::string_view path) {
+  return absl::StrCat(method == "HEAD" ? "GET" : method, " ",
+                      absl::StripSuffix(path, "/"));
+}
+
+}  // namespace
+
+class FrameworkHost::Core final : private store::Candidate::Listener,
+                          private Dispatcher::Delegate {
+ public:
+  Core(io::Environment& environment, FrameworkHostOptions options)
+      : environment_(environment),
+        options_(std::move(options)),
+        address_(absl::StrCat(options_.hostname, ":", options_.advertise.port)),
+        security_(environment, options_.security, options_.hostname),
+        server_(environment.clock(), options_.http,
+                [this](http::Request request, http::Responder responder) {
+                  Route(std::move(request), std::move(responder));
+                }),
+        candidate_(environment, options_.store, options_.name,
+                   {address_, options_.advertise}, this),
+        dispatcher_(environment,
+                    {.via_header = absl::StrCat("X-", options_.name, "-Via"),
+                     .address = address_,
+                     .leader_wait = options_.leader_wait,
+                     .proxy_timeout = options_.proxy_timeout},
+                    this) {}
+
+  absl::Status Start(FrameworkHost& shell, const FrameworkFactory& new_framework) {
+    if (absl::Status secured = security_.Start(); !secured.ok()) return secured;
+    if (options_.security != nullptr && candidate_.log() != nullptr) {
+      candidate_.log()->SetAuthenticator(security_.links());
+    }
+    auto framework = new_framework(environment_, shell);
+    if (!framework.ok()) return framework.status();
+    framework_ = *std::move(framework);
+    auto port = wire::OpenPort(
+        environment_.clock(), environment_.network(), options_.bind,
+        {.on_http =
+             [this](auto connection, const std::string& first_bytes) {
+               server_.Adopt(std::move(connection), first_bytes);
+             },
+         .on_link =
+             [this](auto link) { candidate_.log()->Accept(std::move(link)); },
+         .handshake = [this](const auto& peer) { return Handshake(peer); },
+         .on_shortage = [this] { server_.ShedIdle(); }});
+    if (!port.ok()) {
+      return absl::Status(
+          port.status().code(),
+          absl::StrCat(port.status().message(),
+                       "; choose another --http_address or --http_port"));
+    }
+    port_ = *std::move(port);
+    LOG(INFO) << options_.name << " at " << address_ << " keeps its state in "
+              << store::DescribeLocation(options_.store);
+    candidate_.Start();
+    WarnWhileLeaderless();
+    return absl::OkStatus();
+  }
+
+  // Ends the term while the Shell, which the framework refers to, is whole.
+  void Stop() {
+    if (leader_ != nullptr) EndTerm();
+    local_routes_.clear();
+    framework_.reset();
+  }
+
+  void AddLocalRoute(absl::string_view method, absl::string_view path,
+                     http::Handler handler) {
+    local_routes_[RouteKey(method, path)] = std::move(handler);
+  }
+
+  void Abdicate(absl::string_view reason) {
+    if (!term_) return;
+    abdication_ = environment_.clock().RunAfter(
+        io::Duration::zero(),
+        [this, reason = std::string(reason)] { Resign(reason); });
+  }
+
+  const FrameworkHostOptions& options() const { return options_; }
+  const std::string& address() const { return address_; }
+  const auth::Security& security() const { return security_; }
+  Framework* framework() const { return framework_.get(); }
+  Leader* leader() const { return leader_.get(); }
+  const Term* term() const { return term_ ? &*term_ : nullptr; }
+
+  std::optional<std::string> leader_address() const {
+    if (term_) return address_;
+    const std::optional<store::Instance> other = other_leader();
+    if (!other) return std::nullopt;
+    return other->name;
+  }
+
+  std::map<std::string, double> metrics() const {
+    std::map<std::string, double> metrics = candidate_.metrics();
+    metrics["shell/elected"] = leads() ? 1 : 0;
+    metrics["shell/terms"] = static_cast<double>(terms_);
+    metrics["shell/proxied"] = static_cast<double>(dispatcher_.proxied());
+    metrics["shell/proxy_failures"] = static_cast<double>(dispatcher_.failed());
+    return metrics;
+  }
+
+ private:
+  absl::StatusOr<wire::Handshake> Handshake(const wire::Handshake& peer) const {
+    if (peer.purpose == wire::Purpose::kLog && candidate_.log() != nullptr) {
+      return candidate_.log()->MyHandshake();
+    }
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this is the port of ", options_.name, ", with its state in ",
+        store::DescribeLocation(options_.store)));
+  }
+
+  // The frameworks have no ACLs, and their GET routes change nothing.
+  auth::Refusal Admit(http::Request& request, http::Responder& responder) {
+    const bool reads = request.method == "GET" || request.method == "HEAD";
+    auth::Realm realm =
+        reads ? auth::Realm::kReadOnly : auth::Realm::kReadWrite;
+    if (reads && request.path == kBackupPath) realm = auth::Realm::kBackup;
+    if (reads && request.path == "/ping") realm = auth::Realm::kPublic;
+    auth::HttpGuard& guard = security_.guard();
+    if (auto refusal = guard.Authenticate(realm, request)) return refusal;
+    if (realm == auth::Realm::kReadOnly) guard.WatchStream(request, responder);
+    if (reads) return std::nullopt;
+    if (auto refusal = guard.CheckSite(request)) return refusal;
+    return guard.Authorize(
+        request,
+        {.action = request.method, .object = request.path, .changes = true},
+        responder);
+  }
+
+  void Route(http::Request request, http::Responder responder) {
+    if (const auth::Refusal refusal = Admit(request, responder)) {
+      http::Response response = Error(refusal->status, refusal->body);
+      if (const auto challenge = refusal->headers.Get("WWW-Authenticate")) {
+        response.headers.Set("WWW-Authenticate", *challenge);
+      }
+      return responder.Send(std::move(response));
+    }
+    const auto local =
+        local_routes_.find(RouteKey(request.method, request.path));
+    if (local != local_routes_.end()) {
+      return local->second(std::move(request), std::move(responder));
+    }
+    dispatcher_.Dispatch(std::move(request), std::move(responder));
+  }
+
+  // ---- Dispatcher::Delegate ----
+
+  bool leads() const override { return leader_ != nullptr; }
+  std::optional<store::Instance> other_leader() const override {
+    return candidate_.other_leader();
+  }
+  std::string election_problem() const override { return candidate_.problem(); }
+  http::Response Error(int status, absl::string_view message) const override {
+    return framework_->Error(status, message);
+  }
+
+  void ServeAsLeader(http::Request request, http::Responder client) override {
+    http::Responder responder(
+        std::make_unique<LeaderSink>(std::move(client), responses_));
+    const bool reads = request.method == "GET" || request.method == "HEAD";
+    if (reads && request.path == kBackupPath) {
+      return ServeBackup(std::move(responder));
+    }
+    if (!reads && term_->store.pending_bytes() > options_.max_pending_bytes) {
+      return responder.Send(
+          Error(503,
+                "The store is not keeping up with earlier changes, so this one "
+                "was refused. Try again later."));
+    }
+    leader_->Serve(std::move(request), std::move(responder));
+  }
+
+  // The barrier keeps a deposed leader from handing out a stale state.
+  void ServeBackup(http::Responder responder) {
+    const auto shared = std::make_shared<http::Responder>(std::move(responder));
+    term_->store.Commit({}, [this, shared] {
+      shared->Send(http::Response::Ok(
+          store::EncodeBackup(options_.name, term_->store.state()),
+          "application/octet-stream"));
+    });
+  }
+
+  // ---- Terms ----
+
+  void OnElected(uint64_t epoch, store::Store& store) override {
+    LOG(INFO) << "elected as the leader in epoch " << epoch << " with "
+              << store.state().size() << " stored keys";
+    ++terms_;
+    term_.emplace(Term{epoch, store});
+    responses_ = std::make_shared<TermResponses>(TermResponses{
+        .leader_header = absl::StrCat("X-", options_.name, "-Leader"),
+        .leader_url =
+            absl::StrCat(io::UrlPrefix(environment_.network()), address_),
+        .after_end = std::nullopt});
+    auto leader = framework_->Lead(*term_);
+    if (!leader.ok()) {
+      return environment_.Exit(
+          io::kExitFailure,
+          absl::StrCat("cannot recover the state in ",
+                       store::DescribeLocation(options_.store), ": ",
+                       leader.status().message()));
+    }
+    leader_ = *std::move(leader);
+    OnLeaderChanged();
+  }
+
+  void OnDeposed(const absl::Status& reason) override {
+    LOG(WARNING) << "lost leadership: " << reason.message();
+    EndTerm();
+    WarnWhileLeaderless();
+  }
+
+  void OnLeaderChanged() override {
+    dispatcher_.OnLeaderChanged();
+    WarnWhileLeaderless();
+  }
+
+  void Resign(absl::string_view reason) {
+    LOG(INFO) << "giving up leadership: " << reason;
+    EndTerm();
+    candidate_.Resign();
+    WarnWhileLeaderless();
+  }
+
+  void EndTerm() {
+    responses_->after_end =
+        Error(503,
+              "This instance lost leadership. The request may or may not have "
+              "taken effect; check, and try again.");
+    leader_.reset();
+    term_.reset();
+    abdication_.Cancel();
+  }
+
+  void WarnWhileLeaderless() {
+    leaderless_ =
+        environment_.clock().RunAfter(kLeaderlessWarningInterval, [this] {
+          if (leader_address()) return;
+          const std::string problem = candidate_.problem();
+          LOG(WARNING) << "no leader is known" << (problem.empty() ? "" : ": ")
+                       << problem;
+          WarnWhileLeaderless();
+        });
+  }
+
+  io::Environment& environment_;
+  const FrameworkHostOptions options_;
+  const std::string address_;
+
+  auth::Security security_;
+  http::Server server_;
+  store::Candidate candidate_;
+  Dispatcher dispatcher_;
+  std::unique_ptr<wire::Port> port_;
+  std::unique_ptr<Framework> framework_;
+  std::map<std::string, http::Handler> local_routes_;
+
+  uint64_t terms_ = 0;
+  std::optional<Term> term_;
+  std::shared_ptr<TermResponses> responses_;
+  std::unique_ptr<Leader> leader_;
+  io::Timer abdication_;
+  io::Timer leaderless_;
+};
+
+FrameworkHost::FrameworkHost(io::Environment& environment, FrameworkHostOptions options)
+    : core_(std::make_unique<Core>(environment, std::move(options))) {}
+
+FrameworkHost::~FrameworkHost() { core_->Stop(); }
+
+absl::Status FrameworkHost::Start(const FrameworkFactory& new_framework) {
+  return core_->Start(*this, new_framework);
+}
+
+void FrameworkHost::AddLocalRoute(absl::string_view method, absl::string_view path,
+                          http::Handler handler) {
+  core_->AddLocalRoute(method, path, std::move(handler));
+}
+
+void FrameworkHost::Abdicate(absl::string_view reason) { core_->Abdicate(reason); }
+const FrameworkHostOptions& FrameworkHost::options() const { return core_->options(); }
+const std::string& FrameworkHost::address() const { return core_->address(); }
+Framework* FrameworkHost::framework() const { return core_->framework(); }
+Leader* FrameworkHost::leader() const { return core_->leader(); }
+const Term* FrameworkHost::term() const { return core_->term(); }
+
+std::optional<std::string> FrameworkHost::leader_address() const {
+  return core_->leader_address();
+}
+
+std::function<std::string()> FrameworkHost::MasterAuthorization() const {
+  return [core = core_.get()] { return core->security().Authorization(); };
+}
+
+std::map<std::string, double> FrameworkHost::metrics() const {
+  return core_->metrics();
+}
+
+}  // namespace quorate::framework_host

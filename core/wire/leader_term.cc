@@ -1,0 +1,45 @@
+#include "core/wire/leader_term.h"
+
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+namespace quorate::wire {
+
+std::string TermText(const LeaderTerm& term) {
+  return absl::StrCat(absl::BytesToHexString(term.cluster_id()), "/",
+                      term.generation(), "/", term.epoch());
+}
+
+std::optional<LeaderTerm> ParseTerm(absl::string_view text) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(text, '/');
+  uint32_t generation = 0;
+  uint64_t epoch = 0;
+  if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &generation) ||
+      !absl::SimpleAtoi(parts[2], &epoch)) {
+    return std::nullopt;
+  }
+  LeaderTerm term;
+  term.set_cluster_id(absl::HexStringToBytes(parts[0]));
+  term.set_generation(generation);
+  term.set_epoch(epoch);
+  if (TermText(term) != text) return std::nullopt;
+  return term;
+}
+
+bool IsOlder(const LeaderTerm& a, const LeaderTerm& b) {
+  return a.cluster_id() == b.cluster_id() &&
+         std::tuple(a.generation(), a.epoch()) <
+             std::tuple(b.generation(), b.epoch());
+}
+
+bool IsEarlier(const Launch& a, const Launch& b) {
+  return std::tuple(a.generation(), a.epoch(), a.number()) <
+         std::tuple(b.generation(), b.epoch(), b.number());
+}
+
+}  // namespace quorate::wire
