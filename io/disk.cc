@@ -1,6 +1,7 @@
 #include "io/disk.h"
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::io {
 
@@ -10,8 +11,7 @@ absl::StatusOr<std::string> Disk::ReadFile(const std::string& path) {
   auto size = (*file)->Size();
   if (!size.ok()) return size.status();
   std::string content;
-  absl::Status read = (*file)->ReadAt(0, *size, &content);
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR((*file)->ReadAt(0, *size, &content));
   return content;
 }
 

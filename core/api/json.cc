@@ -16,6 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "core/json/reader.h"
 #include "core/json/writer.h"
+#include "io/status_macros.h"
 
 namespace quorate::api {
 namespace {
@@ -466,8 +467,7 @@ void WriteArray(const Message& message, const FieldDescriptor* field, int size,
 absl::Status JsonToMessage(absl::string_view json, Message* message) {
   message->Clear();
   Decoder decoder(message);
-  absl::Status status = json::Read(json, decoder);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(json::Read(json, decoder));
   if (!decoder.status().ok()) return decoder.status();
   if (message->IsInitialized()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::api {
 namespace {
@@ -85,12 +86,11 @@ absl::Status ValidateSeconds(
 }
 
 absl::Status ValidateHealthCheck(const HealthCheck& check) {
-  absl::Status valid =
-      ValidateSeconds({{"delay_seconds", check.delay_seconds()},
-                       {"interval_seconds", check.interval_seconds()},
-                       {"timeout_seconds", check.timeout_seconds()},
-                       {"grace_period_seconds", check.grace_period_seconds()}});
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateSeconds(
+      {{"delay_seconds", check.delay_seconds()},
+       {"interval_seconds", check.interval_seconds()},
+       {"timeout_seconds", check.timeout_seconds()},
+       {"grace_period_seconds", check.grace_period_seconds()}}));
   switch (TypeOf(check)) {
     case HealthCheck::COMMAND:
       return ValidateCheckCommand(check.command());
@@ -109,11 +109,10 @@ absl::Status ValidateHealthCheck(const HealthCheck& check) {
 }
 
 absl::Status ValidateCheck(const CheckInfo& check) {
-  absl::Status valid =
+  RETURN_IF_ERROR(
       ValidateSeconds({{"delay_seconds", check.delay_seconds()},
                        {"interval_seconds", check.interval_seconds()},
-                       {"timeout_seconds", check.timeout_seconds()}});
-  if (!valid.ok()) return valid;
+                       {"timeout_seconds", check.timeout_seconds()}}));
   switch (check.type()) {
     case CheckInfo::COMMAND:
       return ValidateCheckCommand(check.command().command());
@@ -137,8 +136,7 @@ bool HasSecrets(const CommandInfo& command) {
 
 absl::Status ValidateEnvironment(const mesos::v1::Environment& environment) {
   for (const Variable& variable : environment.variables()) {
-    absl::Status valid = ValidateVariable(variable);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(ValidateVariable(variable));
   }
   return absl::OkStatus();
 }

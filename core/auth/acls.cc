@@ -12,6 +12,7 @@
 #include "core/auth/secret.h"
 #include "core/auth/strict_json.h"
 #include "core/flags/text.h"
+#include "io/status_macros.h"
 
 namespace quorate::auth {
 namespace {
@@ -163,9 +164,8 @@ absl::StatusOr<std::vector<Rule>> ParseRules(const ActionInfo& action,
   std::vector<Rule> rules;
   for (const json::Value* item : ListOf(list)) {
     const std::string place = absl::StrCat(action.name, "[", rules.size(), "]");
-    const absl::Status status =
-        CheckKeys(*item, {"principals", std::string(action.objects)}, place);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(
+        CheckKeys(*item, {"principals", std::string(action.objects)}, place));
     auto principals = ParseEntity(*item, "principals", place);
     if (!principals.ok()) return principals.status();
     auto objects = ParseEntity(*item, action.objects, place);
@@ -218,8 +218,7 @@ absl::StatusOr<Acls> Acls::Parse(absl::string_view text) {
   std::vector<std::string> keys = {"permissive"};
   for (const ActionInfo& action : kActionTable) keys.emplace_back(action.name);
   for (absl::string_view name : kAbsentActions) keys.emplace_back(name);
-  const absl::Status status = CheckKeys(*root, keys, "the ACLs");
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(CheckKeys(*root, keys, "the ACLs"));
 
   Acls acls;
   const json::Value& permissive = (*root)["permissive"];

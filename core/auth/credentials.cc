@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "core/auth/strict_json.h"
 #include "core/flags/text.h"
+#include "io/status_macros.h"
 
 namespace quorate::auth {
 namespace {
@@ -51,9 +52,8 @@ absl::Status Check(const Entry& entry, absl::string_view place) {
 
 absl::StatusOr<Entry> ParseJsonEntry(const json::Value& value,
                                      absl::string_view place) {
-  const absl::Status keys =
-      CheckKeys(value, {"principal", "secret", "secret_hash"}, place);
-  if (!keys.ok()) return keys;
+  RETURN_IF_ERROR(
+      CheckKeys(value, {"principal", "secret", "secret_hash"}, place));
   const json::Value& hash = value["secret_hash"];
   if (!value["principal"].is_string() || value.members().size() != 2 ||
       (!value["secret"].is_string() && !hash.is_string())) {
@@ -68,8 +68,7 @@ absl::StatusOr<Entry> ParseJsonEntry(const json::Value& value,
     if (!verifier.ok()) return Invalid(place, verifier.status().message());
     entry.verifier = *std::move(verifier);
   }
-  const absl::Status valid = Check(entry, place);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(Check(entry, place));
   return entry;
 }
 
@@ -78,8 +77,7 @@ absl::StatusOr<std::vector<Entry>> ParseJsonEntries(absl::string_view text) {
   if (!root.ok()) return root.status();
   const bool single = root->members().contains("principal");
   if (!single) {
-    const absl::Status keys = CheckKeys(*root, {"credentials"}, "the file");
-    if (!keys.ok()) return keys;
+    RETURN_IF_ERROR(CheckKeys(*root, {"credentials"}, "the file"));
   }
   std::vector<Entry> entries;
   for (const json::Value* item :
@@ -109,8 +107,7 @@ absl::StatusOr<std::vector<Entry>> ParseLines(absl::string_view text) {
                      "such as {\"principal\": \"a\", \"secret\": \"b\"}");
     }
     Entry entry{{std::string(line.substr(0, end)), std::string(secret)}};
-    const absl::Status valid = Check(entry, place);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(Check(entry, place));
     entries.push_back(std::move(entry));
   }
   return entries;
@@ -161,8 +158,7 @@ absl::StatusOr<Credential> ParseSecret(absl::string_view principal,
   const absl::StatusOr<std::string> secret = DecodeFile(text);
   if (!secret.ok()) return secret.status();
   Entry entry{{std::string(principal), std::string(flags::Trim(*secret))}};
-  const absl::Status valid = Check(entry, "the credential");
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(Check(entry, "the credential"));
   return std::move(entry.credential);
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/strict_json.h"
+#include "io/status_macros.h"
 
 namespace quorate::auth {
 
@@ -17,9 +18,8 @@ absl::StatusOr<std::string> ReadSettingFile(io::Disk& disk,
   const absl::StatusOr<uint64_t> size = (*file)->Size();
   if (!size.ok()) return size.status();
   std::string text;
-  const absl::Status read =
-      (*file)->ReadAt(0, std::min<uint64_t>(*size, kMaxFileBytes + 1), &text);
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR(
+      (*file)->ReadAt(0, std::min<uint64_t>(*size, kMaxFileBytes + 1), &text));
   return text;
 }
 

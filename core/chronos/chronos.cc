@@ -10,8 +10,9 @@
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/notifier.h"
 #include "core/chronos/leader.h"
-#include "core/json/writer.h"
 #include "core/framework_host/framework_host.h"
+#include "core/json/writer.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 
 namespace quorate::chronos {
@@ -43,8 +44,7 @@ class Chronos final : public framework_host::Framework {
         Leader::Process{environment_, shell_, options_, counters_,
                         notifier_ ? &*notifier_ : nullptr},
         term.store);
-    const absl::Status started = leader->Start();
-    if (!started.ok()) return started;
+    RETURN_IF_ERROR(leader->Start());
     return leader;
   }
 

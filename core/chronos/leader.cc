@@ -12,8 +12,9 @@
 #include "core/base/version.h"
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/views.h"
-#include "core/json/writer.h"
 #include "core/framework_host/framework_host.h"
+#include "core/json/writer.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 
 namespace quorate::chronos {
@@ -48,8 +49,7 @@ Leader::Leader(const Process& process, store::Store& store)
       changes_(process.environment.clock()) {}
 
 absl::Status Leader::Start() {
-  const absl::Status recovered = engine_.Recover(store_.state());
-  if (!recovered.ok()) return recovered;
+  RETURN_IF_ERROR(engine_.Recover(store_.state()));
   LOG(INFO) << "loaded " << engine_.table().jobs().size() << " jobs";
   ArmWakeTimer();
   session_.Start();

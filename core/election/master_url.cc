@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/flags/text.h"
+#include "io/status_macros.h"
 
 namespace quorate::election {
 namespace {
@@ -66,8 +67,7 @@ absl::Status AddServer(absl::string_view text, absl::string_view item,
   const absl::string_view server = flags::Trim(item.substr(0, item.find('/')));
   if (const size_t slash = item.find('/'); slash != item.npos) {
     const absl::string_view path = WithoutTrailingSlashes(item.substr(slash));
-    if (absl::Status status = CheckPath(text, path); !status.ok())
-      return status;
+    RETURN_IF_ERROR(CheckPath(text, path));
     if (!url->path.empty() && url->path != path) {
       return Bad(text, absl::StrCat("has two different paths, '", url->path,
                                     "' and '", path, "'"));
@@ -122,8 +122,7 @@ absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
   }
   const std::vector<std::string> items = flags::SplitList(rest, ",");
   for (const std::string& item : items) {
-    const absl::Status added = AddServer(text, item, &url);
-    if (!added.ok()) return added;
+    RETURN_IF_ERROR(AddServer(text, item, &url));
   }
   if (url.servers.empty()) return Bad(text, "names no server");
   // "zk://host/a,b" is either the path "/a,b" or the servers "host" and "b".

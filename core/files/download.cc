@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::files {
 namespace {
@@ -115,9 +116,8 @@ absl::StatusOr<std::unique_ptr<Download>> PrepareDownload(
   auto size = download->file->Size();
   if (!size.ok()) return size.status();
   download->size = *size;
-  const absl::Status read = download->file->ReadAt(
-      0, std::min(*size, kMaxWholeDownloadBytes), &download->beginning);
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR(download->file->ReadAt(
+      0, std::min(*size, kMaxWholeDownloadBytes), &download->beginning));
   return download;
 }
 

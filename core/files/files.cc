@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "core/files/download.h"
 #include "core/json/writer.h"
+#include "io/status_macros.h"
 
 namespace quorate::files {
 namespace {
@@ -137,9 +138,7 @@ absl::StatusOr<Content> ReadRange(io::Disk& disk, const Location& location,
       std::min(std::min(range.length, kMaxReadBytes) + extra_bytes,
                content.file_size - content.offset);
   if (length == 0) return content;
-  const absl::Status read =
-      (*file)->ReadAt(content.offset, length, &content.data);
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR((*file)->ReadAt(content.offset, length, &content.data));
   return content;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/flags/settings.h"
+#include "io/status_macros.h"
 
 namespace quorate::flags {
 namespace {
@@ -56,8 +57,7 @@ class ConfigReader {
                      names.status().message());
     }
     for (const std::string& file : files) {
-      const absl::Status read = ReadFlag(file);
-      if (!read.ok()) return read;
+      RETURN_IF_ERROR(ReadFlag(file));
     }
     return std::move(settings_);
   }

@@ -7,6 +7,7 @@
 #include "absl/strings/strip.h"
 #include "core/flags/flag_table.h"
 #include "core/flags/settings.h"
+#include "io/status_macros.h"
 
 namespace quorate::flags {
 namespace {
@@ -110,9 +111,8 @@ absl::Status JudgeVariables(const std::vector<Unsupported>& unsupported,
               : !absl::EqualsIgnoreCase(variable, name)) {
         continue;
       }
-      const absl::Status judged = JudgeUnsupported(
-          entry, {text, variable, Setting::Source::kVariable}, warnings);
-      if (!judged.ok()) return judged;
+      RETURN_IF_ERROR(JudgeUnsupported(
+          entry, {text, variable, Setting::Source::kVariable}, warnings));
       break;
     }
   }
@@ -236,9 +236,8 @@ absl::Status FlagSet::ApplyAll(const Sources& sources) {
         if (!text.ok()) return Blame(setting.origin, text.status());
         resolved.text = *text;
       }
-      const absl::Status judged =
-          JudgeUnsupported(*flag.unsupported, resolved, &warnings_);
-      if (!judged.ok()) return judged;
+      RETURN_IF_ERROR(
+          JudgeUnsupported(*flag.unsupported, resolved, &warnings_));
       continue;
     }
     const auto text = ValueOf(flag, setting.text, sources);

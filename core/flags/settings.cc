@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 
 namespace quorate::flags {
 namespace {
@@ -81,9 +82,7 @@ absl::StatusOr<Settings> ReadArguments(
   for (const std::string& argument : arguments) {
     // A quoted shell variable that is not set.
     if (Trim(argument).empty()) continue;
-    const absl::Status read =
-        ReadArgument(table, argument, &settings, warnings);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(ReadArgument(table, argument, &settings, warnings));
   }
   return settings;
 }

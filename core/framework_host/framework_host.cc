@@ -7,11 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/auth/security.h"
-#include "core/log/log_node.h"
 #include "core/framework_host/dispatcher.h"
+#include "core/log/log_node.h"
 #include "core/store/backup_file.h"
 #include "core/store/candidate.h"
 #include "core/wire/port.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 
 namespace quorate::framework_host {
@@ -60,7 +61,7 @@ std::string RouteKey(absl::string_view method, absl::string_view path) {
 }  // namespace
 
 class FrameworkHost::Core final : private store::Candidate::Listener,
-                          private Dispatcher::Delegate {
+                                  private Dispatcher::Delegate {
  public:
   Core(io::Environment& environment, FrameworkHostOptions options)
       : environment_(environment),
@@ -80,8 +81,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
                      .proxy_timeout = options_.proxy_timeout},
                     this) {}
 
-  absl::Status Start(FrameworkHost& shell, const FrameworkFactory& new_framework) {
-    if (absl::Status secured = security_.Start(); !secured.ok()) return secured;
+  absl::Status Start(FrameworkHost& shell,
+                     const FrameworkFactory& new_framework) {
+    RETURN_IF_ERROR(security_.Start());
     if (options_.security != nullptr && candidate_.log() != nullptr) {
       candidate_.log()->SetAuthenticator(security_.links());
     }
@@ -318,7 +320,8 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   io::Timer leaderless_;
 };
 
-FrameworkHost::FrameworkHost(io::Environment& environment, FrameworkHostOptions options)
+FrameworkHost::FrameworkHost(io::Environment& environment,
+                             FrameworkHostOptions options)
     : core_(std::make_unique<Core>(environment, std::move(options))) {}
 
 FrameworkHost::~FrameworkHost() { core_->Stop(); }
@@ -327,13 +330,18 @@ absl::Status FrameworkHost::Start(const FrameworkFactory& new_framework) {
   return core_->Start(*this, new_framework);
 }
 
-void FrameworkHost::AddLocalRoute(absl::string_view method, absl::string_view path,
-                          http::Handler handler) {
+void FrameworkHost::AddLocalRoute(absl::string_view method,
+                                  absl::string_view path,
+                                  http::Handler handler) {
   core_->AddLocalRoute(method, path, std::move(handler));
 }
 
-void FrameworkHost::Abdicate(absl::string_view reason) { core_->Abdicate(reason); }
-const FrameworkHostOptions& FrameworkHost::options() const { return core_->options(); }
+void FrameworkHost::Abdicate(absl::string_view reason) {
+  core_->Abdicate(reason);
+}
+const FrameworkHostOptions& FrameworkHost::options() const {
+  return core_->options();
+}
 const std::string& FrameworkHost::address() const { return core_->address(); }
 Framework* FrameworkHost::framework() const { return core_->framework(); }
 Leader* FrameworkHost::leader() const { return core_->leader(); }

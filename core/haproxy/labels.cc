@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -235,7 +236,7 @@ absl::StatusOr<std::optional<Exposure>> ExposureOf(const Service& service,
   if (exposure.bind.port == 0) {
     labels.Fail("PORT", "is needed, because the port has no service port");
   }
-  if (absl::Status status = labels.Finish(); !status.ok()) return status;
+  RETURN_IF_ERROR(labels.Finish());
   return std::optional(std::move(exposure));
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "io/status_macros.h"
 
 namespace quorate::http {
 namespace {
@@ -186,8 +187,7 @@ absl::StatusOr<Target> ParseTarget(absl::string_view target) {
   if (!path.ok()) return path.status();
   Target result{.path = *std::move(path)};
   if (mark != absl::string_view::npos) {
-    absl::Status status = ParseQuery(target.substr(mark + 1), &result.query);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(ParseQuery(target.substr(mark + 1), &result.query));
   }
   return result;
 }

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "core/json/reader.h"
+#include "io/status_macros.h"
 
 namespace quorate::json {
 namespace {
@@ -137,8 +138,7 @@ const Value& Value::operator[](size_t index) const {
 
 absl::StatusOr<Value> Parse(absl::string_view text) {
   Builder builder;
-  absl::Status status = Read(text, builder);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Read(text, builder));
   return builder.Take();
 }
 

@@ -13,8 +13,8 @@
 #include "core/allocator/limits.h"
 #include "core/auth/security.h"
 #include "core/base/mutation.h"
-#include "core/election/announcer.h"
 #include "core/election/announcement.pb.h"
+#include "core/election/announcer.h"
 #include "core/files/files.h"
 #include "core/http/server.h"
 #include "core/master/agents/agents.h"
@@ -41,6 +41,7 @@
 #include "core/master/ui/backend.h"
 #include "core/master/why/why.h"
 #include "core/wire/port.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 
 namespace quorate::master {
@@ -105,8 +106,8 @@ MasterOptions Completed(MasterOptions options) {
 // but what the registry holds.
 struct MasterComponents {
   MasterComponents(io::Environment& environment, const MasterOptions& options,
-         uint32_t ip, Leadership& leadership, LeaderProxy* proxy,
-         files::Files& files)
+                   uint32_t ip, Leadership& leadership, LeaderProxy* proxy,
+                   files::Files& files)
       : context(environment, options),
         registrar(context, leadership),
         offers(context),
@@ -185,7 +186,7 @@ class Master::Core final : public Leadership::Listener {
         server_(environment.clock(), {.jsonp = true},
                 [this](http::Request request, http::Responder responder) {
                   components_->endpoints.Route(std::move(request),
-                                           std::move(responder));
+                                               std::move(responder));
                 }) {
     if (!options_.log_file.empty()) {
       files_.Attach("/master/log", options_.log_file);
@@ -196,7 +197,7 @@ class Master::Core final : public Leadership::Listener {
     const absl::StatusOr<uint32_t> ip = NetworkOrder(options_.advertise.ip);
     if (!ip.ok()) return ip.status();
     ip_ = *ip;
-    if (absl::Status secured = security_.Start(); !secured.ok()) return secured;
+    RETURN_IF_ERROR(security_.Start());
     leadership_.log().SetAuthenticator(Authenticator());
     start_time_ = environment_.clock().WallNow();
     CreateComponents();
@@ -322,10 +323,11 @@ class Master::Core final : public Leadership::Listener {
 
   // What it had in hand may be in the middle of something now.
   void OnStandby() override {
-    new_components_ = environment_.clock().RunAfter(io::Duration::zero(), [this] {
-      CreateComponents();
-      leadership_.Contend(components_->context.info);
-    });
+    new_components_ =
+        environment_.clock().RunAfter(io::Duration::zero(), [this] {
+          CreateComponents();
+          leadership_.Contend(components_->context.info);
+        });
   }
 
   // Which agents are remote must not depend on which master leads.

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/resources/resource_codec.h"
+#include "io/status_macros.h"
 
 namespace quorate {
 namespace {
@@ -75,8 +76,7 @@ absl::StatusOr<Resources> Parse(const Protos& protos,
       return Invalid(
           "Revocable resources and resource providers are not supported");
     }
-    absl::Status valid = check(resource);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(check(resource));
   }
   return resources;
 }
@@ -333,8 +333,7 @@ absl::StatusOr<Resources> ApplyConversion(const Resources& total,
                      " with these reservations, labels and volumes"));
   }
   Resources result = total - conversion.consumed + conversion.converted;
-  absl::Status unique = CheckVolumeIds(result);
-  if (!unique.ok()) return unique;
+  RETURN_IF_ERROR(CheckVolumeIds(result));
   return result;
 }
 
@@ -366,8 +365,7 @@ Resources PersistentVolumes(const Resources& resources) {
 absl::Status ValidateVolumeMounts(const Protos& resources) {
   for (const Resource& resource : resources) {
     if (!IsVolume(resource)) continue;
-    absl::Status valid = CheckMount(resource.disk().volume());
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(CheckMount(resource.disk().volume()));
   }
   return absl::OkStatus();
 }

@@ -14,6 +14,7 @@
 #include "core/api/json.h"
 #include "core/resources/resources.h"
 #include "core/resources/roles.h"
+#include "io/status_macros.h"
 
 namespace quorate {
 namespace {
@@ -104,8 +105,7 @@ absl::Status CheckReservations(const Resource& resource) {
   const std::string* outer = nullptr;
   for (const Reservation& reservation : resource.reservations()) {
     const std::string& role = reservation.role();
-    absl::Status status = ValidateRole(role);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(ValidateRole(role));
     if (role == kDefaultRole) return Invalid("'*' cannot hold a reservation");
     if (reservation.type() == Reservation::UNKNOWN) {
       return Invalid("a reservation needs a type, STATIC or DYNAMIC");
@@ -184,8 +184,7 @@ absl::Status ParseOne(absl::string_view text, Resource& resource) {
     }
     resource.set_role(std::string(
         absl::StripAsciiWhitespace(text.substr(open + 1, close - open - 1))));
-    absl::Status status = ValidateRole(resource.role());
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(ValidateRole(resource.role()));
   }
   const absl::Status status =
       ParseValue(absl::StripAsciiWhitespace(text.substr(colon + 1)), resource);
@@ -253,8 +252,7 @@ absl::StatusOr<Resource> IdentityOf(const Resource& resource) {
   identity.DiscardUnknownFields();
   if (identity.disk().ByteSizeLong() == 0) identity.clear_disk();
   if (identity.reservations().empty()) {
-    absl::Status status = RefineClassicForm(identity);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(RefineClassicForm(identity));
   } else if (identity.has_role() || identity.has_reservation()) {
     if (!FormsAgree(identity)) {
       return Invalid(
@@ -263,8 +261,7 @@ absl::StatusOr<Resource> IdentityOf(const Resource& resource) {
     identity.clear_role();
     identity.clear_reservation();
   }
-  absl::Status status = CheckIdentity(identity);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(CheckIdentity(identity));
   return identity;
 }
 
@@ -331,8 +328,7 @@ absl::Status ParseResourceList(
   }
   for (absl::string_view item : SplitItems(text)) {
     Resource resource;
-    absl::Status status = ParseOne(absl::StripAsciiWhitespace(item), resource);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(ParseOne(absl::StripAsciiWhitespace(item), resource));
     *resources->Add() = std::move(resource);
   }
   return absl::OkStatus();

@@ -15,6 +15,7 @@
 #include "core/json/writer.h"
 #include "core/resources/resource_codec.h"
 #include "core/resources/roles.h"
+#include "io/status_macros.h"
 
 namespace quorate {
 namespace {
@@ -113,8 +114,7 @@ absl::StatusOr<Resources::Entry> Resources::ToEntry(const Resource& resource) {
   }
   if (resource.allocation_info().has_role()) {
     entry.allocated_to = resource.allocation_info().role();
-    const absl::Status status = ValidateRole(entry.allocated_to);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(ValidateRole(entry.allocated_to));
   }
   entry.amount = *std::move(amount);
   return entry;
@@ -156,11 +156,9 @@ void Resources::ToProto(Protos* protos, Form form) const {
 
 absl::StatusOr<Resources> Resources::ParseText(absl::string_view text,
                                                absl::string_view default_role) {
-  absl::Status status = ValidateRole(default_role);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(ValidateRole(default_role));
   Protos protos;
-  status = ParseResourceList(text, &protos);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(ParseResourceList(text, &protos));
   for (Resource& resource : protos) {
     if (!resource.has_role() && resource.reservations().empty()) {
       resource.set_role(std::string(default_role));

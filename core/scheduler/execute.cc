@@ -14,6 +14,7 @@
 #include "core/resources/resources.h"
 #include "core/scheduler/execute_request.h"
 #include "core/scheduler/scheduler.h"
+#include "io/status_macros.h"
 
 namespace quorate::scheduler {
 namespace {
@@ -59,12 +60,10 @@ absl::StatusOr<FrameworkInfo> MakeFramework(const ExecuteOptions& options) {
   framework.add_roles(options.role);
   for (const char* name : {"MULTI_ROLE", "RESERVATION_REFINEMENT",
                            "TASK_KILLING_STATE", "PARTITION_AWARE"}) {
-    const absl::Status added = AddCapability(name, &framework);
-    if (!added.ok()) return added;
+    RETURN_IF_ERROR(AddCapability(name, &framework));
   }
   for (const std::string& name : options.framework_capabilities) {
-    const absl::Status added = AddCapability(name, &framework);
-    if (!added.ok()) return added;
+    RETURN_IF_ERROR(AddCapability(name, &framework));
   }
   return framework;
 }

@@ -6,6 +6,7 @@
 #include "core/json/value.h"
 #include "core/resources/match.h"
 #include "core/scheduler/task_json.h"
+#include "io/status_macros.h"
 
 namespace quorate::scheduler {
 namespace {
@@ -76,8 +77,7 @@ absl::Status MakeTask(const ExecuteOptions& options, TaskInfo* task) {
 
 absl::Status MakeGroup(const std::string& json,
                        Operation::LaunchGroup* launch) {
-  absl::Status parsed = ParseTaskJson(json, launch->mutable_task_group());
-  if (!parsed.ok()) return parsed;
+  RETURN_IF_ERROR(ParseTaskJson(json, launch->mutable_task_group()));
   if (launch->task_group().tasks().empty()) {
     return absl::InvalidArgumentError("'tasks' is empty");
   }

@@ -12,6 +12,7 @@
 #include "core/base/crc32c.h"
 #include "core/store/journal/journal.pb.h"
 #include "core/store/journal/replay.h"
+#include "io/status_macros.h"
 
 namespace quorate::store {
 namespace {
@@ -60,7 +61,7 @@ absl::StatusOr<State> DecodeBackup(absl::string_view framework,
       !absl::SimpleAtoi(rest.substr(0, newline), &format)) {
     return Damaged();
   }
-  if (absl::Status known = CheckFormat(format); !known.ok()) return known;
+  RETURN_IF_ERROR(CheckFormat(format));
   rest.remove_prefix(newline + 1);
   if (rest.size() < kChecksumDigits || rest.size() > INT_MAX) return Damaged();
   rest.remove_suffix(kChecksumDigits);

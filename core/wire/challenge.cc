@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/wire/authenticator.h"
 #include "core/wire/handshake.pb.h"
+#include "io/status_macros.h"
 
 namespace quorate::wire {
 namespace {
@@ -109,7 +110,7 @@ absl::StatusOr<std::string> Challenge::Answer(absl::string_view offer,
 absl::StatusOr<std::string> Challenge::OnFrame(absl::string_view payload) {
   if (step_ == Step::kAwaitAnswer) return OnAnswer(payload);
   if (step_ == Step::kAwaitProofs) return OnProofs(payload);
-  if (absl::Status status = OnSignature(payload); !status.ok()) return status;
+  RETURN_IF_ERROR(OnSignature(payload));
   return "";
 }
 

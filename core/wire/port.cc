@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "core/wire/stream_link.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 
 namespace quorate::wire {
@@ -147,9 +148,7 @@ absl::StatusOr<std::unique_ptr<Port>> OpenPort(io::Clock& clock,
                                                const io::Endpoint& at,
                                                Port::Callbacks callbacks) {
   auto port = std::make_unique<SharedPort>(clock, std::move(callbacks));
-  if (absl::Status status = port->Open(network, at); !status.ok()) {
-    return status;
-  }
+  RETURN_IF_ERROR(port->Open(network, at));
   return port;
 }
 

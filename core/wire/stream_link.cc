@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 
 namespace quorate::wire {
@@ -131,8 +132,7 @@ void StreamLink::WriteHandshakeFrame(absl::string_view payload) {
 
 absl::Status StreamLink::OnHandshakeFrame(absl::string_view payload) {
   if (!answer_) {
-    absl::Status refusal = CheckNotRefused(payload);
-    if (!refusal.ok()) return refusal;
+    RETURN_IF_ERROR(CheckNotRefused(payload));
   }
   return version_ == 0 ? OnHandshake(payload) : ContinueChallenge(payload);
 }
@@ -178,8 +178,7 @@ absl::Status StreamLink::OnHandshake(absl::string_view payload) {
   if (!peer.ok()) return peer.status();
   peer_ = *std::move(peer);
   if (answer_) {
-    absl::Status answered = AnswerHandshake(payload);
-    if (!answered.ok()) return answered;
+    RETURN_IF_ERROR(AnswerHandshake(payload));
   }
   auto version = CommonVersion(mine_.versions, peer_.versions);
   if (!version.ok()) return version.status();

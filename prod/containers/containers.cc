@@ -17,6 +17,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/containers/cgroups/oom_watch.h"
 #include "prod/containers/disk_usage.h"
@@ -215,8 +216,7 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   if (spec.program.empty() || spec.arguments.empty()) {
     return absl::InvalidArgumentError("a container without a program");
   }
-  const absl::Status loaded = Load();
-  if (!loaded.ok()) return loaded;
+  RETURN_IF_ERROR(Load());
   if (containers_.count(spec.id) > 0) {
     return absl::AlreadyExistsError(
         absl::StrCat("container ", spec.id, " exists"));
@@ -268,8 +268,7 @@ absl::Status ProcessContainers::CreateCgroup(const io::ContainerSpec& spec,
   if (parent != nullptr) {
     above = parent->record.cgroup;
   } else if (has_cgroups()) {
-    const absl::Status created = root_->Create();
-    if (!created.ok()) return created;
+    RETURN_IF_ERROR(root_->Create());
     above = root_->paths();
   }
   container->record.cgroup = Cgroup::PathsOf(above, spec.id);
@@ -495,8 +494,7 @@ absl::Status ProcessContainers::Terminate(const std::string& id) {
   container->draining = true;
   if (container->record.supervised) {
     // First, so that it does not kill the rest when the main process ends.
-    const absl::Status told = SignalProcess(container->process, SIGTERM);
-    if (!told.ok()) return told;
+    RETURN_IF_ERROR(SignalProcess(container->process, SIGTERM));
   }
   return SignalMembers(container->record, SIGTERM);
 }
@@ -552,8 +550,7 @@ absl::StatusOr<io::ContainerUsage> ProcessContainers::Usage(
     container->cgroup().Measure(&usage);
     return usage;
   }
-  const absl::Status added = AddTreeUsage(*container, &usage);
-  if (!added.ok()) return added;
+  RETURN_IF_ERROR(AddTreeUsage(*container, &usage));
   return usage;
 }
 
@@ -572,8 +569,7 @@ absl::Status ProcessContainers::AddTreeUsage(const Container& container,
   AddUsage(ProcessTreeOf(container.record, scan_), usage);
   for (const Container* child : ChildrenOf(container.id)) {
     if (child->step != Step::kRunning) continue;
-    const absl::Status added = AddTreeUsage(*child, usage);
-    if (!added.ok()) return added;
+    RETURN_IF_ERROR(AddTreeUsage(*child, usage));
   }
   return absl::OkStatus();
 }
@@ -583,7 +579,7 @@ void ProcessContainers::MeasureDirectory(const std::string& path,
   if (du_queue_ == nullptr) du_queue_ = NewThreadWorkQueue(loop_, "du");
   auto bytes = std::make_shared<absl::StatusOr<uint64_t>>();
   du_queue_->Run([bytes, path] { *bytes = DiskUsage(path); },
-                [bytes, done = std::move(done)] { done(*bytes); });
+                 [bytes, done = std::move(done)] { done(*bytes); });
 }
 
 // ---- Records ----

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 #include "prod/disk/disk.h"
 #include "prod/runtime/posix.h"
 
@@ -74,8 +75,7 @@ std::string ContainerRecords::ExitPath(const std::string& id) const {
 absl::StatusOr<std::map<std::string, ContainerRecord>> ContainerRecords::Load(
     const std::string& boot_id) const {
   PosixDisk disk;
-  const absl::Status made = disk.MakeDirectories(directory_);
-  if (!made.ok()) return made;
+  RETURN_IF_ERROR(disk.MakeDirectories(directory_));
   const auto names = disk.List(directory_);
   if (!names.ok()) return names.status();
   std::map<std::string, ContainerRecord> records;

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -216,8 +217,7 @@ class TreeRemover {
     const auto names = ListDirectory(OpenDirectoryAt(fd, "."), path);
     if (!names.ok()) return names.status();
     for (const std::string& name : *names) {
-      const absl::Status removed = RemoveEntry(fd, path, name, depth);
-      if (!removed.ok()) return removed;
+      RETURN_IF_ERROR(RemoveEntry(fd, path, name, depth));
     }
     return absl::OkStatus();
   }
@@ -232,9 +232,7 @@ class TreeRemover {
     if (depth == kMaxDepth) return MoveUp(fd, name, child);
     const UniqueFd directory = OpenDirectoryAt(fd, name.c_str());
     if (!directory) return ToStatus(-1, "remove", child);
-    const absl::Status removed =
-        RemoveEntries(directory.get(), child, depth + 1);
-    if (!removed.ok()) return removed;
+    RETURN_IF_ERROR(RemoveEntries(directory.get(), child, depth + 1));
     return ToStatus(unlinkat(fd, name.c_str(), AT_REMOVEDIR), "remove", child);
   }
 
@@ -319,8 +317,7 @@ absl::Status PosixDisk::RemoveTree(const std::string& path) {
   if (errno != EISDIR) return ToStatus(-1, "remove", path);
   UniqueFd directory = OpenDirectoryAt(AT_FDCWD, path.c_str());
   if (!directory) return ToStatus(-1, "remove", path);
-  const absl::Status removed = TreeRemover(std::move(directory), path).Remove();
-  if (!removed.ok()) return removed;
+  RETURN_IF_ERROR(TreeRemover(std::move(directory), path).Remove());
   return ToStatus(rmdir(path.c_str()), "remove", path);
 }
 

@@ -10,6 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::prod {
 namespace {
@@ -90,7 +91,7 @@ class MemoryDisk final : public io::Disk {
     if (!inode.ok()) return inode.status();
     auto file = std::make_unique<MemoryFile>(*inode);
     if (mode != Mode::kCreateEmpty) return file;
-    if (absl::Status emptied = file->Truncate(0); !emptied.ok()) return emptied;
+    RETURN_IF_ERROR(file->Truncate(0));
     return file;
   }
 

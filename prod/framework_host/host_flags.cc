@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::prod {
 namespace {
@@ -59,7 +60,8 @@ bool IsLocalIp(const std::string& ip) {
 
 }  // namespace
 
-FrameworkHostFlags::FrameworkHostFlags(FrameworkProgram program, flags::FlagSet* flags)
+FrameworkHostFlags::FrameworkHostFlags(FrameworkProgram program,
+                                       flags::FlagSet* flags)
     : program_(std::move(program)),
       http_port_(program_.default_port),
       zk_path_(absl::StrCat("/", absl::AsciiStrToLower(program_.name))) {
@@ -184,7 +186,8 @@ absl::StatusOr<store::StoreOptions> FrameworkHostFlags::Store() const {
   return store;
 }
 
-absl::StatusOr<framework_host::FrameworkHostOptions> FrameworkHostFlags::ForTool() const {
+absl::StatusOr<framework_host::FrameworkHostOptions>
+FrameworkHostFlags::ForTool() const {
   framework_host::FrameworkHostOptions options;
   options.name = program_.name;
   auto store = Store();
@@ -199,7 +202,8 @@ absl::StatusOr<framework_host::FrameworkHostOptions> FrameworkHostFlags::ForTool
   return options;
 }
 
-absl::StatusOr<framework_host::FrameworkHostOptions> FrameworkHostFlags::ForInstance() const {
+absl::StatusOr<framework_host::FrameworkHostOptions>
+FrameworkHostFlags::ForInstance() const {
   if (!master_) {
     return absl::InvalidArgumentError(
         "--master is required, for example --master=zk://host:2181/mesos or "
@@ -213,7 +217,7 @@ absl::StatusOr<framework_host::FrameworkHostOptions> FrameworkHostFlags::ForInst
   options->master = *std::move(master);
   options->master_text = election::WithoutPassword(*master_);
   if (peers_) {
-    if (absl::Status found = ResolvePeers(&*options); !found.ok()) return found;
+    RETURN_IF_ERROR(ResolvePeers(&*options));
   } else if (options->store.zookeeper && options->bind.ip == kAnyIp) {
     const auto ip = options::ResolveIp(options->hostname);
     if (!ip.ok()) {
@@ -227,7 +231,8 @@ absl::StatusOr<framework_host::FrameworkHostOptions> FrameworkHostFlags::ForInst
   return options;
 }
 
-absl::Status FrameworkHostFlags::ResolvePeers(framework_host::FrameworkHostOptions* options) const {
+absl::Status FrameworkHostFlags::ResolvePeers(
+    framework_host::FrameworkHostOptions* options) const {
   const auto hosts = election::ParseMasters(*peers_);
   if (!hosts.ok()) return Invalid("peers", hosts.status().message());
   if (hosts->size() % 2 == 0) {

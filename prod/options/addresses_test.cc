@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "prod/cmd/master/master_options.h"
 #include "prod/options/common.h"
 #include "prod/options/ip_discovery.h"
@@ -24,10 +25,8 @@ absl::StatusOr<master::MasterOptions> Master(
   MasterFlags values;
   flags::FlagSet flags(MasterProgram());
   values.AddTo(&flags);
-  const absl::Status loaded =
-      flags.Load({.arguments = std::move(arguments),
-                  .environment = std::move(environment)});
-  if (!loaded.ok()) return loaded;
+  RETURN_IF_ERROR(flags.Load({.arguments = std::move(arguments),
+                              .environment = std::move(environment)}));
   return ToMasterOptions(values, flags);
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "io/status_macros.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/master/master_options.h"
 #include "prod/options/common.h"
@@ -19,9 +20,8 @@ absl::StatusOr<master::MasterOptions> Master(
   MasterFlags values;
   flags::FlagSet flags(MasterProgram());
   values.AddTo(&flags);
-  absl::Status loaded = flags.Load({.arguments = std::move(arguments),
-                                    .environment = std::move(environment)});
-  if (!loaded.ok()) return loaded;
+  RETURN_IF_ERROR(flags.Load({.arguments = std::move(arguments),
+                              .environment = std::move(environment)}));
   return ToMasterOptions(values, flags);
 }
 

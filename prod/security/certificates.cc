@@ -16,6 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/flags/text.h"
+#include "io/status_macros.h"
 #include "prod/security/secret_files.h"
 
 namespace quorate::prod {
@@ -145,7 +146,7 @@ absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
                                           int days) {
   std::vector<std::string> alternatives;
   for (const std::string& name : names) {
-    if (absl::Status valid = CheckHostName(name); !valid.ok()) return valid;
+    RETURN_IF_ERROR(CheckHostName(name));
     alternatives.push_back(absl::StrCat(IsIp(name) ? "IP:" : "DNS:", name));
   }
   // An empty password keeps OpenSSL from asking for one at the terminal.

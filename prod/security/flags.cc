@@ -10,6 +10,7 @@
 #include "core/auth/acls.h"
 #include "core/auth/credentials.h"
 #include "core/flags/flags.h"
+#include "io/status_macros.h"
 #include "prod/security/secret_files.h"
 
 namespace quorate::prod {
@@ -77,8 +78,7 @@ void AddSource(flags::FlagSet* flags, std::optional<std::string>* value,
 
 // A replica both presents and accepts these.
 absl::StatusOr<auth::CredentialStore> ParseReplicas(absl::string_view text) {
-  const absl::Status in_clear = auth::ParseCredentials(text).status();
-  if (!in_clear.ok()) return in_clear;
+  RETURN_IF_ERROR(auth::ParseCredentials(text).status());
   return auth::CredentialStore::Parse(text);
 }
 

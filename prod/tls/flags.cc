@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/flags/flags.h"
+#include "io/status_macros.h"
 #include "prod/tls/context.h"
 
 namespace quorate::prod {
@@ -230,7 +231,7 @@ absl::StatusOr<TlsOptions> TlsOptionsFromEnvironment() {
   TlsFlags tls(TlsFlags::kClient);
   flags::FlagSet flags({.name = program_invocation_short_name});
   tls.AddTo(&flags);
-  if (absl::Status loaded = flags.Load(sources); !loaded.ok()) return loaded;
+  RETURN_IF_ERROR(flags.Load(sources));
   return tls.Options();
 }
 

@@ -12,6 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 #include "prod/tls/connection.h"
 #include "prod/tls/context.h"
@@ -241,7 +242,7 @@ class TlsNetwork final : public io::SecureNetwork {
     auto first = plain_.Listen(
         at, options().enabled ? Secured(on_accepted, false) : on_accepted);
     if (!first.ok()) return first;
-    if (absl::Status status = context_->Publish(); !status.ok()) return status;
+    RETURN_IF_ERROR(context_->Publish());
     if (!options().https_port) return first;
     io::Endpoint https = *options().https_port;
     if (https.ip.empty()) https.ip = at.ip;
@@ -314,7 +315,7 @@ absl::StatusOr<std::unique_ptr<io::Network>> NewTlsNetwork(
   auto context = std::make_shared<TlsContext>(options);
   // An executor that never needs TLS should not pay for initializing OpenSSL.
   if (options.pinned_certificate.empty()) {
-    if (absl::Status loaded = context->Load(); !loaded.ok()) return loaded;
+    RETURN_IF_ERROR(context->Load());
   }
   return std::make_unique<TlsNetwork>(clock, plain, std::move(context));
 }

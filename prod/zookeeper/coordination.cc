@@ -14,6 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "io/status_macros.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -553,8 +554,7 @@ absl::Status Check(const io::Coordination::Options& options) {
     return absl::InvalidArgumentError("no ZooKeeper servers");
   }
   for (const std::string& server : options.servers) {
-    const absl::Status status = CheckServer(server);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(CheckServer(server));
   }
   if (options.session_timeout < milliseconds(1) ||
       options.session_timeout > milliseconds(INT_MAX)) {
@@ -580,8 +580,7 @@ ZooKeeperCoordination::~ZooKeeperCoordination() = default;
 absl::StatusOr<std::unique_ptr<io::CoordinationSession>>
 ZooKeeperCoordination::Connect(const Options& options,
                                io::CoordinationSession::Listener* listener) {
-  const absl::Status status = Check(options);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Check(options));
   return std::make_unique<ZooKeeperSession>(loop_, resolver_, sessions_,
                                             options, listener);
 }

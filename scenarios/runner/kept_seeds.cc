@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "io/status_macros.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -48,8 +49,7 @@ absl::StatusOr<sim::Plan> ParsePlan(sim::Plan plan, const std::string& text) {
   const auto settings = sim::ParseSettings(text);
   if (!settings.ok()) return settings.status();
   for (const sim::Setting& setting : *settings) {
-    const absl::Status set = plan.Set(setting.name, setting.value);
-    if (!set.ok()) return set;
+    RETURN_IF_ERROR(plan.Set(setting.name, setting.value));
   }
   return plan;
 }
@@ -70,7 +70,7 @@ absl::StatusOr<KeptSeed> ParseLine(absl::string_view line) {
     return absl::NotFoundError(
         absl::StrCat("no scenario is called '", kept.story, "'"));
   }
-  if (absl::Status run = ParseRun(words[1], &kept); !run.ok()) return run;
+  RETURN_IF_ERROR(ParseRun(words[1], &kept));
   const std::string settings =
       absl::StrJoin(words.begin() + 2, words.end(), ",");
   if (settings.empty() == (scenario->draw != nullptr)) {

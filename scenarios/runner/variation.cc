@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "scenarios/runner/extra_fault.h"
 #include "scenarios/runner/kept_seeds.h"
 
@@ -39,8 +40,7 @@ absl::StatusOr<sim::Plan> PlanOf(const Scenario& scenario, uint64_t seed,
   auto settings = sim::ParseSettings(options.set);
   if (!settings.ok()) return settings.status();
   for (const sim::Setting& setting : *settings) {
-    absl::Status set = plan.Set(setting.name, setting.value);
-    if (!set.ok()) return set;
+    RETURN_IF_ERROR(plan.Set(setting.name, setting.value));
   }
   return plan;
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 
 namespace quorate::sim {
 namespace {
@@ -218,8 +219,7 @@ absl::Status FileSystem::Walk(absl::string_view path, bool follow_last,
 absl::StatusOr<FileSystem::NodePtr> FileSystem::Find(absl::string_view path,
                                                      bool follow_last) const {
   Way way;
-  absl::Status status = Walk(path, follow_last, &way);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Walk(path, follow_last, &way));
   if (!way.missing.empty()) return Missing(path);
   return EndOf(way);
 }
@@ -250,8 +250,7 @@ absl::StatusOr<FileSystem::Place> FileSystem::Locate(absl::string_view path,
 
 absl::StatusOr<std::string> FileSystem::RealPath(absl::string_view path) const {
   Way way;
-  absl::Status status = Walk(path, true, &way);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Walk(path, true, &way));
   if (!way.missing.empty()) return Missing(path);
   return way.ToString();
 }
@@ -377,8 +376,7 @@ absl::Status FileSystem::Write(Node& file, uint64_t offset,
 }
 
 absl::Status FileSystem::Truncate(Node& file, uint64_t size) {
-  absl::Status begun = BeginChange(file);
-  if (!begun.ok()) return begun;
+  RETURN_IF_ERROR(BeginChange(file));
   Node::Change change{size, "", true};
   if (file.names > 0) used_ = used_ + size - file.content.size();
   ApplyChange(file.content, change);

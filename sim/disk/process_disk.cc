@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::sim {
 namespace {
@@ -38,13 +39,13 @@ class ProcessDisk::OpenFile final : public io::File {
 
   absl::Status ReadAt(uint64_t offset, size_t size,
                       std::string* out) const override {
-    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+    RETURN_IF_ERROR(calls_->Begin(kCallCost));
     return Named(files_.Read(*node_, offset, size, out));
   }
 
   absl::Status WriteAt(uint64_t offset, absl::string_view bytes) override {
-    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
-    if (absl::Status s = CheckWritable(); !s.ok()) return s;
+    RETURN_IF_ERROR(calls_->Begin(kCallCost));
+    RETURN_IF_ERROR(CheckWritable());
     if (absl::Status s = files_.Write(*node_, offset, bytes); !s.ok()) {
       return Named(s);
     }
@@ -57,13 +58,13 @@ class ProcessDisk::OpenFile final : public io::File {
   }
 
   absl::Status Sync() override {
-    if (absl::Status s = calls_->Begin(kSyncCost); !s.ok()) return s;
+    RETURN_IF_ERROR(calls_->Begin(kSyncCost));
     return Named(files_.Sync(*node_));
   }
 
   absl::Status Truncate(uint64_t size) override {
-    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
-    if (absl::Status s = CheckWritable(); !s.ok()) return s;
+    RETURN_IF_ERROR(calls_->Begin(kCallCost));
+    RETURN_IF_ERROR(CheckWritable());
     if (absl::Status s = files_.Truncate(*node_, size); !s.ok()) {
       return Named(s);
     }
@@ -72,7 +73,7 @@ class ProcessDisk::OpenFile final : public io::File {
   }
 
   absl::StatusOr<uint64_t> Size() const override {
-    if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+    RETURN_IF_ERROR(calls_->Begin(kCallCost));
     return node_->content.size();
   }
 
@@ -120,8 +121,7 @@ absl::StatusOr<NodePtr> ProcessDisk::FindOrCreate(const std::string& path) {
     auto target = files_.Find(path, true);
     if (!absl::IsNotFound(target.status())) return target;
   }
-  absl::Status begun = files_.BeginChange(*place->directory);
-  if (!begun.ok()) return begun;
+  RETURN_IF_ERROR(files_.BeginChange(*place->directory));
   auto file = std::make_shared<Node>();
   file->modified = calls_->now();
   files_.Link(*place->directory, std::move(place->name), file);
@@ -130,21 +130,21 @@ absl::StatusOr<NodePtr> ProcessDisk::FindOrCreate(const std::string& path) {
 
 absl::StatusOr<std::unique_ptr<io::File>> ProcessDisk::Open(
     const std::string& path, Mode mode) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   const bool create = mode == Mode::kCreate || mode == Mode::kCreateEmpty;
   auto node = create ? FindOrCreate(path) : files_.Find(path, true);
   if (!node.ok()) return node.status();
   if ((*node)->type != Type::kFile) return WrongKind(path, "a file");
   files_.Expose(path, **node);
   if (mode == Mode::kCreateEmpty && !(*node)->content.empty()) {
-    if (absl::Status s = files_.Truncate(**node, 0); !s.ok()) return s;
+    RETURN_IF_ERROR(files_.Truncate(**node, 0));
   }
   return std::make_unique<OpenFile>(path, *std::move(node), mode != Mode::kRead,
                                     calls_);
 }
 
 absl::Status ProcessDisk::SyncDirectory(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kSyncCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kSyncCost));
   auto node = files_.Find(path, true);
   if (!node.ok()) return node.status();
   if ((*node)->type != Type::kDirectory) return WrongKind(path, "a directory");
@@ -153,7 +153,7 @@ absl::Status ProcessDisk::SyncDirectory(const std::string& path) {
 
 absl::Status ProcessDisk::Rename(const std::string& from,
                                  const std::string& to) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   auto source = files_.Locate(from);
   if (!source.ok()) return source.status();
   if (source->node == nullptr) return Missing(from);
@@ -169,8 +169,7 @@ absl::Status ProcessDisk::Rename(const std::string& from,
     }
   }
   for (const auto* place : {&*source, &*target}) {
-    absl::Status begun = files_.BeginChange(*place->directory);
-    if (!begun.ok()) return begun;
+    RETURN_IF_ERROR(files_.BeginChange(*place->directory));
   }
   if (source->directory == target->directory) {
     files_.Rename(*source->directory, source->name, target->name);
@@ -182,12 +181,12 @@ absl::Status ProcessDisk::Rename(const std::string& from,
 }
 
 absl::Status ProcessDisk::Remove(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   return RemoveName(path, false);
 }
 
 absl::Status ProcessDisk::RemoveTree(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   return RemoveName(path, true);
 }
 
@@ -199,27 +198,25 @@ absl::Status ProcessDisk::RemoveName(const std::string& path,
   if (place->node->type == Type::kDirectory && !directories) {
     return WrongKind(path, "a file");
   }
-  absl::Status begun = files_.BeginChange(*place->directory);
-  if (!begun.ok()) return begun;
+  RETURN_IF_ERROR(files_.BeginChange(*place->directory));
   files_.Link(*place->directory, std::move(place->name), nullptr);
   return absl::OkStatus();
 }
 
 absl::Status ProcessDisk::MakeDirectories(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   return files_.MakeDirectories(path, calls_->now());
 }
 
 absl::Status ProcessDisk::Symlink(const std::string& target,
                                   const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   auto place = files_.Locate(path);
   if (!place.ok()) return place.status();
   if (place->node != nullptr && place->node->type != Type::kSymlink) {
     return absl::AlreadyExistsError(absl::StrCat(path, " exists"));
   }
-  absl::Status begun = files_.BeginChange(*place->directory);
-  if (!begun.ok()) return begun;
+  RETURN_IF_ERROR(files_.BeginChange(*place->directory));
   auto link = std::make_shared<Node>();
   link->type = Type::kSymlink;
   link->target = target;
@@ -229,7 +226,7 @@ absl::Status ProcessDisk::Symlink(const std::string& target,
 }
 
 absl::StatusOr<std::string> ProcessDisk::ReadLink(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   auto node = files_.Find(path, false);
   if (!node.ok()) return node.status();
   if ((*node)->type != Type::kSymlink) return WrongKind(path, "a symlink");
@@ -237,7 +234,7 @@ absl::StatusOr<std::string> ProcessDisk::ReadLink(const std::string& path) {
 }
 
 absl::StatusOr<io::FileInfo> ProcessDisk::Stat(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   auto node = files_.Find(path, false);
   if (!node.ok()) return node.status();
   io::FileInfo info;
@@ -250,13 +247,13 @@ absl::StatusOr<io::FileInfo> ProcessDisk::Stat(const std::string& path) {
 }
 
 absl::StatusOr<std::string> ProcessDisk::RealPath(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   return files_.RealPath(path);
 }
 
 absl::StatusOr<std::vector<std::string>> ProcessDisk::List(
     const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   auto node = files_.Find(path, true);
   if (!node.ok()) return node.status();
   if ((*node)->type != Type::kDirectory) return WrongKind(path, "a directory");
@@ -273,13 +270,13 @@ absl::Status ProcessDisk::CheckReal(const std::string& path) const {
 
 absl::StatusOr<std::unique_ptr<io::File>> ProcessDisk::OpenReal(
     const std::string& path) {
-  if (absl::Status s = CheckReal(path); !s.ok()) return s;
+  RETURN_IF_ERROR(CheckReal(path));
   return Open(path, Mode::kRead);
 }
 
 absl::StatusOr<std::vector<io::DirectoryEntry>> ProcessDisk::ListReal(
     const std::string& path) {
-  if (absl::Status s = CheckReal(path); !s.ok()) return s;
+  RETURN_IF_ERROR(CheckReal(path));
   auto names = List(path);
   if (!names.ok()) return names.status();
   std::vector<io::DirectoryEntry> entries;
@@ -305,7 +302,7 @@ absl::StatusOr<std::unique_ptr<io::FileLock>> ProcessDisk::Lock(
 }
 
 absl::StatusOr<uint64_t> ProcessDisk::FreeBytes(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   if (auto node = files_.Find(path, true); !node.ok()) return node.status();
   if (files_.full()) return 0;
   if (files_.capacity == 0) return kTotalBytes / 2;
@@ -313,7 +310,7 @@ absl::StatusOr<uint64_t> ProcessDisk::FreeBytes(const std::string& path) {
 }
 
 absl::StatusOr<uint64_t> ProcessDisk::TotalBytes(const std::string& path) {
-  if (absl::Status s = calls_->Begin(kCallCost); !s.ok()) return s;
+  RETURN_IF_ERROR(calls_->Begin(kCallCost));
   if (auto node = files_.Find(path, true); !node.ok()) return node.status();
   return files_.capacity == 0 ? kTotalBytes : files_.capacity;
 }

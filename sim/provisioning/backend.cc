@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "io/status_macros.h"
+
 namespace quorate::sim {
 namespace {
 
@@ -33,8 +35,7 @@ std::unique_ptr<io::Job> Backend::Start(const Remote::Behavior& behavior,
 
 absl::Status Backend::WriteFile(const std::string& path,
                                 const std::string& content) {
-  const absl::Status made = disk_.MakeDirectories(DirName(path));
-  if (!made.ok()) return made;
+  RETURN_IF_ERROR(disk_.MakeDirectories(DirName(path)));
   const auto file = disk_.Open(path, io::Disk::Mode::kCreateEmpty);
   return file.ok() ? (*file)->Append(content) : file.status();
 }

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::sim {
 namespace {
@@ -95,9 +96,7 @@ absl::StatusOr<Change> PrepareMulti(const ZnodeTree& tree,
   Draft draft(tree, credentials);
   Change multi{.kind = Change::Kind::kMulti, .path = ""};
   for (const Operation& operation : operations) {
-    if (absl::Status applied = draft.Apply(operation); !applied.ok()) {
-      return applied;
-    }
+    RETURN_IF_ERROR(draft.Apply(operation));
     if (operation.kind == Operation::Kind::kCheck) continue;
     multi.parts.push_back({.kind = ChangeKindOf(operation.kind),
                            .path = operation.path,

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 #include "sim/network/network.h"
 
 namespace quorate::sim {
@@ -73,7 +74,7 @@ class ProcessCoordination final : public io::Coordination {
       const Options& options,
       io::CoordinationSession::Listener* listener) override {
     Ensemble* ensemble = process_.host().ensemble;
-    if (absl::Status s = Check(options); !s.ok()) return s;
+    RETURN_IF_ERROR(Check(options));
     if (ensemble == nullptr) {
       return absl::InvalidArgumentError("this host knows no ensemble");
     }

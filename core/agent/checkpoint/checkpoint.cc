@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/records.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -101,22 +102,18 @@ void Checkpoints::Remember(const std::string& path, std::string content) {
 absl::Status Checkpoints::WriteFile(const std::string& directory,
                                     absl::string_view name,
                                     absl::string_view content) {
-  const absl::Status made = MakeDirectories(directory);
-  if (!made.ok()) return made;
+  RETURN_IF_ERROR(MakeDirectories(directory));
   return disk_.WriteFileDurably(absl::StrCat(directory, "/", name), content);
 }
 
 absl::Status Checkpoints::WriteLink(const std::string& directory,
                                     absl::string_view target) {
-  const absl::Status linked =
-      disk_.Symlink(std::string(target), directory + "/latest");
-  if (!linked.ok()) return linked;
+  RETURN_IF_ERROR(disk_.Symlink(std::string(target), directory + "/latest"));
   return disk_.SyncDirectory(directory);
 }
 
 absl::Status Checkpoints::Lock() {
-  const absl::Status made = MakeDirectories(paths_.Meta());
-  if (!made.ok()) return made;
+  RETURN_IF_ERROR(MakeDirectories(paths_.Meta()));
   auto lock = disk_.Lock(paths_.Meta() + "/lock");
   if (absl::IsFailedPrecondition(lock.status())) {
     return absl::FailedPreconditionError(
@@ -147,14 +144,13 @@ absl::Status Checkpoints::WriteBootId(absl::string_view boot_id) {
 
 absl::Status Checkpoints::WriteAgent(const AgentRecord& record) {
   const std::string& id = record.info().id().value();
-  const absl::Status written =
-      WriteFile(paths_.MetaAgent(id), "slave.info", EncodeRecord(record));
-  if (!written.ok()) return written;
+  RETURN_IF_ERROR(
+      WriteFile(paths_.MetaAgent(id), "slave.info", EncodeRecord(record)));
   return WriteLink(paths_.MetaAgents(), id);
 }
 
 absl::Status Checkpoints::WriteTerm(absl::string_view agent_id,
-                                     const wire::LeaderTerm& term) {
+                                    const wire::LeaderTerm& term) {
   return WriteFile(paths_.MetaAgent(agent_id), "reign", EncodeRecord(term));
 }
 
@@ -196,8 +192,7 @@ absl::Status Checkpoints::ShortenLog() {
   uint64_t& shortened = shortened_[log_.path];
   if (*size < 2 * shortened) return absl::OkStatus();
   std::string content;
-  const absl::Status status = log_.file->ReadAt(0, *size, &content);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(log_.file->ReadAt(0, *size, &content));
   auto shorter = ShortRunLog(content);
   if (!shorter.ok()) {
     return absl::DataLossError(
@@ -241,8 +236,7 @@ absl::Status Checkpoints::Forget() {
 }
 
 absl::Status Checkpoints::MakeSandbox(const Run& run) {
-  const absl::Status made = disk_.MakeDirectories(paths_.Sandbox(run));
-  if (!made.ok()) return made;
+  RETURN_IF_ERROR(disk_.MakeDirectories(paths_.Sandbox(run)));
   return disk_.Symlink(run.container_id, paths_.Runs(run) + "/latest");
 }
 

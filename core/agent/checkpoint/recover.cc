@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/checkpoint.h"
 #include "core/agent/checkpoint/records.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -78,8 +79,7 @@ absl::StatusOr<bool> Reader::ReadRecord(const std::string& path,
       content.ok() ? DecodeRecord(*content, message) : content.status();
   if (!content.ok() && !absl::IsNotFound(decoded)) return decoded;
   if (decoded.ok()) return true;
-  const absl::Status given_up = GiveUp(path, decoded);
-  if (!given_up.ok()) return given_up;
+  RETURN_IF_ERROR(GiveUp(path, decoded));
   return false;
 }
 
@@ -128,8 +128,7 @@ absl::Status Reader::CheckLayout() {
 }
 
 absl::Status Reader::ReadRuns() {
-  const absl::Status known = CheckLayout();
-  if (!known.ok()) return known;
+  RETURN_IF_ERROR(CheckLayout());
   const std::string& agent_id = recovered_.record.info().id().value();
   const std::string directory = paths_.MetaRuns(agent_id);
   const auto names = disk_.List(directory);
@@ -138,14 +137,11 @@ absl::Status Reader::ReadRuns() {
   for (const std::string& name : *names) {
     const std::string path = absl::StrCat(directory, "/", name);
     // What was not renamed yet was not told to anybody.
-    const absl::Status read = absl::EndsWith(name, kTemporary)
-                                  ? disk_.Remove(path)
-                                  : ReadRun(path, name);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(absl::EndsWith(name, kTemporary) ? disk_.Remove(path)
+                                                     : ReadRun(path, name));
   }
   for (auto& [id, executors] : runs_) {
-    const absl::Status read = ReadFramework(id, std::move(executors));
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(ReadFramework(id, std::move(executors)));
   }
   // As for Secure: which runs there are, and which are over.
   const absl::Status synced = disk_.SyncDirectory(directory);
@@ -159,9 +155,7 @@ absl::Status Reader::ForgetFrameworks() {
   if (!ids.ok()) return ids.status();
   for (const std::string& id : *ids) {
     if (runs_.count(id) > 0) continue;
-    const absl::Status removed =
-        disk_.RemoveTree(absl::StrCat(directory, "/", id));
-    if (!removed.ok()) return removed;
+    RETURN_IF_ERROR(disk_.RemoveTree(absl::StrCat(directory, "/", id)));
   }
   return absl::OkStatus();
 }
@@ -174,8 +168,7 @@ absl::Status Reader::ReadRun(const std::string& path, const std::string& name) {
   size_t valid_bytes = 0;
   const absl::Status intact = ReadRunLog(*content, &run, &valid_bytes);
   if (!intact.ok()) {
-    const absl::Status given_up = GiveUp(path, intact);
-    if (!given_up.ok()) return given_up;
+    RETURN_IF_ERROR(GiveUp(path, intact));
     if (valid_bytes == 0) return disk_.Remove(path);
   }
   runs_[run.record.info().framework_id().value()].push_back(std::move(run));
@@ -202,9 +195,8 @@ absl::Status Reader::RemoveRuns(
   const std::string directory =
       paths_.MetaRuns(recovered_.record.info().id().value());
   for (const RecoveredExecutor& run : executors) {
-    const absl::Status removed =
-        disk_.Remove(absl::StrCat(directory, "/", run.container_id));
-    if (!removed.ok()) return removed;
+    RETURN_IF_ERROR(
+        disk_.Remove(absl::StrCat(directory, "/", run.container_id)));
   }
   return absl::OkStatus();
 }
@@ -261,8 +253,7 @@ absl::StatusOr<std::optional<RecoveredAgent>> Checkpoints::Recover(
   const auto found = reader.ReadAgent();
   if (!found.ok()) return found.status();
   if (!*found) return std::optional<RecoveredAgent>();
-  const absl::Status read = reader.ReadRuns();
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR(reader.ReadRuns());
   return std::optional<RecoveredAgent>(std::move(recovered));
 }
 

@@ -9,6 +9,7 @@
 #include "core/agent/checkpoint/outline.pb.h"
 #include "core/agent/checkpoint/records.h"
 #include "core/agent/updates/status_updates.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -126,8 +127,7 @@ absl::Status ReadRunLog(absl::string_view file, RecoveredExecutor* run,
   *valid_bytes = 0;
   for (const absl::string_view payload : log.payloads) {
     RunRecord record;
-    const absl::Status parsed = Parse(payload, &record);
-    if (!parsed.ok()) return parsed;
+    RETURN_IF_ERROR(Parse(payload, &record));
     Apply(std::move(record), run);
     *valid_bytes =
         static_cast<size_t>(payload.data() + payload.size() - file.data());

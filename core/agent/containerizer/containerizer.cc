@@ -16,6 +16,7 @@
 #include "core/agent/containerizer/requirements.h"
 #include "core/base/mutation.h"
 #include "core/metrics/metrics.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -183,8 +184,7 @@ void Containerizer::OnRecovered() {
 // Launch
 
 absl::Status Containerizer::Check(const ContainerConfig& config) const {
-  const absl::Status checked = steps_.Check(config);
-  if (!checked.ok()) return checked;
+  RETURN_IF_ERROR(steps_.Check(config));
   return CheckIsolation(config, options_, environment_.containers().Support());
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/nested_record.pb.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -43,8 +44,7 @@ absl::Status MakeBelow(io::Disk& disk, std::string path,
     absl::StrAppend(&path, "/", name);
     const auto info = disk.Stat(path);
     if (absl::IsNotFound(info.status())) {
-      const absl::Status made = disk.MakeDirectories(path);
-      if (!made.ok()) return made;
+      RETURN_IF_ERROR(disk.MakeDirectories(path));
     } else if (!info.ok()) {
       return info.status();
     } else if (info->type != io::FileInfo::Type::kDirectory) {
@@ -65,7 +65,7 @@ NestedFiles::NestedFiles(io::Environment& environment, std::string directory)
 void NestedFiles::Run(std::function<absl::Status()> work, Done done) {
   auto status = std::make_shared<absl::Status>();
   work_queue_->Run([status, work = std::move(work)] { *status = work(); },
-             [status, done = std::move(done)] { done(*status); });
+                   [status, done = std::move(done)] { done(*status); });
 }
 
 void NestedFiles::MakeSandbox(const std::string& parent_sandbox,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/agent/containerizer/requirements.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 
@@ -20,8 +21,7 @@ StepSequence::StepSequence(std::vector<std::unique_ptr<LaunchStep>> steps)
 absl::Status StepSequence::Check(const ContainerConfig& config) const {
   // The steps go first, because they can say why a feature is missing.
   for (const auto& step : steps_) {
-    const absl::Status checked = step->Check(config);
-    if (!checked.ok()) return checked;
+    RETURN_IF_ERROR(step->Check(config));
   }
   return CheckFeatures(config, features_);
 }

@@ -14,6 +14,7 @@
 #include "core/api/local_message.h"
 #include "core/api/media.h"
 #include "core/base/logging.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 
@@ -33,8 +34,7 @@ const std::string& ExecutorIdOf(const TaskInfo& task) {
 absl::Status ValidateIds(const FrameworkInfo& framework, const TaskInfo& task) {
   for (const std::string* id : {&framework.id().value(),
                                 &task.task_id().value(), &ExecutorIdOf(task)}) {
-    const absl::Status valid = ValidateId(*id);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(ValidateId(*id));
   }
   return absl::OkStatus();
 }

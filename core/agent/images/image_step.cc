@@ -6,6 +6,7 @@
 #include "core/agent/images/credentials.h"
 #include "core/agent/provisioning/launches.h"
 #include "core/metrics/metrics.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -47,8 +48,7 @@ absl::StatusOr<std::string> ReadFetchedConfig(io::Disk& disk,
     if (absl::IsNotFound(file.status())) continue;
     if (!file.ok()) return file.status();
     std::string text;
-    const absl::Status read = (*file)->ReadAt(0, kMaxDockerConfigBytes, &text);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR((*file)->ReadAt(0, kMaxDockerConfigBytes, &text));
     return text;
   }
   return absl::NotFoundError("no Docker configuration");

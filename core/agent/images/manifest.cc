@@ -7,6 +7,7 @@
 #include "core/agent/images/reference.h"
 #include "core/agent/provisioning/disk_queue.h"
 #include "core/json/value.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -91,8 +92,7 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
   }
   StoredImage image;
   image.set_id(*HexDigest(descriptor));
-  const absl::Status added = AddLayers(*manifest, &image);
-  if (!added.ok()) return added;
+  RETURN_IF_ERROR(AddLayers(*manifest, &image));
   const json::Value& config = (*document)["config"];
   AddStrings(config["Entrypoint"], image.mutable_entrypoint());
   AddStrings(config["Cmd"], image.mutable_cmd());

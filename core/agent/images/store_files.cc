@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/provisioning/disk_queue.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -19,9 +20,7 @@ absl::Status RemoveOthers(
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
     if (keep.contains(name)) continue;
-    const absl::Status removed =
-        remove(absl::StrCat(directory, "/", name), name);
-    if (!removed.ok()) return removed;
+    RETURN_IF_ERROR(remove(absl::StrCat(directory, "/", name), name));
   }
   return disk.SyncDirectory(directory);
 }
@@ -81,8 +80,7 @@ absl::Status StoreFiles::AddLayer(io::Disk& disk, const std::string& staged,
 
 absl::Status StoreFiles::AddImage(io::Disk& disk,
                                   const StoredImage& image) const {
-  const absl::Status synced = disk.SyncDirectory(root_ + "/layers");
-  if (!synced.ok()) return synced;
+  RETURN_IF_ERROR(disk.SyncDirectory(root_ + "/layers"));
   return disk.WriteFileDurably(absl::StrCat(root_, "/images/", NameOf(image)),
                                image.SerializeAsString());
 }
@@ -99,12 +97,9 @@ absl::Status StoreFiles::Prune(io::Disk& disk,
                        absl::StrCat(root_, "/trash/", trash_name, "-", name));
   };
   // Records go first, and a layer leaves layers/ before its files are deleted.
-  absl::Status status = RemoveOthers(disk, root_ + "/images", images, remove);
-  if (!status.ok()) return status;
-  status = RemoveOthers(disk, root_ + "/layers", layers, discard);
-  if (!status.ok()) return status;
-  status = RemoveOthers(disk, Blobs() + "/sha256", layers, remove);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(RemoveOthers(disk, root_ + "/images", images, remove));
+  RETURN_IF_ERROR(RemoveOthers(disk, root_ + "/layers", layers, discard));
+  RETURN_IF_ERROR(RemoveOthers(disk, Blobs() + "/sha256", layers, remove));
   return RemoveOthers(disk, root_ + "/staging", {}, discard);
 }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "core/agent/provisioning/launches.h"
 #include "io/guarded_path.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -183,8 +184,7 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   auto parameters = ParseDockerParameters(launch.config.container);
   if (!parameters.ok()) return parameters.status();
   ContainerPlan plan{.config = launch.config, .parameters = *parameters};
-  const absl::Status granted = PlanCapabilities(launch.isolation, host, &plan);
-  if (!granted.ok()) return granted;
+  RETURN_IF_ERROR(PlanCapabilities(launch.isolation, host, &plan));
   if (IsInPod(launch) &&
       launch.config.container.linux_info().ipc_mode() ==
           LinuxInfo::SHARE_PARENT &&

@@ -4,9 +4,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/provisioning/launches.h"
 #include "core/agent/oci/bundle_writer.h"
 #include "core/agent/oci/container_plan.h"
+#include "core/agent/provisioning/launches.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -101,8 +102,7 @@ void RuntimeStep::Join(Launch& launch, const Launch& container, Done done) {
       launch.config.command.user().empty() ? "" : launch.config.user;
   queue_.Run(
       [this, bundle, directory, exec, user](io::Disk& disk) {
-        const absl::Status made = disk.MakeDirectories(directory);
-        if (!made.ok()) return made;
+        RETURN_IF_ERROR(disk.MakeDirectories(directory));
         return BundleWriter(disk, *runtime_, bundle)
             .WriteProcess(exec, user, directory + kProcessFile);
       },

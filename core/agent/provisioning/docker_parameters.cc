@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/agent/provisioning/launches.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -287,8 +288,7 @@ absl::StatusOr<DockerParameters> ParseDockerParameters(
   if (!IsDockerType(container)) return result;
   result.privileged = container.docker().privileged();
   for (const auto& parameter : container.docker().parameters()) {
-    const absl::Status applied = Apply(parameter, result);
-    if (!applied.ok()) return applied;
+    RETURN_IF_ERROR(Apply(parameter, result));
   }
   return result;
 }

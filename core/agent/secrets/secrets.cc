@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -33,8 +34,7 @@ absl::StatusOr<std::string> Read(io::Disk& disk, const std::string& directory,
   const auto file = disk.OpenReal(*path);
   if (!file.ok()) return file.status();
   std::string content;
-  const absl::Status read = (*file)->ReadAt(0, kMaxSecretBytes + 1, &content);
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR((*file)->ReadAt(0, kMaxSecretBytes + 1, &content));
   if (content.size() > kMaxSecretBytes) {
     return absl::OutOfRangeError("the file is larger than 1 MiB");
   }

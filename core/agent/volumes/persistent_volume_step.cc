@@ -8,6 +8,7 @@
 #include "core/agent/provisioning/launches.h"
 #include "core/agent/volumes/volume_plan.h"
 #include "io/guarded_path.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -22,8 +23,7 @@ struct Receiver {
 absl::Status ProvideOne(io::Disk& disk, io::VolumeLinks& links,
                         const Receiver& receiver, const VolumePlan& plan) {
   // It is not created here: an empty directory would hide that data is missing.
-  const absl::Status exists = disk.RealPath(plan.source).status();
-  if (!exists.ok()) return exists;
+  RETURN_IF_ERROR(disk.RealPath(plan.source).status());
   const absl::Status owned = links.SetOwner(plan.source, receiver.user);
   // The runtime step grants access to a user that only the image knows.
   if (receiver.has_image)

@@ -10,6 +10,7 @@
 #include "core/agent/provisioning/disk_queue.h"
 #include "core/agent/provisioning/docker_parameters.h"
 #include "core/agent/provisioning/launches.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -97,8 +98,7 @@ absl::StatusOr<VolumePlan> PlanVolume(const Volume& volume,
   }
   VolumePlan plan{.target = *std::move(target),
                   .read_only = volume.mode() == Volume::RO};
-  const absl::Status status = SetSource(volume, config, &plan);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(SetSource(volume, config, &plan));
   return plan;
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/chronos/engine/parent_set.h"
 #include "core/chronos/job/job_reader.h"
+#include "io/status_macros.h"
 
 namespace quorate::chronos {
 namespace {
@@ -52,8 +53,7 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now) {
     return absl::InvalidArgumentError(absl::StrCat(
         "there are already ", kMaxJobs, " jobs; delete unused ones first"));
   }
-  const absl::Status parents = CheckParents(definition);
-  if (!parents.ok()) return parents;
+  RETURN_IF_ERROR(CheckParents(definition));
   const absl::StatusOr<std::optional<Schedule>> posted = ScheduleOf(definition);
   if (!posted.ok()) return posted.status();
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 
 namespace quorate::chronos {
 namespace {
@@ -37,9 +38,8 @@ absl::Status JobTable::Load(const store::State& state) {
     orphans_.emplace(absl::StripPrefix(key, kOrphanPrefix), value);
   }
   for (const auto& [key, value] : store::WithPrefix(state, kJobPrefix)) {
-    const absl::Status loaded =
-        LoadJob(state, std::string(absl::StripPrefix(key, kJobPrefix)), value);
-    if (!loaded.ok()) return loaded;
+    RETURN_IF_ERROR(
+        LoadJob(state, std::string(absl::StripPrefix(key, kJobPrefix)), value));
   }
   for (const auto& [parent, children] : children_) {
     if (!jobs_.contains(parent)) return Unreadable(kJobPrefix + parent);

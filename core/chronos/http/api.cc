@@ -18,6 +18,7 @@
 #include "core/chronos/http/views.h"
 #include "core/chronos/job/job_reader.h"
 #include "core/json/writer.h"
+#include "io/status_macros.h"
 
 namespace quorate::chronos {
 namespace {
@@ -71,8 +72,7 @@ Result PutJob(const Call& call, bool dependent) {
                     "/v1/scheduler/dependency");
   }
   const std::string name = job->name();
-  const absl::Status put = call.engine.editor().Put(*std::move(job), call.now);
-  if (!put.ok()) return put;
+  RETURN_IF_ERROR(call.engine.editor().Put(*std::move(job), call.now));
   LOG_IF(INFO, LogsInfo()) << "stored job " << name;
   return NoContent();
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 
 namespace quorate::chronos {
 
@@ -32,8 +33,7 @@ absl::StatusOr<RepeatingInterval> RepeatingInterval::Parse(
     }
     interval.repetitions_ = count;
   }
-  const absl::Status start = interval.ParseStart(parts[1], zone_name, now);
-  if (!start.ok()) return start;
+  RETURN_IF_ERROR(interval.ParseStart(parts[1], zone_name, now));
   const absl::StatusOr<Period> period = ParsePeriod(parts[2]);
   if (!period.ok()) return period.status();
   if (period->is_zero() && interval.repetitions_.value_or(2) > 1) {

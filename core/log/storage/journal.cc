@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
 #include "core/base/mutation.h"
+#include "io/status_macros.h"
 
 namespace quorate::log {
 namespace {
@@ -87,8 +88,7 @@ absl::StatusOr<std::unique_ptr<Journal>> Journal::Open(io::Disk& disk,
                                                        const Options& options,
                                                        Contents* contents) {
   std::unique_ptr<Journal> journal(new Journal(disk, options));
-  absl::Status loaded = journal->Load(options, contents);
-  if (!loaded.ok()) return loaded;
+  RETURN_IF_ERROR(journal->Load(options, contents));
   return journal;
 }
 
@@ -99,8 +99,7 @@ absl::Status Journal::Load(const Options& options, Contents* contents) {
                              io::Disk::Mode::kCreate);
     if (!opened.ok()) return opened.status();
     files_[file] = *std::move(opened);
-    absl::Status read = ReadSectors(file, options, &scan);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(ReadSectors(file, options, &scan));
   }
   std::vector<Frame> chain = FollowChain(scan, options, &contents->blind);
   const uint64_t top = chain.empty() ? 0 : chain.front().number;
@@ -283,18 +282,14 @@ void Journal::TakeOver(std::vector<Frame> chain, const Options& options,
 
 absl::Status Journal::Begin(const std::map<uint64_t, Slot>& faulty) {
   for (const Extent& torn : torn_) {
-    absl::Status wiped = files_[torn.file]->WriteAt(
-        torn.begin, std::string(torn.end - torn.begin, '\0'));
-    if (!wiped.ok()) return wiped;
+    RETURN_IF_ERROR(files_[torn.file]->WriteAt(
+        torn.begin, std::string(torn.end - torn.begin, '\0')));
   }
   for (const Repair& repair : repairs_) {
-    absl::Status written =
-        files_[repair.file]->WriteAt(repair.offset, repair.bytes);
-    if (!written.ok()) return written;
+    RETURN_IF_ERROR(files_[repair.file]->WriteAt(repair.offset, repair.bytes));
   }
   for (int file = 0; file < 2; ++file) {
-    absl::Status synced = Sync(file);
-    if (!synced.ok()) return synced;
+    RETURN_IF_ERROR(Sync(file));
   }
   torn_.clear();
   repairs_.clear();
@@ -374,8 +369,7 @@ absl::Status Journal::Extend(int file, uint64_t end) {
     disk_full_ = absl::IsResourceExhausted(status);
     if (disk_full_) {
       // A part of it may have been written, and others need the space.
-      absl::Status back = files_[file]->Truncate(allocated);
-      if (!back.ok()) return back;
+      RETURN_IF_ERROR(files_[file]->Truncate(allocated));
     }
     if (!status.ok()) return status;
     allocated += zeros.size();
@@ -430,14 +424,12 @@ absl::Status Journal::Append(const std::map<uint64_t, Slot>& accepted,
     if (!Place(room, use, &head)) {
       return absl::ResourceExhaustedError("the journal has no room");
     }
-    absl::Status extended = Extend(head.active, head.offset);
-    if (!extended.ok()) return extended;
+    RETURN_IF_ERROR(Extend(head.active, head.offset));
   }
   for (const auto& votes : frames) {
     const bool first = &votes == &frames.front();
-    absl::Status status =
-        WriteVotes(votes, first ? seen : std::map<MemberId, Seen>(), use);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(
+        WriteVotes(votes, first ? seen : std::map<MemberId, Seen>(), use));
   }
   return ExtendAhead();
 }
@@ -501,7 +493,7 @@ absl::Status Journal::WriteFrame(const FrameHeader& header,
 
 absl::Status Journal::Prepare(uint64_t settled,
                               const std::map<uint64_t, Slot>& unsettled) {
-  if (absl::Status extended = ExtendAhead(); !extended.ok()) return extended;
+  RETURN_IF_ERROR(ExtendAhead());
   if (!full_) return absl::OkStatus();
   for (const auto& [position, ballot] : votes_[1 - active_]) {
     if (position < settled) continue;

@@ -13,6 +13,7 @@
 #include "core/base/mutation.h"
 #include "core/log/storage/fixed_bytes.h"
 #include "core/log/storage/leveldb_log.h"
+#include "io/status_macros.h"
 #include "leveldb/db.h"
 #include "leveldb/table.h"
 #include "leveldb/write_batch.h"
@@ -272,11 +273,9 @@ absl::Status Records::Open() {
     if (!old.ok()) return old.status();
     // New, or a salvage was cut short, or a rewrite was.
     if (!*old) return Salvage();
-    absl::Status moved = Move(path_ + kOld, path_);
-    if (!moved.ok()) return moved;
+    RETURN_IF_ERROR(Move(path_ + kOld, path_));
   }
-  absl::Status removed = Remove(path_ + kOld);
-  if (!removed.ok()) return removed;
+  RETURN_IF_ERROR(Remove(path_ + kOld));
   absl::Status opened = OpenDb();
   if (!absl::IsDataLoss(opened)) return opened;
   LOG(ERROR) << path_ << " is damaged: " << opened.message();
@@ -338,8 +337,7 @@ absl::Status Records::Copy(leveldb::DB& source, uint64_t begin, uint64_t end,
     if (PositionOf(record->key()) >= end) break;
     batch.Put(record->key(), record->value());
     if (batch.ApproximateSize() < kCopyBatchBytes) continue;
-    absl::Status written = Write(target, {}, &batch);
-    if (!written.ok()) return written;
+    RETURN_IF_ERROR(Write(target, {}, &batch));
     batch.Clear();
   }
   absl::Status read = env_.Take(record->status());
@@ -427,8 +425,7 @@ absl::StatusOr<Records::Contents> Records::Load(uint64_t base,
     absl::Status loaded = LoadOnce(base, &contents);
     if (loaded.ok()) return contents;
     if (salvaged || !absl::IsDataLoss(loaded)) return loaded;
-    absl::Status done = Salvage();
-    if (!done.ok()) return done;
+    RETURN_IF_ERROR(Salvage());
   }
 }
 

@@ -10,6 +10,7 @@
 #include "core/log/storage/journal.h"
 #include "core/log/storage/records.h"
 #include "core/log/storage/superblock.h"
+#include "io/status_macros.h"
 
 namespace quorate::log {
 namespace {
@@ -188,11 +189,9 @@ absl::Status DiskStorage::Format() {
   for (std::string path = options_.directory; path.size() > 1;
        path = path.substr(0, path.rfind('/'))) {
     const std::string parent = path.substr(0, path.rfind('/'));
-    absl::Status synced = disk_.SyncDirectory(parent.empty() ? "/" : parent);
-    if (!synced.ok()) return synced;
+    RETURN_IF_ERROR(disk_.SyncDirectory(parent.empty() ? "/" : parent));
   }
-  absl::Status reserved = TakeReserve();
-  if (!reserved.ok()) return reserved;
+  RETURN_IF_ERROR(TakeReserve());
   SuperblockProto content;
   content.set_member_id(options_.fresh_id);
   content.set_incarnation(1);
@@ -455,8 +454,7 @@ absl::Status DiskStorage::SetBase(const Base& base) {
 }
 
 absl::Status DiskStorage::CutOff(uint64_t end) {
-  absl::Status status = records_->DeleteFrom(end);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(records_->DeleteFrom(end));
   SuperblockProto content = superblock_->content();
   content.set_settled(end);
   // No frame that there is matters any more, nor that it is missing.
@@ -499,8 +497,7 @@ absl::Status DiskStorage::ReleaseReserve() {
 absl::StatusOr<std::unique_ptr<Storage>> Storage::Open(io::Disk& disk,
                                                        const Options& options) {
   auto storage = std::make_unique<DiskStorage>(disk, options);
-  absl::Status status = storage->Open();
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(storage->Open());
   return storage;
 }
 

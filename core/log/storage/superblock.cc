@@ -7,6 +7,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mutation.h"
 #include "core/log/storage/fixed_bytes.h"
+#include "io/status_macros.h"
 
 namespace quorate::log {
 namespace {
@@ -74,16 +75,10 @@ absl::StatusOr<std::unique_ptr<Superblock>> Superblock::Create(
   if (!file.ok()) return file.status();
   std::unique_ptr<Superblock> superblock(
       new Superblock(*std::move(file), 0, content));
-  if (absl::Status written = superblock->Update(content); !written.ok()) {
-    return written;
-  }
-  if (absl::Status renamed = disk.Rename(temporary, path); !renamed.ok()) {
-    return renamed;
-  }
+  RETURN_IF_ERROR(superblock->Update(content));
+  RETURN_IF_ERROR(disk.Rename(temporary, path));
   const size_t slash = path.rfind('/');
-  absl::Status synced =
-      disk.SyncDirectory(slash == 0 ? "/" : path.substr(0, slash));
-  if (!synced.ok()) return synced;
+  RETURN_IF_ERROR(disk.SyncDirectory(slash == 0 ? "/" : path.substr(0, slash)));
   return superblock;
 }
 
@@ -146,10 +141,9 @@ absl::Status Superblock::WriteHalf(int half) {
   const std::string content = content_.SerializeAsString();
   for (int copy = half * kHalf; copy < (half + 1) * kHalf; ++copy) {
     if (copy > 0 && Mutated(Bug::kSingleSuperblock)) break;
-    absl::Status written = file_->WriteAt(
+    RETURN_IF_ERROR(file_->WriteAt(
         copy * kCopyBytes,
-        EncodeCopy(static_cast<uint32_t>(copy), sequence_, content));
-    if (!written.ok()) return written;
+        EncodeCopy(static_cast<uint32_t>(copy), sequence_, content)));
   }
   absl::Status synced = file_->Sync();
   if (absl::IsUnavailable(synced) && Mutated(Bug::kSyncRetried)) {

@@ -15,6 +15,7 @@
 #include "core/log/storage/fixed_bytes.h"
 #include "core/log/storage/journal.h"
 #include "core/log/storage/storage.h"
+#include "io/status_macros.h"
 
 namespace quorate::log_tool {
 namespace {
@@ -83,8 +84,7 @@ absl::StatusOr<bool> LostVotes(io::Disk& disk, const std::string& directory,
   options.blind_through = identity.blind_through();
   options.settled = identity.settled();
   log::Journal::Contents contents;
-  absl::Status opened = log::Journal::Open(disk, options, &contents).status();
-  if (!opened.ok()) return opened;
+  RETURN_IF_ERROR(log::Journal::Open(disk, options, &contents).status());
   return contents.blind;
 }
 
@@ -245,8 +245,7 @@ class BackupReader {
     std::unique_ptr<BackupReader> reader(
         new BackupReader(*std::move(file), path));
     std::string magic;
-    absl::Status read = reader->file_->ReadAt(0, kBackupMagic.size(), &magic);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(reader->file_->ReadAt(0, kBackupMagic.size(), &magic));
     if (magic != kBackupMagic) {
       return absl::InvalidArgumentError(
           absl::StrCat(path, " is not a backup of a log"));
@@ -257,14 +256,12 @@ class BackupReader {
 
   absl::StatusOr<std::string> Next() {
     std::string head;
-    absl::Status read = file_->ReadAt(offset_, 8, &head);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(file_->ReadAt(offset_, 8, &head));
     if (head.size() < 8) return Damaged();
     const uint64_t size = log::GetFixed(head, 0, 4);
     if (size > kMaxRecordBytes) return Damaged();
     std::string bytes;
-    read = file_->ReadAt(offset_ + 8, size, &bytes);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(file_->ReadAt(offset_ + 8, size, &bytes));
     if (bytes.size() < size || Crc32c(bytes) != log::GetFixed(head, 4, 4)) {
       return Damaged();
     }
@@ -456,8 +453,7 @@ absl::StatusOr<BackedUp> Backup(io::Disk& disk, const std::string& directory,
     backed_up.seen_upto =
         std::max(header.end(), state.slots.rbegin()->first + 1);
   }
-  absl::Status status = WriteBackup(disk, **storage, state, header, file);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(WriteBackup(disk, **storage, state, header, file));
   return backed_up;
 }
 
@@ -506,22 +502,18 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory) {
   identity.set_blind_below(0);
   // Before the entry that makes it the only member: in the old generation that
   // would be a second log.
-  absl::Status status = (*storage)->SetIdentity(identity);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR((*storage)->SetIdentity(identity));
   auto stored = EndsAlone(**storage, forced.end);
   if (!stored.ok()) return stored.status();
   std::vector<log::LearnedEntry> beginning;
   if (!interrupted || !*stored) {
-    status = KeepAccepted(**storage, state, &forced.end);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(KeepAccepted(**storage, state, &forced.end));
     beginning = {{forced.end++, {}, ConfigEntry(Alone(forced.member_id))}};
   }
-  status = Finish(**storage, std::move(beginning), forced.end);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Finish(**storage, std::move(beginning), forced.end));
   identity.set_status(log::ACTIVE);
   identity.clear_reason();
-  status = (*storage)->SetIdentity(identity);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR((*storage)->SetIdentity(identity));
   return forced;
 }
 

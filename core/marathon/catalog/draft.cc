@@ -12,6 +12,7 @@
 #include "core/marathon/catalog/dependencies.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/problem.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -129,9 +130,7 @@ absl::Status Draft::Put(RunSpec spec) {
     }
     RemoveGroup(spec.id);
   }
-  if (absl::Status status = EnsureGroup(ParentId(spec.id)); !status.ok()) {
-    return status;
-  }
+  RETURN_IF_ERROR(EnsureGroup(ParentId(spec.id)));
   restored_.erase(spec.id);
   SpecChange& entry = SpecEntry(spec.id);
   entry.after = std::make_shared<const RunSpec>(std::move(spec));
@@ -146,7 +145,7 @@ absl::Status Draft::Restore(RunSpec spec) {
 }
 
 absl::Status Draft::PutGroup(GroupSpec group) {
-  if (absl::Status status = EnsureGroup(group.id); !status.ok()) return status;
+  RETURN_IF_ERROR(EnsureGroup(group.id));
   GroupChange& entry = GroupEntry(group.id);
   entry.after = std::move(group);
   return absl::OkStatus();
@@ -238,9 +237,7 @@ void Draft::SetGroupVersions() {
 absl::StatusOr<Change> Draft::Finish(const SpecRules& rules) && {
   // Ports are assigned before the comparison, so that sending a definition
   // again with port 0 changes nothing.
-  if (absl::Status status = AssignServicePorts(rules); !status.ok()) {
-    return status;
-  }
+  RETURN_IF_ERROR(AssignServicePorts(rules));
   SetSpecVersions();
   SetGroupVersions();
   const std::vector<std::string> cycle = FindDependencyCycle(catalog_, change_);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/catalog/draft.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -45,9 +46,7 @@ absl::StatusOr<Change> Scale(const Catalog& catalog,
     if (!stored) return Missing(id);
     RunSpec spec = *stored;
     spec.instances = count;
-    if (absl::Status status = draft.Restore(std::move(spec)); !status.ok()) {
-      return status;
-    }
+    RETURN_IF_ERROR(draft.Restore(std::move(spec)));
   }
   return std::move(draft).Finish();
 }
@@ -59,9 +58,7 @@ absl::StatusOr<Change> Restart(const Catalog& catalog, const std::string& id,
   RunSpec spec = *stored;
   spec.last_config_change_at = version;
   Draft draft(catalog, version);
-  if (absl::Status status = draft.Restore(std::move(spec)); !status.ok()) {
-    return status;
-  }
+  RETURN_IF_ERROR(draft.Restore(std::move(spec)));
   return std::move(draft).Finish();
 }
 

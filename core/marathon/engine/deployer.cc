@@ -18,6 +18,7 @@
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -103,7 +104,7 @@ absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force) {
   State& state = context_.state;
   absl::StatusOr<Change> change = edit(state.catalog, NextVersion());
   if (!change.ok()) return change.status();
-  if (absl::Status kept = KeepsVolumes(*change); !kept.ok()) return kept;
+  RETURN_IF_ERROR(KeepsVolumes(*change));
   std::set<std::string> locks;
   for (const auto& [id, spec] : change->specs) {
     const Workload* workload = state.FindWorkload(id);

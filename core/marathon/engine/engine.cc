@@ -25,6 +25,7 @@
 #include "core/marathon/storage/load.h"
 #include "core/scheduler/scheduler.h"
 #include "io/environment.h"
+#include "io/status_macros.h"
 #include "io/transport/transport.h"
 
 namespace quorate::marathon {
@@ -177,9 +178,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
     const election::MasterLocation& master, EngineOptions options,
     std::function<void(const std::string& reason)> abdicate) {
   auto state = std::make_unique<State>();
-  if (absl::Status loaded = LoadState(store.state(), *state); !loaded.ok()) {
-    return loaded;
-  }
+  RETURN_IF_ERROR(LoadState(store.state(), *state));
   LOG(INFO) << "loaded " << state->catalog.specs().size() << " apps and pods, "
             << state->task_count() << " tasks and " << state->deployments.size()
             << " deployments";

@@ -6,6 +6,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/http/message.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -39,9 +40,7 @@ absl::StatusOr<Query> Query::Parse(absl::string_view target) {
         http::ParseTarget(absl::StrCat("/?", part));
     if (!decoded.ok()) return decoded.status();
     for (const auto& [name, value] : decoded->query) {
-      if (absl::Status status = CheckParameter(name, value); !status.ok()) {
-        return status;
-      }
+      RETURN_IF_ERROR(CheckParameter(name, value));
       query.parameters_.emplace_back(absl::StripSuffix(name, "[]"), value);
     }
   }

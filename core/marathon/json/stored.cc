@@ -11,6 +11,7 @@
 #include "core/marathon/json/object.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/write.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -112,9 +113,8 @@ std::string EncodeSpec(const RunSpec& spec) {
 
 absl::StatusOr<RunSpecPtr> DecodeSpec(absl::string_view bytes) {
   RunSpecPtr spec;
-  const absl::Status status =
-      Decode(bytes, [&](const Field& field) { spec = ReadStoredSpec(field); });
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(
+      Decode(bytes, [&](const Field& field) { spec = ReadStoredSpec(field); }));
   return spec;
 }
 
@@ -126,9 +126,8 @@ std::string EncodeGroup(const GroupSpec& group) {
 
 absl::StatusOr<GroupSpec> DecodeGroup(absl::string_view bytes) {
   GroupSpec group;
-  const absl::Status status = Decode(
-      bytes, [&](const Field& field) { group = ReadStoredGroup(field); });
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Decode(
+      bytes, [&](const Field& field) { group = ReadStoredGroup(field); }));
   return group;
 }
 

@@ -14,6 +14,7 @@
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/validation/validate.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -273,8 +274,7 @@ absl::StatusOr<Change> UpdateGroup(const EditContext& context,
                                    const json::Value& body) {
   const bool scales = !body["scaleBy"].is_null();
   if (!scales && body["version"].is_null()) return Define(context, id, body);
-  const absl::Status alone = CheckAlone(body, scales ? "scaleBy" : "version");
-  if (!alone.ok()) return alone;
+  RETURN_IF_ERROR(CheckAlone(body, scales ? "scaleBy" : "version"));
   if (!scales) return RestoreGroup(context, id, body);
   if (context.catalog.FindGroup(id) == nullptr) return GroupNotFound(id);
   return ScaleGroup(context, id, body);
@@ -284,8 +284,7 @@ absl::StatusOr<Change> PatchGroup(const EditContext& context,
                                   const std::string& id,
                                   const json::Value& body) {
   if (context.catalog.FindGroup(id) == nullptr) return GroupNotFound(id);
-  const absl::Status alone = CheckAlone(body, "enforceRole");
-  if (!alone.ok()) return alone;
+  RETURN_IF_ERROR(CheckAlone(body, "enforceRole"));
   Admission admission(context);
   const Field field = admission.Open(body);
   field["enforceRole"].Required();

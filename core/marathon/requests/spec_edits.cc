@@ -9,6 +9,7 @@
 #include "core/marathon/json/write.h"
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/spec/id.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -123,9 +124,7 @@ absl::StatusOr<Change> UpdateApp(const EditContext& context,
                                  const std::string& id, const Value& body,
                                  UpdateMode mode) {
   Admission admission(context);
-  const absl::Status status =
-      Update(context, admission, id, admission.Open(body), mode);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Update(context, admission, id, admission.Open(body), mode));
   return std::move(admission).Finish();
 }
 
@@ -135,9 +134,7 @@ absl::StatusOr<Change> UpdateApps(const EditContext& context, const Value& body,
   for (const Field& update : admission.Open(body).Items()) {
     std::string id;
     if (!update["id"].Required().Read(id)) continue;
-    const absl::Status status =
-        Update(context, admission, ResolveId(id), update, mode);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(Update(context, admission, ResolveId(id), update, mode));
   }
   return std::move(admission).Finish();
 }

@@ -14,6 +14,7 @@
 #include "core/master/state/limits.h"
 #include "core/master/tasks/validation.h"
 #include "core/resources/operations.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -45,8 +46,7 @@ Resources TotalOf(const Message& message) {
 
 template <typename Message>
 absl::Status ValidateResources(const Message& message) {
-  absl::Status valid = ValidateAgentInfo(message.agent_info()).status();
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateAgentInfo(message.agent_info()).status());
   if (message.total_resources_size() > kMaxResourcesPerAgent) {
     return absl::InvalidArgumentError("The agent has too many resources");
   }
@@ -126,8 +126,7 @@ bool Agents::AsksForOneThing(Connection& connection, const std::string& id) {
 absl::Status Agents::AskListeners(const mesos::v1::AgentInfo& info,
                                   const io::Endpoint& address) const {
   for (const AgentListener* listener : listeners_) {
-    absl::Status welcome = listener->CheckAgent(info, address);
-    if (!welcome.ok()) return welcome;
+    RETURN_IF_ERROR(listener->CheckAgent(info, address));
   }
   return absl::OkStatus();
 }

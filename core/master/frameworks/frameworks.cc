@@ -17,6 +17,7 @@
 #include "core/master/state/subscriber.h"
 #include "core/master/tasks/validation.h"
 #include "core/resources/roles.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -331,8 +332,7 @@ void Frameworks::Write(const FrameworkInfo& info, OnDone done) {
 
 absl::Status Frameworks::Check(const Call::Subscribe& call) const {
   const FrameworkInfo& info = call.framework_info();
-  absl::Status valid = ValidateNew(call, context_.options.root_submissions);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateNew(call, context_.options.root_submissions));
   const std::string& id = info.id().value();
   if (context_.registry->state().HasEnded(id)) {
     return absl::InvalidArgumentError(kRemoved);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/api/json.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -69,8 +70,7 @@ absl::Status Normalize(MachineIds& machines, std::set<Key>& seen) {
 absl::StatusOr<std::set<Key>> Select(const MaintenanceState& state,
                                      MachineIds& machines, bool down) {
   std::set<Key> keys;
-  const absl::Status valid = Normalize(machines, keys);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(Normalize(machines, keys));
   const MachineIndex index(state);
   for (const MachineID& id : machines) {
     const auto known = index.machines().find(KeyOf(id));
@@ -106,8 +106,7 @@ absl::StatusOr<MaintenanceState> WithSchedule(const MaintenanceState& state,
   }
   std::set<Key> seen;
   for (Window& window : *schedule.mutable_windows()) {
-    const absl::Status valid = Normalize(*window.mutable_machine_ids(), seen);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(Normalize(*window.mutable_machine_ids(), seen));
     if (window.unavailability().duration().nanoseconds() < 0) {
       return Invalid("'unavailability.duration' must not be negative");
     }

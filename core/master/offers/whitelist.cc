@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "core/flags/text.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -40,9 +41,8 @@ absl::StatusOr<std::set<std::string>> ReadWhitelist(io::Disk& disk,
   const absl::StatusOr<uint64_t> size = (*file)->Size();
   if (!size.ok()) return size.status();
   std::string text;
-  const absl::Status read =
-      (*file)->ReadAt(0, std::min<uint64_t>(*size, kMaxFileBytes + 1), &text);
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR(
+      (*file)->ReadAt(0, std::min<uint64_t>(*size, kMaxFileBytes + 1), &text));
   return ParseWhitelist(text);
 }
 

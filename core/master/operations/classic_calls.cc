@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/api/json.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -39,8 +40,7 @@ absl::Status ParseForm(const std::string& body, const std::string& key,
        {std::pair(key, resources), std::pair(std::string("source"), source)}) {
     if (out == nullptr || form->query.count(name) == 0) continue;
     mesos::v1::Offer::Operation::Unreserve list;
-    absl::Status parsed = ParseField("resources", form->query[name], &list);
-    if (!parsed.ok()) return parsed;
+    RETURN_IF_ERROR(ParseField("resources", form->query[name], &list));
     out->Swap(list.mutable_resources());
   }
   return absl::OkStatus();

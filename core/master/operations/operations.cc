@@ -13,6 +13,7 @@
 #include "core/resources/operations.h"
 #include "core/resources/resource_codec.h"
 #include "io/random.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -126,8 +127,7 @@ absl::StatusOr<Resources> TotalAfter(const Agent& agent,
                                      const Conversion& conversion) {
   absl::StatusOr<Resources> total = ApplyConversion(agent.total, conversion);
   if (!total.ok()) return total;
-  const absl::Status valid = ValidateTotal(*total);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateTotal(*total));
   return total;
 }
 

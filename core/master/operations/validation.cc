@@ -5,6 +5,7 @@
 #include "core/master/state/limits.h"
 #include "core/resources/operations.h"
 #include "core/resources/roles.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -62,8 +63,7 @@ absl::StatusOr<Operation> Normalized(const Operation& operation) {
     return Invalid(absl::StrCat("The operation is larger than ",
                                 kMaxOperationBytes >> 10, " KiB"));
   }
-  const absl::Status valid = ConversionOf(operation).status();
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ConversionOf(operation).status());
   Operation copy;
   copy.set_type(operation.type());
   if (operation.has_id()) copy.mutable_id()->set_value(operation.id().value());
@@ -136,8 +136,7 @@ absl::Status ValidateForFramework(const Operation& operation,
         "Only operators may set 'reserve.source'; use UNRESERVE and RESERVE");
   }
   for (const Resource& resource : operation.reserve().resources()) {
-    absl::Status valid = ValidateReservation(resource, framework, role);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(ValidateReservation(resource, framework, role));
   }
   return ValidatePrincipal(operation, framework.info.principal());
 }

@@ -12,6 +12,7 @@
 #include "core/master/state/limits.h"
 #include "core/resources/resources.h"
 #include "core/resources/roles.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -34,8 +35,7 @@ absl::Status CheckRole(const std::string& role) {
 
 // NaN is not between anything.
 absl::Status CheckWeight(const std::string& role, double weight) {
-  const absl::Status valid = CheckRole(role);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(CheckRole(role));
   if (weight >= kMinWeight && weight <= kMaxWeight) return absl::OkStatus();
   return Invalid(absl::StrCat("The weight of role '", role, "' is ", weight,
                               "; it must be between ", kMinWeight, " and ",
@@ -43,8 +43,7 @@ absl::Status CheckWeight(const std::string& role, double weight) {
 }
 
 absl::Status CheckQuotaRole(const std::string& role) {
-  const absl::Status valid = CheckRole(role);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(CheckRole(role));
   if (role == kDefaultRole) {
     return Invalid("The default role '*' cannot have a quota");
   }
@@ -84,8 +83,7 @@ absl::Status AddAll(const std::string& role, const Scalars& scalars,
   // tidy-allow(iteration-order): it is sorted by this
   for (const auto& [name, scalar] : scalars) sorted[name] = scalar.value();
   for (const auto& [name, value] : sorted) {
-    const absl::Status added = Add(role, name, value, quantities);
-    if (!added.ok()) return added;
+    RETURN_IF_ERROR(Add(role, name, value, quantities));
   }
   return absl::OkStatus();
 }
@@ -156,8 +154,7 @@ absl::StatusOr<std::map<std::string, double>> ParseWeights(
                                   "' is not a role with its weight, as in "
                                   "eng=2,ops=0.5"));
     }
-    const absl::Status valid = CheckWeight(pair[0], weight);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(CheckWeight(pair[0], weight));
     if (!weights.emplace(pair[0], weight).second) return Twice(pair[0]);
   }
   return weights;
@@ -170,8 +167,7 @@ absl::StatusOr<registry::UpdateWeights> ToUpdate(const WeightInfos& infos) {
   registry::UpdateWeights update;
   std::set<std::string> roles;
   for (const mesos::v1::WeightInfo& info : infos) {
-    const absl::Status valid = CheckWeight(info.role(), info.weight());
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(CheckWeight(info.role(), info.weight()));
     if (!roles.insert(info.role()).second) return Twice(info.role());
     Registry::Weight& weight = *update.add_weights();
     weight.set_role(info.role());

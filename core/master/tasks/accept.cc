@@ -18,6 +18,7 @@
 #include "core/master/state/events.h"
 #include "core/master/tasks/validation.h"
 #include "core/resources/operations.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -181,14 +182,12 @@ class Acceptance {
     }
     auto& group = *operation.mutable_launch_group()->mutable_task_group();
     auto& executor = *operation.mutable_launch_group()->mutable_executor();
-    const absl::Status small = ValidateGroupSize(group, executor);
-    if (!small.ok()) return small;
+    RETURN_IF_ERROR(ValidateGroupSize(group, executor));
     Normalize(executor);
     for (TaskInfo& info : *group.mutable_tasks()) {
       if (!info.has_executor()) *info.mutable_executor() = executor;
       Normalize(info);
-      absl::Status allowed = AuthorizeTask(context_, framework_.info, info);
-      if (!allowed.ok()) return allowed;
+      RETURN_IF_ERROR(AuthorizeTask(context_, framework_.info, info));
     }
     return ValidateTaskGroup(group, executor, framework_, *agent_, remaining_,
                              context_.options.root_submissions);

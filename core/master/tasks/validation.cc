@@ -14,6 +14,7 @@
 #include "core/master/state/limits.h"
 #include "core/resources/operations.h"
 #include "core/resources/roles.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -54,8 +55,7 @@ absl::Status ValidateUuid(absl::string_view uuid) {
 }
 
 absl::Status ValidateSubscribe(const SchedulerCall& call) {
-  absl::Status present = Expect(call.has_subscribe(), "subscribe");
-  if (!present.ok()) return present;
+  RETURN_IF_ERROR(Expect(call.has_subscribe(), "subscribe"));
   const std::string& id = call.subscribe().framework_info().id().value();
   if (id != call.framework_id().value()) {
     return Invalid("'framework_id' differs from 'subscribe.framework_info.id'");
@@ -64,9 +64,7 @@ absl::Status ValidateSubscribe(const SchedulerCall& call) {
 }
 
 absl::Status ValidateUpdateFramework(const SchedulerCall& call) {
-  absl::Status present =
-      Expect(call.has_update_framework(), "update_framework");
-  if (!present.ok()) return present;
+  RETURN_IF_ERROR(Expect(call.has_update_framework(), "update_framework"));
   if (call.update_framework().framework_info().id().value() !=
       call.framework_id().value()) {
     return Invalid(
@@ -300,8 +298,7 @@ absl::Status ValidateTaskInfo(const TaskInfo& task, const Framework& framework,
 absl::Status ValidateSingleTask(const TaskInfo& task,
                                 const Framework& framework,
                                 const Agent& agent) {
-  absl::Status valid = ValidateTaskInfo(task, framework, agent);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateTaskInfo(task, framework, agent));
   if (task.has_command() == task.has_executor()) {
     return Invalid(absl::StrCat("Task '", task.task_id().value(),
                                 "' must have either a command or an executor"));
@@ -439,8 +436,7 @@ absl::Status ValidateId(absl::string_view what, absl::string_view id) {
 }
 
 absl::Status ValidateCall(const SchedulerCall& call) {
-  absl::Status valid = Expect(call.has_type(), "type");
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(Expect(call.has_type(), "type"));
   if (call.type() != SchedulerCall::SUBSCRIBE && !call.has_framework_id()) {
     return Expect(false, "framework_id");
   }
@@ -448,8 +444,7 @@ absl::Status ValidateCall(const SchedulerCall& call) {
 }
 
 absl::Status ValidateCall(const MasterCall& call) {
-  absl::Status valid = Expect(call.has_type(), "type");
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(Expect(call.has_type(), "type"));
   switch (call.type()) {
     case MasterCall::GET_METRICS:
       return Expect(call.has_get_metrics(), "get_metrics");
@@ -480,8 +475,7 @@ absl::Status ValidateFrameworkInfo(
     const FrameworkInfo& info, const std::vector<std::string>& suppressed_roles,
     bool root_submissions) {
   if (!info.id().value().empty()) {
-    absl::Status valid = ValidateId("Framework", info.id().value());
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(ValidateId("Framework", info.id().value()));
   }
   if (info.ByteSizeLong() > kMaxInfoBytes) {
     return Invalid("The framework's description is larger than 1 MiB");
@@ -490,16 +484,13 @@ absl::Status ValidateFrameworkInfo(
     return Invalid("'FrameworkInfo.capabilities' holds too many capabilities");
   }
   const bool multi_role = HasMultiRole(info);
-  absl::Status valid =
-      multi_role ? ValidateManyRoles(info) : ValidateOneRole(info);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(multi_role ? ValidateManyRoles(info) : ValidateOneRole(info));
   if (!IsDuration(info.failover_timeout())) {
     return Invalid(absl::StrCat("'FrameworkInfo.failover_timeout' of ",
                                 info.failover_timeout(),
                                 " seconds is not a duration"));
   }
-  valid = ValidateOfferFilters(info);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateOfferFilters(info));
   if (info.user() == "root" && !root_submissions) {
     return Invalid("User 'root' is not allowed to run frameworks here");
   }

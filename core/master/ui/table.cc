@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/json/writer.h"
+#include "io/status_macros.h"
 
 namespace quorate::master::ui {
 namespace {
@@ -137,8 +138,7 @@ absl::StatusOr<Query> Query::Parse(
     Columns columns, const std::map<std::string, std::string>& parameters) {
   Query query;
   for (const auto& [key, value] : parameters) {
-    const absl::Status parsed = ParseOne(columns, key, value, query);
-    if (!parsed.ok()) return parsed;
+    RETURN_IF_ERROR(ParseOne(columns, key, value, query));
   }
   return query;
 }

@@ -10,6 +10,7 @@
 #include "core/base/mutation.h"
 #include "core/election/group.h"
 #include "core/store/journal/journal.pb.h"
+#include "io/status_macros.h"
 
 namespace quorate::store {
 namespace {
@@ -49,9 +50,7 @@ absl::StatusOr<ZooKeeperJournal::Head> ZooKeeperJournal::Head::Decode(
         "the znode 'store' is damaged or belongs to another program; use "
         "another ZooKeeper path, and restore a backup into it if needed");
   }
-  if (absl::Status known = CheckFormat(proto.format()); !known.ok()) {
-    return known;
-  }
+  RETURN_IF_ERROR(CheckFormat(proto.format()));
   return Head{proto.epoch(), proto.writer(), proto.first(), proto.next(),
               znode.version};
 }

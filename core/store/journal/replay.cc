@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
 #include "core/store/journal/journal.pb.h"
+#include "io/status_macros.h"
 
 namespace quorate::store {
 namespace {
@@ -58,9 +59,7 @@ std::vector<std::string> SplitIntoRecords(const Batch& batch,
 absl::Status Replay::Apply(absl::string_view bytes) {
   Record record;
   if (!Parse(bytes, &record)) return Damaged("a record does not parse");
-  if (absl::Status known = CheckFormat(record.format()); !known.ok()) {
-    return known;
-  }
+  RETURN_IF_ERROR(CheckFormat(record.format()));
   if (record.part() == 0) {
     parts_.clear();
   } else if (!expected_part_) {

@@ -19,6 +19,7 @@
 #include "core/resources/domain/domain.h"
 #include "core/resources/resource_flag.h"
 #include "core/resources/roles.h"
+#include "io/status_macros.h"
 #include "prod/options/mesos_flags.h"
 #include "prod/system/linux_system.h"
 
@@ -46,8 +47,7 @@ absl::Status CheckResources(const std::string& text) {
 
 absl::Status CheckAttributes(const std::string& text) {
   Attributes attributes;
-  const absl::Status parsed = ParseAttributes(text, &attributes);
-  if (!parsed.ok()) return parsed;
+  RETURN_IF_ERROR(ParseAttributes(text, &attributes));
   for (const mesos::v1::Attribute& attribute : attributes) {
     if (absl::StrContains("\"'#{", attribute.name().front())) {
       return absl::InvalidArgumentError(absl::StrCat(

@@ -15,6 +15,7 @@
 #include "core/agent/containerizer/privileges.h"
 #include "core/agent/containerizer/requirements.h"
 #include "core/json/value.h"
+#include "io/status_macros.h"
 
 namespace quorate::options {
 namespace {
@@ -232,9 +233,8 @@ absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
   options.owner = *std::move(owner);
   if (launcher == "posix") return options;
   IsolationOptions wanted;
-  const absl::Status parsed = ParseIsolation(
-      isolation, {.cpu = true, .memory = true, .pids = true}, &wanted);
-  if (!parsed.ok()) return parsed;
+  RETURN_IF_ERROR(ParseIsolation(
+      isolation, {.cpu = true, .memory = true, .pids = true}, &wanted));
   options.cgroups = {.root = cgroups_root,
                      .need_limits = wanted.cpu || wanted.memory || wanted.pids};
   return options;

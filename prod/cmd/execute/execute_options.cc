@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/resources/resource_flag.h"
+#include "io/status_macros.h"
 #include "prod/options/common.h"
 #include "prod/options/mesos_flags.h"
 #include "prod/security/secret_files.h"
@@ -195,8 +196,7 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
 
 absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
     const ExecuteFlags& values) {
-  const absl::Status valid = CheckCombination(values);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(CheckCombination(values));
   scheduler::ExecuteOptions options;
   auto master = ResolveMasters(values.master, values.zk_session_timeout);
   if (!master.ok()) return master.status();
@@ -231,8 +231,7 @@ absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(
   options.force_pull_image = values.force_pull_image;
   options.task = values.task.value_or("");
   options.task_group = values.task_group.value_or("");
-  const absl::Status credential = SetCredential(values, &options);
-  if (!credential.ok()) return credential;
+  RETURN_IF_ERROR(SetCredential(values, &options));
   return options;
 }
 

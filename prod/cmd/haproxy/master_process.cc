@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "io/status_macros.h"
 #include "prod/runtime/process.h"
 
 namespace quorate::prod {
@@ -51,9 +52,8 @@ absl::StatusOr<UniqueFd> Record(pid_t pid, io::Disk& disk,
                                 const std::string& pid_file) {
   const absl::StatusOr<ProcessStat> stat = ReadProcessStat(pid);
   if (!stat.ok()) return stat.status();
-  const absl::Status written = disk.WriteFileDurably(
-      pid_file, absl::StrCat(pid, "\n", stat->start_time, "\n", BootId()));
-  if (!written.ok()) return written;
+  RETURN_IF_ERROR(disk.WriteFileDurably(
+      pid_file, absl::StrCat(pid, "\n", stat->start_time, "\n", BootId())));
   return OpenProcess(pid, stat->start_time);
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "core/log/tool/offline.h"
 #include "io/environment.h"
+#include "io/status_macros.h"
 #include "prod/cmd/log/mesos_log.h"
 #include "prod/disk/disk.h"
 #include "prod/runtime/random.h"
@@ -333,8 +334,7 @@ absl::Status RunForce(const Flags& flags) {
   prod::PosixDisk disk;
   auto summary = log_tool::Summarize(disk, flags.path);
   if (!summary.ok()) return summary.status();
-  absl::Status confirmed = Confirmed(flags, summary->identity.cluster_id());
-  if (!confirmed.ok()) return confirmed;
+  RETURN_IF_ERROR(Confirmed(flags, summary->identity.cluster_id()));
   auto forced = log_tool::Force(disk, flags.path);
   if (!forced.ok()) return forced.status();
   ShowForced(flags, *forced);
@@ -346,8 +346,7 @@ absl::Status RunRestore(const Flags& flags) {
   prod::SystemRandom random;
   auto header = log_tool::VerifyBackup(disk, flags.from);
   if (!header.ok()) return header.status();
-  absl::Status confirmed = Confirmed(flags, header->cluster_id());
-  if (!confirmed.ok()) return confirmed;
+  RETURN_IF_ERROR(Confirmed(flags, header->cluster_id()));
   auto forced = log_tool::Restore(disk, flags.from, flags.path, random);
   if (!forced.ok()) return forced.status();
   ShowForced(flags, *forced);

@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "io/status_macros.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -112,8 +113,7 @@ CgroupPaths Cgroup::PathsOf(const CgroupPaths& parent, absl::string_view id) {
 
 absl::Status Cgroup::Create() const {
   for (const std::string& directory : paths_.Directories()) {
-    const absl::Status made = MakeDirectory(directory);
-    if (!made.ok()) return made;
+    RETURN_IF_ERROR(MakeDirectory(directory));
   }
   if (paths_.unified.empty()) return absl::OkStatus();
   const absl::Status enabled = EnableControllers(paths_);
@@ -185,10 +185,9 @@ absl::Status Cgroup::SetMemory(const io::ContainerLimits& limits,
   }
   const bool v2 = paths_.IsV2(memory);
   if (limits.memory_soft_bytes.has_value()) {
-    const absl::Status set = WriteCgroupFile(
+    RETURN_IF_ERROR(WriteCgroupFile(
         memory, v2 ? "memory.low" : "memory.soft_limit_in_bytes",
-        absl::StrCat(*limits.memory_soft_bytes));
-    if (!set.ok()) return set;
+        absl::StrCat(*limits.memory_soft_bytes)));
   }
   const char* const file = v2 ? "memory.max" : "memory.limit_in_bytes";
   if (!limits.memory_bytes)
@@ -277,8 +276,7 @@ void Cgroup::Kill() const {
 
 absl::Status Cgroup::Remove() const {
   for (const std::string& directory : paths_.Directories()) {
-    const absl::Status removed = RemoveCgroupTree(directory);
-    if (!removed.ok()) return removed;
+    RETURN_IF_ERROR(RemoveCgroupTree(directory));
   }
   return absl::OkStatus();
 }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "io/status_macros.h"
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/disk/disk.h"
 
@@ -141,9 +142,8 @@ absl::Status CgroupRoot::Create() {
   std::set<std::string> roots = roots_;
   roots.insert(directories.begin(), directories.end());
   if (roots != roots_ || !Exists(list_file_)) {
-    const absl::Status listed = PosixDisk().WriteFileDurably(
-        list_file_, absl::StrCat(absl::StrJoin(roots, "\n"), "\n"));
-    if (!listed.ok()) return listed;
+    RETURN_IF_ERROR(PosixDisk().WriteFileDurably(
+        list_file_, absl::StrCat(absl::StrJoin(roots, "\n"), "\n")));
     roots_ = std::move(roots);
   }
   for (const std::string& directory : directories) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::prod {
 namespace {
@@ -44,10 +45,9 @@ absl::Status OomWatch::Subscribe(const CgroupPaths& paths) {
   } else {
     events_.reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!events_) return ErrnoStatus(errno, "eventfd");
-    const absl::Status registered =
+    RETURN_IF_ERROR(
         WriteCgroupFile(paths.memory, "cgroup.event_control",
-                        absl::StrCat(events_.get(), " ", file.get()));
-    if (!registered.ok()) return registered;
+                        absl::StrCat(events_.get(), " ", file.get())));
   }
   watch_ =
       std::make_unique<FdWatch>(loop_, events_.get(), v2_ ? EPOLLPRI : EPOLLIN,

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "prod/containers/fetcher/download.h"
 #include "prod/containers/tools/archives.h"
 #include "prod/containers/tools/files.h"
@@ -29,8 +30,7 @@ absl::Status ExtractArchive(int in, uint64_t max_bytes) {
       return absl::InvalidArgumentError(
           absl::StrCat("cannot extract '", path, "': it is a device file"));
     }
-    const absl::Status extracted = writer.Extract(*reader, entry);
-    if (!extracted.ok()) return extracted;
+    RETURN_IF_ERROR(writer.Extract(*reader, entry));
   }
 }
 
@@ -50,9 +50,7 @@ absl::Status Decompress(int in, int out, uint64_t max_bytes) {
     if (n < 0) return ArchiveError(reader->get(), "cannot decompress it");
     if (n == 0) break;
     if ((bytes += n) > max_bytes) return TooLargeError(max_bytes);
-    const absl::Status written =
-        WriteAll(out, absl::string_view(buffer.data(), n));
-    if (!written.ok()) return written;
+    RETURN_IF_ERROR(WriteAll(out, absl::string_view(buffer.data(), n)));
   }
   return absl::OkStatus();
 }

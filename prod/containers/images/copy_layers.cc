@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "io/status_macros.h"
 #include "prod/containers/images/whiteouts.h"
 #include "prod/runtime/posix.h"
 
@@ -75,8 +76,7 @@ absl::Status CopyLayers(const std::vector<std::string>& layers,
     for (const std::string& layer : layers) {
       std::vector<fs::path> marks;
       MakeRoom(layer, root, &marks);
-      const absl::Status copied = Copy(layer, root);
-      if (!copied.ok()) return copied;
+      RETURN_IF_ERROR(Copy(layer, root));
       for (const fs::path& mark : marks) fs::remove_all(mark);
     }
   } catch (const fs::filesystem_error& error) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "io/status_macros.h"
 #include "prod/containers/images/whiteouts.h"
 #include "prod/containers/tools/archives.h"
 #include "prod/runtime/posix.h"
@@ -87,12 +88,10 @@ absl::Status ExtractEntries(ArchiveReader& reader) {
       continue;
     }
     DropUnsafeAttributes(entry);
-    const absl::Status extracted = writer.Extract(reader, entry);
-    if (!extracted.ok()) return extracted;
+    RETURN_IF_ERROR(writer.Extract(reader, entry));
   }
   for (const fs::path& marker : whiteouts) {
-    const absl::Status applied = ApplyWhiteout(marker);
-    if (!applied.ok()) return applied;
+    RETURN_IF_ERROR(ApplyWhiteout(marker));
   }
   return writer.Close();
 }
@@ -113,8 +112,7 @@ absl::Status UnpackLayer(const std::string& blob,
       chroot(".") != 0) {
     return ErrnoStatus(errno, directory);
   }
-  const absl::Status extracted = ExtractEntries(*reader);
-  if (!extracted.ok()) return extracted;
+  RETURN_IF_ERROR(ExtractEntries(*reader));
   const UniqueFd root(open("/", O_DIRECTORY | O_CLOEXEC));
   if (!root || syncfs(root.get()) != 0)
     return ErrnoStatus(errno, "cannot sync it");

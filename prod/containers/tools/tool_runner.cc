@@ -18,6 +18,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 
 namespace quorate::prod {
@@ -82,8 +83,7 @@ absl::StatusOr<Streams> MakeStreams(absl::string_view input) {
     stream.reset(memfd_create("tool", MFD_CLOEXEC));
     if (!stream) return ErrnoStatus(errno, "memfd_create");
   }
-  const absl::Status written = WriteAll(streams[0].get(), input);
-  if (!written.ok()) return written;
+  RETURN_IF_ERROR(WriteAll(streams[0].get(), input));
   lseek(streams[0].get(), 0, SEEK_SET);
   return streams;
 }

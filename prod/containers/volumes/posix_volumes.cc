@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 
 namespace quorate::prod {
@@ -43,8 +44,7 @@ class PosixVolumes final : public io::Volumes {
   absl::Status WriteSecret(const std::string& directory,
                            const std::string& name,
                            absl::string_view content) override {
-    const absl::Status made = MakePrivateDirectory(directory);
-    if (!made.ok()) return made;
+    RETURN_IF_ERROR(MakePrivateDirectory(directory));
     return WriteFileWithMode(absl::StrCat(directory, "/", name), content, 0444);
   }
 };

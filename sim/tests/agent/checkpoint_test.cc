@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/records.h"
+#include "io/status_macros.h"
 #include "sim/disk/file_system.h"
 #include "sim/disk/process_disk.h"
 #include "sim/network/network.h"
@@ -61,9 +62,7 @@ class CheckpointTest : public testing::Test {
     framework.set_user("root");
     framework.set_name("framework");
     framework.mutable_id()->set_value(run.framework_id);
-    const absl::Status status =
-        checkpoints.WriteFramework(run, EncodeRecord(framework));
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(checkpoints.WriteFramework(run, EncodeRecord(framework)));
     RunRecord record = WithTask("t");
     mesos::v1::ExecutorInfo& info = *record.mutable_executor()->mutable_info();
     info.mutable_executor_id()->set_value(run.executor_id);

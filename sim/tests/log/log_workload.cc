@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 
 namespace quorate::log {
 namespace {
@@ -211,8 +212,7 @@ absl::Status Replica::Truncate(uint64_t position) {
   base.set_position(position);
   base.mutable_config()->add_members()->set_id(kMe);
   base.set_config_position(0);
-  absl::Status status = storage_->SetBase(base);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(storage_->SetBase(base));
   memory_.base = position;
   return storage_->DeleteBelow(position);
 }
