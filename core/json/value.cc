@@ -18,6 +18,10 @@ const Value& Null() {
 // their parent when they are complete.
 class Builder : public Handler {
  public:
+  // `repeated` may be null.
+  explicit Builder(std::optional<std::string>* repeated)
+      : repeated_(repeated) {}
+
   void OnNull() override { Done(Value()); }
   void OnBool(bool value) override { Done(Value(value)); }
   void OnInt(int64_t value) override { Done(Value(value)); }
@@ -29,6 +33,8 @@ class Builder : public Handler {
   void OnStartObject() override { open_.emplace_back(); }
   void OnKey(absl::string_view key) override {
     open_.back().key = std::string(key);
+    if (repeated_ && open_.back().members.contains(key))
+      repeated_->emplace(key);
   }
   void OnEndObject() override {
     Value::Object members = std::move(open_.back().members);
@@ -65,6 +71,7 @@ class Builder : public Handler {
     }
   }
 
+  std::optional<std::string>* const repeated_;
   std::vector<Open> open_;
   Value root_;
 };
@@ -137,7 +144,14 @@ const Value& Value::operator[](size_t index) const {
 }
 
 absl::StatusOr<Value> Parse(absl::string_view text) {
-  Builder builder;
+  Builder builder(nullptr);
+  RETURN_IF_ERROR(Read(text, builder));
+  return builder.Take();
+}
+
+absl::StatusOr<Value> ParseAndFindRepeatedKey(
+    absl::string_view text, std::optional<std::string>& repeated) {
+  Builder builder(&repeated);
   RETURN_IF_ERROR(Read(text, builder));
   return builder.Take();
 }

@@ -43,6 +43,9 @@ class Value {
   bool is_number() const {
     return Is<int64_t>() || Is<uint64_t>() || Is<double>();
   }
+  // True for a whole number in the range of int64_t, or of uint64_t.
+  bool is_int() const { return AsInt(0) == AsInt(1); }
+  bool is_uint() const { return AsUint(0) == AsUint(1); }
   bool is_string() const { return Is<std::string>(); }
   bool is_array() const { return Is<Array>(); }
   bool is_object() const { return Is<Object>(); }
@@ -73,8 +76,11 @@ class Value {
   Data data_;
 };
 
-// Errors as json::Read. Of repeated keys the last counts.
+// Fails as json::Read does. If an object repeats a key, the last value counts.
 absl::StatusOr<Value> Parse(absl::string_view text);
+// Like Parse, and sets `repeated` to the last key that an object repeats.
+absl::StatusOr<Value> ParseAndFindRepeatedKey(
+    absl::string_view text, std::optional<std::string>& repeated);
 
 }  // namespace quorate::json
 
