@@ -51,7 +51,7 @@ class LogObserver {
   virtual void OnVoted(uint64_t /*position*/, uint64_t /*round*/,
                        const std::string& /*member*/,
                        const std::string& /*hash*/) {}
-  // This entry is about to be sent to `members`, who vote at the position.
+  // This entry is about to be sent to `members`, the voters at the position.
   virtual void OnProposed(uint64_t /*position*/, uint64_t /*round*/,
                           const std::string& /*member*/,
                           const std::string& /*hash*/,
@@ -67,10 +67,11 @@ class LogObserver {
 };
 
 struct LogOptions {
-  // Created when missing; locked while the node lives.
+  // The directory is created if it is missing, and locked while the node
+  // exists.
   std::string directory;
-  // What the operator declares: the log should have 2*quorum-1 members. Never
-  // used to count votes.
+  // The operator declares that the log should have 2*quorum-1 members. Votes
+  // are never counted against this value.
   int quorum = 1;
   // Whether an empty node may take part in forming a new cluster.
   bool auto_initialize = true;
@@ -78,7 +79,7 @@ struct LogOptions {
   // If not empty, the node neither forms nor joins a log before CheckRecord is
   // called.
   std::string record;
-  // Where other members reach this one.
+  // Other members reach this one at this address.
   io::Endpoint address;
   // The protocol versions of this release. Only simulations of other releases
   // change them.
@@ -104,29 +105,33 @@ struct LogOptions {
   // heartbeat for a random time between these two.
   io::Duration min_election_timeout = std::chrono::milliseconds(600);
   io::Duration max_election_timeout = std::chrono::milliseconds(900);
-  // How long exactly 2*quorum-1 empty nodes must have seen each other.
+  // Exactly 2*quorum-1 empty nodes must have seen each other for this long
+  // before they form a cluster.
   io::Duration formation_delay = std::chrono::seconds(1);
-  // How long a change of the members may take before it is given up.
+  // A change of the members is abandoned after this time.
   io::Duration membership_timeout = std::chrono::seconds(60);
   // Every record is read, and repaired from a peer if damaged, that often.
   io::Duration scrub_interval = std::chrono::hours(24);
 
-  // On disk: two journal segments, and space set aside for truncation.
+  // These are the sizes of each of the two journal segments, and of the disk
+  // space that is set aside for a truncation.
   uint64_t segment_bytes = uint64_t{32} << 20;
   uint64_t reserve_bytes = uint64_t{64} << 20;
 
-  // Outlives the node; may be null.
+  // The observer may be null; otherwise it outlives the node.
   LogObserver* observer = nullptr;
-  // Holds `directory` and outlives the node; null: the environment's disk.
+  // This disk holds `directory` and outlives the node. If it is null, the node
+  // uses the environment's disk.
   io::Disk* disk = nullptr;
 };
 
-// The largest entry. It must also fit into half of a journal segment.
+// This is the size limit of an entry, which must also fit into half of a
+// journal segment.
 inline constexpr size_t kMaxEntryBytes = 16 << 20;
-// Appends that wait to be proposed; more are refused.
+// At most this many appends wait to be proposed; further ones are rejected.
 inline constexpr size_t kMaxQueuedAppends = 100000;
 
-// A view for operators and for the simulator's checkers.
+// LogStatus describes a replica for operators and for the simulator's checkers.
 struct LogStatus {
   std::string member_id;    // 16 bytes
   std::string cluster_id;   // 16 bytes, empty before genesis
@@ -151,9 +156,10 @@ struct LogStatus {
   std::vector<std::string> members;  // ids, sorted
   uint64_t config_position = 0;
   bool voting = false;  // The start handshake is over and it votes.
-  // Why the log makes no progress ("waiting for 1 more member: ..."), or empty.
+  // This says why the log makes no progress ("waiting for 1 more member: ...").
+  // It is empty if the log does.
   std::string explanation;
-  // What an operator can do about it, or empty.
+  // This says what an operator can do about it, and may be empty.
   std::string remedy;
 
   struct Peer {
@@ -177,14 +183,14 @@ struct LogStatus {
   };
   std::vector<Refusal> refusals;
   int declared_quorum = 0;  // by this replica
-  // By the names under which they are published, "log/..." .
+  // The keys are the published names, which begin with "log/".
   std::map<std::string, double> metrics;
 };
 const char* ToString(LogStatus::State state);
 
 // The fields of LogStatus that are cheap to read.
 struct LogProgress {
-  absl::string_view member_id;  // until the node runs again
+  absl::string_view member_id;  // Valid until the node handles its next event.
   LogStatus::State state = LogStatus::State::kOpening;
   uint64_t learned_upto = 0;
 };
@@ -193,7 +199,7 @@ struct LogProgress {
 struct MemberChange {
   std::vector<std::string> add;
   std::vector<std::string> remove;
-  // More than one addition, removal or swap at once.
+  // Whether more than one addition, removal or swap is allowed at once.
   bool bulk = false;
   std::string reason;
 };
@@ -235,7 +241,7 @@ class LogNode {
   };
   struct Range {
     std::vector<Committed> entries;
-    uint64_t next = 0;  // where to read on
+    uint64_t next = 0;  // The next Read continues at this position.
   };
   using OnRead = std::function<void(absl::StatusOr<Range>)>;
 
@@ -251,8 +257,8 @@ class LogNode {
   // Opens the disk and starts answering peers.
   void Start();
 
-  // Where other members may be; replaces the earlier list. Votes are never
-  // attributed to addresses.
+  // Replaces the list of addresses at which other members may be found. Votes
+  // are never attributed to addresses.
   void SetPeers(const std::vector<io::Endpoint>& addresses);
 
   // Checks the cluster id that is recorded outside the log: 16 bytes, or empty
@@ -281,10 +287,11 @@ class LogNode {
   // As Resign, but first asks the most up-to-date member to campaign at once.
   void TransferLeadership();
 
-  // FailedPrecondition when not leading, InvalidArgument when too large,
-  // ResourceExhausted when too many are queued, and Aborted when leadership
-  // was lost while the entry was under way: it may be chosen or not. Appends
-  // that wait share the next position, in order.
+  // `done` receives the position of the committed entry. It fails with
+  // FailedPrecondition if this node does not lead, InvalidArgument if the entry
+  // is too large, ResourceExhausted if too many are queued, and Aborted if
+  // leadership was lost meanwhile, in which case the entry may or may not be
+  // chosen. Appends that wait share the next position, in order.
   void Append(std::string payload, OnAppended done);
 
   // Permanently discards the entries below `to` on every member. Everything
@@ -292,15 +299,16 @@ class LogNode {
   // if `to` is not a committed position, and otherwise as Append.
   void Truncate(uint64_t to, OnAppended done);
 
-  // Client entries of [from, to), from this node's disk; as many as fit into
-  // a bounded answer. OutOfRange below the base or above what is learned;
-  // DataLoss while damage is repaired, Unavailable while the disk is full. Not
-  // linearizable: see Barrier.
+  // Reads the client entries of [from, to) from this node's disk, as many as
+  // fit into a bounded answer. It fails with OutOfRange below the base or above
+  // what is learned, with DataLoss while damage is being repaired, and with
+  // Unavailable while the disk is full. It is not linearizable; see Barrier.
   void Read(uint64_t from, uint64_t to, OnRead done);
 
-  // Linearizable reads: answers OK, with everything delivered that was
-  // committed when it was called, once a quorum has confirmed, after the
-  // call, that this node leads. FailedPrecondition or Aborted otherwise.
+  // Makes a read linearizable. `done` receives OK once a quorum has confirmed,
+  // after the call, that this node leads; every entry that was committed before
+  // the call has been delivered by then. Otherwise it receives
+  // FailedPrecondition or Aborted.
   void Barrier(OnDone done);
 
   // Call this on the leader. `done` receives OK once the change is committed
@@ -311,7 +319,7 @@ class LogNode {
   LogStatus status() const;
   LogProgress progress() const;
   size_t queued_appends() const;
-  // The names in LogStatus::metrics, also while the disk is being opened.
+  // Returns the keys of LogStatus::metrics, which are the same in every state.
   static std::vector<std::string> MetricNames();
 
  private:

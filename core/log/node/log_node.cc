@@ -17,7 +17,7 @@ void LogNode::SetPeers(const std::vector<io::Endpoint>& addresses) {
   core_->SetPeers(addresses);
 }
 void LogNode::CheckRecord(std::string cluster_id, OnDone done) {
-  core_->CheckRecord(std::move(cluster_id), std::move(done));
+  core_->bootstrap().CheckRecord(std::move(cluster_id), std::move(done));
 }
 void LogNode::Accept(std::unique_ptr<wire::Link> link) {
   core_->peers().Accept(std::move(link));
@@ -26,24 +26,28 @@ void LogNode::SetAuthenticator(wire::Authenticator* authenticator) {
   core_->SetAuthenticator(authenticator);
 }
 wire::Handshake LogNode::MyHandshake() const { return core_->MyHandshake(); }
-void LogNode::Elect(OnElected done) { core_->Elect(std::move(done)); }
-void LogNode::Resign() { core_->Resign(); }
-void LogNode::TransferLeadership() { core_->TransferLeadership(); }
+void LogNode::Elect(OnElected done) {
+  core_->leadership().Elect(std::move(done));
+}
+void LogNode::Resign() { core_->leadership().Resign(); }
+void LogNode::TransferLeadership() { core_->leadership().TransferLeadership(); }
 void LogNode::Append(std::string payload, OnAppended done) {
-  core_->Append(std::move(payload), std::move(done));
+  core_->appends().Append(std::move(payload), std::move(done));
 }
 void LogNode::Truncate(uint64_t to, OnAppended done) {
-  core_->Truncate(to, std::move(done));
+  core_->appends().Truncate(to, std::move(done));
 }
 void LogNode::Read(uint64_t from, uint64_t to, OnRead done) {
-  core_->Read(from, to, std::move(done));
+  core_->reader().Read(from, to, std::move(done));
 }
-void LogNode::Barrier(OnDone done) { core_->Barrier(std::move(done)); }
+void LogNode::Barrier(OnDone done) {
+  core_->heartbeats().Barrier(std::move(done));
+}
 void LogNode::ChangeMembers(const MemberChange& change, OnDone done) {
-  core_->ChangeMembers(change, std::move(done));
+  core_->changes().Request(change, std::move(done));
 }
-LogStatus LogNode::status() const { return core_->status(); }
-LogProgress LogNode::progress() const { return core_->progress(); }
-size_t LogNode::queued_appends() const { return core_->queued_appends(); }
+LogStatus LogNode::status() const { return core_->reporter().status(); }
+LogProgress LogNode::progress() const { return core_->reporter().progress(); }
+size_t LogNode::queued_appends() const { return core_->appends().queued(); }
 
 }  // namespace quorate::log

@@ -34,12 +34,12 @@ class Peers::Dialed final : public wire::Dialer::Listener {
   }
 
   void OnRefused(const absl::Status& reason) override {
-    refusal_ = std::string(reason.message());
+    rejection_ = std::string(reason.message());
   }
 
   const MemberId& member() const { return member_; }
   const io::Endpoint& address() const { return address_; }
-  const std::string& refusal() const { return refusal_; }
+  const std::string& rejection() const { return rejection_; }
   uint32_t version() const { return dialer_->version(); }
   bool up() const { return dialer_->up(); }
   bool Send(absl::string_view payload) { return dialer_->Send(payload); }
@@ -47,8 +47,8 @@ class Peers::Dialed final : public wire::Dialer::Listener {
  private:
   Peers* const peers_;
   MemberId member_;
-  io::Endpoint address_;  // as the other side names itself
-  std::string refusal_;   // Empty: none.
+  io::Endpoint address_;   // The address that the peer advertises.
+  std::string rejection_;  // Empty unless a handshake was rejected.
   std::unique_ptr<wire::Dialer> dialer_;
 };
 
@@ -67,7 +67,7 @@ class Peers::Accepted final : public wire::Link::Listener {
   }
   void OnClosed(const absl::Status&) override {
     closed_ = true;
-    // Not from inside its own callback.
+    // The link must not be destroyed inside its own callback.
     reap_ = peers_->environment_.clock().RunAfter(
         io::Duration::zero(), [this] { peers_->accepted_.erase(id_); });
   }
@@ -132,14 +132,16 @@ bool Peers::SendToProcesses(const MemberId* to, absl::string_view payload) {
   std::vector<Process> reached;
   const auto send = [&](auto& link, bool again) {
     if (to != nullptr && link.member() != *to) return;
-    if (Mutated(Bug::kOneCopyNotified) && to != nullptr && !reached.empty()) return;
+    if (Mutated(Bug::kOneCopyNotified) && to != nullptr && !reached.empty()) {
+      return;
+    }
     const Process process(link.member(), link.address());
     if (!again && std::ranges::count(reached, process) != 0) return;
     if (link.Send(payload)) reached.push_back(process);
   };
-  // A copy may have the flags of the original, too, and name its address.
+  // A clone may run with the original's flags and advertise the same address.
   for (auto& [address, dialed] : dialed_) send(*dialed, /*again=*/true);
-  // The newest first: an older one may be half dead.
+  // The newest link goes first, because an older one may be half-open.
   for (auto link = accepted_.rbegin(); link != accepted_.rend(); ++link) {
     send(*link->second, /*again=*/false);
   }
@@ -177,12 +179,12 @@ uint32_t Peers::VersionOf(const MemberId& member) const {
   return 0;
 }
 
-std::map<io::Endpoint, std::string> Peers::Refusals() const {
-  std::map<io::Endpoint, std::string> refusals;
+std::map<io::Endpoint, std::string> Peers::Rejections() const {
+  std::map<io::Endpoint, std::string> rejections;
   for (const auto& [address, dialed] : dialed_) {
-    if (!dialed->refusal().empty()) refusals[address] = dialed->refusal();
+    if (!dialed->rejection().empty()) rejections[address] = dialed->rejection();
   }
-  return refusals;
+  return rejections;
 }
 
 }  // namespace quorate::log

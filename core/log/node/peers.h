@@ -1,5 +1,5 @@
-// The links to other replicas: a dialer for each known address, and the links
-// that others have opened to us.
+// Peers owns the links to other replicas: a dialer for each known address, and
+// the links that other replicas and tools have opened to this one.
 
 #ifndef QUORATE_CORE_LOG_NODE_PEERS_H_
 #define QUORATE_CORE_LOG_NODE_PEERS_H_
@@ -21,21 +21,21 @@ class Peers {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // A new link leads there.
+    // A new link to this member is up.
     virtual void OnPeerUp(const MemberId& member) = 0;
-    // The link broke that was dialed to a process with that id, which names
-    // that address as its own.
+    // A dialed link has broken. The process at its other end had this id and
+    // advertised this address.
     virtual void OnPeerDown(const MemberId& member,
                             const io::Endpoint& address) = 0;
-    // Sets `*from` to who sent it, before anything else: the link then leads
-    // to that member, whatever its handshake said. Leaves it alone when that
-    // cannot be told.
+    // The listener sets `*from` to the sender before it does anything else. The
+    // link then counts as a link to that member, whatever its handshake said.
+    // If the sender is unknown, the listener leaves `*from` unchanged.
     virtual void OnMessage(absl::string_view payload, MemberId* from) = 0;
   };
 
   static constexpr size_t kMaxAccepted = 200;
 
-  // `mine` is asked at each dial. All arguments outlive the object.
+  // `mine` is called at each dial. All arguments outlive the object.
   Peers(io::Environment& environment, std::function<wire::Handshake()> mine,
         Listener* listener);
   ~Peers();
@@ -43,25 +43,26 @@ class Peers {
   void SetAddresses(const std::vector<io::Endpoint>& addresses);
   void Accept(std::unique_ptr<wire::Link> link);
 
-  // Once to each process that has that id, told apart by their addresses: one
-  // that runs on an old copy of the disk must not swallow what is meant for the
-  // member. False when no link leads there.
+  // Sends to each process that has the id `to`. Processes are distinguished by
+  // their addresses, so that one on an old copy of the disk cannot swallow the
+  // member's messages. Returns false if there is no such link.
   bool Send(const MemberId& to, absl::string_view payload);
-  // Over every link that does: the usual one may be half dead.
+  // Sends over every link to `to`, because the usual one may be half-open.
   void SendToEach(const MemberId& to, absl::string_view payload);
-  // Once to each process; also to one whose id is not known yet.
+  // Sends to each process, including those whose ids are not known yet.
   void SendToAll(absl::string_view payload);
 
-  // Of a link to that member; 0 when there is none.
+  // Returns the protocol version of a link to `member`, or 0 if there is none.
   uint32_t VersionOf(const MemberId& member) const;
-  // Who answers at a known address and is refused, and why.
-  std::map<io::Endpoint, std::string> Refusals() const;
+  // Returns the known addresses at which the handshake was rejected, each with
+  // the reason.
+  std::map<io::Endpoint, std::string> Rejections() const;
 
  private:
   class Dialed;
   class Accepted;
 
-  // `to` is null for all.
+  // A null `to` selects all processes.
   bool SendToProcesses(const MemberId* to, absl::string_view payload);
 
   io::Environment& environment_;

@@ -1,0 +1,80 @@
+#include "core/log/node/admin_service.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::log {
+
+AdminService::AdminService(const LogOptions& options, Outbox& outbox,
+                           const ProposerDriver& proposer,
+                           MemberChanges& changes, AppendQueue& appends,
+                           const LeaderWatch& watch,
+                           const StatusReporter& reporter)
+    : options_(options),
+      outbox_(outbox),
+      proposer_(proposer),
+      changes_(changes),
+      appends_(appends),
+      watch_(watch),
+      reporter_(reporter) {}
+
+void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
+  const uint64_t id = request->id();
+  AdminReply reply;
+  if (request->has_status()) {
+    *reply.mutable_status() = reporter_.StatusProto();
+    return Answer(from, id, absl::OkStatus(), std::move(reply));
+  }
+  if (request->has_append() && !options_.tools_append) {
+    return Answer(
+        from, id,
+        absl::PermissionDeniedError("tools may not append to this log"),
+        std::move(reply));
+  }
+  if (!proposer_.leading()) {
+    return Answer(from, id,
+                  absl::FailedPreconditionError(
+                      watch_.LeaderAddress().empty()
+                          ? "this replica does not lead, and knows no leader"
+                          : absl::StrCat("this replica does not lead; ask ",
+                                         watch_.LeaderAddress())),
+                  std::move(reply));
+  }
+  if (request->has_append()) {
+    return appends_.Append(std::move(*request->mutable_append()),
+                           [this, from, id](absl::StatusOr<uint64_t> position) {
+                             AdminReply appended;
+                             if (position.ok()) {
+                               appended.set_position(*position);
+                             }
+                             Answer(from, id, position.status(),
+                                    std::move(appended));
+                           });
+  }
+  MemberChange change;
+  const ChangeMembers& wanted = request->change_members();
+  change.add.assign(wanted.add().begin(), wanted.add().end());
+  change.remove.assign(wanted.remove().begin(), wanted.remove().end());
+  change.bulk = wanted.bulk();
+  change.reason = wanted.reason();
+  changes_.Request(change, [this, from, id](const absl::Status& status) {
+    Answer(from, id, status, AdminReply());
+  });
+}
+
+void AdminService::Answer(const MemberId& to, uint64_t id,
+                          const absl::Status& status, AdminReply reply) {
+  reply.set_id(id);
+  reply.set_code(static_cast<int>(status.code()));
+  reply.set_message(std::string(status.message()));
+  if (!proposer_.leading() && !watch_.LeaderAddress().empty()) {
+    reply.set_leader_address(std::string(watch_.LeaderAddress()));
+  }
+  Outgoing message{to, {}, 0};
+  *message.message.mutable_admin_reply() = std::move(reply);
+  outbox_.Send(std::move(message));
+}
+
+}  // namespace quorate::log

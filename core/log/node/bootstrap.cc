@@ -1,0 +1,111 @@
+#include "core/log/node/bootstrap.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/log/paxos/messages.h"
+
+namespace quorate::log {
+
+Bootstrap::Bootstrap(io::Clock& clock, const LogOptions& options,
+                     LocalReplica& replica, const Applier& applier,
+                     HelloSender& hellos, std::function<void()> on_genesis)
+    : clock_(clock),
+      options_(options),
+      replica_(replica),
+      applier_(applier),
+      hellos_(hellos),
+      on_genesis_(std::move(on_genesis)) {}
+
+void Bootstrap::Start(bool has_peers) {
+  std::optional<Config> pinned;
+  if (replica_.identity().status() == PINNED) {
+    pinned = replica_.identity().members();
+  }
+  formation_.emplace(
+      replica_.me(),
+      Formation::Options{.quorum = options_.quorum,
+                         .auto_initialize = options_.auto_initialize,
+                         .record = options_.record,
+                         .delay = options_.formation_delay},
+      std::move(pinned));
+  formation_->set_others(has_peers);
+}
+
+void Bootstrap::SetHasPeers(bool has_peers) {
+  if (formation_) formation_->set_others(has_peers);
+}
+
+void Bootstrap::OnHello(const LogMessage& message) {
+  Formation::Output output;
+  formation_->OnHello(clock_.Now(), message.from(),
+                      {message.cluster_id(), message.generation()},
+                      message.hello(), &output);
+  CarryOut(std::move(output));
+}
+
+void Bootstrap::OnTick(io::Instant now) {
+  Formation::Output output;
+  formation_->OnTick(now, &output);
+  CarryOut(std::move(output));
+}
+
+void Bootstrap::CarryOut(Formation::Output output) {
+  SuperblockProto identity = replica_.identity();
+  if (output.genesis) {
+    identity.set_status(ACTIVE);
+    identity.set_cluster_id(output.genesis->cluster_id);
+    identity.set_generation(output.genesis->generation);
+    *identity.mutable_members() = output.genesis->members;
+    formation_.reset();
+    replica_.SaveIdentity(identity, [this] {
+      on_genesis_();
+      LOG(INFO) << "the log of cluster " << ShortId(replica_.cluster_id())
+                << " began with " << applier_.config().members_size()
+                << " members; this replica is "
+                << (applier_.Votes(replica_.me()) ? "one of them"
+                                                  : "not one of them");
+      hellos_.Send();
+    });
+  } else if (output.pin) {
+    identity.set_status(PINNED);
+    *identity.mutable_members() = *output.pin;
+    replica_.SaveIdentity(identity, [this] {
+      formation_->OnPinned(replica_.identity().members());
+      hellos_.Send();
+      OnTick(clock_.Now());
+    });
+  }
+}
+
+Explanation Bootstrap::Explain() const {
+  return formation_ ? formation_->Explain() : Explanation{"forming a log", ""};
+}
+
+void Bootstrap::CheckRecord(std::string cluster_id, LogNode::OnDone done) {
+  recorded_ = std::move(cluster_id);
+  record_done_ = std::move(done);
+  // `done` must not run inside this call.
+  record_timer_ =
+      clock_.RunAfter(io::Duration::zero(), [this] { AnswerRecord(); });
+}
+
+void Bootstrap::AnswerRecord() {
+  if (!record_done_ || !replica_.opened()) return;
+  record_timer_.Cancel();
+  if (formation_) formation_->OnRecord(recorded_);
+  const std::string& mine = replica_.identity().cluster_id();
+  const LogNode::OnDone done = std::exchange(record_done_, nullptr);
+  if (mine.empty() || recorded_.empty() || mine == recorded_) {
+    return done(absl::OkStatus());
+  }
+  done(absl::FailedPreconditionError(absl::StrCat(
+      options_.record, " names cluster ", absl::BytesToHexString(recorded_),
+      ", and the log in ", options_.directory, " is of cluster ",
+      absl::BytesToHexString(mine))));
+}
+
+}  // namespace quorate::log

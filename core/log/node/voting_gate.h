@@ -1,0 +1,71 @@
+// VotingGate decides whether the local acceptor may vote. After a start, the
+// acceptor does not vote until the Handshake with the other members has shown
+// no sign of a restored or cloned disk. A replica whose disk is stale is
+// quarantined permanently, and one that sees a later generation of its log
+// stops voting; either also steps down.
+
+#ifndef QUORATE_CORE_LOG_NODE_VOTING_GATE_H_
+#define QUORATE_CORE_LOG_NODE_VOTING_GATE_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/log/log_node.h"
+#include "core/log/node/applier.h"
+#include "core/log/node/leadership.h"
+#include "core/log/node/local_replica.h"
+#include "core/log/paxos/handshake.h"
+#include "core/log/paxos/types.h"
+#include "io/clock.h"
+
+namespace quorate::log {
+
+class VotingGate {
+ public:
+  // `settle` runs when the handshake has stopped waiting for slow members.
+  VotingGate(io::Clock& clock, const LogOptions& options,
+             LogNode::Listener* application, LocalReplica& replica,
+             const Applier& applier, Leadership& leadership,
+             std::function<void()> settle);
+
+  // Starts the handshake. Call it when the replica has become active, and call
+  // Update afterwards.
+  void Activate(bool has_peers);
+  // Allows or forbids voting according to the current state. It does nothing
+  // before Activate.
+  void Update();
+
+  // These require that Activate has been called.
+  void OnConfig(const std::vector<MemberId>& members);
+  void OnHelloReply(const LogMessage& message);
+  // A peer belongs to this other generation of the same log.
+  void OnOtherGeneration(uint32_t generation);
+  const Handshake& handshake() const { return *handshake_; }
+
+  // Whether this replica is a member and its acceptor may vote.
+  bool Voting() const;
+  // Calls LogNode::Listener::OnVoting if the answer has changed.
+  void NotifyApplication();
+
+ private:
+  void Quarantine(const std::string& reason);
+
+  io::Clock& clock_;
+  const LogOptions& options_;
+  LogNode::Listener* const application_;
+  LocalReplica& replica_;
+  const Applier& applier_;
+  Leadership& leadership_;
+  const std::function<void()> settle_;
+
+  std::optional<Handshake> handshake_;
+  io::Timer handshake_timer_;
+  bool notified_voting_ = false;  // The application received this last.
+};
+
+}  // namespace quorate::log
+
+#endif  // QUORATE_CORE_LOG_NODE_VOTING_GATE_H_
