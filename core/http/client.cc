@@ -98,6 +98,7 @@ class ClientConnection::Core final : public io::Connection::Listener,
         options_(options) {}
 
   const io::Endpoint& server() const { return server_; }
+  bool has_connected() const { return has_connected_; }
 
   void Add(const Request& request, Call call);
   void Stop();
@@ -128,6 +129,7 @@ class ClientConnection::Core final : public io::Connection::Listener,
   const io::Endpoint server_;
   const ClientOptions options_;
   bool stopped_ = false;
+  bool has_connected_ = false;
 
   std::list<Call> calls_;  // The first is being answered when `active_`.
   bool active_ = false;
@@ -213,6 +215,7 @@ void ClientConnection::Core::OnConnected(
   connector_ = nullptr;
   if (connection.ok()) {
     connection_ = *std::move(connection);
+    has_connected_ = true;
     last_used_ = clock_.Now();
     connection_->Start(this);
     return SendNext();
@@ -356,5 +359,6 @@ void ClientConnection::PauseStream() { core_->SetPaused(true); }
 void ClientConnection::ResumeStream() { core_->SetPaused(false); }
 
 const io::Endpoint& ClientConnection::server() const { return core_->server(); }
+bool ClientConnection::has_connected() const { return core_->has_connected(); }
 
 }  // namespace quorate::http

@@ -33,8 +33,8 @@ namespace quorate::http {
 
 struct ClientOptions {
   io::Duration connect_timeout = std::chrono::seconds(5);
-  // From sending a request to the end of its response (of its header, for a
-  // stream). Opening the connection has its own limit.
+  // Limits the time from sending a request to the end of its response, or of
+  // the head for a stream. It does not include opening the connection.
   io::Duration response_timeout = std::chrono::seconds(30);
   size_t max_header_bytes = 64 << 10;
   size_t max_body_bytes = 256 << 20;
@@ -49,14 +49,14 @@ class ClientConnection {
     // Status and headers have arrived; `body` is empty.
     std::function<void(const Response& head)> on_head;
     std::function<void(absl::string_view bytes)> on_data;
-    // The end: OK when the message ended properly. Also the outcome when no
-    // head arrived.
+    // The last callback, even if no head arrived. The status is OK if the
+    // message ended properly.
     std::function<void(const absl::Status&)> on_closed;
   };
 
   ClientConnection(io::Clock& clock, io::Network& network, io::Endpoint server,
                    ClientOptions options);
-  // Drops everything, without callbacks.
+  // Drops all requests, without callbacks.
   ~ClientConnection();
 
   // Unavailable or DeadlineExceeded when there is no answer: the server may
@@ -66,16 +66,18 @@ class ClientConnection {
   // fail. Adds Host and Content-Length.
   void Send(Request request, OnResponse done);
 
-  // Must be the only request of this ClientConnection. Errors as for Send, to
-  // on_closed.
+  // Must be the only request of this ClientConnection. on_closed receives the
+  // same errors as Send reports.
   void SendForStream(Request request, StreamCallbacks callbacks);
 
-  // Back-pressure, for a stream: while it is paused nothing more is read of it.
-  // What has arrived already may still be told.
+  // Back-pressure for a stream: nothing more is read while it is paused. Bytes
+  // that have already arrived may still be delivered.
   void PauseStream();
   void ResumeStream();
 
   const io::Endpoint& server() const;
+  // True once a connection to the server has been established.
+  bool has_connected() const;
 
  private:
   class Core;

@@ -1,4 +1,4 @@
-// Bodies in gzip.
+// Compresses and decompresses message bodies with gzip.
 
 #ifndef QUORATE_CORE_HTTP_GZIP_H_
 #define QUORATE_CORE_HTTP_GZIP_H_

@@ -47,7 +47,7 @@ class HeadTokenizer : public beast::http::basic_parser<kIsRequest> {
   }
 
   bool too_many_headers() const { return too_many_headers_; }
-  // Of those that tell the end of the body.
+  // Counts the fields that determine where the body ends.
   int framing_fields() const { return framing_fields_; }
 
  private:

@@ -13,7 +13,7 @@
 //     }
 //   }
 //
-// What is read does not depend on how the bytes are cut into inputs.
+// The result does not depend on how the bytes are split into inputs.
 
 #ifndef QUORATE_CORE_HTTP_PARSER_H_
 #define QUORATE_CORE_HTTP_PARSER_H_
@@ -40,9 +40,9 @@ enum class Framing { kNone, kLength, kChunked, kUntilClose };
 
 // A message without its body.
 struct Head {
-  std::string method;  // Of a request.
+  std::string method;  // Only in a request.
   std::string target;
-  int status = 0;  // Of a response.
+  int status = 0;  // Only in a response.
   int minor_version = 1;
   Headers headers;
   // Whether the connection may carry another message after this one.
@@ -60,7 +60,7 @@ class LineScanner {
   Result Scan(absl::string_view* input);
   void Reset(bool has_start_line, const ParserLimits& limits);
 
-  // Apart from empty lines before the start line.
+  // True once a byte has been read, ignoring empty lines before the start line.
   bool started() const { return started_; }
   int error_status() const { return error_status_; }
   const char* error() const { return error_; }
@@ -107,12 +107,12 @@ class Parser {
   // After kHead: this and all later bodies may have any length.
   void LiftBodyLimit() { limits_.max_body_bytes = UINT64_MAX; }
 
-  // With kHead.
+  // Valid after kHead.
   const Head& head() const { return head_; }
   Head TakeHead() { return std::move(head_); }
-  // With kBody: a piece of the input.
+  // Valid after kBody. Points into the input.
   absl::string_view body() const { return body_; }
-  // With kError: the status with which a server refuses.
+  // Valid after kError: the status with which a server should respond.
   int error_status() const { return error_status_; }
   const std::string& error() const { return error_; }
 
@@ -159,8 +159,8 @@ class Parser {
   std::string buffer_;  // The beginning of a head.
   Head head_;
   absl::string_view body_;
-  uint64_t left_ = 0;        // Of the body or the chunk.
-  uint64_t body_bytes_ = 0;  // Announced or, without announcement, received.
+  uint64_t left_ = 0;        // Bytes left in the body or the chunk.
+  uint64_t body_bytes_ = 0;  // As declared, or else as received so far.
   int chunk_digits_ = 0;
   size_t extension_bytes_ = 0;
   int error_status_ = 0;

@@ -1,4 +1,4 @@
-// Paths to handlers.
+// Routes requests to handlers by path and method.
 
 #ifndef QUORATE_CORE_HTTP_ROUTER_H_
 #define QUORATE_CORE_HTTP_ROUTER_H_

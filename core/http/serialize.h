@@ -1,4 +1,4 @@
-// Messages to bytes.
+// Serializes the parts of HTTP messages.
 
 #ifndef QUORATE_CORE_HTTP_SERIALIZE_H_
 #define QUORATE_CORE_HTTP_SERIALIZE_H_

@@ -17,7 +17,7 @@
 // clock; what is given to them then is dropped.
 //
 // A request body in gzip arrives unpacked; a response body worth it leaves in
-// gzip when the client accepts that. Of streams, only documents do.
+// gzip when the client accepts that. Among streams, only documents do.
 //
 // Idle connections stay open, because clients of Mesos take the loss of one for
 // the loss of their subscription. See Server::ShedIdle.
@@ -47,12 +47,12 @@ struct ServerOptions {
   size_t max_body_bytes = 64 << 20;
   size_t max_pipelined_requests = 64;
   size_t max_connections = 20000;
-  // From the first byte of a request to the end of its headers.
+  // Limits the time from a request's first byte to the end of its headers.
   io::Duration header_timeout = std::chrono::seconds(10);
   // While a body arrives, each such period must bring at least 1 KiB of it per
   // second, or its end.
   io::Duration body_timeout = std::chrono::seconds(30);
-  // Of a connection whose peer does not take the responses.
+  // Closes a connection whose peer does not read the responses for this long.
   io::Duration idle_timeout = std::chrono::minutes(5);
   // Whether a GET with ?jsonp=NAME gets a successful JSON answer wrapped in a
   // call of NAME.
@@ -60,21 +60,23 @@ struct ServerOptions {
 };
 
 // A response that is sent piece by piece: as chunks, unless its length was
-// told. Destroying it without Close cuts the connection, so that the peer sees
+// given. Destroying it without Close cuts the connection, so that the peer sees
 // a truncated message.
 class Stream {
  public:
   virtual ~Stream() = default;
 
-  // Sends a piece; not more than the length, if that was told. False when more
-  // than io::Connection::kHighWaterBytes are queued; still accepted. What is
-  // written after the peer left is dropped.
+  // Sends a piece. The total must not exceed the length, if one was given.
+  // Returns false, but still accepts the bytes, when more than
+  // io::Connection::kHighWaterBytes are queued. Drops them if the peer has
+  // left.
   virtual bool Write(absl::string_view bytes) = 0;
-  // Bytes that the peer has not taken yet: whoever feeds a stream bounds it.
+  // Counts the bytes that the peer has not read yet. The writer must bound
+  // them.
   virtual size_t queued_bytes() const = 0;
   // Called, from the event loop, each time that the peer has taken enough after
-  // Write said false. Not after Close, or after destruction of the stream or
-  // the server.
+  // Write returned false. Not after Close, or after destruction of the stream
+  // or the server.
   virtual void OnWritable(std::function<void()> callback) = 0;
   // Ends the message properly; cuts the connection when less than the length
   // was written.

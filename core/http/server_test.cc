@@ -119,7 +119,7 @@ TEST_F(ServerTest, ServesBytesThatWereReadBefore) {
   EXPECT_EQ(Exchange(*peer, "HTTP/1.1\r\n\r\n"), Ok("/now1") + Ok("/now2"));
 }
 
-TEST_F(ServerTest, TellsTheHandlerAboutTheRequest) {
+TEST_F(ServerTest, PassesRequestDetailsToTheHandler) {
   auto peer = Connect();
   Exchange(
       *peer,
@@ -502,7 +502,7 @@ TEST_F(ServerTest, IdleConnectionsStay) {
   EXPECT_TRUE(absl::EndsWith(waiting->Take(), "at last"));
 }
 
-TEST_F(ServerTest, ReadersWhoDoNotReadAreCutOff) {
+TEST_F(ServerTest, DisconnectsClientsThatDoNotRead) {
   auto peer = Connect(Get("/"));
   peer->PauseReading();
   clock_.Run();
@@ -628,32 +628,32 @@ TEST_F(ServerTest, StreamsKnowWhatIsQueued) {
 TEST_F(ServerTest, StreamsLearnThatThereIsRoomAgain) {
   auto peer = Connect();
   auto stream = Subscribe(*peer);
-  int told = 0;
-  stream->OnWritable([&] { ++told; });
+  int notified = 0;
+  stream->OnWritable([&] { ++notified; });
   const std::string megabyte(1 << 20, 'x');
   for (int i = 1; i <= 2; ++i) {
     peer->PauseReading();
     EXPECT_FALSE(stream->Write(megabyte));
     clock_.Run();
-    EXPECT_EQ(told, i - 1);
+    EXPECT_EQ(notified, i - 1);
     peer->ResumeReading();
     clock_.Run();
-    EXPECT_EQ(told, i);
+    EXPECT_EQ(notified, i);
   }
   // One that waits behind another request's answer.
   Exchange(*peer, Get("/2"));
   auto second = TakeResponder().StartStream(200, {});
-  int told_second = 0;
-  second->OnWritable([&] { ++told_second; });
+  int notified_second = 0;
+  second->OnWritable([&] { ++notified_second; });
   EXPECT_FALSE(second->Write(megabyte));
   clock_.Run();
-  EXPECT_EQ(told_second, 0);
+  EXPECT_EQ(notified_second, 0);
   stream->Close();
   clock_.Run();
-  EXPECT_EQ(told_second, 1);
+  EXPECT_EQ(notified_second, 1);
   second = nullptr;
   clock_.Run();
-  EXPECT_EQ(told, 2);
+  EXPECT_EQ(notified, 2);
 }
 
 TEST_F(ServerTest, StreamsLearnOfTheEnd) {

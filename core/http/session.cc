@@ -19,7 +19,7 @@ constexpr size_t kMinBodyBytesPerSecond = 1 << 10;
 // For a client that still sends while it is refused: were the connection
 // destroyed at once, the refusal would be lost.
 constexpr io::Duration kLingerTimeout = std::chrono::seconds(5);
-// For the requests that came with one another; others have their turn then.
+// Limits one turn of pipelined requests, so that other connections can run.
 constexpr io::Duration kMaxTurn = std::chrono::milliseconds(5);
 // A larger announced body is not reserved in advance.
 constexpr size_t kMaxReservedBytes = 1 << 20;
@@ -146,8 +146,8 @@ void Session::OnData(absl::string_view bytes) {
 void Session::OnEnd() {
   const auto self = shared_from_this();
   peer_ended_ = true;
-  // Nobody subscribes and then ends its direction but keeps on listening; it
-  // is how the death of a client shows.
+  // No subscriber half-closes its connection and keeps reading, so the end of
+  // input means that the client has died.
   for (const std::shared_ptr<Exchange>& exchange : exchanges_) {
     if (exchange->state == Exchange::State::kStreaming) return Die();
   }

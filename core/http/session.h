@@ -50,12 +50,12 @@ struct Exchange {
   bool accepts_gzip = false;
   std::string jsonp;  // The callback's name, or empty.
   size_t request_body_bytes = 0;
-  std::optional<uint64_t> left;  // Of a stream whose length was told.
-  std::string output;            // While other exchanges are in front.
+  std::optional<uint64_t> left;  // Bytes left in a stream with a length.
+  std::string output;            // Buffered behind earlier exchanges.
   std::function<void()> on_closed;
   std::function<void()> on_writable;
-  io::Timer writable;           // Calls it.
-  RequestBody::Callbacks body;  // Of a request whose body is streamed.
+  io::Timer writable;           // Calls on_writable.
+  RequestBody::Callbacks body;  // Set if the request's body is streamed.
 };
 
 class Session final : public io::Connection::Listener,
@@ -68,7 +68,7 @@ class Session final : public io::Connection::Listener,
   // The server goes away: cuts the connection, without callbacks.
   void Stop();
 
-  // For the choice of connections to shed.
+  // The server uses these to choose the connections to shed.
   const std::string& peer_ip() const { return peer_.ip; }
   bool is_idle() const;
   io::Instant idle_since() const { return idle_since_; }
@@ -78,7 +78,7 @@ class Session final : public io::Connection::Listener,
   // schedulers and executors are.
   bool carries_calls() const { return carries_calls_; }
 
-  // For `exchange`, one of this session. None of these calls back.
+  // `exchange` must belong to this session. None of these calls back.
   void Respond(Exchange& exchange, Response response);
   void StartStream(Exchange& exchange, int status, const Headers& headers,
                    std::optional<uint64_t> length);
@@ -120,11 +120,11 @@ class Session final : public io::Connection::Listener,
   bool IsFront(const Exchange& exchange) const;
   void Emit(Exchange& exchange, absl::string_view bytes);
   void Advance();
-  void TellWritable(Exchange& exchange);
+  void NotifyWritable(Exchange& exchange);
   std::string ResponseHead(const Exchange& exchange, int status,
                            const Headers& headers) const;
 
-  // The end.
+  // Closing.
   void CloseGently();
   void Die();
   void Finish();
@@ -166,9 +166,9 @@ class Session final : public io::Connection::Listener,
 
   Phase phase_ = Phase::kOthers;
   uint64_t requests_ = 0;       // Heads read so far.
-  uint64_t phase_request_ = 0;  // The same when the phase began.
+  uint64_t phase_request_ = 0;  // requests_ when the phase began.
   size_t phase_mark_ = 0;       // Progress() when the phase began.
-  io::Instant deadline_;        // Of the phase.
+  io::Instant deadline_;        // When the phase times out.
   // Left running when a deadline moves out, which most requests do.
   io::Timer timer_;
   bool timer_armed_ = false;

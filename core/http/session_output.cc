@@ -131,7 +131,7 @@ class ExchangeStream final : public Stream {
   const std::shared_ptr<Exchange> exchange_;
   const std::weak_ptr<ServerState> state_;
   bool closed_ = false;
-  io::Timer late_;  // Tells of an end that came before OnClosed.
+  io::Timer late_;  // Reports an end that came before OnClosed.
 };
 
 class ExchangeSink final : public Responder::Sink {
@@ -193,7 +193,7 @@ void Session::Advance() {
     if (!front.output.empty()) {
       const bool room = connection_->Write(front.output);
       std::string().swap(front.output);
-      if (room && front.on_writable) TellWritable(front);
+      if (room && front.on_writable) NotifyWritable(front);
     }
     if (front.state != Exchange::State::kDone) break;
     const bool keep_alive = front.keep_alive;
@@ -208,9 +208,9 @@ void Session::Advance() {
   if (!reading_) UpdatePhase();
 }
 
-// What waited behind other answers has left at once: the connection says
-// nothing of that.
-void Session::TellWritable(Exchange& exchange) {
+// Output that waited behind other responses may have been sent at once, and the
+// connection does not call OnWritable for that.
+void Session::NotifyWritable(Exchange& exchange) {
   exchange.writable = state_->clock.RunAfter(io::Duration::zero(), [&exchange] {
     const auto on_writable = exchange.on_writable;
     if (on_writable) on_writable();

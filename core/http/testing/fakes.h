@@ -1,5 +1,5 @@
-// A clock and a network in memory, for tests: nothing happens until the clock
-// is told to run.
+// A clock and a network in memory, for tests: nothing happens until the test
+// advances the clock.
 //
 //   FakeClock clock;
 //   FakeNetwork network(&clock);
@@ -35,7 +35,7 @@ class FakeClock final : public io::Clock {
   void Advance(io::Duration time);
   // Runs what is due now, and what that makes due now.
   void Run() { Advance(io::Duration::zero()); }
-  // What runs takes that long.
+  // Moves the time forward without running events, as slow work would.
   void Spend(io::Duration time) { now_ += time; }
 
  protected:
