@@ -1,19 +1,17 @@
-// Sends requests that only the leading master can answer on to it, and its
-// answers back, for clients that cannot reach the leader themselves (master
-// flag --proxy_to_leader).
+// Forwards requests that only the leading master can answer, for clients that
+// cannot reach the leader themselves (master flag --proxy_to_leader).
 //
 //   LeaderProxy proxy(clock, network, my_address);
 //   proxy.Forward(leader, std::move(request), std::move(responder));
 //
-// An answer that is not short is passed on as it comes, with its length if it
-// has one, and with back-pressure: a client that does not read stops the
-// leader's sending, and nothing piles up here. When the connection to the
-// leader breaks, or the leader changes, the client's stream is cut, as if it
-// had spoken with the leader itself.
+// A long response is streamed as it arrives, with its length if it has one, and
+// with back-pressure: a client that does not read stops the leader from
+// sending. When the connection to the leader breaks or the leader changes, the
+// client's stream is cut, as it would be on a direct connection.
 //
-// A request is forwarded once: the header field Via tells. A master that gets
-// one, and does not lead, refuses it, so that two masters which think that the
-// other leads do not send it to and fro.
+// A request is forwarded at most once. A master that does not lead rejects a
+// request whose Via header names a master, so that two masters that each take
+// the other for the leader do not form a loop.
 
 #ifndef QUORATE_CORE_MASTER_HTTP_PROXY_H_
 #define QUORATE_CORE_MASTER_HTTP_PROXY_H_
@@ -31,48 +29,49 @@
 
 namespace quorate::master {
 
-// Where that master listens. InvalidArgument for one of another make that does
-// not say so.
+// Returns the address on which `master` listens, or InvalidArgument if its
+// MasterInfo has none, as may happen with another implementation.
 absl::StatusOr<io::Endpoint> AddressOf(const mesos::v1::MasterInfo& master);
 
 class LeaderProxy {
  public:
-  // Of requests that are forwarded at a time: each has two connections.
+  // Limits the concurrent requests, each of which has two connections.
   static constexpr size_t kMaxRequests = 5000;
-  // Of the bodies of requests that have not been answered.
+  // Limits the total size of the bodies of unanswered requests.
   static constexpr size_t kMaxBodyBytes = 256 << 20;
-  // Longer answers are not collected here first.
+  // A longer response is streamed instead of being collected first.
   static constexpr size_t kMaxCollectedBytes = 1 << 20;
-  // For the beginning of an answer, the whole of a short one, and each further
-  // piece of one that has a length.
+  // Limits the wait for the head of a response, for a whole collected body, and
+  // for each piece of a streamed body that has a length.
   static constexpr io::Duration kTimeout = std::chrono::seconds(30);
 
-  // `clock` and `network` outlive it.
+  // `clock` and `network` outlive the proxy.
   LeaderProxy(io::Clock& clock, io::Network& network, io::Endpoint me);
-  // Cuts everything.
+  // Cuts all requests.
   ~LeaderProxy();
 
-  // Answers 502, in words, when the leader does not; 503 when there is too much
-  // to do, or when the request was forwarded before.
+  // Answers 502 with the cause if the leader does not respond, and 503 if a
+  // limit is reached or the request has been forwarded before.
   void Forward(const io::Endpoint& leader, http::Request request,
                http::Responder responder);
 
-  // Cuts what was sent to any other.
+  // Cuts the requests that were sent to any other master.
   void OnLeader(const io::Endpoint& leader);
 
   size_t requests() const { return forwards_.size(); }
 
  private:
-  class OneRequest;
+  struct Forwarded;
 
-  void Remove(uint64_t id);
+  // Drops a request, and answers 502 with `cause` if it has no response yet.
+  void End(uint64_t id, absl::string_view cause);
 
   io::Clock& clock_;
   io::Network& network_;
   const io::Endpoint me_;
   uint64_t next_id_ = 0;
   size_t body_bytes_ = 0;
-  std::map<uint64_t, std::unique_ptr<OneRequest>> forwards_;
+  std::map<uint64_t, std::unique_ptr<Forwarded>> forwards_;
 };
 
 }  // namespace quorate::master

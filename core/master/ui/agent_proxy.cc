@@ -1,13 +1,11 @@
 #include "core/master/ui/agent_proxy.h"
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "core/http/client.h"
+#include "core/http/proxied_request.h"
 
 namespace quorate::master::ui {
 namespace {
@@ -44,100 +42,40 @@ http::Headers HeadersFor(absl::string_view path, const http::Request& request) {
                                                http::PercentEncode(name))}};
 }
 
+// `headers` are those for a successful response.
+absl::StatusOr<http::ProxiedRequest::Plan> PlanForAgentResponse(
+    const http::Response& head, http::Headers headers) {
+  if (head.status != 200 && head.status < 400) {
+    return absl::InternalError(
+        absl::StrCat("it answered with status ", head.status));
+  }
+  if (head.status != 200) {
+    headers = {{"Content-Type", "text/plain; charset=utf-8"}};
+  }
+  headers.Set("Cache-Control", "no-store");
+  headers.Set("Content-Security-Policy", "default-src 'none'; sandbox");
+  headers.Set("X-Content-Type-Options", "nosniff");
+  CopyHeader("Content-Encoding", head.headers, headers);
+  CopyHeader("WWW-Authenticate", head.headers, headers);
+  return http::ProxiedRequest::Plan{.headers = std::move(headers),
+                                    .body_timeout = AgentProxy::kTimeout};
+}
+
 }  // namespace
 
-class AgentProxy::Exchange {
- public:
-  // `remove` destroys the exchange.
-  Exchange(AgentProxy& proxy, const io::Endpoint& agent, http::Headers headers,
-           http::Responder responder, std::function<void()> remove)
-      : clock_(proxy.clock_),
-        headers_(std::move(headers)),
-        responder_(std::move(responder)),
-        remove_(std::move(remove)),
-        agent_(proxy.clock_, proxy.network_, agent,
-               {.response_timeout = kTimeout}) {}
-
-  ~Exchange() { Fail(503, "this master has stopped leading"); }
-
-  void Send(http::Request request) {
-    agent_.SendForStream(
-        std::move(request),
-        {.on_head = [this](const http::Response& head) { OnHead(head); },
-         .on_data = [this](absl::string_view bytes) { OnData(bytes); },
-         .on_closed = [this](const absl::Status& status) { End(status); }});
-  }
-
- private:
-  void OnHead(const http::Response& head) {
-    if (head.status != 200 && head.status < 400) {
-      return End(absl::InternalError(
-          absl::StrCat("it answered with status ", head.status)));
-    }
-    if (head.status != 200) {
-      headers_ = {{"Content-Type", "text/plain; charset=utf-8"}};
-    }
-    headers_.Set("Cache-Control", "no-store");
-    headers_.Set("Content-Security-Policy", "default-src 'none'; sandbox");
-    headers_.Set("X-Content-Type-Options", "nosniff");
-    CopyHeader("Content-Encoding", head.headers, headers_);
-    CopyHeader("WWW-Authenticate", head.headers, headers_);
-    uint64_t length = 0;
-    const bool has_length = absl::SimpleAtoi(
-        head.headers.Get("Content-Length").value_or(""), &length);
-    stream_ =
-        std::exchange(responder_, std::nullopt)
-            ->StartStream(head.status, std::move(headers_),
-                          has_length ? std::optional(length) : std::nullopt);
-    stream_->OnClosed([this] { End(absl::CancelledError("the caller left")); });
-    stream_->OnWritable([this] {
-      agent_.ResumeStream();
-      AwaitData();
-    });
-    AwaitData();
-  }
-
-  void OnData(absl::string_view bytes) {
-    if (stream_->Write(bytes)) return AwaitData();
-    agent_.PauseStream();
-    timer_.Cancel();
-  }
-
-  void AwaitData() {
-    timer_ = clock_.RunAfter(
-        kTimeout, [this] { End(absl::DeadlineExceededError("it stalled")); });
-  }
-
-  // A stream that is not closed is cut, so the caller sees the truncation.
-  void End(const absl::Status& status) {
-    if (stream_ != nullptr && status.ok()) stream_->Close();
-    Fail(502, status.message());
-    std::exchange(remove_, nullptr)();
-  }
-
-  void Fail(int status, absl::string_view cause) {
-    if (!responder_) return;
-    std::exchange(responder_, std::nullopt)
-        ->Send(http::Response::Text(
-            status, absl::StrCat("The master could not read from the agent at ",
-                                 agent_.server().ToString(), ": ", cause,
-                                 ". Check that the agent runs and that the "
-                                 "master can reach that port.")));
-  }
-
-  io::Clock& clock_;
-  http::Headers headers_;
-  std::optional<http::Responder> responder_;  // Until the head is sent.
-  std::function<void()> remove_;
-  std::unique_ptr<http::Stream> stream_;
-  io::Timer timer_;
-  http::ClientConnection agent_;
+struct AgentProxy::Exchange {
+  http::Responder responder;
+  std::optional<http::ProxiedRequest> request;
 };
 
 AgentProxy::AgentProxy(io::Clock& clock, io::Network& network)
     : clock_(clock), network_(network) {}
 
-AgentProxy::~AgentProxy() = default;
+AgentProxy::~AgentProxy() {
+  while (!exchanges_.empty()) {
+    End(exchanges_.rbegin()->first, 503, "this master has stopped leading");
+  }
+}
 
 void AgentProxy::Forward(const io::Endpoint& agent, absl::string_view path,
                          const http::Request& request,
@@ -147,11 +85,30 @@ void AgentProxy::Forward(const io::Endpoint& agent, absl::string_view path,
         503, "The master is passing too many requests to agents; try again."));
   }
   const uint64_t id = next_id_++;
-  std::unique_ptr<Exchange>& exchange = exchanges_[id];
-  exchange = std::make_unique<Exchange>(*this, agent, HeadersFor(path, request),
-                                        std::move(responder),
-                                        [this, id] { exchanges_.erase(id); });
-  exchange->Send(RequestToAgent(path, request));
+  exchanges_[id] = std::make_unique<Exchange>(std::move(responder));
+  Exchange& exchange = *exchanges_[id];
+  const auto on_head = [headers = HeadersFor(path, request)](
+                           const http::Response& head, auto) {
+    return PlanForAgentResponse(head, headers);
+  };
+  const auto on_end = [this, id](const absl::Status& status) {
+    End(id, 502, status.message());
+  };
+  exchange.request.emplace(clock_, network_, agent,
+                           http::ClientOptions{.response_timeout = kTimeout},
+                           RequestToAgent(path, request), exchange.responder,
+                           http::ProxiedRequest::Callbacks{on_head, on_end});
+}
+
+void AgentProxy::End(uint64_t id, int status, absl::string_view cause) {
+  const auto node = exchanges_.extract(id);
+  Exchange& exchange = *node.mapped();
+  if (exchange.request->answered()) return;
+  exchange.responder.Send(http::Response::Text(
+      status, absl::StrCat("The master could not read from the agent at ",
+                           exchange.request->upstream().ToString(), ": ", cause,
+                           ". Check that the agent runs and that the "
+                           "master can reach that port.")));
 }
 
 }  // namespace quorate::master::ui

@@ -43,7 +43,10 @@ class AgentProxy {
   size_t requests() const { return exchanges_.size(); }
 
  private:
-  class Exchange;
+  struct Exchange;
+
+  // Drops a request, and answers with `status` if it has no response yet.
+  void End(uint64_t id, int status, absl::string_view cause);
 
   io::Clock& clock_;
   io::Network& network_;
