@@ -96,10 +96,6 @@ constexpr absl::string_view kEndpoints[] = {
 // "eng/%" stands for all roles below "eng", but not for "eng".
 constexpr absl::string_view kSubroles = "/%";
 
-absl::Status Invalid(absl::string_view place, absl::string_view problem) {
-  return absl::InvalidArgumentError(absl::StrCat(place, ": ", problem));
-}
-
 absl::Status CheckValue(absl::string_view key, absl::string_view value) {
   if (value.empty() || flags::Trim(value) != value) {
     return absl::InvalidArgumentError(
@@ -126,8 +122,8 @@ absl::StatusOr<Entity> ParseEntity(const json::Value& rule,
   const std::string place = absl::StrCat(rule_place, ".", key);
   const json::Value& value = rule[key];
   if (!value.is_object()) {
-    return Invalid(place, R"(expected {"type": "ANY"}, {"type": "NONE"} or )"
-                          R"({"values": ["NAME"]})");
+    return InvalidAt(place, R"(expected {"type": "ANY"}, {"type": "NONE"} or )"
+                            R"({"values": ["NAME"]})");
   }
   absl::Status status = CheckKeys(value, {"type", "values"}, place);
   if (!status.ok()) return status;
@@ -139,22 +135,22 @@ absl::StatusOr<Entity> ParseEntity(const json::Value& rule,
   } else if (type == "NONE") {
     entity.type = Entity::Type::kNone;
   } else if (type != "SOME") {
-    return Invalid(place, R"("type" must be "ANY", "NONE" or "SOME")");
+    return InvalidAt(place, R"("type" must be "ANY", "NONE" or "SOME")");
   }
   for (const json::Value* item : ListOf(value["values"])) {
-    if (!item->is_string()) return Invalid(place, "a value is not a string");
+    if (!item->is_string()) return InvalidAt(place, "a value is not a string");
     status = CheckValue(key, item->AsString());
     if (!status.ok()) {
-      return Invalid(place,
-                     absl::StrCat("'", flags::Printable(item->AsString()), "' ",
-                                  status.message()));
+      return InvalidAt(
+          place, absl::StrCat("'", flags::Printable(item->AsString()), "' ",
+                              status.message()));
     }
     entity.values.emplace(item->AsString());
   }
   if (entity.type != Entity::Type::kSome && !entity.values.empty()) {
-    return Invalid(place, absl::StrCat("the type ", type,
-                                       " would ignore \"values\"; remove "
-                                       "one of the two"));
+    return InvalidAt(place, absl::StrCat("the type ", type,
+                                         " would ignore \"values\"; remove "
+                                         "one of the two"));
   }
   return entity;
 }
@@ -171,8 +167,8 @@ absl::StatusOr<std::vector<Rule>> ParseRules(const ActionInfo& action,
     auto objects = ParseEntity(*item, action.objects, place);
     if (!objects.ok()) return objects.status();
     if (action.unnamed && objects->type == Entity::Type::kSome) {
-      return Invalid(place, absl::StrCat("the type of \"", action.objects,
-                                         "\" must be ANY or NONE"));
+      return InvalidAt(place, absl::StrCat("the type of \"", action.objects,
+                                           "\" must be ANY or NONE"));
     }
     rules.push_back({*std::move(principals), *std::move(objects)});
   }
@@ -228,7 +224,7 @@ absl::StatusOr<Acls> Acls::Parse(absl::string_view text) {
     acls.permissive_ = false;
   } else if (root->members().contains("permissive") &&
              permissive.AsString() != "true") {
-    return Invalid("permissive", "expected true or false");
+    return InvalidAt("permissive", "expected true or false");
   }
   for (size_t i = 0; i < kActions; ++i) {
     auto rules = ParseRules(kActionTable[i], (*root)[kActionTable[i].name]);

@@ -55,7 +55,8 @@ absl::Status AppendToFile(io::Disk& disk, const std::string& path,
 AuditLog::AuditLog(io::Environment& environment, std::string path)
     : environment_(environment),
       path_(std::move(path)),
-      work_queue_(path_.empty() ? nullptr : environment.NewWorkQueue("audit")) {}
+      work_queue_(path_.empty() ? nullptr : environment.NewWorkQueue("audit")) {
+}
 
 void AuditLog::Write(const AuditRecord& record) {
   const bool refused =

@@ -60,7 +60,7 @@ class AuditLog {
   uint64_t omitted_ = 0;
   io::Timer report_omitted_;
   std::string queued_;
-  // The lane owns these two while `writing_` is not empty.
+  // The work queue owns these two while `writing_` is not empty.
   std::string writing_;
   absl::Status written_;
   // Last, so that it waits for a write before the other members are destroyed.

@@ -30,7 +30,7 @@ struct Config {
   // Signs executor tokens. Empty: executors get none.
   std::string token_key;
 
-  // Who must authenticate.
+  // Which clients must authenticate.
   bool http_readonly = false;
   bool http_readwrite = false;
   bool frameworks = false;

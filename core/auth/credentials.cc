@@ -19,33 +19,30 @@ struct Entry {
   std::optional<Verifier> verifier = std::nullopt;
 };
 
-absl::Status Invalid(absl::string_view place, absl::string_view problem) {
-  return absl::InvalidArgumentError(absl::StrCat(place, ": ", problem));
-}
-
 absl::Status Check(const Entry& entry, absl::string_view place) {
   const auto& [principal, secret] = entry.credential;
   if (principal.empty() || principal.size() > kMaxPrincipalBytes) {
-    return Invalid(place, absl::StrCat("the principal must have 1 to ",
-                                       kMaxPrincipalBytes, " bytes"));
+    return InvalidAt(place, absl::StrCat("the principal must have 1 to ",
+                                         kMaxPrincipalBytes, " bytes"));
   }
   const absl::StatusOr<std::string> clean = flags::CleanValue(principal);
   if (!clean.ok() || *clean != principal ||
       principal.find_first_of(":\t\n") != std::string::npos) {
-    return Invalid(place,
-                   "the principal must not contain ':' or invisible "
-                   "characters, or have white space at an end");
+    return InvalidAt(place,
+                     "the principal must not contain ':' or invisible "
+                     "characters, or have white space at an end");
   }
   if (entry.verifier) return absl::OkStatus();
   if (secret.empty() || secret.size() > kMaxSecretBytes) {
-    return Invalid(place, absl::StrCat("the secret must have 1 to ",
-                                       kMaxSecretBytes, " bytes"));
+    return InvalidAt(place, absl::StrCat("the secret must have 1 to ",
+                                         kMaxSecretBytes, " bytes"));
   }
   // Otherwise the hash itself would be the password.
   if (absl::StartsWith(secret, "SCRAM-SHA-256$")) {
-    return Invalid(place,
-                   "the secret is a hash; give it as \"secret_hash\" in a JSON "
-                   "file");
+    return InvalidAt(
+        place,
+        "the secret is a hash; give it as \"secret_hash\" in a JSON "
+        "file");
   }
   return absl::OkStatus();
 }
@@ -57,15 +54,15 @@ absl::StatusOr<Entry> ParseJsonEntry(const json::Value& value,
   const json::Value& hash = value["secret_hash"];
   if (!value["principal"].is_string() || value.members().size() != 2 ||
       (!value["secret"].is_string() && !hash.is_string())) {
-    return Invalid(place,
-                   "expected the strings \"principal\" and either \"secret\" "
-                   "or \"secret_hash\"");
+    return InvalidAt(place,
+                     "expected the strings \"principal\" and either \"secret\" "
+                     "or \"secret_hash\"");
   }
   Entry entry{{std::string(value["principal"].AsString()),
                std::string(value["secret"].AsString())}};
   if (hash.is_string()) {
     absl::StatusOr<Verifier> verifier = ParseVerifier(hash.AsString());
-    if (!verifier.ok()) return Invalid(place, verifier.status().message());
+    if (!verifier.ok()) return InvalidAt(place, verifier.status().message());
     entry.verifier = *std::move(verifier);
   }
   RETURN_IF_ERROR(Check(entry, place));
@@ -102,9 +99,10 @@ absl::StatusOr<std::vector<Entry>> ParseLines(absl::string_view text) {
         end == line.npos ? "" : flags::Trim(line.substr(end + 1));
     if (end == line.npos ||
         (line[end] != ':' && secret.find_first_of(" \t") != secret.npos)) {
-      return Invalid(place,
-                     "expected 'PRINCIPAL SECRET', 'PRINCIPAL:SECRET', or JSON "
-                     "such as {\"principal\": \"a\", \"secret\": \"b\"}");
+      return InvalidAt(
+          place,
+          "expected 'PRINCIPAL SECRET', 'PRINCIPAL:SECRET', or JSON "
+          "such as {\"principal\": \"a\", \"secret\": \"b\"}");
     }
     Entry entry{{std::string(line.substr(0, end)), std::string(secret)}};
     RETURN_IF_ERROR(Check(entry, place));

@@ -40,7 +40,7 @@ absl::StatusOr<Credential> ParseSecret(absl::string_view principal,
 // The principals that a server accepts.
 class CredentialStore {
  public:
-  // Accepts nobody.
+  // Accepts no credential.
   CredentialStore() = default;
   static absl::StatusOr<CredentialStore> Parse(absl::string_view text);
 

@@ -12,11 +12,11 @@ namespace {
 using http::Request;
 using http::Response;
 
-constexpr size_t kMaxQuotedBytes = 200;
+constexpr size_t kMaxQuotedNameBytes = 200;
 
-std::string Quoted(absl::string_view name) {
-  return absl::StrCat("'", flags::Printable(name.substr(0, kMaxQuotedBytes)),
-                      "'");
+std::string QuotedName(absl::string_view name) {
+  return absl::StrCat(
+      "'", flags::Printable(name.substr(0, kMaxQuotedNameBytes)), "'");
 }
 
 std::optional<Credential> CredentialOf(const Request& request) {
@@ -70,8 +70,9 @@ absl::Status Check(const Approver& approver, const Needs& needs) {
     const Name principal = approver.principal();
     return absl::PermissionDeniedError(absl::StrCat(
         "Not authorized: the ACL '", ActionName(action), "' does not allow ",
-        principal ? "principal " + Quoted(*principal) : "an anonymous caller",
-        object ? " to use " + Quoted(*object) : ""));
+        principal ? "principal " + QuotedName(*principal)
+                  : "an anonymous caller",
+        object ? " to use " + QuotedName(*object) : ""));
   }
   return absl::OkStatus();
 }

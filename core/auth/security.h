@@ -23,7 +23,7 @@ namespace quorate::auth {
 
 // Links between replicas use Config::replica_credential on both sides. An agent
 // presents Config::credential, which the master finds in Config::credentials.
-// Links that only ask who leads are not authenticated.
+// Links that only ask for the leader are not authenticated.
 class LinkPolicy final : public wire::Authenticator {
  public:
   // Both outlive the policy.

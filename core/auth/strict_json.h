@@ -23,6 +23,9 @@ absl::StatusOr<std::string> DecodeFile(absl::string_view bytes);
 // line and never quote a value, which may be a secret.
 absl::StatusOr<json::Value> ParseStrictJson(absl::string_view bytes);
 
+// Returns InvalidArgument with the message "PLACE: PROBLEM".
+absl::Status InvalidAt(absl::string_view place, absl::string_view problem);
+
 // InvalidArgument, beginning with `place`, unless `value` is an object with no
 // keys other than `known`.
 absl::Status CheckKeys(const json::Value& value,

@@ -22,9 +22,9 @@ namespace {
 // the queue of notifications.
 class Chronos final : public framework_host::Framework {
  public:
-  Chronos(io::Environment& environment, framework_host::FrameworkHost& shell,
+  Chronos(io::Environment& environment, framework_host::FrameworkHost& host,
           ChronosOptions options)
-      : environment_(environment), shell_(shell), options_(std::move(options)) {
+      : environment_(environment), host_(host), options_(std::move(options)) {
     if (options_.webhook) {
       notifier_.emplace(environment.clock(),
                         io::WithoutTls(environment.network()),
@@ -41,7 +41,7 @@ class Chronos final : public framework_host::Framework {
   absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
       const framework_host::Term& term) override {
     auto leader = std::make_unique<Leader>(
-        Leader::Process{environment_, shell_, options_, counters_,
+        Leader::Process{environment_, host_, options_, counters_,
                         notifier_ ? &*notifier_ : nullptr},
         term.store);
     RETURN_IF_ERROR(leader->Start());
@@ -55,7 +55,7 @@ class Chronos final : public framework_host::Framework {
  private:
   void AddRoute(absl::string_view path,
                 http::Response (Chronos::*answer)() const) {
-    shell_.AddLocalRoute(
+    host_.AddLocalRoute(
         "GET", path,
         [this, answer](const http::Request&, http::Responder responder) {
           responder.Send((this->*answer)());
@@ -65,11 +65,11 @@ class Chronos final : public framework_host::Framework {
   http::Response Ping() const { return http::Response::Text(200, "pong\n"); }
 
   http::Response IsLeader() const {
-    return http::Response::Json(shell_.leader() != nullptr ? "true" : "false");
+    return http::Response::Json(host_.leader() != nullptr ? "true" : "false");
   }
 
   http::Response LeaderAddress() const {
-    const std::optional<std::string> address = shell_.leader_address();
+    const std::optional<std::string> address = host_.leader_address();
     if (!address) return ErrorResponse(503, "no leader is elected; try again");
     std::string text;
     json::JsonWriter out(&text);
@@ -78,8 +78,8 @@ class Chronos final : public framework_host::Framework {
   }
 
   std::map<std::string, double> Gauges() const {
-    std::map<std::string, double> gauges = shell_.metrics();
-    auto* const leader = static_cast<Leader*>(shell_.leader());
+    std::map<std::string, double> gauges = host_.metrics();
+    auto* const leader = static_cast<Leader*>(host_.leader());
     gauges["chronos/leader"] = leader != nullptr;
     if (leader == nullptr) return gauges;
     JobTable& table = leader->engine().table();
@@ -120,7 +120,7 @@ class Chronos final : public framework_host::Framework {
   }
 
   io::Environment& environment_;
-  framework_host::FrameworkHost& shell_;
+  framework_host::FrameworkHost& host_;
   const ChronosOptions options_;
   Counters counters_;
   std::optional<Notifier> notifier_;
@@ -130,9 +130,9 @@ class Chronos final : public framework_host::Framework {
 
 framework_host::FrameworkFactory NewFactory(ChronosOptions options) {
   return [options = std::move(options)](io::Environment& environment,
-                                        framework_host::FrameworkHost& shell)
+                                        framework_host::FrameworkHost& host)
              -> absl::StatusOr<std::unique_ptr<framework_host::Framework>> {
-    return std::make_unique<Chronos>(environment, shell, options);
+    return std::make_unique<Chronos>(environment, host, options);
   };
 }
 

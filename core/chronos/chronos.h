@@ -1,7 +1,7 @@
 // Chronos, a highly available scheduler of periodic and dependent jobs.
 //
-//   framework_host::FrameworkHost shell(environment, {.name = "Chronos", ...});
-//   absl::Status started = shell.Start(chronos::NewFactory(options));
+//   framework_host::FrameworkHost host(environment, {.name = "Chronos", ...});
+//   absl::Status started = host.Start(chronos::NewFactory(options));
 //
 // docs/frameworks/chronos.md describes its API and its guarantees.
 

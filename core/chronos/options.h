@@ -1,4 +1,4 @@
-// The configuration of Chronos, apart from what shell::FrameworkHostOptions holds.
+// The configuration of Chronos, apart from what FrameworkHostOptions holds.
 
 #ifndef QUORATE_CORE_CHRONOS_OPTIONS_H_
 #define QUORATE_CORE_CHRONOS_OPTIONS_H_

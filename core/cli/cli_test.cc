@@ -36,7 +36,7 @@ TEST(Table, AlignsItsColumns) {
             "\xc3\xbc                2  b");
 }
 
-TEST(Table, ShowsNothingThatATerminalObeys) {
+TEST(Table, NeutralizesControlCharacters) {
   EXPECT_EQ(Printable("a\x1b[31mb\nc\x7f\xc2\x9b"), "a?[31mb?c??");
   EXPECT_EQ(Printable("gr\xc3\xbc\xc3\x9f"), "gr\xc3\xbc\xc3\x9f");
 }
@@ -62,7 +62,7 @@ class SurveyTest : public ::testing::Test {
     return {absl::StrCat("10.0.0.", number), 5050};
   }
 
-  // Three masters of one cluster, as number `self` tells of them.
+  // Three masters of one cluster, as master `self` reports them.
   static std::string Quorum(int self, int leader, int epoch,
                             const std::string& problems = "",
                             const std::string& cluster = "c1") {
@@ -90,7 +90,7 @@ class SurveyTest : public ::testing::Test {
   static std::string Problem(int number, const std::string& severity) {
     return absl::StrCat(R"({"severity":")", severity,
                         R"(","kind":"k","master":")", At(number).ToString(),
-                        R"(","what":"is odd","remedy":"mend it"})");
+                        R"(","what":"is odd","remedy":"fix it"})");
   }
 
   void Serve(int number, int status, const std::string& body) {
@@ -117,11 +117,11 @@ class SurveyTest : public ::testing::Test {
   }
 
   std::vector<StatusReport> Ask(const std::vector<io::Endpoint>& masters,
-                             bool until_leader = false) {
+                                bool until_leader = false) {
     std::optional<std::vector<StatusReport>> answer;
     Survey survey(clock_, network_,
                   {.masters = masters, .until_leader = until_leader},
-                  [&](auto status_reports) { answer = std::move(status_reports); });
+                  [&](auto reports) { answer = std::move(reports); });
     clock_.Advance(until_leader ? seconds(1) : seconds(20));
     EXPECT_TRUE(answer.has_value());
     return answer.value_or(std::vector<StatusReport>());
@@ -138,30 +138,30 @@ TEST_F(SurveyTest, FindsTheOthersThroughOne) {
   Serve(1, 200, Quorum(1, 2, 7));
   Serve(2, 200, Quorum(2, 2, 7));
   Serve(3, 200, Quorum(3, 2, 7));
-  const auto status_reports = Ask({At(1)});
-  EXPECT_EQ(status_reports.size(), 3);
-  ASSERT_NE(LeaderOf(status_reports), nullptr);
-  EXPECT_EQ(LeaderOf(status_reports)->master, At(2));
-  EXPECT_EQ(HealthOf(status_reports), Health::kHealthy);
-  EXPECT_EQ(Joined(QuorumLines(status_reports)),
+  const auto reports = Ask({At(1)});
+  EXPECT_EQ(reports.size(), 3);
+  ASSERT_NE(LeaderOf(reports), nullptr);
+  EXPECT_EQ(LeaderOf(reports)->master, At(2));
+  EXPECT_EQ(HealthOf(reports), Health::kHealthy);
+  EXPECT_EQ(Joined(QuorumLines(reports)),
             "healthy: 10.0.0.2:5050 leads, in epoch 7; the log has 3 members, "
             "and tolerates 1 more failure\n\n"
             "ADDRESS        STATE  LEADS  VOTES  LEARNED  ID\n"
             "10.0.0.1:5050  ok     no     yes         12  a1\n"
             "10.0.0.2:5050  ok     yes    yes         12  a2\n"
             "10.0.0.3:5050  ok     no     yes         12  a3");
-  EXPECT_EQ(json::Parse(SurveyJson(status_reports)).value()["status"].AsString(),
+  EXPECT_EQ(json::Parse(SurveyJson(reports)).value()["status"].AsString(),
             "healthy");
 }
 
-TEST_F(SurveyTest, EndsAtTheLeaderWhenNoMoreIsAsked) {
+TEST_F(SurveyTest, StopsAtTheLeaderWithUntilLeader) {
   Hang(1);
   Serve(2, 200, Quorum(2, 2, 7));
-  const auto status_reports = Ask({At(1), At(2)}, true);
-  ASSERT_NE(LeaderOf(status_reports), nullptr);
+  const auto reports = Ask({At(1), At(2)}, true);
+  ASSERT_NE(LeaderOf(reports), nullptr);
 }
 
-TEST_F(SurveyTest, OfTwoLeadersTheNewerCounts) {
+TEST_F(SurveyTest, PrefersTheNewerOfTwoLeaders) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 2, 9));
   EXPECT_EQ(LeaderOf(Ask({At(1), At(2)}))->master, At(2));
@@ -172,13 +172,13 @@ TEST_F(SurveyTest, SeveralClustersAreNotOne) {
   for (int i = 1; i <= 3; ++i) {
     Serve(i, 200, Quorum(i, i, 1, "", absl::StrCat("c", i)));
   }
-  const auto status_reports = Ask({At(1), At(2), At(3)});
-  EXPECT_EQ(HealthOf(status_reports), Health::kUnavailable);
+  const auto reports = Ask({At(1), At(2), At(3)});
+  EXPECT_EQ(HealthOf(reports), Health::kUnavailable);
   const std::string line =
       "critical: these masters are of 3 clusters: 10.0.0.1:5050 (leads) of c1; "
       "10.0.0.2:5050 (leads) of c2; 10.0.0.3:5050 (leads) of c3\n"
       "  -> list only one cluster's masters in --master";
-  const std::string quorum = Joined(QuorumLines(status_reports));
+  const std::string quorum = Joined(QuorumLines(reports));
   EXPECT_EQ(quorum.rfind("unavailable: the masters are not one cluster under "
                          "one leader\n\nADDRESS ",
                          0),
@@ -186,10 +186,10 @@ TEST_F(SurveyTest, SeveralClustersAreNotOne) {
       << quorum;
   EXPECT_NE(quorum.find(line), std::string::npos) << quorum;
   // What each says of its own.
-  EXPECT_EQ(QuorumLines(status_reports).size(), 2 + 1 + 9 + 1 + 2) << quorum;
-  const std::string masters = Joined(MastersLines(status_reports));
+  EXPECT_EQ(QuorumLines(reports).size(), 2 + 1 + 9 + 1 + 2) << quorum;
+  const std::string masters = Joined(MastersLines(reports));
   EXPECT_NE(masters.find(line), std::string::npos) << masters;
-  const json::Value json = *json::Parse(SurveyJson(status_reports));
+  const json::Value json = *json::Parse(SurveyJson(reports));
   EXPECT_EQ(json["status"].AsString(), "unavailable");
   EXPECT_EQ(json["disagreements"][size_t{0}]["kind"].AsString(),
             "several clusters");
@@ -197,26 +197,26 @@ TEST_F(SurveyTest, SeveralClustersAreNotOne) {
   EXPECT_TRUE(IsCritical(DisagreementsOf(Ask({At(1), At(2), At(3)}, true))));
 }
 
-TEST_F(SurveyTest, WhoHasNoClusterYetIsOfNoOther) {
+TEST_F(SurveyTest, AMasterWithoutAClusterIdIsNoDisagreement) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 503, Quorum(2, 0, 0, "", ""));
   Serve(3, 200, Quorum(3, 1, 7));
-  const auto status_reports = Ask({At(1)});
-  EXPECT_TRUE(DisagreementsOf(status_reports).empty());
-  EXPECT_EQ(HealthOf(status_reports), Health::kHealthy);
+  const auto reports = Ask({At(1)});
+  EXPECT_TRUE(DisagreementsOf(reports).empty());
+  EXPECT_EQ(HealthOf(reports), Health::kHealthy);
 }
 
 TEST_F(SurveyTest, TwoLeadersOfOneEpochAreCritical) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 2, 7));
   Serve(3, 200, Quorum(3, 2, 7));
-  const auto status_reports = Ask({At(1)});
-  EXPECT_EQ(HealthOf(status_reports), Health::kUnavailable);
+  const auto reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(reports), Health::kUnavailable);
   const std::string line =
       "critical: 10.0.0.2:5050 leads in epoch 7, and so does 10.0.0.1:5050\n";
-  const std::string quorum = Joined(QuorumLines(status_reports));
+  const std::string quorum = Joined(QuorumLines(reports));
   EXPECT_NE(quorum.find(line), std::string::npos) << quorum;
-  const std::string masters = Joined(MastersLines(status_reports));
+  const std::string masters = Joined(MastersLines(reports));
   EXPECT_NE(masters.find(line), std::string::npos) << masters;
 }
 
@@ -224,10 +224,10 @@ TEST_F(SurveyTest, AFormerLeaderIsNamedAsThat) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 2, 9));
   Serve(3, 200, Quorum(3, 2, 9));
-  const auto status_reports = Ask({At(1)});
-  EXPECT_EQ(HealthOf(status_reports), Health::kDegraded);
-  EXPECT_FALSE(IsCritical(DisagreementsOf(status_reports)));
-  const std::string quorum = Joined(QuorumLines(status_reports));
+  const auto reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(reports), Health::kDegraded);
+  EXPECT_FALSE(IsCritical(DisagreementsOf(reports)));
+  const std::string quorum = Joined(QuorumLines(reports));
   EXPECT_EQ(quorum.rfind("degraded: 10.0.0.2:5050 leads, in epoch 9", 0), 0)
       << quorum;
   EXPECT_NE(
@@ -237,54 +237,54 @@ TEST_F(SurveyTest, AFormerLeaderIsNamedAsThat) {
       << quorum;
 }
 
-TEST_F(SurveyTest, ShowsThoseThatDoNotAnswer) {
+TEST_F(SurveyTest, ShowsUnresponsiveMasters) {
   Serve(1, 200, Quorum(1, 1, 7, Problem(1, "note")));
   Hang(2);
-  const auto status_reports = Ask({At(1)});  // The third refuses.
-  EXPECT_EQ(HealthOf(status_reports), Health::kDegraded);
-  const std::string text = Joined(MastersLines(status_reports));
+  const auto reports = Ask({At(1)});  // The third refuses.
+  EXPECT_EQ(HealthOf(reports), Health::kDegraded);
+  const std::string text = Joined(MastersLines(reports));
   EXPECT_NE(text.find("10.0.0.2:5050  no answer"), std::string::npos) << text;
   EXPECT_NE(text.find("10.0.0.2:5050 does not answer in time"),
             std::string::npos);
   EXPECT_NE(text.find("10.0.0.3:5050 cannot be reached"), std::string::npos);
-  const std::string quorum = Joined(QuorumLines(status_reports));
-  EXPECT_NE(quorum.find("note: 10.0.0.1:5050 is odd\n  -> mend it"),
+  const std::string quorum = Joined(QuorumLines(reports));
+  EXPECT_NE(quorum.find("note: 10.0.0.1:5050 is odd\n  -> fix it"),
             std::string::npos)
       << quorum;
 }
 
 // What a follower knows of itself the leader may not know.
-TEST_F(SurveyTest, AddsWhatTheOthersKnowOfThemselves) {
+TEST_F(SurveyTest, IncludesProblemsThatFollowersReport) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 1, 7, Problem(2, "warning")));
   Serve(3, 200, Quorum(3, 1, 7, Problem(2, "critical")));
-  const auto status_reports = Ask({At(1)});
-  EXPECT_EQ(HealthOf(status_reports), Health::kDegraded);
-  const std::string quorum = Joined(QuorumLines(status_reports));
+  const auto reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(reports), Health::kDegraded);
+  const std::string quorum = Joined(QuorumLines(reports));
   EXPECT_NE(quorum.find("warning: 10.0.0.2:5050 is odd"), std::string::npos);
   EXPECT_EQ(quorum.find("critical"), std::string::npos) << quorum;
 }
 
 TEST_F(SurveyTest, WithoutALeader) {
   Serve(1, 503, Quorum(1, 0, 0, Problem(1, "critical")));
-  const auto status_reports = Ask({At(1)});
-  EXPECT_EQ(HealthOf(status_reports), Health::kUnavailable);
-  EXPECT_EQ(Joined(QuorumLines(status_reports)).substr(0, 33),
+  const auto reports = Ask({At(1)});
+  EXPECT_EQ(HealthOf(reports), Health::kUnavailable);
+  EXPECT_EQ(Joined(QuorumLines(reports)).substr(0, 33),
             "unavailable: no master leads; the");
-  const absl::Status status = NoLeader(status_reports);
+  const absl::Status status = NoLeader(reports);
   EXPECT_NE(status.message().find("no master leads\n  10.0.0.1:5050 is odd"),
             std::string::npos)
       << status;
 }
 
-TEST_F(SurveyTest, WhatIsNoMasterSaysSo) {
+TEST_F(SurveyTest, ReportsAServerThatIsNotAMaster) {
   Serve(1, 404, "404 Not Found.");
   Serve(2, 200, "<html>");
   Serve(3, 200, R"({"phase":1})");
-  for (const StatusReport& status_report : Ask({At(1), At(2), At(3)})) {
-    EXPECT_NE(status_report.status.message().find("not as a master"),
+  for (const StatusReport& report : Ask({At(1), At(2), At(3)})) {
+    EXPECT_NE(report.status.message().find("not as a master"),
               std::string::npos)
-        << status_report.status;
+        << report.status;
   }
   const std::string text(NoLeader(Ask({At(9)})).message());
   EXPECT_EQ(text.rfind("no master answers\n  10.0.0.9:5050 cannot be", 0), 0)
@@ -333,7 +333,7 @@ State MakeState() {
   return state;
 }
 
-TEST(Views, OfAState) {
+TEST(Views, FormatsAState) {
   const State state = MakeState();
   const io::WallTime now{seconds(1090)};
   EXPECT_EQ(
@@ -357,7 +357,7 @@ TEST(Views, OfAState) {
             "f-0000  marathon  active  root  *          1     0    0  1 min");
 }
 
-TEST(Views, OfRoles) {
+TEST(Views, FormatsRoles) {
   const json::Value roles = *json::Parse(
       R"({"roles":[{"name":"*","weight":1.0,"quota":{"guarantee":{},)"
       R"("limit":{},"consumed":{}},"frameworks":["a","b"]},)"

@@ -14,9 +14,9 @@ using Clusters = std::map<std::string, std::vector<StatusReport>>;
 
 Problem SeveralClusters(const Clusters& clusters) {
   std::vector<std::string> parts;
-  for (const auto& [id, status_reports] : clusters) {
+  for (const auto& [id, reports] : clusters) {
     const std::string masters = absl::StrJoin(
-        status_reports, ", ", [](std::string* out, const StatusReport& one) {
+        reports, ", ", [](std::string* out, const StatusReport& one) {
           absl::StrAppend(out, one.master.ToString(),
                           Leads(one) ? " (leads)" : "");
         });
@@ -53,10 +53,10 @@ Problem SecondLeader(const StatusReport& newest, const StatusReport& other) {
           "for a bug report"};
 }
 
-void AddLeaders(const std::vector<StatusReport>& status_reports,
+void AddLeaders(const std::vector<StatusReport>& reports,
                 std::vector<Problem>* problems) {
-  const StatusReport* newest = LeaderOf(status_reports);
-  for (const StatusReport& one : status_reports) {
+  const StatusReport* newest = LeaderOf(reports);
+  for (const StatusReport& one : reports) {
     if (!Leads(one) || &one == newest) continue;
     problems->push_back(SecondLeader(*newest, one));
   }
@@ -64,19 +64,18 @@ void AddLeaders(const std::vector<StatusReport>& status_reports,
 
 }  // namespace
 
-Clusters ByCluster(const std::vector<StatusReport>& status_reports) {
+Clusters ByCluster(const std::vector<StatusReport>& reports) {
   Clusters clusters;
-  for (const StatusReport& one : status_reports) {
+  for (const StatusReport& one : reports) {
     const absl::string_view id = one.quorum["cluster_id"].AsString();
     if (!id.empty()) clusters[std::string(id)].push_back(one);
   }
   return clusters;
 }
 
-std::vector<Problem> DisagreementsOf(
-    const std::vector<StatusReport>& status_reports) {
+std::vector<Problem> DisagreementsOf(const std::vector<StatusReport>& reports) {
   std::vector<Problem> problems;
-  const Clusters clusters = ByCluster(status_reports);
+  const Clusters clusters = ByCluster(reports);
   if (clusters.size() > 1) problems.push_back(SeveralClusters(clusters));
   for (const auto& cluster : clusters) AddLeaders(cluster.second, &problems);
   std::stable_sort(problems.begin(), problems.end(),
@@ -93,10 +92,11 @@ bool IsCritical(const std::vector<Problem>& problems) {
 }
 
 std::vector<std::string> LinesOf(const Problem& problem) {
-  const std::string whom =
+  const std::string subject =
       problem.master.empty() ? "" : absl::StrCat(problem.master, " ");
-  return {Printable(absl::StrCat(problem.severity, ": ", whom, problem.what)),
-          Printable(absl::StrCat("  -> ", problem.remedy))};
+  return {
+      Printable(absl::StrCat(problem.severity, ": ", subject, problem.what)),
+      Printable(absl::StrCat("  -> ", problem.remedy))};
 }
 
 void WriteProblem(const Problem& problem, json::JsonWriter& writer) {

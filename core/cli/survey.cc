@@ -67,7 +67,7 @@ Survey::~Survey() = default;
 void Survey::Ask(const io::Endpoint& master) {
   if (questions_.size() >= kMaxMasters || questions_.count(master) > 0) return;
   Question& question = questions_[master];
-  question.status_report.master = master;
+  question.report.master = master;
   question.connection = std::make_unique<http::ClientConnection>(
       clock_, network_, master,
       http::ClientOptions{.connect_timeout = options_.timeout,
@@ -85,19 +85,19 @@ void Survey::OnAnswer(const io::Endpoint& master,
   Question& question = questions_.at(master);
   question.answered = true;
   absl::StatusOr<json::Value> quorum = ParseAnswer(response);
-  question.status_report.status = quorum.status();
+  question.report.status = quorum.status();
   if (!quorum.ok()) return FinishIfDone(false);
-  question.status_report.text = response->body;
-  question.status_report.quorum = *std::move(quorum);
-  AskThoseNamedBy(question.status_report.quorum);
-  FinishIfDone(Leads(question.status_report));
+  question.report.text = response->body;
+  question.report.quorum = *std::move(quorum);
+  AskMastersNamedBy(question.report.quorum);
+  FinishIfDone(Leads(question.report));
 }
 
-void Survey::AskThoseNamedBy(const json::Value& quorum) {
+void Survey::AskMastersNamedBy(const json::Value& quorum) {
   std::vector<absl::string_view> addresses = {
       quorum["leader"]["address"].AsString()};
   for (const json::Value& member : quorum["masters"].items()) {
-    // Not those who only happened to be where a master was looked for.
+    // Skips a non-member that merely occupies a master's address.
     if (member["state"].AsString() != "foreign") {
       addresses.push_back(member["address"].AsString());
     }
@@ -119,43 +119,43 @@ void Survey::FinishIfDone(bool leader_found) {
 
 void Survey::Finish() {
   if (std::exchange(finished_, true)) return;
-  std::vector<StatusReport> status_reports;
+  std::vector<StatusReport> reports;
   for (auto& [master, question] : questions_) {
-    if (question.answered) status_reports.push_back(std::move(question.status_report));
+    if (question.answered) reports.push_back(std::move(question.report));
   }
-  // A copy: it may destroy this.
+  // Copied, because the callback may destroy the survey.
   const OnDone done = done_;
-  done(std::move(status_reports));
+  done(std::move(reports));
 }
 
-bool Leads(const StatusReport& status_report) {
-  return status_report.quorum["phase"].AsString() == "leading";
+bool Leads(const StatusReport& report) {
+  return report.quorum["phase"].AsString() == "leading";
 }
 
-std::pair<uint64_t, uint64_t> TermOf(const StatusReport& status_report) {
-  return {status_report.quorum["generation"].AsUint(),
-          status_report.quorum["leader"]["epoch"].AsUint()};
+std::pair<uint64_t, uint64_t> TermOf(const StatusReport& report) {
+  return {report.quorum["generation"].AsUint(),
+          report.quorum["leader"]["epoch"].AsUint()};
 }
 
-const StatusReport* LeaderOf(const std::vector<StatusReport>& status_reports) {
+const StatusReport* LeaderOf(const std::vector<StatusReport>& reports) {
   const StatusReport* leader = nullptr;
-  for (const StatusReport& status_report : status_reports) {
-    if (!Leads(status_report)) continue;
-    if (leader == nullptr || TermOf(*leader) < TermOf(status_report)) {
-      leader = &status_report;
+  for (const StatusReport& report : reports) {
+    if (!Leads(report)) continue;
+    if (leader == nullptr || TermOf(*leader) < TermOf(report)) {
+      leader = &report;
     }
   }
   return leader;
 }
 
-absl::Status NoLeader(const std::vector<StatusReport>& status_reports) {
+absl::Status NoLeader(const std::vector<StatusReport>& reports) {
   std::string text = "no master leads";
   bool any = false;
-  for (const StatusReport& status_report : status_reports) {
-    any = any || status_report.status.ok();
-    const json::Value& problem = status_report.quorum["problems"][size_t{0}];
-    absl::StrAppend(&text, "\n  ", status_report.master.ToString(), " ",
-                    !status_report.status.ok() ? status_report.status.message()
+  for (const StatusReport& report : reports) {
+    any = any || report.status.ok();
+    const json::Value& problem = report.quorum["problems"][size_t{0}];
+    absl::StrAppend(&text, "\n  ", report.master.ToString(), " ",
+                    !report.status.ok() ? report.status.message()
                     : problem.is_null()
                         ? "follows"
                         : Printable(problem["what"].AsString()));

@@ -1,9 +1,9 @@
-// Asks every master that can be found how the masters are: those that are
-// named, and those that they name. Not only the leader: when something is
-// wrong, it may be that nobody leads, or that nobody agrees who does.
+// Requests /quorum from every master that can be found: the given ones and the
+// ones that their responses name. Asking only the leader is not enough, because
+// there may be none, or the masters may disagree about which one leads.
 //
-//   Survey survey(clock, network, {.masters = {...}}, [&](auto status_reports) {
-//     const StatusReport* leader = LeaderOf(status_reports);
+//   Survey survey(clock, network, {.masters = {...}}, [&](auto reports) {
+//     const StatusReport* leader = LeaderOf(reports);
 //     ...
 //   });
 
@@ -26,14 +26,15 @@
 
 namespace quorate::cli {
 
-// What a master answered to /quorum.
+// One master's response to /quorum.
 struct StatusReport {
   io::Endpoint master;
-  // Why there is no answer, in words.
+  // If there is no valid response, explains why to the user.
   absl::Status status;
-  std::string text;    // JSON
-  json::Value quorum;  // the same
+  std::string text;    // The body.
+  json::Value quorum;  // The parsed body.
 };
+using Testimony [[deprecated]] = StatusReport;
 
 // Adds the Authorization header, unless `authorization` is empty.
 http::Request Authorized(http::Request request,
@@ -43,22 +44,22 @@ class Survey {
  public:
   struct Options {
     std::vector<io::Endpoint> masters;
-    // For each of them.
+    // Applies to each master.
     io::Duration timeout = std::chrono::seconds(5);
-    // Whether it is over soon after one says that it leads.
+    // Ends the survey kPatience after a master reports that it leads.
     bool until_leader = false;
     std::string authorization = {};  // The header's value, or empty.
   };
-  // In order of addresses.
+  // The reports are sorted by address.
   using OnDone = std::function<void(std::vector<StatusReport>)>;
 
   static constexpr size_t kMaxMasters = 100;
-  // With until_leader: who else leads, or is of another cluster, has to say so
-  // within this time.
+  // With until_leader: the time left for a second leader, or a master of
+  // another cluster, to respond.
   static constexpr io::Duration kPatience = std::chrono::milliseconds(300);
 
-  // `clock` and `network` outlive it. `done` is not called from inside, and may
-  // destroy the survey.
+  // `clock` and `network` outlive the survey. `done` is never called from the
+  // constructor, and may destroy the survey.
   Survey(io::Clock& clock, io::Network& network, Options options, OnDone done);
   ~Survey();
 
@@ -66,13 +67,13 @@ class Survey {
   struct Question {
     std::unique_ptr<http::ClientConnection> connection;
     bool answered = false;
-    StatusReport status_report;
+    StatusReport report;
   };
 
   void Ask(const io::Endpoint& master);
   void OnAnswer(const io::Endpoint& master,
                 const absl::StatusOr<http::Response>& response);
-  void AskThoseNamedBy(const json::Value& quorum);
+  void AskMastersNamedBy(const json::Value& quorum);
   void FinishIfDone(bool leader_found);
   void Finish();
 
@@ -86,18 +87,22 @@ class Survey {
   io::Timer patience_;
 };
 
-// By its own account.
-bool Leads(const StatusReport& status_report);
+// True if the master reports that it leads.
+bool Leads(const StatusReport& report);
 
-// The generation and the epoch of the leader that it names: of two the greater
-// is newer.
-std::pair<uint64_t, uint64_t> TermOf(const StatusReport& status_report);
+// Returns the generation and the epoch of the leader that the report names. A
+// greater pair is a newer term.
+std::pair<uint64_t, uint64_t> TermOf(const StatusReport& report);
+[[deprecated]] inline std::pair<uint64_t, uint64_t> ReignOf(
+    const StatusReport& report) {
+  return TermOf(report);
+}
 
-// The one that leads, in the newest epoch; null when none says so.
-const StatusReport* LeaderOf(const std::vector<StatusReport>& status_reports);
+// Returns the leader with the newest term, or null if no master claims to lead.
+const StatusReport* LeaderOf(const std::vector<StatusReport>& reports);
 
-// What went wrong when no leader was found, with a line for each master.
-absl::Status NoLeader(const std::vector<StatusReport>& status_reports);
+// Explains why no leader was found, with a line for each master.
+absl::Status NoLeader(const std::vector<StatusReport>& reports);
 
 }  // namespace quorate::cli
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr absl::string_view kGap = "  ";
 
-// In characters, of UTF-8.
+// Counts UTF-8 characters, not bytes.
 size_t WidthOf(absl::string_view text) {
   return static_cast<size_t>(std::count_if(
       text.begin(), text.end(),

@@ -25,10 +25,10 @@ class Table {
 
   explicit Table(std::vector<Column> columns);
 
-  // A cell for each column; an empty one is shown as "-".
+  // Adds a row with one cell per column. An empty cell is shown as "-".
   void Add(std::vector<std::string> cells);
 
-  // The titles, then the rows.
+  // Returns the line of titles, followed by the rows.
   std::vector<std::string> Lines() const;
 
  private:
@@ -36,14 +36,14 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
-// Without what would move a terminal's cursor or change its colours: names come
-// from anybody who may run a task.
+// Returns `text` without the control characters that could move a terminal's
+// cursor or change its colours. Any user that may run a task can choose names.
 std::string Printable(absl::string_view text);
 
 // "12 s", "3 min", "2 h 5 min", "4 d 3 h". Less than a second is "0 s".
 std::string TextOf(io::Duration time);
 
-// With at most two digits after the point: "0.1", "2", "1024".
+// Prints at most two digits after the point: "0.1", "2", "1024".
 std::string TextOf(double number);
 
 }  // namespace quorate::cli

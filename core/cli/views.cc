@@ -58,24 +58,24 @@ std::string StateText(mesos::v1::TaskState state) {
   return text;
 }
 
-// Problems of all testimonies, each once: where they contradict each other, the
-// leader's, and what the others know of themselves.
+// Collects each problem once: first the disagreements between the reports, then
+// the leader's problems, then those that other masters report about themselves.
 class Problems {
  public:
-  explicit Problems(const std::vector<StatusReport>& status_reports) {
-    for (Problem& problem : DisagreementsOf(status_reports)) {
+  explicit Problems(const std::vector<StatusReport>& reports) {
+    for (Problem& problem : DisagreementsOf(reports)) {
       Add(std::move(problem));
     }
-    const StatusReport* leader = LeaderOf(status_reports);
+    const StatusReport* leader = LeaderOf(reports);
     if (leader != nullptr) AddAll(leader->quorum);
-    for (const StatusReport& status_report : status_reports) {
-      if (&status_report == leader) continue;
-      if (!status_report.status.ok()) {
-        AddSilent(status_report);
+    for (const StatusReport& report : reports) {
+      if (&report == leader) continue;
+      if (!report.status.ok()) {
+        AddSilent(report);
       } else if (leader == nullptr) {
-        AddAll(status_report.quorum);
+        AddAll(report.quorum);
       } else {
-        AddOwn(status_report.quorum);
+        AddOwn(report.quorum);
       }
     }
   }
@@ -106,14 +106,13 @@ class Problems {
          Text(problem["remedy"])});
   }
 
-  void AddSilent(const StatusReport& status_report) {
-    const std::string master = status_report.master.ToString();
+  void AddSilent(const StatusReport& report) {
+    const std::string master = report.master.ToString();
     const bool known = std::any_of(
         problems_.begin(), problems_.end(),
         [&](const Problem& problem) { return problem.master == master; });
     if (known) return;
-    Add({"warning", "no answer", master,
-         std::string(status_report.status.message()),
+    Add({"warning", "no answer", master, std::string(report.status.message()),
          "check that it runs and that this machine can reach it"});
   }
 
@@ -127,27 +126,27 @@ class Problems {
   std::vector<Problem> problems_;
 };
 
-// The leader's, or that of whoever knows most.
-const StatusReport* BestOf(const std::vector<StatusReport>& status_reports) {
-  const StatusReport* best = LeaderOf(status_reports);
+// Returns the leader's report, or else the most informative one.
+const StatusReport* BestOf(const std::vector<StatusReport>& reports) {
+  const StatusReport* best = LeaderOf(reports);
   if (best != nullptr) return best;
-  for (const StatusReport& status_report : status_reports) {
-    if (!status_report.status.ok()) continue;
+  for (const StatusReport& report : reports) {
+    if (!report.status.ok()) continue;
     if (best == nullptr ||
         (best->quorum["status"].AsString() == "unavailable" &&
-         status_report.quorum["status"].AsString() != "unavailable")) {
-      best = &status_report;
+         report.quorum["status"].AsString() != "unavailable")) {
+      best = &report;
     }
   }
   return best;
 }
 
-std::string Headline(const std::vector<StatusReport>& status_reports,
+std::string Headline(const std::vector<StatusReport>& reports,
                      const StatusReport& best) {
   const json::Value& quorum = best.quorum;
   const json::Value& leader = quorum["leader"];
-  std::string line = absl::StrCat(ToString(HealthOf(status_reports)), ": ");
-  if (IsCritical(DisagreementsOf(status_reports))) {
+  std::string line = absl::StrCat(ToString(HealthOf(reports)), ": ");
+  if (IsCritical(DisagreementsOf(reports))) {
     return line + "the masters are not one cluster under one leader";
   }
   if (leader.is_null() || quorum["status"].AsString() == "unavailable") {
@@ -182,9 +181,9 @@ void AppendProblems(const Problems& problems, Lines* lines) {
   }
 }
 
-// Of the log, as its leader says, or whoever knows most.
-void AddMembers(const std::vector<StatusReport>& status_reports, Table* table) {
-  const StatusReport* best = BestOf(status_reports);
+// Adds a row for each of the log's members, as BestOf(reports) lists them.
+void AddMembers(const std::vector<StatusReport>& reports, Table* table) {
+  const StatusReport* best = BestOf(reports);
   if (best == nullptr) return;
   for (const json::Value& member : best->quorum["masters"].items()) {
     table->Add({Text(member["address"]), Text(member["state"]),
@@ -247,52 +246,52 @@ const char* ToString(Health health) {
   return kNames[static_cast<int>(health)];
 }
 
-Health HealthOf(const std::vector<StatusReport>& status_reports) {
-  const StatusReport* best = BestOf(status_reports);
+Health HealthOf(const std::vector<StatusReport>& reports) {
+  const StatusReport* best = BestOf(reports);
   if (best == nullptr || best->quorum["status"].AsString() == "unavailable" ||
-      IsCritical(DisagreementsOf(status_reports))) {
+      IsCritical(DisagreementsOf(reports))) {
     return Health::kUnavailable;
   }
-  return Problems(status_reports).any_but_notes() ? Health::kDegraded
-                                               : Health::kHealthy;
+  return Problems(reports).any_but_notes() ? Health::kDegraded
+                                           : Health::kHealthy;
 }
 
-Lines QuorumLines(const std::vector<StatusReport>& status_reports) {
-  const StatusReport* best = BestOf(status_reports);
+Lines QuorumLines(const std::vector<StatusReport>& reports) {
+  const StatusReport* best = BestOf(reports);
   if (best == nullptr) return {};
-  Lines lines = {Headline(status_reports, *best), ""};
+  Lines lines = {Headline(reports, *best), ""};
   Table table({{"ADDRESS"},
                {"STATE"},
                {"LEADS"},
                {"VOTES"},
                {"LEARNED", Align::kRight},
                {"ID"}});
-  const auto clusters = ByCluster(status_reports);
+  const auto clusters = ByCluster(reports);
   if (clusters.size() > 1) {
     for (const auto& cluster : clusters) AddMembers(cluster.second, &table);
   } else {
-    AddMembers(status_reports, &table);
+    AddMembers(reports, &table);
   }
   for (std::string& line : table.Lines()) lines.push_back(std::move(line));
-  AppendProblems(Problems(status_reports), &lines);
+  AppendProblems(Problems(reports), &lines);
   return lines;
 }
 
-Lines MastersLines(const std::vector<StatusReport>& status_reports) {
+Lines MastersLines(const std::vector<StatusReport>& reports) {
   Table table({{"ADDRESS"}, {"ROLE"}, {"VERSION"}, {"HOSTNAME"}, {"ID"}});
   Lines trouble;
-  for (const StatusReport& status_report : status_reports) {
-    const json::Value& master = status_report.quorum["master"];
-    const std::string address = status_report.master.ToString();
-    if (status_report.status.ok()) {
-      table.Add({address, RoleOf(status_report.quorum), Text(master["version"]),
+  for (const StatusReport& report : reports) {
+    const json::Value& master = report.quorum["master"];
+    const std::string address = report.master.ToString();
+    if (report.status.ok()) {
+      table.Add({address, RoleOf(report.quorum), Text(master["version"]),
                  Text(master["hostname"]), Text(master["id"])});
     } else {
       table.Add({address, "no answer", "", "", ""});
-      trouble.push_back(absl::StrCat(address, " ", status_report.status.message()));
+      trouble.push_back(absl::StrCat(address, " ", report.status.message()));
     }
   }
-  for (const Problem& problem : DisagreementsOf(status_reports)) {
+  for (const Problem& problem : DisagreementsOf(reports)) {
     for (std::string& line : LinesOf(problem))
       trouble.push_back(std::move(line));
   }
@@ -302,12 +301,12 @@ Lines MastersLines(const std::vector<StatusReport>& status_reports) {
   return lines;
 }
 
-std::string SurveyJson(const std::vector<StatusReport>& status_reports) {
+std::string SurveyJson(const std::vector<StatusReport>& reports) {
   std::string text;
   json::JsonWriter w(&text);
   w.StartObject();
-  w.Key("status").String(ToString(HealthOf(status_reports)));
-  const StatusReport* leader = LeaderOf(status_reports);
+  w.Key("status").String(ToString(HealthOf(reports)));
+  const StatusReport* leader = LeaderOf(reports);
   w.Key("leader");
   if (leader == nullptr) {
     w.Null();
@@ -315,18 +314,18 @@ std::string SurveyJson(const std::vector<StatusReport>& status_reports) {
     w.String(leader->master.ToString());
   }
   w.Key("disagreements").StartArray();
-  for (const Problem& problem : DisagreementsOf(status_reports)) {
+  for (const Problem& problem : DisagreementsOf(reports)) {
     WriteProblem(problem, w);
   }
   w.EndArray();
   w.Key("masters").StartArray();
-  for (const StatusReport& status_report : status_reports) {
+  for (const StatusReport& report : reports) {
     w.StartObject();
-    w.Key("address").String(status_report.master.ToString());
-    if (status_report.status.ok()) {
-      w.Key("quorum").Raw(status_report.text);
+    w.Key("address").String(report.master.ToString());
+    if (report.status.ok()) {
+      w.Key("quorum").Raw(report.text);
     } else {
-      w.Key("error").String(status_report.status.message());
+      w.Key("error").String(report.status.message());
     }
     w.EndObject();
   }

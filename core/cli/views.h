@@ -1,4 +1,4 @@
-// What the masters answer, as people read it. Pure.
+// Pure functions that format the masters' responses for the command line.
 
 #ifndef QUORATE_CORE_CLI_VIEWS_H_
 #define QUORATE_CORE_CLI_VIEWS_H_
@@ -17,29 +17,29 @@ using State = mesos::v1::master::Response::GetState;
 
 enum class Health { kHealthy, kDegraded, kUnavailable };
 
-// As the leader says; degraded as well when a master does not answer, or sees
-// something wrong. Unavailable when none leads, or when they are not one
-// cluster under one leader. `testimonies` are of all masters.
-Health HealthOf(const std::vector<StatusReport>& status_reports);
+// Returns the health that the leader reports, or kDegraded if a master does not
+// respond or reports a problem. kUnavailable if no master leads, or if they do
+// not form one cluster under one leader. `reports` covers all masters.
+Health HealthOf(const std::vector<StatusReport>& reports);
 const char* ToString(Health health);
 
-// How the log's members are, and what is to be done.
-Lines QuorumLines(const std::vector<StatusReport>& status_reports);
-// Who answers, and as what; and where they contradict each other.
-Lines MastersLines(const std::vector<StatusReport>& status_reports);
-// Of both, for scripts: every answer, whole.
-std::string SurveyJson(const std::vector<StatusReport>& status_reports);
+// Shows the state of the log's members, and the problems with their remedies.
+Lines QuorumLines(const std::vector<StatusReport>& reports);
+// Shows the role of each master, and any disagreements between them.
+Lines MastersLines(const std::vector<StatusReport>& reports);
+// The JSON form of both views, which holds every complete response.
+std::string SurveyJson(const std::vector<StatusReport>& reports);
 
-// The v1 messages, with all their lists, whole.
+// These print the complete v1 messages, including empty lists.
 std::string AgentsJson(const State& state);
 std::string TasksJson(const State& state);
 std::string FrameworksJson(const State& state);
 
 Lines AgentsLines(const State& state, io::WallTime now);
-// With `ended`, those that have ended as well.
+// `ended` includes the tasks or frameworks that have ended.
 Lines TasksLines(const State& state, bool ended, io::WallTime now);
 Lines FrameworksLines(const State& state, bool ended, io::WallTime now);
-// Of what /roles answers.
+// `answer` is the response of /roles.
 Lines RolesLines(const json::Value& answer);
 
 }  // namespace quorate::cli

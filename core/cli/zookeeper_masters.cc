@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
+#include "io/status_macros.h"
 
 namespace quorate::cli {
 namespace {
@@ -16,9 +17,7 @@ constexpr absl::string_view kLabel = "json.info_";
 
 absl::StatusOr<io::Endpoint> AddressOf(const std::string& content) {
   mesos::v1::MasterInfo info;
-  if (auto parsed = api::JsonToMessage(content, &info); !parsed.ok()) {
-    return parsed;
-  }
+  RETURN_IF_ERROR(api::JsonToMessage(content, &info));
   // "master@10.0.0.1:5050"
   absl::string_view address = info.pid();
   absl::ConsumePrefix(&address, "master@");
@@ -64,7 +63,7 @@ void ZooKeeperMasters::OnAuthenticationFailed() {
 
 void ZooKeeperMasters::OnNames(
     const absl::StatusOr<std::vector<std::string>>& names) {
-  if (absl::IsUnavailable(names.status())) return;  // It connects anew.
+  if (absl::IsUnavailable(names.status())) return;  // Will reconnect.
   if (!names.ok() && !absl::IsNotFound(names.status())) {
     return Finish(absl::Status(names.status().code(),
                                absl::StrCat("ZooKeeper, at ", url_.path, ": ",

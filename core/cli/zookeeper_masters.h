@@ -1,5 +1,5 @@
-// Where the masters are, as they have announced it in ZooKeeper. Only looks:
-// a path that is not there is not made.
+// Reads the addresses that the masters have published in ZooKeeper. It writes
+// nothing, so a missing path is not created.
 
 #ifndef QUORATE_CORE_CLI_ZOOKEEPER_MASTERS_H_
 #define QUORATE_CORE_CLI_ZOOKEEPER_MASTERS_H_
@@ -19,12 +19,12 @@ namespace quorate::cli {
 
 class ZooKeeperMasters final : public io::CoordinationSession::Listener {
  public:
-  // Never empty. NotFound when nobody is announced there, Unavailable when
-  // ZooKeeper does not answer, PermissionDenied.
+  // Receives at least one address, or NotFound if no master is registered,
+  // Unavailable if ZooKeeper does not respond, or PermissionDenied.
   using OnFound =
       std::function<void(absl::StatusOr<std::vector<io::Endpoint>>)>;
 
-  // `environment` outlives it. `found` may destroy it.
+  // `environment` outlives this object, which `found` may destroy.
   ZooKeeperMasters(io::Environment& environment, election::ZooKeeperUrl url,
                    io::Duration timeout, OnFound found);
   ~ZooKeeperMasters() override;
@@ -37,7 +37,7 @@ class ZooKeeperMasters final : public io::CoordinationSession::Listener {
  private:
   void OnNames(const absl::StatusOr<std::vector<std::string>>& names);
   void OnMaster(const absl::StatusOr<io::Znode>& znode);
-  // At the next turn, once.
+  // Calls `found_` once, at the next turn of the event loop.
   void Finish(absl::StatusOr<std::vector<io::Endpoint>> outcome);
 
   io::Environment& environment_;
@@ -45,7 +45,7 @@ class ZooKeeperMasters final : public io::CoordinationSession::Listener {
   const OnFound found_;
   std::set<io::Endpoint> masters_;
   size_t missing_ = 0;
-  bool lost_ = false;  // The connection: it begins again with the next.
+  bool lost_ = false;  // The connection broke; the next one starts over.
   bool finished_ = false;
   io::Timer deadline_;
   io::Timer finish_;

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "core/http/server.h"
 #include "core/framework_host/relay.h"
+#include "core/http/server.h"
 #include "core/store/instance.h"
 #include "io/environment.h"
 

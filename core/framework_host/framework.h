@@ -1,9 +1,9 @@
-// What a highly available framework implements in order to run in a Shell.
+// What a highly available framework implements to run in a FrameworkHost.
 //
 //   class Cron final : public framework_host::Framework {
 //    public:
-//     Cron(io::Environment& environment, framework_host::FrameworkHost& shell) {
-//       shell.AddLocalRoute("GET", "/ping", ...);
+//     Cron(io::Environment& environment, framework_host::FrameworkHost& host) {
+//       host.AddLocalRoute("GET", "/ping", ...);
 //     }
 //     absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
 //         const framework_host::Term& term) override {
@@ -27,6 +27,7 @@
 namespace quorate::framework_host {
 
 class FrameworkHost;
+using Shell [[deprecated]] = FrameworkHost;
 
 // One period of leadership of this instance.
 struct Term {
@@ -37,7 +38,7 @@ struct Term {
 };
 
 // All that a framework does only while it leads: its scheduler driver, its
-// timers and its API. The shell destroys it when the term ends, never from
+// timers and its API. The host destroys it when the term ends, never from
 // inside one of its own calls. No commit callback runs afterwards, and the
 // requests that it has not answered get a 503.
 class Leader {
@@ -57,7 +58,7 @@ class Framework {
   // value that does not parse, ends the process with that message.
   virtual absl::StatusOr<std::unique_ptr<Leader>> Lead(const Term& term) = 0;
 
-  // Formats the shell's own errors (502, 503). The default body is
+  // Formats the host's own errors (502, 503). The default body is
   // {"message": message}.
   virtual http::Response Error(int status, absl::string_view message) const;
 };
@@ -66,8 +67,12 @@ class Framework {
 // these. Both arguments outlive the framework. An error ends the process.
 using FrameworkFactory =
     std::function<absl::StatusOr<std::unique_ptr<Framework>>(
-        io::Environment& environment, FrameworkHost& shell)>;
+        io::Environment& environment, FrameworkHost& host)>;
 
 }  // namespace quorate::framework_host
+
+namespace quorate {
+namespace shell = framework_host;
+}  // namespace quorate
 
 #endif  // QUORATE_CORE_FRAMEWORK_HOST_FRAMEWORK_H_

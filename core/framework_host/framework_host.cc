@@ -16,9 +16,6 @@
 #include "io/transport/transport.h"
 
 namespace quorate::framework_host {
-namespace {
-
-constexpr io::Duration kLeaderlessWarningInterval = std::chrono::seconds(15);
 
 // What the responses of one term share.
 struct TermResponses {
@@ -26,6 +23,10 @@ struct TermResponses {
   std::string leader_url;
   std::optional<http::Response> after_end;  // Set when the term ends.
 };
+
+namespace {
+
+constexpr io::Duration kLeaderlessWarningInterval = std::chrono::seconds(15);
 
 // Names the leader in each response, and replaces the 500 of a responder that
 // is destroyed with its term.
@@ -81,13 +82,13 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
                      .proxy_timeout = options_.proxy_timeout},
                     this) {}
 
-  absl::Status Start(FrameworkHost& shell,
+  absl::Status Start(FrameworkHost& host,
                      const FrameworkFactory& new_framework) {
     RETURN_IF_ERROR(security_.Start());
     if (options_.security != nullptr && candidate_.log() != nullptr) {
       candidate_.log()->SetAuthenticator(security_.links());
     }
-    auto framework = new_framework(environment_, shell);
+    auto framework = new_framework(environment_, host);
     if (!framework.ok()) return framework.status();
     framework_ = *std::move(framework);
     auto port = wire::OpenPort(
@@ -114,7 +115,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     return absl::OkStatus();
   }
 
-  // Ends the term while the Shell, which the framework refers to, is whole.
+  // Ends the term while the host, which the framework refers to, is whole.
   void Stop() {
     if (leader_ != nullptr) EndTerm();
     local_routes_.clear();

@@ -1,9 +1,9 @@
 // The process around a highly available framework such as Marathon or Chronos.
 //
-//   framework_host::FrameworkHost shell(environment, options);
-//   absl::Status started = shell.Start(NewCron);
+//   framework_host::FrameworkHost host(environment, options);
+//   absl::Status started = host.Start(NewCron);
 //
-// The shell serves HTTP and campaigns for leadership. When elected, it asks the
+// The host serves HTTP and campaigns for leadership. When elected, it asks the
 // framework for a Leader and passes requests to it. When deposed, it destroys
 // the Leader and campaigns again; the process keeps running. An instance that
 // does not lead proxies requests, including streams, to the one that does.
@@ -21,8 +21,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/election/election.h"
-#include "core/http/server.h"
 #include "core/framework_host/framework.h"
+#include "core/http/server.h"
 #include "core/store/options.h"
 #include "io/environment.h"
 
@@ -43,9 +43,9 @@ struct FrameworkHostOptions {
 
   io::Endpoint bind;       // For HTTP and for the replicated log.
   io::Endpoint advertise;  // Where the other instances reach this one.
-  std::string hostname;    // Clients are told "hostname:port".
+  std::string hostname;    // Clients see "hostname:port".
 
-  // For the framework's scheduler driver; the shell does not use them.
+  // For the framework's scheduler driver; the host does not use them.
   election::MasterLocation master;
   std::string master_text;  // --master as given, without a password.
 
@@ -65,10 +65,11 @@ struct FrameworkHostOptions {
   // With credentials, every route but /ping needs a password. May be null.
   std::shared_ptr<const auth::Config> security;
 };
+using ShellOptions [[deprecated]] = FrameworkHostOptions;
 
 class FrameworkHost {
  public:
-  // `environment` outlives the shell.
+  // `environment` outlives the host.
   FrameworkHost(io::Environment& environment, FrameworkHostOptions options);
   // Destroys the Leader first and the Framework second.
   ~FrameworkHost();
@@ -94,7 +95,7 @@ class FrameworkHost {
   // "hostname:port" of the leader, if one is known.
   std::optional<std::string> leader_address() const;
 
-  // For scheduler::DriverOptions::authorization. Valid as long as the shell.
+  // For scheduler::DriverOptions::authorization. Valid as long as the host.
   std::function<std::string()> MasterAuthorization() const;
 
   // Null before Start.
@@ -103,7 +104,7 @@ class FrameworkHost {
   Leader* leader() const;
   const Term* term() const;
 
-  // Counters and gauges of the shell and the store, such as "store/commits".
+  // Counters and gauges of the host and the store, such as "store/commits".
   std::map<std::string, double> metrics() const;
 
  private:

@@ -110,8 +110,8 @@ class Takeover final : public Transfer, private store::Candidate::Listener {
 
 class ZooKeeperRead final : public Transfer {
  public:
-  ZooKeeperRead(io::Environment& environment, const FrameworkHostOptions& options,
-                OnState done)
+  ZooKeeperRead(io::Environment& environment,
+                const FrameworkHostOptions& options, OnState done)
       : framework_(options.name),
         done_(std::move(done)),
         journal_(
@@ -189,7 +189,8 @@ class Fetch final : public Transfer {
 }  // namespace
 
 std::unique_ptr<Transfer> ReadStore(io::Environment& environment,
-                                    const FrameworkHostOptions& options, OnState done) {
+                                    const FrameworkHostOptions& options,
+                                    OnState done) {
   if (options.store.zookeeper) {
     return std::make_unique<ZooKeeperRead>(environment, options,
                                            std::move(done));

@@ -27,7 +27,8 @@ using OnState = std::function<void(absl::StatusOr<store::State>)>;
 // Reads the state from the store itself. ZooKeeper may be read while instances
 // run. A log must belong to a single instance, which is stopped.
 std::unique_ptr<Transfer> ReadStore(io::Environment& environment,
-                                    const FrameworkHostOptions& options, OnState done);
+                                    const FrameworkHostOptions& options,
+                                    OnState done);
 
 // Fetches the state from the leader, through the instance at `endpoint`.
 std::unique_ptr<Transfer> FetchState(io::Environment& environment,

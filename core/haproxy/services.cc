@@ -4,9 +4,7 @@
 #include <cstdint>
 
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "core/base/mutation.h"
 #include "core/json/value.h"
 
@@ -55,17 +53,6 @@ absl::StatusOr<Services> ParseServices(absl::string_view body) {
     }
   }
   return services;
-}
-
-bool IsIpv4Address(absl::string_view text) {
-  const std::vector<absl::string_view> parts = absl::StrSplit(text, '.');
-  return parts.size() == 4 &&
-         std::ranges::all_of(parts, [](absl::string_view part) {
-           uint32_t number = 0;
-           // SimpleAtoi also accepts white space, a sign and leading zeros.
-           return absl::SimpleAtoi(part, &number) && number <= 255 &&
-                  part == absl::StrCat(number);
-         });
 }
 
 }  // namespace quorate::haproxy

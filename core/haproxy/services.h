@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/http/url.h"
 #include "io/network.h"
 
 namespace quorate::haproxy {
@@ -33,8 +34,7 @@ using Services = std::map<std::string, Service>;  // By app id.
 // InvalidArgument if `body` is not such a list.
 absl::StatusOr<Services> ParseServices(absl::string_view body);
 
-// True for four decimal numbers from 0 to 255, separated by dots.
-bool IsIpv4Address(absl::string_view text);
+using http::IsIpv4Address;
 
 }  // namespace quorate::haproxy
 

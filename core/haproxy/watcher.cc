@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/http/client.h"
+#include "core/http/url.h"
 #include "core/json/value.h"
 
 namespace quorate::haproxy {
@@ -45,16 +46,14 @@ class Watcher::Session {
   Session(Watcher& watcher, const MarathonAddress& address)
       : watcher_(watcher), clock_(watcher.clock_), address_(address) {
     ExpectData();
-    if (IsIpv4Address(address.host)) {
-      Subscribe(address.host);
-      return;
-    }
-    lookup_ = address.network->Resolve(address.host, [this](const auto& ips) {
-      if (!ips.ok()) return watcher_.OnFailure(ips.status());
-      // One name may stand for several instances.
-      const size_t round = watcher_.attempts_ / watcher_.errors_.size();
-      Subscribe((*ips)[round % ips->size()]);
-    });
+    // One name may stand for several instances.
+    const size_t round = watcher.attempts_ / watcher.errors_.size();
+    lookup_ = http::ResolveEndpoint(
+        *address.network, address.host, address.port, round,
+        [this](const absl::StatusOr<io::Endpoint>& server) {
+          server.ok() ? Subscribe(*server)
+                      : watcher_.OnFailure(server.status());
+        });
   }
 
  private:
@@ -70,10 +69,10 @@ class Watcher::Session {
     return request;
   }
 
-  void Subscribe(const std::string& ip) {
+  void Subscribe(const io::Endpoint& server) {
     for (auto* connection : {&events_, &reads_}) {
       *connection = std::make_unique<http::ClientConnection>(
-          clock_, *address_.network, io::Endpoint{ip, address_.port},
+          clock_, *address_.network, server,
           http::ClientOptions{.connect_timeout = kProbeInterval,
                               .response_timeout = kResponseTimeout});
     }

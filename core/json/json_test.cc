@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/json/copy.h"
 #include "core/json/reader.h"
 #include "core/json/value.h"
 #include "core/json/writer.h"
@@ -167,6 +168,21 @@ TEST(JsonReaderTest, RefusesWhatIsNotJson) {
 TEST(JsonReaderTest, SkipsALeadingByteOrderMark) {
   EXPECT_EQ(ErrorOf("\xEF\xBB\xBF{}"), "ok");
   EXPECT_NE(ErrorOf("{}\xEF\xBB\xBF"), "ok");
+}
+
+TEST(JsonValueTest, CopiesSortKeysAndKeepIntegersExact) {
+  EXPECT_EQ(
+      ToText(*Parse(R"({"b":[2.0,0.5,18446744073709551615,-1],"a":null})")),
+      R"({"a":null,"b":[2,0.5,18446744073709551615,-1]})");
+}
+
+TEST(JsonValueTest, FindsAKeyThatOneObjectRepeats) {
+  std::optional<std::string> key;
+  ASSERT_TRUE(
+      ParseAndFindRepeatedKey(R"({"a":{"a":1},"b":{"a":1}})", key).ok());
+  EXPECT_EQ(key, std::nullopt);
+  ASSERT_TRUE(ParseAndFindRepeatedKey(R"([{"a":{},"a":1}])", key).ok());
+  EXPECT_EQ(key, "a");
 }
 
 TEST(JsonReaderTest, BoundsDepth) {

@@ -14,7 +14,7 @@ namespace quorate::json {
 inline constexpr int kMaxDepth = 64;
 inline constexpr size_t kMaxNodes = 1000000;
 
-// Texts are valid only during the call.
+// The string arguments are valid only during the call.
 class Handler {
  public:
   virtual ~Handler() = default;

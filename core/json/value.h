@@ -56,14 +56,14 @@ class Value {
   int64_t AsInt(int64_t fallback = 0) const;
   uint64_t AsUint(uint64_t fallback = 0) const;
   double AsDouble(double fallback = 0) const;
-  // Valid as long as this value.
+  // The result is valid as long as this value.
   absl::string_view AsString(absl::string_view fallback = {}) const;
 
-  // Empty for a value of another type.
+  // These return an empty container for a value of another type.
   const Array& items() const;
   const Object& members() const;
 
-  // Null when there is no such member or item.
+  // These return null if there is no such member or item.
   const Value& operator[](absl::string_view key) const;
   const Value& operator[](size_t index) const;
 

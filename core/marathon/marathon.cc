@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
+#include "core/framework_host/framework_host.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/api.h"
-#include "core/framework_host/framework_host.h"
 #include "io/transport/transport.h"
 
 namespace quorate::marathon {
@@ -14,10 +14,11 @@ namespace {
 
 class MarathonLeader final : public framework_host::Leader {
  public:
-  MarathonLeader(std::unique_ptr<Engine> engine, framework_host::FrameworkHost& shell,
-                 io::Clock& clock, ApiOptions options)
+  MarathonLeader(std::unique_ptr<Engine> engine,
+                 framework_host::FrameworkHost& host, io::Clock& clock,
+                 ApiOptions options)
       : engine_(std::move(engine)),
-        api_(*engine_, shell, clock, std::move(options)) {}
+        api_(*engine_, host, clock, std::move(options)) {}
 
   void Serve(http::Request request, http::Responder responder) override {
     api_.Serve(std::move(request), std::move(responder));
@@ -33,16 +34,16 @@ class MarathonLeader final : public framework_host::Leader {
 
 class Marathon final : public framework_host::Framework {
  public:
-  Marathon(io::Environment& environment, framework_host::FrameworkHost& shell,
+  Marathon(io::Environment& environment, framework_host::FrameworkHost& host,
            MarathonOptions options)
-      : environment_(environment), shell_(shell), options_(std::move(options)) {
+      : environment_(environment), host_(host), options_(std::move(options)) {
     EngineOptions& engine = options_.engine;
     engine.mesos_role = options_.rules.mesos_role;
     engine.gpu_resources = options_.rules.features.contains("gpu_resources");
-    engine.authorization = shell.MasterAuthorization();
-    if (engine.hostname.empty()) engine.hostname = shell.options().hostname;
-    AddLocalRoutes(shell, [&shell]() -> const Api* {
-      auto* leader = static_cast<MarathonLeader*>(shell.leader());
+    engine.authorization = host.MasterAuthorization();
+    if (engine.hostname.empty()) engine.hostname = host.options().hostname;
+    AddLocalRoutes(host, [&host]() -> const Api* {
+      auto* leader = static_cast<MarathonLeader*>(host.leader());
       return leader ? &leader->api() : nullptr;
     });
   }
@@ -52,14 +53,14 @@ class Marathon final : public framework_host::Framework {
     EngineOptions options = options_.engine;
     if (options.webui_url.empty()) {
       options.webui_url =
-          io::UrlPrefix(environment_.network()) + shell_.address();
+          io::UrlPrefix(environment_.network()) + host_.address();
     }
     absl::StatusOr<std::unique_ptr<Engine>> engine = Engine::Recover(
-        environment_, term.store, shell_.options().master, std::move(options),
-        [this](const std::string& reason) { shell_.Abdicate(reason); });
+        environment_, term.store, host_.options().master, std::move(options),
+        [this](const std::string& reason) { host_.Abdicate(reason); });
     if (!engine.ok()) return engine.status();
     return std::make_unique<MarathonLeader>(
-        *std::move(engine), shell_, environment_.clock(),
+        *std::move(engine), host_, environment_.clock(),
         ApiOptions{.rules = options_.rules,
                    .event_stream_max_outstanding_messages =
                        options_.event_stream_max_outstanding_messages});
@@ -67,7 +68,7 @@ class Marathon final : public framework_host::Framework {
 
  private:
   io::Environment& environment_;
-  framework_host::FrameworkHost& shell_;
+  framework_host::FrameworkHost& host_;
   MarathonOptions options_;
 };
 
@@ -75,9 +76,9 @@ class Marathon final : public framework_host::Framework {
 
 framework_host::FrameworkFactory NewFactory(MarathonOptions options) {
   return [options = std::move(options)](io::Environment& environment,
-                                        framework_host::FrameworkHost& shell)
+                                        framework_host::FrameworkHost& host)
              -> absl::StatusOr<std::unique_ptr<framework_host::Framework>> {
-    return std::make_unique<Marathon>(environment, shell, options);
+    return std::make_unique<Marathon>(environment, host, options);
   };
 }
 

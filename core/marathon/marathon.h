@@ -1,15 +1,15 @@
-// Marathon as a framework for shell::Shell: the routes that every instance
+// Marathon as a framework for a FrameworkHost: the routes that every instance
 // serves, and the engine and the API of each term of leadership.
 //
-//   framework_host::FrameworkHost shell(environment, shell_options);
-//   absl::Status started = shell.Start(marathon::NewFactory(options));
+//   framework_host::FrameworkHost host(environment, host_options);
+//   absl::Status started = host.Start(marathon::NewFactory(options));
 
 #ifndef QUORATE_CORE_MARATHON_MARATHON_H_
 #define QUORATE_CORE_MARATHON_MARATHON_H_
 
+#include "core/framework_host/framework.h"
 #include "core/marathon/engine/options.h"
 #include "core/marathon/spec/rules.h"
-#include "core/framework_host/framework.h"
 
 namespace quorate::marathon {
 
@@ -17,7 +17,7 @@ class Engine;
 
 struct MarathonOptions {
   // mesos_role and gpu_resources are taken from `rules`. An empty hostname or
-  // webui_url is taken from the shell.
+  // webui_url is taken from the host.
   EngineOptions engine;
   SpecRules rules;
   size_t event_stream_max_outstanding_messages = 1024;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/api/json.h"
+#include "core/api/task_state.h"
 #include "core/auth/secret.h"
 #include "core/resources/resources.h"
 #include "core/scheduler/execute_request.h"
@@ -28,9 +29,9 @@ using mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 using std::chrono::seconds;
 
-// A call or its effect may get lost; the master knows.
+// A call or its effect may be lost, so the master is asked this often.
 constexpr io::Duration kReconcileInterval = seconds(30);
-// For the master to take note of the framework's end.
+// How long the master gets to process the framework's removal.
 constexpr io::Duration kTeardownTimeout = seconds(5);
 // How long the user waits for an explanation: without any offer, and after the
 // first offer that is too small, when others may still follow.
@@ -68,26 +69,10 @@ absl::StatusOr<FrameworkInfo> MakeFramework(const ExecuteOptions& options) {
   return framework;
 }
 
-bool IsTerminal(TaskState state) {
-  switch (state) {
-    case mesos::v1::TASK_FINISHED:
-    case mesos::v1::TASK_FAILED:
-    case mesos::v1::TASK_KILLED:
-    case mesos::v1::TASK_ERROR:
-    case mesos::v1::TASK_LOST:
-    case mesos::v1::TASK_DROPPED:
-    case mesos::v1::TASK_GONE:
-    case mesos::v1::TASK_GONE_BY_OPERATOR:
-    // The master has no record of it, nor will it find one.
-    case mesos::v1::TASK_UNKNOWN:
-      return true;
-    default:
-      return false;
-  }
-}
-
+// TASK_UNKNOWN counts: the master has no record of the task and will find none.
 bool HasEnded(const std::optional<TaskState>& state) {
-  return state.has_value() && IsTerminal(*state);
+  return state &&
+         (api::IsTerminal(*state) || *state == mesos::v1::TASK_UNKNOWN);
 }
 
 std::string Describe(const TaskStatus& status) {
@@ -295,7 +280,7 @@ void Execute::Core::Decline(const mesos::v1::OfferID& offer) {
 }
 
 bool Execute::Core::NeverLaunched(const TaskStatus& status) const {
-  return !seen_by_agent_ && IsTerminal(status.state()) &&
+  return !seen_by_agent_ && HasEnded(status.state()) &&
          (status.reason() == TaskStatus::REASON_RECONCILIATION ||
           status.reason() == TaskStatus::REASON_INVALID_OFFERS) &&
          status.has_reason() && status.source() == TaskStatus::SOURCE_MASTER;

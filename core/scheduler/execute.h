@@ -23,16 +23,16 @@ namespace quorate::scheduler {
 struct ExecuteOptions {
   election::MasterLocation master;
 
-  std::string name;     // of the task
-  std::string task_id;  // default the name
+  std::string name;     // The name of the task.
+  std::string task_id;  // Defaults to `name`.
   std::string command;
-  // Otherwise `command` is a program and `arguments` its whole argv.
+  // If false, `command` is a program and `arguments` its whole argv.
   bool shell = true;
   std::vector<std::string> arguments;
-  std::string environment;  // a JSON object of strings, or empty
+  std::string environment;  // A JSON object of strings, or empty.
   std::string resources = "cpus:1;mem:128";
   std::string role = "*";
-  std::string user;  // whom the task runs as
+  std::string user;  // The user that the task runs as.
   bool checkpoint = false;
   std::optional<io::Duration> kill_after;
   // Names of further framework capabilities, "GPU_RESOURCES".
@@ -57,18 +57,18 @@ struct ExecuteOptions {
 
 class Execute {
  public:
-  // A line for the user, without its end.
+  // Receives a line for the user, without the newline.
   using Output = std::function<void(const std::string& line)>;
 
   // `environment` outlives the object.
   Execute(io::Environment& environment, ExecuteOptions options, Output output);
   ~Execute();
 
-  // InvalidArgument for options that cannot be. Ends the process with code 0
+  // Returns InvalidArgument for bad options. Ends the process with code 0
   // when every task reached TASK_FINISHED, with 1 otherwise.
   absl::Status Start();
 
-  // The user gave up: removes the framework and its task, then exits with 1.
+  // Removes the framework and its task, then exits with 1.
   void Cancel();
 
  private:

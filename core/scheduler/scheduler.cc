@@ -7,10 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "core/api/local_message.h"
+#include "core/base/backoff.h"
 #include "core/election/election.h"
 #include "core/http/client.h"
+#include "core/http/url.h"
 #include "core/scheduler/subscription.h"
 #include "core/wire/leader_term.h"
 
@@ -25,11 +26,9 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr absl::string_view kPath = "/api/v1/scheduler";
-constexpr io::Duration kMinBackoff = milliseconds(100);
-constexpr io::Duration kMaxBackoff = seconds(5);
 constexpr int kMaxRedirects = 5;
 constexpr size_t kMaxUnanswered = 10000;
-// Until the first event of a stream, and its bounds afterwards.
+// These limit the silence before a stream's first event, and afterwards.
 constexpr io::Duration kFirstEventTimeout = seconds(30);
 constexpr int kMissedHeartbeats = 5;
 constexpr double kMinHeartbeatSeconds = 1;
@@ -43,13 +42,9 @@ std::optional<io::Endpoint> EndpointOf(const MasterInfo& info) {
 
 // "//10.0.0.1:5050/api/v1/scheduler", with or without a scheme.
 std::optional<io::Endpoint> EndpointOfLocation(absl::string_view location) {
-  if (!absl::ConsumePrefix(&location, "https:")) {
-    absl::ConsumePrefix(&location, "http:");
-  }
-  if (!absl::ConsumePrefix(&location, "//")) return std::nullopt;
-  auto endpoint = io::ParseEndpoint(location.substr(0, location.find('/')));
-  if (!endpoint.ok()) return std::nullopt;
-  return *std::move(endpoint);
+  const std::optional<http::Url> url = http::ParseUrl(location);
+  if (!url || !http::IsIpv4Address(url->host)) return std::nullopt;
+  return io::Endpoint{url->host, url->EffectivePort(5050)};
 }
 
 }  // namespace
@@ -101,7 +96,7 @@ class Driver::Core {
 
   std::unique_ptr<election::Detector> detector_;
   std::optional<MasterInfo> leader_;
-  // Where to subscribe: the leader's, or where it redirected.
+  // Where to subscribe: the leader's address, or the target of its redirect.
   std::optional<io::Endpoint> target_;
   int redirects_ = 0;
 
@@ -109,17 +104,17 @@ class Driver::Core {
   // Shared with OnRecord, while the scheduler may destroy the driver.
   const std::shared_ptr<api::ReusedMessage<Event>> event_ =
       std::make_shared<api::ReusedMessage<Event>>();
-  // While a new subscription is to take its place.
+  // The previous stream, kept open until a new subscription replaces it.
   std::unique_ptr<Subscription> former_;
   std::string stream_id_;
-  wire::LeaderTerm newest_;  // That subscribed this framework.
+  wire::LeaderTerm newest_;  // The newest term that sent a stream.
   std::unique_ptr<http::ClientConnection> calls_;
   size_t unanswered_ = 0;
   bool subscribed_ = false;
   bool failed_ = false;
   io::Duration liveness_limit_ = kFirstEventTimeout;
   io::Timer liveness_;
-  io::Duration backoff_ = kMinBackoff;
+  Backoff backoff_{milliseconds(100), seconds(5)};
   io::Timer retry_;
 };
 
@@ -127,7 +122,7 @@ void Driver::Core::Start() {
   auto on_leader = [this](const std::optional<MasterInfo>& leader) {
     OnLeader(leader);
   };
-  // Which cluster that is, only its masters know.
+  // A framework does not know the cluster id in advance.
   detector_ = election::NewDetector(environment_, options_.master,
                                     /*cluster_id=*/"", on_leader);
 }
@@ -146,7 +141,7 @@ void Driver::Core::OnLeader(const std::optional<MasterInfo>& leader) {
   if (subscribed_ && endpoint == target_) return;
   LOG(INFO) << "master " << (endpoint ? endpoint->ToString() : "?") << " leads";
   target_ = endpoint;
-  backoff_ = kMinBackoff;
+  backoff_.Reset();
   redirects_ = 0;
   const bool was_subscribed = subscribed_;
   Disconnect();
@@ -176,15 +171,15 @@ void Driver::Core::Subscribe() {
       authorization());
 }
 
-// A master that was deposed, and has yet to find out, has nothing to say.
+// Rejects the stream of a deposed master that still believes that it leads.
 void Driver::Core::OnOpen(const http::Response& head) {
   const std::optional<wire::LeaderTerm> term = wire::ParseTerm(
       head.headers.Get(std::string(wire::kTermHeader)).value_or(""));
   if (term) {
     if (wire::IsOlder(*term, newest_)) {
       return Lose(absl::FailedPreconditionError(
-          absl::StrCat("its epoch ", term->epoch(), " is over: epoch ",
-                       newest_.epoch(), " has begun")));
+          absl::StrCat("stale epoch ", term->epoch(),
+                       "; this framework has seen epoch ", newest_.epoch())));
     }
     newest_ = *term;
   }
@@ -227,7 +222,7 @@ void Driver::Core::OnSubscribed(const Event& event) {
   *options_.framework.mutable_id() = subscribed.framework_id();
   subscribed_ = true;
   former_.reset();
-  backoff_ = kMinBackoff;
+  backoff_.Reset();
   redirects_ = 0;
   unanswered_ = 0;
   calls_ = std::make_unique<http::ClientConnection>(
@@ -301,14 +296,13 @@ void Driver::Core::Disconnect() {
 
 void Driver::Core::RetryLater() {
   if (!leader_.has_value()) return;
-  retry_ = environment_.clock().RunAfter(
-      random_->Between(backoff_ / 2, backoff_), [this] {
+  retry_ =
+      environment_.clock().RunAfter(backoff_.NextWithJitter(*random_), [this] {
         // A redirect is not trusted for longer than its stream.
         target_ = leader_.has_value() ? EndpointOf(*leader_) : std::nullopt;
         redirects_ = 0;
         Subscribe();
       });
-  backoff_ = std::min(2 * backoff_, kMaxBackoff);
 }
 
 void Driver::Core::Fail(const std::string& message) {

@@ -6,7 +6,7 @@
 namespace quorate::scheduler {
 namespace {
 
-// What is kept of the text of a refusal.
+// Limits how much of the body of an error response is kept.
 constexpr size_t kMaxRefusalBytes = 4096;
 
 }  // namespace

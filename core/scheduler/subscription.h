@@ -23,11 +23,11 @@ namespace quorate::scheduler {
 
 class Subscription {
  public:
-  // Run from the event loop. Each may destroy the subscription.
+  // The callbacks run from the event loop. Each may destroy the subscription.
   struct Callbacks {
     // Status 200: records follow.
     std::function<void(const http::Response& head)> on_open;
-    // Valid during the call.
+    // `record` is valid only during the call.
     std::function<void(absl::string_view record)> on_record;
     // Any other status, with the beginning of its text. The last callback.
     std::function<void(const http::Response& answer)> on_refused;
@@ -42,7 +42,7 @@ class Subscription {
                Callbacks callbacks, absl::string_view authorization = "");
 
   // From now on no callback runs; the connection stays open, so that the server
-  // has no reason to think that nobody listens.
+  // still regards the client as subscribed.
   void Mute() { muted_ = true; }
 
  private:
@@ -52,7 +52,7 @@ class Subscription {
   void Close(const absl::Status& reason);
 
   Callbacks callbacks_;
-  // Of the answer; its body only when it is a refusal.
+  // The response's head, and its body unless the status is 200.
   http::Response answer_;
   bool answered_ = false;
   bool done_ = false;  // The last callback has run.
@@ -60,12 +60,12 @@ class Subscription {
   // Shared with OnData, while a callback may destroy this object.
   const std::shared_ptr<http::RecordDecoder> decoder_ =
       std::make_shared<http::RecordDecoder>();
-  // Tells, after a callback, whether it has destroyed this object.
+  // Shows, after a callback, whether the callback destroyed this object.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   http::ClientConnection connection_;
 };
 
-// A request with a message of one of the v1 APIs.
+// Builds a request that carries a message of one of the v1 APIs.
 http::Request ApiRequest(absl::string_view path, api::MediaType media,
                          std::string body,
                          absl::string_view authorization = "");

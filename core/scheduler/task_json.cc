@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
+#include "core/json/copy.h"
 #include "core/json/value.h"
 #include "core/json/writer.h"
 
@@ -13,22 +14,6 @@ namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
-
-void CopyScalar(const json::Value& value, json::JsonWriter& out) {
-  if (value.is_string()) {
-    out.String(value.AsString());
-  } else if (value.is_bool()) {
-    out.Bool(value.AsBool());
-  } else if (!value.is_number()) {
-    out.Null();
-  } else if (value.AsInt(0) == value.AsInt(1)) {
-    out.Int(value.AsInt());
-  } else if (value.AsUint(0) == value.AsUint(1)) {
-    out.Uint(value.AsUint());
-  } else {
-    out.Double(value.AsDouble());
-  }
-}
 
 absl::Status CopyObject(const json::Value& object, const Descriptor& type,
                         const std::string& path, json::JsonWriter& out);
@@ -47,7 +32,7 @@ absl::Status CopyField(const json::Value& value, const FieldDescriptor& field,
   if (value.is_object() && field.message_type() != nullptr) {
     return CopyObject(value, *field.message_type(), path + ".", out);
   }
-  CopyScalar(value, out);
+  json::CopyJson(value, out);
   if (value.is_object()) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", path, "' must not be an object"));

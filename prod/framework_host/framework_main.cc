@@ -17,12 +17,12 @@
 #include "core/store/candidate.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
-#include "prod/program.h"
-#include "prod/runtime/systemd.h"
-#include "prod/security/flags.h"
 #include "prod/framework_host/host_flags.h"
 #include "prod/framework_host/subcommands.h"
 #include "prod/framework_host/work_dir.h"
+#include "prod/program.h"
+#include "prod/runtime/systemd.h"
+#include "prod/security/flags.h"
 #include "prod/tls/flags.h"
 
 namespace quorate::prod {
@@ -84,7 +84,8 @@ class FrameworkMain::Core {
       RunSubcommand(std::move(arguments));
     }
     Load(std::move(arguments));
-    absl::StatusOr<framework_host::FrameworkHostOptions> options = values_.ForInstance();
+    absl::StatusOr<framework_host::FrameworkHostOptions> options =
+        values_.ForInstance();
     if (!options.ok()) FailUsage(name_, options.status().message());
     options->flags = flags_.Effective();
     SetSecurity(flags_.check_requested(), &*options);
@@ -114,7 +115,8 @@ class FrameworkMain::Core {
   }
 
  private:
-  void SetSecurity(bool dry_run, framework_host::FrameworkHostOptions* options) const {
+  void SetSecurity(bool dry_run,
+                   framework_host::FrameworkHostOptions* options) const {
     auto config = security_.ToConfig(
         {.has_peers = options->store.named_peers.size() > 1,
          .principal = flags_.Effective()["mesos_authentication_principal"],
@@ -159,7 +161,8 @@ class FrameworkMain::Core {
     if (files.size() != 1 || files[0].empty()) {
       FailUsage(name_, absl::StrCat(subcommand, " takes exactly one FILE"));
     }
-    absl::StatusOr<framework_host::FrameworkHostOptions> options = values_.ForTool();
+    absl::StatusOr<framework_host::FrameworkHostOptions> options =
+        values_.ForTool();
     if (!options.ok()) FailUsage(name_, options.status().message());
     SetSecurity(/*dry_run=*/true, &*options);
     InitLogging(name_, {.logging_level = "ERROR"});
@@ -170,8 +173,9 @@ class FrameworkMain::Core {
     RunRestore(*options, file, force);
   }
 
-  [[noreturn]] void Serve(const framework_host::FrameworkHostOptions& options,
-                          const framework_host::FrameworkFactory& new_framework) {
+  [[noreturn]] void Serve(
+      const framework_host::FrameworkHostOptions& options,
+      const framework_host::FrameworkFactory& new_framework) {
     EventLoop loop;
     SystemdNotifier systemd(&loop, EnvironmentVariables());
     Environment environment(&loop, {.tls = tls_.Options()});
@@ -191,8 +195,8 @@ class FrameworkMain::Core {
                                       claimed.message()));
       }
     }
-    framework_host::FrameworkHost shell(environment, options);
-    if (absl::Status started = shell.Start(new_framework); started.ok()) {
+    framework_host::FrameworkHost host(environment, options);
+    if (absl::Status started = host.Start(new_framework); started.ok()) {
       systemd.Ready();
     } else {
       environment.Exit(io::kExitFailure, started.message());

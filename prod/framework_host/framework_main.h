@@ -4,8 +4,9 @@
 //     prod::FrameworkMain program({.name = "Marathon", ...});
 //     MarathonFlags own;
 //     own.AddTo(&program.flags());
-//     program.Run(argc, argv, [&](io::Environment& e, framework_host::FrameworkHost& shell) {
-//       return NewMarathon(e, shell, own);
+//     program.Run(argc, argv, [&](io::Environment& e,
+//     framework_host::FrameworkHost& host) {
+//       return NewMarathon(e, host, own);
 //     });
 //   }
 //
@@ -31,8 +32,8 @@ struct FrameworkProgram {
     kHostsAndPath,  // --zk_hosts=host:port and --zk_path=/path
   };
 
-  // FrameworkHostOptions::name. "Marathon" also selects the program name `marathon`,
-  // the variables MARATHON_* and the directory /etc/marathon/conf.
+  // FrameworkHostOptions::name. "Marathon" also selects the program name
+  // `marathon`, the variables MARATHON_* and the directory /etc/marathon/conf.
   std::string name;
   std::string summary;      // See flags::Program.
   std::string description;  // See flags::Program.

@@ -19,7 +19,7 @@ namespace {
 constexpr char kAnyIp[] = "0.0.0.0";
 constexpr absl::string_view kZooKeeperScheme = "zk://";
 
-absl::Status Invalid(absl::string_view flag, absl::string_view problem) {
+absl::Status InvalidFlag(absl::string_view flag, absl::string_view problem) {
   return absl::InvalidArgumentError(absl::StrCat("--", flag, ": ", problem));
 }
 
@@ -147,7 +147,7 @@ FrameworkHostFlags::GivenZooKeeper() const {
         zk_path_);
   }
   auto parsed = election::ParseZooKeeperUrl(url);
-  if (!parsed.ok()) return Invalid(flag, parsed.status().message());
+  if (!parsed.ok()) return InvalidFlag(flag, parsed.status().message());
   return *std::move(parsed);
 }
 
@@ -157,16 +157,16 @@ absl::StatusOr<store::StoreOptions> FrameworkHostFlags::Store() const {
           ? "--zk"
           : "--zk_hosts";
   if (!absl::StartsWith(zk_path_, "/")) {
-    return Invalid("zk_path", "the path must begin with '/'");
+    return InvalidFlag("zk_path", "the path must begin with '/'");
   }
   if (zk_ && work_dir_) {
     return absl::InvalidArgumentError(absl::StrCat(
         zk_flag, " and --work_dir select different stores; give only one"));
   }
   if (peers_ && !work_dir_) {
-    return Invalid("peers",
-                   "it needs --work_dir; instances that use ZooKeeper find "
-                   "each other there");
+    return InvalidFlag("peers",
+                       "it needs --work_dir; instances that use ZooKeeper find "
+                       "each other there");
   }
   store::StoreOptions store;
   store.zk_session_timeout = std::chrono::milliseconds(zk_session_timeout_ms_);
@@ -194,7 +194,7 @@ FrameworkHostFlags::ForTool() const {
   if (!store.ok()) return store.status();
   options.store = *std::move(store);
   const absl::StatusOr<std::string> ip = options::ResolveIp(http_address_);
-  if (!ip.ok()) return Invalid("http_address", ip.status().message());
+  if (!ip.ok()) return InvalidFlag("http_address", ip.status().message());
   options.bind = options.advertise = {*ip, http_port_};
   options.hostname =
       hostname_.value_or(*ip == kAnyIp ? MachineName() : http_address_);
@@ -221,10 +221,10 @@ FrameworkHostFlags::ForInstance() const {
   } else if (options->store.zookeeper && options->bind.ip == kAnyIp) {
     const auto ip = options::ResolveIp(options->hostname);
     if (!ip.ok()) {
-      return Invalid("hostname",
-                     absl::StrCat(ip.status().message(),
-                                  "; give a name that the other instances can "
-                                  "resolve, or --http_address"));
+      return InvalidFlag(
+          "hostname", absl::StrCat(ip.status().message(),
+                                   "; give a name that the other instances can "
+                                   "resolve, or --http_address"));
     }
     options->advertise.ip = *ip;
   }
@@ -234,12 +234,12 @@ FrameworkHostFlags::ForInstance() const {
 absl::Status FrameworkHostFlags::ResolvePeers(
     framework_host::FrameworkHostOptions* options) const {
   const auto hosts = election::ParseMasters(*peers_);
-  if (!hosts.ok()) return Invalid("peers", hosts.status().message());
+  if (!hosts.ok()) return InvalidFlag("peers", hosts.status().message());
   if (hosts->size() % 2 == 0) {
-    return Invalid("peers",
-                   absl::StrCat(hosts->size(),
-                                " instances tolerate no more failures than ",
-                                hosts->size() - 1, "; list an odd number"));
+    return InvalidFlag(
+        "peers", absl::StrCat(hosts->size(),
+                              " instances tolerate no more failures than ",
+                              hosts->size() - 1, "; list an odd number"));
   }
   std::set<io::Endpoint> seen;
   std::vector<io::Endpoint> named;  // By --hostname.
@@ -251,12 +251,12 @@ absl::Status FrameworkHostFlags::ResolvePeers(
         {host.host, host.port, ip.value_or("")});
     if (!ip.ok()) {
       if (host.host != options->hostname) continue;
-      return Invalid("peers", ip.status().message());
+      return InvalidFlag("peers", ip.status().message());
     }
     const io::Endpoint peer{*ip, host.port};
     if (!seen.insert(peer).second) {
-      return Invalid("peers",
-                     absl::StrCat(peer.ToString(), " is listed twice"));
+      return InvalidFlag("peers",
+                         absl::StrCat(peer.ToString(), " is listed twice"));
     }
     if (peer.port != http_port_) continue;
     if (host.host == options->hostname) named.push_back(peer);
@@ -266,7 +266,7 @@ absl::Status FrameworkHostFlags::ResolvePeers(
   }
   const std::vector<io::Endpoint>& own = named.empty() ? local : named;
   if (own.size() != 1) {
-    return Invalid(
+    return InvalidFlag(
         "peers",
         absl::StrCat("exactly one entry must be this instance; list it "
                      "as ",
@@ -280,11 +280,11 @@ absl::Status FrameworkHostFlags::ResolvePeers(
   };
   if (is_loopback(options->advertise) &&
       !std::ranges::all_of(seen, is_loopback)) {
-    return Invalid("peers",
-                   absl::StrCat("this instance's entry resolves to ",
-                                options->advertise.ip,
-                                ", where the others cannot reach it; correct "
-                                "/etc/hosts, or list IP addresses"));
+    return InvalidFlag(
+        "peers", absl::StrCat("this instance's entry resolves to ",
+                              options->advertise.ip,
+                              ", where the others cannot reach it; correct "
+                              "/etc/hosts, or list IP addresses"));
   }
   return absl::OkStatus();
 }

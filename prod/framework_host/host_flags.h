@@ -1,4 +1,4 @@
-// The flags that Marathon and Chronos share, and the FrameworkHostOptions they mean.
+// Turns the flags that Marathon and Chronos share into FrameworkHostOptions.
 
 #ifndef QUORATE_PROD_FRAMEWORK_HOST_HOST_FLAGS_H_
 #define QUORATE_PROD_FRAMEWORK_HOST_HOST_FLAGS_H_
@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "core/flags/flags.h"
 #include "core/framework_host/framework_host.h"
-#include "prod/options/common.h"
 #include "prod/framework_host/framework_main.h"
+#include "prod/options/common.h"
 
 namespace quorate::prod {
 
@@ -33,7 +33,8 @@ class FrameworkHostFlags {
   void AddStoreFlags(flags::FlagSet* flags);
   absl::StatusOr<std::optional<election::ZooKeeperUrl>> GivenZooKeeper() const;
   absl::StatusOr<store::StoreOptions> Store() const;
-  absl::Status ResolvePeers(framework_host::FrameworkHostOptions* options) const;
+  absl::Status ResolvePeers(
+      framework_host::FrameworkHostOptions* options) const;
 
   const FrameworkProgram program_;
   std::optional<std::string> master_;
@@ -47,6 +48,7 @@ class FrameworkHostFlags {
   std::optional<std::string> peers_;
   options::LoggingFlags logging_;
 };
+using ShellFlags [[deprecated]] = FrameworkHostFlags;
 
 // Rewrites "--name value" as "--name=value", as the original frameworks' users
 // write it. The flags in `booleans` and "--no-..." take no value.

@@ -9,8 +9,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/log/tool/offline.h"
 #include "core/framework_host/transfer.h"
+#include "core/log/tool/offline.h"
 #include "core/store/backup_file.h"
 #include "core/store/candidate.h"
 #include "prod/environment.h"
@@ -24,7 +24,8 @@ namespace {
 // What both subcommands need.
 class Tool {
  public:
-  explicit Tool(const framework_host::FrameworkHostOptions& options, const TlsOptions& tls = {})
+  explicit Tool(const framework_host::FrameworkHostOptions& options,
+                const TlsOptions& tls = {})
       : program_(absl::AsciiStrToLower(options.name)),
         location_(store::DescribeLocation(options.store)),
         environment_(&loop_, {.tls = tls}) {}
@@ -71,8 +72,8 @@ absl::Status CheckJoined(io::Disk& disk, const store::StoreOptions& store) {
 
 }  // namespace
 
-void RunBackup(const framework_host::FrameworkHostOptions& options, const TlsOptions& tls,
-               const std::string& file, bool force) {
+void RunBackup(const framework_host::FrameworkHostOptions& options,
+               const TlsOptions& tls, const std::string& file, bool force) {
   Tool tool(options, tls);
   if (!force && tool.disk().Stat(file).ok()) {
     tool.Require(
@@ -109,7 +110,8 @@ void RunBackup(const framework_host::FrameworkHostOptions& options, const TlsOpt
   if (absl::IsFailedPrecondition(lock.status())) {
     const auto address = ReadAddress(tool.disk(), options.store.work_dir);
     tool.Require(address.status(), tool.location());
-    transfer = framework_host::FetchState(tool.environment(), options, *address, save);
+    transfer =
+        framework_host::FetchState(tool.environment(), options, *address, save);
   } else {
     tool.Require(lock.status(), tool.location());
     tool.Require(CheckJoined(tool.disk(), options.store), tool.location());
@@ -118,8 +120,8 @@ void RunBackup(const framework_host::FrameworkHostOptions& options, const TlsOpt
   tool.environment().Run();
 }
 
-void RunRestore(const framework_host::FrameworkHostOptions& options, const std::string& file,
-                bool force) {
+void RunRestore(const framework_host::FrameworkHostOptions& options,
+                const std::string& file, bool force) {
   Tool tool(options);
   const absl::StatusOr<std::string> bytes = tool.disk().ReadFile(file);
   tool.Require(bytes.status(), "cannot read the backup");
@@ -133,13 +135,14 @@ void RunRestore(const framework_host::FrameworkHostOptions& options, const std::
   }
   tool.Require(lock.status(), tool.location());
   const size_t keys = state->size();
-  const std::unique_ptr<framework_host::Transfer> transfer = framework_host::WriteStore(
-      tool.environment(), options, *std::move(state), force,
-      [&](const absl::Status& status) {
-        tool.Require(status, tool.location());
-        tool.Succeed(absl::StrCat("Restored ", keys, " keys from ", file,
-                                  " to ", tool.location()));
-      });
+  const std::unique_ptr<framework_host::Transfer> transfer =
+      framework_host::WriteStore(
+          tool.environment(), options, *std::move(state), force,
+          [&](const absl::Status& status) {
+            tool.Require(status, tool.location());
+            tool.Succeed(absl::StrCat("Restored ", keys, " keys from ", file,
+                                      " to ", tool.location()));
+          });
   tool.environment().Run();
 }
 

@@ -16,8 +16,9 @@ namespace quorate::prod {
                             bool force);
 
 // `file` is absolute. With `force` an existing state is replaced.
-[[noreturn]] void RunRestore(const framework_host::FrameworkHostOptions& options,
-                             const std::string& file, bool force);
+[[noreturn]] void RunRestore(
+    const framework_host::FrameworkHostOptions& options,
+    const std::string& file, bool force);
 
 }  // namespace quorate::prod
 

@@ -17,7 +17,7 @@ constexpr const char* kFrameworks[] = {"marathon", "chronos"};
 constexpr size_t kSaltBytes = 16;
 constexpr char kAny[] = R"({"type": "ANY"})";
 
-std::string Quoted(absl::string_view text) {
+std::string JsonString(absl::string_view text) {
   std::string json;
   json::JsonWriter(&json).String(text);
   return json;
@@ -25,8 +25,8 @@ std::string Quoted(absl::string_view text) {
 
 std::string Entry(absl::string_view principal, absl::string_view key,
                   absl::string_view value) {
-  return absl::StrCat("{\"principal\": ", Quoted(principal), ", \"", key,
-                      "\": ", Quoted(value), "}");
+  return absl::StrCat("{\"principal\": ", JsonString(principal), ", \"", key,
+                      "\": ", JsonString(value), "}");
 }
 
 std::string ClearFile(absl::string_view principal, absl::string_view secret) {
@@ -39,7 +39,7 @@ std::string ListFile(const std::vector<std::string>& entries) {
 }
 
 std::string Only(absl::string_view name) {
-  return absl::StrCat("{\"values\": [", Quoted(name), "]}");
+  return absl::StrCat("{\"values\": [", JsonString(name), "]}");
 }
 
 std::string Rule(Action action, absl::string_view principal,

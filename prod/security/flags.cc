@@ -253,7 +253,7 @@ absl::Status SecurityFlags::CheckComplete(const Facts& facts,
   if (!config.credentials && (config.http_readonly || config.http_readwrite ||
                               config.frameworks || config.agents)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("authentication is on, but nobody could pass it: add ",
+        absl::StrCat("authentication is on, but no client can pass it: add ",
                      role_ == kMaster ? "--credentials" : "--http_credentials",
                      "=FILE; `mesos security init` writes such a file"));
   }

@@ -57,8 +57,8 @@ void RunLedger::OpenDueRuns(Job& job, Millis now) {
   ScheduleCursor cursor = job.cursor();
   const DueTimes due = job.schedule->TakeDue(now, cursor);
   job.set_cursor(cursor);
-  // The dependents are not told of the runs missed here: the newest run reports
-  // to them, and a second report would shift their sets.
+  // The dependents are not notified of the runs missed here: the newest run
+  // reports to them, and a second report would shift their sets.
   const auto unstarted = [](const Run& run) {
     return run.trigger() == Run::SCHEDULE && run.state() == Run::QUEUED &&
            run.failures() == 0;

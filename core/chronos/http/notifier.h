@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/backoff.h"
 #include "core/chronos/options.h"
 #include "core/http/client.h"
 #include "io/clock.h"
@@ -38,7 +39,7 @@ class Notifier {
 
  private:
   void Resolve();
-  void Send(const std::string& ip);
+  void Send(const io::Endpoint& server);
   void OnOutcome(const absl::Status& outcome);
 
   io::Clock& clock_;
@@ -48,6 +49,7 @@ class Notifier {
   std::deque<std::string> queue_;  // The first body is being delivered.
   size_t queued_bytes_ = 0;
   int attempts_ = 0;
+  Backoff backoff_{std::chrono::seconds(1), std::chrono::seconds(8)};
   int64_t dropped_ = 0;
   std::unique_ptr<io::Connector> lookup_;
   std::unique_ptr<http::ClientConnection> connection_;

@@ -4,18 +4,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/chronos/job/job.pb.h"
+#include "core/json/copy.h"
 
 namespace quorate::chronos {
 namespace {
 
 using google::protobuf::RepeatedPtrField;
 using json::JsonWriter;
-
-void WriteStrings(const RepeatedPtrField<std::string>& items, JsonWriter& out) {
-  out.StartArray();
-  for (const std::string& item : items) out.String(item);
-  out.EndArray();
-}
+using json::WriteStrings;
 
 void WriteKeyValues(const RepeatedPtrField<KeyValue>& pairs,
                     absl::string_view key_name, JsonWriter& out) {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/chronos/schedule/calendar.h"
-#include "core/json/writer.h"
+#include "core/json/copy.h"
 
 namespace quorate::chronos {
 
@@ -33,12 +33,7 @@ std::vector<JsonField> JsonField::Items() const {
 }
 
 std::string JsonField::Text(absl::string_view fallback) const {
-  if (value_.is_bool()) return value_.AsBool() ? "true" : "false";
-  if (value_.is_number()) {
-    if (value_.AsInt(0) == value_.AsInt(1)) return absl::StrCat(value_.AsInt());
-    if (value_.AsUint() != 0) return absl::StrCat(value_.AsUint());
-    return json::DoubleToText(value_.AsDouble());
-  }
+  if (value_.is_bool() || value_.is_number()) return json::ToText(value_);
   if (present() && !value_.is_string()) Fail("expected a string");
   const absl::string_view text = value_.AsString(fallback);
   if (absl::StrContains(text, '\0')) Fail("contains a NUL character");

@@ -3,7 +3,7 @@
 // has its service ports; and dependencies form no cycle.
 //
 //   Draft draft(catalog, version);
-//   if (absl::Status put = draft.Put(spec); !put.ok()) return put;
+//   RETURN_IF_ERROR(draft.Put(spec));
 //   return std::move(draft).Finish(rules);
 
 #ifndef QUORATE_CORE_MARATHON_CATALOG_DRAFT_H_

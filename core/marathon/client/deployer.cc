@@ -28,10 +28,6 @@ http::Request Put(const DefinitionFile& file, absl::string_view parameter) {
   return request;
 }
 
-std::string Text(const Value& value) {
-  return cli::Printable(value.AsString());
-}
-
 // Drops the numbers from the reason in a summary line, so that a countdown does
 // not print a line every second.
 std::string Gist(const std::string& line) {
@@ -109,7 +105,7 @@ void Deployer::OnPreview(const Value& dry_run) {
 }
 
 void Deployer::OnSubmitted(const Value& answer) {
-  following_ = result_.deployment_id = Text(answer["deploymentId"]);
+  following_ = result_.deployment_id = PrintableText(answer["deploymentId"]);
   if (following_.empty()) {
     return Finish(Kind::kError, "Marathon's answer names no deployment");
   }
@@ -131,7 +127,7 @@ void Deployer::OnInspected(const Value& answer) {
       continue;
     }
     if (app["deploymentId"].is_string()) {
-      following_ = result_.deployment_id = Text(app["deploymentId"]);
+      following_ = result_.deployment_id = PrintableText(app["deploymentId"]);
       print_(absl::StrCat("the definition is stored already; deployment ",
                           following_, " is running"));
       return Poll();
@@ -166,14 +162,14 @@ void Deployer::OnProgress(const Value& progress) {
                                  SummaryLine(app)));
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
-    Report(Text(app["id"]), Gist(line), line);
+    Report(PrintableText(app["id"]), Gist(line), line);
   }
   RunLater(&Deployer::Poll);
 }
 
 void Deployer::OnOutcome(const Value& outcome) {
-  const std::string state = Text(outcome["state"]);
-  const std::string reason = Text(outcome["reason"]);
+  const std::string state = PrintableText(outcome["state"]);
+  const std::string reason = PrintableText(outcome["reason"]);
   const std::string ending =
       absl::StrCat(state == "cancelled" ? "was " : "", state,
                    reason.empty() ? "" : ": ", reason);
@@ -187,7 +183,7 @@ void Deployer::OnOutcome(const Value& outcome) {
     return Finish(Kind::kFailed, std::move(message));
   }
   failure_ = std::move(message);
-  following_ = Text(outcome["rollbackId"]);
+  following_ = PrintableText(outcome["rollbackId"]);
   print_(absl::StrCat("rolling back in deployment ", following_));
   Poll();
 }

@@ -10,10 +10,6 @@ namespace {
 
 using json::Value;
 
-std::string Text(const Value& value) {
-  return cli::Printable(value.AsString());
-}
-
 std::string FieldValue(const Value& value) {
   constexpr size_t kMaxBytes = 200;
   if (value.is_null()) return "(unset)";
@@ -28,6 +24,10 @@ std::string FieldValue(const Value& value) {
 
 }  // namespace
 
+std::string PrintableText(const Value& value) {
+  return cli::Printable(value.AsString());
+}
+
 std::vector<std::string> AppsLines(const Value& answer) {
   constexpr auto kRight = cli::Table::Align::kRight;
   cli::Table table({{"ID"},
@@ -38,11 +38,12 @@ std::vector<std::string> AppsLines(const Value& answer) {
                     {"NOTE"}});
   for (const Value& app : answer["apps"].items()) {
     table.Add(
-        {Text(app["id"]), Text(app["kind"]), Text(app["status"]),
+        {PrintableText(app["id"]), PrintableText(app["kind"]),
+         PrintableText(app["status"]),
          absl::StrCat(app["running"].AsInt(), "/", app["instances"].AsInt()),
          app["hasHealthChecks"].AsBool() ? absl::StrCat(app["healthy"].AsInt())
                                          : "",
-         Text(app["reason"])});
+         PrintableText(app["reason"])});
   }
   return table.Lines();
 }
@@ -50,22 +51,23 @@ std::vector<std::string> AppsLines(const Value& answer) {
 std::vector<std::string> ChangeLines(const Value& dry_run) {
   std::vector<std::string> lines;
   for (const Value& group : dry_run["groups"].items()) {
-    lines.push_back(
-        absl::StrCat(Text(group["change"]), " group ", Text(group["id"])));
+    lines.push_back(absl::StrCat(PrintableText(group["change"]), " group ",
+                                 PrintableText(group["id"])));
   }
   for (const Value& change : dry_run["changes"].items()) {
-    const std::string kind = Text(change["change"]);
+    const std::string kind = PrintableText(change["change"]);
     lines.push_back(absl::StrCat(
-        kind == "restart" ? "update" : kind, " ", Text(change["id"]),
+        kind == "restart" ? "update" : kind, " ", PrintableText(change["id"]),
         kind == "restart" ? " (replaces all instances)" : "",
         kind == "scale" ? " (no restart)" : ""));
     for (const Value& field : change["fields"].items()) {
-      lines.push_back(absl::StrCat("  ", Text(field["path"]), ": ",
+      lines.push_back(absl::StrCat("  ", PrintableText(field["path"]), ": ",
                                    FieldValue(field["before"]), " -> ",
                                    FieldValue(field["after"])));
     }
     if (change["warning"].is_string()) {
-      lines.push_back(absl::StrCat("  cannot run: ", Text(change["warning"])));
+      lines.push_back(
+          absl::StrCat("  cannot run: ", PrintableText(change["warning"])));
     }
   }
   return lines;
@@ -76,22 +78,23 @@ std::vector<std::string> StepLines(const Value& dry_run) {
   for (const Value& step : dry_run["steps"].items()) {
     std::vector<std::string> actions;
     for (const Value& action : step["actions"].items()) {
-      actions.push_back(absl::StrCat(Text(action["action"]), " ",
-                                     Text(action["app"]), Text(action["pod"])));
+      actions.push_back(absl::StrCat(PrintableText(action["action"]), " ",
+                                     PrintableText(action["app"]),
+                                     PrintableText(action["pod"])));
     }
     lines.push_back(absl::StrCat("step ", lines.size() + 1, ": ",
                                  absl::StrJoin(actions, ", ")));
   }
   for (const Value& id : dry_run["lockedBy"].items()) {
-    lines.push_back(absl::StrCat("locked by deployment ", Text(id)));
+    lines.push_back(absl::StrCat("locked by deployment ", PrintableText(id)));
   }
   return lines;
 }
 
 std::string SummaryLine(const Value& summary) {
-  std::string line =
-      absl::StrCat(Text(summary["id"]), ": ", summary["running"].AsInt(),
-                   " of ", summary["instances"].AsInt(), " running");
+  std::string line = absl::StrCat(PrintableText(summary["id"]), ": ",
+                                  summary["running"].AsInt(), " of ",
+                                  summary["instances"].AsInt(), " running");
   if (summary["hasHealthChecks"].AsBool()) {
     absl::StrAppend(&line, ", ", summary["healthy"].AsInt(), " healthy");
   }
@@ -101,7 +104,7 @@ std::string SummaryLine(const Value& summary) {
     }
   }
   if (summary["reason"].is_string()) {
-    absl::StrAppend(&line, "; ", Text(summary["reason"]));
+    absl::StrAppend(&line, "; ", PrintableText(summary["reason"]));
   }
   return line;
 }

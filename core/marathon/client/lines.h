@@ -11,6 +11,9 @@
 
 namespace quorate::marathon::client {
 
+// Returns a JSON string without the control characters of a terminal.
+std::string PrintableText(const json::Value& value);
+
 // A table for the answer of GET /v2/quorate/apps.
 std::vector<std::string> AppsLines(const json::Value& answer);
 

@@ -1,14 +1,13 @@
 #include "core/marathon/engine/killer.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
 namespace quorate::marathon {
 namespace {
 
-constexpr io::Duration kFirstRetry = std::chrono::seconds(10);
-constexpr io::Duration kLongestRetry = std::chrono::minutes(1);
+constexpr quorate::Backoff kKillBackoff{std::chrono::seconds(10),
+                                        std::chrono::minutes(1)};
 
 }  // namespace
 
@@ -18,24 +17,24 @@ void Killer::Kill(const std::string& task_id, const std::string& agent_id,
   if (!added) return;
   it->second.agent_id = agent_id;
   if (delay == io::Duration::zero())
-    return Send(it->first, it->second, kFirstRetry);
+    return Send(it->first, it->second, kKillBackoff);
   it->second.delayed = true;
   context_.journal.After([this, task_id, delay] {
     const auto target = targets_.find(task_id);
     if (target == targets_.end()) return;
     target->second.retry = context_.clock.RunAfter(delay, [this, target] {
       target->second.delayed = false;
-      Send(target->first, target->second, kFirstRetry);
+      Send(target->first, target->second, kKillBackoff);
     });
   });
 }
 
 void Killer::OnSubscribed() {
-  for (auto& [task_id, target] : targets_) Send(task_id, target, kFirstRetry);
+  for (auto& [task_id, target] : targets_) Send(task_id, target, kKillBackoff);
 }
 
 void Killer::Send(const std::string& task_id, Target& target,
-                  io::Duration retry) {
+                  quorate::Backoff backoff) {
   if (target.delayed || !calls_.subscribed()) return;
   Call call;
   call.set_type(Call::KILL);
@@ -44,10 +43,10 @@ void Killer::Send(const std::string& task_id, Target& target,
     call.mutable_kill()->mutable_agent_id()->set_value(target.agent_id);
   }
   calls_.Send(std::move(call));
-  target.retry =
-      context_.clock.RunAfter(retry, [this, &task_id, &target, retry] {
-        Send(task_id, target, std::min(2 * retry, kLongestRetry));
-      });
+  const io::Duration delay = backoff.Next();
+  target.retry = context_.clock.RunAfter(
+      delay,
+      [this, &task_id, &target, backoff] { Send(task_id, target, backoff); });
 }
 
 }  // namespace quorate::marathon

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "core/base/backoff.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "io/clock.h"
@@ -34,7 +35,8 @@ class Killer {
     io::Timer retry;
   };
 
-  void Send(const std::string& task_id, Target& target, io::Duration retry);
+  void Send(const std::string& task_id, Target& target,
+            quorate::Backoff backoff);
 
   Context& context_;
   CallQueue& calls_;

@@ -10,8 +10,8 @@ namespace quorate::marathon {
 namespace {
 
 // The master does not answer for an agent that may still register again.
-constexpr io::Duration kFirstRetry = std::chrono::seconds(2);
-constexpr io::Duration kLongestRetry = std::chrono::seconds(30);
+constexpr quorate::Backoff kReconcileBackoff{std::chrono::seconds(2),
+                                             std::chrono::seconds(30)};
 // By then most agents have registered with a new master, and have reported the
 // tasks that Marathon does not know.
 constexpr io::Duration kFirstRound = std::chrono::minutes(1);
@@ -20,7 +20,7 @@ constexpr int kTasksPerCall = 1000;
 }  // namespace
 
 void Reconciler::OnSubscribed() {
-  AskAboutUnconfirmed(kFirstRetry);
+  AskAboutUnconfirmed(kReconcileBackoff);
   AskForUnknownTasks();
   ScheduleRound(
       std::min(kFirstRound, context_.options.reconciliation_interval));
@@ -73,11 +73,11 @@ void Reconciler::AskForUnknownTasks() {
   calls_.Send(std::move(call));
 }
 
-void Reconciler::AskAboutUnconfirmed(io::Duration next) {
+void Reconciler::AskAboutUnconfirmed(quorate::Backoff backoff) {
   if (!AskAbout(/*only_unconfirmed=*/true)) return;
-  retry_ = context_.clock.RunAfter(next, [this, next] {
-    AskAboutUnconfirmed(std::min(2 * next, kLongestRetry));
-  });
+  const io::Duration delay = backoff.Next();
+  retry_ = context_.clock.RunAfter(
+      delay, [this, backoff] { AskAboutUnconfirmed(backoff); });
 }
 
 void Reconciler::ScheduleRound(io::Duration delay) {

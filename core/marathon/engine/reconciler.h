@@ -6,6 +6,7 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_RECONCILER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_RECONCILER_H_
 
+#include "core/base/backoff.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "io/clock.h"
@@ -24,7 +25,7 @@ class Reconciler {
   // Returns false if there was no task to ask about.
   bool AskAbout(bool only_unconfirmed);
   void AskForUnknownTasks();
-  void AskAboutUnconfirmed(io::Duration next);
+  void AskAboutUnconfirmed(quorate::Backoff backoff);
   void ScheduleRound(io::Duration delay);
 
   Context& context_;

@@ -74,10 +74,10 @@ http::Response InvalidJson(const absl::Status& status) {
 
 }  // namespace
 
-Api::Api(Engine& engine, framework_host::FrameworkHost& shell, io::Clock& clock,
+Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
          ApiOptions options)
     : engine_(engine),
-      shell_(shell),
+      host_(host),
       clock_(clock),
       options_(std::move(options)),
       events_(std::make_unique<EventStream>(
@@ -141,7 +141,7 @@ http::Response Api::Handle(const http::Request& request,
   }
   return route.handler({.engine = engine_,
                         .events = *events_,
-                        .shell = shell_,
+                        .shell = host_,
                         .clock = clock_,
                         .rules = options_.rules,
                         .request = request,

@@ -37,7 +37,7 @@ class Api {
  public:
   // The references outlive the Api. The engine must be destroyed right after
   // it, without running its pending WhenDurable callbacks.
-  Api(Engine& engine, framework_host::FrameworkHost& shell, io::Clock& clock,
+  Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
       ApiOptions options);
   ~Api();
 
@@ -50,7 +50,7 @@ class Api {
   http::Response Handle(const http::Request& request, const std::string& path);
 
   Engine& engine_;
-  framework_host::FrameworkHost& shell_;
+  framework_host::FrameworkHost& host_;
   io::Clock& clock_;
   const ApiOptions options_;
   const std::unique_ptr<EventStream> events_;
@@ -59,7 +59,8 @@ class Api {
 
 // Adds the routes that every instance answers itself: /ping, /config, /metrics
 // and /metrics/prometheus. `current` returns null unless this instance leads.
-void AddLocalRoutes(framework_host::FrameworkHost& shell, std::function<const Api*()> current);
+void AddLocalRoutes(framework_host::FrameworkHost& host,
+                    std::function<const Api*()> current);
 
 }  // namespace quorate::marathon
 

@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/version.h"
+#include "core/framework_host/framework_host.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
-#include "core/framework_host/framework_host.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -23,9 +23,9 @@ int64_t Millis(io::Duration duration) {
 // marathon-python rejects any key here that Marathon 1.9 did not have.
 void PutConfig(const Call& call, ObjectWriter& info) {
   const EngineOptions& engine = call.engine.options();
-  const framework_host::FrameworkHostOptions& shell = call.shell.options();
+  const framework_host::FrameworkHostOptions& host = call.shell.options();
   ObjectWriter out = info.Object("marathon_config");
-  out.Put("master", shell.master_text).Put("hostname", shell.hostname);
+  out.Put("master", host.master_text).Put("hostname", host.hostname);
   out.Put("framework_name", engine.framework_name).Put("ha", true);
   out.Put("checkpoint", engine.checkpoint).Put("executor", "//cmd");
   out.Put("failover_timeout", Millis(engine.failover_timeout) / 1000);
@@ -46,16 +46,16 @@ void PutConfig(const Call& call, ObjectWriter& info) {
           Millis(engine.min_revive_offers_interval));
   out.Put("reconciliation_interval", Millis(engine.reconciliation_interval));
   out.Put("task_launch_timeout", Millis(engine.task_launch_timeout));
-  out.Put("leader_proxy_read_timeout_ms", Millis(shell.proxy_timeout));
+  out.Put("leader_proxy_read_timeout_ms", Millis(host.proxy_timeout));
 }
 
 void PutZooKeeperConfig(const Call& call, ObjectWriter& info) {
-  const framework_host::FrameworkHostOptions& shell = call.shell.options();
+  const framework_host::FrameworkHostOptions& host = call.shell.options();
   ObjectWriter out = info.Object("zookeeper_config");
   out.Put("zk_max_versions", call.engine.options().max_versions);
-  if (!shell.store.zookeeper) return;
-  out.Put("zk_session_timeout", Millis(shell.store.zk_session_timeout));
-  if (const auto url = shell.flags.find("zk"); url != shell.flags.end()) {
+  if (!host.store.zookeeper) return;
+  out.Put("zk_session_timeout", Millis(host.store.zk_session_timeout));
+  if (const auto url = host.flags.find("zk"); url != host.flags.end()) {
     out.Put("zk", url->second);
   }
 }
@@ -88,8 +88,8 @@ http::Response DeleteLeader(const Call& call) {
                            "restore'");
   }
   // The term ends in a later turn of the event loop, after the response.
-  call.engine.WhenDurable([&shell = call.shell] {
-    shell.Abdicate("requested by DELETE /v2/leader");
+  call.engine.WhenDurable([&host = call.shell] {
+    host.Abdicate("requested by DELETE /v2/leader");
   });
   return MessageResponse(200, "Leadership abdicated");
 }

@@ -56,7 +56,7 @@ bool Field::Read(bool& out) const {
 
 bool Field::Read(int64_t& out) const {
   if (!Expect(value_->is_number(), "error.expected.jsnumber") ||
-      !Expect(value_->AsInt(0) == value_->AsInt(1), "error.expected.int")) {
+      !Expect(value_->is_int(), "error.expected.int")) {
     return false;
   }
   out = value_->AsInt();

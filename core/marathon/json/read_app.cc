@@ -50,7 +50,7 @@ ExternalVolume ReadExternalVolume(const Field& field) {
   return volume;
 }
 
-VolumeSpec ReadVolume(const Field& field) {
+VolumeSpec ReadAppVolume(const Field& field) {
   VolumeSpec volume;
   if (!field.IsObject()) return volume;
   field["containerPath"].Required().Read(volume.container_path);
@@ -110,7 +110,7 @@ void ReadDocker(const Field& docker, AppContainer& container) {
   }
 }
 
-std::optional<AppContainer> ReadContainer(const Field& field) {
+std::optional<AppContainer> ReadAppContainer(const Field& field) {
   if (!field.IsObject()) return std::nullopt;
   AppContainer container;
   field["type"].ReadEnum(container.type, kContainerTypeNames);
@@ -120,7 +120,7 @@ std::optional<AppContainer> ReadContainer(const Field& field) {
   if (field["appc"].present()) {
     field["appc"].Fail("AppC images are not supported; use a Docker image");
   }
-  container.volumes = field["volumes"].ReadEach(ReadVolume);
+  container.volumes = field["volumes"].ReadEach(ReadAppVolume);
   container.linux_info = ReadLinuxInfo(field["linuxInfo"]);
   return container;
 }
@@ -180,7 +180,7 @@ App ReadAppBody(const Field& field) {
   app.resources = ReadResources(field, ResourceSpec());
   app.limits = ReadLimits(field["resourceLimits"]);
   app.fetch = ReadFetch(field);
-  app.container = ReadContainer(field["container"]);
+  app.container = ReadAppContainer(field["container"]);
   app.health_checks = field["healthChecks"].ReadEach(ReadHealthCheck);
   app.check = ReadExecutorCheck(field["check"], CheckKind::kAppCheck);
   app.readiness_checks = field["readinessChecks"].ReadEach(ReadReadinessCheck);

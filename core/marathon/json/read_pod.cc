@@ -44,7 +44,7 @@ VolumeMount ReadVolumeMount(const Field& field) {
   return mount;
 }
 
-VolumeSpec ReadVolume(const Field& field) {
+VolumeSpec ReadPodVolume(const Field& field) {
   VolumeSpec volume;
   volume.kind = VolumeSpec::Kind::kEphemeral;
   field["name"].Required().Read(volume.name);
@@ -64,7 +64,7 @@ VolumeSpec ReadVolume(const Field& field) {
   return volume;
 }
 
-PodContainer ReadContainer(const Field& field) {
+PodContainer ReadPodContainer(const Field& field) {
   PodContainer container;
   if (!field.IsObject()) return container;
   field["name"].Required().Read(container.name);
@@ -129,8 +129,8 @@ RunSpec ReadPod(const Field& field, const ReadOptions& options) {
   if (spec.networks.empty()) spec.networks.emplace_back();
   spec.executor_resources =
       ReadResources(field["executorResources"], kDefaultExecutorResources);
-  pod.containers = field["containers"].Required().ReadEach(ReadContainer);
-  pod.volumes = field["volumes"].ReadEach(ReadVolume);
+  pod.containers = field["containers"].Required().ReadEach(ReadPodContainer);
+  pod.volumes = field["volumes"].ReadEach(ReadPodVolume);
   pod.linux_info = ReadLinuxInfo(field["linuxInfo"]);
   field["legacySharedCgroups"].Read(pod.legacy_shared_cgroups);
   ReadScheduling(field["scheduling"], spec);

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/json/copy.h"
 #include "core/json/value.h"
 
 namespace quorate::marathon {
@@ -15,8 +16,7 @@ namespace quorate::marathon {
 // and names the cause if the text is empty or in UTF-16.
 absl::StatusOr<json::Value> ParseDocument(absl::string_view text);
 
-// One line, with sorted keys. A whole number has no fraction.
-std::string ToText(const json::Value& value);
+using json::ToText;
 
 }  // namespace quorate::marathon
 

@@ -75,7 +75,7 @@ void ValidateVolumeName(const std::string& path, const Scope& scope) {
               "is used twice; each volume needs its own path");
 }
 
-void ValidateVolume(const VolumeSpec& volume, const Scope& scope) {
+void ValidateAppVolume(const VolumeSpec& volume, const Scope& scope) {
   scope["containerPath"].NotEmpty(volume.container_path);
   if (volume.kind == VolumeSpec::Kind::kHost) {
     scope["hostPath"].NotEmpty(volume.host_path);
@@ -97,7 +97,7 @@ void ValidateVolume(const VolumeSpec& volume, const Scope& scope) {
   }
 }
 
-void ValidateContainer(const AppContainer& container, const Scope& scope) {
+void ValidateAppContainer(const AppContainer& container, const Scope& scope) {
   const bool is_docker = container.type == AppContainer::Type::kDocker;
   const Scope docker = scope["docker"];
   if (container.image) {
@@ -120,7 +120,7 @@ void ValidateContainer(const AppContainer& container, const Scope& scope) {
                               item["key"].NotEmpty(parameter.first);
                             });
   ValidatePortMappings(container, scope["portMappings"]);
-  scope["volumes"].Each(container.volumes, ValidateVolume);
+  scope["volumes"].Each(container.volumes, ValidateAppVolume);
   if (container.linux_info) {
     ValidateLinuxInfo(*container.linux_info, scope["linuxInfo"]);
   }
@@ -150,7 +150,7 @@ void ValidateCheckTarget(const HealthCheckSpec& check, const Scope& scope) {
               "array or container port mappings.");
 }
 
-void ValidateCheck(const HealthCheckSpec& check, const Scope& scope) {
+void ValidateAppCheck(const HealthCheckSpec& check, const Scope& scope) {
   ValidateCheckTarget(check, scope);
   ValidateCheckTiming(check, scope);
 }
@@ -178,7 +178,7 @@ void ValidateHealthChecks(const App& app, const Scope& scope) {
                    "must have at most 32 items")) {
     return;
   }
-  scope.Each(app.health_checks, ValidateCheck);
+  scope.Each(app.health_checks, ValidateAppCheck);
   ValidateJoinedCommands(app, scope);
   // A Mesos task has one health check. Only commands can be joined into one.
   const auto on_executor = std::ranges::count_if(
@@ -232,10 +232,10 @@ void ValidateApp(const App& app, const Scope& scope) {
   ValidateEnv(scope.spec().env, scope["env"]);
   scope["fetch"].Each(app.fetch, ValidateArtifact);
   ValidatePortDefinitions(app, scope["portDefinitions"]);
-  if (app.container) ValidateContainer(*app.container, scope["container"]);
+  if (app.container) ValidateAppContainer(*app.container, scope["container"]);
   ValidateHealthChecks(app, scope["healthChecks"]);
   if (app.check) {
-    ValidateCheck(*app.check, scope["check"]);
+    ValidateAppCheck(*app.check, scope["check"]);
     ValidateCheckScheme(*app.check, scope["check"]);
   }
   if (scope["readinessChecks"].Check(app.readiness_checks.size() <= 1,

@@ -46,8 +46,8 @@ void ValidateEndpoint(const PodEndpoint& endpoint, Seen& seen,
                        scope["networkNames"]);
 }
 
-void ValidateCheck(const HealthCheckSpec& check, const PodContainer& container,
-                   const Scope& scope) {
+void ValidatePodCheck(const HealthCheckSpec& check,
+                      const PodContainer& container, const Scope& scope) {
   ValidateCheckTiming(check, scope);
   scope["timeoutSeconds"].Check(check.timeout_seconds < check.interval_seconds,
                                 "must be less than intervalSeconds");
@@ -63,8 +63,8 @@ void ValidateCheck(const HealthCheckSpec& check, const PodContainer& container,
                    "' is not an endpoint of this container"));
 }
 
-void ValidateContainer(const PodContainer& container, Seen& seen,
-                       const Scope& scope) {
+void ValidatePodContainer(const PodContainer& container, Seen& seen,
+                          const Scope& scope) {
   ValidateUniqueName(container.name, seen.containers, scope["name"]);
   scope["name"].Check(
       scope.spec().id.size() + container.name.size() <= kMaxIdAndNameBytes,
@@ -82,10 +82,10 @@ void ValidateContainer(const PodContainer& container, Seen& seen,
   if (container.image) ValidateImage(*container.image, "id", scope["image"]);
   ValidateEnv(container.env, scope["environment"]);
   if (container.health_check) {
-    ValidateCheck(*container.health_check, container, scope["healthCheck"]);
+    ValidatePodCheck(*container.health_check, container, scope["healthCheck"]);
   }
   if (container.check) {
-    ValidateCheck(*container.check, container, scope["check"]);
+    ValidatePodCheck(*container.check, container, scope["check"]);
     ValidateCheckScheme(*container.check, scope["check"]);
   }
   scope["volumeMounts"].Each(
@@ -104,7 +104,8 @@ void ValidateContainer(const PodContainer& container, Seen& seen,
   }
 }
 
-void ValidateVolume(const VolumeSpec& volume, Seen& seen, const Scope& scope) {
+void ValidatePodVolume(const VolumeSpec& volume, Seen& seen,
+                       const Scope& scope) {
   ValidateUniqueName(volume.name, seen.volumes, scope["name"]);
   if (volume.kind == VolumeSpec::Kind::kHost) {
     scope["host"].NotEmpty(volume.host_path);
@@ -137,7 +138,7 @@ void ValidatePod(const Pod& pod, const Scope& scope) {
   ValidateEnv(scope.spec().env, scope["environment"]);
   scope["volumes"].Each(pod.volumes,
                         [&](const VolumeSpec& volume, const Scope& item) {
-                          ValidateVolume(volume, seen, item);
+                          ValidatePodVolume(volume, seen, item);
                         });
   const Scope containers = scope["containers"];
   if (containers.Check(
@@ -145,7 +146,7 @@ void ValidatePod(const Pod& pod, const Scope& scope) {
           "must have 1 to 256 items")) {
     containers.Each(pod.containers,
                     [&](const PodContainer& container, const Scope& item) {
-                      ValidateContainer(container, seen, item);
+                      ValidatePodContainer(container, seen, item);
                     });
   }
   if (pod.linux_info) ValidateLinuxInfo(*pod.linux_info, scope["linuxInfo"]);

@@ -30,7 +30,7 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
 }
 
 // Of one instance.
-void PutResources(const RunSpec& spec, ObjectWriter& out) {
+void PutSpecResources(const RunSpec& spec, ObjectWriter& out) {
   ResourceSpec total =
       spec.app() ? spec.app()->resources
                  : spec.executor_resources.value_or(kDefaultExecutorResources);
@@ -55,7 +55,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   if (spec) {
     out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
     out.Put("hasHealthChecks", HasHealthChecks(*spec));
-    PutResources(*spec, out);
+    PutSpecResources(*spec, out);
   }
   out.Put("staged", counts.staged).Put("running", counts.running);
   out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);

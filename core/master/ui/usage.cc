@@ -18,7 +18,7 @@ double AmountOf(const ScalarVector& amounts, absl::string_view name) {
 
 // Calls write(name, member of Sample) for each resource and each of its parts.
 template <typename Sample, typename Write>
-void WriteResources(JsonWriter& out, const Write& write) {
+void WriteEachResource(JsonWriter& out, const Write& write) {
   out.Key("resources").StartObject();
   for (const absl::string_view name : kResourceNames) {
     out.Key(name).StartObject();
@@ -76,7 +76,7 @@ std::string Usage::SummaryJson() {
   if (context_.elected_time) {
     out.Key("elected").Double(io::ToUnixSeconds(*context_.elected_time));
   }
-  WriteResources<Sample>(out, [&](absl::string_view name, auto part) {
+  WriteEachResource<Sample>(out, [&](absl::string_view name, auto part) {
     out.Double(AmountOf(sample.*part, name));
   });
   out.EndObject();
@@ -89,7 +89,7 @@ std::string Usage::HistoryJson() const {
   out.StartObject().Key("times").StartArray();
   for (const Sample& sample : samples_) out.Double(sample.time);
   out.EndArray();
-  WriteResources<Sample>(out, [&](absl::string_view name, auto part) {
+  WriteEachResource<Sample>(out, [&](absl::string_view name, auto part) {
     out.StartArray();
     for (const Sample& sample : samples_) {
       out.Double(AmountOf(sample.*part, name));

@@ -21,11 +21,11 @@ int main(int argc, char** argv) {
   });
   quorate::prod::ChronosFlags own;
   own.AddTo(program.flags());
-  program.Run(argc, argv, [&own](auto& environment, auto& shell) {
+  program.Run(argc, argv, [&own](auto& environment, auto& host) {
     quorate::web::AddSite(quorate::prod::ChronosUi(), "/",
-                          [&shell](auto path, const auto& handler) {
-                            shell.AddLocalRoute("GET", path, handler);
+                          [&host](auto path, const auto& handler) {
+                            host.AddLocalRoute("GET", path, handler);
                           });
-    return quorate::chronos::NewFactory(own.ToOptions())(environment, shell);
+    return quorate::chronos::NewFactory(own.ToOptions())(environment, host);
   });
 }

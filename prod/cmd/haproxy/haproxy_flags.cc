@@ -2,16 +2,12 @@
 
 #include <unistd.h>
 
-#include <algorithm>
-
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "core/auth/credentials.h"
 #include "core/haproxy/services.h"
+#include "core/http/url.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -25,35 +21,25 @@ absl::Status Require(bool condition, absl::string_view message) {
   return condition ? absl::OkStatus() : absl::InvalidArgumentError(message);
 }
 
-absl::StatusOr<MarathonUrl> ParseUrl(absl::string_view text) {
+absl::StatusOr<MarathonUrl> ParseMarathonUrl(absl::string_view text) {
   if (absl::StrContains(text, '@')) {
     return absl::InvalidArgumentError(
         "a URL must not hold a password; use --marathon_credentials");
   }
-  absl::string_view rest = absl::StripSuffix(text, "/");
-  MarathonUrl url{.https = absl::ConsumePrefix(&rest, "https://")};
-  if (!url.https) absl::ConsumePrefix(&rest, "http://");
-  const size_t colon = rest.find(':');
-  url.host = std::string(rest.substr(0, colon));
-  uint32_t port = 8080;
-  const auto in_name = [](char c) {
-    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
-  };
-  if (url.host.empty() || !std::ranges::all_of(url.host, in_name) ||
-      (colon != rest.npos &&
-       !absl::SimpleAtoi(rest.substr(colon + 1), &port)) ||
-      port == 0 || port > 65535) {
+  const std::optional<http::Url> url = http::ParseUrl(text);
+  if (!url || !url->is_origin()) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", text, "' is not of the form http[s]://HOST[:PORT]"));
   }
-  url.port = static_cast<uint16_t>(port);
-  return url;
+  // The flag promises Marathon's port as the default, even with a scheme.
+  return MarathonUrl{url->scheme == "https", url->host,
+                     url->port.value_or(8080)};
 }
 
 absl::Status CheckUrls(const std::string& list) {
   absl::Status status = Require(!Items(list).empty(), "needs at least one URL");
   for (const std::string& url : Items(list)) {
-    status.Update(ParseUrl(url).status());
+    status.Update(ParseMarathonUrl(url).status());
   }
   return status;
 }
@@ -154,7 +140,7 @@ void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
 std::vector<MarathonUrl> HaproxyFlags::marathons() const {
   std::vector<MarathonUrl> urls;
   for (const std::string& url : Items(marathons_)) {
-    urls.push_back(ParseUrl(url).value());
+    urls.push_back(ParseMarathonUrl(url).value());
   }
   return urls;
 }

@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "core/marathon/marathon.h"
 #include "core/framework_host/framework_host.h"
+#include "core/marathon/marathon.h"
 #include "core/web/site.h"
 #include "io/transport/transport.h"
 #include "prod/cmd/marathon/marathon_flags.h"
@@ -26,13 +26,13 @@ int main(int argc, char** argv) {
   std::unique_ptr<io::Network> tls;
   program.Run(
       argc, argv,
-      [&](io::Environment& environment, framework_host::FrameworkHost& shell)
+      [&](io::Environment& environment, framework_host::FrameworkHost& host)
           -> absl::StatusOr<std::unique_ptr<framework_host::Framework>> {
         web::AddSite(prod::MarathonUi(), "/ui/",
                      [&](absl::string_view path, http::Handler handler) {
-                       shell.AddLocalRoute("GET", path, std::move(handler));
+                       host.AddLocalRoute("GET", path, std::move(handler));
                      });
-        // HTTPS checks test that a task answers, and not who it is.
+        // HTTPS checks test that a task answers, and not its identity.
         auto made = prod::NewTlsNetwork(
             environment.clock(), io::WithoutTls(environment.network()),
             {.enabled = true, .verify_server_cert = false});
@@ -40,6 +40,6 @@ int main(int argc, char** argv) {
         tls = *std::move(made);
         marathon::MarathonOptions options = flags.Options();
         options.engine.tls_network = tls.get();
-        return marathon::NewFactory(std::move(options))(environment, shell);
+        return marathon::NewFactory(std::move(options))(environment, host);
       });
 }

@@ -7,14 +7,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 #include "core/base/version.h"
 #include "core/cli/job_views.h"
 #include "core/cli/survey.h"
 #include "core/cli/table.h"
-#include "core/election/master_url.h"
 #include "core/flags/flags.h"
+#include "core/flags/text.h"
 #include "core/http/client.h"
+#include "core/http/url.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
@@ -93,20 +93,15 @@ Arguments ParseArguments(const std::vector<std::string>& words) {
 }
 
 io::Endpoint Locate(absl::string_view where) {
-  if (!absl::ConsumePrefix(&where, "https://")) {
-    absl::ConsumePrefix(&where, "http://");
-  }
-  absl::ConsumeSuffix(&where, "/");
-  const auto hosts = election::ParseMasters(
-      absl::StrCat(where, absl::StrContains(where, ':') ? "" : ":4400"));
-  if (!hosts.ok() || hosts->size() != 1) {
+  const auto url = http::ParseUrl(flags::Trim(where));
+  if (!url || !url->is_origin()) {
     Fail(kUsageError, "--chronos: expected one host:port, like 127.0.0.1:4400");
   }
-  const auto endpoints = options::ResolveAll(*hosts);
-  if (!endpoints.ok()) {
-    Fail(kError, absl::StrCat("--chronos: ", endpoints.status().message()));
-  }
-  return endpoints->front();
+  const absl::StatusOr<std::string> ip = options::ResolveIp(url->host);
+  if (!ip.ok())
+    Fail(kError, absl::StrCat("--chronos: ", ip.status().message()));
+  // Existing command lines rely on this default even with a scheme.
+  return {*ip, url->port.value_or(4400)};
 }
 
 [[noreturn]] void Show(const Arguments& arguments,
@@ -139,7 +134,7 @@ void RunJobsCommand(const std::vector<std::string>& words) {
   if (!authorization.ok()) Fail(kUsageError, authorization.status().message());
   absl::StatusOr<TlsOptions> tls = TlsOptionsFromEnvironment();
   if (!tls.ok()) Fail(kUsageError, tls.status().message());
-  tls->enabled |= absl::StartsWith(arguments.chronos, "https://");
+  tls->enabled |= absl::StrContains(arguments.chronos, "https://");
   EventLoop loop;
   Environment environment(&loop, {.tls = *tls});
   http::ClientConnection connection(environment.clock(), environment.network(),

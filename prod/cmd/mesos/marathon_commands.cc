@@ -10,10 +10,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "core/base/version.h"
-#include "core/election/master_url.h"
 #include "core/flags/flags.h"
+#include "core/flags/text.h"
+#include "core/http/url.h"
 #include "core/marathon/client/deployer.h"
 #include "core/marathon/client/lines.h"
 #include "core/marathon/json/object.h"
@@ -151,20 +151,14 @@ std::vector<io::Endpoint> ResolveServers(const CommandLine& line) {
   std::vector<io::Endpoint> servers;
   absl::Status error;
   for (absl::string_view text : absl::StrSplit(line.marathon, ',')) {
-    absl::string_view port = ":8080";
-    if (absl::ConsumePrefix(&text, "http://")) port = ":80";
-    if (absl::ConsumePrefix(&text, "https://")) port = ":443";
-    absl::ConsumeSuffix(&text, "/");
-    if (absl::StrContains(text, ':')) port = "";
-    const auto hosts = election::ParseMasters(absl::StrCat(text, port));
-    if (absl::StrContains(text, '/') || !hosts.ok()) {
+    const auto url = http::ParseUrl(flags::Trim(text));
+    if (!url || !url->is_origin()) {
       RejectUsage(
           "--marathon or MARATHON_URL must be host:port,... or "
           "http://host:port, without a path or credentials");
     }
-    const absl::StatusOr<std::string> ip =
-        options::ResolveIp(hosts->front().host);
-    if (ip.ok()) servers.push_back({*ip, hosts->front().port});
+    const absl::StatusOr<std::string> ip = options::ResolveIp(url->host);
+    if (ip.ok()) servers.push_back({*ip, url->EffectivePort(8080)});
     error.Update(ip.status());
   }
   if (servers.empty())

@@ -1,4 +1,4 @@
-// mesos: shows people and scripts how a cluster is.
+// mesos: shows the state of a cluster to people and scripts.
 
 #include <algorithm>
 #include <cstdio>
@@ -96,7 +96,7 @@ struct Flags {
   std::optional<std::string> replica_credential;
 };
 
-// What could not be written was not shown, however well all went.
+// A failed write to standard output turns any exit code into an error.
 [[noreturn]] void End(int code) {
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) {
     std::fprintf(stderr, "mesos: cannot write to standard output\n");
@@ -128,7 +128,7 @@ void Print(const cli::Lines& lines) {
   for (const std::string& line : lines) std::printf("%s\n", line.c_str());
 }
 
-// One command, from its question to its answer.
+// Runs one command: queries the masters and prints the result.
 class Command {
  public:
   Command(std::string name, Flags flags, election::MasterLocation location)
@@ -154,7 +154,7 @@ class Command {
  private:
   using StatusReports = std::vector<cli::StatusReport>;
 
-  // A program's own version needs nobody.
+  // Printing the program's own version needs no master.
   void Failed(const absl::Status& status) {
     if (name_ == "version") ShowVersions({});
     Fail(flags_, status.message());
@@ -170,26 +170,26 @@ class Command {
                              .timeout = flags_.timeout,
                              .until_leader = !all,
                              .authorization = flags_.authorization},
-        [this, all](const StatusReports& status_reports) {
-          if (all) ShowSurvey(status_reports);
-          AskLeader(status_reports);
+        [this, all](const StatusReports& reports) {
+          if (all) ShowSurvey(reports);
+          AskLeader(reports);
         });
   }
 
-  [[noreturn]] void ShowSurvey(const StatusReports& status_reports) {
-    if (name_ == "version") ShowVersions(status_reports);
+  [[noreturn]] void ShowSurvey(const StatusReports& reports) {
+    if (name_ == "version") ShowVersions(reports);
     const bool any =
-        std::any_of(status_reports.begin(), status_reports.end(),
+        std::any_of(reports.begin(), reports.end(),
                     [](const auto& one) { return one.status.ok(); });
-    if (!any) Fail(flags_, cli::NoLeader(status_reports).message());
+    if (!any) Fail(flags_, cli::NoLeader(reports).message());
     if (flags_.json) {
-      std::printf("%s\n", cli::SurveyJson(status_reports).c_str());
+      std::printf("%s\n", cli::SurveyJson(reports).c_str());
     } else {
-      Print(name_ == "quorum" ? cli::QuorumLines(status_reports)
-                              : cli::MastersLines(status_reports));
+      Print(name_ == "quorum" ? cli::QuorumLines(reports)
+                              : cli::MastersLines(reports));
     }
-    if (name_ == "masters") End(MastersCode(status_reports));
-    switch (cli::HealthOf(status_reports)) {
+    if (name_ == "masters") End(MastersCode(reports));
+    switch (cli::HealthOf(reports)) {
       case cli::Health::kHealthy:
         End(kOk);
       case cli::Health::kDegraded:
@@ -200,42 +200,41 @@ class Command {
     End(kError);
   }
 
-  static ExitCode MastersCode(const StatusReports& status_reports) {
-    const auto disagreements = cli::DisagreementsOf(status_reports);
+  static ExitCode MastersCode(const StatusReports& reports) {
+    const auto disagreements = cli::DisagreementsOf(reports);
     if (cli::IsCritical(disagreements)) return kDown;
     const bool whole =
-        std::all_of(status_reports.begin(), status_reports.end(),
+        std::all_of(reports.begin(), reports.end(),
                     [](const auto& one) { return one.status.ok(); });
     return whole && disagreements.empty() ? kOk : kDegraded;
   }
 
-  [[noreturn]] void ShowVersions(const StatusReports& status_reports) {
+  [[noreturn]] void ShowVersions(const StatusReports& reports) {
     std::string text;
     json::JsonWriter writer(&text);
     cli::Lines lines = {absl::StrCat("mesos ", kVersion)};
     writer.StartObject();
     writer.Key("version").String(kVersion);
     writer.Key("masters").StartObject();
-    for (const cli::StatusReport& status_report : status_reports) {
-      const std::string address = status_report.master.ToString();
-      const auto version = status_report.quorum["master"]["version"].AsString();
-      if (status_report.status.ok()) writer.Key(address).String(version);
+    for (const cli::StatusReport& report : reports) {
+      const std::string address = report.master.ToString();
+      const auto version = report.quorum["master"]["version"].AsString();
+      if (report.status.ok()) writer.Key(address).String(version);
       lines.push_back(absl::StrCat(
-          "master ",
-          status_report.status.ok() ? version : status_report.status.message(), ", ",
-          address));
+          "master ", report.status.ok() ? version : report.status.message(),
+          ", ", address));
     }
     writer.EndObject().EndObject();
     Print(flags_.json ? cli::Lines{text} : lines);
     End(kOk);
   }
 
-  void AskLeader(const StatusReports& status_reports) {
-    const cli::StatusReport* leader = cli::LeaderOf(status_reports);
+  void AskLeader(const StatusReports& reports) {
+    const cli::StatusReport* leader = cli::LeaderOf(reports);
     if (leader == nullptr) {
-      Fail(flags_, cli::NoLeader(status_reports).message());
+      Fail(flags_, cli::NoLeader(reports).message());
     }
-    Warn(status_reports, *leader);
+    Warn(reports, *leader);
     connection_ = std::make_unique<http::ClientConnection>(
         environment_.clock(), environment_.network(), leader->master,
         http::ClientOptions{.connect_timeout = flags_.timeout,
@@ -256,10 +255,10 @@ class Command {
             .body = R"({"type":"GET_STATE"})"};
   }
 
-  // Of what is shown may be another's.
-  static void Warn(const StatusReports& status_reports,
+  // Warns if the masters disagree, because the output covers only one leader.
+  static void Warn(const StatusReports& reports,
                    const cli::StatusReport& leader) {
-    const auto disagreements = cli::DisagreementsOf(status_reports);
+    const auto disagreements = cli::DisagreementsOf(reports);
     if (disagreements.empty()) return;
     for (const cli::Problem& problem : disagreements) {
       for (const std::string& line : cli::LinesOf(problem)) {
@@ -367,7 +366,7 @@ class Command {
   std::unique_ptr<log_tool::StatusQuestion> log_;
 };
 
-// The first word, and what is left.
+// Removes the command word from `arguments` and returns it.
 std::string TakeCommand(std::vector<std::string>* arguments) {
   const auto word = std::find_if(
       arguments->begin(), arguments->end(),
@@ -387,7 +386,7 @@ void LoadFlags(std::vector<std::string> arguments, Flags* values) {
   std::optional<std::string> credential;
   flags.Add(&credential, "credential", "");
   flags.Add(&values->replica_credential, "replica_credential", "");
-  // Only where the masters are: agents and masters have more there.
+  // Takes only MESOS_MASTER, since the daemons' settings share the prefix.
   std::map<std::string, std::string> environment = prod::EnvironmentVariables();
   std::map<std::string, std::string> relevant;
   for (const auto& variable : environment) {

@@ -60,7 +60,7 @@ constexpr char kCommonUsage[] =
 TASK is a task id, or the beginning of one.
 )";
 
-constexpr int kUsageError = 2;
+constexpr int kTaskUsageError = 2;
 constexpr int kExecError = 125;
 constexpr int kSignalBase = 128;
 constexpr size_t kInputBytes = 64 << 10;
@@ -77,10 +77,11 @@ struct CommandLine {
   std::vector<std::string> command;
 };
 
-[[noreturn]] void FailUsage(const CommandLine& line, absl::string_view text) {
+[[noreturn]] void FailTaskUsage(const CommandLine& line,
+                                absl::string_view text) {
   std::fprintf(stderr, "mesos: %s\nTry 'mesos %s --help'.\n",
                std::string(text).c_str(), line.exec ? "exec" : "logs");
-  std::_Exit(kUsageError);
+  std::_Exit(kTaskUsageError);
 }
 
 // Returns the flags in their long form, and fills in the task and the command.
@@ -105,7 +106,8 @@ std::vector<std::string> TakeWords(const std::vector<std::string>& arguments,
       for (const char letter : argument.substr(1)) {
         const auto it = short_flags.find(letter);
         if (it == short_flags.end()) {
-          FailUsage(*line, absl::StrCat("unknown flag in '", argument, "'"));
+          FailTaskUsage(*line,
+                        absl::StrCat("unknown flag in '", argument, "'"));
         }
         flags.push_back(it->second);
       }
@@ -138,22 +140,23 @@ CommandLine Parse(bool exec, const std::vector<std::string>& arguments) {
   });
   const absl::Status loaded = flags.Load(
       {.arguments = TakeWords(arguments, &line), .environment = variables});
-  if (!loaded.ok()) FailUsage(line, loaded.message());
+  if (!loaded.ok()) FailTaskUsage(line, loaded.message());
   if (flags.help_requested()) {
     std::printf("%s%s", exec ? kExecUsage : kLogsUsage, kCommonUsage);
     std::_Exit(std::fflush(stdout) == 0 ? io::kExitOk : io::kExitFailure);
   }
-  if (line.query.task.empty()) FailUsage(line, "TASK is missing");
-  if (exec && line.command.empty()) FailUsage(line, "COMMAND is missing");
+  if (line.query.task.empty()) FailTaskUsage(line, "TASK is missing");
+  if (exec && line.command.empty()) FailTaskUsage(line, "COMMAND is missing");
   if (exec && absl::StartsWith(line.command.front(), "-")) {
-    FailUsage(line, "flags go before TASK");
+    FailTaskUsage(line, "flags go before TASK");
   }
-  if (!exec && !line.command.empty()) FailUsage(line, "give only one TASK");
+  if (!exec && !line.command.empty()) FailTaskUsage(line, "give only one TASK");
   if (line.timeout <= io::Duration::zero()) {
-    FailUsage(line, "--timeout must be more than 0");
+    FailTaskUsage(line, "--timeout must be more than 0");
   }
   const auto authorization = ClientAuthorization(credential);
-  if (!authorization.ok()) FailUsage(line, authorization.status().message());
+  if (!authorization.ok())
+    FailTaskUsage(line, authorization.status().message());
   line.query.authorization = *authorization;
   return line;
 }
@@ -259,7 +262,8 @@ class TaskCommand {
   // On a thread, because epoll cannot watch regular files.
   void ReadInput() {
     if (std::exchange(reading_, true)) return;
-    if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue("stdin");
+    if (work_queue_ == nullptr)
+      work_queue_ = environment_.NewWorkQueue("stdin");
     work_queue_->Run(
         [this] {
           input_.resize(kInputBytes);
