@@ -19,11 +19,12 @@ class Runner {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // Asked once the sandbox exists. Cancelled if the run is no longer wanted.
+    // Called once the sandbox exists. Returns Cancelled if the run is no longer
+    // wanted.
     virtual absl::StatusOr<ContainerConfig> ConfigOf(const Run& run) = 0;
     virtual void OnLaunched(const Run& run, int64_t pid) = 0;
     virtual void OnLaunchFailed(const Run& run, const absl::Status& why) = 0;
-    // After OnLaunched or Watch, once.
+    // Called once, after OnLaunched or Watch.
     virtual void OnExited(const Run& run, const Termination& termination) = 0;
   };
 
@@ -32,7 +33,7 @@ class Runner {
 
   // Makes the sandbox, then starts the container.
   void Launch(std::shared_ptr<const Run> run);
-  // A container that the containerizer has recovered.
+  // Watches a container that the containerizer has recovered.
   void Watch(std::shared_ptr<const Run> run);
 
  private:

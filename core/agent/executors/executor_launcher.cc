@@ -1,0 +1,107 @@
+#include "core/agent/executors/executor_launcher.h"
+
+#include <glog/logging.h>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/executors/launching.h"
+#include "core/base/logging.h"
+
+namespace quorate::agent {
+
+using mesos::v1::ExecutorInfo;
+using mesos::v1::FrameworkInfo;
+using mesos::v1::TaskInfo;
+using mesos::v1::TaskStatus;
+
+ExecutorLauncher::ExecutorLauncher(Context context, metrics::Metrics& metrics)
+    : context_(context),
+      launch_errors_(metrics.AddCounter("slave/container_launch_errors")),
+      runner_(context_.containerizer, context_.store, this) {}
+
+absl::Status ExecutorLauncher::Check(const FrameworkInfo& framework,
+                                     const TaskInfo& task,
+                                     const ExecutorInfo& executor,
+                                     bool is_new) {
+  const absl::Status checked =
+      CheckLaunchable(context_.options, context_.containerizer, framework, task,
+                      executor, is_new);
+  if (!checked.ok()) ++launch_errors_;
+  return checked;
+}
+
+Executor& ExecutorLauncher::AddExecutor(Framework& framework, ExecutorInfo info,
+                                        bool generated, const TaskInfo& task) {
+  auto owned = std::make_unique<Executor>();
+  Executor& executor = *owned;
+  executor.run = std::make_shared<Run>(
+      Run{context_.agent_id, framework.id(), info.executor_id().value(),
+          context_.environment.random().Uuid()});
+  *info.mutable_framework_id() = framework.info.id();
+  executor.user = UserOf(framework.info, info, task);
+  executor.info = std::move(info);
+  executor.generated = generated;
+  executor.checkpointed = framework.info.checkpoint();
+  executor.sandbox = context_.store.paths().Sandbox(*executor.run);
+  framework.executors[executor.id()] = std::move(owned);
+  context_.files.Attach(executor);
+  return executor;
+}
+
+void ExecutorLauncher::Launch(Executor& executor) {
+  executor.launched = true;
+  LOG_IF(INFO, LogsInfo()) << "launching executor '" << executor.id()
+                           << "' in container " << executor.run->container_id;
+  runner_.Launch(executor.run);
+}
+
+absl::StatusOr<ContainerConfig> ExecutorLauncher::ConfigOf(const Run& run) {
+  const Executor* executor = context_.workload.FindRun(run);
+  if (executor == nullptr || executor->state == Executor::State::kTerminating) {
+    return absl::CancelledError("the executor was shut down during its launch");
+  }
+  return MakeContainerConfig(context_.options, context_.self, *executor);
+}
+
+void ExecutorLauncher::OnLaunched(const Run& run, int64_t pid) {
+  Executor* executor = context_.workload.FindRun(run);
+  if (executor == nullptr || executor->state == Executor::State::kTerminating) {
+    return context_.containerizer.Destroy(run.container_id);
+  }
+  executor->pid = pid;
+  // The executor may have subscribed before its launch was confirmed.
+  if (executor->state != Executor::State::kRegistering) return;
+  context_.terminator.ArmDeadline(
+      *executor, context_.options.executor_registration_timeout,
+      Executor::Cause{TaskStatus::REASON_EXECUTOR_REGISTRATION_TIMEOUT,
+                      "Executor did not register in time"});
+}
+
+void ExecutorLauncher::OnLaunchFailed(const Run& run, const absl::Status& why) {
+  Executor* executor = context_.workload.FindRun(run);
+  if (executor == nullptr) return;
+  if (absl::IsCancelled(why) &&
+      executor->state == Executor::State::kTerminating) {
+    return context_.terminator.End(*executor, {});
+  }
+  ++launch_errors_;
+  LOG(ERROR) << "executor '" << run.executor_id << "' cannot start: " << why;
+  if (!executor->cause.has_value()) {
+    executor->cause = Executor::Cause{
+        TaskStatus::REASON_CONTAINER_LAUNCH_FAILED,
+        absl::StrCat("Failed to launch container: ", why.message())};
+  }
+  context_.terminator.End(*executor, {});
+}
+
+void ExecutorLauncher::OnExited(const Run& run,
+                                const Termination& termination) {
+  Executor* executor = context_.workload.FindRun(run);
+  if (executor == nullptr) return;
+  if (termination.reason.has_value()) {
+    executor->cause = Executor::Cause{*termination.reason, termination.message,
+                                      termination.limitation};
+  }
+  context_.terminator.End(*executor, termination.wait_status);
+}
+
+}  // namespace quorate::agent

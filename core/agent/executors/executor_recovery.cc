@@ -1,0 +1,139 @@
+#include "core/agent/executors/executor_recovery.h"
+
+#include <glog/logging.h>
+
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "core/agent/executors/launching.h"
+#include "core/base/mutation.h"
+
+namespace quorate::agent {
+
+using mesos::v1::TaskStatus;
+
+void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
+                               const std::vector<io::ContainerInfo>& running,
+                               bool rebooted) {
+  std::map<std::string, int64_t> pids;
+  for (const io::ContainerInfo& container : running) {
+    pids[container.id] = container.pid;
+  }
+  std::vector<std::shared_ptr<const Run>> missing;
+  std::vector<std::shared_ptr<const Run>> found;
+  std::vector<ContainerConfig> configs;
+  for (RecoveredFramework& entry : frameworks) {
+    Framework& framework = context_.workload.AddFramework(entry.info);
+    for (RecoveredExecutor& executor : entry.executors) {
+      RestoreExecutor(framework, std::move(executor));
+    }
+    for (const auto& [id, executor] : framework.executors) {
+      const auto pid = pids.find(executor->run->container_id);
+      if (rebooted || pid == pids.end() || Mutated(Bug::kExecutorsForgotten)) {
+        missing.push_back(executor->run);
+        continue;
+      }
+      executor->pid = pid->second;
+      found.push_back(executor->run);
+      configs.push_back(
+          MakeContainerConfig(context_.options, context_.self, *executor));
+    }
+  }
+  // The containerizer destroys the other containers: those of frameworks
+  // without checkpoints, and those of completed executors.
+  context_.containerizer.Recover(std::move(configs), running);
+  for (const auto& run : found) context_.launcher.Watch(run);
+  for (const auto& run : missing) {
+    Executor& executor = *context_.workload.FindRun(*run);
+    executor.cause = Executor::Cause{
+        TaskStatus::REASON_EXECUTOR_TERMINATED,
+        rebooted ? "The machine of the agent restarted"
+                 : "Executor terminated while the agent was not running"};
+    context_.terminator.End(executor, {});
+  }
+}
+
+void ExecutorRecovery::RestoreExecutor(Framework& framework,
+                                       RecoveredExecutor recovered) {
+  const std::string& id = recovered.record.info().executor_id().value();
+  if (framework.executors.count(id) > 0) {
+    // The older run has ended on disk before the newer one begins.
+    LOG(ERROR) << "giving up run " << recovered.container_id << " of executor '"
+               << id << "', because another run of it was recovered";
+    return;
+  }
+  framework.executors[id] = std::make_unique<Executor>();
+  Executor& executor = *framework.executors[id];
+  executor.run = std::make_shared<Run>(
+      Run{context_.agent_id, framework.id(), id, recovered.container_id});
+  executor.info = recovered.record.info();
+  executor.generated = recovered.record.generated();
+  executor.checkpointed = executor.recorded = true;
+  executor.launched = true;
+  executor.user = UserOf(framework.info, executor.info,
+                         executor.generated && !recovered.tasks.empty()
+                             ? recovered.tasks.begin()->second.info
+                             : mesos::v1::TaskInfo::default_instance());
+  executor.sandbox = context_.paths.Sandbox(*executor.run);
+  context_.files.Attach(executor);
+  for (auto& [task_id, task] : recovered.tasks) {
+    RestoreTask(executor, std::move(task));
+  }
+}
+
+void ExecutorRecovery::RestoreTask(Executor& executor,
+                                   RecoveredTask recovered) {
+  const std::string task_id = recovered.info.task_id().value();
+  Task& task = executor.tasks[task_id];
+  task.info = std::move(recovered.info);
+  task.launch = std::move(recovered.launch);
+  task.phase = Task::Phase::kLaunched;
+  task.durable = true;
+  // Every acknowledged update was forwarded, and the next one may have been.
+  size_t forwarded = 1;
+  for (const RecoveredUpdate& update : recovered.updates) {
+    if (update.status == nullptr) ++forwarded;
+  }
+  for (const RecoveredUpdate& update : recovered.updates) {
+    if (update.status == nullptr) continue;
+    if (task.phase != Task::Phase::kTerminated) task.Add(update.status);
+    if (forwarded == 0) continue;
+    --forwarded;
+    task.forwarded_state = update.status->state();
+    task.forwarded_uuid = update.status->uuid();
+  }
+  if (!context_.updates.Recover(executor.run, task_id, recovered.updates)) {
+    context_.workload.CompleteTask(executor, task_id);
+  }
+}
+
+bool ExecutorRecovery::AwaitsExecutors() const {
+  for (const auto& [framework_id, framework] : context_.workload.frameworks()) {
+    for (const auto& [id, executor] : framework->executors) {
+      if (executor->state == Executor::State::kRegistering) return true;
+    }
+  }
+  return false;
+}
+
+void ExecutorRecovery::GiveUpMissing() {
+  std::vector<std::shared_ptr<const Run>> missing;
+  for (const auto& [framework_id, framework] : context_.workload.frameworks()) {
+    for (const auto& [id, executor] : framework->executors) {
+      if (executor->state == Executor::State::kRegistering) {
+        missing.push_back(executor->run);
+      }
+    }
+  }
+  for (const auto& run : missing) {
+    Executor* executor = context_.workload.FindRun(*run);
+    if (executor == nullptr) continue;
+    context_.terminator.Terminate(
+        *executor,
+        Executor::Cause{TaskStatus::REASON_EXECUTOR_REREGISTRATION_TIMEOUT,
+                        "Executor did not subscribe again in time"});
+  }
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,180 @@
+#include "core/agent/executors/executor_terminator.h"
+
+#include <glog/logging.h>
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "core/agent/executors/executor_events.h"
+#include "core/agent/executors/launching.h"
+#include "core/base/logging.h"
+
+namespace quorate::agent {
+
+using mesos::v1::TaskStatus;
+
+ExecutorTerminator::ExecutorTerminator(Context context,
+                                       metrics::Metrics& metrics)
+    : context_(context),
+      terminated_(metrics.AddCounter("slave/executors_terminated")) {}
+
+void ExecutorTerminator::ShutDown(Executor& executor) {
+  if (executor.state == Executor::State::kTerminating ||
+      executor.state == Executor::State::kTerminated) {
+    return;
+  }
+  if (executor.state == Executor::State::kRegistering ||
+      executor.stream == nullptr) {
+    return Terminate(executor, std::nullopt);
+  }
+  executor.state = Executor::State::kTerminating;
+  SendShutdown(executor);
+  ArmDeadline(executor, ShutdownDeadline(context_.options, executor),
+              std::nullopt);
+}
+
+void ExecutorTerminator::ShutDownFramework(const std::string& framework_id) {
+  // This includes the updates of tasks that never had an executor here, which
+  // would otherwise stay unacknowledged forever.
+  context_.reporter.streams().RemoveFramework(framework_id);
+  Framework* framework = context_.workload.FindFramework(framework_id);
+  if (framework == nullptr || framework->terminating) return;
+  LOG(INFO) << "shutting down framework " << framework_id;
+  framework->terminating = true;
+  // Shutting an executor down may complete it, and then the framework.
+  std::vector<std::string> ids;
+  for (const auto& [id, executor] : framework->executors) ids.push_back(id);
+  for (const std::string& id : ids) {
+    Executor* executor = context_.workload.FindExecutor(framework_id, id);
+    if (executor == nullptr) continue;
+    if (executor->state == Executor::State::kTerminated) {
+      EndTasks(*executor);
+      CompleteIfDone(*executor);
+    } else {
+      ShutDown(*executor);
+    }
+  }
+  framework = context_.workload.FindFramework(framework_id);
+  if (framework != nullptr) CompleteIfDone(*framework);
+}
+
+void ExecutorTerminator::ShutDownAll(std::function<void()> done) {
+  std::vector<std::string> ids;
+  for (const auto& [id, framework] : context_.workload.frameworks())
+    ids.push_back(id);
+  if (ids.empty()) return done();
+  on_empty_ = std::move(done);
+  for (const std::string& id : ids) ShutDownFramework(id);
+}
+
+void ExecutorTerminator::Terminate(Executor& executor,
+                                   std::optional<Executor::Cause> cause) {
+  LOG_IF(INFO, LogsInfo()) << "killing executor '" << executor.id()
+                           << "' of framework " << executor.run->framework_id
+                           << (cause.has_value() ? ": " + cause->message : "");
+  executor.state = Executor::State::kTerminating;
+  if (cause.has_value()) executor.cause = std::move(cause);
+  if (!executor.launched) return End(executor, {});
+  context_.containerizer.Destroy(executor.run->container_id);
+}
+
+void ExecutorTerminator::ArmDeadline(Executor& executor, io::Duration delay,
+                                     std::optional<Executor::Cause> cause) {
+  executor.deadline = context_.clock.RunAfter(
+      delay, [this, &executor, cause = std::move(cause)] {
+        Terminate(executor, cause);
+      });
+}
+
+void ExecutorTerminator::End(Executor& executor,
+                             std::optional<int> wait_status) {
+  LOG_IF(INFO, LogsInfo()) << "executor '" << executor.id() << "' has ended";
+  executor.state = Executor::State::kTerminated;
+  executor.deadline.Cancel();
+  executor.heartbeat.Cancel();
+  if (executor.stream != nullptr) executor.stream->Close();
+  executor.stream.reset();
+  ++terminated_;
+  // The sandbox becomes garbage before the tasks are acknowledged, because on a
+  // full disk the acknowledgements may need the space that it frees.
+  if (executor.launched) context_.sandboxes.Add(executor.sandbox);
+  if (!executor.generated) {
+    wire::ExecutorExited exited;
+    if (wait_status) exited.set_wait_status(*wait_status);
+    context_.master.ReportExit(executor.run->framework_id, executor.id(),
+                               std::move(exited));
+  }
+  EndTasks(executor);
+  CompleteIfDone(executor);
+}
+
+void ExecutorTerminator::EndTasks(Executor& executor) {
+  const bool framework_removed =
+      context_.workload.FindFramework(executor.run->framework_id)->terminating;
+  const Executor::Cause cause = executor.cause.value_or(Executor::Cause{
+      TaskStatus::REASON_EXECUTOR_TERMINATED, "Executor terminated"});
+  std::vector<std::string> ids;
+  for (const auto& [task_id, task] : executor.tasks) ids.push_back(task_id);
+  for (const std::string& task_id : ids) {
+    // A report may complete another task, but not this one.
+    Task& task = executor.tasks.at(task_id);
+    const bool live = task.phase != Task::Phase::kTerminated;
+    if (!framework_removed) {
+      if (live) {
+        context_.reporter.Report(executor, task,
+                                 {mesos::v1::TASK_FAILED, cause.reason,
+                                  cause.message, cause.limitation});
+      }
+      continue;
+    }
+    if (live) context_.reporter.MarkKilled(task);
+    context_.workload.CompleteTask(executor, task_id);
+  }
+  executor.queue.clear();
+}
+
+void ExecutorTerminator::CompleteIfDone(Executor& executor) {
+  if (executor.state != Executor::State::kTerminated ||
+      !executor.tasks.empty()) {
+    return;
+  }
+  if (executor.checkpointed) {
+    context_.store.Write(
+        [run = executor.run](Checkpoints& checkpoints) {
+          return checkpoints.EndRun(*run);
+        },
+        [] {});
+  }
+  Framework& framework =
+      *context_.workload.FindFramework(executor.run->framework_id);
+  const std::unique_ptr<Executor> forgotten =
+      context_.workload.CompleteExecutor(framework, std::string(executor.id()));
+  if (forgotten != nullptr) context_.files.Detach(*forgotten);
+  CompleteIfDone(framework);
+}
+
+void ExecutorTerminator::CompleteIfDone(Framework& framework) {
+  if (!framework.executors.empty()) return;
+  const std::unique_ptr<Framework> forgotten =
+      context_.workload.CompleteFramework(std::string(framework.id()));
+  if (forgotten != nullptr) Forget(*forgotten);
+  if (context_.workload.frameworks().empty() && on_empty_ != nullptr) {
+    std::exchange(on_empty_, nullptr)();
+  }
+}
+
+void ExecutorTerminator::Forget(const Framework& framework) {
+  for (const auto& executor : framework.completed)
+    context_.files.Detach(*executor);
+  if (!framework.info.checkpoint()) return;
+  context_.store.Try(
+      [agent_id = context_.agent_id,
+       id = framework.id()](Checkpoints& checkpoints) {
+        return checkpoints.ForgetFramework(agent_id, id);
+      },
+      // After a failure, recovery removes the files at the next start.
+      [](const absl::Status&) {});
+}
+
+}  // namespace quorate::agent
