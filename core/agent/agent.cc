@@ -42,10 +42,10 @@ namespace {
 
 using mesos::v1::AgentInfo;
 
-// For the last messages to leave.
-constexpr io::Duration kFarewell = std::chrono::milliseconds(500);
+// The process waits this long before it exits, to send its last messages.
+constexpr io::Duration kExitDelay = std::chrono::milliseconds(500);
 
-// Those of `options`, and the ones that every agent has.
+// Returns the steps of `options`, and the ones that every agent has.
 std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
                                            Consoles& consoles) {
   std::vector<LaunchStepFactory> steps = options.launch_steps;
@@ -121,7 +121,7 @@ class Agent::Core final : private Registration::Listener,
   const io::WallTime start_time_;
   const io::Instant started_;
   io::Endpoint self_;
-  AgentInfo info_;  // With id once it is registered.
+  AgentInfo info_;  // Has an id once the agent is registered.
 
   auth::Security security_;
   Store store_;
@@ -139,7 +139,7 @@ class Agent::Core final : private Registration::Listener,
   std::optional<io::Duration> recovery_time_;
   bool recovering_ = true;
   bool retiring_ = false;
-  io::Timer farewell_;
+  io::Timer exit_timer_;
 
   AgentGate gate_;
   ExecutorApi executor_api_;
@@ -346,7 +346,7 @@ Snapshot Agent::Core::MakeSnapshot() const {
 }
 
 // -----------------------------------------------------------------------------
-// Beginning and end
+// Startup and shutdown
 
 absl::Status Agent::Core::OnMachineRead(const RecoveredMachine& machine) {
   if (machine.drain.has_value()) drain_.Restore(*machine.drain);
@@ -392,8 +392,8 @@ void Agent::Core::Retire(int exit_code, const std::string& message) {
   executors_.ShutDown([this, exit_code, message] {
     store_.Write([](Checkpoints& checkpoints) { return checkpoints.Forget(); },
                  [this, exit_code, message] {
-                   farewell_ = environment_.clock().RunAfter(
-                       kFarewell, [this, exit_code, message] {
+                   exit_timer_ = environment_.clock().RunAfter(
+                       kExitDelay, [this, exit_code, message] {
                          environment_.Exit(exit_code, message);
                        });
                  });
@@ -418,7 +418,7 @@ void Agent::Core::OnRegistered(const std::string& agent_id) {
   executors_.SetAgentId(agent_id);
   executors_.OnMasterUp();
   operations_.OnMasterUp(agent_id);
-  // It had asked before it was told to end.
+  // The agent sent its registration before it began to shut down.
   if (retiring_) Unregister();
 }
 
@@ -467,7 +467,7 @@ const std::string& Agent::id() const { return core_->id(); }
 bool Agent::registered() const { return core_->registration().registered(); }
 
 uint64_t Agent::epoch() const {
-  return core_->registration().identity().term.epoch();
+  return core_->registration().identity().reign.epoch();
 }
 
 const Workload& Agent::workload() const { return core_->workload(); }
@@ -487,7 +487,7 @@ Agent::View Agent::Core::view() const {
   View view;
   view.id = info_.id().value();
   view.registered = registration_.registered();
-  view.epoch = registration_.identity().term.epoch();
+  view.epoch = registration_.identity().reign.epoch();
   for (const auto& [id, framework] : executors_.workload().frameworks()) {
     for (const auto& [executor_id, executor] : framework->executors) {
       for (const auto& [task_id, task] : executor->tasks) {

@@ -26,39 +26,43 @@ class Agent {
  public:
   // For tests and for the simulator's checkers.
   struct View {
-    std::string id;  // empty before the first registration
+    std::string id;  // Empty before the first registration.
     bool registered = false;
-    uint64_t epoch = 0;  // of the master it obeys
+    uint64_t epoch = 0;  // The newest epoch that the agent has accepted.
     struct Task {
       std::string framework_id;
       std::string task_id;
       std::string state;  // "TASK_RUNNING"
     };
-    std::vector<Task> tasks;  // not terminal, or not acknowledged
+    // The tasks that are live, or whose end is not acknowledged yet.
+    std::vector<Task> tasks;
   };
 
   // `environment` outlives the agent. Nothing happens before Start.
   Agent(io::Environment& environment, AgentOptions options);
   ~Agent();
 
-  // Opens the port and begins to recover from work_dir; looks for a master when
-  // that is done. An error is for the operator. What recovery cannot cope with
-  // ("Incompatible agent info detected ...") ends the process with a message.
+  // Opens the port and starts recovery from work_dir, after which the agent
+  // looks for a master. A returned error is worded for the operator. If
+  // recovery fails later ("Incompatible agent info detected ..."), the process
+  // exits with a message.
   absl::Status Start();
 
-  // SIGUSR1: kill all tasks, unregister, exit 0.
+  // Handles SIGUSR1: kills all tasks, unregisters, and exits with code 0.
   void ShutDown();
 
   View view() const;
-  // The view's first facts, for little.
+  // Cheap accessors for three fields of the view; view() also lists all tasks.
   const std::string& id() const;
   bool registered() const;
   uint64_t epoch() const;
-  // What runs here, of which resources, and what waits.
+  // These return the agent's frameworks, executors and tasks, its total
+  // resources, and the sizes of its queues.
   const Workload& workload() const;
   const Resources& total() const;
   std::vector<QueueSize> queues() const;
-  // Ends the process when the agent contradicts itself; for simulation.
+  // Aborts the process if the agent's state is inconsistent. The simulator
+  // calls it.
   void CheckInvariants() const;
 
  private:

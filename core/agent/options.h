@@ -25,14 +25,14 @@ class System;
 
 namespace quorate::agent {
 
-// Sees what an agent does with status updates: for the simulator's checkers.
-// Ids are those of frameworks and tasks, uuids have 16 bytes.
+// Lets the simulator's checkers observe an agent's status updates. A uuid has
+// 16 bytes.
 class UpdateObserver {
  public:
   virtual ~UpdateObserver() = default;
-  // The update is taken, after all that were taken of the task before; those
-  // that a checkpoint held when the agent started are taken again. `durable`:
-  // no crash loses it.
+  // The agent has appended the update to its task's stream. Updates that are
+  // recovered from a checkpoint are reported again. If `durable` is true, no
+  // crash can lose the update.
   virtual void OnTaken(const std::string& framework_id,
                        const std::string& task_id, const std::string& uuid,
                        bool durable) = 0;
@@ -40,13 +40,14 @@ class UpdateObserver {
 
 struct AgentOptions {
   io::Endpoint bind;       // --ip, --port
-  io::Endpoint advertise;  // default bind
-  std::string hostname;    // default the advertised ip
+  io::Endpoint advertise;  // Defaults to `bind`.
+  std::string hostname;    // Defaults to the advertised IP address.
   election::MasterLocation master;
   std::string work_dir;
   std::string runtime_dir;
-  std::string launcher_dir;  // holds mesos-executor
-  // Text form, complete (main adds what it detects): "cpus:2;mem:1024;...".
+  std::string launcher_dir;  // The directory of mesos-executor.
+  // All resources in text form, such as "cpus:2;mem:1024". They include the
+  // ones that main() has detected.
   std::string resources;
   std::string attributes;
   std::string default_role = "*";
@@ -62,11 +63,13 @@ struct AgentOptions {
   bool strict = true;     // --strict
   bool reconnect = true;  // --recover=reconnect, or cleanup
   bool switch_user = true;
-  std::string boot_id;  // of the machine; another one: tasks are gone
+  // The machine's boot id. If it differs from the checkpointed one, the machine
+  // has restarted and all tasks are gone.
+  std::string boot_id;
 
-  // Name -> value in Mesos' text forms, for /flags.
+  // The value of each flag in Mesos' text form, for /flags.
   std::map<std::string, std::string> flags;
-  std::string log_file;  // served as /slave/log; empty: none
+  std::string log_file;  // Served as /slave/log, unless it is empty.
 
   // Outlives the agent; may be null.
   UpdateObserver* update_observer = nullptr;

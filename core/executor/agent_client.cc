@@ -20,8 +20,8 @@ constexpr io::Duration kMinBackoff = std::chrono::milliseconds(50);
 // A restarted agent waits for subscription_backoff_max: several attempts have
 // to fall into that time.
 constexpr int kAttemptsPerBackoffMax = 4;
-// Of an executor whose agent is not there from the start.
-constexpr io::Duration kFirstPatience = std::chrono::seconds(10);
+// An executor without checkpoints tries this long to subscribe the first time.
+constexpr io::Duration kFirstSubscriptionTimeout = std::chrono::seconds(10);
 // An agent takes no more updates of a task while too many wait for its
 // framework. They are offered again at this interval.
 constexpr io::Duration kResendInterval = std::chrono::seconds(10);
@@ -34,7 +34,9 @@ AgentClient::AgentClient(io::Environment& environment,
       options_(options),
       listener_(listener),
       random_(environment.random().Split("agent_client")),
-      backoff_(kMinBackoff) {}
+      backoff_(kMinBackoff,
+               std::max(kMinBackoff, options.subscription_backoff_max /
+                                         kAttemptsPerBackoffMax)) {}
 
 void AgentClient::Start() { Subscribe(); }
 
@@ -57,7 +59,7 @@ void AgentClient::Subscribe() {
   for (const Call& sent : updates_) {
     *subscribe.add_unacknowledged_updates() = sent.update();
   }
-  brought_ = updates_.size();
+  in_subscription_ = updates_.size();
   stream_ = std::make_unique<Subscription>(
       environment_, options_.agent, kPath, kMedia,
       api::SerializeBody(kMedia, call),
@@ -85,13 +87,14 @@ void AgentClient::OnRecord(absl::string_view record) {
       subscribed_ = true;
       was_subscribed_ = true;
       lost_ = false;
-      patience_.Cancel();
-      backoff_ = kMinBackoff;
+      give_up_.Cancel();
+      backoff_.Reset();
       calls_ = std::make_unique<http::ClientConnection>(
           environment_.clock(), environment_.network(), options_.agent,
           http::ClientOptions{});
-      for (size_t i = brought_; i < updates_.size(); ++i) Send(updates_[i]);
-      if (brought_ > 0) ResendLater();
+      for (size_t i = in_subscription_; i < updates_.size(); ++i)
+        Send(updates_[i]);
+      if (in_subscription_ > 0) ResendLater();
       break;
     case Event::ACKNOWLEDGED:
       OnAcknowledged(event.acknowledged());
@@ -112,17 +115,17 @@ void AgentClient::OnAcknowledged(const Event::Acknowledged& acknowledged) {
 void AgentClient::OnRefused(const http::Response& answer) {
   const absl::Status why = absl::UnavailableError(
       absl::StrCat("the agent answered ", answer.status, " ", answer.body));
-  // So an agent refuses an executor that it does not know. Another answer is
-  // that of an agent which is not ready yet, or of another program that has its
-  // address meanwhile: no reason to end a task.
+  // An agent answers 400 or 403 to an executor that it does not know. Any other
+  // status comes from an agent that is not ready yet, or from another program
+  // at its address, and is no reason to end a task.
   if (answer.status == 400 || answer.status == 403) return Abandon(why);
   Lose(why);
 }
 
-io::Duration AgentClient::Patience() const {
+io::Duration AgentClient::ReconnectTimeout() const {
   if (options_.checkpoint) return options_.recovery_timeout;
   // Without checkpoints the agent's next process would not know this executor.
-  return was_subscribed_ ? io::Duration::zero() : kFirstPatience;
+  return was_subscribed_ ? io::Duration::zero() : kFirstSubscriptionTimeout;
 }
 
 void AgentClient::Lose(const absl::Status& why) {
@@ -132,22 +135,19 @@ void AgentClient::Lose(const absl::Status& why) {
   if (!lost_) {
     LOG(WARNING) << "lost the connection to the agent: " << why;
     lost_ = true;
-    patience_ = environment_.clock().RunAfter(Patience(), [this, why] {
+    give_up_ = environment_.clock().RunAfter(ReconnectTimeout(), [this, why] {
       Abandon(absl::DeadlineExceededError(
           absl::StrCat("the agent did not come back: ", why.message())));
     });
   }
-  retry_ = environment_.clock().RunAfter(
-      random_->Between(backoff_ / 2, backoff_), [this] { Subscribe(); });
-  backoff_ = std::min(2 * backoff_,
-                      std::max(kMinBackoff, options_.subscription_backoff_max /
-                                                kAttemptsPerBackoffMax));
+  retry_ = environment_.clock().RunAfter(backoff_.NextWithJitter(*random_),
+                                         [this] { Subscribe(); });
 }
 
 void AgentClient::Abandon(const absl::Status& why) {
   abandoned_ = true;
   subscribed_ = false;
-  patience_.Cancel();
+  give_up_.Cancel();
   retry_.Cancel();
   stream_.reset();
   calls_.reset();
@@ -166,7 +166,7 @@ void AgentClient::SendUpdate(mesos::v1::TaskStatus status) {
   Call call = MakeCall(Call::UPDATE);
   *call.mutable_update()->mutable_status() = std::move(status);
   updates_.push_back(std::move(call));
-  // Otherwise the next subscription brings it along, or is followed by it.
+  // Otherwise the update is sent with the next subscription, or right after it.
   if (subscribed_) Send(updates_.back());
 }
 

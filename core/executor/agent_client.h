@@ -1,5 +1,6 @@
-// An executor's side of the executor API: subscribed to its agent, again after
-// the agent restarted, with every update sent until the agent has it.
+// An executor's side of the executor API. The client subscribes to its agent,
+// subscribes again after the agent restarts, and repeats each status update
+// until the agent acknowledges it.
 
 #ifndef QUORATE_CORE_EXECUTOR_AGENT_CLIENT_H_
 #define QUORATE_CORE_EXECUTOR_AGENT_CLIENT_H_
@@ -12,6 +13,7 @@
 #include "absl/status/status.h"
 #include "core/api/executor.pb.h"
 #include "core/api/local_message.h"
+#include "core/base/backoff.h"
 #include "core/executor/command_executor.h"
 #include "core/http/client.h"
 #include "core/scheduler/subscription.h"
@@ -24,10 +26,10 @@ class AgentClient {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // Each event but HEARTBEAT; after the client has taken note of it.
+    // Receives each event except HEARTBEAT, after the client has processed it.
     virtual void OnEvent(const mesos::v1::executor::Event& event) = 0;
-    // The agent does not know this executor, or does not come back. The last
-    // callback.
+    // The agent does not know this executor, or has not come back in time. No
+    // callback follows this one.
     virtual void OnAbandoned(const absl::Status& why) = 0;
   };
 
@@ -37,11 +39,11 @@ class AgentClient {
 
   void Start();
 
-  // A task that the agent has handed over: it is told so until it has
-  // acknowledged an update of the task.
+  // Records a task that the agent has sent. Each subscription lists the task
+  // until the agent has acknowledged one of its updates.
   void AddTask(const mesos::v1::TaskInfo& task);
 
-  // Fills in uuid, timestamp, source and executor.
+  // Sets the uuid, timestamp, source and executor id, and sends the update.
   void SendUpdate(mesos::v1::TaskStatus status);
 
   // Whether an update waits for the agent's acknowledgement.
@@ -62,8 +64,8 @@ class AgentClient {
   void ResendLater();
   void Lose(const absl::Status& why);
   void Abandon(const absl::Status& why);
-  // How long to try to get back to the agent.
-  io::Duration Patience() const;
+  // Returns how long the client tries to reconnect before it gives up.
+  io::Duration ReconnectTimeout() const;
 
   io::Environment& environment_;
   const ExecutorOptions& options_;
@@ -71,21 +73,23 @@ class AgentClient {
   const std::unique_ptr<io::Random> random_;
 
   std::unique_ptr<scheduler::Subscription> stream_;
-  api::ReusedMessage<Event> event_;  // Of the stream.
+  api::ReusedMessage<Event> event_;  // Holds the stream's current event.
   std::unique_ptr<http::ClientConnection> calls_;
   bool subscribed_ = false;
   bool was_subscribed_ = false;
-  bool lost_ = false;  // And the end of patience is set.
+  bool lost_ = false;  // True while disconnected, with `give_up_` armed.
   bool abandoned_ = false;
-  io::Duration backoff_;
+  Backoff backoff_;
   io::Timer retry_;
-  io::Timer patience_;
+  io::Timer give_up_;
   io::Timer resend_;
 
-  // Without an acknowledged update, by id; encoded, as few are needed again.
+  // The tasks without an acknowledged update, by id. They are stored encoded,
+  // because few are needed again.
   std::map<std::string, std::string> tasks_;
-  std::vector<Call> updates_;  // In order.
-  size_t brought_ = 0;  // Of them, by the subscription that is under way.
+  std::vector<Call> updates_;  // Unacknowledged, oldest first.
+  // The number of `updates_` that the current SUBSCRIBE call carries.
+  size_t in_subscription_ = 0;
 };
 
 }  // namespace quorate::executor

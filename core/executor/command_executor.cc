@@ -25,9 +25,10 @@ using std::chrono::seconds;
 
 // The part of the shutdown grace period that the executor keeps for itself.
 constexpr io::Duration kShutdownReserve = seconds(1) + milliseconds(100);
-// After the agent has the last update.
+// The executor exits this long after the agent has acknowledged the last
+// update.
 constexpr io::Duration kExitDelay = seconds(1);
-// For the agent to take the last update.
+// The executor waits this long for the acknowledgement of the last update.
 constexpr io::Duration kAcknowledgementTimeout = seconds(60);
 
 bool HasCapability(const FrameworkInfo& framework,
@@ -176,7 +177,8 @@ TaskRunner& CommandExecutor::Core::AddTask(TaskInfo task, bool nested) {
 
 // Tools find the sandbox of a pod's task at tasks/<task id>.
 void CommandExecutor::Core::LinkSandbox(const TaskRunner& runner) {
-  if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue("sandbox");
+  if (work_queue_ == nullptr)
+    work_queue_ = environment_.NewWorkQueue("sandbox");
   work_queue_->Run(
       [&disk = environment_.disk(), tasks = options_.sandbox + "/tasks",
        id = runner.id(), name = runner.nested_id()->value()] {
@@ -229,7 +231,7 @@ void CommandExecutor::Core::OnTaskEnded(uint64_t group, const std::string& id,
   if (abandoned_.has_value()) {
     return environment_.Exit(io::kExitFailure, abandoned_->message());
   }
-  // While the agent is away the client's patience decides instead.
+  // While the agent is away, the client's reconnect timeout applies instead.
   ExitAfter(options_.checkpoint
                 ? std::max(kAcknowledgementTimeout, options_.recovery_timeout)
                 : kAcknowledgementTimeout);
@@ -260,7 +262,7 @@ void CommandExecutor::Core::ExitAfter(io::Duration delay) {
 }
 
 void CommandExecutor::Core::OnShutdown() {
-  LOG_IF(INFO, LogsInfo()) << "told to shut down";
+  LOG_IF(INFO, LogsInfo()) << "received SHUTDOWN from the agent";
   shutdown_ = true;
   if (groups_ == 0) return ExitAfter(io::Duration::zero());
   // The agent extends its own deadline for a task with a longer kill policy.

@@ -38,8 +38,8 @@ struct ExecutorOptions {
   std::string authorization;
 };
 
-// From MESOS_FRAMEWORK_ID and its kin, as the agent sets them. InvalidArgument
-// names the variable that is missing or wrong.
+// Reads MESOS_FRAMEWORK_ID and the other variables that the agent sets.
+// InvalidArgument names the variable that is missing or wrong.
 absl::StatusOr<ExecutorOptions> OptionsFromEnvironment(
     std::map<std::string, std::string> variables);
 

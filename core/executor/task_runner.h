@@ -1,5 +1,5 @@
-// The life of one task in a built-in executor: its launch, its checks, the
-// escalation of a kill, and the status updates that report all of these.
+// Runs one task in a built-in executor: its launch, its checks, the escalation
+// of a kill, and the status updates that report all of these.
 
 #ifndef QUORATE_CORE_EXECUTOR_TASK_RUNNER_H_
 #define QUORATE_CORE_EXECUTOR_TASK_RUNNER_H_

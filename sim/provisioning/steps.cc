@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/provisioning/steps.h"
+#include "core/agent/launch_steps/steps.h"
 #include "sim/containers/containers.h"
 #include "sim/provisioning/backend.h"
 #include "sim/provisioning/images.h"

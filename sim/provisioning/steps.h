@@ -13,8 +13,8 @@
 #ifndef QUORATE_SIM_PROVISIONING_STEPS_H_
 #define QUORATE_SIM_PROVISIONING_STEPS_H_
 
+#include "core/agent/launch_steps/options.h"
 #include "core/agent/options.h"
-#include "core/agent/provisioning/options.h"
 #include "sim/provisioning/remote.h"
 #include "sim/world/machine.h"
 

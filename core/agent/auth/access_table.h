@@ -1,4 +1,5 @@
-// The one table of who may use each route and each call of the agent.
+// The single table of the permissions that each route and call of the agent
+// requires.
 
 #ifndef QUORATE_CORE_AGENT_AUTH_ACCESS_TABLE_H_
 #define QUORATE_CORE_AGENT_AUTH_ACCESS_TABLE_H_

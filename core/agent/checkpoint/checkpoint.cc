@@ -10,10 +10,10 @@ namespace quorate::agent {
 namespace {
 
 constexpr size_t kMaxIdBytes = 255;
-// Of the cache: without it an entry is synced once more.
+// Limits the cache of durable paths. A miss only costs one more sync.
 constexpr size_t kMaxDurablePaths = 4096;
 constexpr size_t kMaxDurableBytes = 8 << 20;
-// From here on it is worth to look for what may go.
+// A log is considered for compaction from this size on.
 constexpr uint64_t kLongLog = 1 << 20;
 
 std::string ParentOf(const std::string& path) {
@@ -75,13 +75,12 @@ Checkpoints::Checkpoints(io::Disk& disk, std::string work_dir)
 absl::Status Checkpoints::MakeDirectories(const std::string& path) {
   if (path == "/" || durable_.count(path)) return absl::OkStatus();
   const std::string parent = ParentOf(path);
-  absl::Status status = MakeDirectories(parent);
-  if (!status.ok()) return status;
-  status = disk_.MakeDirectories(path);
-  if (!status.ok()) return status;
-  // Also when it was there: a previous process may have made it and died
-  // before this. Above the working directory we may not be allowed to.
-  status = disk_.SyncDirectory(parent);
+  RETURN_IF_ERROR(MakeDirectories(parent));
+  RETURN_IF_ERROR(disk_.MakeDirectories(path));
+  // Sync even if the directory existed: a previous process may have created it
+  // and died before the sync. Above the work directory, the agent may lack the
+  // permission to sync.
+  const absl::Status status = disk_.SyncDirectory(parent);
   const bool ours = path.size() > paths_.work_dir().size();
   if (!status.ok() && (ours || !absl::IsPermissionDenied(status))) {
     return status;
@@ -203,7 +202,7 @@ absl::Status Checkpoints::ShortenLog() {
   log_ = {};  // Replaced by another file.
   const absl::Status written = disk_.WriteFileDurably(path, *shorter);
   if (!absl::IsResourceExhausted(written)) return written;
-  // The long one says the same. The next attempt is when it has doubled.
+  // The uncompacted log is still valid. Try again when it has doubled.
   shortened = *size;
   const absl::Status removed = disk_.Remove(path + ".tmp");
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;

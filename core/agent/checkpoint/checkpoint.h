@@ -1,22 +1,23 @@
-// The agent's memory: what it must find again after a crash of its process or
-// of the machine. Blocking; used on the agent's lane only.
+// The state that the agent recovers after a crash of its process or of the
+// machine. All calls block, and run only on the work queue of the Store.
 //
 //   meta/boot_id
-//   meta/address                 where the machine was
+//   meta/address                 the agent's last IP address
 //   meta/lock
 //   meta/resources/reservations  outlasts the agent's id
 //   meta/drain
 //   meta/slaves/latest -> <agent id>
 //   meta/slaves/<agent id>/slave.info
-//   meta/slaves/<agent id>/reign
+//   meta/slaves/<agent id>/reign     the newest accepted term
 //   meta/slaves/<agent id>/frameworks/<framework id>/framework.info
 //   meta/slaves/<agent id>/runs/<container id>      until the run is over
 //   slaves/<agent id>/frameworks/.../runs/<container id>/   the sandbox
 //
 // Files hold records: little-endian u32 length, u32 CRC-32C of the payload,
-// payload. A run has a log of many (run_log.h); all others are one record and
-// are replaced as a whole. When a call returns OK, what it wrote survives a
-// power loss. After an error nothing is known: the process must end.
+// payload. A run has a log of many records (run_log.h); every other file is one
+// record and is replaced as a whole. When a call returns OK, its data survives
+// a power loss. After an error the state on disk is unknown, and the process
+// must exit.
 
 #ifndef QUORATE_CORE_AGENT_CHECKPOINT_CHECKPOINT_H_
 #define QUORATE_CORE_AGENT_CHECKPOINT_CHECKPOINT_H_
@@ -45,8 +46,8 @@ struct Run {
   std::string container_id;
 };
 
-// Ids become file names: not empty, at most 255 bytes, neither "." nor "..",
-// no '/', '\' or control characters.
+// Checks that `id` can be a file name: it is not empty, has at most 255 bytes,
+// is neither "." nor "..", and has no '/', '\' or control character.
 absl::Status ValidateId(absl::string_view id);
 
 class Paths {
@@ -73,21 +74,23 @@ class Paths {
   std::string work_dir_;
 };
 
-// What a previous process of this agent left behind.
+// The following structs hold the state that a previous agent process left.
 struct RecoveredFramework {
   mesos::v1::FrameworkInfo info;
-  std::vector<RecoveredExecutor> executors;  // Whose run is not over.
+  std::vector<RecoveredExecutor> executors;  // Those whose run has not ended.
 };
 struct RecoveredAgent {
-  std::string boot_id;  // Of the machine then; empty if it is not known.
+  // The machine's boot id at that time, or empty if it is unknown.
+  std::string boot_id;
   AgentRecord record;
-  std::optional<wire::LeaderTerm> term;
+  // The newest term that the agent has accepted.
+  std::optional<wire::LeaderTerm> reign;
   std::vector<RecoveredFramework> frameworks;
-  // What was damaged and has been given up.
+  // Describes each damaged file whose contents were discarded.
   std::vector<std::string> errors;
 };
 
-// What is stored for the machine, whichever id its agent has.
+// The state that belongs to the machine, and survives a change of agent id.
 struct RecoveredMachine {
   std::optional<ResourcesRecord> resources;
   std::optional<DrainRecord> drain;
@@ -101,55 +104,64 @@ class Checkpoints {
 
   const Paths& paths() const { return paths_; }
 
-  // Keeps other agents off this working directory as long as this object
-  // lives. FailedPrecondition when one is there.
+  // Locks the work directory until this object is destroyed. Returns
+  // FailedPrecondition if another agent holds the lock.
   absl::Status Lock();
 
-  // Nothing when no agent has registered yet, or after Forget. A record at the
-  // end of a run's log that a crash has torn is cut off: nobody was told of it.
-  // Any other damage is DataLoss, which names the file, if `strict`;
-  // otherwise what the file described is given up for good and listed in
-  // errors. FailedPrecondition: an earlier version has left tasks.
+  // Returns nothing if no agent has registered yet, or after Forget. A torn
+  // record at the end of a run's log is truncated, which is safe because it was
+  // never acknowledged. If `strict`, any other damage returns DataLoss with the
+  // file's name; otherwise the file's contents are discarded permanently and
+  // listed in `errors`. Returns FailedPrecondition if an earlier version has
+  // left tasks in its own layout.
   absl::StatusOr<std::optional<RecoveredAgent>> Recover(bool strict);
 
   // Damage is treated as by Recover. Giving up reservations deletes no volume.
   absl::StatusOr<RecoveredMachine> RecoverMachine(bool strict);
 
-  // Takes what EncodeRecord has made of a ResourcesRecord.
+  // `record` is an encoded ResourcesRecord.
   absl::Status WriteResources(absl::string_view record);
   absl::Status WriteDrain(const DrainRecord& record);
   absl::Status RemoveDrain();
 
   absl::Status WriteBootId(absl::string_view boot_id);
   absl::Status WriteAgent(const AgentRecord& record);
-  absl::Status WriteTerm(absl::string_view agent_id, const wire::LeaderTerm& term);
+  absl::Status WriteTerm(absl::string_view agent_id,
+                         const wire::LeaderTerm& term);
+  [[deprecated]] absl::Status WriteReign(absl::string_view agent_id,
+                                         const wire::LeaderTerm& term) {
+    return WriteTerm(agent_id, term);
+  }
 
-  // These take what EncodeRecord has made. Of a FrameworkInfo:
+  // The next three take the result of EncodeRecord. This one takes a
+  // FrameworkInfo.
   absl::Status WriteFramework(const Run& run, const std::string& record);
-  // Of a RunRecord with an executor, whose framework has been written:
+  // Takes a RunRecord with an executor, whose framework is already written.
   absl::Status BeginRun(const Run& run, absl::string_view record);
-  // Of a RunRecord with a task or an update, of a run that has begun:
+  // Takes a RunRecord with a task or an update, for a run that has begun.
   absl::Status Append(const Run& run, absl::string_view record);
 
-  // Nothing of it waits: it is not recovered again. It need not be there.
+  // Removes the log of a run that has no unacknowledged update, so that the run
+  // is not recovered. The log need not exist.
   absl::Status EndRun(const Run& run);
-  // No run of the framework has a log, and it is not known any more.
+  // Removes the checkpoint of a framework that the agent has forgotten. No run
+  // of the framework may have a log.
   absl::Status ForgetFramework(absl::string_view agent_id,
                                absl::string_view framework_id);
-  // The next process begins as a new agent.
+  // Makes the next process register as a new agent.
   absl::Status Forget();
 
-  // Directories of a run's sandbox, and runs/latest. Not durable.
+  // Creates the run's sandbox and the link runs/latest, without syncing them.
   absl::Status MakeSandbox(const Run& run);
-  // After a sandbox was deleted: removes runs/latest if it led there, and the
-  // directories of an executor that has no other.
+  // Call this after deleting a sandbox. It removes runs/latest if that led to
+  // the sandbox, and the executor's directories if no other sandbox is left.
   void TidyExecutor(const std::string& sandbox);
-  // Removes `directory` if nothing is in its folder `below`.
+  // Removes `directory` if its subdirectory `below` is empty.
   void RemoveIfEmpty(const std::string& directory, absl::string_view below);
 
  private:
   absl::Status MakeDirectories(const std::string& path);
-  // That of log_, if it is worth it.
+  // Compacts the file of `log_` if it has grown enough.
   absl::Status ShortenLog();
   void Remember(const std::string& path, std::string content);
   absl::Status WriteFile(const std::string& directory, absl::string_view name,
@@ -159,13 +171,13 @@ class Checkpoints {
 
   io::Disk& disk_;
   const Paths paths_;
-  // Directories, and records of frameworks, that this process has made
-  // durable; a cache.
+  // A cache of the directories and framework records that this process has made
+  // durable.
   std::map<std::string, std::string> durable_;
-  // How long a log was after it was shortened, if it is a long one.
+  // The size of each long log after its last compaction.
   std::map<std::string, uint64_t> shortened_;
-  // That of the run which was written to last: it is likely to be the next,
-  // too.
+  // The log that was written last stays open, because the next write is likely
+  // to go to the same run.
   struct {
     std::string container_id;
     std::string path;

@@ -14,7 +14,8 @@ namespace quorate::agent {
 namespace {
 
 constexpr size_t kHeaderBytes = 8;
-// How much may be summed to tell damage from a torn record: about a second.
+// Limits the bytes that are checksummed to distinguish damage from a torn
+// record. This many take about a second.
 constexpr size_t kMaxSummedBytes = size_t{8} << 30;
 
 uint32_t ReadU32(absl::string_view bytes) {
@@ -29,8 +30,8 @@ void WriteU32(uint32_t value, char* out) {
   for (int i = 0; i < 4; ++i) out[i] = static_cast<char>(value >> 8 * i);
 }
 
-// The length that the record at the front states, if it is there as a whole.
-// None is empty: zeros, which a crash may leave, are no record.
+// Returns the length of the first record, if `bytes` holds all of it. No record
+// is empty, so the zeros that a crash may leave are not taken for one.
 std::optional<size_t> LengthOf(absl::string_view bytes) {
   if (bytes.size() < kHeaderBytes) return std::nullopt;
   const size_t length = ReadU32(bytes);
@@ -47,8 +48,8 @@ bool IsIntact(absl::string_view bytes) {
                                    ReadU32(bytes.substr(4));
 }
 
-// Whether there is an intact record behind the damaged one at the front, whose
-// length may be wrong. True also if it costs too much to say.
+// True if an intact record follows the damaged first one, whose length may be
+// wrong. Also true if the search is too expensive.
 bool HidesRecord(absl::string_view bytes) {
   size_t summed = 0;
   while (!bytes.empty()) {
@@ -101,8 +102,8 @@ absl::Status SplitRecords(absl::string_view file, RecordLog* log) {
     rest.remove_prefix(kHeaderBytes + length);
   }
   log->valid_bytes = file.size() - rest.size();
-  // Nothing is appended before the record in front is durable. So an intact
-  // record behind one that is not tells of damage, not of a crash.
+  // A record is appended only after the previous one is durable. An intact
+  // record after a broken one therefore means damage, not a crash.
   if (HidesRecord(rest)) {
     return absl::DataLossError(
         absl::StrCat("the record at offset ", log->valid_bytes, " is damaged"));

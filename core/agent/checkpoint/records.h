@@ -22,18 +22,18 @@ inline constexpr size_t kMaxRecordBytes = 128 << 20;
 // Equal messages give equal records.
 std::string EncodeRecord(const google::protobuf::Message& message);
 
-// A file of one record. DataLoss says what is wrong with it.
+// Decodes a file that holds one record. DataLoss describes any damage.
 absl::Status DecodeRecord(absl::string_view file,
                           google::protobuf::Message* message);
 
 // A file to which records are appended, each of them synced before the next.
 struct RecordLog {
   std::vector<absl::string_view> payloads;
-  // Of the prefix that holds whole records; what follows is the record that a
-  // crash has torn.
+  // The length of the prefix that holds whole records. The rest is a record
+  // that a crash has torn.
   size_t valid_bytes = 0;
 };
-// DataLoss when a record is damaged that others follow.
+// Returns DataLoss if a record other than the last one is damaged.
 absl::Status SplitRecords(absl::string_view file, RecordLog* log);
 
 }  // namespace quorate::agent

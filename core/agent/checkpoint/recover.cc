@@ -23,28 +23,29 @@ class Reader {
          RecoveredAgent* recovered)
       : disk_(disk), paths_(paths), strict_(strict), recovered_(*recovered) {}
 
-  // False when there is nothing.
+  // Returns false if no agent is checkpointed.
   absl::StatusOr<bool> ReadAgent();
   absl::Status ReadRuns();
 
  private:
-  // Whoever does not know what was written would take it for nothing, and end
-  // the tasks.
+  // Rejects the layout of an earlier version. Its runs would otherwise go
+  // unnoticed, and their tasks would be killed.
   absl::Status CheckLayout();
   absl::Status ReadRun(const std::string& path, const std::string& name);
   absl::Status ReadFramework(const std::string& id,
                              std::vector<RecoveredExecutor> executors);
-  // Of a framework that is given up: they must not return at the next start.
+  // Removes the runs of a discarded framework, so that the next start does not
+  // recover them.
   absl::Status RemoveRuns(const std::vector<RecoveredExecutor>& executors);
   absl::Status Secure(const std::string& path, absl::string_view content);
 
-  // A file of one record, which is there unless it was damaged. False when that
-  // is given up.
+  // Reads a file of one record that must exist. Returns false if the file is
+  // damaged or missing and was discarded.
   absl::StatusOr<bool> ReadRecord(const std::string& path,
                                   google::protobuf::Message* message);
   // Removes what is left of frameworks without runs.
   absl::Status ForgetFrameworks();
-  // OK when the damage is given up.
+  // Returns OK if the damaged file may be discarded.
   absl::Status GiveUp(const std::string& path, const absl::Status& damage);
 
   io::Disk& disk_;
@@ -102,7 +103,7 @@ absl::StatusOr<bool> Reader::ReadAgent() {
   wire::LeaderTerm term;
   found = ReadRecord(directory + "/reign", &term);
   if (!found.ok()) return found;
-  if (*found) recovered_.term = std::move(term);
+  if (*found) recovered_.reign = std::move(term);
   return true;
 }
 
@@ -136,14 +137,14 @@ absl::Status Reader::ReadRuns() {
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
     const std::string path = absl::StrCat(directory, "/", name);
-    // What was not renamed yet was not told to anybody.
+    // A temporary file was never acknowledged, so it can be removed.
     RETURN_IF_ERROR(absl::EndsWith(name, kTemporary) ? disk_.Remove(path)
                                                      : ReadRun(path, name));
   }
   for (auto& [id, executors] : runs_) {
     RETURN_IF_ERROR(ReadFramework(id, std::move(executors)));
   }
-  // As for Secure: which runs there are, and which are over.
+  // For the same reason as in Secure, make the set of runs durable.
   const absl::Status synced = disk_.SyncDirectory(directory);
   return synced.ok() ? ForgetFrameworks() : synced;
 }
@@ -181,7 +182,7 @@ absl::Status Reader::ReadFramework(const std::string& id,
   const std::string path =
       absl::StrCat(paths_.MetaFrameworks(agent_id), "/", id, "/framework.info");
   RecoveredFramework framework;
-  // It is written before the first run.
+  // The framework is written before its first run.
   const auto found = ReadRecord(path, &framework.info);
   if (!found.ok()) return found.status();
   if (!*found) return RemoveRuns(executors);
@@ -201,9 +202,9 @@ absl::Status Reader::RemoveRuns(
   return absl::OkStatus();
 }
 
-// The process before may have died between writing the last record and syncing
-// it, or of a sync that failed: what the page cache shows is not durable then,
-// and a later sync alone would not make it so.
+// The previous process may have died between writing the last record and
+// syncing it, or because the sync failed. The page cache then shows data that
+// is not durable, and another sync alone would not make it so.
 absl::Status Reader::Secure(const std::string& path,
                             absl::string_view content) {
   auto file = disk_.Open(path, io::Disk::Mode::kReadWrite);
@@ -224,9 +225,8 @@ absl::Status ReadOptional(io::Disk& disk, const std::string& path, bool strict,
   const absl::Status decoded = DecodeRecord(*content, &record->emplace());
   if (!decoded.ok()) {
     record->reset();
-    absl::Status status = GiveUpDamaged(path, decoded, strict, errors);
-    if (status.ok()) status = disk.Rename(path, path + ".damaged");
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(GiveUpDamaged(path, decoded, strict, errors));
+    RETURN_IF_ERROR(disk.Rename(path, path + ".damaged"));
   }
   // The previous process may have died between its rename and its sync.
   return disk.SyncDirectory(path.substr(0, path.rfind('/')));

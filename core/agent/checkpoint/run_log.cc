@@ -18,14 +18,13 @@ void Apply(RunRecord record, RecoveredExecutor* run) {
   if (record.has_executor())
     run->record = std::move(*record.mutable_executor());
   if (record.has_task()) {
-    // One of that id may have been there before: its updates are not this
-    // one's.
+    // An earlier task may have had the same id. Its updates are discarded.
     const std::string id = record.task().task_id().value();
     run->tasks[id] = {std::move(*record.mutable_task()), record.launch(), {}};
   }
   if (!record.has_update()) return;
   const auto task = run->tasks.find(record.task_id());
-  // The executor may have named it, after the agent had given it up.
+  // The agent may have adopted the task from the executor, without a record.
   if (task == run->tasks.end()) return;
   RecoveredUpdate update = {.acknowledged_uuid =
                                 record.update().acknowledged_uuid()};
@@ -64,21 +63,22 @@ void Follow(const RunOutline& record, absl::string_view payload,
     tasks->erase(it);
     return;
   }
-  if (!task.last_uuid.has_value() && IsTerminal(status.state())) {
+  if (!task.last_uuid.has_value() && api::IsTerminal(status.state())) {
     task.last_uuid = status.uuid();
   }
   task.updates.push_back({payload, update.has_acknowledged_uuid()});
 }
 
-// That of the task, and of its updates those that its stream would still know.
+// Returns the task's record, and those of the updates that its stream still
+// remembers.
 std::vector<absl::string_view> PayloadsToKeep(const OpenTask& task) {
   std::vector<absl::string_view> payloads = {task.begin};
   size_t acknowledged = 0;
   for (const OpenTask::Update& update : task.updates) {
     if (update.acknowledgement) ++acknowledged;
   }
-  // They are acknowledged in order: the first acknowledgements are those of the
-  // first updates.
+  // Updates are acknowledged in order, so the first acknowledgements belong to
+  // the first updates.
   size_t acknowledgements =
       acknowledged - std::min(acknowledged, StatusUpdates::kMaxRemembered);
   size_t updates = acknowledgements;
@@ -104,22 +104,6 @@ absl::Status Parse(absl::string_view payload,
 
 }  // namespace
 
-bool IsTerminal(mesos::v1::TaskState state) {
-  switch (state) {
-    case mesos::v1::TASK_FINISHED:
-    case mesos::v1::TASK_FAILED:
-    case mesos::v1::TASK_KILLED:
-    case mesos::v1::TASK_ERROR:
-    case mesos::v1::TASK_LOST:
-    case mesos::v1::TASK_DROPPED:
-    case mesos::v1::TASK_GONE:
-    case mesos::v1::TASK_GONE_BY_OPERATOR:
-      return true;
-    default:
-      return false;
-  }
-}
-
 absl::Status ReadRunLog(absl::string_view file, RecoveredExecutor* run,
                         size_t* valid_bytes) {
   RecordLog log;
@@ -142,13 +126,13 @@ absl::StatusOr<std::string> ShortRunLog(absl::string_view file) {
   RecordLog log;
   absl::Status status = SplitRecords(file, &log);
   if (!status.ok()) return status;
-  // All of it was synced: what is not valid is damaged, not torn.
+  // The whole log was synced, so an invalid record is damaged, not torn.
   if (log.payloads.empty() || log.valid_bytes != file.size()) {
     return absl::DataLossError(
         absl::StrCat("the record at offset ", log.valid_bytes, " is damaged"));
   }
   OpenTasks tasks;
-  RunOutline outline;  // One for all: its memory is used again.
+  RunOutline outline;  // Shared by all records, to reuse its memory.
   for (const absl::string_view payload : log.payloads) {
     status = Parse(payload, &outline);
     if (!status.ok()) return status;
@@ -161,7 +145,8 @@ absl::StatusOr<std::string> ShortRunLog(absl::string_view file) {
   for (const auto& [id, task] : tasks) {
     for (const absl::string_view payload : PayloadsToKeep(task)) {
       status.Update(Parse(payload, &record));
-      record.clear_executor();  // With which the first task came.
+      // The first task's record also holds the executor.
+      record.clear_executor();
       shorter += EncodeRecord(record);
     }
   }

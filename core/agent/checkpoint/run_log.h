@@ -1,6 +1,6 @@
-// The log of one run of an executor: how it began, the tasks that it was to
-// have, and their updates. A file of RunRecords, each synced before the next;
-// the first one is there as long as the file is.
+// The log of one run of an executor: the executor, its tasks, and their status
+// updates. It is a file of RunRecords, each synced before the next is written.
+// The file never exists without its first record.
 
 #ifndef QUORATE_CORE_AGENT_CHECKPOINT_RUN_LOG_H_
 #define QUORATE_CORE_AGENT_CHECKPOINT_RUN_LOG_H_
@@ -15,12 +15,13 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/agent/checkpoint/checkpoint.pb.h"
+#include "core/api/task_state.h"
 
 namespace quorate::agent {
 
 struct RecoveredUpdate {
   std::shared_ptr<const mesos::v1::TaskStatus> status;
-  // Without a status: that update has been acknowledged.
+  // If `status` is null, this entry records the acknowledgement of an update.
   std::string acknowledged_uuid;
 };
 
@@ -36,17 +37,18 @@ struct RecoveredExecutor {
   std::map<std::string, RecoveredTask> tasks;
 };
 
-bool IsTerminal(mesos::v1::TaskState state);
+using api::IsTerminal;
 
-// Adds what the log says to `run`. DataLoss if it is damaged: then the part
-// before the damage counts. `valid_bytes`: of that part, or of all but a last
-// record that a crash has torn; 0 if not even the beginning is there.
+// Adds the log's contents to `run`. Returns DataLoss if the log is damaged,
+// after adding the part before the damage. `valid_bytes` is set to the length
+// of that part, or of the log without a torn last record. It is 0 if not even
+// the first record is intact.
 absl::Status ReadRunLog(absl::string_view file, RecoveredExecutor* run,
                         size_t* valid_bytes);
 
-// A log that says the same as this one, all of which is durable, but for tasks
-// whose end has been acknowledged, and for updates that are acknowledged and
-// too old to be recognized. DataLoss if it is damaged.
+// Compacts a log that is durable in full. The result omits the tasks whose end
+// is acknowledged, and the acknowledged updates that are too old to be
+// recognized as duplicates. Returns DataLoss if the log is damaged.
 absl::StatusOr<std::string> ShortRunLog(absl::string_view file);
 
 }  // namespace quorate::agent

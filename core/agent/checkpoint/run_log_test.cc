@@ -10,7 +10,7 @@
 namespace quorate::agent {
 namespace {
 
-// As the first one of a log is, with the executor.
+// Includes the executor, as the first record of a log does.
 std::string TaskRecord(const std::string& id) {
   RunRecord record;
   record.mutable_executor()->mutable_info()->mutable_executor_id()->set_value(
@@ -22,8 +22,8 @@ std::string TaskRecord(const std::string& id) {
   return EncodeRecord(record);
 }
 
-// The executor may have named it, after the agent had given it up.
-TEST(ShortRunLogTest, LeavesOutWhatIsSaidOfNoTask) {
+// The agent may have adopted the task from the executor, without a record.
+TEST(ShortRunLogTest, OmitsUpdatesOfUnrecordedTasks) {
   RunRecord stray;
   stray.set_task_id("gone");
   stray.mutable_update()->set_acknowledged_uuid("u");
@@ -38,8 +38,8 @@ TEST(ShortRunLogTest, LeavesOutWhatIsSaidOfNoTask) {
   EXPECT_EQ(run.tasks.count("t"), 1u);
 }
 
-// What it cannot read it does not throw away.
-TEST(ShortRunLogTest, RefusesWhatIsNoRunLog) {
+// Compaction must not discard records that it cannot read.
+TEST(ShortRunLogTest, RejectsAFileThatIsNotARunLog) {
   std::string damaged = absl::StrCat(TaskRecord("t"), TaskRecord("u"));
   damaged[damaged.size() / 4] ^= 1;
   // Intact records of another kind: the first has no task where one should be,

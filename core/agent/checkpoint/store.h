@@ -15,20 +15,20 @@ namespace quorate::agent {
 
 class Store {
  public:
-  // It runs elsewhere: touches nothing but what it holds by value, or shares
-  // with others that do not change it.
+  // Work runs off the event loop. It may use only what it has captured by
+  // value, and shared data that does not change.
   using Work = std::function<absl::Status(Checkpoints&)>;
 
   // `environment` outlives the store.
   Store(io::Environment& environment, const std::string& work_dir);
-  // Waits for the piece of work that runs; no `done` runs any more.
+  // Waits for the work that is running. No `done` callback runs afterwards.
   ~Store();
 
-  // Work that must succeed: after an error the process ends with
+  // Runs work that must succeed. After an error the process exits with
   // kExitDiskFailure, `done` does not run, and no other work begins.
   void Write(Work work, std::function<void()> done);
 
-  // Work that may fail.
+  // Runs work that may fail, and passes its result to `done`.
   void Try(Work work, std::function<void(const absl::Status&)> done);
 
   const Paths& paths() const { return paths_; }
@@ -36,7 +36,7 @@ class Store {
  private:
   io::Environment& environment_;
   const Paths paths_;
-  // Both are for work on the lane only.
+  // These two are used only on the work queue.
   std::unique_ptr<Checkpoints> checkpoints_;
   bool failed_ = false;
   std::unique_ptr<io::WorkQueue> work_queue_;

@@ -20,12 +20,12 @@ namespace quorate::agent {
 
 class Commands {
  public:
-  // All of it outlives the object.
+  // Everything that the context refers to outlives the object.
   struct Context {
     Executors& executors;
     Operations& operations;
     Drain& drain;
-    // The master refuses this agent.
+    // Called when the master orders this agent to shut down.
     std::function<void(const std::string& reason)> shut_down;
   };
 

@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "io/environment.h"
 #include "io/fetcher.h"
 

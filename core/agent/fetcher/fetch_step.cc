@@ -3,7 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/metrics/metrics.h"
 
 namespace quorate::agent {

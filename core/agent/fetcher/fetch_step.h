@@ -13,7 +13,7 @@
 #include "core/agent/containerizer/launch_step.h"
 #include "core/agent/fetcher/fetch_cache.h"
 #include "core/agent/fetcher/uri.h"
-#include "core/agent/provisioning/options.h"
+#include "core/agent/launch_steps/options.h"
 #include "io/environment.h"
 #include "io/fetcher.h"
 

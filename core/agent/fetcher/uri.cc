@@ -6,8 +6,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/agent/provisioning/disk_queue.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 
 namespace quorate::agent {
 namespace {

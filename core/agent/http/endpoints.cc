@@ -146,7 +146,7 @@ void Endpoints::AddRoutes(http::Router& router) {
                      auth::ViewFilter(request))));
                });
   }
-  // Old tools know it by the second name.
+  // Older tools request /state.json.
   for (const char* path : {"/state", "/state.json"}) {
     router.Add(
         "GET", path, [this](const Request& request, Responder responder) {
@@ -245,7 +245,7 @@ void Endpoints::HandleApi(const Request& request, Responder responder) {
     return status.ok() ? responder.Send(http::Response())
                        : refuse(400, status.message());
   }
-  // The two enumerations name what they share alike.
+  // Call::Type and Response::Type use the same names for the same calls.
   Response response;
   Response::Type type;
   if (!Response::Type_Parse(Call::Type_Name(call.type()), &type) ||

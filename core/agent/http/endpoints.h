@@ -1,4 +1,4 @@
-// The agent's HTTP endpoints, but for the executor API.
+// The agent's HTTP endpoints, except for the executor API.
 
 #ifndef QUORATE_CORE_AGENT_HTTP_ENDPOINTS_H_
 #define QUORATE_CORE_AGENT_HTTP_ENDPOINTS_H_
@@ -19,7 +19,7 @@ namespace quorate::agent {
 
 class Endpoints {
  public:
-  // All of it outlives the endpoints.
+  // Everything that the context refers to outlives the object.
   struct Context {
     io::Clock& clock;
     Containerizer& containerizer;
@@ -27,7 +27,7 @@ class Endpoints {
     files::Files& files;
     metrics::Metrics& metrics;
     std::function<Snapshot()> snapshot;
-    // Whether the agent still recovers; most is answered 503 until then.
+    // True while the agent recovers. Most endpoints then answer 503.
     std::function<bool()> recovering;
   };
 

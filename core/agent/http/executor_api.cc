@@ -11,12 +11,11 @@
 namespace quorate::agent {
 namespace {
 
-using http::Response;
 using mesos::v1::TaskStatus;
-using mesos::v1::executor::Call;
+using ExecutorCall = mesos::v1::executor::Call;
 
 constexpr size_t kUuidBytes = 16;
-// Masters and frameworks are sent it whole.
+// Limits a status, because masters and frameworks receive all of it.
 constexpr size_t kMaxStatusBytes = 8 << 20;
 
 absl::Status Missing(absl::string_view field) {
@@ -24,7 +23,8 @@ absl::Status Missing(absl::string_view field) {
       absl::StrCat("Expecting '", field, "' to be present"));
 }
 
-absl::Status ValidateStatus(const Call& call, const TaskStatus& status) {
+absl::Status ValidateStatus(const ExecutorCall& call,
+                            const TaskStatus& status) {
   if (!status.has_uuid()) return Missing("uuid");
   if (status.uuid().size() != kUuidBytes) {
     return absl::InvalidArgumentError("'uuid' is not a valid UUID");
@@ -52,8 +52,8 @@ absl::Status ValidateStatus(const Call& call, const TaskStatus& status) {
   return absl::OkStatus();
 }
 
-// One that cannot be right must not keep the executor from subscribing.
-void DropInvalidUpdates(Call* call) {
+// An invalid update must not keep the executor from subscribing.
+void DropInvalidUpdates(ExecutorCall* call) {
   auto* updates = call->mutable_subscribe()->mutable_unacknowledged_updates();
   for (int i = updates->size() - 1; i >= 0; --i) {
     const absl::Status valid = ValidateStatus(*call, updates->Get(i).status());
@@ -65,18 +65,18 @@ void DropInvalidUpdates(Call* call) {
 
 }  // namespace
 
-absl::Status ValidateCall(const Call& call) {
+absl::Status ValidateCall(const ExecutorCall& call) {
   if (!call.has_type()) return Missing("type");
   switch (call.type()) {
-    case Call::SUBSCRIBE:
+    case ExecutorCall::SUBSCRIBE:
       return call.has_subscribe() ? absl::OkStatus() : Missing("subscribe");
-    case Call::UPDATE:
+    case ExecutorCall::UPDATE:
       return call.has_update() ? ValidateStatus(call, call.update().status())
                                : Missing("update");
-    case Call::MESSAGE:
+    case ExecutorCall::MESSAGE:
       return call.has_message() ? absl::OkStatus() : Missing("message");
-    case Call::HEARTBEAT:
-    case Call::UNKNOWN:
+    case ExecutorCall::HEARTBEAT:
+    case ExecutorCall::UNKNOWN:
       return absl::OkStatus();
   }
   return absl::OkStatus();
@@ -85,7 +85,7 @@ absl::Status ValidateCall(const Call& call) {
 void ExecutorApi::Handle(const http::Request& request,
                          http::Responder responder) {
   const auto refuse = [&responder](int status, absl::string_view text) {
-    responder.Send(Response::Text(status, text));
+    responder.Send(http::Response::Text(status, text));
   };
   if (!open_) return refuse(503, "Agent has not finished recovery");
   const api::Negotiation input =
@@ -123,7 +123,7 @@ void ExecutorApi::Handle(const http::Request& request,
           *executor, std::move(*call.mutable_update()->mutable_status()));
       if (!status.ok()) {
         // The header tells the executor that its subscription is intact.
-        Response busy = Response::Text(503, status.message());
+        http::Response busy = http::Response::Text(503, status.message());
         busy.headers.Set("Retry-After", "10");
         return responder.Send(std::move(busy));
       }
@@ -136,7 +136,7 @@ void ExecutorApi::Handle(const http::Request& request,
     default:
       return refuse(501, "Not Implemented");
   }
-  Response accepted;
+  http::Response accepted;
   accepted.status = 202;
   responder.Send(std::move(accepted));
 }
@@ -146,7 +146,8 @@ void ExecutorApi::Subscribe(const http::Request& request, Executor& executor,
   const api::Negotiation output =
       api::NegotiateAccept(request.headers.GetJoined("Accept"));
   if (!output.type.has_value()) {
-    return responder.Send(Response::Text(output.http_status, output.error));
+    return responder.Send(
+        http::Response::Text(output.http_status, output.error));
   }
   DropInvalidUpdates(&call);
   http::Headers headers;

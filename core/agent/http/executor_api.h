@@ -15,7 +15,8 @@ class ExecutorApi {
   // `executors` outlives this.
   explicit ExecutorApi(Executors& executors) : executors_(executors) {}
 
-  // An agent that recovers answers 503 until it knows its executors.
+  // The API answers 503 until it is opened, which the agent does once it has
+  // recovered its executors.
   void SetOpen(bool open) { open_ = open; }
 
   void Handle(const http::Request& request, http::Responder responder);
@@ -30,7 +31,7 @@ class ExecutorApi {
   bool open_ = false;
 };
 
-// InvalidArgument with the text of a 400 answer.
+// Returns InvalidArgument with the body for a 400 response.
 absl::Status ValidateCall(const mesos::v1::executor::Call& call);
 
 }  // namespace quorate::agent

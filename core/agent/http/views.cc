@@ -22,7 +22,7 @@ using mesos::v1::FrameworkInfo;
 using mesos::v1::TaskStatus;
 using mesos::v1::agent::Response;
 
-// Validated when they came in.
+// The resources were validated when the agent received them.
 Resources ToResources(const Resources::Protos& protos) {
   auto resources = Resources::FromProto(protos);
   return resources.ok() ? *std::move(resources) : Resources();

@@ -1,5 +1,5 @@
-// What the agent shows of itself: pure functions from state to JSON and to the
-// operator API's messages.
+// Pure functions that turn the agent's state into JSON and into the messages of
+// the operator API.
 
 #ifndef QUORATE_CORE_AGENT_HTTP_VIEWS_H_
 #define QUORATE_CORE_AGENT_HTTP_VIEWS_H_
@@ -29,13 +29,13 @@ struct Snapshot {
   io::Endpoint self;
   io::WallTime start_time;
   std::string master_hostname;  // Empty when no master leads.
-  // With reservations and volumes. Null: those of `info`.
+  // The total with reservations and volumes. If null, `info` supplies it.
   const Resources* total = nullptr;
   const std::deque<mesos::v1::Operation>* operations = nullptr;
   const DrainRecord* drain = nullptr;  // Null unless the agent drains.
 };
 
-// What this agent can do, as AgentInfo::Capability names it.
+// Returns the agent's capabilities, by their names in AgentInfo::Capability.
 const std::vector<std::string>& Capabilities();
 
 // GET /state

@@ -11,7 +11,7 @@
 #include "core/agent/images/image.pb.h"
 #include "core/agent/images/layer_unpacker.h"
 #include "core/agent/images/store_files.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "io/environment.h"
 #include "io/images.h"
 

@@ -4,7 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/credentials.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/metrics/metrics.h"
 #include "io/status_macros.h"
 

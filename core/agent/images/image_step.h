@@ -12,8 +12,8 @@
 
 #include "core/agent/containerizer/launch_step.h"
 #include "core/agent/images/image_store.h"
-#include "core/agent/provisioning/disk_queue.h"
-#include "core/agent/provisioning/options.h"
+#include "core/agent/launch_steps/disk_queue.h"
+#include "core/agent/launch_steps/options.h"
 #include "io/environment.h"
 #include "io/images.h"
 

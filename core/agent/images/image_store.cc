@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/annotate.h"
 #include "core/base/logging.h"
 
 namespace quorate::agent {

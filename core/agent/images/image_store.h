@@ -26,8 +26,8 @@
 #include "core/agent/images/layer_unpacker.h"
 #include "core/agent/images/reference.h"
 #include "core/agent/images/store_files.h"
-#include "core/agent/provisioning/disk_queue.h"
-#include "core/agent/provisioning/options.h"
+#include "core/agent/launch_steps/disk_queue.h"
+#include "core/agent/launch_steps/options.h"
 #include "io/environment.h"
 #include "io/images.h"
 

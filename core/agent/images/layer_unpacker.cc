@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/annotate.h"
 
 namespace quorate::agent {
 

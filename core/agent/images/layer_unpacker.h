@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/agent/images/store_files.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "io/images.h"
 #include "io/random.h"
 

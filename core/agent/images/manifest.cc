@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/reference.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/annotate.h"
 #include "core/json/value.h"
 #include "io/status_macros.h"
 

@@ -3,7 +3,7 @@
 #include <functional>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -9,7 +9,7 @@
 // Invariants, also after a power loss: a directory in layers/ is complete, and
 // every layer of a record in images/ exists.
 //
-// All calls but the path accessors block, and must run on one lane.
+// All calls but the path accessors block, and must run on one work queue.
 
 #ifndef QUORATE_CORE_AGENT_IMAGES_STORE_FILES_H_
 #define QUORATE_CORE_AGENT_IMAGES_STORE_FILES_H_
@@ -62,7 +62,8 @@ class StoreFiles {
   absl::Status Prune(io::Disk& disk, const std::set<std::string>& images,
                      const std::set<std::string>& layers,
                      const std::string& trash_name) const;
-  // Deletes what Prune has moved. Can take long, and may run on another lane.
+  // Deletes what Prune has moved. It can take long, and may run on another work
+  // queue.
   absl::Status EmptyTrash(io::Disk& disk) const;
 
  private:

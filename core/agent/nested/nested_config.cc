@@ -8,6 +8,7 @@
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/api/task_validation.h"
 #include "core/auth/token.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -169,10 +170,9 @@ absl::StatusOr<ContainerConfig> MakeNestedConfig(const NestedRequest& request,
                                                  const Executor& executor,
                                                  const std::string& agent_ip) {
   const auto& call = request.call;
-  absl::Status valid = api::ValidateCommand(call.command(), call.container());
-  if (valid.ok()) valid = CheckContainer(request, executor);
-  if (valid.ok()) valid = CheckVolumes(request, executor);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(api::ValidateCommand(call.command(), call.container()));
+  RETURN_IF_ERROR(CheckContainer(request, executor));
+  RETURN_IF_ERROR(CheckVolumes(request, executor));
   auto user = UserFor(call.command().user(), parent, executor);
   if (!user.ok()) return user.status();
   ContainerConfig config{.id = request.id,

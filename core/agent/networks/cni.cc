@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/networks/network_plan.h"
-#include "core/agent/provisioning/disk_queue.h"
-#include "core/agent/provisioning/json_text.h"
+#include "core/json/copy.h"
 
 namespace quorate::agent {
 namespace {
@@ -67,9 +67,9 @@ void WriteLabels(const NetworkInfo& request, JsonWriter& writer) {
 void WriteArgs(const json::Value& plugin, const NetworkInfo& request,
                JsonWriter& writer) {
   writer.Key("args").StartObject();
-  CopyMembers(plugin["args"], {"cni", "org.apache.mesos"}, writer);
+  json::CopyMembers(plugin["args"], {"cni", "org.apache.mesos"}, writer);
   writer.Key("cni").StartObject();
-  CopyMembers(plugin["args"]["cni"], {"ips", "labels"}, writer);
+  json::CopyMembers(plugin["args"]["cni"], {"ips", "labels"}, writer);
   writer.Key("ips").StartArray();
   for (const NetworkInfo::IPAddress& ip : request.ip_addresses()) {
     if (ip.has_ip_address()) writer.String(ip.ip_address());
@@ -148,10 +148,10 @@ absl::StatusOr<NetworkRecord::Attachment> PlanAttachment(
     JsonWriter writer(call.mutable_configuration());
     writer.StartObject().Key("name").String(request.name());
     writer.Key("cniVersion").String((*network)["cniVersion"].AsString("0.3.1"));
-    CopyMembers(plugin,
-                {"name", "cniVersion", "args", "capabilities", "runtimeConfig",
-                 "prevResult"},
-                writer);
+    json::CopyMembers(plugin,
+                      {"name", "cniVersion", "args", "capabilities",
+                       "runtimeConfig", "prevResult"},
+                      writer);
     WriteRuntimeConfig(plugin, request, writer);
     WriteArgs(plugin, request, writer);
     writer.EndObject();

@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/agent/launch_steps/options.h"
 #include "core/agent/networks/network.pb.h"
-#include "core/agent/provisioning/options.h"
 #include "core/api/mesos.pb.h"
 #include "io/disk.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/agent/provisioning/docker_parameters.h"
+#include "core/agent/docker/docker_parameters.h"
 
 namespace quorate::agent {
 

@@ -3,8 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/networks/cni.h"
-#include "core/agent/provisioning/disk_queue.h"
 
 namespace quorate::agent {
 namespace {

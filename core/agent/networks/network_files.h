@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/agent/launch_steps/options.h"
 #include "core/agent/networks/name_files.h"
 #include "core/agent/networks/network.pb.h"
 #include "core/agent/networks/network_plan.h"
-#include "core/agent/provisioning/options.h"
 #include "io/container_networks.h"
 #include "io/disk.h"
 #include "io/isolation.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/launches.h"
 
 namespace quorate::agent {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
-#include "core/agent/provisioning/docker_parameters.h"
+#include "core/agent/docker/docker_parameters.h"
 #include "core/api/mesos.pb.h"
 
 namespace quorate::agent {

@@ -5,8 +5,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/agent/networks/cni.h"
-#include "core/agent/provisioning/launches.h"
 
 namespace quorate::agent {
 namespace {

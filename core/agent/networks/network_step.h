@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "core/agent/containerizer/launch_step.h"
+#include "core/agent/launch_steps/disk_queue.h"
+#include "core/agent/launch_steps/options.h"
 #include "core/agent/networks/network_files.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/agent/networks/plugin_runner.h"
-#include "core/agent/provisioning/disk_queue.h"
-#include "core/agent/provisioning/options.h"
 #include "io/container_networks.h"
 #include "io/environment.h"
 

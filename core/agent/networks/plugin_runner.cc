@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/networks/cni.h"
-#include "core/agent/provisioning/disk_queue.h"
 #include "core/json/value.h"
 
 namespace quorate::agent {

@@ -5,7 +5,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/image_step.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/oci/seccomp.h"
 #include "io/guarded_path.h"
 

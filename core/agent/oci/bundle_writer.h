@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/agent/provisioning/options.h"
+#include "core/agent/launch_steps/options.h"
 #include "core/agent/oci/container_plan.h"
 #include "core/agent/oci/users.h"
 #include "io/container_runtime.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/launches.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 

@@ -10,9 +10,9 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
+#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/images/image.pb.h"
-#include "core/agent/provisioning/docker_parameters.h"
-#include "core/agent/provisioning/options.h"
+#include "core/agent/launch_steps/options.h"
 #include "core/agent/oci/oci_spec.h"
 #include "io/container_runtime.h"
 #include "io/sandbox_path.h"
@@ -22,7 +22,8 @@ namespace quorate::agent {
 // Where the container sees io::RuntimeHost::init_program.
 inline constexpr char kInitPath[] = "/dev/init";
 
-// What a launch asks for. It holds no references, so a lane can complete it.
+// What a launch asks for. It holds no references, so it can be completed on a
+// work queue.
 struct ContainerPlan {
   ContainerConfig config;
   DockerParameters parameters;

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/agent/provisioning/json_text.h"
+#include "core/json/copy.h"
 
 namespace quorate::agent {
 namespace {
@@ -113,7 +113,7 @@ void WriteCapabilities(const char* set, uint64_t mask, JsonWriter& writer) {
 
 void WriteProcess(const OciContainer& container, JsonWriter& writer) {
   writer.StartObject().Key("terminal").Bool(container.terminal);
-  WriteStrings(container.arguments, writer.Key("args"));
+  json::WriteStrings(container.arguments, writer.Key("args"));
   WriteEnvironment(container.environment, writer);
   writer.Key("cwd").String(container.directory);
   WriteUser(container.user, writer.Key("user"));
@@ -182,8 +182,8 @@ void WriteLinux(const OciContainer& container, JsonWriter& writer) {
   WriteMap(container.sysctls, writer.Key("sysctl"));
   if (!container.seccomp.empty()) writer.Key("seccomp").Raw(container.seccomp);
   if (!container.privileged) {
-    WriteStrings(kMaskedPaths, writer.Key("maskedPaths"));
-    WriteStrings(kReadOnlyPaths, writer.Key("readonlyPaths"));
+    json::WriteStrings(kMaskedPaths, writer.Key("maskedPaths"));
+    json::WriteStrings(kReadOnlyPaths, writer.Key("readonlyPaths"));
   }
   writer.EndObject();
 }
@@ -204,7 +204,7 @@ std::string OciConfig(const OciContainer& container) {
   for (const OciMount& mount : MountsOf(container)) {
     writer.StartObject().Key("destination").String(mount.destination);
     writer.Key("type").String(mount.type).Key("source").String(mount.source);
-    WriteStrings(mount.options, writer.Key("options"));
+    json::WriteStrings(mount.options, writer.Key("options"));
     writer.EndObject();
   }
   writer.EndArray();
@@ -228,14 +228,14 @@ absl::StatusOr<std::string> OciExecProcess(absl::string_view config,
   std::string text;
   JsonWriter writer(&text);
   writer.StartObject().Key("terminal").Bool(exec.terminal);
-  WriteStrings(exec.arguments, writer.Key("args"));
+  json::WriteStrings(exec.arguments, writer.Key("args"));
   WriteEnvironment(environment, writer);
   if (exec.user.has_value()) {
     WriteUser(*exec.user, writer.Key("user"));
   } else {
-    CopyJson(process["user"], writer.Key("user"));
+    json::CopyJson(process["user"], writer.Key("user"));
   }
-  CopyMembers(process, {"terminal", "args", "env", "user"}, writer);
+  json::CopyMembers(process, {"terminal", "args", "env", "user"}, writer);
   writer.EndObject();
   return text;
 }

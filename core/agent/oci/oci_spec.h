@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/agent/provisioning/docker_parameters.h"
+#include "core/agent/docker/docker_parameters.h"
 #include "io/container_runtime.h"
 #include "io/isolation.h"
 

@@ -4,9 +4,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/agent/oci/bundle_writer.h"
 #include "core/agent/oci/container_plan.h"
-#include "core/agent/provisioning/launches.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/agent/containerizer/launch_step.h"
-#include "core/agent/provisioning/disk_queue.h"
-#include "core/agent/provisioning/options.h"
+#include "core/agent/launch_steps/disk_queue.h"
+#include "core/agent/launch_steps/options.h"
 #include "io/container_runtime.h"
 #include "io/environment.h"
 

@@ -7,8 +7,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/agent/provisioning/docker_parameters.h"
-#include "core/agent/provisioning/json_text.h"
+#include "core/agent/docker/docker_parameters.h"
+#include "core/json/copy.h"
 #include "core/json/value.h"
 
 namespace quorate::agent {
@@ -48,14 +48,14 @@ void WriteArchitectures(const json::Value& profile, const Target& target,
                         json::JsonWriter& writer) {
   writer.Key("architectures").StartArray();
   for (const json::Value& name : profile["architectures"].items()) {
-    CopyJson(name, writer);
+    json::CopyJson(name, writer);
   }
   const std::string own = SeccompArchitecture(target.architecture);
   for (const json::Value& entry : profile["archMap"].items()) {
     if (entry["architecture"].AsString() != own) continue;
     writer.String(own);
     for (const json::Value& name : entry["subArchitectures"].items()) {
-      CopyJson(name, writer);
+      json::CopyJson(name, writer);
     }
   }
   writer.EndArray();
@@ -84,7 +84,7 @@ absl::StatusOr<std::string> ConvertSeccompProfile(
   std::string result;
   json::JsonWriter writer(&result);
   writer.StartObject();
-  CopyMembers(*parsed, {"archMap", "architectures", "syscalls"}, writer);
+  json::CopyMembers(*parsed, {"archMap", "architectures", "syscalls"}, writer);
   WriteArchitectures(*parsed, target, writer);
   writer.Key("syscalls").StartArray();
   for (const json::Value& rule : rules.items()) {
@@ -93,7 +93,8 @@ absl::StatusOr<std::string> ConvertSeccompProfile(
     }
     if (!Applies(rule, target)) continue;
     writer.StartObject();
-    CopyMembers(rule, {"includes", "excludes", "comment", "name"}, writer);
+    json::CopyMembers(rule, {"includes", "excludes", "comment", "name"},
+                      writer);
     if (rule["names"].is_null()) {
       writer.Key("names").StartArray().String(rule["name"].AsString());
       writer.EndArray();

@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <utility>
 
 namespace quorate::agent {
@@ -11,8 +10,8 @@ namespace {
 using mesos::v1::Operation;
 
 // As for the status updates of tasks.
-constexpr io::Duration kFirstResend = std::chrono::seconds(10);
-constexpr io::Duration kMaxResend = std::chrono::minutes(10);
+constexpr Backoff kResendBackoff(std::chrono::seconds(10),
+                                 std::chrono::minutes(10));
 
 }  // namespace
 
@@ -27,7 +26,7 @@ void OperationStatuses::Add(Operation operation) {
   operations_.push_back(std::move(operation));
   if (paused_) return;
   SendStatus(operations_.back());
-  ScheduleResend(kFirstResend);
+  ScheduleResend(kResendBackoff);
 }
 
 bool OperationStatuses::Acknowledge(const std::string& operation_uuid) {
@@ -46,7 +45,7 @@ void OperationStatuses::Resume() {
   paused_ = false;
   if (operations_.empty()) return;
   for (const Operation& operation : operations_) SendStatus(operation);
-  ScheduleResend(kFirstResend);
+  ScheduleResend(kResendBackoff);
 }
 
 void OperationStatuses::Pause() {
@@ -72,11 +71,12 @@ void OperationStatuses::SendStatus(const Operation& operation) {
   send_(message);
 }
 
-void OperationStatuses::ScheduleResend(io::Duration delay) {
-  resend_ = clock_.RunAfter(delay, [this, delay] {
+void OperationStatuses::ScheduleResend(Backoff backoff) {
+  const io::Duration delay = backoff.Next();
+  resend_ = clock_.RunAfter(delay, [this, backoff] {
     if (operations_.empty()) return;
     for (const Operation& operation : operations_) SendStatus(operation);
-    ScheduleResend(std::min(2 * delay, kMaxResend));
+    ScheduleResend(backoff);
   });
 }
 

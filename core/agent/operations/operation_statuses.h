@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/api/mesos.pb.h"
+#include "core/base/backoff.h"
 #include "core/wire/agent.pb.h"
 #include "io/clock.h"
 
@@ -42,7 +43,7 @@ class OperationStatuses {
 
  private:
   void SendStatus(const mesos::v1::Operation& operation);
-  void ScheduleResend(io::Duration delay);
+  void ScheduleResend(Backoff backoff);
 
   io::Clock& clock_;
   const Send send_;

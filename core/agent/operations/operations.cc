@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/records.h"
 #include "core/agent/containerizer/persistent_volumes.h"
+#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/operations/volume_users.h"
 #include "core/base/mutation.h"
 #include "core/resources/operations.h"

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
+#include "core/agent/launch_steps/annotate.h"
 
 namespace quorate::agent {
 namespace {

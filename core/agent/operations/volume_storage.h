@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "core/api/mesos.pb.h"
 #include "core/resources/resources.h"
 #include "io/environment.h"

@@ -15,8 +15,8 @@ namespace {
 
 using mesos::v1::AgentInfo;
 
-// Sandboxes are deleted meanwhile.
-constexpr io::Duration kSpacePatience = std::chrono::seconds(1);
+// The delay between writes to a full disk, during which sandboxes are deleted.
+constexpr io::Duration kFullDiskRetry = std::chrono::seconds(1);
 
 // The first release detected nothing for --resources in JSON. An agent whose
 // flag has not changed since then may gain the detected resources.
@@ -54,13 +54,14 @@ std::optional<AgentRecord> UpdatedRecord(AgentRecord record, AgentInfo now) {
   return record;
 }
 
-// Where the machine was when its agent last began.
+// This file holds the IP address with which the agent last started.
 std::string AddressFile(const Paths& paths) {
   return paths.Meta() + "/address";
 }
 
-// A machine that has restarted, and is elsewhere, may be a copy: the agent of
-// the original goes on. Nothing runs here, so that a new agent loses nothing.
+// A machine with a new boot id and a new address may be a clone, whose original
+// still runs the agent. No task survived the restart, so registering as a new
+// agent loses nothing.
 absl::Status ForgetIfCopied(io::Disk& disk, const AgentOptions& options,
                             Checkpoints& checkpoints,
                             std::optional<RecoveredAgent>* recovered) {
@@ -119,7 +120,7 @@ void Recovery::Start() {
       });
 }
 
-// Of a disk that fails, or is full, the message need not say where.
+// The error of a failing or full disk may lack a path, so one is added.
 void Recovery::OnUnreadable(const absl::Status& why) {
   const bool disk = absl::IsUnavailable(why) || absl::IsResourceExhausted(why);
   if (!disk) {
@@ -149,7 +150,7 @@ void Recovery::OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read,
       // Nothing runs any more: a new agent loses nothing.
       LOG(WARNING) << compatible.message() << "; registering as a new agent";
       recovered_.reset();
-      // The next process would take what is there for this machine's.
+      // Otherwise the next process would recover the old agent.
       store_.Write(
           [](Checkpoints& checkpoints) { return checkpoints.Forget(); }, [] {});
     } else if (!compatible.ok()) {
@@ -183,7 +184,7 @@ void Recovery::OnListed(
   step_ = Step::kReconnecting;
   listener_->OnReconnecting();
   if (!executors_.AwaitsExecutors() || !options_.reconnect) return Finish();
-  patience_ = environment_.clock().RunAfter(
+  timer_ = environment_.clock().RunAfter(
       options_.executor_reregistration_timeout, [this] { Finish(); });
 }
 
@@ -193,17 +194,17 @@ void Recovery::OnSubscribed() {
 
 void Recovery::Finish() {
   step_ = Step::kDone;
-  patience_.Cancel();
+  timer_.Cancel();
   executors_.GiveUpMissing();
   Secure();
 }
 
 void Recovery::Secure() {
-  // The process before may have died between writing the reign and syncing it:
-  // what was read is not durable yet, and this agent is about to rely on it.
+  // The previous process may have died between writing the term and syncing it.
+  // The term is written again, because this agent is about to rely on it.
   std::optional<std::pair<std::string, wire::LeaderTerm>> term;
-  if (recovered_.has_value() && recovered_->term.has_value()) {
-    term.emplace(recovered_->record.info().id().value(), *recovered_->term);
+  if (recovered_.has_value() && recovered_->reign.has_value()) {
+    term.emplace(recovered_->record.info().id().value(), *recovered_->reign);
   }
   std::optional<AgentRecord> record;
   if (recovered_.has_value()) record = UpdatedRecord(recovered_->record, info_);
@@ -223,8 +224,8 @@ void Recovery::Secure() {
         if (absl::IsResourceExhausted(status)) {
           LOG(WARNING) << "waiting for space below " << store_.paths().Meta()
                        << ": " << status.message();
-          patience_ = environment_.clock().RunAfter(kSpacePatience,
-                                                    [this] { Secure(); });
+          timer_ = environment_.clock().RunAfter(kFullDiskRetry,
+                                                 [this] { Secure(); });
           return;
         }
         if (!status.ok()) {
@@ -237,10 +238,10 @@ void Recovery::Secure() {
         if (recovered_.has_value()) {
           identity.agent_id = recovered_->record.info().id().value();
           identity.cluster_id = recovered_->record.cluster_id();
-          identity.term.set_cluster_id(identity.cluster_id);
-          identity.term.set_epoch(0);
-          if (recovered_->term.has_value())
-            identity.term = *recovered_->term;
+          identity.reign.set_cluster_id(identity.cluster_id);
+          identity.reign.set_epoch(0);
+          if (recovered_->reign.has_value())
+            identity.reign = *recovered_->reign;
         }
         recovered_.reset();
         listener_->OnRecovered(std::move(identity));

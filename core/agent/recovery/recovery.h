@@ -1,5 +1,5 @@
-// How an agent begins: it finds what a previous process left, waits for the
-// executors that still run, and gives up the others.
+// The agent's startup: it reads the checkpoints of the previous process, waits
+// for the executors that still run, and kills those that do not subscribe.
 
 #ifndef QUORATE_CORE_AGENT_RECOVERY_RECOVERY_H_
 #define QUORATE_CORE_AGENT_RECOVERY_RECOVERY_H_
@@ -28,21 +28,23 @@ class Recovery {
     }
     // Executors may subscribe from now on.
     virtual void OnReconnecting() = 0;
-    // The agent knows what it runs. `identity` is empty for a new agent.
+    // Recovery is complete. `identity` is empty for a new agent.
     virtual void OnRecovered(Registration::Identity identity) = 0;
-    // Not possible; the code is the process', the message for the operator.
+    // Recovery has failed. The process should exit with `code` and show `why`
+    // to the operator.
     virtual void OnRecoveryFailed(io::ExitCode code,
                                   const std::string& why) = 0;
   };
 
-  // All arguments outlive the object. `info`: what the agent is now.
+  // All arguments outlive the object. `info` describes the agent as it is
+  // configured now.
   Recovery(io::Environment& environment, const AgentOptions& options,
            const mesos::v1::AgentInfo& info, Store& store, Executors& executors,
            Listener* listener);
 
   void Start();
 
-  // An executor has subscribed: maybe it was the last one.
+  // Call this when an executor subscribes. Recovery ends with the last one.
   void OnSubscribed();
 
   int errors() const { return errors_; }
@@ -67,13 +69,13 @@ class Recovery {
   bool rebooted_ = false;
   std::optional<RecoveredAgent> recovered_;
   int errors_ = 0;
-  io::Timer patience_;
-  // The containers may outlive this object: their callbacks check it.
+  io::Timer timer_;
+  // Callbacks from io::Containers, which may outlive this object, check this.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-// FailedPrecondition that names what differs, when an agent that was `before`
-// cannot go on as `now`.
+// Returns FailedPrecondition, naming each difference, unless `before` and `now`
+// describe the same agent.
 absl::Status CheckCompatible(const mesos::v1::AgentInfo& before,
                              const mesos::v1::AgentInfo& now);
 

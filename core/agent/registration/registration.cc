@@ -32,7 +32,7 @@ bool IsSame(const wire::LeaderTerm& a, const wire::LeaderTerm& b) {
   return a.cluster_id() == b.cluster_id() && Age(a) == Age(b);
 }
 
-// Of a message by which a master commands; null for all others.
+// Returns the term of a master's command, and null for any other message.
 const wire::LeaderTerm* TermOf(const wire::AgentMessage& message) {
   switch (message.kind_case()) {
     case wire::AgentMessage::kPing:
@@ -99,12 +99,13 @@ Registration::Registration(io::Environment& environment,
       options_(options),
       store_(store),
       listener_(listener),
-      random_(environment.random().Split("registration")) {}
+      random_(environment.random().Split("registration")),
+      backoff_(options.registration_backoff_factor, kMaxBackoff) {}
 
 void Registration::Start(const io::Endpoint& self, Identity identity) {
   self_ = self;
   identity_ = std::move(identity);
-  newest_ = identity_.term;
+  newest_ = identity_.reign;
   Detect();
 }
 
@@ -133,7 +134,7 @@ void Registration::OnLeader(const std::optional<MasterInfo>& leader) {
                  << Describe(options_.master);
   }
   leader_ = leader;
-  // Without news the link to the last leader is as good as any.
+  // While no leader is known, the link to the last one is kept.
   if (!leader.has_value()) return;
   if (dialer_ != nullptr &&
       (IsSameMaster(*leader, dialed_) || Mutated(Bug::kFirstLeaderForEver))) {
@@ -184,14 +185,15 @@ void Registration::Reconnect() {
 }
 
 void Registration::OnUp(const wire::Handshake& master) {
-  // It may have started anew since it was told of. When that one is told to
-  // lead, it is no other.
+  // The master may have restarted with a new id since it was announced. Its
+  // next announcement must not be taken for that of another master.
   dialed_.set_id(master.node_id);
   phase_ = Phase::kRegistering;
-  backoff_ = options_.registration_backoff_factor;
-  // Of thousands of agents that see a new leader, not all come at once.
+  backoff_.Reset();
+  // The random delay spreads out the agents that see a new leader together.
   register_ = environment_.clock().RunAfter(
-      random_->Between(io::Duration::zero(), backoff_), [this] { Register(); });
+      random_->Between(io::Duration::zero(), backoff_.delay()),
+      [this] { Register(); });
 }
 
 void Registration::OnDown(const absl::Status& reason) {
@@ -227,7 +229,8 @@ void Registration::Register() {
     registration.mutable_total_resources()->Swap(
         description.mutable_total_resources());
   } else {
-    // It may have got its id over a link that broke before it was durable.
+    // The description lacks the id if the link broke while the id was being
+    // made durable.
     description.mutable_agent_info()->mutable_id()->set_value(
         identity_.agent_id);
     message.mutable_reregister_agent()->Swap(&description);
@@ -237,9 +240,8 @@ void Registration::Register() {
 }
 
 void Registration::RegisterLater() {
-  register_ = environment_.clock().RunAfter(
-      random_->Between(backoff_ / 2, backoff_), [this] { Register(); });
-  backoff_ = std::min(2 * backoff_, kMaxBackoff);
+  register_ = environment_.clock().RunAfter(backoff_.NextWithJitter(*random_),
+                                            [this] { Register(); });
 }
 
 absl::Status Registration::CheckId(const std::string& agent_id) const {
@@ -262,8 +264,9 @@ absl::Status Registration::CheckTerm(const wire::LeaderTerm& term) const {
 }
 
 void Registration::OnAnswer(const std::string& agent_id,
-                            const wire::LeaderTerm& term, int64_t ping_timeout_ns) {
-  // A repeated answer is not news.
+                            const wire::LeaderTerm& term,
+                            int64_t ping_timeout_ns) {
+  // A repeated answer is ignored.
   if (phase_ != Phase::kRegistering) return;
   absl::Status checked = CheckId(agent_id);
   if (checked.ok()) checked = CheckTerm(term);
@@ -283,7 +286,7 @@ void Registration::OnAnswer(const std::string& agent_id,
 void Registration::Persist(const std::string& agent_id,
                            const wire::LeaderTerm& term) {
   const uint64_t attempt = ++attempt_;
-  if (!identity_.agent_id.empty() && IsSame(term, identity_.term)) {
+  if (!identity_.agent_id.empty() && IsSame(term, identity_.reign)) {
     return OnPersisted(attempt);
   }
   std::optional<AgentRecord> record;
@@ -302,7 +305,7 @@ void Registration::Persist(const std::string& agent_id,
         return checkpoints.WriteAgent(*record);
       },
       [this, attempt, agent_id, term] {
-        // True from now on, whatever has become of the link.
+        // The identity is durable now, even if the link has been replaced.
         identity_ = {agent_id, term.cluster_id(), term};
         OnPersisted(attempt);
       });
@@ -312,7 +315,7 @@ void Registration::OnPersisted(uint64_t attempt) {
   if (attempt != attempt_ || phase_ != Phase::kPersisting) return;
   phase_ = Phase::kRegistered;
   LOG(INFO) << "registered as " << identity_.agent_id << " in epoch "
-            << identity_.term.epoch();
+            << identity_.reign.epoch();
   ArmPingTimeout();
   listener_->OnRegistered(identity_.agent_id);
   while (registered() && attempt == attempt_ && !deferred_.empty()) {
@@ -360,7 +363,7 @@ void Registration::Dispatch(wire::AgentMessage message) {
   // A master may refuse to register an agent.
   const bool refused = message.has_shutdown_agent() &&
                        phase_ == Phase::kRegistering && CheckTerm(*term).ok();
-  if (!refused && !(registered() && IsSame(*term, identity_.term))) {
+  if (!refused && !(registered() && IsSame(*term, identity_.reign))) {
     LOG(WARNING) << "dropping a message of epoch " << term->epoch();
     return;
   }
@@ -380,7 +383,7 @@ void Registration::OnPing(const wire::Ping& ping) {
   phase_ = Phase::kRegistering;
   ++attempt_;
   ping_timer_.Cancel();
-  backoff_ = options_.registration_backoff_factor;
+  backoff_.Reset();
   Register();
 }
 

@@ -1,10 +1,10 @@
-// The agent's side of its link to the leading master: finds the leader,
-// registers, notices when the master is gone, and obeys no master whose reign
-// is over.
+// The agent's side of its link to the leading master. It finds the leader,
+// registers, notices when the master is gone, and fences off deposed masters.
 //
-// Masters prove their reign by the epoch of their entry in the replicated log.
-// An epoch is obeyed only after it is durable here, and none below it ever
-// again: what a deposed leader still sends is dropped.
+// A master's term is identified by the epoch of its entry in the replicated
+// log. The agent accepts commands of an epoch only after that epoch is durable
+// here, and never accepts a lower one again, so the messages of a deposed
+// leader are dropped.
 
 #ifndef QUORATE_CORE_AGENT_REGISTRATION_REGISTRATION_H_
 #define QUORATE_CORE_AGENT_REGISTRATION_REGISTRATION_H_
@@ -20,6 +20,7 @@
 #include "core/agent/checkpoint/store.h"
 #include "core/agent/options.h"
 #include "core/api/mesos.pb.h"
+#include "core/base/backoff.h"
 #include "core/base/queue_size.h"
 #include "core/election/election.h"
 #include "core/wire/agent.pb.h"
@@ -33,22 +34,22 @@ class Registration final : private wire::Dialer::Listener {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // What this agent is and runs, for (re)registration.
+    // Describes the agent and its workload for a registration message.
     virtual void Describe(wire::ReregisterAgent* message) = 0;
     // While this is false, the agent does not ask to be registered.
     virtual bool CanDescribe() const { return true; }
     virtual void OnRegistered(const std::string& agent_id) = 0;
-    // After OnRegistered: no master listens any more.
+    // The registration that OnRegistered announced has ended.
     virtual void OnDisconnected() = 0;
-    // From the master at which the agent is registered.
+    // Delivers a message of the master with which the agent is registered.
     virtual void OnMessage(wire::AgentMessage message) = 0;
   };
 
-  // What is known from an earlier registration.
+  // The durable result of an earlier registration.
   struct Identity {
     std::string agent_id;
     std::string cluster_id;
-    wire::LeaderTerm term;  // The newest that was obeyed.
+    wire::LeaderTerm reign;  // The newest term that the agent has accepted.
   };
 
   // All arguments outlive the object.
@@ -60,28 +61,28 @@ class Registration final : private wire::Dialer::Listener {
     authenticator_ = authenticator;
   }
 
-  // `self`: where this agent is reached.
+  // Starts looking for the leader. `self` is the agent's advertised address.
   void Start(const io::Endpoint& self, Identity identity);
-  // Asks no master any more to be registered, whatever becomes of the link.
+  // Stops sending registration requests, even if the link is replaced.
   void Stop();
 
   // Replaces the link and registers again. Does nothing unless registered.
   void Reconnect();
 
-  // Dropped unless registered.
+  // Drops the message unless the agent is registered.
   void Send(const wire::AgentMessage& message);
 
   bool registered() const { return phase_ == Phase::kRegistered; }
   const Identity& identity() const { return identity_; }
   QueueSize queue() const;
-  // Of the leader, as the detector tells it.
+  // Returns the leader that the detector last reported.
   const std::optional<mesos::v1::MasterInfo>& leader() const { return leader_; }
 
  private:
   enum class Phase {
-    kIdle,         // No link.
-    kRegistering,  // Asks to be registered, again and again.
-    kPersisting,   // Accepted; the answer is being made durable.
+    kIdle,         // There is no link.
+    kRegistering,  // The agent repeats its request until it is answered.
+    kPersisting,   // The master's answer is being made durable.
     kRegistered,
   };
 
@@ -114,23 +115,25 @@ class Registration final : private wire::Dialer::Listener {
   const std::unique_ptr<io::Random> random_;
 
   io::Endpoint self_;
-  Identity identity_;   // Durable.
-  wire::LeaderTerm newest_;  // None older is obeyed; may not be durable yet.
+  Identity identity_;  // Durable.
+  // Older terms are rejected. This one may not be durable yet.
+  wire::LeaderTerm newest_;
   std::unique_ptr<election::Detector> detector_;
   std::optional<mesos::v1::MasterInfo> leader_;
-  mesos::v1::MasterInfo dialed_;  // To whom dialer_ is.
+  mesos::v1::MasterInfo dialed_;  // The master that `dialer_` connects to.
   std::unique_ptr<wire::Dialer> dialer_;
 
   bool stopped_ = false;
   wire::Authenticator* authenticator_ = nullptr;
   Phase phase_ = Phase::kIdle;
-  // Of persisting: an older one's end means nothing to a newer link.
+  // Numbers the attempts to persist an answer, so that a write that began on an
+  // earlier link does not complete the current registration.
   uint64_t attempt_ = 0;
-  io::Duration backoff_;
+  Backoff backoff_;
   io::Timer register_;
   io::Duration ping_timeout_;
   io::Timer ping_timer_;
-  // What arrives while the answer becomes durable.
+  // The messages that arrive while the answer is being made durable.
   std::deque<wire::AgentMessage> deferred_;
 };
 

@@ -11,7 +11,7 @@
 namespace quorate::agent {
 namespace {
 
-// Of one piece of work.
+// These limit one piece of work on the queue.
 constexpr size_t kMaxLooks = 1000;
 constexpr size_t kMaxDeletions = 100;
 
@@ -19,7 +19,8 @@ constexpr size_t kMaxDeletions = 100;
 // <executor>/runs/<container>: what is between the ids.
 constexpr const char* kBelow[] = {"/frameworks", "/executors", "/runs"};
 
-// Of a sandbox: work_dir/slaves/<agent>/frameworks/<framework>.
+// Returns the sandbox's ancestor
+// work_dir/slaves/<agent>/frameworks/<framework>.
 std::string FrameworkOf(std::string path) {
   for (int i = 0; i < 4; ++i) path.resize(path.rfind('/'));
   return path;
@@ -29,7 +30,7 @@ std::string ContainerOf(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
 }
 
-// 0 if the disk does not say.
+// Returns 0 if the disk does not report its usage.
 double ShareUsed(io::Disk& disk, const std::string& path) {
   const auto total = disk.TotalBytes(path);
   const auto free = disk.FreeBytes(path);
@@ -74,7 +75,7 @@ std::vector<SandboxWalk::Entry> SandboxWalk::Next() {
   return entries;
 }
 
-// What cannot be read is looked for at the next start.
+// A directory that cannot be read is skipped until the agent's next start.
 void SandboxWalk::Enter(const std::string& path) {
   const auto real = disk_.RealPath(path);
   if (!real.ok() || *real != real_root_ + path.substr(root_.size())) return;
@@ -85,7 +86,7 @@ void SandboxWalk::Enter(const std::string& path) {
 void SandboxWalk::Look(const std::string& sandbox,
                        std::vector<Entry>* entries) {
   const auto found = disk_.Stat(sandbox);
-  // Also runs/latest is there.
+  // This skips the link runs/latest.
   if (!found.ok() || found->type != io::FileInfo::Type::kDirectory) return;
   io::WallTime modified = found->modified;
   for (const char* output : {"/stdout", "/stderr"}) {
@@ -152,7 +153,7 @@ void Sandboxes::AddFound(const std::vector<SandboxWalk::Entry>& found) {
   const io::WallTime now = clock_.WallNow();
   for (const SandboxWalk::Entry& entry : found) {
     if (known.count(ContainerOf(entry.path)) > 0) continue;
-    // Tasks may give their files any time.
+    // A task can set any modification time on its files.
     const io::WallTime since = std::clamp(entry.modified, io::WallTime(), now);
     Keep(clock_.Now() - (now - since), entry.path);
   }
@@ -189,7 +190,8 @@ void Sandboxes::DeleteSome(io::Duration keep_for) {
       });
 }
 
-// Where sandboxes are made, so that none is made in what is removed.
+// This runs on the Store's queue, which also creates sandboxes, so that none is
+// created in a directory that is being removed.
 void Sandboxes::TidyUp(const std::vector<std::string>& deleted) {
   std::vector<std::string> frameworks;
   for (const std::string& sandbox : deleted) {

@@ -1,6 +1,5 @@
-// Deletes the sandboxes of runs that are over: some time after their end, and
-// sooner the fuller the disk is. Those that earlier processes have left are
-// found again.
+// Deletes the sandboxes of runs that have ended, after a delay that shrinks as
+// the disk fills. It also finds the sandboxes that earlier processes have left.
 
 #ifndef QUORATE_CORE_AGENT_SANDBOXES_SANDBOXES_H_
 #define QUORATE_CORE_AGENT_SANDBOXES_SANDBOXES_H_
@@ -21,25 +20,24 @@
 
 namespace quorate::agent {
 
-// Goes through all sandboxes, whichever agent made them, in parts. Symlinks are
-// not followed.
+// Lists the sandboxes of all agent ids in batches. Symlinks are not followed.
 class SandboxWalk {
  public:
   struct Entry {
     std::string path;
-    // When the directory, or what the run printed, last changed.
+    // The last change of the directory, or of the run's output files.
     io::WallTime modified;
   };
 
   // `disk` outlives the object.
   SandboxWalk(io::Disk& disk, const std::string& work_dir);
 
-  // The next ones. There may be none although it is not over.
+  // Returns the next batch, which may be empty before the walk is over.
   std::vector<Entry> Next();
   bool over() const { return begun_ && levels_.empty(); }
 
  private:
-  // A directory, and what of it has yet to be looked at.
+  // A directory, and its entries that have not been visited yet.
   struct Level {
     std::string path;
     std::vector<std::string> names;
@@ -58,25 +56,25 @@ class SandboxWalk {
 
 class Sandboxes {
  public:
-  // So many are kept at most: each takes inodes, of which a disk may run out
+  // At most this many sandboxes are kept, because a disk can run out of inodes
   // before it is full.
   static constexpr size_t kMaxKept = 100000;
 
-  // The containers of all runs that have yet to be added, and perhaps of some
-  // that have been.
+  // Returns the container ids of all runs that have not been passed to Add. The
+  // result may include some that have.
   using Known = std::function<std::set<std::string>()>;
 
   // All arguments outlive the object.
   Sandboxes(io::Environment& environment, const AgentOptions& options,
             Store& store, metrics::Metrics& metrics);
 
-  // Nothing is deleted before.
+  // Starts the collection. Nothing is deleted before this call.
   void Start(Known known);
-  // Its run is over.
+  // Schedules the deletion of a sandbox whose run has ended.
   void Add(const std::string& sandbox);
 
  private:
-  // What is done in turn. Each ends with the next one.
+  // These are the steps of the collection. Each one starts the next.
   void Survey();
   void DeleteSome(io::Duration keep_for);
   void TidyUp(const std::vector<std::string>& deleted);
@@ -93,12 +91,15 @@ class Sandboxes {
   metrics::Counter& succeeded_;
   metrics::Counter& failed_;
   Known known_;
-  double used_ = 0;  // The share of the disk, at the latest survey.
-  std::multimap<io::Instant, std::string> kept_;  // By the end of their runs.
-  std::map<std::string, size_t> frameworks_;      // How many of each are kept.
+  double used_ = 0;  // The used share of the disk at the latest survey.
+  // The kept sandboxes, by the time at which their run ended.
+  std::multimap<io::Instant, std::string> kept_;
+  // The number of kept sandboxes of each framework.
+  std::map<std::string, size_t> frameworks_;
   io::Timer timer_;
   SandboxWalk walk_;
-  // Large trees take their time. Uses walk_.
+  // Large trees are slow to delete, so they do not use the Store's queue. The
+  // work uses `walk_`, which must be destroyed later.
   std::unique_ptr<io::WorkQueue> work_queue_;
 };
 

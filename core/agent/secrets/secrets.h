@@ -29,8 +29,8 @@ class SecretReferences {
 
   bool empty() const { return references_.empty(); }
 
-  // Blocks, so run it on a lane. The error names the first secret that cannot
-  // be resolved, and is fit for a task status.
+  // Blocks, so run it on a work queue. The error names the first secret that
+  // cannot be resolved, and is fit for a task status.
   absl::Status Resolve(io::Disk& disk, const std::string& secrets_dir) const;
 
  private:

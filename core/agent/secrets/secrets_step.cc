@@ -26,7 +26,7 @@ class SecretsStep final : public LaunchStep {
   std::set<Feature> features() const override { return {Feature::kSecrets}; }
 
   void Prepare(Launch& launch, Done done) override {
-    // Copies, because the lane must not touch what the loop can read.
+    // Copies, because the work queue must not touch what the loop can read.
     const auto work = std::make_shared<Work>();
     work->command = launch.config.command;
     work->container = launch.config.container;
@@ -36,7 +36,8 @@ class SecretsStep final : public LaunchStep {
       SetVariables(work->command, &launch.spec);
       return done(absl::OkStatus());
     }
-    if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue("secrets");
+    if (work_queue_ == nullptr)
+      work_queue_ = environment_.NewWorkQueue("secrets");
     work_queue_->Run(
         [this, work] {
           work->status =
@@ -59,7 +60,8 @@ class SecretsStep final : public LaunchStep {
 
   io::Environment& environment_;
   const std::string secrets_dir_;
-  std::unique_ptr<io::WorkQueue> work_queue_;  // Created for the first reference.
+  std::unique_ptr<io::WorkQueue>
+      work_queue_;  // Created for the first reference.
 };
 
 }  // namespace

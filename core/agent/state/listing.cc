@@ -6,7 +6,7 @@ namespace {
 using mesos::v1::TaskInfo;
 
 constexpr size_t kMaxBytesWithStatuses = wire::kMaxFrameBytes / 4;
-// Of a listed task beside its TaskInfo and its statuses: ids and its state.
+// The room for a task's ids and state, beside its TaskInfo and statuses.
 constexpr size_t kMaxStateBytes = 1024;
 
 TaskInfo WhatMastersRead(const TaskInfo& task) {
@@ -50,11 +50,11 @@ wire::AgentTask ToWire(const Executor& executor, const Task& task) {
   return message;
 }
 
-// `room`: for tasks with their statuses.
+// `room` is the number of bytes available for tasks with their statuses.
 void Write(const Workload& workload, const Listing::IsOver& is_over,
            size_t room, wire::ReregisterAgent* message) {
   for (const auto& [framework_id, framework] : workload.frameworks()) {
-    // Of one that ends, its master awaits nothing any more.
+    // The master expects no report about a framework that is shutting down.
     if (framework->terminating || framework->executors.empty()) continue;
     *message->add_frameworks() = framework->info;
     for (const auto& [executor_id, executor] : framework->executors) {
@@ -90,14 +90,14 @@ void Listing::Write(const Workload& workload, const IsOver& is_over,
 bool Listing::Admit(const Workload& workload,
                     const mesos::v1::FrameworkInfo& framework,
                     const TaskInfo& task) {
-  // Its command and check are measured as well, which costs less than to leave
-  // them out.
+  // The task's command and check are measured too, which is cheaper than
+  // leaving them out.
   const size_t more = framework.ByteSizeLong() + task.ByteSizeLong() -
                       task.data().size() + kMaxStateBytes;
   if (bytes_ + more > kMaxListedBytes) {
-    const auto nobody_is_over = [](const auto&...) { return false; };
+    const auto none_is_over = [](const auto&...) { return false; };
     wire::ReregisterAgent message;
-    agent::Write(workload, nobody_is_over, 0, &message);
+    agent::Write(workload, none_is_over, 0, &message);
     bytes_ = message.ByteSizeLong();
   }
   if (bytes_ + more > kMaxListedBytes) return false;

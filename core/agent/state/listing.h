@@ -1,9 +1,10 @@
-// What an agent tells a master of all that runs on it, in one message.
+// Lists the agent's workload in its registration message.
 //
-// Whatever runs has to be told to the next leader, or the agent cannot register
-// there. So an agent takes on only what it will be able to tell:
+// The whole workload must fit into that one message, or the agent cannot
+// register with the next leader. The agent therefore admits only tasks that it
+// will be able to list:
 //
-//   if (!listing_.Admit(workload_, framework, task)) return Refuse(...);
+//   if (!listing_.Admit(workload_, framework, task)) return Reject(...);
 
 #ifndef QUORATE_CORE_AGENT_STATE_LISTING_H_
 #define QUORATE_CORE_AGENT_STATE_LISTING_H_
@@ -18,29 +19,30 @@
 
 namespace quorate::agent {
 
-// Of the message, without what can be left out. The agent's description and
-// the past of its tasks take the rest.
+// Limits the mandatory part of the listing. The rest of the frame is left for
+// the agent's description and the status history of its tasks.
 inline constexpr size_t kMaxListedBytes = wire::kMaxFrameBytes / 2;
 
 class Listing {
  public:
   using IsOver = std::function<bool(const Executor&, const Task&)>;
 
-  // Adds everything but the tasks that are over. Of tasks only what masters
-  // read: not `data`, for instance. Without their past statuses, which are for
-  // operators to look at, if these are too large.
+  // Adds the workload, except the tasks for which `is_over` is true. Tasks have
+  // only the fields that masters read, so `data`, for example, is omitted.
+  // Their status history, which only operators read, is omitted if it is too
+  // large.
   static void Write(const Workload& workload, const IsOver& is_over,
                     wire::ReregisterAgent* message);
 
-  // False when `task`, with the executor that it may begin, could not be listed
-  // beside the workload; otherwise it counts from now on.
+  // Returns false if `task`, and the executor that it may start, would not fit
+  // into the listing of the workload. Otherwise it reserves their room.
   bool Admit(const Workload& workload,
              const mesos::v1::FrameworkInfo& framework,
              const mesos::v1::TaskInfo& task);
 
  private:
-  // Of the workload, or more: what ends is not subtracted, but everything is
-  // measured anew when this seems too much.
+  // An upper bound of the listing's size. Ended tasks are not subtracted;
+  // instead the workload is measured again when the bound reaches the limit.
   size_t bytes_ = kMaxListedBytes;
 };
 

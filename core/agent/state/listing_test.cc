@@ -67,7 +67,7 @@ class ListingTest : public ::testing::Test {
   Listing listing_;
 };
 
-TEST_F(ListingTest, WhatIsAdmittedFitsIntoAMessage) {
+TEST_F(ListingTest, AdmittedTasksFitIntoOneMessage) {
   EXPECT_EQ(Fill(4 * kMebibyte), kMaxListedBytes / (4 * kMebibyte) - 1);
   for (auto& [id, task] : executor_->tasks) {
     for (const auto state : {mesos::v1::TASK_STARTING, mesos::v1::TASK_RUNNING,
@@ -87,7 +87,7 @@ TEST_F(ListingTest, WhatIsAdmittedFitsIntoAMessage) {
   EXPECT_EQ(message.tasks(1).state(), mesos::v1::TASK_FINISHED);
 }
 
-TEST_F(ListingTest, WhatEndsMakesRoom) {
+TEST_F(ListingTest, EndedTasksFreeTheirRoom) {
   const int tasks = Fill(4 * kMebibyte);
   workload_.CompleteTask(*executor_, "t0");
   EXPECT_EQ(Written().tasks_size(), tasks - 1);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/api/task_state.h"
+
 namespace quorate::agent {
 
 using mesos::v1::TaskStatus;
@@ -18,7 +20,7 @@ mesos::v1::TaskState DroppedState(const mesos::v1::FrameworkInfo& framework) {
 
 void Task::Add(std::shared_ptr<const TaskStatus> status) {
   state = status->state();
-  if (IsTerminal(state)) phase = Phase::kTerminated;
+  if (api::IsTerminal(state)) phase = Phase::kTerminated;
   const bool repeated = !statuses.empty() && statuses.back()->state() == state;
   if (repeated) statuses.pop_back();
   if (statuses.size() >= kMaxStatuses) statuses.erase(statuses.begin());

@@ -1,5 +1,5 @@
-// What runs on this agent: frameworks, their executors, and their tasks. Data
-// only; Executors (executors.h) changes it, the views read it.
+// The frameworks, executors and tasks on this agent. This is only data: the
+// classes in core/agent/executors change it, and the views read it.
 
 #ifndef QUORATE_CORE_AGENT_STATE_MODEL_H_
 #define QUORATE_CORE_AGENT_STATE_MODEL_H_
@@ -24,14 +24,14 @@
 
 namespace quorate::agent {
 
-// What is kept of what is over, for people to look at.
+// These limit the history that is kept for operators.
 inline constexpr size_t kMaxCompletedFrameworks = 50;
 inline constexpr size_t kMaxCompletedExecutors = 150;  // per framework
 inline constexpr size_t kMaxCompletedTasks = 200;      // per executor
 inline constexpr size_t kMaxStatuses = 100;            // per task
 
-// What becomes of a task that never came to run: frameworks that are not
-// PARTITION_AWARE know only TASK_LOST.
+// Returns the state of a task that never started: TASK_DROPPED, or TASK_LOST
+// for a framework that is not PARTITION_AWARE.
 mesos::v1::TaskState DroppedState(const mesos::v1::FrameworkInfo& framework);
 
 struct Task {
@@ -44,17 +44,19 @@ struct Task {
   mesos::v1::TaskInfo info;
   wire::Launch launch;
   Phase phase = Phase::kQueued;
-  bool durable = false;  // Checkpointed, if it has to be.
+  // True once the task is checkpointed, or if it needs no checkpoint.
+  bool durable = false;
   mesos::v1::TaskState state = mesos::v1::TASK_STAGING;
-  // The newest of each state that it went through, at most kMaxStatuses.
+  // The newest status of each state that the task went through, at most
+  // kMaxStatuses in all.
   std::vector<std::shared_ptr<const mesos::v1::TaskStatus>> statuses;
   // The newest update that was forwarded.
   std::optional<mesos::v1::TaskState> forwarded_state;
   std::string forwarded_uuid;
-  // Its executor did not name it when it subscribed, and has to say something
-  // of it soon.
+  // True if the executor's last subscription did not list the task. The task is
+  // dropped unless a status for it arrives soon.
   bool missing = false;
-  // A kill that the executor has not been told, for want of a stream.
+  // A kill that has not been sent, because the executor has no stream.
   std::optional<mesos::v1::KillPolicy> kill;
   // Its persistent volumes are in the sandbox of its custom executor.
   bool has_volumes_attached = false;
@@ -67,11 +69,12 @@ struct Executor {
   enum class State {
     kRegistering,  // Being launched, or has not subscribed yet.
     kRunning,      // Has subscribed.
-    kTerminating,  // Was told to end, or is being killed.
+    kTerminating,  // Was sent SHUTDOWN, or is being killed.
     kTerminated,   // Ended; updates of its tasks may still wait.
   };
 
-  // Why the agent ended it: what its tasks are told then.
+  // The reason why the agent ended the executor. The terminal updates of its
+  // tasks carry it.
   struct Cause {
     mesos::v1::TaskStatus::Reason reason;
     std::string message;
@@ -80,38 +83,42 @@ struct Executor {
 
   std::shared_ptr<const Run> run;  // Never null.
   mesos::v1::ExecutorInfo info;
-  bool generated = false;     // Made by the agent for a task with a command.
-  bool checkpointed = false;  // Its framework is.
-  bool recorded = false;      // Its run has a log.
+  // True for the executor that the agent makes for a task with a command.
+  bool generated = false;
+  bool checkpointed = false;  // True if its framework checkpoints.
+  bool recorded = false;      // True once its run has a log.
   State state = State::kRegistering;
-  bool launched = false;  // Its container may be there.
+  bool launched = false;  // True once its container may exist.
   std::optional<Cause> cause;
   std::string user;
   std::string sandbox;
   int64_t pid = 0;
 
   std::map<std::string, Task> tasks;
-  std::list<std::string> queue;  // Of Phase::kQueued, in order of arrival.
-  std::list<Task> completed;     // Oldest first.
+  // The ids of the queued tasks, in order of arrival.
+  std::list<std::string> queue;
+  std::list<Task> completed;  // Oldest first.
 
   std::unique_ptr<http::Stream> stream;
   api::MediaType media = api::MediaType::kJson;
   bool attaching_volumes = false;  // For the first task of `queue`.
-  io::Timer deadline;              // To register, or to end by itself.
+  // Kills the executor if it does not subscribe, or exit, in time.
+  io::Timer deadline;
   io::Timer heartbeat;
-  io::Timer comparison;  // Of its tasks with those that it says it has.
+  // Drops the tasks that its last subscription did not list.
+  io::Timer comparison;
 
   const std::string& id() const { return run->executor_id; }
   bool HasLiveTasks() const;
-  // Now or, as far as it is remembered, before.
+  // True if the task is among the current or the remembered completed ones.
   bool HasHad(const std::string& task_id) const;
-  // Of the executor itself and of its tasks that are not terminal.
+  // Returns the resources of the executor and of its live tasks.
   Resources Used() const;
 };
 
 struct Framework {
   mesos::v1::FrameworkInfo info;
-  // It is being shut down; nothing is forwarded to it any more.
+  // True while the framework is being shut down. It gets no more updates.
   bool terminating = false;
   std::map<std::string, std::unique_ptr<Executor>> executors;
   std::deque<std::unique_ptr<Executor>> completed;
@@ -119,7 +126,7 @@ struct Framework {
   const std::string& id() const { return info.id().value(); }
 };
 
-// Everything on this agent, with what is over and still shown.
+// All frameworks on this agent, including the recently completed ones.
 class Workload {
  public:
   struct Place {
@@ -135,7 +142,7 @@ class Workload {
     return completed_;
   }
 
-  // Null when there is none.
+  // These return null if there is no match.
   Framework* FindFramework(const std::string& id) const;
   Executor* FindExecutor(const std::string& framework_id,
                          const std::string& executor_id) const;
@@ -143,19 +150,21 @@ class Workload {
   Place FindTask(const std::string& framework_id,
                  const std::string& task_id) const;
 
-  // The framework of that id with this info; a completed one comes back.
+  // Adds the framework or updates its info. A completed framework with the same
+  // id becomes active again.
   Framework& AddFramework(mesos::v1::FrameworkInfo info);
-  // They are over and remembered for a while. What has been forgotten for that
-  // comes back to the caller, or null.
+  // These move an entry to its bounded list of completed ones. The last two
+  // return the entry that this has evicted from the list, or null.
   void CompleteTask(Executor& executor, const std::string& task_id);
   std::unique_ptr<Executor> CompleteExecutor(Framework& framework,
                                              const std::string& executor_id);
   std::unique_ptr<Framework> CompleteFramework(const std::string& id);
 
-  // By all executors and live tasks, without allocation marks.
+  // Returns the resources of all executors and live tasks, without allocation
+  // info.
   Resources Used() const;
 
-  // Of all executors, also of those that are over.
+  // Returns the container ids of all executors, including the completed ones.
   std::set<std::string> Containers() const;
 
  private:
@@ -165,7 +174,7 @@ class Workload {
 
 absl::string_view StateName(Executor::State state);
 
-// As the operator API shows it.
+// Returns the task as the operator API shows it.
 mesos::v1::Task ToApi(const Executor& executor, const Task& task);
 
 }  // namespace quorate::agent

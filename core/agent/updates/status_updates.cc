@@ -88,7 +88,7 @@ void StatusUpdates::PopFront(State& state) {
     state.acknowledged.erase(state.acknowledged.begin());
   }
   state.pending.erase(state.pending.begin());
-  state.retry = kMinRetry;
+  state.retry.Reset();
 }
 
 void StatusUpdates::RememberFormer(State& state) {
@@ -105,14 +105,13 @@ void StatusUpdates::RememberFormer(State& state) {
 void StatusUpdates::Forward(io::Instant now, Streams::value_type& entry,
                             Outputs* out) {
   State& state = entry.second;
-  // Everything of this stream so far: an acknowledgement that is not durable
-  // yet must not be overtaken.
+  // The output waits for all writes of the stream, so that it cannot overtake
+  // an acknowledgement that is not durable yet.
   out->push_back({.kind = Kind::kForward,
                   .update = state.pending.front().update,
                   .after = state.last_write});
   state.forwarded = now;
-  SetDue(entry, now + state.retry);
-  state.retry = std::min(2 * state.retry, kMaxRetry);
+  SetDue(entry, now + state.retry.Next());
 }
 
 void StatusUpdates::SetDue(Streams::value_type& entry,
@@ -127,7 +126,7 @@ void StatusUpdates::Resume(io::Instant now, Outputs* out) {
   paused_ = false;
   for (auto& entry : streams_) {
     if (entry.second.pending.empty()) continue;
-    entry.second.retry = kMinRetry;
+    entry.second.retry.Reset();
     Forward(now, entry, out);
   }
 }
@@ -140,11 +139,11 @@ void StatusUpdates::Repeat(io::Instant now, absl::string_view framework_id,
     if (entry.first.framework_id != framework_id || state.pending.empty()) {
       continue;
     }
-    state.retry = kMinRetry;
+    state.retry.Reset();
     if (now - state.forwarded >= kMinRetry) {
       Forward(now, entry, out);
     } else {
-      // One that comes and goes does not get it each time.
+      // A framework that keeps reconnecting does not get the update each time.
       SetDue(entry, state.forwarded + kMinRetry);
     }
   }
@@ -233,7 +232,7 @@ void StatusUpdates::CheckInvariants() const {
     CHECK_LE(state.pending.size(), kMaxPending + 1) << stream.task_id;
     CHECK_LE(state.acknowledged.size(), kMaxRemembered) << stream.task_id;
     CHECK_LE(state.last_write, last_write_) << stream.task_id;
-    // What waits is forwarded again if, and only if, somebody listens.
+    // A pending update has a retry if, and only if, the machine is not paused.
     CHECK_EQ(state.due.has_value(), !paused_ && !state.pending.empty())
         << stream.task_id;
     if (state.due.has_value()) {

@@ -1,17 +1,17 @@
-// Status-update streams: what an agent does so that each framework learns the
-// states of each of its tasks in order and at least once.
+// Status update streams, which deliver the states of each task to its framework
+// in order and at least once.
 //
-// A pure machine. Per task there is a stream of updates, of which one at a time
-// is forwarded and forwarded again until the framework acknowledges it. An
-// executor is told that its update is accepted, and a framework sees the
-// update, only after the record of it is durable; the next update follows only
-// after the acknowledgement is durable. So after any crash the stream goes on
-// with the update that waited, and never steps back behind one that the
+// This is a pure state machine. Each task has a stream of updates. The oldest
+// one is forwarded repeatedly until the framework acknowledges it. An update is
+// acknowledged to the executor, and forwarded to the framework, only after its
+// record is durable; the next update follows only after the framework's
+// acknowledgement is durable. After any crash, the stream therefore resumes
+// with the pending update, and never returns to an earlier one than the
 // framework has acknowledged.
 //
 //   StatusUpdates::Outputs out;
 //   updates.OnUpdate(now, update, true, &out);
-//   for (const auto& o : out) ...   // persist, tell the executor, forward
+//   for (const auto& o : out) ...   // persist, acknowledge, forward
 //
 // Writes are numbered from 1 and become durable in that order. An output that
 // names a write in `after` must wait for it.
@@ -34,6 +34,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/api/mesos.pb.h"
+#include "core/base/backoff.h"
 #include "io/clock.h"
 
 namespace quorate::agent {
@@ -42,11 +43,11 @@ class StatusUpdates {
  public:
   static constexpr io::Duration kMinRetry = std::chrono::seconds(10);
   static constexpr io::Duration kMaxRetry = std::chrono::minutes(10);
-  // Updates of one task that wait; the terminal one is taken in any case.
+  // Limits the pending updates of a task. A terminal update is always taken.
   static constexpr size_t kMaxPending = 1000;
-  // Acknowledged updates of one task that are recognized when they come again.
+  // This many acknowledged updates of a task are recognized as duplicates.
   static constexpr size_t kMaxRemembered = 100;
-  // The same, of tasks that are over.
+  // This many updates of finished streams are recognized as duplicates.
   static constexpr size_t kMaxFormer = 1000;
 
   struct Stream {
@@ -56,12 +57,12 @@ class StatusUpdates {
     friend auto operator<=>(const Stream&, const Stream&) = default;
   };
 
-  // One that is taken never changes: whoever still needs it shares it.
+  // An update is immutable once it is taken, so its users share it.
   struct Update {
     Stream stream;
     std::string uuid;
     bool terminal = false;
-    // Opaque.
+    // The state machine does not read these two.
     std::string executor_id;
     std::shared_ptr<const mesos::v1::TaskStatus> status;
   };
@@ -71,8 +72,8 @@ class StatusUpdates {
     enum class Kind {
       kPersistUpdate,           // Write number `write`.
       kPersistAcknowledgement,  // Write number `write`.
-      kAccepted,  // Tell the executor that the agent has the update.
-      kForward,   // Send the update to the framework.
+      kAccepted,                // Acknowledge the update to the executor.
+      kForward,                 // Send the update to the framework.
       kFinished,  // The terminal update is acknowledged: forget the task.
     };
     Kind kind;
@@ -82,38 +83,40 @@ class StatusUpdates {
   };
   using Outputs = std::vector<Output>;
 
-  // What recovery found, in order: updates, and acknowledgements.
+  // An update or an acknowledgement that recovery has read.
   struct Record {
     SharedUpdate update;
-    std::string acknowledged_uuid;  // Without an update.
+    std::string acknowledged_uuid;  // Set if `update` is null.
   };
 
-  // Takes an update of an executor or of the agent itself. One that is known
-  // already, or comes after the terminal one, is accepted and goes no further.
-  // Only `checkpointed` streams persist; a stream is one or the other for
-  // ever. ResourceExhausted when too many wait: the update is not taken.
+  // Takes an update from an executor or from the agent itself. A duplicate, or
+  // an update after the terminal one, is accepted but not forwarded. Only
+  // `checkpointed` streams are persisted, and the value must be the same for
+  // all updates of a stream. Returns ResourceExhausted, without taking the
+  // update, if too many are pending.
   absl::Status OnUpdate(io::Instant now, const SharedUpdate& update,
                         bool checkpointed, Outputs* out);
 
-  // The framework has acknowledged. NotFound when nothing waits for this
-  // acknowledgement, as after a repetition; nothing happens then.
+  // Takes the framework's acknowledgement. Returns NotFound and changes nothing
+  // if no pending update matches, as for a duplicate.
   absl::Status OnAcknowledgement(io::Instant now, const Stream& stream,
                                  absl::string_view uuid, Outputs* out);
 
-  // A master listens, or does no longer. Forwards what waits. Begins paused.
+  // Call these when the agent registers with a master, and when it loses the
+  // master. Resume forwards the pending updates. The initial state is paused.
   void Resume(io::Instant now, Outputs* out);
   void Pause();
-  // The framework listens again: forwards what waits for it, at once or, if
-  // that was done just now, kMinRetry later. Nothing happens while no master
-  // listens.
+  // Forwards the pending updates of a framework that has subscribed again: at
+  // once, or kMinRetry after their last forwarding if that is recent. Does
+  // nothing while paused.
   void Repeat(io::Instant now, absl::string_view framework_id, Outputs* out);
 
-  // Repetitions are due; see NextRetry.
+  // Forwards the updates whose retry is due. Call it at NextRetry().
   void OnTimer(io::Instant now, Outputs* out);
   std::optional<io::Instant> NextRetry() const;
 
-  // Before the first input: rebuilds a checkpointed stream. Acknowledgements
-  // that match nothing are skipped. False when the stream had finished.
+  // Rebuilds a checkpointed stream, before any other input. Acknowledgements
+  // that match nothing are skipped. Returns false if the stream had finished.
   bool Recover(const Stream& stream, const std::vector<Record>& records);
 
   // Drops all streams of a framework that is gone, or one stream.
@@ -122,18 +125,18 @@ class StatusUpdates {
 
   // Whether an update with this uuid has been taken (and is remembered).
   bool Knows(const Stream& stream, absl::string_view uuid) const;
-  // Whether it was an update of a stream that is over. It may come again when
-  // another task has the id.
+  // True if the update belonged to a finished stream. Such an update can arrive
+  // again after a new task has reused the id.
   bool IsOfFormer(const std::string& uuid) const {
     return former_.count(uuid) > 0;
   }
-  // Whether an update of the task waits.
+  // True if the task has an unacknowledged update.
   bool HasPending(const Stream& stream) const;
   size_t streams() const { return streams_.size(); }
-  // Updates that wait in the stream that has the most.
+  // Returns the largest number of pending updates in any stream.
   size_t longest() const;
 
-  // Ends the process when the machine contradicts itself.
+  // Aborts the process if the state is inconsistent.
   void CheckInvariants() const;
 
  private:
@@ -146,9 +149,9 @@ class StatusUpdates {
     bool ended = false;  // The terminal update has been taken.
     std::vector<Pending> pending;
     std::vector<std::string> acknowledged;  // UUIDs, newest last.
-    uint64_t last_write = 0;                // Of this stream.
-    io::Duration retry = kMinRetry;
-    io::Instant forwarded;  // The latest time.
+    uint64_t last_write = 0;                // The stream's newest write.
+    Backoff retry{kMinRetry, kMaxRetry};
+    io::Instant forwarded;  // The time of the last forwarding.
     std::optional<io::Instant> due;
   };
   using Streams = std::map<Stream, State>;
@@ -167,7 +170,7 @@ class StatusUpdates {
   Streams streams_;
   std::set<std::string> former_;  // uuids
   std::deque<std::set<std::string>::iterator> former_in_order_;
-  // When each stream that waits is to be forwarded again.
+  // The time of the next retry of each stream with a pending update.
   std::set<std::pair<io::Instant, std::reference_wrapper<const Stream>>> due_;
 };
 

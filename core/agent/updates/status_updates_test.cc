@@ -146,7 +146,7 @@ TEST(StatusUpdatesTest, WithoutAMasterUpdatesWait) {
   EXPECT_EQ(t.Feed("102 resume"), "forward u b >2");
 }
 
-TEST(StatusUpdatesTest, WhoReturnsHearsAtOnceWhatWaits) {
+TEST(StatusUpdatesTest, AResubscribedFrameworkGetsPendingUpdatesAtOnce) {
   Transcript t;
   t.Feed("0 update t a");
   t.Feed("0 update u b");
@@ -159,7 +159,7 @@ TEST(StatusUpdatesTest, WhoReturnsHearsAtOnceWhatWaits) {
   EXPECT_EQ(t.machine.NextRetry(), io::Instant(std::chrono::seconds(110)));
 }
 
-TEST(StatusUpdatesTest, WhoReturnsAgainAndAgainHearsItEveryTenSeconds) {
+TEST(StatusUpdatesTest, ResubscriptionsRepeatAnUpdateAtMostEveryTenSeconds) {
   Transcript t;
   t.Feed("0 resume");
   t.Feed("0 update t a");
@@ -222,7 +222,7 @@ StatusUpdates::Record Acknowledged(const std::string& uuid) {
   return {.acknowledged_uuid = uuid};
 }
 
-TEST(StatusUpdatesTest, RecoveryGoesOnWithWhatWaited) {
+TEST(StatusUpdatesTest, RecoveryResumesWithThePendingUpdate) {
   Transcript t;
   EXPECT_TRUE(t.machine.Recover(
       Transcript::Stream("t"),
@@ -232,15 +232,15 @@ TEST(StatusUpdatesTest, RecoveryGoesOnWithWhatWaited) {
   EXPECT_EQ(t.machine.streams(), 1u);
   t.machine.CheckInvariants();
   EXPECT_EQ(t.Feed("0 resume"), "forward t b");
-  // The executor, which never heard that they were accepted, repeats them.
+  // The executor never received the acknowledgements, and repeats the updates.
   EXPECT_EQ(t.Feed("0 update t a"), "accept t a");
   EXPECT_EQ(t.Feed("0 update t z terminal"), "accept t z");
   EXPECT_EQ(t.Feed("1 ack t b"), "persist-ack t b #1, forward t z >1");
   EXPECT_EQ(t.Feed("2 ack t z"), "persist-ack t z #2, finished t >2");
 }
 
-// Whoever restores a directory by hand may leave a record twice, or one behind
-// the last.
+// A directory that was restored by hand may hold a record twice, or a record
+// after the terminal one.
 TEST(StatusUpdatesTest, RecoveryTakesEachRecordOnce) {
   Transcript t;
   EXPECT_TRUE(t.machine.Recover(
@@ -263,7 +263,7 @@ TEST(StatusUpdatesTest, RemembersTheLatestAcknowledgedUpdates) {
   EXPECT_TRUE(t.machine.Knows(stream, "u1"));
 }
 
-TEST(StatusUpdatesTest, AFrameworkThatGoesTakesOnlyItsOwnStreams) {
+TEST(StatusUpdatesTest, RemovingAFrameworkDropsOnlyItsOwnStreams) {
   Transcript t;
   t.Feed("0 resume");
   StatusUpdates::Outputs out;
@@ -285,9 +285,9 @@ TEST(StatusUpdatesTest, AFrameworkThatGoesTakesOnlyItsOwnStreams) {
   EXPECT_EQ(t.Feed("10 timer"), "forward t a >3");
 }
 
-// Whatever the point of a crash, recovery from the records that were durable
-// then forwards nothing that comes before what a framework has acknowledged
-// durably, and loses nothing that an executor was told is accepted.
+// Wherever a crash happens, recovery from the durable records forwards no
+// update before one that the framework has durably acknowledged, and loses none
+// that the agent has acknowledged to the executor.
 TEST(StatusUpdatesTest, RecoveryFromEveryPrefixOfTheRecords) {
   Transcript t;
   t.Feed("0 resume");

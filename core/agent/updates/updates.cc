@@ -6,6 +6,7 @@
 
 #include "core/agent/checkpoint/records.h"
 #include "core/api/local_message.h"
+#include "core/api/task_state.h"
 #include "core/base/mutation.h"
 
 namespace quorate::agent {
@@ -17,7 +18,7 @@ StatusUpdates::SharedUpdate Shared(
   auto update = std::make_shared<StatusUpdates::Update>();
   update->stream = {framework_id, status->task_id().value()};
   update->uuid = status->uuid();
-  update->terminal = IsTerminal(status->state());
+  update->terminal = api::IsTerminal(status->state());
   update->executor_id = executor_id;
   update->status = std::move(status);
   return update;
@@ -54,7 +55,8 @@ Updates::Updates(io::Environment& environment, Store& store, Listener* listener,
       listener_(listener),
       observer_(observer) {}
 
-void Updates::Tell(const StatusUpdates::Update& update, bool durable) {
+void Updates::NotifyObserver(const StatusUpdates::Update& update,
+                             bool durable) {
   if (observer_ == nullptr) return;
   observer_->OnTaken(update.stream.framework_id, update.stream.task_id,
                      update.uuid, durable);
@@ -72,7 +74,7 @@ absl::Status Updates::Take(const std::string& framework_id,
   const absl::Status taken = machine_.OnUpdate(environment_.clock().Now(),
                                                update, checkpointed, &outputs);
   if (!checkpointed && machine_.Knows(update->stream, update->uuid)) {
-    Tell(*update, false);
+    NotifyObserver(*update, false);
   }
   CarryOut(std::move(outputs));
   return taken;
@@ -140,7 +142,7 @@ bool Updates::Recover(const std::shared_ptr<const Run>& run,
     } else {
       inputs.push_back({.update = Shared(run->framework_id, run->executor_id,
                                          update.status)});
-      Tell(*inputs.back().update, true);
+      NotifyObserver(*inputs.back().update, true);
     }
   }
   if (!machine_.Recover(stream, inputs)) return false;
@@ -172,7 +174,7 @@ void Updates::Persist(const Output& output) {
       },
       [this, output] {
         if (output.kind == Output::Kind::kPersistUpdate) {
-          Tell(*output.update, true);
+          NotifyObserver(*output.update, true);
         }
         OnDurable(output.write);
       });
@@ -212,7 +214,7 @@ std::vector<QueueSize> Updates::queues() const {
   return {
       // The terminal one is taken in any case.
       {"updates of a task", machine_.longest(), StatusUpdates::kMaxPending + 1},
-      // Of a stream that has ended, until that is durable.
+      // A finished stream keeps its run until its end is durable.
       {"checkpointed streams", runs_.size(),
        machine_.streams() + waiting_.size()},
   };

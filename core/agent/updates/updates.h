@@ -1,5 +1,5 @@
-// Carries out what StatusUpdates decides: writes records, and releases what
-// waited for them.
+// Carries out the outputs of StatusUpdates: it writes their records, and passes
+// each other output to the listener once the writes before it are durable.
 
 #ifndef QUORATE_CORE_AGENT_UPDATES_UPDATES_H_
 #define QUORATE_CORE_AGENT_UPDATES_UPDATES_H_
@@ -23,8 +23,8 @@
 
 namespace quorate::agent {
 
-// What is recorded and sent of an update. The message, which is on an arena,
-// borrows the status.
+// Fills in the form in which an update is checkpointed and sent. `message` must
+// be on an arena, because it borrows the status.
 void MakeMessage(const StatusUpdates::Update& update,
                  wire::StatusUpdate* message);
 
@@ -35,7 +35,7 @@ class Updates {
     virtual ~Listener() = default;
     // The executor may forget the update.
     virtual void OnAccepted(const StatusUpdates::Update& update) = 0;
-    // To be sent to the framework now.
+    // The update must be sent to the framework now.
     virtual void OnForward(const StatusUpdates::Update& update) = 0;
     // The framework has acknowledged the terminal update.
     virtual void OnFinished(const StatusUpdates::Update& update) = 0;
@@ -46,8 +46,9 @@ class Updates {
   Updates(io::Environment& environment, Store& store, Listener* listener,
           UpdateObserver* observer);
 
-  // `executor_id`: empty if no executor has the task. `run`: where the task is
-  // checkpointed; null: it is not. The status has a uuid. Errors as
+  // Adds a status, which must have a uuid, to its task's stream. `executor_id`
+  // is empty if no executor has the task. `run` names the log in which the task
+  // is checkpointed, or is null. The errors are those of
   // StatusUpdates::OnUpdate.
   absl::Status Take(const std::string& framework_id,
                     const std::string& executor_id,
@@ -64,10 +65,11 @@ class Updates {
   void Pause();
   void Repeat(const std::string& framework_id);
   void RemoveFramework(const std::string& framework_id);
-  // Of a task that is not checkpointed.
+  // Drops the stream of a task that is not checkpointed.
   void Remove(const StatusUpdates::Stream& stream);
 
-  // Before anything else. False when the task had finished.
+  // Rebuilds a stream, before any other call. Returns false if the task had
+  // finished.
   bool Recover(const std::shared_ptr<const Run>& run,
                const std::string& task_id,
                const std::vector<RecoveredUpdate>& updates);
@@ -81,7 +83,7 @@ class Updates {
   void CarryOut(StatusUpdates::Outputs outputs);
   void Persist(const Output& output);
   void OnDurable(uint64_t write);
-  void Tell(const StatusUpdates::Update& update, bool durable);
+  void NotifyObserver(const StatusUpdates::Update& update, bool durable);
   void Release(const Output& output);
   void ArmRetry();
 
@@ -90,10 +92,10 @@ class Updates {
   Listener* const listener_;
   UpdateObserver* const observer_;
   StatusUpdates machine_;
-  // Of checkpointed streams.
+  // The run of each checkpointed stream.
   std::map<StatusUpdates::Stream, std::shared_ptr<const Run>> runs_;
   uint64_t durable_ = 0;
-  std::deque<Output> waiting_;  // For writes, in order.
+  std::deque<Output> waiting_;  // Outputs that wait for writes, in order.
   io::Timer retry_;
 };
 

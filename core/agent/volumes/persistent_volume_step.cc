@@ -5,7 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"

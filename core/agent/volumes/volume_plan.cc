@@ -7,20 +7,21 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
-#include "core/agent/provisioning/disk_queue.h"
-#include "core/agent/provisioning/docker_parameters.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/docker/docker_parameters.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
 
 using mesos::v1::Volume;
-using Kind = VolumePlan::Source;
+using SourceKind = VolumePlan::Source;
 
 bool IsAbsolute(absl::string_view path) { return absl::StartsWith(path, "/"); }
 
-absl::Status SetPath(const std::string& path, Kind kind, VolumePlan* plan) {
+absl::Status SetPath(const std::string& path, SourceKind kind,
+                     VolumePlan* plan) {
   absl::StatusOr<std::string> normalized = NormalizePath(path);
   if (!normalized.ok()) return normalized.status();
   if (path.empty()) return absl::InvalidArgumentError("its source is empty");
@@ -31,10 +32,11 @@ absl::Status SetPath(const std::string& path, Kind kind, VolumePlan* plan) {
 
 absl::Status SetHostPath(const std::string& path, const ContainerConfig& config,
                          VolumePlan* plan) {
-  if (!IsAbsolute(path)) return SetPath(path, Kind::kSandbox, plan);
-  return SetPath(
-      path, IsDockerType(config.container) ? Kind::kHostOrCreate : Kind::kHost,
-      plan);
+  if (!IsAbsolute(path)) return SetPath(path, SourceKind::kSandbox, plan);
+  return SetPath(path,
+                 IsDockerType(config.container) ? SourceKind::kHostOrCreate
+                                                : SourceKind::kHost,
+                 plan);
 }
 
 absl::Status SetSandboxPath(const Volume::Source::SandboxPath& source,
@@ -43,13 +45,13 @@ absl::Status SetSandboxPath(const Volume::Source::SandboxPath& source,
     return absl::InvalidArgumentError("sandbox_path.path must be relative");
   }
   if (source.type() != source.PARENT) {
-    return SetPath(source.path(), Kind::kSandbox, plan);
+    return SetPath(source.path(), SourceKind::kSandbox, plan);
   }
   if (config.kind != ContainerConfig::Kind::kNested) {
     return absl::InvalidArgumentError(
         "only a nested container has a PARENT sandbox");
   }
-  return SetPath(source.path(), Kind::kParentSandbox, plan);
+  return SetPath(source.path(), SourceKind::kParentSandbox, plan);
 }
 
 absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
@@ -73,7 +75,7 @@ absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
     return SetSandboxPath(source.sandbox_path(), config, plan);
   }
   if (source.has_secret()) {
-    plan->kind = Kind::kSecret;
+    plan->kind = SourceKind::kSecret;
     plan->source =
         source.secret().value().data();  // The secrets step's result.
     plan->read_only = true;

@@ -5,7 +5,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
 #include "io/guarded_path.h"
 

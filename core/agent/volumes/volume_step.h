@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/agent/containerizer/launch_step.h"
-#include "core/agent/provisioning/disk_queue.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "io/environment.h"
 #include "io/volumes.h"
 

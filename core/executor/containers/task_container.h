@@ -75,7 +75,8 @@ struct ContainerContext {
   bool inherit_output = false;
   std::string executor_program;  // The path of mesos-executor.
   bool pod_has_network = false;  // ExecutorInfo asks for a network.
-  std::string authorization;     // Of calls to the agent; may be empty.
+  // The Authorization header of calls to the agent, or empty.
+  std::string authorization;
 };
 
 // `context` and `task` outlive the container.

@@ -17,7 +17,7 @@
 #include "absl/strings/strip.h"
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/reference.h"
-#include "core/agent/provisioning/steps.h"
+#include "core/agent/launch_steps/steps.h"
 #include "core/flags/text.h"
 #include "core/json/value.h"
 #include "prod/containers/fetcher/process_fetcher.h"

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/agent/launch_steps/options.h"
 #include "core/agent/options.h"
-#include "core/agent/provisioning/options.h"
 #include "core/flags/flags.h"
 #include "prod/event_loop.h"
 

@@ -1,4 +1,4 @@
-#include "core/agent/provisioning/docker_parameters.h"
+#include "core/agent/docker/docker_parameters.h"
 
 #include <arpa/inet.h>
 #include <sys/resource.h>
@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/launches.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -1,4 +1,4 @@
-#include "core/agent/provisioning/steps.h"
+#include "core/agent/launch_steps/steps.h"
 
 #include "core/agent/fetcher/fetch_step.h"
 #include "core/agent/images/image_step.h"

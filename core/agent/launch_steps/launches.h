@@ -1,7 +1,7 @@
 // Questions that several launch steps ask about a container.
 
-#ifndef QUORATE_CORE_AGENT_PROVISIONING_LAUNCHES_H_
-#define QUORATE_CORE_AGENT_PROVISIONING_LAUNCHES_H_
+#ifndef QUORATE_CORE_AGENT_LAUNCH_STEPS_LAUNCHES_H_
+#define QUORATE_CORE_AGENT_LAUNCH_STEPS_LAUNCHES_H_
 
 #include <set>
 #include <string>
@@ -28,4 +28,4 @@ absl::StatusOr<std::string> NormalizePath(absl::string_view path);
 
 }  // namespace quorate::agent
 
-#endif  // QUORATE_CORE_AGENT_PROVISIONING_LAUNCHES_H_
+#endif  // QUORATE_CORE_AGENT_LAUNCH_STEPS_LAUNCHES_H_

@@ -1,6 +1,4 @@
-#include "core/agent/provisioning/disk_queue.h"
-
-#include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/disk_queue.h"
 
 namespace quorate::agent {
 
@@ -27,12 +25,6 @@ absl::StatusOr<std::vector<std::string>> ListIfPresent(
 absl::Status RemoveIfPresent(io::Disk& disk, const std::string& path) {
   const absl::Status removed = disk.RemoveTree(path);
   return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
-}
-
-absl::Status Annotate(absl::string_view context, const absl::Status& status) {
-  if (status.ok()) return status;
-  return absl::Status(status.code(),
-                      absl::StrCat(context, ": ", status.message()));
 }
 
 }  // namespace quorate::agent

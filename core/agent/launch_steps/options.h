@@ -1,8 +1,8 @@
 // Configuration of the launch steps that provide a container's files and
 // network. Each field has an agent flag, which describes it.
 
-#ifndef QUORATE_CORE_AGENT_PROVISIONING_OPTIONS_H_
-#define QUORATE_CORE_AGENT_PROVISIONING_OPTIONS_H_
+#ifndef QUORATE_CORE_AGENT_LAUNCH_STEPS_OPTIONS_H_
+#define QUORATE_CORE_AGENT_LAUNCH_STEPS_OPTIONS_H_
 
 #include <cstdint>
 #include <set>
@@ -63,4 +63,4 @@ struct ProvisioningOptions {
 
 }  // namespace quorate::agent
 
-#endif  // QUORATE_CORE_AGENT_PROVISIONING_OPTIONS_H_
+#endif  // QUORATE_CORE_AGENT_LAUNCH_STEPS_OPTIONS_H_

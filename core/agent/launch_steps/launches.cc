@@ -1,4 +1,4 @@
-#include "core/agent/provisioning/launches.h"
+#include "core/agent/launch_steps/launches.h"
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"

@@ -1,8 +1,8 @@
 // DockerInfo.parameters: options of `docker run`, translated for the launch
 // steps. An option that is not implemented is refused by name.
 
-#ifndef QUORATE_CORE_AGENT_PROVISIONING_DOCKER_PARAMETERS_H_
-#define QUORATE_CORE_AGENT_PROVISIONING_DOCKER_PARAMETERS_H_
+#ifndef QUORATE_CORE_AGENT_DOCKER_DOCKER_PARAMETERS_H_
+#define QUORATE_CORE_AGENT_DOCKER_DOCKER_PARAMETERS_H_
 
 #include <cstdint>
 #include <map>
@@ -73,4 +73,4 @@ std::string RlimitName(int resource);
 
 }  // namespace quorate::agent
 
-#endif  // QUORATE_CORE_AGENT_PROVISIONING_DOCKER_PARAMETERS_H_
+#endif  // QUORATE_CORE_AGENT_DOCKER_DOCKER_PARAMETERS_H_

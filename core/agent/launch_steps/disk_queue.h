@@ -1,7 +1,7 @@
 // Blocking work of a launch step, and the file operations that steps share.
 
-#ifndef QUORATE_CORE_AGENT_PROVISIONING_DISK_QUEUE_H_
-#define QUORATE_CORE_AGENT_PROVISIONING_DISK_QUEUE_H_
+#ifndef QUORATE_CORE_AGENT_LAUNCH_STEPS_DISK_QUEUE_H_
+#define QUORATE_CORE_AGENT_LAUNCH_STEPS_DISK_QUEUE_H_
 
 #include <memory>
 #include <optional>
@@ -17,8 +17,9 @@
 
 namespace quorate::agent {
 
-// A lane that passes the result of each piece of work to its callback. Declare
-// it after the members that the work uses, so that it is destroyed first.
+// A work queue that passes the result of each piece of work to its callback.
+// Declare it after the members that the work uses, so that it is destroyed
+// first.
 class DiskQueue {
  public:
   DiskQueue(io::Environment& environment, std::string name)
@@ -30,9 +31,11 @@ class DiskQueue {
     using Result = std::invoke_result_t<Work&, io::Disk&>;
     if (work_queue_ == nullptr) work_queue_ = environment_.NewWorkQueue(name_);
     auto result = std::make_shared<std::optional<Result>>();
-    work_queue_->Run([result, work = std::move(work),
-                &disk = environment_.disk()] { result->emplace(work(disk)); },
-               [result, done = std::move(done)] { done(std::move(**result)); });
+    work_queue_->Run(
+        [result, work = std::move(work), &disk = environment_.disk()] {
+          result->emplace(work(disk));
+        },
+        [result, done = std::move(done)] { done(std::move(**result)); });
   }
 
  private:
@@ -52,9 +55,6 @@ absl::StatusOr<std::vector<std::string>> ListIfPresent(io::Disk& disk,
                                                        const std::string& path);
 absl::Status RemoveIfPresent(io::Disk& disk, const std::string& path);
 
-// "<context>: <message>", with the same code. OK stays OK.
-absl::Status Annotate(absl::string_view context, const absl::Status& status);
-
 }  // namespace quorate::agent
 
-#endif  // QUORATE_CORE_AGENT_PROVISIONING_DISK_QUEUE_H_
+#endif  // QUORATE_CORE_AGENT_LAUNCH_STEPS_DISK_QUEUE_H_

@@ -1,14 +1,14 @@
 // Assembles the launch steps for URIs, images, volumes and networks.
 
-#ifndef QUORATE_CORE_AGENT_PROVISIONING_STEPS_H_
-#define QUORATE_CORE_AGENT_PROVISIONING_STEPS_H_
+#ifndef QUORATE_CORE_AGENT_LAUNCH_STEPS_STEPS_H_
+#define QUORATE_CORE_AGENT_LAUNCH_STEPS_STEPS_H_
 
 #include <functional>
 #include <memory>
 #include <vector>
 
 #include "core/agent/containerizer/isolation_options.h"
-#include "core/agent/provisioning/options.h"
+#include "core/agent/launch_steps/options.h"
 #include "io/container_networks.h"
 #include "io/container_runtime.h"
 #include "io/environment.h"
@@ -41,4 +41,4 @@ void AddProvisioningSteps(ProvisioningOptions options,
 
 }  // namespace quorate::agent
 
-#endif  // QUORATE_CORE_AGENT_PROVISIONING_STEPS_H_
+#endif  // QUORATE_CORE_AGENT_LAUNCH_STEPS_STEPS_H_
