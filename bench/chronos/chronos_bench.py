@@ -9,8 +9,6 @@ import argparse
 import concurrent.futures
 import contextlib
 import datetime
-import http.client
-import json
 import pathlib
 import socket
 import tempfile
@@ -18,7 +16,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from prod.local import processes
+from prod.local import http_client, processes
 
 HOST = "127.0.0.1"
 CLIENTS = 16
@@ -29,12 +27,6 @@ def free_port() -> int:
     with socket.socket() as probe:
         probe.bind((HOST, 0))
         return int(probe.getsockname()[1])
-
-
-def get(port: int, path: str) -> Any:
-    with contextlib.closing(http.client.HTTPConnection(HOST, port)) as client:
-        client.request("GET", path)
-        return json.load(client.getresponse())
 
 
 def wait_for(what: str, condition: Callable[[], object]) -> None:
@@ -52,21 +44,20 @@ def cpu_seconds(pid: int) -> float:
                pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
 
 
+def get(port: int, path: str) -> Any:
+    return http_client.call((HOST, port), "GET", path)
+
+
 def post_jobs(port: int, due: list[float]) -> None:
     def post_share(first: int) -> None:
-        client = http.client.HTTPConnection(HOST, port)
+        client = http_client.connect((HOST, port))
         for index in range(first, len(due), CLIENTS):
             start = datetime.datetime.fromtimestamp(
                 due[index], datetime.timezone.utc).isoformat()
             job = {"name": f"job{index}", "command": "true",
                    "schedule": f"R/{start}/P1D"}
-            client.request("POST", "/v1/scheduler/iso8601",
-                           json.dumps(job).encode(),
-                           {"Content-Type": "application/json"})
-            response = client.getresponse()
-            body = response.read()
-            if response.status != 204:
-                raise RuntimeError(f"a job was refused: {body!r}")
+            http_client.exchange(
+                client, "POST", "/v1/scheduler/iso8601", job).check()
 
     with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
         list(pool.map(post_share, range(CLIENTS)))

@@ -11,7 +11,6 @@ All that it writes is below its folder. Its processes end with this one.
 """
 
 import dataclasses
-import http.client
 import pathlib
 import re
 import signal
@@ -22,7 +21,7 @@ from bench.log import results
 from bench.log.systems import (GRACE, HOST, PORTS, START_SECONDS, addresses,
                                await_true, bound)
 from prod.local import cluster as local
-from prod.local import processes
+from prod.local import http_client, processes
 
 MASTERS = 3
 # Agents of the writer have numbers from here on.
@@ -179,15 +178,7 @@ def _probe(port, answered):
     """Asks what only a leader answers, until somebody has answered."""
     deadline = now() + START_SECONDS
     while not answered and now() < deadline:
-        connection = http.client.HTTPConnection(HOST, port, timeout=5)
-        try:
-            connection.request("GET", "/master/tasks?limit=1")
-            response = connection.getresponse()
-            response.read()
-            if response.status == 200:
-                answered.append(now())
-        except (OSError, http.client.HTTPException):
-            pass
-        finally:
-            connection.close()
+        if http_client.try_request((HOST, port), "GET", "/master/tasks?limit=1",
+                                   timeout=5).status == 200:
+            answered.append(now())
         time.sleep(PROBE_SECONDS)

@@ -1,10 +1,8 @@
 """etcd and ZooKeeper, from Debian's packages, with their default settings."""
 
-import json
 import re
 import socket
 import time
-import urllib.request
 
 from bench.log import results
 from bench.log.systems import (
@@ -21,6 +19,7 @@ from bench.log.systems import (
     bound,
     run,
 )
+from prod.local import http_client
 
 # Java and Go need a while to become fast.
 WARM_UP_SECONDS = 1
@@ -183,12 +182,9 @@ class Etcd(Peer):
         self.replicas.append(process)
 
     def _ask(self, index, path, body):
-        request = urllib.request.Request(
-            "http://%s:%d%s" % (HOST, self.ports[index], path),
-            json.dumps(body).encode())
         try:
-            with urllib.request.urlopen(request, timeout=5) as answer:
-                return json.load(answer)
+            return http_client.request((HOST, self.ports[index]), "POST", path,
+                                       body, timeout=5).check().json
         except (OSError, ValueError):
             return None
 

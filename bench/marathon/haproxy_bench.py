@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measures the time from a task turning healthy to HAProxy sending it traffic.
 
 The master, Marathon, marathon-haproxy and HAProxy are real. The agents are
@@ -18,7 +17,7 @@ import threading
 import time
 from pathlib import Path
 
-from marathon_bench import (  # type: ignore[import]  # beside this script
+from bench.marathon.marathon_bench import (
     HOST, TASKS_PER_AGENT, Cluster, cpu_seconds, free_port, request, wait_until)
 
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measures Marathon against a real master and scripted agents.
 
 Each run has a fresh master, agents and Marathon on the loopback interface.
@@ -9,21 +8,20 @@ import argparse
 import concurrent.futures
 import contextlib
 import dataclasses
-import http.client
-import json
 import os
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from prod.local import http_client
+
 HOST = "127.0.0.1"
 TASKS_PER_AGENT = 100
-BINARIES = Path(sys.argv[0]).absolute().parent.parent
+BINARIES = Path(__file__).absolute().parents[2]
 
 
 @dataclasses.dataclass
@@ -58,17 +56,9 @@ def peak_mib(process: subprocess.Popen[str]) -> float:
 
 def request(port: int, method: str, target: str, body: Any = None) -> Any:
     """Returns the JSON body, or None for a 404."""
-    connection = http.client.HTTPConnection(HOST, port, timeout=120)
-    with contextlib.closing(connection):
-        connection.request(method, target, body and json.dumps(body),
-                           {"Content-Type": "application/json"})
-        response = connection.getresponse()
-        text = response.read()
-    if response.status == 404:
-        return None
-    if response.status >= 300:
-        raise OSError(f"{method} {target}: {response.status} {text!r}")
-    return json.loads(text)
+    response = http_client.request((HOST, port), method, target, body,
+                                   timeout=120)
+    return None if response.status == 404 else response.check().json
 
 
 def wait_until(condition: Callable[[], Any], seconds: float = 600) -> None:

@@ -18,6 +18,7 @@ from collections.abc import Iterator
 
 from prod.e2e.scale import large_cluster
 from prod.e2e.scale.large_cluster import LargeCluster, Master, Pollers
+from prod.local import http_client
 
 ROOT = pathlib.Path.cwd()
 PARTS = ("launch", "state", "failover", "allocation")
@@ -77,8 +78,7 @@ def longest_waits(master: Master, seconds: float) -> tuple[float, float]:
     deadline = time.monotonic() + seconds
     while (sent := time.monotonic()) < deadline:
         before = master.cpu_seconds()
-        connection.request("GET", "/health")
-        connection.getresponse().read()
+        http_client.exchange(connection, "GET", "/health")
         cpu = max(cpu, master.cpu_seconds() - before)
         wall = max(wall, time.monotonic() - sent)
         time.sleep(0.002)

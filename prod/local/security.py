@@ -1,7 +1,6 @@
 """How the local cluster is secured, and how clients reach it."""
 
 import base64
-import http.client
 import json
 import os
 import pathlib
@@ -9,19 +8,12 @@ import shlex
 import shutil
 import ssl
 import subprocess
-import urllib.request
-from typing import Any
 
-from prod.local import zookeeper
+from prod.local import http_client, zookeeper
 
 
 class SecurityError(Exception):
     """The certificates and credentials could not be made."""
-
-
-class _NoRedirect(urllib.request.HTTPRedirectHandler):
-    def redirect_request(self, *_: Any) -> None:
-        return None
 
 
 class Plain:
@@ -44,19 +36,15 @@ class Plain:
     def url(self, port: int) -> str:
         return "%s://%s:%d" % (self.scheme, zookeeper.HOST, port)
 
-    def _opener(self, *handlers: urllib.request.BaseHandler
-                ) -> urllib.request.OpenerDirector:
-        return urllib.request.build_opener(
-            urllib.request.ProxyHandler({}), _NoRedirect, *handlers)
+    def _request(self, port: int, path: str) -> http_client.Response:
+        return http_client.request((zookeeper.HOST, port), "GET", path,
+                                   timeout=5)
 
     def get(self, port: int, path: str) -> bytes | None:
         """The body of a successful answer. Redirects are not followed."""
         try:
-            with self._opener().open(self.url(port) + path,
-                                     timeout=5) as answer:
-                body: bytes = answer.read()
-            return body
-        except (OSError, http.client.HTTPException):
+            return self._request(port, path).check().body
+        except OSError:
             return None
 
 
@@ -107,13 +95,12 @@ class Secure(Plain):
             "For mesos and mesos-execute, first run:\n      . %s\n"
             % tuple(map(_shown, (self._ca, self._login, self._variables))))
 
-    def _opener(self, *handlers: urllib.request.BaseHandler
-                ) -> urllib.request.OpenerDirector:
-        opener = super()._opener(*handlers, urllib.request.HTTPSHandler(
-            context=ssl.create_default_context(cafile=self._ca)))
+    def _request(self, port: int, path: str) -> http_client.Response:
         token = base64.b64encode(self._login.read_bytes().strip()).decode()
-        opener.addheaders.append(("Authorization", "Basic " + token))
-        return opener
+        return http_client.request(
+            (zookeeper.HOST, port), "GET", path, timeout=5,
+            headers={"Authorization": "Basic " + token},
+            tls=ssl.create_default_context(cafile=self._ca))
 
 
 def _shown(path: pathlib.Path) -> str:

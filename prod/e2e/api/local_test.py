@@ -1,5 +1,4 @@
 """mesos-local: a cluster of processes that ends when it ends."""
-import json
 import os
 import pathlib
 import re
@@ -8,10 +7,10 @@ import socket
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 from prod.e2e.harness.framework import get_json
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.local import http_client
 
 
 def command_lines():
@@ -32,12 +31,8 @@ def running(*words):
 
 def fetch(url, posted=None):
     """The body of the answer; empty if the request fails."""
-    request = urllib.request.Request(
-        url, posted and json.dumps(posted).encode(),
-        {"Content-Type": "application/json"})
     try:
-        with urllib.request.urlopen(request, timeout=30) as response:
-            return response.read().decode()
+        return http_client.fetch(url, posted).text
     except OSError:
         return ""
 

@@ -1,5 +1,4 @@
 """The units, and what programs tell systemd."""
-import http.client
 import os
 import pathlib
 import signal
@@ -10,6 +9,7 @@ import time
 import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.local import http_client
 
 UNITS = RUNFILES / "prod/deb/systemd"
 PROGRAMS = ("mesos-master", "mesos-agent")
@@ -160,14 +160,8 @@ class ExitTest(unittest.TestCase):
         """Its port, if all tell the same one."""
         told = set()
         for port in self.ports:
-            connection = http.client.HTTPConnection(HOST, port, timeout=5)
-            try:
-                connection.request("GET", "/redirect")
-                told.add(connection.getresponse().getheader("Location"))
-            except OSError:
-                told.add(None)
-            finally:
-                connection.close()
+            told.add(http_client.try_request((HOST, port), "GET", "/redirect",
+                                             timeout=5).headers["Location"])
         where = told.pop()
         return int(where.rsplit(":", 1)[1]) if where and not told else None
 

@@ -70,10 +70,10 @@ check "runc starts an image" grep -q TASK_RUNNING /tmp/image
 check "image runs out of memory" grep -q LIMITATION_MEMORY /tmp/image
 check "runc leaves no cgroup" await no_containers
 
-execute doomed 'sleep 1000' &
-await grep -q TASK_RUNNING /tmp/doomed
+execute victim 'sleep 1000' &
+await grep -q TASK_RUNNING /tmp/victim
 systemctl kill mesos-containers
-check "killing the second unit ends tasks" await grep -q TASK_FAILED /tmp/doomed
+check "killing the second unit ends tasks" await grep -q TASK_FAILED /tmp/victim
 await systemctl --quiet is-active mesos-containers
 execute again true
 check "tasks run again" grep -q TASK_FINISHED /tmp/again

@@ -9,29 +9,19 @@ import subprocess
 import tempfile
 import threading
 import unittest
-import urllib.error
-import urllib.request
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.local import cluster as local
-from prod.local import processes
+from prod.local import http_client, processes
 
 USER = pwd.getpwuid(os.getuid()).pw_name
 
 
 def call(port, method, path, body=None):
     """The status and the body of the response; 0 if there is none."""
-    request = urllib.request.Request(
-        "http://%s:%d/v1/scheduler%s" % (HOST, port, path), method=method,
-        data=json.dumps(body).encode() if body else None,
-        headers={"Content-Type": "application/json"})
-    try:
-        with urllib.request.urlopen(request, timeout=30) as response:
-            return response.status, json.loads(response.read() or "null")
-    except urllib.error.HTTPError as error:
-        return error.code, json.load(error)
-    except OSError:
-        return 0, None
+    response = http_client.try_request((HOST, port), method,
+                                       "/v1/scheduler" + path, body)
+    return response.status, response.json if response.status else None
 
 
 def run(program, *arguments):
@@ -116,9 +106,8 @@ class ChronosTest(unittest.TestCase):
         self.assertEqual(len(set(lines)), 4)
         runs = call(other, "GET", "/job/parent/runs")[1]["runs"]
         self.assertEqual([r["outcome"] for r in runs], ["succeeded"] * 2)
-        with urllib.request.urlopen(
-                runs[0]["attempts"][-1]["sandbox"]["url"]) as sandbox:
-            self.assertIn("stdout", sandbox.read().decode())
+        sandbox = http_client.fetch(runs[0]["attempts"][-1]["sandbox"]["url"])
+        self.assertIn("stdout", sandbox.text)
 
     def test_failover_on_the_replicated_log(self):
         peers = ",".join("%s:%d" % (HOST, port) for port in self.ports)

@@ -1,15 +1,14 @@
 """Starts masters and agents with exactly the flags and variables of a test."""
-import json
 import os
 import pathlib
 import signal
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 from typing import Any, Mapping, Optional, Sequence
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.local import http_client
 
 PROGRAMS = RUNFILES / "prod"
 Variables = Optional[Mapping[str, str]]
@@ -41,12 +40,8 @@ class Daemon:
 
     def request(self, path: str, body: Optional[bytes] = None,
                 method: Optional[str] = None) -> Any:
-        request = urllib.request.Request(
-            f"http://{self.address}{path}", body,
-            {"Content-Type": "application/json"}, method=method)
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with direct.open(request, timeout=30) as response:
-            return json.loads(response.read() or "null")
+        return http_client.fetch(f"http://{self.address}{path}", body,
+                                 method).json
 
     def stop(self, number: int = signal.SIGKILL) -> None:
         self.process.send_signal(number)

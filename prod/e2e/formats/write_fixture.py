@@ -14,12 +14,12 @@ import sys
 import tarfile
 import tempfile
 import time
-import urllib.request
 from typing import Any
 
 from prod.e2e.harness.framework import Framework
 from prod.e2e.harness.harness import HOST
 from prod.local import cluster as local
+from prod.local import http_client
 
 # An agent's port is part of its identity, so the test uses the same ports.
 BASE_PORT = 19050
@@ -36,12 +36,9 @@ ARCHIVED = ("master1/work", "master2/work", "master3/work", "agent1/work",
 
 def send(port: int, method: str, path: str, body: object) -> Any:
     """Sends a JSON request; returns the decoded reply, or None if empty."""
-    request = urllib.request.Request(
-        "http://%s:%d%s" % (HOST, port, path), json.dumps(body).encode(),
-        {"Content-Type": "application/json", "Accept": "application/json"},
-        method=method)
-    with urllib.request.urlopen(request, timeout=30) as reply:
-        return json.loads(reply.read() or "null")
+    return http_client.request(
+        (HOST, port), method, path, body,
+        {"Accept": "application/json"}).check().json
 
 
 def agent_ids(port: int) -> dict[int, str]:

@@ -12,7 +12,6 @@ not synced is kept, since the machine below does not lose its own.
 """
 import collections
 import contextlib
-import http.client
 import json
 import re
 import signal
@@ -21,7 +20,7 @@ import threading
 
 from prod.e2e.harness import hosts
 from prod.e2e.harness.harness import RUNFILES, await_true
-from prod.local import cgroups, processes
+from prod.local import cgroups, http_client, processes
 
 MASTER_PORT = 5050
 AGENT_PORT = 5051
@@ -47,15 +46,8 @@ _JARS = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar"
 
 def get(host, port, path, timeout=2.0):
     """(status, headers, body) of an answer, or None; follows no redirect."""
-    connection = http.client.HTTPConnection(host, port, timeout=timeout)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        return response.status, response.headers, response.read()
-    except (OSError, http.client.HTTPException):
-        return None
-    finally:
-        connection.close()
+    got = http_client.try_request((host, port), "GET", path, timeout=timeout)
+    return (got.status, got.headers, got.body) if got.status else None
 
 
 def get_json(host, port, path, timeout=2.0):

@@ -11,6 +11,8 @@ import socket
 import threading
 import time
 
+from prod.local import http_client
+
 
 class Framework:
     def __init__(self, masters, name, failover_timeout=300.0, checkpoint=True,
@@ -59,11 +61,9 @@ class Framework:
         if self.id:
             body["framework_id"] = {"value": self.id}
             body["subscribe"]["framework_info"]["id"] = {"value": self.id}
-        connection = http.client.HTTPConnection(*master, timeout=self.timeout)
-        connection.request(
-            "POST", "/api/v1/scheduler", json.dumps(body),
-            {"Content-Type": "application/json", "Accept": "application/json"})
-        response = connection.getresponse()
+        connection = http_client.connect(master, self.timeout)
+        response = http_client.send(connection, "POST", "/api/v1/scheduler",
+                                    body, {"Accept": "application/json"})
         if response.status != 200:
             connection.close()
             return "%s:%d: %d" % (master[0], master[1], response.status)
@@ -114,18 +114,10 @@ class Framework:
     def call(self, body):
         """Sends one call to the leader; returns the HTTP status."""
         body = dict(body, framework_id={"value": self.id})
-        connection = http.client.HTTPConnection(*self.leader,
-                                                timeout=self.timeout)
-        try:
-            connection.request(
-                "POST", "/api/v1/scheduler", json.dumps(body),
-                {"Content-Type": "application/json",
-                 "Mesos-Stream-Id": self.stream_id})
-            return connection.getresponse().status
-        except (OSError, http.client.HTTPException):
-            return None  # The leader is gone: the stream's end tells.
-        finally:
-            connection.close()
+        # None if the leader is gone; the event stream then ends as well.
+        return http_client.try_request(
+            self.leader, "POST", "/api/v1/scheduler", body,
+            {"Mesos-Stream-Id": self.stream_id}, self.timeout).status or None
 
     def await_event(self, wanted, timeout=60.0):
         """The first event for which wanted(event); drops those before it."""
@@ -216,12 +208,6 @@ def read_record(response):
 
 
 def get_json(address, path, timeout=10.0):
-    connection = http.client.HTTPConnection(*address, timeout=timeout)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        body = response.read()
-        assert response.status == 200, (path, response.status, body)
-        return json.loads(body)
-    finally:
-        connection.close()
+    response = http_client.request(address, "GET", path, timeout=timeout)
+    assert response.status == 200, (path, response.status, response.body)
+    return response.json

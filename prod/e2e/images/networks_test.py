@@ -5,11 +5,11 @@ import os
 import pathlib
 import subprocess
 import unittest
-import urllib.request
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
 from prod.e2e.images.single_agent import SingleAgent, docker, isolate, mesos
+from prod.local import http_client
 
 SERVE = "exec httpd -f -p 80 -h /www"
 INTERFACES = "ls /sys/class/net | grep -E '^(lo|eth.)$' | xargs"
@@ -59,13 +59,7 @@ def define(name, **fields):
 
 
 def get(address):
-    try:
-        with urllib.request.urlopen(
-            "http://%s/" % address, timeout=5
-        ) as answer:
-            return answer.read()
-    except OSError:
-        return None
+    return http_client.fetch("http://%s/" % address, timeout=5).body
 
 
 def address_of(status):

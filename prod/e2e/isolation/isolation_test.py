@@ -1,5 +1,4 @@
 """Limits, usage and cleanup of tasks on a real agent."""
-import json
 import os
 import pathlib
 import pwd
@@ -8,11 +7,10 @@ import signal
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 from prod.e2e.harness.framework import Framework, get_json
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
-from prod.local import cgroups, processes
+from prod.local import cgroups, http_client, processes
 from prod.local import cluster as local
 
 MEGABYTE = 1 << 20
@@ -209,11 +207,8 @@ class Tracking:
         (listed,) = [c for c in get_json(self.address, "/containers")
                      if c["executor_id"] == "busy"]
         self.assertGreater(listed["statistics"]["cpus_user_time_secs"], 0.1)
-        with urllib.request.urlopen(urllib.request.Request(
-                "http://%s:%d/api/v1" % self.address,
-                b'{"type":"GET_CONTAINERS"}',
-                {"Content-Type": "application/json"})) as response:
-            containers = json.load(response)["get_containers"]["containers"]
+        containers = http_client.call(self.address, "POST", "/api/v1", {
+            "type": "GET_CONTAINERS"})["get_containers"]["containers"]
         (found,) = [c for c in containers
                     if c["container_id"]["value"] == listed["container_id"]]
         self.assertGreater(found["resource_statistics"]["mem_rss_bytes"],

@@ -1,5 +1,4 @@
 """Marathon's HTTP API, on real processes."""
-import http.client
 import json
 import subprocess
 import unittest
@@ -8,6 +7,7 @@ import marathon
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon.fixture import MarathonTest, sleeper
+from prod.local import http_client
 
 TUTORIAL = (
     '{"id":"hello2","cmd":"echo hello; sleep 10","mem":16,"cpus":0.1,'
@@ -24,12 +24,10 @@ QUICK_CHECK = {
 class ApiTest(MarathonTest):
     def subscribe(self, query=""):
         """Returns a function that reads the events up to one of a type."""
-        connection = http.client.HTTPConnection(HOST, self.port, timeout=60)
+        connection = http_client.connect((HOST, self.port))
         self.addCleanup(connection.close)
-        connection.request(
-            "GET", "/v2/events" + query, headers={"Accept": "text/event-stream"}
-        )
-        stream = connection.getresponse()
+        stream = http_client.send(connection, "GET", "/v2/events" + query,
+                                  headers={"Accept": "text/event-stream"})
         self.assertEqual(stream.headers["Content-Type"], "text/event-stream")
 
         def read_until(last):

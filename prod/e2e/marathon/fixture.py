@@ -1,8 +1,5 @@
 """A master, two agents and Marathon for the tests of one class."""
 
-import dataclasses
-import http.client
-import json
 import os
 import tempfile
 import unittest
@@ -10,17 +7,7 @@ from typing import Any
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.local import cluster as local
-
-
-@dataclasses.dataclass
-class Answer:
-    status: int
-    headers: http.client.HTTPMessage
-    text: str
-
-    @property
-    def json(self) -> Any:
-        return json.loads(self.text)
+from prod.local import http_client
 
 
 def sleeper(app_id: str, **fields: Any) -> dict[str, Any]:
@@ -55,20 +42,11 @@ class MarathonTest(unittest.TestCase):
         self.await_deployments()
 
     def call(self, method: str, target: str, body: Any = None,
-             status: int | None = None, **headers: str) -> Answer:
+             status: int | None = None, **headers: str) -> http_client.Response:
         """Sends bytes as they are, and any other body as JSON."""
-        if body is not None and not isinstance(body, bytes):
-            body = json.dumps(body)
-        fields = {"Content-Type": "application/json"}
-        fields.update((k.replace("_", "-"), v) for k, v in headers.items())
-        connection = http.client.HTTPConnection(HOST, self.port, timeout=30)
-        try:
-            connection.request(method, target, body, fields)
-            response = connection.getresponse()
-            answer = Answer(response.status, response.headers,
-                            response.read().decode())
-        finally:
-            connection.close()
+        answer = http_client.request(
+            (HOST, self.port), method, target, body,
+            {name.replace("_", "-"): headers[name] for name in headers})
         if status is not None:
             self.assertEqual(answer.status, status, answer.text)
         return answer
@@ -84,7 +62,8 @@ class MarathonTest(unittest.TestCase):
         await_true("all deployments end",
                    lambda: not self.get("/v2/deployments"))
 
-    def deploy(self, method: str, target: str, body: Any = None) -> Answer:
+    def deploy(self, method: str, target: str,
+               body: Any = None) -> http_client.Response:
         answer = self.call(method, target, body)
         self.assertLess(answer.status, 300, answer.text)
         self.await_deployments()

@@ -1,18 +1,16 @@
 """Resident apps, draining and maintenance on real agents."""
 
-import json
 import os
 import signal
 import time
 import unittest
-import urllib.request
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon import fixture
 from prod.local import cluster as local
+from prod.local import http_client
 
 APP = "/v2/apps/db/store"
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def store(revision, instances=1):
@@ -37,10 +35,8 @@ class VolumesTest(fixture.MarathonTest):
                               "/slaves")["slaves"]
 
     def operate(self, path, body):
-        request = urllib.request.Request(
-            "http://%s:%d%s" % (HOST, self.cluster.layout.master_port(0), path),
-            json.dumps(body).encode(), {"Content-Type": "application/json"})
-        OPENER.open(request, timeout=30).close()
+        master = HOST, self.cluster.layout.master_port(0)
+        http_client.request(master, "POST", path, body).check()
 
     def await_volumes(self, expected):
         """`expected` has the starts on each volume, sorted."""

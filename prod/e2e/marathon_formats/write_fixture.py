@@ -12,13 +12,12 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import urllib.request
 from typing import Any
 
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.local import cluster as local
+from prod.local import http_client
 
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 SMALL = {"cpus": 0.01, "mem": 16}
 READS = {
     "marathon": ["/v2/apps?embed=apps.tasks", "/v2/pods", "/v2/groups/versions",
@@ -29,12 +28,7 @@ READS = {
 
 
 def call(port: int, method: str, path: str, body: Any = None) -> Any:
-    request = urllib.request.Request(
-        "http://%s:%d%s" % (HOST, port, path), method=method,
-        data=None if body is None else json.dumps(body).encode(),
-        headers={"Content-Type": "application/json"})
-    with OPENER.open(request, timeout=60) as response:
-        return json.loads(response.read() or "null")
+    return http_client.call((HOST, port), method, path, body)
 
 
 def populate_marathon(port: int) -> None:

@@ -10,8 +10,9 @@ import time
 import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
-from prod.e2e.marathon_ha.marathons import OPENER, Marathons
+from prod.e2e.marathon_ha.marathons import Marathons
 from prod.local import cluster as local
+from prod.local import http_client
 
 INSTANCES = 3
 
@@ -58,8 +59,7 @@ class Traffic:
                     continue
                 try:
                     url = "http://%s:%d/" % (HOST, port)
-                    with OPENER.open(url, timeout=30) as response:
-                        self.answers.append(response.read().decode())
+                    self.answers.append(http_client.fetch(url).text)
                 except OSError as error:
                     self.failures.append((task, error))
                     continue

@@ -1,16 +1,13 @@
 """Several Marathon processes that share one store."""
 
-import json
 import pathlib
 import subprocess
-import urllib.request
 from typing import Any
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
-from prod.local import processes
+from prod.local import http_client, processes
 
 PROGRAM = RUNFILES / "prod/marathon"
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def run(*arguments: object) -> "subprocess.CompletedProcess[str]":
@@ -56,12 +53,7 @@ class Marathons:
 
     def call(self, index: int, method: str, path: str,
              body: object = None) -> Any:
-        request = urllib.request.Request(
-            "http://%s:%d%s" % (HOST, self.ports[index], path), method=method,
-            data=None if body is None else json.dumps(body).encode(),
-            headers={"Content-Type": "application/json"})
-        with OPENER.open(request, timeout=60) as response:
-            return json.load(response)
+        return http_client.call((HOST, self.ports[index]), method, path, body)
 
     def try_get(self, index: int, path: str) -> Any:
         """None while there is no leader, or the instance is down."""

@@ -3,7 +3,7 @@
     service.py DIRECTORY REVISION
 
 While it accepts traffic, DIRECTORY has a file named after its port. After
-SIGTERM it exits as soon as it has told one client that it is draining, which
+SIGTERM it exits as soon as it has answered one request with "draining", which
 is how a load balancer learns to stop using it.
 """
 

@@ -1,59 +1,28 @@
 """marathon-haproxy as a process, and clients of its HAProxy."""
 
-import dataclasses
-import http.client
-import json
 import pathlib
 import ssl
 import threading
 from typing import Any
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
-from prod.local import processes
+from prod.local import http_client, processes
 
 PROGRAM = RUNFILES / "prod/marathon-haproxy"
 
 
-@dataclasses.dataclass
-class Reply:
-    status: int  # 0 if the connection failed; `body` then has the error.
-    headers: dict[str, str]
-    body: str
-
-    def __getitem__(self, key: str) -> Any:
-        return json.loads(self.body)[key] if self.status == 200 else None
-
-
-def exchange(connection: http.client.HTTPConnection, method: str, path: str,
-             headers: dict[str, str]) -> Reply:
-    try:
-        connection.request(method, path, "x" if method == "POST" else None,
-                           headers)
-        response = connection.getresponse()
-        return Reply(response.status,
-                     {k.lower(): v for k, v in response.getheaders()},
-                     response.read().decode())
-    except (OSError, http.client.HTTPException) as error:
-        connection.close()
-        return Reply(0, {}, repr(error))
-
-
 def fetch(port: int, path: str = "/", tls: ssl.SSLContext | None = None,
-          **headers: str) -> Reply:
-    connection = (
-        http.client.HTTPSConnection(HOST, port, timeout=30, context=tls)
-        if tls else http.client.HTTPConnection(HOST, port, timeout=30))
-    try:
-        return exchange(connection, "GET", path, headers)
-    finally:
-        connection.close()
+          **headers: str) -> http_client.Response:
+    """The status is 0 if the connection failed."""
+    return http_client.try_request((HOST, port), "GET", path, None, headers,
+                                   timeout=30, tls=tls)
 
 
 class Load:
     """Sends GET and POST requests without a pause and without retries."""
 
     def __init__(self, ports: list[int], keep_alive: bool) -> None:
-        self.replies: list[Reply] = []
+        self.replies: list[http_client.Response] = []
         self._keep_alive = keep_alive
         self._done = threading.Event()
         self._threads = [
@@ -72,14 +41,19 @@ class Load:
         for thread in self._threads:
             thread.join()
 
-    def failures(self) -> list[Reply]:
+    def failures(self) -> list[http_client.Response]:
         return [reply for reply in self.replies if reply.status != 200]
 
     def _run(self, port: int, method: str) -> None:
-        connection = http.client.HTTPConnection(HOST, port, timeout=30)
+        connection = http_client.connect((HOST, port), timeout=30)
+        body = b"x" if method == "POST" else None
         while not self._done.is_set():
-            self.replies.append(exchange(connection, method, "/", {}))
-            if not self._keep_alive:
+            try:
+                reply = http_client.exchange(connection, method, "/", body)
+            except OSError as error:
+                reply = http_client.failure(error)
+            self.replies.append(reply)
+            if not self._keep_alive or reply.status == 0:
                 connection.close()
         connection.close()
 

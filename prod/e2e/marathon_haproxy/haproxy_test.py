@@ -60,8 +60,12 @@ class HaproxyTest(fixture.MarathonTest):
 
         def all_answer():
             seen.clear()
-            seen.update(fetch(port)["port"] for _ in range(2 * instances + 2))
-            return None not in seen and len(seen) == instances
+            for _ in range(2 * instances + 2):
+                reply = fetch(port)
+                if reply.status != 200:
+                    return False
+                seen.add(reply.json["port"])
+            return len(seen) == instances
 
         await_true("%d instances answer" % instances, all_answer)
         return seen
@@ -82,8 +86,8 @@ class HaproxyTest(fixture.MarathonTest):
             deploy("2")
         for load in fresh, kept:
             self.assertEqual(load.failures(), [])
-            self.assertEqual(load.replies[0]["revision"], "1")
-            self.assertEqual(load.replies[-1]["revision"], "2")
+            self.assertEqual(load.replies[0].json["revision"], "1")
+            self.assertEqual(load.replies[-1].json["revision"], "2")
         self.assertEqual(self.bridge.count_in_log("reloaded HAProxy"), reloads)
 
     def test_only_healthy_instances_get_traffic_and_keep_their_clients(self):
@@ -92,8 +96,9 @@ class HaproxyTest(fixture.MarathonTest):
         first = fetch(self.ports[0])
         cookie = first.headers["set-cookie"].partition(";")[0]
         self.assertEqual(
-            {fetch(self.ports[0], Cookie=cookie)["port"] for _ in range(6)},
-            {first["port"]})
+            {fetch(self.ports[0], Cookie=cookie).json["port"]
+             for _ in range(6)},
+            {first.json["port"]})
         (self.folder / str(sick)).touch()
         self.assertEqual(self.await_service(self.ports[0], 1), {well})
         (self.folder / str(sick)).unlink()
@@ -115,16 +120,16 @@ class HaproxyTest(fixture.MarathonTest):
         self.await_service(self.ports[1])
         await_true("TLS", lambda: fetch(self.ports[3], tls=tls).status == 200)
 
-        site = fetch(http, "/x", Host="b.TEST:%d" % http)
+        site = fetch(http, "/x", Host="b.TEST:%d" % http).json
         self.assertEqual((site["revision"], site["scheme"]), ("site", "http"))
         api = fetch(https, "/v1.0/x?y", tls, Host="a.test")
-        self.assertEqual((api["revision"], api["path"], api["scheme"]),
-                         ("api", "/x?y", "https"))
+        self.assertEqual([api.json[k] for k in ("revision", "path", "scheme")],
+                         ["api", "/x?y", "https"])
         self.assertIn("strict-transport-security", api.headers)
         redirect = fetch(http, "/v1.0/x", Host="a.test")
         self.assertEqual(redirect.headers["location"],
                          "https://a.test:%d/v1.0/x" % https)
-        self.assertEqual(fetch(http, "/v1.0", Host="b.test")["revision"],
+        self.assertEqual(fetch(http, "/v1.0", Host="b.test").json["revision"],
                          "site")
         self.assertEqual(fetch(http, Host="c.test").status, 403)
         self.assertEqual(fetch(self.ports[2]).status, 403)

@@ -7,7 +7,6 @@ between two comments in its page: <!-- begin NAME --> and <!-- end -->.
 """
 
 import dataclasses
-import http.client
 import pathlib
 import re
 import sys
@@ -15,6 +14,7 @@ from collections.abc import Iterable
 
 from prod.e2e.harness.framework import get_json
 from prod.e2e.images.single_agent import SingleAgent
+from prod.local import http_client
 
 Address = tuple[str, int]
 PAGES = [pathlib.Path("docs/reference/metrics.md"),
@@ -33,15 +33,7 @@ class Metric:
 
 
 def get_text(address: Address, path: str) -> str:
-    connection = http.client.HTTPConnection(*address, timeout=60)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        if response.status != 200:
-            raise RuntimeError("%s answered %d" % (path, response.status))
-        return response.read().decode()
-    finally:
-        connection.close()
+    return http_client.request(address, "GET", path).check().text
 
 
 def metrics_of(address: Address) -> list[Metric]:

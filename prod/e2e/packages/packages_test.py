@@ -1,4 +1,4 @@
-"""The life of the packages on one host: install, upgrade, remove, purge."""
+"""Installs, upgrades, removes and purges the packages on one host."""
 
 import subprocess
 import unittest

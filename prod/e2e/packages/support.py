@@ -7,15 +7,14 @@ import sys
 import threading
 import time
 import unittest
-import urllib.request
 from collections.abc import Callable
 from typing import Any, TypeVar
 
 from prod.deb import build, version
 from prod.e2e.packages import machine
+from prod.local import http_client
 
 _T = TypeVar("_T")
-_OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def require_root() -> None:
@@ -46,9 +45,7 @@ def save_journal(test: unittest.TestCase, host: machine.Machine) -> None:
 
 
 def get(url: str) -> str:
-    with _OPENER.open(url, timeout=30) as response:
-        text: str = response.read().decode()
-    return text
+    return http_client.fetch(url, timeout=30).text
 
 
 def get_json(url: str) -> Any:

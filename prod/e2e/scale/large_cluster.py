@@ -12,7 +12,6 @@ their tasks when they register again: after a failover, or at once with
 """
 
 import dataclasses
-import http.client
 import json
 import os
 import pathlib
@@ -26,6 +25,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
+from prod.local import http_client
 
 MASTERS = 3
 # A process with many more agents misses their handshake timeouts on a busy
@@ -40,7 +40,7 @@ def now() -> float:
 
 
 def descriptors_needed(agents: int) -> int:
-    """By the leader, which half of the agents also ask who leads."""
+    """By the leader, which also serves the detectors of half the agents."""
     return agents * 3 // 2 + 1000
 
 
@@ -77,24 +77,16 @@ class Master:
         self.process.kill()
         self.process.wait()
 
-    def connect(self, timeout: float = 120) -> http.client.HTTPConnection:
-        return http.client.HTTPConnection(HOST, self.port, timeout=timeout)
+    def connect(self, timeout: float = 120) -> http_client.Connection:
+        return http_client.connect((HOST, self.port), timeout)
 
     def request(self, path: str, call: Any = None,
                 accept: str = "application/json") -> tuple[int, bytes]:
         """POSTs `call` if there is one. The status is 0 without an answer."""
-        connection = self.connect()
-        try:
-            connection.request(
-                "GET" if call is None else "POST", path,
-                None if call is None else json.dumps(call),
-                {"Content-Type": "application/json", "Accept": accept})
-            response = connection.getresponse()
-            return response.status, response.read()
-        except (OSError, http.client.HTTPException):
-            return 0, b""
-        finally:
-            connection.close()
+        response = http_client.try_request(
+            (HOST, self.port), "GET" if call is None else "POST", path, call,
+            {"Accept": accept}, timeout=120)
+        return response.status, response.body
 
     def metrics(self) -> dict[str, float]:
         """Empty if the master does not answer."""

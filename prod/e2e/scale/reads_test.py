@@ -8,6 +8,7 @@ from prod.e2e.harness.framework import Framework, read_record
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.scale.large_cluster import (PATIENCE_SECONDS, LargeCluster,
                                           Pollers)
+from prod.local import http_client
 
 READS = ["/state"] * 4 + ["/tasks?limit=-1", "/frameworks", "/slaves",
                           "/state-summary", "GET_STATE", "GET_AGENTS"]
@@ -36,10 +37,8 @@ class ReadsTest(unittest.TestCase):
     def send(self, path, call=None, **headers):
         connection = self.leader.connect()
         self.addCleanup(connection.close)
-        connection.request("POST" if call else "GET", path,
-                           call and json.dumps(call),
-                           {"Content-Type": "application/json", **headers})
-        response = connection.getresponse()
+        response = http_client.send(connection, "POST" if call else "GET", path,
+                                    call, headers)
         self.assertEqual(response.status, 200)
         return response
 

@@ -6,6 +6,7 @@ import signal
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.security.secured_cluster import (
     ANONYMOUS, GUEST, VIEWER, SecuredClusterTest, basic, edit_json)
+from prod.local import http_client
 
 TOKEN = "MESOS_EXECUTOR_AUTHENTICATION_TOKEN"
 
@@ -145,10 +146,8 @@ class ClusterTest(SecuredClusterTest):
                                  status)
 
     def test_an_event_stream_is_filtered_and_ends_with_its_acl(self):
-        connection = self.connect(self.master)
-        connection.request("POST", "/api/v1", '{"type":"SUBSCRIBE"}',
-                           {"Content-Type": "application/json", **VIEWER})
-        stream = connection.getresponse()
+        stream = http_client.send(self.connect(self.master), "POST", "/api/v1",
+                                  {"type": "SUBSCRIBE"}, VIEWER)
         for user in "root", "nobody":
             self.start_task("new-" + user, "--user=" + user)
         seen = b""

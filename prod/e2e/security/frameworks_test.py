@@ -1,9 +1,9 @@
 """What an authenticated framework, and its executors, may not do."""
-import json
 
 from prod.e2e.harness.framework import read_record
 from prod.e2e.harness.harness import await_true
 from prod.e2e.security.secured_cluster import SecuredClusterTest, basic
+from prod.local import http_client
 
 
 def scalar(name, value, **fields):
@@ -17,13 +17,13 @@ class FrameworksTest(SecuredClusterTest):
         self.chronos = basic(
             "chronos", (self.files / "chronos/secret").read_text().strip())
         connection = self.connect(self.port)
-        connection.request("POST", "/api/v1/scheduler", json.dumps({
+        subscribe = {
             "type": "SUBSCRIBE", "subscribe": {"framework_info": {
                 "name": "f", "user": "root", "roles": ["eng"], "capabilities": [
                     {"type": "MULTI_ROLE"},
-                    {"type": "RESERVATION_REFINEMENT"}]}}}),
-            {"Content-Type": "application/json", **self.chronos})
-        self.stream = connection.getresponse()
+                    {"type": "RESERVATION_REFINEMENT"}]}}}
+        self.stream = http_client.send(
+            connection, "POST", "/api/v1/scheduler", subscribe, self.chronos)
         self.addCleanup(self.stream.close)
         self.id = self.event("SUBSCRIBED")["framework_id"]
         [self.offer] = self.event("OFFERS")["offers"]

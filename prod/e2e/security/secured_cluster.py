@@ -1,7 +1,5 @@
 """A local cluster with what `mesos security init` writes, and more users."""
 import base64
-import dataclasses
-import http.client
 import json
 import os
 import pathlib
@@ -14,6 +12,7 @@ from typing import Any, Callable, Mapping, Optional
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.local import cluster as local
+from prod.local import http_client
 
 PROGRAMS = RUNFILES / "prod"
 Json = dict[str, Any]
@@ -32,18 +31,6 @@ def basic(principal: str, secret: str) -> Headers:
 
 GUEST = basic("guest", "secret of guest")
 VIEWER = basic("viewer", "secret of viewer")
-
-
-@dataclasses.dataclass
-class Answer:
-    status: int
-    headers: http.client.HTTPMessage
-    text: str
-
-    @property
-    def json(self) -> Any:
-        assert self.status < 300, (self.status, self.text)
-        return json.loads(self.text)
 
 
 def edit_json(path: pathlib.Path) -> tuple[Json, Callable[[], int]]:
@@ -109,32 +96,29 @@ class SecuredClusterTest(unittest.TestCase):
         """The port of the leader."""
         return int(self.layout.master_port(self.cluster.await_leader()))
 
-    def connect(self, port: int) -> http.client.HTTPSConnection:
+    def connect(self, port: int) -> http_client.Connection:
         context = ssl.create_default_context(cafile=self.files / "admin/ca.pem")
-        connection = http.client.HTTPSConnection(HOST, port, timeout=60,
-                                                 context=context)
+        connection = http_client.connect((HOST, port), tls=context)
         self.addCleanup(connection.close)
         return connection
 
     def ask(self, port: int, path: str, caller: Headers, method: str = "GET",
-            body: Any = None, **headers: str) -> Answer:
-        """Of a stream that never ends, the text is empty."""
-        if body is not None and not isinstance(body, (str, bytes)):
-            body = json.dumps(body)
+            body: Any = None, **headers: str) -> http_client.Response:
+        """The body is empty if the response is an endless stream."""
         connection = self.connect(port)
-        connection.request(method, path, body, {
-            "Content-Type": "application/json", "Accept": "application/json",
-            **caller,
+        payload = body.encode() if isinstance(body, str) else body
+        response = http_client.send(connection, method, path, payload, {
+            "Accept": "application/json", **caller,
             **{name.replace("_", "-"): headers[name] for name in headers}})
-        response = connection.getresponse()
         endless = response.status == 200 and response.length is None and (
             "events" in path or "SUBSCRIBE" in str(body))
-        text = "" if endless else response.read().decode(errors="replace")
+        content = b"" if endless else response.read()
         connection.close()
-        return Answer(response.status, response.headers, text)
+        return http_client.Response(response.status, response.headers, content)
 
     def call(self, port: int, caller: Headers, kind: str,
-             body: Optional[Json] = None, **headers: str) -> Answer:
+             body: Optional[Json] = None,
+             **headers: str) -> http_client.Response:
         """One call of the operator API."""
         call: Json = {"type": kind}
         if body is not None:

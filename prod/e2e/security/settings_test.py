@@ -2,10 +2,10 @@
 import json
 import stat
 import subprocess
-import urllib.error
-import urllib.request
 
 from prod.e2e.configuration.daemons import PROGRAMS, DaemonTest, environment
+from prod.e2e.harness.harness import HOST
+from prod.local import http_client
 
 
 class SettingsTest(DaemonTest):
@@ -93,17 +93,13 @@ class SettingsTest(DaemonTest):
     def test_another_site_changes_nothing_without_authentication(self):
         master = self.master()
         master.await_log("leading, in epoch")
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
         def status(path, body=None, **headers):
-            request = urllib.request.Request(
-                f"http://{master.address}{path}", body, headers)
-            try:
-                with opener.open(request, timeout=30) as response:
-                    return response.status
-            except urllib.error.HTTPError as error:
-                with error:
-                    return error.code
+            if body:
+                headers["Content-Type"] = "application/x-www-form-urlencoded"
+            return http_client.request((HOST, master.port),
+                                       "POST" if body else "GET", path, body,
+                                       headers).status
 
         quota = json.dumps({"role": "r", "force": True, "guarantee": [
             {"name": "cpus", "type": "SCALAR", "scalar": {"value": 1}}

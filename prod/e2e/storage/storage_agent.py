@@ -1,5 +1,4 @@
 """An agent with three kinds of disks, and a framework of the role "db"."""
-import http.client
 import json
 import signal
 from typing import Any
@@ -7,6 +6,7 @@ from typing import Any
 from prod.e2e.harness.framework import get_json
 from prod.e2e.harness.harness import await_true
 from prod.e2e.images.single_agent import Json, SingleAgent
+from prod.local import http_client
 
 ROLE = "db"
 
@@ -30,14 +30,8 @@ def as_volume(disk: Json, name: str) -> Json:
 
 
 def post(address: tuple[str, int], path: str, body: Any) -> tuple[int, str]:
-    connection = http.client.HTTPConnection(*address, timeout=30)
-    try:
-        connection.request("POST", path, json.dumps(body),
-                           {"Content-Type": "application/json"})
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
+    response = http_client.request(address, "POST", path, body)
+    return response.status, response.text
 
 
 class StorageAgent(SingleAgent):

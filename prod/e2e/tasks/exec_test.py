@@ -1,7 +1,6 @@
 """`mesos exec`, `mesos logs` and the attach calls on real processes."""
 import base64
 import fcntl
-import http.client
 import json
 import os
 import random
@@ -15,6 +14,7 @@ import unittest
 from prod.e2e.harness.framework import get_json, read_record
 from prod.e2e.harness.harness import await_true
 from prod.e2e.tasks.task_cluster import MESOS, TaskTest, task
+from prod.local import http_client
 
 CANNOT_RUN = 125
 
@@ -120,13 +120,12 @@ class CommandTest(TaskTest):
     # The rest speaks JSON, in the way of the Mesos and DC/OS CLIs.
 
     def post(self, body, headers):
-        connection = http.client.HTTPConnection(*self.agent, timeout=60)
+        connection = http_client.connect(self.agent)
         self.addCleanup(connection.close)
-        connection.request("POST", "/api/v1", body, headers)
-        return connection.getresponse()
+        return http_client.send(connection, "POST", "/api/v1", body, headers)
 
     def call(self, kind, accept="application/json", **fields):
-        return self.post(json.dumps({"type": kind, kind.lower(): fields}), {
+        return self.post({"type": kind, kind.lower(): fields}, {
             "Content-Type": "application/json", "Accept": accept,
             "Message-Accept": "application/json"})
 

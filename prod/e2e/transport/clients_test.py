@@ -1,21 +1,20 @@
 """What existing clients of Mesos rely on in the HTTP server."""
-import http.client
 import socket
 
 from prod.e2e.configuration.daemons import DaemonTest
 from prod.e2e.harness.framework import Framework
 from prod.e2e.harness.harness import HOST
+from prod.local import http_client
 
 
 class ClientsTest(DaemonTest):
     def connect(self, daemon):
-        connection = http.client.HTTPConnection(HOST, daemon.port, timeout=60)
+        connection = http_client.connect((HOST, daemon.port))
         self.addCleanup(connection.close)
         return connection
 
     def get(self, connection, target):
-        connection.request("GET", target)
-        return connection.getresponse().read().decode()
+        return http_client.exchange(connection, "GET", target).text
 
     def test_idle_connections_are_shed_when_descriptors_run_out(self):
         master = self.master(wrapper=["prlimit", "--nofile=256:256"])
