@@ -16,17 +16,15 @@
 #include <cstdio>
 #include <deque>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/flags/flags.h"
+#include "core/master/testing/fake_agent.h"
 #include "core/resources/resources.h"
 #include "core/scheduler/scheduler.h"
-#include "core/wire/agent.pb.h"
-#include "core/wire/link.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
@@ -41,82 +39,61 @@ using mesos::v1::scheduler::Event;
 constexpr char kAgentResources[] = "cpus:10;mem:6400";
 constexpr char kTaskResources[] = "cpus:0.1;mem:32";
 
-class ScriptedAgent final : private wire::Dialer::Listener {
+class ScriptedAgent final : public master::testing::FakeAgent {
  public:
   ScriptedAgent(io::Environment& environment, const io::Endpoint& master,
-                int number, std::string resources, int& unregistered)
-      : random_(environment.random()),
-        // The master never connects to an agent.
-        address_{"127.0.0.1", static_cast<uint16_t>(1 + number)},
-        resources_(std::move(resources)),
+                int number, const std::string& resources, int& unregistered)
+      : FakeAgent(environment,
+                  {"127.0.0.1", static_cast<uint16_t>(1 + number)}),
         unregistered_(unregistered) {
-    dialer_ = wire::NewDialer(
-        environment.clock(), environment.network(), master,
-        [this] {
-          wire::Handshake handshake;
-          handshake.purpose = wire::Purpose::kAgent;
-          handshake.address = address_;
-          return handshake;
-        },
-        wire::Dialer::Options{}, random_.Next(), this);
+    info.set_hostname(absl::StrCat("agent", info.port()));
+    SetResources(resources);
+    Dial(master, environment.random().Next());
   }
 
  private:
-  void OnUp(const wire::Handshake&) override {
-    wire::AgentMessage message;
-    message.mutable_register_agent()->set_version("1.12.0");
-    auto& info = *message.mutable_register_agent()->mutable_agent_info();
-    info.set_hostname(absl::StrCat("agent", address_.port));
-    info.set_port(address_.port);
-    Resources::ParseText(resources_)->ToProto(info.mutable_resources());
-    dialer_->Send(message.SerializeAsString());
-  }
-
-  void OnDown(const absl::Status& reason) override {
+  void OnDisconnected(const absl::Status& reason) override {
     LOG(FATAL) << "an agent has lost the master: " << reason;
   }
 
-  void OnMessage(absl::string_view payload) override {
-    wire::AgentMessage in;
-    CHECK(in.ParseFromArray(payload.data(), static_cast<int>(payload.size())));
-    wire::AgentMessage out;
-    if (in.has_ping()) {
-      out.mutable_pong();
-    } else if (in.has_run_task()) {
-      const wire::RunTask& run = in.run_task();
-      wire::StatusUpdate& update = *out.mutable_status_update();
-      *update.mutable_framework_id() = run.framework_info().id();
-      *update.mutable_launch() = run.launch();
-      mesos::v1::TaskStatus& status = *update.mutable_status();
-      *status.mutable_task_id() = run.task().task_id();
-      *status.mutable_agent_id() = run.task().agent_id();
-      status.set_state(mesos::v1::TASK_RUNNING);
-      status.set_uuid(random_.UuidBytes());
-      running_[status.task_id().value()] = out.SerializeAsString();
-    } else if (in.has_kill_task()) {
-      const auto task = running_.extract(in.kill_task().task_id().value());
-      if (task.empty()) return;
-      CHECK(out.ParseFromString(task.mapped()));
-      mesos::v1::TaskStatus& status =
-          *out.mutable_status_update()->mutable_status();
-      status.set_state(mesos::v1::TASK_KILLED);
-      status.set_uuid(random_.UuidBytes());
-    } else {
-      if (in.has_agent_registered() && --unregistered_ == 0) {
-        std::puts("registered");
-        std::fflush(stdout);
-      }
-      return;
-    }
-    dialer_->Send(out.SerializeAsString());
+  void OnRegistered(const std::string& id, const wire::LeaderTerm& term,
+                    io::Duration ping_timeout) override {
+    FakeAgent::OnRegistered(id, term, ping_timeout);
+    if (--unregistered_ != 0) return;
+    std::puts("registered");
+    std::fflush(stdout);
   }
 
-  io::Random& random_;
-  const io::Endpoint address_;
-  const std::string resources_;
-  std::map<std::string, std::string> running_;  // The last update, by task id.
+  void OnCommand(const wire::AgentMessage& message) override {
+    if (message.has_run_task()) {
+      const wire::RunTask& run = message.run_task();
+      const std::string& task_id = run.task().task_id().value();
+      running_[task_id] = run.launch();
+      Report(run.framework_info().id(), task_id, run.launch(),
+             mesos::v1::TASK_RUNNING);
+    } else if (message.has_kill_task()) {
+      const wire::KillTask& kill = message.kill_task();
+      const auto task = running_.extract(kill.task_id().value());
+      if (task.empty()) return;
+      Report(kill.framework_id(), task.key(), task.mapped(),
+             mesos::v1::TASK_KILLED);
+    }
+  }
+
+  void Report(const mesos::v1::FrameworkID& framework_id,
+              const std::string& task_id, const wire::Launch& launch,
+              mesos::v1::TaskState state) {
+    wire::AgentMessage message =
+        MakeUpdate(framework_id.value(), task_id, state,
+                   environment().random().UuidBytes());
+    wire::StatusUpdate& update = *message.mutable_status_update();
+    *update.mutable_launch() = launch;
+    *update.mutable_status()->mutable_agent_id() = info.id();
+    Send(message);
+  }
+
+  std::map<std::string, wire::Launch> running_;  // By task id.
   int& unregistered_;
-  std::unique_ptr<wire::Dialer> dialer_;
 };
 
 class BareFramework final : public scheduler::Scheduler {

@@ -35,7 +35,7 @@ class AnswerStream final : public http::Stream {
     return true;
   }
   size_t queued_bytes() const override { return end_->bytes.size(); }
-  // Everything is taken at once.
+  // Write() accepts everything, so no writer has to wait.
   void OnWritable(std::function<void()>) override {}
   void Close() override { end_->closed = true; }
   void OnClosed(std::function<void()> callback) override {
@@ -85,7 +85,8 @@ MasterOptions WithDefaults(MasterOptions options) {
 
 }  // namespace
 
-std::unique_ptr<io::WorkQueue> HarnessEnvironment::NewWorkQueue(absl::string_view) {
+std::unique_ptr<io::WorkQueue> HarnessEnvironment::NewWorkQueue(
+    absl::string_view) {
   return std::make_unique<InlineWorkQueue>();
 }
 io::Network& HarnessEnvironment::network() { LOG(FATAL) << "unused"; }
@@ -98,7 +99,7 @@ void HarnessEnvironment::Exit(int code, absl::string_view message) {
 
 void FakeRegistry::Apply(registry::Operation operation, OnApplied done) {
   ++asked_;
-  if (!refusal_.ok()) return done(refusal_);
+  if (!rejection_.ok()) return done(rejection_);
   pending_.push_back({std::move(operation), std::move(done)});
   if (!held_) {
     timer_ = clock_.RunAfter(io::Duration::zero(), [this] { Drain(); });
@@ -162,8 +163,10 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
       scheduler_api_(context_, offers_, tasks_, frameworks_),
       operator_api_(context_, agents_, frameworks_, roles_, files_),
       endpoints_(
-          context_, standing_,
-          [this] { return MakeQuorumReport(log_, standing_, context_.info); },
+          context_, leadership_state_,
+          [this] {
+            return MakeQuorumReport(log_, leadership_state_, context_.info);
+          },
           nullptr, scheduler_api_, operator_api_, files_),
       maintenance_(context_, offers_, tasks_, agents_, endpoints_) {
   AddOperationApi(endpoints_, context_, operations_);
@@ -182,15 +185,15 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
   context_.elected_time = environment_.clock().WallNow();
   context_.term.set_cluster_id("0123456789abcdef");
   context_.term.set_epoch(42);
-  standing_.phase = LeadershipState::Phase::kLeading;
-  standing_.epoch = 42;
-  standing_.leader = context_.info;
+  leadership_state_.phase = LeadershipState::Phase::kLeading;
+  leadership_state_.epoch = 42;
+  leadership_state_.leader = context_.info;
   log_.state = log::LogStatus::State::kLeading;
   log_.voting = true;
   log_.member_id = "self";
   log_.members = {log_.member_id};
   RegisterMetrics(context_, [this] {
-    return standing_.phase == LeadershipState::Phase::kLeading;
+    return leadership_state_.phase == LeadershipState::Phase::kLeading;
   });
   frameworks_.Start();
   maintenance_.Start();
@@ -230,7 +233,7 @@ http::Response Harness::Send(http::Request request) {
   auto stream = std::make_shared<StreamEnd>();
   http::Response response = Send(std::move(request), stream);
   response.body += stream->bytes;
-  // Whoever asks this way does not stay.
+  // This client disconnects instead of following a stream.
   if (stream->on_peer_left && !stream->closed) {
     stream->on_peer_left();
     Run();
@@ -292,18 +295,12 @@ class TestAgent::FakeLink final : public wire::Link {
 };
 
 TestAgent::TestAgent(Harness& harness, std::string ip, uint16_t port)
-    : harness_(harness), address_{std::move(ip), port} {
-  info.set_hostname(absl::StrCat("host-", address_.ip));
-  info.set_port(port);
-}
+    : FakeAgentState({std::move(ip), port}), harness_(harness) {}
 TestAgent::~TestAgent() = default;
 
 void TestAgent::Connect() {
-  wire::Handshake handshake;
-  handshake.purpose = wire::Purpose::kAgent;
-  handshake.address = address_;
   ends_ = std::make_shared<Ends>();
-  harness_.agents().Accept(std::make_unique<FakeLink>(ends_, handshake));
+  harness_.agents().Accept(std::make_unique<FakeLink>(ends_, MakeHandshake()));
 }
 
 void TestAgent::Break() {
@@ -323,15 +320,8 @@ void TestAgent::Send(const wire::AgentMessage& message) {
 
 void TestAgent::Register(const std::string& resources) {
   if (!connected()) Connect();
-  info.clear_resources();
-  Resources::ParseText(resources)->ToProto(info.mutable_resources());
-  wire::AgentMessage message;
-  *message.mutable_register_agent()->mutable_agent_info() = info;
-  message.mutable_register_agent()->set_version(kVersion);
-  for (const std::string& capability : capabilities) {
-    message.mutable_register_agent()->add_capabilities(capability);
-  }
-  Send(message);
+  SetResources(resources);
+  Send(MakeRegistration());
   for (const wire::AgentMessage& answer : ends_->sent) {
     if (!answer.has_agent_registered()) continue;
     *info.mutable_id() = answer.agent_registered().agent_id();
@@ -340,36 +330,17 @@ void TestAgent::Register(const std::string& resources) {
 
 void TestAgent::Reregister() {
   if (!connected()) Connect();
-  wire::AgentMessage message;
-  *message.mutable_reregister_agent() = listing;
-  *message.mutable_reregister_agent()->mutable_agent_info() = info;
-  message.mutable_reregister_agent()->set_version(kVersion);
-  for (const std::string& capability : capabilities) {
-    message.mutable_reregister_agent()->add_capabilities(capability);
-  }
-  Send(message);
+  Send(MakeReregistration());
 }
 
-void TestAgent::SendPong() {
-  wire::AgentMessage message;
-  message.mutable_pong();
-  Send(message);
-}
+void TestAgent::SendPong() { Send(MakePong()); }
 
 std::string TestAgent::SendUpdate(const std::string& framework_id,
                                   const std::string& task_id,
                                   mesos::v1::TaskState state) {
-  wire::AgentMessage message;
-  wire::StatusUpdate& update = *message.mutable_status_update();
-  update.mutable_framework_id()->set_value(framework_id);
-  mesos::v1::TaskStatus& status = *update.mutable_status();
-  status.mutable_task_id()->set_value(task_id);
-  status.set_state(state);
-  status.set_source(mesos::v1::TaskStatus::SOURCE_EXECUTOR);
   std::string uuid = absl::StrCat("uuid-", ++updates_);
   uuid.resize(16, '.');
-  status.set_uuid(uuid);
-  Send(message);
+  Send(MakeUpdate(framework_id, task_id, state, uuid));
   return uuid;
 }
 

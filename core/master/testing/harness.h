@@ -1,6 +1,6 @@
 // A leading master without its log and its port, for tests: frameworks and
-// operators speak to it in HTTP messages, agents over links in memory, and the
-// registry writes when it is told to.
+// operators send it HTTP messages, agents use in-memory links, and the test
+// controls when registry writes complete.
 //
 //   Harness master;
 //   TestAgent agent(master, "10.0.0.2");
@@ -36,6 +36,7 @@
 #include "core/master/roles/role_settings.h"
 #include "core/master/state/context.h"
 #include "core/master/tasks/tasks.h"
+#include "core/master/testing/fake_agent.h"
 #include "core/wire/link.h"
 
 namespace quorate::master::testing {
@@ -45,7 +46,7 @@ class HarnessEnvironment final : public io::Environment {
   http::testing::FakeClock& clock() override { return clock_; }
   io::Random& random() override { return random_; }
   std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view name) override;
-  // Not used by what is tested.
+  // The code under test does not use these; a call is fatal.
   io::Network& network() override;
   io::Disk& disk() override;
   io::Coordination& coordination() override;
@@ -57,7 +58,7 @@ class HarnessEnvironment final : public io::Environment {
   io::SeededRandom random_{7};
 };
 
-// Applies at the next turn of the loop, or when told to.
+// Applies operations at the next turn of the event loop, unless they are held.
 class FakeRegistry final : public RegistryWriter {
  public:
   explicit FakeRegistry(io::Clock& clock) : clock_(clock) {}
@@ -69,18 +70,18 @@ class FakeRegistry final : public RegistryWriter {
   const registry::RegistryState& state() const override { return state_; }
   registry::RegistryState& mutable_state() { return state_; }
 
-  // From now on operations wait, until Release.
+  // Keeps operations pending until Release().
   void Hold() { held_ = true; }
   void Release();
-  // Those that wait longest, now.
+  // Applies that many of the oldest pending operations now.
   void Answer(int operations);
-  // From now on nothing is tried, for that reason; OK ends this.
-  void Refuse(absl::Status reason) { refusal_ = std::move(reason); }
-  // Leadership is lost: nobody hears what became of what waits.
+  // Fails every further operation with `reason`; an OK status ends this.
+  void Refuse(absl::Status reason) { rejection_ = std::move(reason); }
+  // Simulates lost leadership: pending operations never complete.
   void Lose() { pending_.clear(); }
-  // Another master leads, of which this one has not heard.
+  // Simulates an unnoticed newer leader: Confirm() never completes.
   void Depose() { deposed_ = true; }
-  // From now on it does not hold what it is told of frameworks.
+  // Stores a wrong name with every further framework update.
   void Distort() { distorted_ = true; }
   std::vector<std::string> MembersWithoutMaintenance() const override {
     return older_members_;
@@ -88,7 +89,7 @@ class FakeRegistry final : public RegistryWriter {
   void SetOlderMembers(std::vector<std::string> addresses) {
     older_members_ = std::move(addresses);
   }
-  // Operations so far.
+  // The number of calls of Apply() so far.
   int asked() const { return asked_; }
 
  private:
@@ -102,7 +103,7 @@ class FakeRegistry final : public RegistryWriter {
   io::Clock& clock_;
   registry::RegistryState state_;
   bool held_ = false;
-  absl::Status refusal_;
+  absl::Status rejection_;
   bool distorted_ = false;
   bool deposed_ = false;
   int asked_ = 0;
@@ -118,7 +119,7 @@ struct StreamEnd {
   std::function<void()> on_peer_left;
 };
 
-// To a request, perhaps later.
+// The response to a request; empty until the master has sent it.
 struct Answer {
   std::optional<http::Response> response;
   std::shared_ptr<StreamEnd> stream;
@@ -126,22 +127,21 @@ struct Answer {
 
 class Harness {
  public:
-  // Master M1. Agents of the registry may be given; they are those to be
-  // recovered.
+  // Creates master M1, which recovers the `admitted` agents from its registry.
   explicit Harness(MasterOptions options = {},
                    const std::vector<mesos::v1::AgentInfo>& admitted = {});
 
-  // The next leader, which knows what the one before has made durable.
+  // Creates a successor, which starts from the registry of its predecessor.
   Harness(MasterOptions options, const registry::RegistryState& registry,
           const std::string& id = "M2");
 
   // Runs what is due within `time`, by default until after the next allocation,
-  // and checks the books.
+  // and checks the invariants.
   void Run(io::Duration time = std::chrono::milliseconds(5));
 
   Context& context() { return context_; }
-  LeadershipState& standing() { return standing_; }
-  // As of the only member of its log, which leads.
+  LeadershipState& standing() { return leadership_state_; }
+  // Initially the status of a one-member log that this master leads.
   log::LogStatus& log() { return log_; }
   FakeRegistry& registry() { return registry_; }
   Agents& agents() { return agents_; }
@@ -162,7 +162,7 @@ class Harness {
   const MasterOptions options_;
   Context context_;
   FakeRegistry registry_;
-  LeadershipState standing_;
+  LeadershipState leadership_state_;
   log::LogStatus log_;
   Offers offers_;
   Operations operations_;
@@ -177,49 +177,42 @@ class Harness {
   Maintenance maintenance_;
 };
 
-// The operator's call.
+// Returns the operator call MARK_AGENT_GONE.
 http::Request MarkGone(const std::string& agent_id);
 
-class TestAgent {
+// An agent on an in-memory link. It sends nothing unless the test asks it to.
+class TestAgent : public FakeAgentState {
  public:
   TestAgent(Harness& harness, std::string ip, uint16_t port = 5051);
   ~TestAgent();
 
-  // A new link to the master.
+  // Opens a new link to the master.
   void Connect();
-  // The link breaks.
+  // Breaks the link, as a connection reset would.
   void Break();
 
   void Register(const std::string& resources);
-  // With what it has been told to run, unless the test has changed it.
+  // Reports the contents of `listing`.
   void Reregister();
   void Send(const wire::AgentMessage& message);
   void SendPong();
-  // Of `task`, with a new UUID, which is returned.
+  // Sends a status update with a new UUID, and returns the UUID.
   std::string SendUpdate(const std::string& framework_id,
                          const std::string& task_id,
                          mesos::v1::TaskState state);
 
-  // Messages since the last call. A registration gives the agent its id.
+  // Returns the master's messages since the last call.
   std::vector<wire::AgentMessage> Take();
-  // The next message of that kind, dropping what is before it.
+  // Returns the next message of that kind and drops the earlier ones.
   std::optional<wire::AgentMessage> Next(wire::AgentMessage::KindCase kind);
 
-  const std::string& id() const { return info.id().value(); }
   bool connected() const;
-
-  mesos::v1::AgentInfo info;
-  // What it lists when it registers again.
-  wire::ReregisterAgent listing;
-  // None by default, like an agent of the first release.
-  std::vector<std::string> capabilities;
 
  private:
   class FakeLink;
   struct Ends;
 
   Harness& harness_;
-  const io::Endpoint address_;
   std::shared_ptr<Ends> ends_;
   int updates_ = 0;
 };
@@ -229,15 +222,15 @@ class TestFramework {
   using Call = mesos::v1::scheduler::Call;
   using Event = mesos::v1::scheduler::Event;
 
-  // Named, of user "root", with role "*" and MULTI_ROLE.
+  // The framework is named "test" and has user "root", role "*" and MULTI_ROLE.
   explicit TestFramework(Harness& harness);
 
-  // Events go to a new stream; an id that it was given is used again.
+  // Opens a new event stream, with the id of an earlier subscription if any.
   http::Response Subscribe();
   void Disconnect();
 
   http::Response Send(Call call);
-  // Takes the offers and launches tasks of these ids, each with `resources`.
+  // Accepts the offers and launches tasks of these ids, each with `resources`.
   http::Response Launch(const std::vector<mesos::v1::Offer>& offers,
                         const std::vector<std::string>& task_ids,
                         const std::string& resources);
@@ -246,9 +239,9 @@ class TestFramework {
                                const std::string& resources) const;
   http::Response Acknowledge(const mesos::v1::TaskStatus& status);
 
-  // Events since the last call, without heartbeats.
+  // Returns the events since the last call, without heartbeats.
   std::vector<Event> Take();
-  // Those of one kind; the others are dropped.
+  // These return the events of one kind and drop the others.
   std::vector<mesos::v1::Offer> TakeOffers();
   std::vector<mesos::v1::TaskStatus> TakeUpdates();
 

@@ -33,7 +33,7 @@ inline http::Request OperatorCall(const std::string& type,
                                "}}")};
 }
 
-// The same with the member "agent_id".
+// Like OperatorCall(), with the additional member "agent_id".
 inline http::Request AgentCall(const std::string& type,
                                const std::string& agent_id,
                                const std::string& members = "") {
@@ -42,7 +42,7 @@ inline http::Request AgentCall(const std::string& type,
                          members.empty() ? "" : ",", members));
 }
 
-// "400 Unknown agent".
+// Returns the status and the body, for example "400 Unknown agent".
 inline std::string Outcome(const http::Response& response) {
   return absl::StrCat(response.status, " ", response.body);
 }

@@ -1,5 +1,5 @@
 // Many agents in one process, over real sockets: each finds the leader,
-// registers, answers pings and comes back after a fail-over as mesos-agent
+// registers, answers pings and comes back after a failover as mesos-agent
 // does, with tasks that it only claims to run.
 //
 //   agents --master=10.0.0.1:5050,10.0.0.2:5050 --count=1000 --tasks=10
@@ -7,13 +7,12 @@
 // On standard output, a line for each registration: seconds of CLOCK_BOOTTIME,
 // "admitted" with the first one and "registered" with each later one, the
 // agent's id, the epoch of the master. An id that was admitted is a fact that
-// the registry must never forget. "disobeyed" is a master of an earlier epoch
+// the registry must never forget. "stale" reports a master of an earlier epoch
 // or of another cluster, "refused" one that wants the agent to shut down.
 
 #include <glog/logging.h>
 #include <sys/resource.h>
 
-#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -26,10 +25,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/api/mesos.pb.h"
+#include "core/base/backoff.h"
 #include "core/election/election.h"
+#include "core/master/testing/fake_agent.h"
 #include "core/resources/resources.h"
-#include "core/wire/agent.pb.h"
-#include "core/wire/link.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
@@ -42,7 +41,7 @@ using mesos::v1::MasterInfo;
 
 constexpr io::Duration kMaxBackoff = std::chrono::minutes(1);
 constexpr io::Duration kFlushInterval = std::chrono::milliseconds(20);
-// Of the ports that agents claim to listen at: nobody connects to them.
+// Agents claim to listen on these ports, but nothing connects to them.
 constexpr uint32_t kPortsPerIp = 60000;
 constexpr char kFramework[] = "agents";
 
@@ -77,7 +76,7 @@ struct Options {
   }
 };
 
-// What all agents share.
+// The settings that all agents share.
 struct Context {
   io::Environment& environment;
   const election::MasterLocation master;
@@ -87,7 +86,7 @@ struct Context {
   const bool report_tasks;
   const Resources resources_of_task;  // Allocated.
 
-  void Tell(const char* what, const std::string& id, uint64_t epoch) const {
+  void Print(const char* what, const std::string& id, uint64_t epoch) const {
     const double now = std::chrono::duration<double>(
                            environment.clock().Now().time_since_epoch())
                            .count();
@@ -95,104 +94,130 @@ struct Context {
   }
 };
 
-class FakeAgent final : private wire::Dialer::Listener {
+// Follows the leader, retries and rejects stale terms as mesos-agent does.
+class FailoverAgent final : private master::testing::FakeAgent {
  public:
-  // `context` outlives it. `number`: no other agent has the same.
-  FakeAgent(const Context& context, uint32_t number)
-      : context_(context),
-        random_(
-            context.environment.random().Split(absl::StrCat("agent ", number))),
-        // Of addresses that nobody routes.
-        address_{absl::StrCat("192.0.2.", 1 + number / kPortsPerIp),
-                 static_cast<uint16_t>(1024 + number % kPortsPerIp)} {
+  // `context` must outlive the agent, and `number` must be unique.
+  FailoverAgent(const Context& context, uint32_t number)
+      : FakeAgent(context.environment, Address(number)),
+        context_(context),
+        random_(environment().random().Split(absl::StrCat("agent ", number))),
+        backoff_(context.backoff, kMaxBackoff) {
+    info.set_hostname(Address(number).ToString());
+    context_.resources.ToProto(info.mutable_resources());
     Detect();
   }
 
-  bool admitted() const { return !id_.empty(); }
+  bool admitted() const { return !id().empty(); }
 
  private:
+  // The range is reserved for documentation and is not routed.
+  static io::Endpoint Address(uint32_t number) {
+    return {absl::StrCat("192.0.2.", 1 + number / kPortsPerIp),
+            static_cast<uint16_t>(1024 + number % kPortsPerIp)};
+  }
+
   void Detect() {
     detector_ = election::NewDetector(
-        context_.environment, context_.master, newest_.cluster_id(),
+        environment(), context_.master, term().cluster_id(),
         [this](const std::optional<MasterInfo>& leader) { OnLeader(leader); });
   }
 
   void OnLeader(const std::optional<MasterInfo>& leader) {
-    if (!leader || (dialer_ && leader->id() == dialed_)) return;
+    if (!leader || (dialing() && leader->id() == dialed_)) return;
     dialed_ = leader->id();
     registered_ = false;
     register_.Cancel();
-    const io::Endpoint to = {leader->address().ip(),
-                             static_cast<uint16_t>(leader->address().port())};
-    dialer_ = wire::NewDialer(
-        context_.environment.clock(), context_.environment.network(), to,
-        [this] {
-          wire::Handshake mine;
-          mine.purpose = wire::Purpose::kAgent;
-          mine.cluster_id = newest_.cluster_id();
-          mine.node_id = id_;
-          mine.address = address_;
-          return mine;
-        },
-        wire::Dialer::Options{}, random_->Next(), this);
+    Dial({leader->address().ip(),
+          static_cast<uint16_t>(leader->address().port())},
+         random_->Next());
   }
 
-  void OnUp(const wire::Handshake&) override {
-    backoff_ = context_.backoff;
-    register_ = context_.environment.clock().RunAfter(
-        random_->Between(io::Duration::zero(), backoff_),
-        [this] { Register(); });
+  void OnConnected() override {
+    backoff_.Reset();
+    RegisterAfter(random_->Between(io::Duration::zero(), backoff_.delay()));
   }
 
-  void OnDown(const absl::Status&) override {
+  void OnDisconnected(const absl::Status&) override {
     registered_ = false;
     register_.Cancel();
     silence_.Cancel();
   }
 
-  void Register();
-  mesos::v1::AgentInfo Info() const;
-  void AddTasks(wire::ReregisterAgent* message) const;
-
-  void OnMessage(absl::string_view payload) override;
-  void OnRegistered(const std::string& id, const wire::LeaderTerm& term,
-                    int64_t ping_timeout_ns);
-  void OnPing();
-  void AwaitPing();
-  bool Accepts(const wire::LeaderTerm& term) const {
-    return !newest_.has_epoch() ||
-           (term.cluster_id() == newest_.cluster_id() &&
-            std::make_pair(term.generation(), term.epoch()) >=
-                std::make_pair(newest_.generation(), newest_.epoch()));
+  void RegisterAfter(io::Duration delay) {
+    register_ =
+        environment().clock().RunAfter(delay, [this] { RegisterAndRetry(); });
   }
+
+  void RegisterAndRetry() {
+    registered_ = false;
+    // The tasks are not kept, because a process may have thousands of agents.
+    if (admitted()) ListTasks();
+    Register();
+    listing = {};
+    RegisterAfter(backoff_.NextWithJitter(*random_));
+  }
+
+  void OnRegistered(const std::string& assigned_id,
+                    const wire::LeaderTerm& offered,
+                    io::Duration ping_timeout) override {
+    if (registered_) return;
+    if (!Accepts(offered))
+      return context_.Print("stale", id(), offered.epoch());
+    const bool first = !admitted();
+    FakeAgent::OnRegistered(assigned_id, offered, ping_timeout);
+    registered_ = true;
+    register_.Cancel();
+    ping_timeout_ = ping_timeout;
+    AwaitPing();
+    context_.Print(first ? "admitted" : "registered", id(), offered.epoch());
+    if (first && context_.report_tasks) RegisterAndRetry();
+  }
+
+  void OnPing(const wire::Ping& ping) override {
+    if (!registered_ || !Accepts(ping.term())) return;
+    AwaitPing();
+    FakeAgent::OnPing(ping);
+    if (ping.connected()) return;
+    backoff_.Reset();
+    RegisterAndRetry();
+  }
+
+  void OnCommand(const wire::AgentMessage& message) override {
+    if (!message.has_shutdown_agent()) return;
+    context_.Print("refused", id(), message.shutdown_agent().term().epoch());
+  }
+
+  void AwaitPing() {
+    silence_ = environment().clock().RunAfter(ping_timeout_, [this] {
+      HangUp();
+      Detect();
+    });
+  }
+
+  bool Accepts(const wire::LeaderTerm& offered) const {
+    return !term().has_epoch() ||
+           (offered.cluster_id() == term().cluster_id() &&
+            std::make_pair(offered.generation(), offered.epoch()) >=
+                std::make_pair(term().generation(), term().epoch()));
+  }
+
+  void ListTasks();
 
   const Context& context_;
   const std::unique_ptr<io::Random> random_;
-  const io::Endpoint address_;
-  std::string id_;
-  wire::LeaderTerm newest_;
   std::unique_ptr<election::Detector> detector_;
-  std::string dialed_;
-  std::unique_ptr<wire::Dialer> dialer_;
+  std::string dialed_;  // The id of the master that was dialed last.
   bool registered_ = false;
-  io::Duration backoff_;
+  Backoff backoff_;
   io::Timer register_;
   io::Duration ping_timeout_;
   io::Timer silence_;
 };
 
-mesos::v1::AgentInfo FakeAgent::Info() const {
-  mesos::v1::AgentInfo info;
-  info.set_hostname(address_.ToString());
-  info.set_port(address_.port);
-  context_.resources.ToProto(info.mutable_resources());
-  if (!id_.empty()) info.mutable_id()->set_value(id_);
-  return info;
-}
-
-void FakeAgent::AddTasks(wire::ReregisterAgent* message) const {
+void FailoverAgent::ListTasks() {
   if (context_.tasks == 0) return;
-  mesos::v1::FrameworkInfo& framework = *message->add_frameworks();
+  mesos::v1::FrameworkInfo& framework = *listing.add_frameworks();
   framework.mutable_id()->set_value(kFramework);
   framework.set_user("nobody");
   framework.set_name(kFramework);
@@ -203,103 +228,27 @@ void FakeAgent::AddTasks(wire::ReregisterAgent* message) const {
   // Longer than any measurement.
   framework.set_failover_timeout(86400);
   for (uint32_t i = 0; i < context_.tasks; ++i) {
-    wire::AgentTask& task = *message->add_tasks();
-    mesos::v1::TaskInfo& info = *task.mutable_task_info();
+    wire::AgentTask& task = *listing.add_tasks();
+    mesos::v1::TaskInfo& claimed = *task.mutable_task_info();
     *task.mutable_framework_id() = framework.id();
-    info.set_name("claimed");
-    info.mutable_task_id()->set_value(absl::StrCat(id_, "-", i));
-    info.mutable_agent_id()->set_value(id_);
-    info.mutable_command()->set_value("sleep 1000");
-    context_.resources_of_task.ToProto(info.mutable_resources());
+    claimed.set_name("claimed");
+    claimed.mutable_task_id()->set_value(absl::StrCat(id(), "-", i));
+    claimed.mutable_agent_id()->set_value(id());
+    claimed.mutable_command()->set_value("sleep 1000");
+    context_.resources_of_task.ToProto(claimed.mutable_resources());
     task.set_state(mesos::v1::TASK_RUNNING);
     task.set_status_update_state(mesos::v1::TASK_RUNNING);
     mesos::v1::TaskStatus& status = *task.add_statuses();
-    *status.mutable_task_id() = info.task_id();
+    *status.mutable_task_id() = claimed.task_id();
     status.set_state(mesos::v1::TASK_RUNNING);
   }
 }
 
-void FakeAgent::Register() {
-  wire::AgentMessage message;
-  if (id_.empty()) {
-    wire::RegisterAgent& wanted = *message.mutable_register_agent();
-    *wanted.mutable_agent_info() = Info();
-    wanted.set_version("1.12.0");
-  } else {
-    wire::ReregisterAgent& wanted = *message.mutable_reregister_agent();
-    *wanted.mutable_agent_info() = Info();
-    wanted.set_version("1.12.0");
-    AddTasks(&wanted);
-  }
-  dialer_->Send(message.SerializeAsString());
-  register_ = context_.environment.clock().RunAfter(
-      random_->Between(backoff_ / 2, backoff_), [this] { Register(); });
-  backoff_ = std::min(2 * backoff_, kMaxBackoff);
-}
-
-void FakeAgent::OnMessage(absl::string_view payload) {
-  wire::AgentMessage message;
-  CHECK(
-      message.ParseFromArray(payload.data(), static_cast<int>(payload.size())));
-  if (message.has_agent_registered()) {
-    const wire::AgentRegistered& answer = message.agent_registered();
-    OnRegistered(answer.agent_id().value(), answer.term(),
-                 answer.ping_timeout_ns());
-  } else if (message.has_agent_reregistered()) {
-    const wire::AgentReregistered& answer = message.agent_reregistered();
-    OnRegistered(answer.agent_id().value(), answer.term(),
-                 answer.ping_timeout_ns());
-  } else if (message.has_ping()) {
-    if (!registered_ || !Accepts(message.ping().term())) return;
-    OnPing();
-    if (message.ping().connected()) return;
-    registered_ = false;
-    backoff_ = context_.backoff;
-    Register();
-  } else if (message.has_shutdown_agent()) {
-    context_.Tell("refused", id_, message.shutdown_agent().term().epoch());
-  }
-}
-
-void FakeAgent::OnRegistered(const std::string& id, const wire::LeaderTerm& term,
-                             int64_t ping_timeout_ns) {
-  if (registered_) return;
-  if (!Accepts(term)) {
-    return context_.Tell("disobeyed", id_, term.epoch());
-  }
-  const bool first = id_.empty();
-  CHECK(first || id == id_) << "the master calls agent " << id_ << " " << id;
-  id_ = id;
-  newest_ = term;
-  registered_ = true;
-  register_.Cancel();
-  ping_timeout_ = io::Duration(ping_timeout_ns);
-  AwaitPing();
-  context_.Tell(first ? "admitted" : "registered", id_, term.epoch());
-  if (!first || !context_.report_tasks) return;
-  registered_ = false;
-  Register();
-}
-
-void FakeAgent::OnPing() {
-  AwaitPing();
-  wire::AgentMessage pong;
-  pong.mutable_pong();
-  dialer_->Send(pong.SerializeAsString());
-}
-
-void FakeAgent::AwaitPing() {
-  silence_ = context_.environment.clock().RunAfter(ping_timeout_, [this] {
-    dialer_.reset();
-    Detect();
-  });
-}
-
 // All agents of this process.
-class Crowd {
+class AgentPool {
  public:
-  // `most`: of agents.
-  Crowd(Context context, const Options& options, uint64_t most)
+  // At most `most` agents may join.
+  AgentPool(Context context, const Options& options, uint64_t most)
       : context_(std::move(context)),
         most_(most),
         first_(options.first),
@@ -311,7 +260,7 @@ class Crowd {
 
  private:
   void Add() {
-    agents_.push_back(std::make_unique<FakeAgent>(
+    agents_.push_back(std::make_unique<FailoverAgent>(
         context_, first_ + static_cast<uint32_t>(agents_.size())));
   }
 
@@ -336,13 +285,13 @@ class Crowd {
   const uint64_t most_;
   const uint32_t first_;
   const io::Duration join_every_;
-  std::vector<std::unique_ptr<FakeAgent>> agents_;
+  std::vector<std::unique_ptr<FailoverAgent>> agents_;
   io::Timer join_;
   io::Timer flush_;
 };
 
-// Two sockets for each agent are more than many systems allow at first. How
-// many agents there can be.
+// Two sockets for each agent are more than many systems allow at first.
+// Raises the limit and returns the number of agents that it allows.
 uint64_t AllowManySockets() {
   rlimit limit = {1 << 18, 1 << 18};
   if (setrlimit(RLIMIT_NOFILE, &limit) != 0) {
@@ -380,17 +329,17 @@ void Main(int argc, char** argv) {
 
   EventLoop loop;
   Environment environment(&loop, {});
-  const Crowd crowd({.environment = environment,
-                     .master = *std::move(master),
-                     .backoff = options.backoff,
-                     .resources = *std::move(resources),
-                     .tasks = options.tasks,
-                     .report_tasks = options.report_tasks,
-                     .resources_of_task = std::move(of_task)},
-                    options, most);
+  const AgentPool pool({.environment = environment,
+                        .master = *std::move(master),
+                        .backoff = options.backoff,
+                        .resources = *std::move(resources),
+                        .tasks = options.tasks,
+                        .report_tasks = options.report_tasks,
+                        .resources_of_task = std::move(of_task)},
+                       options, most);
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
     std::fflush(stdout);
-    environment.Exit(io::kExitOk, "told to stop");
+    environment.Exit(io::kExitOk, "stopped by a signal");
   });
   environment.Run();
 }

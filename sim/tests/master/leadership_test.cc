@@ -84,7 +84,8 @@ class LeadershipTest : public testing::Test {
   sim::Process* process_ = nullptr;
 };
 
-// Otherwise whoever finds one ends one leader after the other.
+// Otherwise a client that finds such an operation could end every leader in
+// turn.
 TEST_F(LeadershipTest, AnOperationThatIsNotTriedIsAnsweredAndNothingElse) {
   ASSERT_TRUE(master().leads());
   const auto refused = Apply(Admit(9 << 20));
@@ -100,7 +101,7 @@ TEST_F(LeadershipTest, AnOperationThatIsNotTriedIsAnsweredAndNothingElse) {
   }
 }
 
-TEST_F(LeadershipTest, WhoLeadsNoMoreDoesNotAnswer) {
+TEST_F(LeadershipTest, AFormerLeaderDoesNotAnswer) {
   ASSERT_TRUE(master().leads());
   process_->Run([this] { master().leadership().log().Resign(); });
   EXPECT_FALSE(Apply(Admit(10)));

@@ -14,9 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/http/client.h"
 #include "core/json/value.h"
-#include "core/resources/resources.h"
-#include "core/wire/agent.pb.h"
-#include "core/wire/link.h"
+#include "core/master/testing/fake_agent.h"
 #include "sim/disk/file_system.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
@@ -45,52 +43,25 @@ class MasterProgram final : public Program {
   master::Master master;
 };
 
-// Registers with one master, again and again after each loss; remembers its id
-// as an agent would on its disk.
-class ScriptedAgent final : public Program, private wire::Dialer::Listener {
+// Registers with one master. `id` outlives the process, like an agent's disk.
+class ScriptedAgent final : public Program, public master::testing::FakeAgent {
  public:
   ScriptedAgent(io::Environment& environment, io::Endpoint master,
                 std::string* id)
-      : id_(*id) {
-    wire::Handshake mine;
-    mine.purpose = wire::Purpose::kAgent;
-    mine.address = {"10.0.1.1", 5051};
-    dialer_ = wire::NewDialer(
-        environment.clock(), environment.network(), std::move(master),
-        [mine] { return mine; }, {}, environment.random().Next(), this);
+      : FakeAgent(environment, {"10.0.1.1", 5051}), id_(*id) {
+    if (!id_.empty()) info.mutable_id()->set_value(id_);
+    SetResources("cpus:2;mem:1024");
+    Dial(std::move(master), environment.random().Next());
   }
 
  private:
-  void OnUp(const wire::Handshake&) override {
-    mesos::v1::AgentInfo info;
-    info.set_hostname("agent");
-    Resources::ParseText("cpus:2;mem:1024")->ToProto(info.mutable_resources());
-    wire::AgentMessage message;
-    if (id_.empty()) {
-      *message.mutable_register_agent()->mutable_agent_info() = info;
-      message.mutable_register_agent()->set_version(master::kVersion);
-    } else {
-      info.mutable_id()->set_value(id_);
-      *message.mutable_reregister_agent()->mutable_agent_info() = info;
-      message.mutable_reregister_agent()->set_version(master::kVersion);
-    }
-    dialer_->Send(message.SerializeAsString());
+  void OnRegistered(const std::string& id, const wire::LeaderTerm& term,
+                    io::Duration ping_timeout) override {
+    FakeAgent::OnRegistered(id, term, ping_timeout);
+    id_ = id;
   }
-  void OnMessage(absl::string_view payload) override {
-    wire::AgentMessage message;
-    ASSERT_TRUE(message.ParseFromArray(payload.data(),
-                                       static_cast<int>(payload.size())));
-    if (message.has_agent_registered()) {
-      id_ = message.agent_registered().agent_id().value();
-    }
-    if (!message.has_ping()) return;
-    message.mutable_pong();
-    dialer_->Send(message.SerializeAsString());
-  }
-  void OnDown(const absl::Status&) override {}
 
   std::string& id_;
-  std::unique_ptr<wire::Dialer> dialer_;
 };
 
 // Three masters, each on a host with a ZooKeeper server; one agent's host.
@@ -324,9 +295,9 @@ TEST(MasterTest, ALeaderOnTheMinoritySideStepsDown) {
   }
 }
 
-// With --on_lost_leadership=standby. It does not send clients to itself, nor
-// forward to itself, while it hears of nobody else.
-TEST(MasterTest, AFormerLeaderThatHearsNobodyKnowsNoLeader) {
+// With --on_lost_leadership=standby, the former leader neither redirects nor
+// forwards clients to itself while it knows no other leader.
+TEST(MasterTest, AnIsolatedFormerLeaderKnowsNoLeader) {
   for (const bool proxy : {false, true}) {
     MasterWorld w(1);
     for (int i = 0; i < 3; ++i) {
@@ -406,7 +377,7 @@ class RecordTest : public ::testing::Test {
     return record;
   }
 
-  // Who is a candidate, or announced.
+  // Returns the znodes of the candidates and of an announced leader.
   std::vector<std::string> CandidateNames() {
     std::vector<std::string> paths;
     InZooKeeper([&paths](io::CoordinationSession& session) {
@@ -440,12 +411,12 @@ class RecordTest : public ::testing::Test {
 
   // A master on a host of its own, of a cluster of its own, whose log was
   // formed at another path. Now it is started with those options.
-  Process& StartStranger(master::MasterOptions options) {
-    stranger_.ensemble = w_.ensemble.get();
-    options.bind = {stranger_.ip(), kPort};
+  Process& StartForeignMaster(master::MasterOptions options) {
+    foreign_host_.ensemble = w_.ensemble.get();
+    options.bind = {foreign_host_.ip(), kPort};
     options.work_dir = "/work";
     const auto start = [&] {
-      return &stranger_.Start("master", [=](io::Environment& environment) {
+      return &foreign_host_.Start("master", [=](io::Environment& environment) {
         return std::make_unique<MasterProgram>(environment, options);
       });
     };
@@ -464,7 +435,7 @@ class RecordTest : public ::testing::Test {
   const election::ZooKeeperUrl zk_{.servers = {"10.0.0.1:2181"},
                                    .path = "/mesos"};
   MasterWorld w_{1};
-  Host stranger_{w_.world, w_.network, "stranger", "10.0.2.1"};
+  Host foreign_host_{w_.world, w_.network, "stranger", "10.0.2.1"};
   int shells_ = 0;
 };
 
@@ -512,10 +483,10 @@ TEST_F(RecordTest, AMasterOfAnotherClusterDoesNotContend) {
   w_.StartAll();
   const std::optional<int> leader = w_.AwaitLeader();
   ASSERT_TRUE(leader.has_value());
-  Process& stranger = StartStranger({.zk = zk_});
-  ASSERT_TRUE(stranger.ended().has_value());
-  EXPECT_EQ(stranger.ended()->code, io::kExitFailure);
-  const std::string& words = stranger.ended()->message;
+  Process& outsider = StartForeignMaster({.zk = zk_});
+  ASSERT_TRUE(outsider.ended().has_value());
+  EXPECT_EQ(outsider.ended()->code, io::kExitFailure);
+  const std::string& words = outsider.ended()->message;
   EXPECT_NE(
       words.find("/mesos/log_replicas/cluster_id names cluster " + Record()),
       std::string::npos)
@@ -530,10 +501,10 @@ TEST_F(RecordTest, AMasterOfAnotherClusterDoesNotContend) {
 TEST_F(RecordTest, AnElectedMasterOfAnotherClusterIsNotAnnounced) {
   w_.StartAll();
   ASSERT_TRUE(w_.AwaitLeader().has_value());
-  Process& stranger =
-      StartStranger({.masters = {{"10.0.2.1", kPort}}, .zk = zk_});
-  EXPECT_TRUE(stranger.alive());
-  EXPECT_TRUE(static_cast<MasterProgram*>(stranger.program())->master.leads());
+  Process& outsider =
+      StartForeignMaster({.masters = {{"10.0.2.1", kPort}}, .zk = zk_});
+  EXPECT_TRUE(outsider.alive());
+  EXPECT_TRUE(static_cast<MasterProgram*>(outsider.program())->master.leads());
   EXPECT_EQ(Candidates(), 3);
 }
 
@@ -541,10 +512,10 @@ TEST_F(RecordTest, AnElectedMasterIsAnnouncedWhenTheRecordIsNotForeignAnyMore) {
   w_.StartAll();
   ASSERT_TRUE(w_.AwaitLeader().has_value());
   const std::string foreign = Record();
-  Process& stranger =
-      StartStranger({.masters = {{"10.0.2.1", kPort}}, .zk = zk_});
+  Process& outsider =
+      StartForeignMaster({.masters = {{"10.0.2.1", kPort}}, .zk = zk_});
   const master::Master& master =
-      static_cast<MasterProgram*>(stranger.program())->master;
+      static_cast<MasterProgram*>(outsider.program())->master;
   ASSERT_TRUE(master.leads());
   const std::string problem = master.view().election_problem;
   EXPECT_NE(
@@ -563,15 +534,15 @@ TEST_F(RecordTest, AnElectedMasterIsAnnouncedWhenTheRecordIsNotForeignAnyMore) {
 
 // ZooKeeper has lost its data: the record is there before the announcement.
 TEST_F(RecordTest, AnElectedMasterWritesItAgain) {
-  Process& stranger =
-      StartStranger({.masters = {{"10.0.2.1", kPort}}, .zk = zk_});
+  Process& outsider =
+      StartForeignMaster({.masters = {{"10.0.2.1", kPort}}, .zk = zk_});
   const std::string record = Record();
   EXPECT_EQ(record.size(), 32) << record;
   Delete({"/mesos/log_replicas/cluster_id", CandidateNames().front()});
   w_.world.RunFor(seconds(15));
   EXPECT_EQ(Record(), record);
   EXPECT_EQ(Candidates(), 1);
-  EXPECT_EQ(static_cast<MasterProgram*>(stranger.program())
+  EXPECT_EQ(static_cast<MasterProgram*>(outsider.program())
                 ->master.view()
                 .election_problem,
             "");
@@ -579,7 +550,7 @@ TEST_F(RecordTest, AnElectedMasterWritesItAgain) {
 
 // The elected master gives its place up, after --registry_fetch_timeout, and
 // says why.
-TEST_F(RecordTest, WhoMayNotWriteItDoesNotLeadForLong) {
+TEST_F(RecordTest, AMasterThatMayNotWriteItStepsDown) {
   for (int i = 0; i < 3; ++i) {
     master::MasterOptions options = w_.Options(i);
     options.registry_fetch_timeout = seconds(40);
@@ -612,8 +583,8 @@ TEST_F(RecordTest, WhoMayNotWriteItDoesNotLeadForLong) {
       << process.ended()->message;
 }
 
-// Whoever may not create a znode is told so also when it is there.
-TEST_F(RecordTest, WhoMayNotWriteItLeadsWhenItIsThere) {
+// ZooKeeper denies the creation of a znode even if the znode exists.
+TEST_F(RecordTest, AMasterThatMayNotWriteItLeadsIfItExists) {
   w_.StartAll();
   const std::optional<int> leader = w_.AwaitLeader();
   ASSERT_TRUE(leader.has_value());
@@ -707,7 +678,7 @@ TEST_F(RecordTest, AnEmptyOneIsRefused) {
 
 // A master without a vote in the log could not lead: it does not queue up
 // before those that can.
-TEST_F(RecordTest, AnExtraMasterStandsForElectionOnceItIsAMember) {
+TEST_F(RecordTest, AnExtraMasterCampaignsOnceItIsAMember) {
   const auto start = [&](int i, int quorum) {
     if (w_.master(i) != nullptr) w_.processes[i]->Kill();
     master::MasterOptions options = w_.Options(i);
