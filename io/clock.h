@@ -1,4 +1,4 @@
-// Time, as the logic sees it.
+// The source of time and timers.
 //
 // All of Quorate's logic reads time and sets timers through a Clock, so that
 // the same code runs against the machine's clocks or in virtual time:
@@ -23,8 +23,8 @@ namespace quorate::io {
 
 using Duration = std::chrono::nanoseconds;
 
-// Tags for std::chrono::time_point; they are never asked for the time
-// themselves, a Clock is.
+// Clock types for std::chrono::time_point. They have no now(); read the time
+// from a Clock.
 struct MonotonicTag {
   using rep = Duration::rep;
   using period = Duration::period;

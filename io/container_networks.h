@@ -34,13 +34,13 @@ class ContainerNetworks {
   // Passes the plugin's output, or its error message, to `done`.
   virtual std::unique_ptr<Job> Call(const CniCall& call, OnResult done) = 0;
 
-  // The remaining calls block: run them on a Lane.
+  // The remaining calls block: run them on a WorkQueue.
 
   // Creates a namespace with a working loopback interface. It stays at `path`,
   // whose directory must exist, until it is removed or the machine restarts.
   virtual absl::Status CreateNamespace(const std::string& path) = 0;
   virtual bool HasNamespace(const std::string& path) = 0;
-  // OK if there is none.
+  // Removes the namespace at `path`. Returns OK if there is none.
   virtual absl::Status RemoveNamespace(const std::string& path) = 0;
 
   // Writes a file such as resolv.conf, which every user must be able to read

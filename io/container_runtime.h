@@ -63,7 +63,7 @@ class ContainerRuntime {
   virtual std::unique_ptr<Job> Delete(const std::string& bundle,
                                       Job::Done done) = 0;
 
-  // The remaining calls block: run them on a Lane.
+  // The remaining calls block: run them on a WorkQueue.
 
   // A regular file of at most 1 MB in the bundle's root file system. Symbolic
   // links resolve within that file system. NotFound if it is missing.
@@ -74,8 +74,8 @@ class ContainerRuntime {
   // The device at `path`, or all devices below it.
   virtual absl::StatusOr<std::vector<DeviceNode>> ListDevices(
       const std::string& path) = 0;
-  // Lets `user` write to a directory, in addition to those who can already.
-  // Does nothing for any other kind of file.
+  // Lets `user` write to a directory, in addition to the users that can
+  // already. Does nothing for any other kind of file.
   virtual absl::Status GrantAccess(const SandboxPath& path,
                                    const UserIds& user) = 0;
 };

@@ -1,4 +1,4 @@
-// Processes that the agent and the executor run for others.
+// The processes that the agent and the executor run on behalf of frameworks.
 //
 // A container outlives the process that launched it: an agent that restarts
 // finds its containers by List and waits for them again. In production they
@@ -36,16 +36,20 @@ inline constexpr size_t kMaxContainerIdBytes = 242;
 bool IsContainerId(absl::string_view id);
 
 struct ContainerSpec {
-  // Never reused on this machine; [A-Za-z0-9._-], at most 242 characters.
+  // The id is never reused on this machine. It consists of at most 242
+  // characters from [A-Za-z0-9._-].
   std::string id;
-  std::string program;                 // Path; looked up in PATH without '/'.
+  // The program's path. A name without '/' is looked up in PATH.
+  std::string program;
   std::vector<std::string> arguments;  // Including argv[0].
-  std::map<std::string, std::string> environment;  // Whole; nothing inherited.
+  // The complete environment; no variable is inherited.
+  std::map<std::string, std::string> environment;
   std::string directory;  // Working directory; must exist.
-  // Appended to; created when missing.
+  // Output is appended to these files, which are created if missing.
   std::string stdout_path;
   std::string stderr_path;
-  // Empty: as this process. Otherwise `directory` is given to that user.
+  // The user to run as, which also becomes the owner of `directory`. If empty,
+  // the container runs as this process does.
   std::string user;
   // Whether it is part of the container in which this process runs, and so ends
   // at the latest with that container. An executor's tasks are nested.
@@ -53,9 +57,10 @@ struct ContainerSpec {
   // If not empty, the id of a running container of this process. The new
   // container counts against that one's limits and ends when it does.
   std::string parent;
-  // Opened with the caller's rights. Empty: the standard input is empty.
+  // The file for the standard input, opened with the caller's rights. If the
+  // path is empty, so is the input.
   std::string stdin_path;
-  std::shared_ptr<const Isolation> isolation;  // Null: none.
+  std::shared_ptr<const Isolation> isolation;  // Null for no isolation.
 };
 
 struct ContainerInfo {
@@ -82,11 +87,12 @@ class Containers {
       std::function<void(absl::StatusOr<std::vector<ContainerInfo>>)>;
   using OnMeasured = std::function<void(absl::StatusOr<uint64_t>)>;
 
-  // Destroying leaves the containers running and drops callbacks.
+  // Destruction leaves the containers running and drops pending callbacks.
   virtual ~Containers() = default;
 
-  // AlreadyExists, NotFound (no such program or directory), InvalidArgument,
-  // ResourceExhausted (no processes left), PermissionDenied (user).
+  // Starts a container. Fails with AlreadyExists, NotFound (no such program or
+  // directory), InvalidArgument, ResourceExhausted (no processes left) or
+  // PermissionDenied (cannot switch to the user).
   virtual void Launch(const ContainerSpec& spec, OnLaunched done) = 0;
 
   // Calls back once, when the container has ended; at once if it has ended
@@ -95,14 +101,16 @@ class Containers {
   // process, until Destroy is called after its end or the parent ends.
   virtual void Wait(const std::string& id, OnExited done) = 0;
 
-  // To every process of the container. NotFound when it is not running.
+  // Sends `signal` to every process of the container. Returns NotFound if the
+  // container is not running.
   virtual absl::Status Signal(const std::string& id, int signal) = 0;
 
-  // SIGKILL to all its processes, again until none is left; Wait tells when.
+  // Sends SIGKILL to all processes of the container, repeatedly until none is
+  // left. Wait reports when that is done.
   virtual void Destroy(const std::string& id) = 0;
 
-  // All containers that are running under this root, sorted by id: the truth
-  // after a restart.
+  // Lists all containers that are running under this root, sorted by id. After
+  // a restart this list is authoritative.
   virtual void List(OnListed done) = 0;
 
   // Sends SIGTERM to every process. The end of the first process then no longer
@@ -110,7 +118,7 @@ class Containers {
   // Destroy. NotFound when it is not running.
   virtual absl::Status Terminate(const std::string& id);
 
-  // What Launch and Update can enforce. They refuse anything else.
+  // Returns what Launch and Update can enforce. They reject anything else.
   virtual IsolationSupport Support();
 
   // Replaces the limits, except that the hard memory limit is never lowered.
@@ -118,7 +126,7 @@ class Containers {
   virtual absl::Status Update(const std::string& id,
                               const ContainerLimits& limits);
 
-  // NotFound when the container is not running.
+  // Returns the resource usage, or NotFound if the container is not running.
   virtual absl::StatusOr<ContainerUsage> Usage(const std::string& id);
 
   // The bytes that the files below `path` occupy on its file system.

@@ -1,11 +1,11 @@
-// What ZooKeeper gives: a small tree of znodes, ephemeral and sequential
-// nodes that live as long as a session, one-shot watches.
+// The interface to ZooKeeper: a small tree of znodes, sequential nodes,
+// ephemeral nodes that exist as long as their session, and one-shot watches.
 //
-// Events and errors are those of the ZooKeeper C client, unabridged: a lost
+// Events and errors are exactly those of the ZooKeeper C client: a lost
 // connection is not a lost session, a reply may be lost after the operation
-// took effect, and only the server's word (or the local session timer of the
-// caller) ends a session. In production the C client on the event loop; in
-// the simulator a model ensemble with a quorum of its own.
+// took effect, and only the server (or the caller's own session timer) ends a
+// session. Production runs the C client on the event loop; the simulator has a
+// model ensemble with its own quorum.
 
 #ifndef QUORATE_IO_COORDINATION_H_
 #define QUORATE_IO_COORDINATION_H_
@@ -44,9 +44,10 @@ class CoordinationSession {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // First connection, and each reconnection within the session.
+    // Called for the first connection and each reconnection of the session.
     virtual void OnConnected(int64_t session_id) = 0;
-    // The session may live on; watches are kept and re-armed by the client.
+    // The connection is lost, but the session may survive. The client keeps the
+    // watches and sets them again.
     virtual void OnDisconnected() = 0;
     // The session is over: its ephemeral nodes are gone. The object is dead;
     // destroy it.
@@ -66,8 +67,8 @@ class CoordinationSession {
   struct CreateOptions {
     bool ephemeral = false;
     bool sequential = false;  // Appends a 10-digit counter of the parent.
-    // With authentication: the creator may do all, everyone may read.
-    // Without: open.
+    // With authentication, the creator has all permissions on the node and all
+    // others may read it. Without authentication, the node is open.
   };
 
   // One step of Multi.
@@ -91,16 +92,18 @@ class CoordinationSession {
 
   virtual ~CoordinationSession() = default;
 
-  // The path that was created (with the counter). The parent must exist.
+  // Creates a node and reports its path, including any counter. The parent must
+  // exist.
   virtual void Create(const std::string& path, absl::string_view data,
                       CreateOptions options, OnPath done) = 0;
-  // Sets a watch on data change and removal when `watch` is given; no watch is
-  // left when the node does not exist.
+  // Reads a node. If `watch` is given, it fires when the data changes or the
+  // node is removed. No watch is set if the node does not exist.
   virtual void Get(const std::string& path, OnChange watch, OnZnode done) = 0;
-  // Children names, sorted. Watch: children come or go, or the node is removed.
+  // Lists the names of a node's children, sorted. `watch` fires when a child is
+  // added or removed, or when the node is removed.
   virtual void GetChildren(const std::string& path, OnChange watch,
                            OnChildren done) = 0;
-  // version -1: whatever it is.
+  // For Set and Delete, a `version` of -1 matches any version.
   virtual void Set(const std::string& path, absl::string_view data,
                    int32_t version, OnStatus done) = 0;
   virtual void Delete(const std::string& path, int32_t version,

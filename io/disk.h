@@ -1,12 +1,12 @@
 // File access with explicit durability: each call states what a crash can lose.
 //
-// The calls block, so logic runs them on a Lane, never on the event loop:
+// The calls block, so logic runs them on a WorkQueue, never on the event loop:
 //
-//   work_queue_->Run([this] { status_ = WriteRecord(*disk_); },
-//              [this] { OnRecordDurable(status_); });
+//   queue_->Run([this] { status_ = WriteRecord(*disk_); },
+//               [this] { OnRecordDurable(status_); });
 //
-// In production a lane is a thread; in the simulator it runs inline at a
-// virtual instant and a crash can cut it short after any single disk call.
+// In production a work queue is a thread. In the simulator it runs inline at a
+// virtual instant, and a crash can interrupt it after any disk call.
 
 #ifndef QUORATE_IO_DISK_H_
 #define QUORATE_IO_DISK_H_
@@ -31,8 +31,8 @@ class File {
  public:
   virtual ~File() = default;
 
-  // At most `size` bytes from `offset` into `*out` (resized to what was
-  // read); fewer only at the end of the file.
+  // Reads up to `size` bytes at `offset` into `*out`, which is resized to fit.
+  // It reads fewer only at the end of the file.
   virtual absl::Status ReadAt(uint64_t offset, size_t size,
                               std::string* out) const = 0;
 
@@ -41,19 +41,19 @@ class File {
   // sectors it touches may be torn.
   virtual absl::Status WriteAt(uint64_t offset, absl::string_view bytes) = 0;
 
-  // WriteAt the current end.
+  // Like WriteAt, at the current end of the file.
   virtual absl::Status Append(absl::string_view bytes) = 0;
 
   // OK means that content and length survive a crash (fdatasync). After an
-  // error nothing is known, and no later Sync of this file is to be trusted:
-  // callers end the process.
+  // error the file's state is unknown and no later Sync of it can be trusted,
+  // so callers exit the process.
   virtual absl::Status Sync() = 0;
 
   virtual absl::Status Truncate(uint64_t size) = 0;
   virtual absl::StatusOr<uint64_t> Size() const = 0;
 };
 
-// Held until destroyed, or until the process dies.
+// A lock that is held until the object is destroyed or the process dies.
 class FileLock {
  public:
   virtual ~FileLock() = default;
@@ -96,16 +96,19 @@ class Disk {
   // after SyncDirectory of that directory.
   virtual absl::Status SyncDirectory(const std::string& path) = 0;
 
-  // Atomic: after a crash either name is there, never a mixture.
+  // Renames atomically: after a crash the file has either the old or the new
+  // name.
   virtual absl::Status Rename(const std::string& from,
                               const std::string& to) = 0;
-  virtual absl::Status Remove(const std::string& path) = 0;  // not directories
-  virtual absl::Status RemoveTree(const std::string& path) = 0;  // or a file
+  // Removes a file, but not a directory.
+  virtual absl::Status Remove(const std::string& path) = 0;
+  // Removes a directory with its content, or a file.
+  virtual absl::Status RemoveTree(const std::string& path) = 0;
 
   // Creates missing parents as well; existing directories are fine.
   virtual absl::Status MakeDirectories(const std::string& path) = 0;
 
-  // Replaces an existing symlink of that name.
+  // Creates a symlink at `path`, replacing an existing symlink of that name.
   virtual absl::Status Symlink(const std::string& target,
                                const std::string& path) = 0;
   virtual absl::StatusOr<std::string> ReadLink(const std::string& path) = 0;
@@ -113,10 +116,11 @@ class Disk {
   // Does not follow a symlink in the last component.
   virtual absl::StatusOr<FileInfo> Stat(const std::string& path) = 0;
 
-  // The path with every symlink, "." and ".." resolved; it must exist.
+  // Returns `path`, which must exist, with every symlink, "." and ".."
+  // resolved.
   virtual absl::StatusOr<std::string> RealPath(const std::string& path) = 0;
 
-  // Names without "." and "..", sorted.
+  // Returns the sorted names in a directory, without "." and "..".
   virtual absl::StatusOr<std::vector<std::string>> List(
       const std::string& path) = 0;
 
@@ -131,8 +135,8 @@ class Disk {
   virtual absl::StatusOr<std::vector<DirectoryEntry>> ListReal(
       const std::string& path) = 0;
 
-  // Exclusive among processes, and within this one; FailedPrecondition when
-  // held. Creates the file.
+  // Locks a file, creating it if necessary. The lock is exclusive both among
+  // processes and within this one. Returns FailedPrecondition if it is held.
   virtual absl::StatusOr<std::unique_ptr<FileLock>> Lock(
       const std::string& path) = 0;
 
@@ -159,6 +163,7 @@ class WorkQueue {
   // the data that `work` uses until `done` runs.
   virtual void Run(std::function<void()> work, std::function<void()> done) = 0;
 };
+using Lane [[deprecated]] = WorkQueue;
 
 }  // namespace quorate::io
 

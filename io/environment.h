@@ -1,5 +1,6 @@
-// Everything a process may touch. One per process: a production binary makes
-// one over epoll and the kernel, the simulator one per simulated process.
+// A process' access to the outside world. Each process has one: a production
+// binary builds it on epoll and the kernel, and the simulator creates one for
+// each simulated process.
 
 #ifndef QUORATE_IO_ENVIRONMENT_H_
 #define QUORATE_IO_ENVIRONMENT_H_
@@ -37,8 +38,19 @@ class Environment {
   virtual Coordination& coordination() = 0;
   virtual Containers& containers() = 0;
 
-  // A new lane for blocking disk work; `name` shows in traces and in ps.
-  virtual std::unique_ptr<WorkQueue> NewWorkQueue(absl::string_view name) = 0;
+  // Creates a queue for blocking disk work; `name` shows in traces and in ps.
+  // A subclass must override one of these two methods, since by default each
+  // calls the other.
+  virtual std::unique_ptr<WorkQueue> NewWorkQueue(absl::string_view name) {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+    return NewLane(name);
+#pragma GCC diagnostic pop
+  }
+  [[deprecated]] virtual std::unique_ptr<WorkQueue> NewLane(
+      absl::string_view name) {
+    return NewWorkQueue(name);
+  }
 
   // Ends the process after the running callback returns. No other callback runs
   // and queued bytes are not sent; connected coordination sessions are closed.

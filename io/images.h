@@ -41,7 +41,7 @@ class Images {
                                       const std::string& directory,
                                       Job::Done done) = 0;
 
-  // The remaining calls block: run them on a Lane.
+  // The remaining calls block: run them on a WorkQueue.
 
   // Creates a directory and its parents. Only the caller's user can enter it,
   // which keeps the setuid programs of images away from the host's users.
@@ -51,7 +51,7 @@ class Images {
   // Changes are stored in `bundle`. The mount outlives this process.
   virtual absl::Status MountRoot(const std::vector<std::string>& layers,
                                  const std::string& bundle) = 0;
-  // OK if nothing is mounted.
+  // Unmounts `bundle`/rootfs. Returns OK if nothing is mounted.
   virtual absl::Status UnmountRoot(const std::string& bundle) = 0;
 };
 

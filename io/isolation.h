@@ -98,7 +98,7 @@ struct IsolationSupport {
   std::string explanation;
 };
 
-// Of a container together with its children.
+// The resource usage of a container together with its children.
 struct ContainerUsage {
   double cpu_user_seconds = 0;
   double cpu_system_seconds = 0;

@@ -60,7 +60,8 @@ class Connection {
     virtual void OnData(absl::string_view bytes) = 0;
     // The peer has closed its direction. Ours stays open for writing.
     virtual void OnEnd() {}
-    // The queue has drained below the low-water mark after Write said false.
+    // The queue has drained below the low-water mark after Write returned
+    // false.
     virtual void OnWritable() {}
     // The stream is gone, in both directions: reset, unreachable, or closed by
     // both sides (status OK). The last callback.
@@ -103,7 +104,7 @@ class Connection {
   virtual Endpoint peer() const = 0;
 };
 
-// Destroying an acceptor closes the port; accepted connections live on.
+// Destroying an acceptor closes the port; accepted connections stay open.
 class Acceptor {
  public:
   virtual ~Acceptor() = default;

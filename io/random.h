@@ -19,8 +19,8 @@ class Random {
 
   virtual uint64_t Next() = 0;
 
-  // An independent stream: drawing from it does not shift this one, and the
-  // same name gives the same stream again.
+  // Returns an independent stream. Drawing from it does not advance this one,
+  // and the same name always gives the same stream.
   virtual std::unique_ptr<Random> Split(absl::string_view name) const = 0;
 
   // Uniform in [0, bound); bound must be positive.

@@ -1,5 +1,5 @@
 // Makes persistent volumes available in sandboxes. The calls block: run them on
-// a Lane. An empty `user` stands for the caller's own.
+// a WorkQueue. An empty `user` stands for the caller's own.
 
 #ifndef QUORATE_IO_VOLUME_LINKS_H_
 #define QUORATE_IO_VOLUME_LINKS_H_

@@ -1,5 +1,5 @@
 // Creates the files and directories that volumes mount. The calls block: run
-// them on a Lane. An empty `user` stands for the caller's own.
+// them on a WorkQueue. An empty `user` stands for the caller's own.
 
 #ifndef QUORATE_IO_VOLUMES_H_
 #define QUORATE_IO_VOLUMES_H_

@@ -24,7 +24,8 @@ Resources WithoutRefinements(const Resources& resources) {
   });
 }
 
-// Whether a part of some resources has lost what nothing can run without.
+// Returns whether `part` has lost all the cpus or all the memory of `whole`, so
+// that no task could run on it.
 bool IsOfNoUse(const Resources& part, const Resources& whole) {
   const auto has_lost = [&](const char* name) {
     return part.Scalar(name) == 0 && whole.Scalar(name) > 0;
@@ -190,7 +191,8 @@ void Allocator::SetHeld(Agent& agent, const Holdings& holdings) {
     tree_.Allocate(taker.node, held.all);
     quotas_.Consume(TopLevel(taker.role), held.unreserved);
   }
-  // Last, so that nobody is dropped who has something still.
+  // This comes last, so that no taker is dropped while it still holds
+  // resources.
   for (const Held& held : before) {
     Taker& taker = *takers_[held.taker];
     --taker.held_agents;
@@ -205,11 +207,11 @@ void Allocator::SetHeld(Agent& agent, const Holdings& holdings) {
 
 template <typename Edit>
 bool Allocator::EditFilters(Agent& agent, const Edit& edit) {
-  refusals_ -= agent.refusals.size();
-  const bool result = edit(agent.refusals);
-  refusals_ += agent.refusals.size();
-  const bool any = !agent.refusals.empty();
-  const io::Instant next = agent.refusals.next_end();
+  filters_ -= agent.filters.size();
+  const bool result = edit(agent.filters);
+  filters_ += agent.filters.size();
+  const bool any = !agent.filters.empty();
+  const io::Instant next = agent.filters.next_end();
   if (agent.end && any && (*agent.end)->first == next) return result;
   if (agent.end) ends_.erase(*agent.end);
   agent.end.reset();
@@ -226,18 +228,18 @@ void Allocator::Refuse(const std::string& framework_id, const std::string& role,
   Agent& agent = AgentOf(agent_id);
   Taker& taker = TakerOf(framework_id, role);
   taker.is_known = true;
-  const bool all_count = EditFilters(agent, [&](OfferFilters& refusals) {
-    return refusals.Add(taker.node.taker, refused, until);
+  const bool all_count = EditFilters(agent, [&](OfferFilters& filters) {
+    return filters.Add(taker.node.taker, refused, until);
   });
   if (!all_count) Touch(agent);
 }
 
 void Allocator::ForgetFilters(const Taker& taker) {
   for (auto end = ends_.begin(); end != ends_.end();) {
-    // Its entry may go, and no other comes.
+    // The agent's entry may be erased, but no other entry is added.
     Agent& agent = *(end++)->second;
-    const bool had_any = EditFilters(agent, [&](OfferFilters& refusals) {
-      return refusals.Forget(taker.node.taker);
+    const bool had_any = EditFilters(agent, [&](OfferFilters& filters) {
+      return filters.Forget(taker.node.taker);
     });
     if (had_any) Touch(agent);
   }
@@ -274,8 +276,8 @@ void Allocator::KeepRoles(const std::string& framework_id,
 void Allocator::ForgetAgent(const std::string& agent_id) {
   const auto known = agents_.find(agent_id);
   if (known == agents_.end()) return;
-  EditFilters(*known->second, [](OfferFilters& refusals) {
-    refusals = OfferFilters();
+  EditFilters(*known->second, [](OfferFilters& filters) {
+    filters = OfferFilters();
     return true;
   });
   Touch(*known->second);
@@ -284,14 +286,15 @@ void Allocator::ForgetAgent(const std::string& agent_id) {
 void Allocator::DropExpired(io::Instant now) {
   while (!ends_.empty() && ends_.begin()->first <= now) {
     Agent& agent = *ends_.begin()->second;
-    EditFilters(
-        agent, [now](OfferFilters& refusals) { return refusals.DropExpired(now); });
+    EditFilters(agent, [now](OfferFilters& filters) {
+      return filters.DropExpired(now);
+    });
     Touch(agent);
   }
 }
 
 // -----------------------------------------------------------------------------
-// Who wants something
+// Demands
 
 void Allocator::UpdateLine(const std::vector<Demand>& demands) {
   if (!line_is_old_ && demands == demands_) return;
@@ -315,7 +318,7 @@ void Allocator::UpdateLine(const std::vector<Demand>& demands) {
     if (is_in_line_[taker] == 0) tree_.Leave(takers_[taker]->node);
   }
   if (any_own_minimums_ && !had_own_minimums) {
-    // Agents with less than the allocator's minimums are not among the open.
+    // Agents with less than the allocator's minimums are not in open_.
     // tidy-allow(iteration-order): Run sorts the touched agents
     for (const auto& [id, agent] : agents_) Touch(*agent);
   }
@@ -374,7 +377,7 @@ void Allocator::CloseTouched() {
     if (IsWorthOffering(agent->all) && !std::exchange(agent->is_open, true)) {
       open_.push_back(agent);
     }
-    if (agent->has_supply || !agent->refusals.empty()) continue;
+    if (agent->has_supply || !agent->filters.empty()) continue;
     if (agent->is_open) std::erase(open_, agent);
     if (agent->is_withheld) std::erase(withheld_, agent);
     agents_.erase(std::string(agent->id));
@@ -407,7 +410,7 @@ void Allocator::Serve(Agent& agent, Stage stage, std::vector<Grant>* grants) {
   while (IsWorthOffering(agent.all)) {
     used_views_ = 0;
     const View& all = NewView(agent, &agent.left, agent.all);
-    // Whoever refuses all refuses each part.
+    // A filter that covers all free resources also covers every part of them.
     if (all.refusing == line_.size()) return;
     if (!ServeNext(agent, stage, grants)) return;
   }
@@ -422,7 +425,7 @@ bool Allocator::ServeNext(Agent& agent, Stage stage,
   return false;
 }
 
-// Roles are as deep as their names are long, and those are bounded.
+// The recursion is bounded, because the length of role names is.
 bool Allocator::ServeRole(const ShareTree::Node& role, Agent& agent,
                           Stage stage, std::vector<Grant>* grants) {
   for (const ShareTree::Node* below : role.line) {
@@ -446,7 +449,7 @@ bool Allocator::ServeFrameworks(const ShareTree::Node& frameworks, Agent& agent,
   }
   for (const ShareTree::Node* framework : frameworks.line) {
     const uint32_t index = framework->taker;
-    // A refusal of the whole covers each part.
+    // A filter that covers the whole also covers each part.
     if (whole->refused_by[index] == whole->serial) continue;
     Taker& taker = *takers_[index];
     const View* view = taker.demand.takes_refinements ? whole : classic;
@@ -478,7 +481,7 @@ Allocator::View& Allocator::NewView(Agent& agent, const Resources* offer,
   view.serial = ++view_serial_;
   view.refused_by.resize(takers_.size());
   view.refusing = 0;
-  agent.refusals.VisitRefusing(*offer, [this, &view](uint32_t taker) {
+  agent.filters.VisitRefusing(*offer, [this, &view](uint32_t taker) {
     const bool is_new = view.refused_by[taker] != view.serial;
     view.refused_by[taker] = view.serial;
     view.refusing += is_new ? is_in_line_[taker] : 0;
@@ -486,8 +489,8 @@ Allocator::View& Allocator::NewView(Agent& agent, const Resources* offer,
   return view;
 }
 
-// Memory without cpus, or the reverse, is left to others, unless the role lacks
-// just that of its guarantees.
+// Memory without cpus, or cpus without memory, is left for other roles, unless
+// the role needs exactly that to meet its guarantees.
 Resources Allocator::Cut(const std::string& role, const Resources& whole,
                          const Scalars& room) const {
   Resources part = whole.AtMost(room);
@@ -519,7 +522,7 @@ Allocator::View& Allocator::ViewOf(const std::string& role, Agent& agent,
   return NewView(agent, &view.part, ScalarVector(view.part));
 }
 
-// Ends all views.
+// Invalidates all views.
 Resources Allocator::Take(Agent& agent, Taker& taker, const View& view) {
   Resources taken;
   ScalarVector all = agent.all, unreserved = agent.free;
@@ -570,7 +573,7 @@ Verdict Allocator::Explain(const Demand& demand, const std::string& agent_id,
       now.reason == Reason::kQuotaLimit) {
     return now;
   }
-  // Offers count against quotas, so quotas say nothing about their return.
+  // Offers count against quotas, so quotas are ignored for returned offers.
   const Verdict later = ExplainFree(demand, agent, agent.left + offered, false);
   if (later.reason != Reason::kEligible) return later;
   return now.reason == Reason::kQuotaHeadroom
@@ -607,14 +610,14 @@ Verdict Allocator::ExplainFree(const Demand& demand, const Agent& agent,
   if (roles == takers_by_framework_.end()) return {};
   const auto taker = roles->second.find(demand.role);
   if (taker == roles->second.end()) return {};
-  const auto until = agent.refusals.RefusedUntil(taker->second, part);
+  const auto until = agent.filters.RefusedUntil(taker->second, part);
   return until ? Verdict{Reason::kFiltered, *until} : Verdict{};
 }
 
 std::map<std::string, size_t> Allocator::FiltersByRole() const {
   std::vector<size_t> counts(takers_.size());
   for (const auto& [end, agent] : ends_) {
-    agent->refusals.VisitTakers([&counts](uint32_t taker) { ++counts[taker]; });
+    agent->filters.VisitTakers([&counts](uint32_t taker) { ++counts[taker]; });
   }
   std::map<std::string, size_t> by_role;
   for (size_t i = 0; i < takers_.size(); ++i) {

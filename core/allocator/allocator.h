@@ -1,22 +1,23 @@
-// Who is offered what. Pure: it is told the time, what there is, who holds it
-// and who wants more, and answers with grants.
+// Decides which resources are offered to which framework. The allocator is
+// pure: it takes the time, the agents' resources, the current allocations and
+// the frameworks' demands, and returns grants.
 //
 //   Allocator allocator({.interval = 1s});
 //   allocator.SetSupply({.agent_id = "a1", .available = free, .total = total});
 //   allocator.Refuse("f1", "*", "a1", offered, 5s, now);
 //   for (const Grant& grant : allocator.Run(demands, now)) ...
 //
-// Roles whose guarantees are not met are served first, then all; each time the
-// one that is due by its share (share_tree.h). A grant holds all of an agent
-// that its taker may have: what it can see, and what no quota forbids
-// (quota_book.h).
+// Roles with unmet guarantees are served first, then all roles, in the order of
+// their shares (share_tree.h). A grant holds all resources of an agent that are
+// visible to the framework's role and that no quota forbids (quota_book.h).
 //
-// A run costs what has changed, not what there is: an agent that nobody could
-// take more of is looked at again when its supply is set, in the run after a
-// part of it was granted, when a refusal of it ends, when somebody new is in
-// line, or, if a quota kept something of it from somebody, when a quota has
-// more room; for that at most once per interval. That leaves nothing out: what
-// is granted or refused only takes away from what others may have.
+// The cost of a run depends on what has changed, not on the cluster's size. An
+// agent from which no framework could take more is examined again only when its
+// supply is set, in the run after a partial grant, when one of its offer
+// filters ends, or when a new demand appears. If a quota withheld some of it,
+// it is also examined when a quota has more room, at most once per interval.
+// This misses nothing, because grants and filters only reduce what can be
+// offered.
 
 #ifndef QUORATE_CORE_ALLOCATOR_ALLOCATOR_H_
 #define QUORATE_CORE_ALLOCATOR_ALLOCATOR_H_
@@ -35,9 +36,9 @@
 #include "absl/strings/string_view.h"
 #include "core/allocator/demand.h"
 #include "core/allocator/holdings.h"
+#include "core/allocator/offer_filters.h"
 #include "core/allocator/quota.h"
 #include "core/allocator/quota_book.h"
-#include "core/allocator/offer_filters.h"
 #include "core/allocator/scalar_vector.h"
 #include "core/allocator/share_tree.h"
 #include "core/resources/resources.h"
@@ -48,17 +49,17 @@ namespace quorate::allocator {
 // One agent, without allocation marks.
 struct Supply {
   std::string agent_id;
-  Resources available;  // To be granted.
-  // Kept for frameworks that know what to do with GPUs.
+  Resources available;  // The resources that can be granted.
+  // An agent with GPUs is offered only to GPU-aware frameworks.
   bool has_gpus = false;
-  // Shares are parts of the sum of these.
+  // Shares are fractions of the sum of all agents' totals.
   Resources total;
   Holdings held;
-  // In another region than the masters.
+  // True if the agent is in another region than the masters.
   bool is_remote = false;
 };
 
-// The same, for a caller that keeps `total` and `held` itself.
+// Like Supply, for a caller that keeps `total` and `held` itself.
 struct SupplyRef {
   const std::string& agent_id;
   Resources available;
@@ -75,14 +76,17 @@ struct Grant {
   Resources resources;  // Without allocation marks.
 };
 
-// `seconds` as in v1 Filters: negative or NaN means the default; at most a
-// year.
+// Converts `refuse_seconds` of v1 Filters. A negative value or NaN means the
+// default, and the maximum is a year.
 io::Duration FilterDuration(double seconds);
+[[deprecated]] inline io::Duration RefusalDuration(double seconds) {
+  return FilterDuration(seconds);
+}
 
 class Allocator {
  public:
   struct Options {
-    // Between regular runs. A refusal outlives the next one.
+    // The time between regular runs. A filter lasts beyond the next run.
     io::Duration interval = std::chrono::seconds(1);
     Minimums minimums = DefaultMinimums();
   };
@@ -90,73 +94,78 @@ class Allocator {
   Allocator(const Allocator&) = delete;
   Allocator& operator=(const Allocator&) = delete;
 
-  // Above 0; 1 is the default. A role of weight 2 is due twice as much as its
-  // siblings.
+  // `weight` must be positive; the default is 1. A role of weight 2 is entitled
+  // to twice as much as its siblings.
   void SetWeight(const std::string& role, double weight) {
     tree_.SetWeight(role, weight);
   }
-  // Of a top-level role. An empty one removes it.
+  // Sets the quota of a top-level role. An empty quota removes it.
   void SetQuota(const std::string& role, const Quota& quota) {
     quotas_.SetQuota(role, quota);
   }
-  // What counts against the quota of a top-level role: what it and the roles
-  // below it are allocated, and what is reserved to them.
+  // Returns what counts against the quota of a top-level role: the allocations
+  // and reservations of the role and its descendants.
   Scalars Consumption(const std::string& role) const {
     return quotas_.Consumption(role).ToScalars();
   }
 
-  // What there is of the agent from now on. A grant changes that until it is
-  // set again.
+  // Sets the agent's resources. Grants reduce them until they are set again.
   void SetSupply(const Supply& supply);
   void SetSupplyFrom(SupplyRef supply);
-  // The agent is not there any more. Refusals of it stay.
+  // Stops offering the agent. Its offer filters remain.
   void RemoveSupply(const std::string& agent_id);
 
-  // The framework does not want these resources, or a part of them, in this
-  // role from this agent for a while. `seconds` as in v1 Filters: negative or
-  // NaN means the default, 0 not at all; at most a year.
+  // Adds an offer filter: `refused`, or any subset of it, is not offered from
+  // this agent to the framework in this role for `seconds`. As in v1 Filters, a
+  // negative value or NaN means the default, 0 means no filter, and the maximum
+  // is a year.
   void Refuse(const std::string& framework_id, const std::string& role,
               const std::string& agent_id, const Resources& refused,
               double seconds, io::Instant now);
 
-  // Forget refusals.
+  // Removes the framework's offer filters in that role.
   void Revive(const std::string& framework_id, const std::string& role);
   void ForgetFramework(const std::string& framework_id) {
     KeepRoles(framework_id, {});
   }
-  // All that is known of the framework in other roles, but for what it holds.
+  // Forgets the framework's state in all other roles, except its allocations.
   void KeepRoles(const std::string& framework_id,
                  const std::set<std::string>& roles);
   void ForgetAgent(const std::string& agent_id);
 
-  // `demands` are all that there are, each once.
+  // `demands` must contain every current demand exactly once.
   std::vector<Grant> Run(const std::vector<Demand>& demands, io::Instant now);
 
-  // The first obstacle between a demand and an agent. `offered` is what the
-  // agent has in offers to others, which may come back.
+  // Returns the first reason why the demand gets no offer from the agent.
+  // `offered` is the agent's resources in offers to other frameworks, which may
+  // be returned.
   Verdict Explain(const Demand& demand, const std::string& agent_id,
                   const Resources& offered) const;
 
-  size_t refusals() const { return refusals_; }
-  // For each role that is in line or refuses something.
+  // Returns the total number of offer filters.
+  size_t refusals() const { return filters_; }
+  // Counts the offer filters of each role that has a demand or a filter.
   std::map<std::string, size_t> FiltersByRole() const;
-  // Frameworks, once for each role that is not forgotten.
+  [[deprecated]] std::map<std::string, size_t> RefusalsByRole() const {
+    return FiltersByRole();
+  }
+  // The number of pairs of framework and role that the allocator tracks.
   size_t takers() const { return takers_.size() - free_takers_.size(); }
 
  private:
   enum class Stage { kGuarantees, kAll };
 
-  // A framework in a role. Others know it by its index in takers_.
+  // A framework in one role, identified by its index in takers_.
   struct Taker {
     std::string framework_id;
     std::string role;
-    Demand demand;  // As of the last time that it was in line.
-    // In line or refusing at some time, and not forgotten since.
+    Demand demand;  // The demand from the last run that had one.
+    // True if it has had a demand or a filter and was not forgotten since.
     bool is_known = false;
     size_t held_agents = 0;
     ShareTree::Node node;
   };
-  // What a taker has of one agent.
+  // A taker's allocation on one agent.
   struct Held {
     uint32_t taker;
     ScalarVector all;
@@ -168,31 +177,33 @@ class Allocator {
   using Ends = std::multimap<io::Instant, Agent*>;
   struct Agent {
     std::string id;
-    uint64_t number;  // Older ones have lower numbers.
+    uint64_t number;  // Older agents have lower numbers.
     bool has_supply = false;
     bool has_gpus = false;
     bool is_remote = false;
-    bool has_reservations = false;  // In `left`.
+    bool has_reservations = false;  // True if `left` has reservations.
     bool has_refinements = false;
     bool is_touched = false;
     bool is_withheld = false;
     bool is_open = false;
     Resources left;
-    ScalarVector all;   // The scalars of that,
-    ScalarVector free;  // and of what is unreserved.
+    ScalarVector all;   // All scalars of `left`.
+    ScalarVector free;  // The unreserved scalars of `left`.
     ScalarVector total;
     std::map<std::string, ScalarVector> reserved;  // By top-level role.
     std::vector<Held> held;                        // By taker.
-    OfferFilters refusals;
-    std::optional<Ends::iterator> end;  // Of these, if there are any.
+    OfferFilters filters;
+    // The entry in ends_, if the agent has filters.
+    std::optional<Ends::iterator> end;
   };
-  // What some roles may have of the agent that is being served, and who refuses
-  // that.
+  // The resources that some roles may get from the agent being served, and the
+  // takers that filter them.
   struct View {
     const Resources* offer;  // The agent's `left`, or `part`.
     Resources part;
     ScalarVector amounts;
-    // refused_by[taker] == serial: no other view has the same.
+    // A taker filters the offer if refused_by[taker] == serial. Each view has a
+    // unique serial.
     uint64_t serial = 0;
     std::vector<uint64_t> refused_by;
     size_t refusing;
@@ -201,7 +212,7 @@ class Allocator {
   Agent& AgentOf(const std::string& agent_id);
   Taker& TakerOf(absl::string_view framework_id, absl::string_view role);
   void DropIfUnknown(Taker& taker);
-  // The next run looks at it.
+  // Makes the next run examine the agent.
   void Touch(Agent& agent);
   void Withhold(Agent& agent);
 
@@ -221,7 +232,8 @@ class Allocator {
   // Whether these amounts could satisfy any demand, or this one.
   bool IsWorthOffering(const ScalarVector& amounts) const;
   bool Satisfies(const ScalarVector& amounts, const Demand& demand) const;
-  // kEligible, or why the demand gets nothing of this agent, whatever is free.
+  // Returns why the demand is excluded from the agent regardless of its free
+  // resources, or kEligible.
   static Verdict::Reason Exclusion(const Demand& demand, const Agent& agent);
   Verdict ExplainFree(const Demand& demand, const Agent& agent,
                       const Resources& free, bool with_quotas) const;
@@ -233,12 +245,13 @@ class Allocator {
                  std::vector<Grant>* grants);
   bool ServeFrameworks(const ShareTree::Node& frameworks, Agent& agent,
                        Stage stage, std::vector<Grant>* grants);
-  // Good until something is granted.
+  // A view is valid until the next grant.
   View& NewView(Agent& agent, const Resources* offer,
                 const ScalarVector& amounts);
   View& ViewOf(const std::string& role, Agent& agent, bool refinements);
   bool IsUseful(const View& view, const std::string& role, Stage stage) const;
-  // What a quota leaves of an offer; empty if that is of no use.
+  // Cuts an offer down to a quota's room. Returns nothing if the rest is not
+  // worth offering.
   Resources Cut(const std::string& role, const Resources& whole,
                 const Scalars& room) const;
   Resources Take(Agent& agent, Taker& taker, const View& view);
@@ -247,34 +260,36 @@ class Allocator {
   ShareTree tree_;
   QuotaBook quotas_;
 
-  // With a supply or with refusals.
+  // The agents that have a supply or offer filters.
   absl::flat_hash_map<std::string, std::unique_ptr<Agent>> agents_;
   uint64_t next_agent_ = 0;
   std::vector<Agent*> touched_;
-  // Of which a part was granted in this run, and something is left.
+  // The agents that were partly granted in this run and have resources left.
   std::vector<Agent*> partly_granted_;
-  // Of which something was left, at some time since somebody new came.
+  // The agents that have had resources left since the last new demand.
   std::vector<Agent*> open_;
-  // Of which a quota kept something from somebody.
+  // The agents from which a quota has withheld resources.
   std::vector<Agent*> withheld_;
-  bool quotas_have_grown_ = false;  // Since these were looked at.
-  io::Instant next_look_;           // Not before.
-  Ends ends_;                       // One for each agent with refusals.
-  size_t refusals_ = 0;
+  // True if a quota has gained room since withheld_ was last examined.
+  bool quotas_have_grown_ = false;
+  io::Instant next_look_;  // withheld_ is not examined before this time.
+  Ends ends_;  // The next filter expiry of each agent that has filters.
+  size_t filters_ = 0;
 
-  std::vector<std::unique_ptr<Taker>> takers_;  // Null: free.
+  // A null element is a free index.
+  std::vector<std::unique_ptr<Taker>> takers_;
   std::vector<uint32_t> free_takers_;
   std::vector<char> is_in_line_;  // By taker.
   using Roles = std::map<std::string, uint32_t, std::less<>>;
   absl::flat_hash_map<std::string, Roles> takers_by_framework_;
 
-  // As of the last run.
+  // The demands of the last run, and their takers.
   std::vector<Demand> demands_;
   std::vector<uint32_t> line_;
   bool line_is_old_ = false;
-  bool any_own_minimums_ = false;  // Among the demands.
+  bool any_own_minimums_ = false;  // True if any demand has its own minimums.
 
-  std::deque<View> views_;  // The first `used_views_` are those of now.
+  std::deque<View> views_;  // The first `used_views_` elements are current.
   size_t used_views_ = 0;
   uint64_t view_serial_ = 0;
 };

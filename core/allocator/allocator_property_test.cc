@@ -35,7 +35,7 @@ std::string ToText(const std::vector<Grant>& grants) {
   return text;
 }
 
-// What a master would know: agents, and who has what of them.
+// A model of the master's view: agents and their allocations.
 class Cluster {
  public:
   struct Agent {
@@ -154,8 +154,8 @@ Quota DrawQuota(io::Random& random) {
 // -----------------------------------------------------------------------------
 // Order
 
-// Dominant resource fairness by the book: for each agent, and each part of it,
-// all shares are taken anew and everybody is compared with everybody.
+// Textbook dominant resource fairness: for each part of each agent, it
+// recomputes all shares and compares all frameworks.
 class Oracle {
  public:
   Oracle(const Cluster& cluster, std::map<std::string, double> weights)
@@ -269,7 +269,7 @@ TEST(AllocatorPropertyTest, OrderIsThatOfTheOracle) {
 
 // With as many equal agents as one likes, shares by weight are never further
 // apart than one agent.
-TEST(AllocatorPropertyTest, NobodyIsAheadByMoreThanOneAgent) {
+TEST(AllocatorPropertyTest, NoFrameworkIsAheadByMoreThanOneAgent) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     io::SeededRandom random(seed);
     Allocator allocator({});
@@ -360,8 +360,9 @@ TEST(AllocatorPropertyTest, LimitsAreNeverExceeded) {
   EXPECT_GT(at_limit, 100);
 }
 
-// Others are always hungry, and there first. What a role is guaranteed is there
-// when it comes: nobody has taken it, or it has it as soon as that is free.
+// Other roles always want more, and arrive first. A role still gets its
+// guarantee: the resources were either withheld, or go to it once they are
+// free.
 TEST(AllocatorPropertyTest, GuaranteesAreMetInTheNextCycle) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     io::SeededRandom random(seed);

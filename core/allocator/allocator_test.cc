@@ -65,7 +65,7 @@ TEST_F(AllocatorTest, FrameworksComeInTurn) {
   EXPECT_EQ(Run({{"a1", Parse("cpus:1")}}, both), "f1/*@a1=cpus:1");
 }
 
-// However often somebody has declined, it gets every other offer.
+// However often a framework has declined, it gets every other offer.
 TEST_F(AllocatorTest, ANewcomerTakesTurnsWithAnOldOne) {
   for (int i = 0; i < 1000; ++i) ASSERT_EQ(RunOne(), kGranted);
   const std::vector<Demand> both = {{"f1", "*"}, {"f2", "*"}};
@@ -100,7 +100,7 @@ TEST_F(AllocatorTest, WhatOneMayNotHaveGoesToTheNext) {
       "f1/*@a1=cpus:1 f2/eng@a1=cpus(eng):2");
 }
 
-TEST_F(AllocatorTest, GpusGoToThoseWhoKnowThem) {
+TEST_F(AllocatorTest, GpuAgentsGoToGpuAwareFrameworks) {
   const Supply supply{"a1", Parse("cpus:2;gpus:1"), true};
   EXPECT_EQ(Run({supply}, {{"f1", "*"}}), "");
   EXPECT_EQ(Run({supply}, {{"f1", "*", true}}), "f1/*@a1=cpus:2;gpus:1");
@@ -126,13 +126,13 @@ TEST_F(AllocatorTest, MoreThanWasRefusedIsOffered) {
   EXPECT_EQ(RunOne(), "");
 }
 
-struct RefusalCase {
+struct FilterCase {
   double seconds;
   io::Duration lasts;
 };
 
-TEST_F(AllocatorTest, DurationsOfRefusals) {
-  const RefusalCase cases[] = {
+TEST_F(AllocatorTest, FilterDurations) {
+  const FilterCase cases[] = {
       {5, seconds(5)},
       {0.1, seconds(1)},  // At least until the next run.
       {-1, seconds(5)},
@@ -140,7 +140,7 @@ TEST_F(AllocatorTest, DurationsOfRefusals) {
       {1e300, hours(24 * 365)},
       {std::numeric_limits<double>::infinity(), hours(24 * 365)},
   };
-  for (const RefusalCase& c : cases) {
+  for (const FilterCase& c : cases) {
     Refuse("cpus:2", c.seconds);
     now_ += c.lasts - milliseconds(1);
     EXPECT_EQ(RunOne(), "") << c.seconds;
@@ -151,7 +151,7 @@ TEST_F(AllocatorTest, DurationsOfRefusals) {
   EXPECT_EQ(RunOne(), kGranted);
 }
 
-TEST_F(AllocatorTest, ForgottenRefusals) {
+TEST_F(AllocatorTest, RemovedFilters) {
   Refuse("cpus:2", 1000);
   allocation_.Revive("f1", "other");
   allocation_.Revive("f2", "*");
@@ -184,12 +184,12 @@ TEST_F(AllocatorTest, WhatIsGrantedIsTakenFromTheSupply) {
   allocation_.SetSupply({"a1", Parse("cpus:2;cpus(eng):1")});
   EXPECT_EQ(ToText(allocation_.Run({{"f1", "*"}}, now_)), "f1/*@a1=cpus:2");
   EXPECT_EQ(ToText(allocation_.Run({{"f1", "*"}}, now_)), "");
-  // Somebody new finds what is left.
+  // A new framework is offered the rest.
   EXPECT_EQ(ToText(allocation_.Run({{"f1", "*"}, {"f2", "eng"}}, now_)),
             "f2/eng@a1=cpus(eng):1");
 }
 
-TEST_F(AllocatorTest, WhoComesBackOrLearnsOfGpusIsNew) {
+TEST_F(AllocatorTest, AReturningOrNewlyGpuAwareFrameworkIsANewDemand) {
   allocation_.SetSupply({"a1", Parse("cpus:2"), true});
   EXPECT_EQ(ToText(allocation_.Run({{"f1", "*"}}, now_)), "");
   EXPECT_EQ(ToText(allocation_.Run({{"f1", "*", true}}, now_)), kGranted);
@@ -198,7 +198,7 @@ TEST_F(AllocatorTest, WhoComesBackOrLearnsOfGpusIsNew) {
   EXPECT_EQ(ToText(allocation_.Run({{"f1", "*"}}, now_)), kGranted);
 }
 
-TEST_F(AllocatorTest, RefusalsAreBounded) {
+TEST_F(AllocatorTest, FiltersAreBounded) {
   for (int i = 0; i < 1000; ++i) Refuse(absl::StrCat("cpus:", i + 1), 1000);
   EXPECT_LT(allocation_.refusals(), 100);
   EXPECT_EQ(RunOne(), "");
@@ -234,7 +234,7 @@ class SharesTest : public testing::Test {
     return text;
   }
 
-  // Each run looks again at what quotas have kept from somebody.
+  // Each run examines again what quotas have withheld.
   Allocator allocator_{{.interval = io::Duration::zero()}};
   int next_agent_ = 0;
 };
@@ -280,7 +280,7 @@ TEST_F(SharesTest, TheDominantResourceCounts) {
             (Counts{{"f1/a", 4}, {"f2/b", 4}}));
 }
 
-TEST_F(SharesTest, WhatSomebodyHasCountsThoughItWantsNoMore) {
+TEST_F(SharesTest, AllocationsCountWithoutADemand) {
   AddAgents(4);
   Run({{"f1", "a"}});
   AddAgents(4);
@@ -320,7 +320,8 @@ TEST_F(SharesTest, LimitsCutOffers) {
             "f1/a/x@a101=cpus:0.5");
 }
 
-// Nothing runs without cpus: whoever may have none leaves the memory to others.
+// No task runs without cpus, so a role that may have none leaves the memory to
+// other roles.
 TEST_F(SharesTest, WhatIsOfNoUseIsNotOffered) {
   allocator_.SetQuota("a", {.limits = {{"cpus", 0}}});
   AddAgents(1, "cpus:2;mem:64");
@@ -356,7 +357,7 @@ TEST_F(SharesTest, GuaranteesAreHeldBackUntilTheyAreTaken) {
   EXPECT_EQ(Run({{"f1", "b"}}), (Counts{{"f1/b", 5}}));
 }
 
-TEST_F(SharesTest, WhoLacksItsGuaranteeIsServedFirst) {
+TEST_F(SharesTest, ARoleBelowItsGuaranteeIsServedFirst) {
   AddAgents(2);
   Run({{"f1", "a"}});
   allocator_.SetQuota("a", {.guarantees = {{"cpus", 4000}}});
@@ -365,7 +366,8 @@ TEST_F(SharesTest, WhoLacksItsGuaranteeIsServedFirst) {
             (Counts{{"f1/a", 2}, {"f2/b", 1}}));
 }
 
-// Who may not use GPUs cannot have what is free beside them.
+// A framework that is not GPU-aware cannot use the free resources of GPU
+// agents.
 TEST_F(SharesTest, GuaranteesAreHeldBackWhereAllMayHaveThem) {
   allocator_.SetQuota("a", {.guarantees = {{"cpus", 3000}}});
   AddAgents(3);

@@ -14,8 +14,8 @@
 
 namespace quorate::allocator {
 
-// An offer holds at least all of one of these. Any amount satisfies an empty
-// list.
+// An offer must cover at least one of these vectors. Any amount satisfies an
+// empty list.
 using Minimums = std::vector<ScalarVector>;
 
 // kMinOfferedCpus or kMinOfferedMem.
@@ -25,7 +25,7 @@ struct Requirements {
   // Null accepts all agents. For one agent, the answer changes only together
   // with its supply.
   std::function<bool(const std::string& agent_id)> accepts;
-  // In place of the allocator's own.
+  // If set, these replace the allocator's minimums.
   std::optional<Minimums> minimums;
 };
 
@@ -35,7 +35,7 @@ struct Demand {
   std::string role;
   bool takes_gpus = false;
   bool takes_remote = false;
-  // Reservations that refine another reservation.
+  // Whether the framework accepts reservations that refine another reservation.
   bool takes_refinements = true;
   // May be null. Demands are equal only if they share this object.
   std::shared_ptr<const Requirements> requirements;
@@ -43,10 +43,10 @@ struct Demand {
   friend bool operator==(const Demand&, const Demand&) = default;
 };
 
-// What stands between a demand and the resources of one agent.
+// The reason why a demand gets no offer from one agent.
 struct Verdict {
   enum class Reason {
-    kEligible,  // Nothing: the demand is served when its turn comes.
+    kEligible,  // The demand is served when its turn comes.
     kGpus,
     kRemoteRegion,
     kConstraints,
@@ -59,7 +59,7 @@ struct Verdict {
     kOfferedToOthers,
   };
   Reason reason = Reason::kEligible;
-  io::Instant until;  // With kFiltered.
+  io::Instant until;  // The filter's expiry, for kFiltered.
 };
 
 }  // namespace quorate::allocator

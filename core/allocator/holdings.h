@@ -1,4 +1,4 @@
-// What frameworks are allocated on one agent: by tasks, executors and offers.
+// The frameworks' allocations on one agent, for tasks, executors and offers.
 //
 //   holdings.Add("f1", "eng", task);
 //   holdings.Remove("f1", "eng", task);
@@ -14,7 +14,7 @@
 
 namespace quorate::allocator {
 
-// The scalars that a framework has in a role, and those that are unreserved.
+// A framework's scalars in one role: all of them, and the unreserved part.
 struct Holding {
   std::string framework_id;
   std::string role;
@@ -30,13 +30,13 @@ class Holdings {
            const Resources& resources) {
     Add(framework_id, role, resources, 1);
   }
-  // What was added.
+  // Removes resources that were added before.
   void Remove(const std::string& framework_id, const std::string& role,
               const Resources& resources) {
     Add(framework_id, role, resources, -1);
   }
 
-  // By framework and role, each once. None is empty.
+  // Iterates over the non-empty holdings, sorted by framework and role.
   std::vector<Holding>::const_iterator begin() const { return list_.begin(); }
   std::vector<Holding>::const_iterator end() const { return list_.end(); }
   friend bool operator==(const Holdings&, const Holdings&) = default;

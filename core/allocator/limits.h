@@ -1,4 +1,4 @@
-// What is offered at least, and refused at most.
+// The minimum size of an offer and the limits of offer filters.
 
 #ifndef QUORATE_CORE_ALLOCATOR_LIMITS_H_
 #define QUORATE_CORE_ALLOCATOR_LIMITS_H_
@@ -11,8 +11,13 @@ namespace quorate::allocator {
 
 inline constexpr io::Duration kDefaultFilterDuration = std::chrono::seconds(5);
 inline constexpr io::Duration kMaxFilterDuration = std::chrono::hours(24 * 365);
-// Refusals of one framework and role for one agent that count at a time.
+[[deprecated]] inline constexpr io::Duration kDefaultRefusal =
+    kDefaultFilterDuration;
+[[deprecated]] inline constexpr io::Duration kMaxRefusal = kMaxFilterDuration;
+// The maximum number of filters of one framework and role on one agent.
 inline constexpr size_t kMaxFiltersPerAgent = 32;
+[[deprecated]] inline constexpr size_t kMaxRefusalsPerAgent =
+    kMaxFiltersPerAgent;
 
 // An offer holds at least one of these.
 inline constexpr double kMinOfferedCpus = 0.01;

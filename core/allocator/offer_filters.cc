@@ -6,11 +6,12 @@
 
 namespace quorate::allocator {
 
-std::pair<OfferFilters::Iterator, OfferFilters::Iterator> OfferFilters::Of(uint32_t taker) {
+std::pair<OfferFilters::Iterator, OfferFilters::Iterator> OfferFilters::Of(
+    uint32_t taker) {
   const auto begin = std::lower_bound(
-      refusals_.begin(), refusals_.end(), taker,
-      [](const Refusal& refusal, uint32_t t) { return refusal.taker < t; });
-  const auto end = std::find_if(begin, refusals_.end(), [taker](const auto& r) {
+      filters_.begin(), filters_.end(), taker,
+      [](const Filter& filter, uint32_t t) { return filter.taker < t; });
+  const auto end = std::find_if(begin, filters_.end(), [taker](const auto& r) {
     return r.taker != taker;
   });
   return {begin, end};
@@ -35,7 +36,7 @@ void OfferFilters::Unuse(uint32_t pattern) {
 }
 
 bool OfferFilters::Add(uint32_t taker, const Resources& refused,
-                   io::Instant until) {
+                       io::Instant until) {
   next_end_ = std::min(next_end_, until);
   const uint32_t pattern = PatternOf(refused);
   ++patterns_[pattern].uses;
@@ -46,10 +47,10 @@ bool OfferFilters::Add(uint32_t taker, const Resources& refused,
       same == end && static_cast<size_t>(end - begin) >= kMaxFiltersPerAgent;
   if (same != end) until = std::max(until, same->until);
   if (same == end && !too_many) {
-    refusals_.insert(end, {taker, pattern, until});
+    filters_.insert(end, {taker, pattern, until});
     return true;
   }
-  // In place of that one, as the latest.
+  // The new filter replaces this one and becomes the newest.
   const auto old = too_many ? begin : same;
   Unuse(old->pattern);
   std::rotate(old, old + 1, end);
@@ -60,18 +61,18 @@ bool OfferFilters::Add(uint32_t taker, const Resources& refused,
 bool OfferFilters::Forget(uint32_t taker) {
   const auto [begin, end] = Of(taker);
   if (begin == end) return false;
-  for (auto refusal = begin; refusal != end; ++refusal) Unuse(refusal->pattern);
-  refusals_.erase(begin, end);
+  for (auto filter = begin; filter != end; ++filter) Unuse(filter->pattern);
+  filters_.erase(begin, end);
   return true;
 }
 
 std::optional<io::Instant> OfferFilters::RefusedUntil(
     uint32_t taker, const Resources& offer) const {
   std::optional<io::Instant> until;
-  for (const Refusal& refusal : refusals_) {
-    if (refusal.taker == taker && (!until || *until < refusal.until) &&
-        patterns_[refusal.pattern].refused.Contains(offer)) {
-      until = refusal.until;
+  for (const Filter& filter : filters_) {
+    if (filter.taker == taker && (!until || *until < filter.until) &&
+        patterns_[filter.pattern].refused.Contains(offer)) {
+      until = filter.until;
     }
   }
   return until;
@@ -80,12 +81,12 @@ std::optional<io::Instant> OfferFilters::RefusedUntil(
 bool OfferFilters::DropExpired(io::Instant now) {
   next_end_ = io::Instant::max();
   const size_t dropped =
-      std::erase_if(refusals_, [this, now](const Refusal& refusal) {
-        if (refusal.until <= now) {
-          Unuse(refusal.pattern);
+      std::erase_if(filters_, [this, now](const Filter& filter) {
+        if (filter.until <= now) {
+          Unuse(filter.pattern);
           return true;
         }
-        next_end_ = std::min(next_end_, refusal.until);
+        next_end_ = std::min(next_end_, filter.until);
         return false;
       });
   return dropped > 0;

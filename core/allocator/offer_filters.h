@@ -1,10 +1,11 @@
-// Who has refused what of one agent, and until when.
+// The offer filters of one agent: which taker has declined which resources, and
+// until when.
 //
-//   refusals.Add(taker, refused, until);
-//   refusals.Visit(offer, [](uint32_t taker) { ... });
+//   filters.Add(taker, refused, until);
+//   filters.VisitRefusing(offer, [](uint32_t taker) { ... });
 //
-// Most of those who refuse something of an agent refuse the same: all that was
-// free. Such resources are kept, and compared with an offer, once.
+// Most takers decline the same resources, namely all that were free. Each
+// distinct set of resources is stored, and compared with an offer, only once.
 
 #ifndef QUORATE_CORE_ALLOCATOR_OFFER_FILTERS_H_
 #define QUORATE_CORE_ALLOCATOR_OFFER_FILTERS_H_
@@ -22,36 +23,39 @@ namespace quorate::allocator {
 
 class OfferFilters {
  public:
-  // Of what is refused again the longer time counts. False if an older refusal
-  // of the same taker had to go because there were too many.
+  // Adds a filter. If the taker already has one for the same resources, the
+  // later expiry counts. Returns false if an older filter of the taker was
+  // dropped because it had too many.
   bool Add(uint32_t taker, const Resources& refused, io::Instant until);
-  // These return whether there were any.
+  // These return whether they removed any filter.
   bool Forget(uint32_t taker);
   bool DropExpired(io::Instant now);
 
-  // Calls visit(taker) for those who refuse all of `offer`; perhaps twice.
+  // Calls visit(taker) for each filter that covers all of `offer`, so a taker
+  // may be visited more than once.
   template <typename Visit>
   void VisitRefusing(const Resources& offer, const Visit& visit) {
     for (Pattern& pattern : patterns_) {
       pattern.holds_all = pattern.uses > 0 && pattern.refused.Contains(offer);
     }
-    for (const Refusal& refusal : refusals_) {
-      if (patterns_[refusal.pattern].holds_all) visit(refusal.taker);
+    for (const Filter& filter : filters_) {
+      if (patterns_[filter.pattern].holds_all) visit(filter.taker);
     }
   }
 
-  // When the last refusal of `taker` ends that covers all of `offer`.
+  // Returns the last expiry among the taker's filters that cover all of
+  // `offer`.
   std::optional<io::Instant> RefusedUntil(uint32_t taker,
                                           const Resources& offer) const;
-  // Calls visit(taker) once for each refusal.
+  // Calls visit(taker) once for each filter.
   template <typename Visit>
   void VisitTakers(const Visit& visit) const {
-    for (const Refusal& refusal : refusals_) visit(refusal.taker);
+    for (const Filter& filter : filters_) visit(filter.taker);
   }
 
-  bool empty() const { return refusals_.empty(); }
-  size_t size() const { return refusals_.size(); }
-  // None of them ends before.
+  bool empty() const { return filters_.empty(); }
+  size_t size() const { return filters_.size(); }
+  // No filter expires before this time.
   io::Instant next_end() const { return next_end_; }
 
  private:
@@ -60,22 +64,24 @@ class OfferFilters {
     uint32_t uses = 0;
     bool holds_all = false;
   };
-  struct Refusal {
+  struct Filter {
     uint32_t taker;
     uint32_t pattern;
     io::Instant until;
   };
-  using Iterator = std::vector<Refusal>::iterator;
+  using Iterator = std::vector<Filter>::iterator;
 
   std::pair<Iterator, Iterator> Of(uint32_t taker);
   uint32_t PatternOf(const Resources& refused);
-  // No refusal names it any more.
+  // Releases one filter's reference to the pattern.
   void Unuse(uint32_t pattern);
 
-  std::vector<Refusal> refusals_;  // By taker, the latest last.
-  std::vector<Pattern> patterns_;  // Those without uses are free.
+  // Sorted by taker, and then from oldest to newest.
+  std::vector<Filter> filters_;
+  std::vector<Pattern> patterns_;  // A pattern without uses can be reused.
   io::Instant next_end_ = io::Instant::max();
 };
+using Refusals [[deprecated]] = OfferFilters;
 
 }  // namespace quorate::allocator
 

@@ -1,5 +1,4 @@
-// What a top-level role is promised, and what it may have at most, together
-// with all roles below it.
+// The guarantees and limits of a top-level role together with its descendants.
 
 #ifndef QUORATE_CORE_ALLOCATOR_QUOTA_H_
 #define QUORATE_CORE_ALLOCATOR_QUOTA_H_
@@ -14,9 +13,10 @@ namespace quorate::allocator {
 using Scalars = std::map<std::string, int64_t>;
 
 struct Quota {
-  // Held back from others until the role has it. None is above its limit.
+  // These amounts are withheld from other roles until the role has them. No
+  // guarantee exceeds its limit.
   Scalars guarantees;
-  // What is not named is not limited; 0 means none of it.
+  // A resource that is not named is unlimited; a limit of 0 allows none.
   Scalars limits;
 
   bool empty() const { return guarantees.empty() && limits.empty(); }

@@ -1,11 +1,12 @@
-// What counts against the quotas of top-level roles, and what a role may still
-// be given.
+// Accounts for the quota consumption of top-level roles, and computes how much
+// more a role may be offered.
 //
-// What is reserved to a role, or to one below it, counts always; what is not
-// reserved counts for whom it is allocated to. What a role lacks of its
-// guarantees is held back from all others, out of what is free in the whole
-// cluster; on agents without GPUs, out of what is free on those: it may be for
-// frameworks that are not offered any others.
+// Resources that are reserved to a role or its descendants always count against
+// its quota; unreserved ones count for the role that they are allocated to. A
+// role's unmet guarantees are withheld from all other roles as headroom, out of
+// the free resources of the whole cluster. For offers from agents without GPUs,
+// the headroom must fit on such agents, because the role's frameworks may not
+// be offered any others.
 
 #ifndef QUORATE_CORE_ALLOCATOR_QUOTA_BOOK_H_
 #define QUORATE_CORE_ALLOCATOR_QUOTA_BOOK_H_
@@ -21,7 +22,7 @@
 
 namespace quorate::allocator {
 
-// "eng" of "eng/ci".
+// Returns the top-level role, such as "eng" for "eng/ci".
 absl::string_view TopLevel(absl::string_view role);
 
 class QuotaBook {
@@ -34,27 +35,27 @@ class QuotaBook {
   void Release(absl::string_view role, const ScalarVector& amounts);
   ScalarVector Consumption(absl::string_view role) const;
 
-  // What is unreserved and allocated to nobody.
+  // These track the resources that are neither reserved nor allocated.
   void AddFree(const ScalarVector& amounts, bool has_gpus);
   void RemoveFree(const ScalarVector& amounts, bool has_gpus);
 
-  // Whether some role lacks some of its guarantees.
+  // Returns whether any role has an unmet guarantee.
   bool LacksAny() const { return !lacking_.empty(); }
   bool Lacks(absl::string_view role) const {
     return lacking_.find(role) != lacking_.end();
   }
-  // Whether these amounts bring it nearer to its guarantees.
+  // Returns whether `amounts` would bring the role closer to its guarantees.
   bool Helps(absl::string_view role, const ScalarVector& amounts) const;
 
-  // The role may have so much more that is not reserved, of agents with or
-  // without GPUs; as much as there is of what is not named. Good until
-  // something changes.
+  // Returns the further unreserved amounts that the role may get from agents
+  // with or without GPUs. A resource that is not named is unlimited. The result
+  // is valid until the next change.
   const Scalars& RoomOf(absl::string_view role, bool has_gpus) const;
-  // The same by the role's limits alone, without the guarantees of others.
+  // Like RoomOf, but ignores the guarantees of other roles.
   Scalars RoomUnderLimits(absl::string_view role) const;
 
-  // Whether any role may have more, or lacks something else, than at the last
-  // Mark.
+  // Returns whether any role has more room, or other unmet guarantees, than at
+  // the last Mark.
   bool HasGrown() const;
   void Mark();
 
@@ -67,20 +68,21 @@ class QuotaBook {
   Scalars ComputeRoom(absl::string_view role, const ScalarVector& free) const;
   void ForgetRooms();
   bool HasGrown(bool has_gpus) const;
-  // Of all that differ.
+  // Returns the room of every role whose room can differ from the others'.
   ByRole Rooms(bool has_gpus) const;
 
   std::map<std::string, Quota, std::less<>> quotas_;
-  absl::flat_hash_map<std::string, ScalarVector> consumption_;  // None is 0.
-  // By has_gpus: of agents without GPUs; of all.
+  // Has no entry that is zero.
+  absl::flat_hash_map<std::string, ScalarVector> consumption_;
+  // Indexed by has_gpus: [0] covers the agents without GPUs, [1] all agents.
   ScalarVector free_[2];
-  ByRole lacking_;          // Of guarantees. None is empty or holds a 0.
-  ScalarVector held_back_;  // The sum of these.
-  // As far as they have been asked for. "" is for roles without a quota.
+  ByRole lacking_;  // The unmet guarantees. No entry is empty or contains a 0.
+  ScalarVector held_back_;  // The sum of lacking_.
+  // Caches RoomOf. The key "" stands for all roles without a quota.
   mutable ByRole rooms_[2];
   ByRole marked_rooms_[2];
   ByRole marked_lacking_;
-  bool quotas_are_new_ = false;  // Since then.
+  bool quotas_are_new_ = false;  // True if a quota was set since Mark.
 };
 
 }  // namespace quorate::allocator

@@ -11,7 +11,7 @@ namespace {
 constexpr absl::string_view kCommon[] = {"cpus", "disk", "gpus", "mem"};
 constexpr size_t kCommonNames = std::size(kCommon);
 
-// kCommonNames if it is none of them.
+// Returns kCommonNames if `name` is not a common resource.
 size_t CommonIndex(absl::string_view name) {
   // Unrolled, so that each comparison is with a constant.
   if (name == kCommon[0]) return 0;
@@ -20,7 +20,7 @@ size_t CommonIndex(absl::string_view name) {
   return name == kCommon[3] ? 3 : kCommonNames;
 }
 
-// Where it is in a list by name, or would be.
+// Returns the position of `name` in a sorted list, or its insertion point.
 template <typename List>
 auto Find(List& list, absl::string_view name) {
   return std::lower_bound(

@@ -1,5 +1,5 @@
-// Amounts of scalar resources, quick to add and to compare: what agents have,
-// and what roles and frameworks hold of it.
+// Amounts of scalar resources that are fast to add and compare, for agents'
+// totals and the allocations of roles and frameworks.
 
 #ifndef QUORATE_CORE_ALLOCATOR_SCALAR_VECTOR_H_
 #define QUORATE_CORE_ALLOCATOR_SCALAR_VECTOR_H_
@@ -33,14 +33,14 @@ class ScalarVector {
   // Whether this has at least as much of each resource that `other` has.
   bool Covers(const ScalarVector& other) const;
 
-  // Without what is 0.
+  // Omits the amounts that are 0.
   Scalars ToScalars() const;
 
-  // The greatest part that this is of anything in `total`.
+  // Returns the largest fraction that this holds of any resource in `total`.
   double DominantShare(const ScalarVector& total) const;
 
  private:
-  // Of "cpus", "disk", "gpus" and "mem".
+  // The amounts of "cpus", "disk", "gpus" and "mem".
   std::array<int64_t, 4> common_{};
   std::vector<std::pair<std::string, int64_t>> others_;  // By name; none is 0.
 };

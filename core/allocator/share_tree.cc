@@ -127,8 +127,9 @@ void ShareTree::Sort(Line& line) {
   }
 }
 
-// In line, after a change of what it is allocated or of its grants. The end is
-// where whoever was granted something is likely to belong.
+// Moves a node within its line after its allocation or last grant has changed.
+// The end is the insertion hint, because a node that just got a grant probably
+// belongs there.
 void ShareTree::Replace(Node& node) {
   Line& line = node.parent->line;
   auto taken = line.extract(node.place);
@@ -139,7 +140,8 @@ void ShareTree::Replace(Node& node) {
 void ShareTree::Settle() {
   for (Node* node : unsettled_) {
     node->unsettled = false;
-    // All are sorted below; one that joins later gets its share then.
+    // A new total sorts all lines below. A node that joins later gets its share
+    // then.
     if (!total_is_new_ && node->in_line) Replace(*node);
   }
   unsettled_.clear();

@@ -1,4 +1,4 @@
-// Who is due next, by hierarchical dominant resource fairness.
+// Orders roles and frameworks by hierarchical dominant resource fairness.
 //
 //   ShareTree tree;
 //   tree.SetTotal(total);
@@ -7,12 +7,12 @@
 //   tree.Settle();
 //   for (const ShareTree::Node* role : tree.root().line) ...
 //
-// A share is the greatest part of any scalar resource of the cluster that
-// somebody is allocated, divided by their weight. A role competes with its
-// siblings, with all that is allocated to it and below it. The frameworks that
-// are in a role themselves compete with the roles in it as one, and then among
-// each other. Of equal shares the one that was granted something longest ago,
-// or never, comes first, then the lower name.
+// A node's share is the largest fraction of any scalar resource of the cluster
+// that is allocated to it, divided by its weight. A role competes with its
+// siblings, counting the allocations of all its descendants. The frameworks
+// directly in a role compete with its child roles as one node, and then among
+// each other. Among equal shares, the node whose last grant is oldest (or that
+// has had none) comes first, and then the lower name.
 
 #ifndef QUORATE_CORE_ALLOCATOR_SHARE_TREE_H_
 #define QUORATE_CORE_ALLOCATOR_SHARE_TREE_H_
@@ -38,48 +38,49 @@ class ShareTree {
 
   enum class Kind {
     kRole,
-    kFrameworks,  // Those that are in the role above themselves.
-    kFramework,   // In one role.
+    kFrameworks,  // All frameworks that are directly in the parent role.
+    kFramework,   // One framework in one role.
   };
 
   struct Node {
     Kind kind = Kind::kFramework;
-    bool in_line = false;    // Of its parent.
-    bool unsettled = false;  // Its share is to be taken anew.
-    // Its place in line.
+    bool in_line = false;    // True if the node is in its parent's `line`.
+    bool unsettled = false;  // True if its share must be recomputed.
+    // `share`, `last_grant` and `name` determine the order in the line.
     double share = 0;
-    uint64_t last_grant = 0;  // Its number; 0: none yet.
+    uint64_t last_grant = 0;  // The number of its last grant, or 0.
     std::string name;         // "eng/ci", "eng/ci/." or a framework's id.
 
     double weight = 1;
     ScalarVector allocated;
     Node* parent = nullptr;
-    Line::iterator place;  // In line.
-    Line line;             // Those below that want offers.
+    Line::iterator place;  // The node's position in its parent's line.
+    Line line;             // The children that want offers.
     size_t members = 0;
-    uint32_t taker = 0;  // Of a framework: for its owner.
+    uint32_t taker = 0;  // The caller's index for a framework node.
   };
 
   ShareTree() = default;
   ShareTree(const ShareTree&) = delete;
   ShareTree& operator=(const ShareTree&) = delete;
 
-  // `leaf` has a name, and stays where it is until it is detached; by then it
-  // is allocated nothing and in no line.
+  // `leaf` must have a name and keep its address until Detach. By then it must
+  // have no allocation and be in no line.
   void Attach(Node& leaf, const std::string& role);
   void Detach(Node& leaf);
 
   void Join(Node& leaf);
   void Leave(Node& leaf);
 
-  // These count when the tree is settled.
+  // These take effect at the next Settle.
   void Allocate(Node& leaf, const ScalarVector& amounts);
   void Free(Node& leaf, const ScalarVector& amounts);
   void SetTotal(const ScalarVector& total);
   void SetWeight(const std::string& role, double weight);
   void Settle();
 
-  // Counts at once, in a settled tree. Iterators of lines above end.
+  // Takes effect at once, and requires a settled tree. Invalidates iterators
+  // into the lines of the leaf's ancestors.
   void Grant(Node& leaf, const ScalarVector& amounts);
 
   const ScalarVector& total() const { return total_; }
@@ -100,7 +101,7 @@ class ShareTree {
 
   Node root_;
   std::map<std::string, Role> roles_;
-  std::map<std::string, double> weights_;  // That are not 1.
+  std::map<std::string, double> weights_;  // Only the weights other than 1.
   ScalarVector total_;
   bool total_is_new_ = false;
   uint64_t grants_ = 0;

@@ -353,7 +353,8 @@ class Decoder : public json::Handler {
     if (status_.ok()) status_ = absl::FailedPreconditionError(message);
   }
 
-  // Of the value being read: "accept.operations.launch.task_infos.name".
+  // Returns the path of the value being read, such as
+  // "accept.operations.launch.task_infos.name".
   std::string Path() const {
     std::vector<absl::string_view> names;
     for (const Frame& frame : frames_) {

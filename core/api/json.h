@@ -42,10 +42,10 @@ namespace quorate::api {
 absl::Status JsonToMessage(absl::string_view json,
                            google::protobuf::Message* message);
 
-// On one line.
+// Returns the message as JSON on one line.
 std::string MessageToJson(const google::protobuf::Message& message);
 
-// The same as one value of a larger document.
+// Writes the message as one value of a larger document.
 void WriteMessage(const google::protobuf::Message& message,
                   json::JsonWriter& writer);
 

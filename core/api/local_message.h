@@ -1,5 +1,5 @@
-// A message that is needed for as long as a function runs. Its parts lie
-// together on the stack: only its long strings are allocated.
+// A message that is needed only while a function runs. Its parts are in an
+// arena on the stack, so only long strings are allocated on the heap.
 //
 //   api::LocalMessage<Call> call;
 //   call->set_type(Call::REVIVE);
@@ -30,14 +30,14 @@ class LocalMessage {
   Message& operator*() { return *message_; }
 
  private:
-  // Enough for most; the rest is allocated.
+  // This suffices for most messages; larger ones continue on the heap.
   alignas(std::max_align_t) char block_[4096];
   google::protobuf::Arena arena_;
   Message* const message_;
 };
 
-// For a LocalMessage that is only written: it refers to a part that somebody
-// else holds, instead of having a copy.
+// Lets a LocalMessage that is only serialized refer to a submessage that is
+// owned elsewhere, instead of copying it.
 //
 //   event->mutable_launch()->unsafe_arena_set_allocated_task(
 //       api::Borrow(task.info));
@@ -48,19 +48,19 @@ Message* Borrow(const Message& part) {
 template <typename Message>
 Message* Borrow(const Message&& part) = delete;
 
-// A message that is read again and again. Each finds the memory that those
-// before have needed: one that is like them allocates nothing.
+// A message that is parsed into repeatedly. It keeps its memory, so parsing a
+// message that resembles earlier ones allocates nothing.
 //
 //   Event& event = event_.Next(record.size());
 //   const absl::Status parsed = api::ParseBody(type, record, &event);
 template <typename Message>
 class ReusedMessage {
  public:
-  // The message, for what is read from so many bytes. It still holds the last
-  // one, which parsing replaces.
+  // Returns the message to parse `bytes` bytes into. It still holds the
+  // previous content, which parsing replaces.
   Message& Next(size_t bytes) {
-    // Protobuf keeps the largest of each part that it has seen. All together
-    // they are in proportion to the bytes that were read.
+    // Protobuf retains the largest allocation of each field. Their sum is
+    // proportional to the bytes that were parsed.
     if (read_bytes_ > kMaxReadBytes) {
       message_ = Message();
       read_bytes_ = 0;
@@ -73,7 +73,7 @@ class ReusedMessage {
   static constexpr size_t kMaxReadBytes = 1 << 20;
 
   Message message_;
-  size_t read_bytes_ = 0;  // Since the memory was last given back.
+  size_t read_bytes_ = 0;  // The bytes parsed since the memory was last freed.
 };
 
 }  // namespace quorate::api

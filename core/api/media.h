@@ -28,28 +28,28 @@ enum class MediaType {
   kRecordIo,  // application/recordio: a stream of such messages
 };
 
-// "application/json".
+// Returns a name like "application/json".
 absl::string_view MediaTypeName(MediaType type);
 
-// What a header asks for, or how to refuse it.
+// The media type that a header requests, or the error response to send.
 struct Negotiation {
   std::optional<MediaType> type;
-  // Without a type: 400, 406 or 415 and the text of the answer.
+  // If `type` is absent, the status (400, 406 or 415) and text of the response.
   int http_status = 200;
   std::string error;
 };
 
-// Whether streams of messages are taken as well; the agent's operator API does.
+// Whether streams of messages are accepted too, as in the agent's operator API.
 enum class Streams { kRefused, kAllowed };
 
-// From the request's Content-Type. Letter case and parameters
-// ("; charset=utf-8") do not matter.
+// Determines the request's type from its Content-Type. Letter case and
+// parameters ("; charset=utf-8") are ignored.
 Negotiation NegotiateContentType(const std::optional<std::string>& content_type,
                                  Streams streams = Streams::kRefused);
 
-// The type of the answer, from all Accept fields of the request joined by
-// commas; never kRecordIo. JSON if it is acceptable or nothing is asked for;
-// of the weights only q=0 matters, which excludes a type.
+// Determines the response's type, never kRecordIo, from the request's Accept
+// fields joined by commas. It is JSON if that is acceptable or there is no
+// preference. The only weight that matters is q=0, which excludes a type.
 Negotiation NegotiateAccept(const std::optional<std::string>& accept);
 
 // Replaces `message`, which is unspecified after an error. InvalidArgument with
@@ -58,7 +58,8 @@ Negotiation NegotiateAccept(const std::optional<std::string>& accept);
 absl::Status ParseBody(MediaType type, absl::string_view body,
                        google::protobuf::Message* message);
 
-// The same bytes for the same message, in every run. `type` is not kRecordIo.
+// Serializes deterministically: equal messages give equal bytes in every run.
+// `type` must not be kRecordIo.
 std::string SerializeBody(MediaType type,
                           const google::protobuf::Message& message);
 

@@ -9,8 +9,8 @@
 
 namespace quorate {
 
-// The checksum of `bytes`, continuing from the checksum `crc` of what came
-// before: Crc32c("ab") == Crc32c("b", Crc32c("a")).
+// Returns the checksum of `bytes`, continuing from the checksum `crc` of the
+// preceding bytes: Crc32c("ab") == Crc32c("b", Crc32c("a")).
 uint32_t Crc32c(absl::string_view bytes, uint32_t crc = 0);
 
 }  // namespace quorate

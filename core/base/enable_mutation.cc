@@ -2,10 +2,10 @@
 
 namespace quorate {
 namespace {
-Bug planted = Bug::kNone;
+Bug enabled_mutation = Bug::kNone;
 }  // namespace
 
-bool Mutated(Bug bug) { return bug == planted; }
-void EnableMutation(Bug bug) { planted = bug; }
+bool Mutated(Bug bug) { return bug == enabled_mutation; }
+void EnableMutation(Bug bug) { enabled_mutation = bug; }
 
 }  // namespace quorate

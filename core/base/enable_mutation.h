@@ -1,4 +1,4 @@
-// For tests: chooses which bug is planted.
+// Lets a test enable one of the mutations in mutation.h.
 
 #ifndef QUORATE_CORE_BASE_ENABLE_MUTATION_H_
 #define QUORATE_CORE_BASE_ENABLE_MUTATION_H_
@@ -7,8 +7,9 @@
 
 namespace quorate {
 
-// Plants `bug`, in place of an earlier one; kNone removes it.
+// Enables `bug` in place of any earlier mutation; kNone disables it.
 void EnableMutation(Bug bug);
+[[deprecated]] inline void Plant(Bug bug) { EnableMutation(bug); }
 
 }  // namespace quorate
 

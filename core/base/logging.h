@@ -1,5 +1,5 @@
-// glog composes a line, with the local time, before it asks whether anybody
-// wants it. Lines that come with each task ask first:
+// glog formats a line, including the local time, before it checks the log
+// level. Code that logs for every task therefore checks the level first:
 //
 //   LOG_IF(INFO, LogsInfo()) << "launching task " << id;
 

@@ -2,7 +2,7 @@
 
 namespace quorate {
 
-// Weak: a test's strong definition takes its place at link time.
+// This definition is weak: enable_mutation.cc replaces it at link time.
 __attribute__((weak)) bool Mutated(Bug) { return false; }
 
 }  // namespace quorate

@@ -1,6 +1,6 @@
-// Planted bugs: deliberate mistakes that prove that the simulator's checkers
-// bite. A production program links the definition that answers false; only a
-// test that depends on //core/base:enable_mutation can plant one.
+// Mutations: deliberate bugs that prove that the simulator's checkers detect
+// them. A production program links a definition of Mutated that returns false;
+// only a test that depends on //core/base:enable_mutation can enable one.
 
 #ifndef QUORATE_CORE_BASE_MUTATION_H_
 #define QUORATE_CORE_BASE_MUTATION_H_
@@ -17,29 +17,29 @@ enum class Bug {
   kWriteAckBeforeDurable,
   // A large write is answered before its identifiers are durable.
   kAckBeforeIdentifier,
-  // A configuration counts from when it is accepted.
+  // A configuration takes effect as soon as it is accepted.
   kConfigOnAccept,
   // Votes of members that are not in the configuration are counted.
   kForeignVotes,
   // A vote that arrives twice is counted twice.
   kDuplicateVotes,
-  // The quorum is what --quorum says.
+  // The quorum size is taken from --quorum instead of the configuration.
   kQuorumOfFlag,
-  // The agent obeys every epoch.
+  // The agent accepts commands of every epoch.
   kEpochIgnored,
-  // A read is answered by a leader that has not asked anybody.
+  // The leader answers a read without a quorum's confirmation.
   kReadWithoutQuorum,
-  // What is accepted becomes learned whatever its hash is.
+  // An accepted entry becomes learned even if its hash differs.
   kLearnedWithoutHash,
   // Truncation does not keep the configuration.
   kTruncationForgetsConfig,
-  // Votes are given before the handshake after a start is over.
+  // A replica votes before its startup handshake is complete.
   kHandshakeSkipped,
-  // A refusal counts as a vote.
+  // A NOT_READY reply counts as a vote.
   kNotReadyCounts,
   // A truncated position counts as an empty one.
   kTruncatedIsNone,
-  // A new configuration is written to without its promises.
+  // The leader writes in a new configuration without its members' promises.
   kNoPromiseAfterConfig,
   // A configuration is proposed whose members have not answered.
   kConfigUnprepared,
@@ -47,21 +47,22 @@ enum class Bug {
   kBallotReused,
   // The errors of LevelDB's iterators are ignored.
   kIteratorStatusIgnored,
-  // A failed sync is tried again, and then believed.
+  // A failed sync is retried, and the retry's result is trusted.
   kSyncRetried,
   // The superblock has one copy.
   kSingleSuperblock,
   // A wiped disk is formatted with the old member's id.
   kWipedKeepsId,
-  // A damaged record is an empty one.
+  // A damaged record counts as an empty position.
   kDamagedIsNone,
-  // A damaged record is passed over without asking who could have it.
+  // Recovery skips a damaged record without checking that it cannot have been
+  // chosen.
   kNackTestSkipped,
-  // A candidate does not ask first.
+  // A candidate skips the pre-vote.
   kNoPreVote,
-  // A follower does not notice that it hears its leader.
+  // A follower ignores its leader's heartbeats.
   kHeartbeatsIgnored,
-  // An append is answered when it is proposed.
+  // An append is acknowledged as soon as it is proposed.
   kAckBeforeChosen,
   // Of appends that share a position only the first can be read.
   kBatchReadInPart,
@@ -69,59 +70,64 @@ enum class Bug {
   kTruncatesMore,
   // A replica that starts waits for all members, not for a majority.
   kStartAwaitsAll,
-  // Nobody says what the log waits for.
+  // The log gives no explanation when it halts.
   kHaltUnexplained,
-  // Of two copies of a disk one is told that it is one.
+  // Only one of two replicas on copies of one disk is notified of the clone.
   kOneCopyNotified,
-  // A quarantined replica tells of each of its starts as of a new life.
+  kOneCopyTold [[deprecated]] = kOneCopyNotified,
+  // A quarantined replica reports a new incarnation after each start.
   kQuarantinedGetsNewIncarnation,
-  // The end of a process on a copy of the leader's disk is that of the leader.
+  kQuarantinedLivesOn [[deprecated]] = kQuarantinedGetsNewIncarnation,
+  // The exit of a process on a copy of the leader's disk is taken for the
+  // leader's exit.
   kCopyIsLeader,
-  // A follower looks for nobody else when its leader cannot give what it lacks.
+  // A follower asks no other member for entries that its leader cannot serve.
   kOnlyLeaderAsked,
-  // The epoch of a leader is how often it has stood for election.
+  // A leader's epoch is the number of times that it has campaigned.
   kEpochCounted,
-  // The registry. A change is answered by the state at the time when it was
-  // asked for, not by that which it met.
+  // The registry. An operation's outcome is computed from the state at the time
+  // of the request, not from the state that it is applied to.
   kRegistryStale,
   // The agent. An update is forwarded before it is durable.
   kUpdateBeforeDurable,
-  // Whoever forwards an update takes it for acknowledged.
+  // The agent treats a forwarded update as acknowledged.
   kForwardAcknowledges,
-  // Streams of updates that are over are kept for ever.
+  // Finished status update streams are kept forever.
   kStreamsKept,
-  // A restarted agent takes its executors for dead.
+  // A restarted agent assumes that its executors are dead.
   kExecutorsForgotten,
-  // An agent stays with the first leader that it has heard of.
+  // An agent stays with the first leader that it has detected.
   kFirstLeaderForEver,
-  // The master. It commands in the epoch after its own.
+  // The master. Its commands carry the epoch after its own.
   kEpochAhead,
-  // What is in an offer is offered again.
+  // Resources in an outstanding offer are offered again.
   kOfferedIsAvailable,
-  // Tasks are unreachable before the registry says so.
+  // Tasks are reported unreachable before the registry has committed that.
   kUnreachableUncommitted,
-  // Nobody asks for a task that its agent does not list.
+  // The master does not ask about a task that its agent does not list.
   kLaunchLossUnreported,
+  kLaunchLossUntold [[deprecated]] = kLaunchLossUnreported,
   // A framework that does not read is not cut off.
   kSlowReaderKept,
-  // A framework is subscribed before the registry says so.
+  // A subscription is confirmed before the registry has committed it.
   kSubscribedUncommitted,
-  // What an agent still runs brings back a framework that has ended.
+  // A task that an agent still runs revives a framework that has ended.
   kEndedRecovered,
   // An agent that was marked gone may register again.
   kGoneReadmitted,
-  // An agent that does not answer is waited for, for ever.
+  // The master waits forever for an agent that does not answer.
   kSilentAgentKept,
   // A framework that has subscribed again is offered nothing.
   kReturnedUnserved,
-  // The allocator. Everybody is served in turn, whatever they have.
+  // The allocator. Frameworks are served in turn, regardless of their shares.
   kSharesIgnored,
   // A role may have more than its limit.
   kLimitExceeded,
-  // What a role lacks of its guarantees is given to others.
+  // The headroom for a role's unmet guarantees is offered to other roles.
   kHeadroomGranted,
-  // What is held back for a role is held back from it, too.
+  // The headroom for a role is withheld from that role too.
   kHeadroomWithheldFromOwner,
+  kHeadroomForNobody [[deprecated]] = kHeadroomWithheldFromOwner,
   // Marathon. A change is acknowledged before it is durable.
   kMarathonAckBeforeDurable,
   // Tasks that belong to no instance are left running.
@@ -172,8 +178,9 @@ enum class Bug {
   kMarathonLeavesVolume,
 };
 
-// Whether `bug` is planted in this process.
+// Returns whether `bug` is enabled in this process.
 bool Mutated(Bug bug);
+[[deprecated]] inline bool Planted(Bug bug) { return Mutated(bug); }
 
 }  // namespace quorate
 

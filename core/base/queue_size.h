@@ -1,5 +1,5 @@
-// How much waits in a queue or buffer, and the limit that it keeps by itself.
-// For the simulator, which looks at all of them and believes none.
+// The size of a queue or buffer, and the limit that its owner enforces. The
+// simulator inspects all of them to verify that they stay bounded.
 
 #ifndef QUORATE_CORE_BASE_QUEUE_SIZE_H_
 #define QUORATE_CORE_BASE_QUEUE_SIZE_H_
@@ -9,11 +9,11 @@
 namespace quorate {
 
 struct QueueSize {
-  const char* name = "";  // A literal.
+  const char* name = "";  // Points to a string literal.
   size_t size = 0;
   size_t limit = 0;
-  // It fills up to its limit by design, as a history does; another one that
-  // only grows under a constant load leaks.
+  // True if the queue fills up to its limit by design, as a history does. Any
+  // other queue that keeps growing under a constant load has a leak.
   bool fills = false;
 };
 

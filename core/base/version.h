@@ -1,5 +1,5 @@
-// Which release of the v1 API and of the guides' behaviour this is, the same
-// for every program. Existing clients compare it.
+// The version of the v1 API and of the documented behaviour that all programs
+// implement. Existing clients compare it.
 
 #ifndef QUORATE_CORE_BASE_VERSION_H_
 #define QUORATE_CORE_BASE_VERSION_H_
@@ -8,7 +8,8 @@ namespace quorate {
 
 inline constexpr char kVersion[] = "1.12.0";
 
-// Of the release, not of the build: builds are reproducible.
+// These describe the release and not the build, so that builds are
+// reproducible.
 inline constexpr char kBuildDate[] = "2026-11-21 00:00:00 UTC";
 inline constexpr double kBuildTime = 1795219200;
 inline constexpr char kBuildUser[] = "quorate";

@@ -4,31 +4,32 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/api/mesos.pb.h"
-#include "core/election/announcer.h"
 #include "core/election/announcement.pb.h"
+#include "core/election/announcer.h"
 
 namespace quorate::election {
 namespace {
 
-// To connect and to be told a leader, before the next master is asked.
+// The time to connect and receive a leader before the next master is tried.
 constexpr io::Duration kAnswerTimeout = std::chrono::seconds(1);
 constexpr io::Duration kSilenceTimeout = 3 * kAnnouncementInterval;
-// Between a link's end and the next one: a fail-over takes no longer than it
-// must, and not all who were told by one master come to the next at once.
+// The pause between two links is random: short enough not to delay a failover,
+// but spread so that one master's detectors do not all reach the next at once.
 constexpr io::Duration kMinPause = std::chrono::milliseconds(5);
 constexpr io::Duration kMaxPause = std::chrono::milliseconds(50);
-// The same when all have been asked in vain.
+// The pause after no master has announced a leader.
 constexpr io::Duration kLongPause = std::chrono::seconds(1);
-// How long the leader itself is asked: a new one has more important things to
-// do than to lose all that were told by it before.
+// The longest stay with the leader itself. It is spread out so that a new
+// leader, which is busy, does not lose all its detectors at once.
 constexpr io::Duration kMaxStay = std::chrono::seconds(30);
 
 }  // namespace
 
 AnnouncementDetector::AnnouncementDetector(io::Environment& environment,
-                           const MasterLocation& location,
-                           std::string cluster_id, OnLeader on_leader,
-                           std::function<void()> on_failure)
+                                           const MasterLocation& location,
+                                           std::string cluster_id,
+                                           OnLeader on_leader,
+                                           std::function<void()> on_failure)
     : environment_(environment),
       location_(location),
       cluster_id_(std::move(cluster_id)),
@@ -56,10 +57,10 @@ void AnnouncementDetector::Ask() {
         wire::Handshake mine;
         mine.purpose = wire::Purpose::kDetector;
         mine.versions = location_.protocol;
-        // Whoever is told a leader is not told one of another cluster.
-        const bool told = told_.has_value() && !told_->empty();
+        // Once a leader is reported, only masters of its cluster are accepted.
+        const bool has_leader = reported_.has_value() && !reported_->empty();
         mine.cluster_id =
-            cluster_id_.empty() && told ? peer_cluster_ : cluster_id_;
+            cluster_id_.empty() && has_leader ? peer_cluster_ : cluster_id_;
         return mine;
       },
       wire::Dialer::Options{}, random_->Next(), this);
@@ -77,16 +78,17 @@ void AnnouncementDetector::AskNext(const std::string& why) {
   VLOG(1) << why << "; asking the next master";
   if (on_failure_ != nullptr) on_failure_();
   asked_ = (asked_ + 1) % location_.masters.size();
-  asking_ = tells_ = leaving_ = false;
+  asking_ = knows_leader_ = leaving_ = false;
   leave_.Cancel();
   const bool all = ++fruitless_ >= static_cast<int>(location_.masters.size());
   const io::Duration pause = all ? random_->Between(kLongPause / 2, kLongPause)
                                  : random_->Between(kMinPause, kMaxPause);
-  // What is asked no more is destroyed then: this may run inside its callback.
+  // Ask destroys the old dialer later, because this may run inside its
+  // callback.
   patience_ = environment_.clock().RunAfter(pause, [this] { Ask(); });
-  if (!all || told_ == "") return;
+  if (!all || reported_ == "") return;
   LOG(WARNING) << "no master announces a leader; still trying";
-  told_ = "";
+  reported_ = "";
   on_leader_(std::nullopt);
 }
 
@@ -106,7 +108,7 @@ void AnnouncementDetector::OnDown(const absl::Status& reason) {
                        " broke: ", reason.message()));
 }
 
-// The dialer would go on trying, for as long as it may answer.
+// Without this, the dialer would keep retrying until the answer timeout.
 void AnnouncementDetector::OnUnreachable(const absl::Status& reason) {
   if (asking_) AskNext(std::string(reason.message()));
 }
@@ -114,7 +116,8 @@ void AnnouncementDetector::OnUnreachable(const absl::Status& reason) {
 void AnnouncementDetector::OnMessage(absl::string_view payload) {
   if (!asking_) return;
   LeaderAnnouncement announcement;
-  if (announcement.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
+  if (announcement.ParseFromArray(payload.data(),
+                                  static_cast<int>(payload.size()))) {
     return OnAnnouncement(announcement);
   }
   LOG(ERROR) << "the master at " << location_.masters[asked_].ToString()
@@ -140,26 +143,28 @@ void AnnouncementDetector::LeaveLeader(const LeaderAnnouncement& announcement) {
       });
 }
 
-void AnnouncementDetector::OnAnnouncement(const LeaderAnnouncement& announcement) {
-  const std::pair<uint32_t, uint64_t> term = {announcement.generation(), announcement.epoch()};
-  // A master that is cut off from the others may not have heard yet that its
-  // leader is none any more.
+void AnnouncementDetector::OnAnnouncement(
+    const LeaderAnnouncement& announcement) {
+  const std::pair<uint32_t, uint64_t> term = {announcement.generation(),
+                                              announcement.epoch()};
+  // A master that is cut off from the others may still announce a deposed
+  // leader.
   const bool outdated = announcement.has_epoch() && term < newest_;
   if (!announcement.has_leader() || outdated) {
-    // It may hear of the next leader soon.
-    if (std::exchange(tells_, false)) {
+    // This master may learn of the next leader soon.
+    if (std::exchange(knows_leader_, false)) {
       WaitFor(kAnswerTimeout, "no longer announces a leader");
     }
     return;
   }
-  tells_ = true;
+  knows_leader_ = true;
   if (announcement.has_epoch()) newest_ = term;
   fruitless_ = 0;
   WaitFor(kSilenceTimeout, "is silent");
   LeaveLeader(announcement);
   std::string leader = announcement.leader().SerializeAsString();
-  if (told_ == leader) return;
-  told_ = std::move(leader);
+  if (reported_ == leader) return;
+  reported_ = std::move(leader);
   on_leader_(announcement.leader());
 }
 

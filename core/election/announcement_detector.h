@@ -1,7 +1,8 @@
-// Finds the leader without ZooKeeper: holds a link to one of the masters,
-// which tells who leads, and moves on to the next one when the link breaks, is
-// silent, or belongs to a master that knows no leader. If others can be asked,
-// it does not stay with the leader: when that falls silent, they know first.
+// Detects the leader without ZooKeeper. The detector holds a link to one
+// master, which announces the leader, and moves on to the next master when the
+// link breaks or is silent, or when that master knows no leader. If there are
+// other masters, it does not stay connected to the leader, because they notice
+// first when the leader falls silent.
 
 #ifndef QUORATE_CORE_ELECTION_ANNOUNCEMENT_DETECTOR_H_
 #define QUORATE_CORE_ELECTION_ANNOUNCEMENT_DETECTOR_H_
@@ -22,14 +23,17 @@ namespace quorate::election {
 
 class LeaderAnnouncement;
 
-class AnnouncementDetector final : public Detector, public wire::Dialer::Listener {
+class AnnouncementDetector final : public Detector,
+                                   public wire::Dialer::Listener {
  public:
-  // `on_failure`, if given, runs whenever a master was asked in vain.
-  AnnouncementDetector(io::Environment& environment, const MasterLocation& location,
-               std::string cluster_id, OnLeader on_leader,
-               std::function<void()> on_failure = nullptr);
+  // `on_failure`, if given, runs whenever a master fails to name a leader.
+  AnnouncementDetector(io::Environment& environment,
+                       const MasterLocation& location, std::string cluster_id,
+                       OnLeader on_leader,
+                       std::function<void()> on_failure = nullptr);
 
-  // Replaces the masters, from the next connection on. Not empty.
+  // Replaces the masters from the next connection on. `masters` must not be
+  // empty.
   void SetMasters(std::vector<io::Endpoint> masters);
 
  private:
@@ -46,36 +50,38 @@ class AnnouncementDetector final : public Detector, public wire::Dialer::Listene
 
   io::Environment& environment_;
   MasterLocation location_;
-  std::vector<io::Endpoint> next_masters_;  // Empty: no change is pending.
+  std::vector<io::Endpoint> next_masters_;  // Empty unless a change is pending.
   const std::string cluster_id_;
   const OnLeader on_leader_;
   const std::function<void()> on_failure_;
   const std::unique_ptr<io::Random> random_;
 
-  size_t asked_;  // of location_.masters
-  // Whether it still counts: the dialer of one that does not lives on for a
-  // moment.
+  size_t asked_;  // An index into location_.masters.
+  // False once the current master is abandoned; its dialer exists a moment
+  // longer, and its callbacks are ignored.
   bool asking_ = false;
-  // Masters in a row that told no leader; one less when the leader was left.
+  // The number of consecutive masters that announced no leader. Leaving the
+  // leader subtracts one.
   int fruitless_ = 0;
-  // Whether the one that is asked has told a leader, and holds to it.
-  bool tells_ = false;
+  // True while the current master's latest announcement names a leader.
+  bool knows_leader_ = false;
   std::unique_ptr<wire::Dialer> dialer_;
   io::Timer patience_;
-  // Runs while the leader itself is asked.
+  // True while the current master is the leader and `leave_` is running.
   bool leaving_ = false;
   io::Timer leave_;
-  // The leader that was left, until another master tells who leads: when none
-  // does, it is not left again.
+  // The leader that the detector has left, until another master announces a
+  // leader. If none does, the detector does not leave it again.
   std::optional<size_t> left_;
 
-  // The cluster that is asked, generation and epoch of its newest reign that
-  // was told.
+  // The cluster of the current master, and the generation and epoch of the
+  // newest term that was announced in that cluster.
   std::string peer_cluster_;
   std::pair<uint32_t, uint64_t> newest_;
-  // As told to the caller: serialized, empty for none.
-  std::optional<std::string> told_;
+  // The leader last reported to the caller, serialized; empty for no leader.
+  std::optional<std::string> reported_;
 };
+using NewsDetector [[deprecated]] = AnnouncementDetector;
 
 }  // namespace quorate::election
 

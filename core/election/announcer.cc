@@ -9,16 +9,17 @@
 namespace quorate::election {
 
 // One detector's link.
-class Announcer::ObserverList final : public wire::Link::Listener {
+class Announcer::DetectorLink final : public wire::Link::Listener {
  public:
-  ObserverList(Announcer& announcer, uint64_t id, std::unique_ptr<wire::Link> link)
+  DetectorLink(Announcer& announcer, uint64_t id,
+               std::unique_ptr<wire::Link> link)
       : announcer_(announcer), id_(id), link_(std::move(link)) {}
 
   void Start() {
     link_->Start(this);
-    Tell();
+    SendAnnouncement();
   }
-  void Tell() {
+  void SendAnnouncement() {
     if (!closed_ && !link_->Send(announcer_.announcement_)) Close();
   }
 
@@ -26,7 +27,7 @@ class Announcer::ObserverList final : public wire::Link::Listener {
   void OnClosed(const absl::Status&) override { Close(); }
 
  private:
-  // At the next turn: this may run inside a callback of the link.
+  // Defers the removal, because this may run inside a callback of the link.
   void Close() {
     if (std::exchange(closed_, true)) return;
     timer_ = announcer_.clock_.RunAfter(
@@ -48,23 +49,23 @@ Announcer::Announcer(io::Clock& clock) : clock_(clock) {
 Announcer::~Announcer() = default;
 
 void Announcer::Accept(std::unique_ptr<wire::Link> link) {
-  if (links_.size() >= kMaxDetectors) return;  // Closes it.
+  if (links_.size() >= kMaxDetectors) return;  // Closes the link.
   const uint64_t id = next_id_++;
-  auto& observers = links_[id];
-  observers = std::make_unique<ObserverList>(*this, id, std::move(link));
-  observers->Start();
+  auto& detector = links_[id];
+  detector = std::make_unique<DetectorLink>(*this, id, std::move(link));
+  detector->Start();
 }
 
 void Announcer::Announce(const LeaderAnnouncement& announcement) {
   std::string text = announcement.SerializeAsString();
   if (text == announcement_) return;
   announcement_ = std::move(text);
-  for (const auto& [id, observers] : links_) observers->Tell();
+  for (const auto& [id, detector] : links_) detector->SendAnnouncement();
 }
 
 void Announcer::Repeat() {
   repeat_ = clock_.RunAfter(kAnnouncementInterval, [this] {
-    for (const auto& [id, observers] : links_) observers->Tell();
+    for (const auto& [id, detector] : links_) detector->SendAnnouncement();
     Repeat();
   });
 }

@@ -1,7 +1,7 @@
-// Tells detectors, over links that they open to any master, who leads.
+// Announces the leader to detectors, over links that they open to any master.
 //
 //   announcer.Accept(std::move(link));       // Purpose::kDetector
-//   announcer.Announce(info, term);         // whenever it changes
+//   announcer.Announce(announcement);       // whenever it changes
 
 #ifndef QUORATE_CORE_ELECTION_ANNOUNCER_H_
 #define QUORATE_CORE_ELECTION_ANNOUNCER_H_
@@ -17,15 +17,18 @@
 namespace quorate::election {
 
 class LeaderAnnouncement;
+using LeaderNews [[deprecated]] = LeaderAnnouncement;
 
-// News are repeated that often.
+// The announcement is repeated at this interval.
 inline constexpr io::Duration kAnnouncementInterval = std::chrono::seconds(5);
-// More links are closed; whoever is refused asks another master.
+[[deprecated]] inline constexpr io::Duration kNewsInterval =
+    kAnnouncementInterval;
+// Further links are closed, and their detectors try another master.
 inline constexpr size_t kMaxDetectors = 100000;
 
 class Announcer {
  public:
-  // `clock` outlives it.
+  // `clock` must outlive the announcer.
   explicit Announcer(io::Clock& clock);
   ~Announcer();
 
@@ -35,14 +38,14 @@ class Announcer {
   size_t listeners() const { return links_.size(); }
 
  private:
-  class ObserverList;
+  class DetectorLink;
 
   void Repeat();
 
   io::Clock& clock_;
   std::string announcement_;  // Serialized.
   uint64_t next_id_ = 0;
-  std::map<uint64_t, std::unique_ptr<ObserverList>> links_;
+  std::map<uint64_t, std::unique_ptr<DetectorLink>> links_;
   io::Timer repeat_;
 };
 

@@ -13,9 +13,9 @@
 namespace quorate::election {
 namespace {
 
-constexpr io::Duration kRetryDelay = std::chrono::seconds(1);
+constexpr io::Duration kLookupRetryDelay = std::chrono::seconds(1);
 constexpr size_t kIdBytes = 16;
-// That no znode has.
+// A version that no znode has.
 constexpr int32_t kNoVersion = std::numeric_limits<int32_t>::max();
 
 }  // namespace
@@ -88,7 +88,8 @@ void ClusterRecord::OnDisconnected() {
 void ClusterRecord::OnExpired() {
   session_.reset();
   connected_ = false;
-  timer_ = environment_.clock().RunAfter(kRetryDelay, [this] { Connect(); });
+  timer_ =
+      environment_.clock().RunAfter(kLookupRetryDelay, [this] { Connect(); });
 }
 
 void ClusterRecord::OnAuthenticationFailed() {
@@ -97,8 +98,8 @@ void ClusterRecord::OnAuthenticationFailed() {
                     "ZooKeeper refused the credentials of the zk:// URL");
 }
 
-// A server that is behind may not have the znode yet, and a read would not
-// tell. A write would: this one, which never changes anything.
+// A read from a lagging server could miss the znode. A write cannot, so this
+// sends one that never changes anything.
 void ClusterRecord::Probe(const std::string& path,
                           io::CoordinationSession::OnStatus done) {
   session_->Set(path, "", kNoVersion,
@@ -175,14 +176,16 @@ void ClusterRecord::Create(size_t end) {
   const bool last = end == std::string::npos;
   session_->Create(path_.substr(0, end), last ? former_.value_or(claim_) : "",
                    {}, [this, end, last](absl::StatusOr<std::string> path) {
-                     // Who may not create it is told so also when it is there.
+                     // A client without the create permission gets
+                     // PermissionDenied even if the znode exists.
                      if (!path.ok() && !absl::IsAlreadyExists(path.status()) &&
                          !absl::IsPermissionDenied(path.status()) &&
                          !absl::IsNotFound(path.status())) {
                        return Retry(path.status());
                      }
                      if (!last) return Create(path_.find('/', end + 1));
-                     // Also what was just written: another may have been first.
+                     // Read it back even after a create: another master may
+                     // have been first.
                      Get(path.status());
                    });
 }
@@ -198,12 +201,13 @@ void ClusterRecord::Retry(const absl::Status& status) {
 void ClusterRecord::Report(const std::string& problem) {
   LOG(WARNING) << problem;
   problem_(problem);
-  timer_ = environment_.clock().RunAfter(kRetryDelay, [this] {
+  timer_ = environment_.clock().RunAfter(kLookupRetryDelay, [this] {
     if (connected_) Look();
   });
 }
 
-// Not from inside the session, which ends with this.
+// Reports from a timer, because the session is destroyed and may be on the
+// stack.
 void ClusterRecord::Found(std::optional<std::string> content) {
   timer_ = environment_.clock().RunAfter(io::Duration::zero(),
                                          [this, content = std::move(content)] {

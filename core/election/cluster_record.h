@@ -1,11 +1,11 @@
-// Which cluster's masters meet at a path of ZooKeeper, on record there: the
-// persistent znode <path>/log_replicas/cluster_id, which the first leader
-// writes. It outlives the masters' disks, so that masters that have lost them,
-// or that were sent to the path of another cluster, do not begin anew in its
-// place.
+// The cluster record states which cluster's masters use a ZooKeeper path. It is
+// the persistent znode <path>/log_replicas/cluster_id, which the first leader
+// writes. It outlives the masters' disks, so that masters that have lost their
+// disks, or that were given another cluster's path, do not form a new cluster
+// there.
 //
 // The first release kept it at <path>/cluster_id, where clients take it for the
-// leader's znode. Every look first moves such a record. A master of that
+// leader's znode. Every lookup first moves such a record. A master of that
 // release writes it again when it is elected, which is harmless: the last
 // master to be upgraded moves it for good.
 //
@@ -28,29 +28,29 @@
 
 namespace quorate::election {
 
-// In whose words operators find it: "/mesos/log_replicas/cluster_id".
+// Returns the record's path for messages: "/mesos/log_replicas/cluster_id".
 std::string ClusterRecordPath(const ZooKeeperUrl& url);
 
-// The id, 16 bytes, that the record's content says; empty when there is no
-// record. FailedPrecondition, in words, for what is none: also for an empty
-// znode, of which nobody can tell what it stood for.
+// Returns the 16-byte cluster id in the record, or "" if there is no record.
+// Returns FailedPrecondition with a message for the operator if the content is
+// not an id. That includes an empty znode, whose cluster cannot be known.
 absl::StatusOr<std::string> ParseClusterRecord(
     const ZooKeeperUrl& url, const std::optional<std::string>& content);
 
-// One look at the record. Asks until there is an answer, on a session of its
-// own that ends with it.
+// One lookup of the record. It retries until it has an answer, on its own
+// session, which ends with the object.
 class ClusterRecord final : public io::CoordinationSession::Listener {
  public:
-  // What the znode holds, nullopt for none, at most once; may destroy this
-  // object.
+  // Receives the znode's content, or nullopt if there is no record. It is
+  // called at most once and may destroy this object.
   using OnFound =
       std::function<void(const std::optional<std::string>& content)>;
-  // Why there is no answer yet, in words for the operator.
-  using OnProblem = std::function<void(const std::string& words)>;
+  // Receives a message for the operator on why there is no answer yet.
+  using OnProblem = std::function<void(const std::string& message)>;
 
-  // `group.url.path` is the masters'. With a `claim` the record becomes that,
-  // if there is none. `environment` outlives it. Ends the process when
-  // ZooKeeper refuses the credentials.
+  // `group.url.path` is the masters' path. If `claim` is not empty and there is
+  // no record, one is created with that content. `environment` must outlive the
+  // object. Exits the process if ZooKeeper rejects the credentials.
   ClusterRecord(io::Environment& environment, GroupOptions group,
                 std::string claim, OnFound found, OnProblem problem);
   ~ClusterRecord() override;
@@ -69,9 +69,9 @@ class ClusterRecord final : public io::CoordinationSession::Listener {
   void OnFormerRecord(absl::StatusOr<io::Znode> former);
   void OnCopied(const std::string& content);
   void Report(const std::string& problem);
-  // `created`: what came of the attempt to create it, if there was one.
+  // `created` is the result of the attempt to create the record, if any.
   void Get(const absl::Status& created);
-  // Creates the path up to `end`, then further, then the record.
+  // Creates the path up to index `end`, then the rest, then the record.
   void Create(size_t end);
   void Retry(const absl::Status& status);
   void Found(std::optional<std::string> content);

@@ -6,8 +6,8 @@
 
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
-#include "core/election/master_names.h"
 #include "core/election/announcement_detector.h"
+#include "core/election/master_names.h"
 
 namespace quorate::election {
 namespace {
@@ -52,14 +52,14 @@ class ZooKeeperDetector final : public Detector, public Group::Listener {
   void OnMembers(const std::optional<Members>& members) override {
     std::optional<Leader> leader;
     if (members.has_value()) leader = LowestOf(*members);
-    // Neither alone tells one reign from the next: a master may lead again,
-    // and numbers may come back.
-    std::optional<LeaderTerm> term;
+    // Neither the number nor the master alone identifies a term: a master may
+    // lead again, and sequence numbers may be reused.
+    std::optional<Term> term;
     if (leader.has_value()) {
       term = {leader->sequence, leader->info.SerializeAsString()};
     }
-    if (told_ && term == term_) return;
-    told_ = true;
+    if (reported_ && term == term_) return;
+    reported_ = true;
     term_ = std::move(term);
     on_leader_(InfoOf(leader));
   }
@@ -67,11 +67,12 @@ class ZooKeeperDetector final : public Detector, public Group::Listener {
   void OnMembershipLost(const absl::Status&) override {}
 
  private:
-  using LeaderTerm = std::pair<int32_t, std::string>;  // number and master
+  // Sequence number and master.
+  using Term = std::pair<int32_t, std::string>;
 
   OnLeader on_leader_;
-  bool told_ = false;
-  std::optional<LeaderTerm> term_;
+  bool reported_ = false;
+  std::optional<Term> term_;
   Group group_;
 };
 
@@ -126,9 +127,9 @@ class NamedDetector final : public Detector {
     } else if (several_ != nullptr) {
       several_->SetMasters(location_.masters);
     } else {
-      several_ = std::make_unique<AnnouncementDetector>(environment_, location_,
-                                                cluster_id_, on_leader_,
-                                                [this] { names_.Refresh(); });
+      several_ = std::make_unique<AnnouncementDetector>(
+          environment_, location_, cluster_id_, on_leader_,
+          [this] { names_.Refresh(); });
     }
   }
 
@@ -168,8 +169,8 @@ class ZooKeeperContender final : public Contender, public Group::Listener {
   }
 
   void OnMembers(const std::optional<Members>& members) override {
-    // A lost session is told by OnMembershipLost as well; what counts first
-    // is that the caller stops acting.
+    // OnMembershipLost also reports a lost session, but the caller must stop
+    // acting as the leader first.
     std::optional<Leader> leader;
     if (members.has_value()) leader = LowestOf(*members);
     const bool leads =
@@ -192,8 +193,8 @@ class ZooKeeperContender final : public Contender, public Group::Listener {
     if (!deposed_) group_.Join(content_);
   }
 
-  void OnProblem(const std::string& words) override {
-    listener_->OnElectionProblem(words);
+  void OnProblem(const std::string& message) override {
+    listener_->OnElectionProblem(message);
   }
 
  private:
@@ -229,8 +230,8 @@ class ZooKeeperAnnouncement final : public Announcement,
   void OnMembershipLost(const absl::Status& reason) override {
     listener_->OnAnnouncementLost(reason);
   }
-  void OnProblem(const std::string& words) override {
-    listener_->OnElectionProblem(words);
+  void OnProblem(const std::string& message) override {
+    listener_->OnElectionProblem(message);
   }
 
  private:

@@ -13,7 +13,7 @@
 namespace quorate::election {
 namespace {
 
-constexpr io::Duration kRetryDelay = std::chrono::seconds(1);
+constexpr io::Duration kGroupRetryDelay = std::chrono::seconds(1);
 constexpr size_t kSequenceDigits = 10;
 constexpr size_t kMaxMembers = 1000;
 
@@ -24,10 +24,10 @@ std::string DoesNotAnswer(const ZooKeeperUrl& url) {
                       " does not answer");
 }
 
-// The steps after each (re)connection: make sure that the path exists, read
-// the members, join if asked to and not a member yet. Reading comes first, so
-// that a node whose creation was answered into a broken connection is found
-// by its owner and not created twice.
+// After each connection or reconnection, the group ensures that the path
+// exists, reads the members, and joins if that was requested and it is not a
+// member yet. Reading comes first so that a node whose create reply was lost
+// with a connection is found by its owner, not created twice.
 class Group::Core final : public io::CoordinationSession::Listener {
  public:
   Core(io::Environment& environment, GroupOptions options, std::string label,
@@ -52,8 +52,8 @@ class Group::Core final : public io::CoordinationSession::Listener {
     session_ = *std::move(session);
     unanswered_ =
         environment_.clock().RunAfter(options_.session_timeout, [this] {
-          TellUnknown();
-          TellProblem(DoesNotAnswer(options_.url));
+          ReportUnknown();
+          ReportProblem(DoesNotAnswer(options_.url));
         });
   }
 
@@ -83,8 +83,8 @@ class Group::Core final : public io::CoordinationSession::Listener {
     connected_ = false;
     creating_ = false;
     ++generation_;
-    // The servers may be unreachable for longer than they keep the session:
-    // after its timeout nobody here may count on it any more.
+    // The servers may be unreachable for longer than they keep the session, so
+    // it must count as expired after its timeout.
     const io::Duration timeout =
         session_->negotiated_timeout().value_or(options_.session_timeout);
     expiry_ = environment_.clock().RunAfter(timeout, [this] {
@@ -109,8 +109,8 @@ class Group::Core final : public io::CoordinationSession::Listener {
   void EnsurePath(size_t end) {
     session_->Create(options_.url.path.substr(0, end), "", {},
                      [this, end](absl::StatusOr<std::string> path) {
-                       // Who may not create it is told so also when it is
-                       // there.
+                       // A client without the create permission gets
+                       // PermissionDenied even if the znode exists.
                        if (!path.ok() &&
                            !absl::IsAlreadyExists(path.status()) &&
                            !absl::IsPermissionDenied(path.status())) {
@@ -125,9 +125,9 @@ class Group::Core final : public io::CoordinationSession::Listener {
     // A broken connection is repaired by OnConnected.
     if (absl::IsUnavailable(status) || absl::IsAborted(status)) return;
     LOG(WARNING) << "ZooKeeper group " << options_.url.path << ": " << status;
-    TellProblem(absl::StrCat("ZooKeeper refused an operation on ",
-                             options_.url.path, ": ", status.message()));
-    retry_ = environment_.clock().RunAfter(kRetryDelay, [this] {
+    ReportProblem(absl::StrCat("ZooKeeper refused an operation on ",
+                               options_.url.path, ": ", status.message()));
+    retry_ = environment_.clock().RunAfter(kGroupRetryDelay, [this] {
       if (connected_) EnsurePath(options_.url.path.find('/', 1));
     });
   }
@@ -146,7 +146,7 @@ class Group::Core final : public io::CoordinationSession::Listener {
         });
   }
 
-  // Reads them all: a name that was known may be another's by now.
+  // Reads every node again, because a known name may have a new owner by now.
   void OnNames(uint64_t generation, const std::vector<std::string>& names) {
     nodes_.clear();
     for (const std::string& name : names) {
@@ -187,8 +187,8 @@ class Group::Core final : public io::CoordinationSession::Listener {
       members[node.sequence] = node.content;
       if (node.owner == session_id_) own = node.sequence;
     }
-    // Each report may destroy this object's owner's interest, but never this
-    // object: the listener outlives the group and ends the process instead.
+    // The listener never destroys this object in a callback: it outlives the
+    // group, and exits the process instead.
     const bool lost = joined_.has_value() && !own.has_value();
     const bool won = !joined_.has_value() && own.has_value();
     joined_ = own;
@@ -196,24 +196,24 @@ class Group::Core final : public io::CoordinationSession::Listener {
       content_.reset();
       listener_->OnJoined(*own);
     }
-    // First, because its number may be another's by now.
+    // Report the loss first, because another member may have the number by now.
     if (lost) {
       listener_->OnMembershipLost(
           absl::NotFoundError("someone removed this member's znode"));
     }
     if (members != reported_) {
       reported_ = members;
-      told_unknown_ = false;
+      reported_unknown_ = false;
       listener_->OnMembers(reported_);
     }
     if (content_.has_value() && !joined_.has_value()) return Create();
-    TellProblem("");
+    ReportProblem("");
   }
 
-  void TellProblem(const std::string& words) {
-    if (problem_ == words) return;
-    problem_ = words;
-    listener_->OnProblem(words);
+  void ReportProblem(const std::string& message) {
+    if (problem_ == message) return;
+    problem_ = message;
+    listener_->OnProblem(message);
   }
 
   void Create() {
@@ -224,7 +224,7 @@ class Group::Core final : public io::CoordinationSession::Listener {
                      [this](absl::StatusOr<std::string> path) {
                        creating_ = false;
                        if (!path.ok()) return Retry(path.status());
-                       // The watch on the children tells, too; this is only
+                       // The watch on the children fires too; this is only
                        // sooner.
                        Read();
                      });
@@ -237,25 +237,28 @@ class Group::Core final : public io::CoordinationSession::Listener {
     ++generation_;
     nodes_.clear();
     expiry_.Cancel();
-    retry_ = environment_.clock().RunAfter(kRetryDelay, [this] { Start(); });
+    retry_ =
+        environment_.clock().RunAfter(kGroupRetryDelay, [this] { Start(); });
     const bool was_member = std::exchange(joined_, std::nullopt).has_value();
-    TellUnknown();
+    ReportUnknown();
     if (was_member) listener_->OnMembershipLost(reason);
-    TellProblem(absl::StrCat("the session with ZooKeeper at ",
-                             absl::StrJoin(options_.url.servers, ","),
-                             " is lost: ", reason.message()));
+    ReportProblem(absl::StrCat("the session with ZooKeeper at ",
+                               absl::StrJoin(options_.url.servers, ","),
+                               " is lost: ", reason.message()));
   }
 
-  // Once, until they are known again; also when they never were: whoever asks
-  // may remember those of a group before this one.
-  void TellUnknown() {
+  // Reports unknown members once, until they are known again. It does so even
+  // if they never were known, because the listener may remember an earlier
+  // group's.
+  void ReportUnknown() {
     reported_.reset();
-    if (!std::exchange(told_unknown_, true)) listener_->OnMembers(std::nullopt);
+    if (!std::exchange(reported_unknown_, true))
+      listener_->OnMembers(std::nullopt);
   }
 
   bool ParseSequence(absl::string_view name, int32_t* sequence) const {
     if (!absl::ConsumePrefix(&name, prefix_)) return false;
-    // A minus sign counts as a digit, but for the largest.
+    // A minus sign takes the place of a digit, except in the longest numbers.
     const bool negative = absl::StartsWith(name, "-");
     return (name.size() == kSequenceDigits ||
             (negative && name.size() == kSequenceDigits + 1)) &&
@@ -277,19 +280,20 @@ class Group::Core final : public io::CoordinationSession::Listener {
   bool read_ = false;      // Members were read in this session.
   bool creating_ = false;  // A Create of the own node is under way.
   int64_t session_id_ = 0;
-  // Raised whenever what is under way is superseded.
+  // Incremented whenever the operations in flight are superseded.
   uint64_t generation_ = 0;
   size_t missing_ = 0;  // Fetches under way.
   std::map<std::string, Node> nodes_;
-  std::optional<std::string> content_;  // Wanted, not joined yet.
+  std::optional<std::string> content_;  // The content of a pending Join.
   std::optional<int32_t> joined_;
   std::optional<Members> reported_;
-  bool told_unknown_ = false;
-  std::optional<std::string> problem_;  // as told
+  bool reported_unknown_ = false;
+  std::optional<std::string> problem_;  // The problem last reported.
   io::Timer expiry_;
   io::Timer unanswered_;
   io::Timer retry_;
-  // Last: destroyed first, so that no callback meets a half-dead object.
+  // Declared last so that it is destroyed first, and no callback sees a partly
+  // destroyed object.
   std::unique_ptr<io::CoordinationSession> session_;
 };
 

@@ -22,19 +22,20 @@
 namespace quorate::election {
 
 struct GroupOptions {
-  ZooKeeperUrl url;  // `path` is the group's; created when missing.
-  // A session that is disconnected that long counts as expired, whatever the
-  // servers will say later.
+  // `url.path` is the group's path; it is created if missing.
+  ZooKeeperUrl url;
+  // A session that is disconnected that long counts as expired, even if the
+  // servers would still accept it.
   io::Duration session_timeout = std::chrono::seconds(10);
 };
 
-// "ZooKeeper at z1:2181,z2:2181 does not answer".
+// Returns a message like "ZooKeeper at z1:2181,z2:2181 does not answer".
 std::string DoesNotAnswer(const ZooKeeperUrl& url);
 
-// Membership: sequence number -> content of the node. Only nodes named
-// `<label>_<10 digits>` (or plain 10 digits for an empty label) count; others'
-// files are left alone. ZooKeeper's numbers are of 32 bits: those after the
-// last are negative, and lower than all before.
+// Maps each member's sequence number to the content of its node. Only nodes
+// named `<label>_<10 digits>` (or just 10 digits for an empty label) count;
+// other nodes are ignored. ZooKeeper's sequence numbers have 32 bits: after an
+// overflow they are negative and sort before all earlier ones.
 using Members = std::map<int32_t, std::string>;
 
 class Group {
@@ -42,28 +43,31 @@ class Group {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // Whenever the membership changed, or was read for the first time. nullopt
-    // when it is not known any more (session lost).
+    // Called when the membership is first read and whenever it changes.
+    // `members` is nullopt if it is no longer known because the session is
+    // lost.
     virtual void OnMembers(const std::optional<Members>& members) = 0;
     // After Join: the node exists and carries this sequence number.
     virtual void OnJoined(int32_t sequence) = 0;
-    // The own node is gone: session expired, or removed by someone. The group
-    // does not join again by itself.
+    // This member's node is gone, because the session expired or another client
+    // removed it. The group does not rejoin by itself.
     virtual void OnMembershipLost(const absl::Status& reason) = 0;
-    // What keeps the group from being read, or joined, in words for the
-    // operator; empty: nothing, any more. Told when it is first known.
-    virtual void OnProblem(const std::string& /*words*/) {}
+    // Reports to the operator why the group cannot be read or joined, once for
+    // each new problem. An empty message means that the problem is resolved.
+    virtual void OnProblem(const std::string& /*message*/) {}
   };
 
-  // `label` as above. All arguments outlive the group. Authentication failure
-  // ends the process: retrying cannot help.
+  // `label` is the prefix of the nodes' names; see Members. All arguments must
+  // outlive the group. An authentication failure exits the process, because
+  // retrying cannot help.
   Group(io::Environment& environment, GroupOptions options, std::string label,
         Listener* listener);
   // Leaves the group, if connected.
   ~Group();
 
   void Start();
-  // Joins as soon as connected, with this content. Once per loss.
+  // Joins with `content` as soon as the session is connected. Call it again
+  // only after OnMembershipLost.
   void Join(std::string content);
 
  private:

@@ -1,4 +1,4 @@
-// How an operator says where the masters are.
+// Parses the flags that give the masters' addresses.
 
 #ifndef QUORATE_CORE_ELECTION_MASTER_URL_H_
 #define QUORATE_CORE_ELECTION_MASTER_URL_H_
@@ -41,11 +41,12 @@ struct NamedMaster {
   std::string ip;  // Empty if unknown; equal to `host` if that is an address.
 };
 
-// --masters of a master: "host1:port1,host2:port2", each once.
+// Parses a master's --masters, "host1:port1,host2:port2". Each master may
+// appear only once.
 absl::StatusOr<std::vector<HostAndPort>> ParseMasters(absl::string_view text);
 
-// --master of agents and frameworks: a ZooKeeper URL, or masters as above, not
-// necessarily all.
+// The --master flag of agents and frameworks: a ZooKeeper URL, or a list of
+// some or all masters in the form of --masters.
 struct MasterUrl {
   std::optional<ZooKeeperUrl> zookeeper;
   std::vector<HostAndPort> masters;

@@ -16,7 +16,7 @@ constexpr uint64_t kPieceBytes = 1 << 18;
 
 http::Headers HeadersOf(const Download& download) {
   std::string name = download.name;
-  // It stands unquoted in a header field.
+  // The name appears unquoted in a header field.
   std::replace_if(
       name.begin(), name.end(),
       [](unsigned char c) { return c <= ' ' || c >= 127 || c == ';'; }, '_');
@@ -26,7 +26,7 @@ http::Headers HeadersOf(const Download& download) {
 
 }  // namespace
 
-// A large file on its way.
+// The transfer of one large file.
 class Transfers::Transfer {
  public:
   // `on_end` is called once, from the event loop, and may destroy this.
@@ -80,7 +80,7 @@ class Transfers::Transfer {
   bool ending_ = false;
   const std::unique_ptr<http::Stream> stream_;
   io::Timer timer_;
-  // The last member: work on it uses the others.
+  // Declared last, because its work uses the other members.
   const std::unique_ptr<io::WorkQueue> work_queue_;
 };
 

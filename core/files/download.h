@@ -1,4 +1,4 @@
-// A whole file as the answer to one request. For files.cc only.
+// Sends a whole file as an HTTP response. Only files.cc uses this header.
 
 #ifndef QUORATE_CORE_FILES_DOWNLOAD_H_
 #define QUORATE_CORE_FILES_DOWNLOAD_H_
@@ -14,24 +14,26 @@
 
 namespace quorate::files {
 
-// Sent with a length; what is larger leaves as chunks, read piece by piece.
+// A file up to this size is sent with a Content-Length. A larger one is read
+// piece by piece and sent in chunks.
 inline constexpr uint64_t kMaxWholeDownloadBytes = 1 << 20;
 
-// What is attached, and the rest of a requested path: "" or "/stdout".
+// An attached path, and the rest of the requested path: "" or "/stdout".
 struct Attached {
   std::string root;
   std::string rest;
 };
 
-// A path without symlinks, inside what was attached.
+// A path without symlinks that lies inside the attached path.
 struct Location {
   std::string path;
 };
 
-// On a lane. NotFound also for what lies outside.
+// Returns NotFound also for a path that leads outside the attached one. This
+// and the next two functions block, so run them on a WorkQueue.
 absl::StatusOr<Location> Resolve(io::Disk& disk, const Attached& attached);
 
-// On a lane. InvalidArgument for anything but a regular file.
+// Returns InvalidArgument for anything but a regular file.
 absl::StatusOr<std::unique_ptr<io::File>> OpenFile(io::Disk& disk,
                                                    const Location& location);
 
@@ -42,7 +44,7 @@ struct Download {
   std::string beginning;  // Up to kMaxWholeDownloadBytes.
 };
 
-// On a lane.
+// Opens the file and reads its beginning.
 absl::StatusOr<std::unique_ptr<Download>> PrepareDownload(
     io::Disk& disk, const Location& location);
 
@@ -52,7 +54,7 @@ class Transfers {
   static constexpr size_t kMaxTransfers = 100;
 
   explicit Transfers(io::Environment& environment);
-  // Cuts what is not complete.
+  // Aborts the transfers that are incomplete.
   ~Transfers();
 
   // Answers 503 when a transfer would be needed and there are too many.

@@ -115,7 +115,7 @@ absl::StatusOr<std::vector<Entry>> ListDirectory(io::Disk& disk,
                                                  const std::string& name) {
   auto children = disk.ListReal(location.path);
   std::vector<Entry> entries;
-  // A file.
+  // The path is a file.
   if (absl::IsFailedPrecondition(children.status())) return entries;
   if (!children.ok()) return children.status();
   for (io::DirectoryEntry& child : *children) {
@@ -155,11 +155,11 @@ absl::StatusOr<Location> Resolve(io::Disk& disk, const Attached& attached) {
   if (!root.ok()) return root.status();
   auto path = disk.RealPath(absl::StrCat(*root, attached.rest));
   if (absl::IsFailedPrecondition(path.status())) {
-    // Below a file, or through symlinks in a circle: nothing is there either.
+    // A path below a file, or a symlink loop, does not exist either.
     return absl::NotFoundError("not a directory");
   }
   if (!path.ok()) return path.status();
-  // The same answer as for what is not there: nothing outside shows.
+  // Answer as for a missing file, to reveal nothing about what lies outside.
   if (!IsWithin(*path, *root)) return absl::NotFoundError("outside");
   return Location{*std::move(path)};
 }
@@ -199,8 +199,8 @@ class Files::Core {
     }
   }
 
-  // Runs `work` on the lane with the place that `path` means, and hands on
-  // what it returns.
+  // Runs `work` on the work queue with the location of `path`, and passes on
+  // its result.
   template <typename Result>
   void Run(
       const std::string& path,
@@ -311,7 +311,7 @@ class Files::Core {
   std::map<std::string, std::string> attached_;
   size_t pending_ = 0;
   Transfers transfers_;
-  // The last member: it runs nothing any more while the others go.
+  // Declared last, so that it stops before the other members are destroyed.
   std::unique_ptr<io::WorkQueue> work_queue_;
 };
 

@@ -4,10 +4,10 @@
 //   files.Attach("/master/log", "/var/log/mesos/mesos-master.INFO");
 //   files.AddRoutes(router);
 //
-// A request names a virtual path. It is answered when some attached name is
-// that path or a parent of it, and when what it leads to, with every symlink
-// resolved, lies inside what was attached: neither ".." nor a symlink that a
-// task has planted in its sandbox leads out, whenever it does so.
+// A request names a virtual path. It is served if an attached name is that path
+// or one of its parents, and if the target, with every symlink resolved, lies
+// inside the attached path. Neither ".." nor a symlink that a task creates in
+// its sandbox, at any moment, can lead outside.
 
 #ifndef QUORATE_CORE_FILES_FILES_H_
 #define QUORATE_CORE_FILES_FILES_H_
@@ -27,14 +27,14 @@
 
 namespace quorate::files {
 
-// What one read returns at most.
+// The maximum number of bytes that one read returns.
 inline constexpr uint64_t kMaxReadBytes = 16 * 4096;
 
 // Requests that may wait for the disk; more are answered 503.
 inline constexpr size_t kMaxPendingRequests = 1000;
 
 struct Entry {
-  std::string path;  // Virtual.
+  std::string path;  // The virtual path.
   io::FileInfo info;
 };
 
@@ -44,9 +44,10 @@ struct Content {
   std::string data;
 };
 
-// What a request says in its query.
+// The part of a file that a request's query selects.
 struct Range {
-  // None: the answer holds no data, and the size of the file as its offset.
+  // If absent, the response has no data and gives the file's size as its
+  // offset.
   std::optional<uint64_t> offset;
   uint64_t length = kMaxReadBytes;
 };
@@ -58,20 +59,20 @@ class Files {
 
   // `environment` outlives this.
   explicit Files(io::Environment& environment);
-  // Requests under way are not answered, no callback runs any more.
+  // Pending requests are not answered, and no further callback runs.
   ~Files();
 
-  // Makes the file or directory `path` known as `name`, in place of what the
-  // name stood for. Both are absolute.
+  // Serves the file or directory `path` under `name`, replacing any earlier
+  // attachment of that name. Both are absolute.
   void Attach(absl::string_view name, absl::string_view path);
   void Detach(absl::string_view name);
 
-  // Nothing may be routed any more once this is gone.
+  // The router must not route requests after this object is destroyed.
   void AddRoutes(http::Router& router);
 
-  // Errors of both: NotFound, InvalidArgument (a directory that should be a
-  // file), ResourceExhausted, and what the disk says.
-  // The entries of a directory, sorted; none for a file.
+  // Browse lists the sorted entries of a directory, or none for a file. Both
+  // methods fail with NotFound, InvalidArgument (a directory instead of a
+  // file), ResourceExhausted or the disk's error.
   void Browse(const std::string& path, OnEntries done);
   void Read(const std::string& path, const Range& range, OnContent done);
 
@@ -80,12 +81,12 @@ class Files {
   std::unique_ptr<Core> core_;
 };
 
-// InvalidArgument with the text of a 400 answer. Missing parameters and -1
-// mean what Range says.
+// Returns InvalidArgument with the text of a 400 response for a bad query. A
+// missing parameter or -1 selects the default of Range.
 absl::StatusOr<Range> ParseRange(
     const std::map<std::string, std::string>& query);
 
-// "-rw-r--r--".
+// Formats the mode like "-rw-r--r--".
 std::string ModeText(const io::FileInfo& info);
 
 }  // namespace quorate::files

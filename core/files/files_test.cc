@@ -29,8 +29,8 @@ class TreeDisk final : public io::Disk {
     Add(path, {Type::kSymlink, std::move(target)});
   }
 
-  // Runs when a file is about to be opened: it need not be any more what it was
-  // when somebody looked.
+  // Runs just before a file is opened, to replace it after its path was
+  // checked.
   std::function<void()> before_open = [] {};
 
   absl::StatusOr<std::unique_ptr<io::File>> Open(const std::string& path,
@@ -346,7 +346,7 @@ TEST_F(FilesTest, ReadKeepsTheCountOfBytesThatAreNotUtf8) {
             R"({"data":"??!","offset":4})");
 }
 
-TEST_F(FilesTest, ReadWithoutOffsetTellsTheSize) {
+TEST_F(FilesTest, ReadWithoutOffsetReturnsTheSize) {
   for (const char* offset : {"", "&offset=-1", "&offset=99"}) {
     EXPECT_EQ(
         Get(absl::StrCat("/files/read?path=/sandbox/stdout", offset)).body,

@@ -13,11 +13,6 @@
 namespace quorate::flags {
 namespace {
 
-template <typename... Parts>
-absl::Status Invalid(const Parts&... parts) {
-  return absl::InvalidArgumentError(absl::StrCat(parts...));
-}
-
 // Whether an editor, a package manager or a backup left the file behind.
 bool IsLeftover(absl::string_view name) {
   if (absl::StartsWith(name, ".") || absl::StartsWith(name, "#") ||

@@ -51,8 +51,8 @@ struct Program {
   // Paragraphs, separated by empty lines.
   std::string description;
   std::string version;
-  // Of the environment variables. Empty for a program that reads none, nor
-  // files.
+  // The prefix of the environment variables. It is empty for a program that
+  // reads neither variables nor files.
   std::string environment_prefix = "MESOS_";
 };
 
@@ -142,7 +142,7 @@ class FlagSet {
       flag_->default_text.reset();
       return *this;
     }
-    // A further name, out of favour: its use leads to a warning.
+    // Adds a deprecated name, whose use causes a warning.
     Added& Alias(std::string name) {
       flag_->aliases.push_back(std::move(name));
       return *this;
@@ -153,7 +153,7 @@ class FlagSet {
       return *this;
     }
     // Load fails with the message of `check`, prefixed with the flag's name.
-    // Not asked while the flag has no value.
+    // `check` is not called while the flag has no value.
     Added& Check(std::function<absl::Status(const T&)> check) {
       flag_->check = [get = get_, check = std::move(check)] {
         const T* value = get();
@@ -270,7 +270,7 @@ class FlagSet {
   // a flag. With --help or --version nothing else is looked at.
   absl::Status Load(const Sources& sources);
 
-  // After Load.
+  // These are valid after Load.
   bool help_requested() const { return help_; }
   bool version_requested() const { return version_; }
   bool check_requested() const { return check_config_; }

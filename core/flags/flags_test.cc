@@ -130,10 +130,10 @@ std::string LoadError(std::vector<std::string> arguments) {
 
 TEST(FlagsTest, AProgramMayReadNoFiles) {
   FlagSet flags({.name = "sim", .environment_prefix = ""});
-  std::string story;
-  flags.Add(&story, "scenario", "Which one.");
+  std::string scenario;
+  flags.Add(&scenario, "scenario", "Which one.");
   EXPECT_TRUE(flags.Load({.arguments = {"--scenario=file:///x"}}).ok());
-  EXPECT_EQ(story, "file:///x");
+  EXPECT_EQ(scenario, "file:///x");
   EXPECT_FALSE(absl::StrContains(flags.HelpText(), "ENVIRONMENT"));
 }
 

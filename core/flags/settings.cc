@@ -14,11 +14,6 @@ namespace {
 
 constexpr size_t kMaxFileBytes = 1 << 20;
 
-template <typename... Parts>
-absl::Status Invalid(const Parts&... parts) {
-  return absl::InvalidArgumentError(absl::StrCat(parts...));
-}
-
 absl::Status ReadArgument(const FlagTable& table, absl::string_view argument,
                           Settings* settings,
                           std::vector<std::string>* warnings) {

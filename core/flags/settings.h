@@ -11,11 +11,18 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/flags/flag_table.h"
 #include "core/flags/flags.h"
 
 namespace quorate::flags {
+
+// Returns InvalidArgument with the concatenation of `parts` as its message.
+template <typename... Parts>
+absl::Status Invalid(const Parts&... parts) {
+  return absl::InvalidArgumentError(absl::StrCat(parts...));
+}
 
 struct Setting {
   enum class Source { kArgument, kFile, kVariable };

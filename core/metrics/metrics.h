@@ -27,7 +27,7 @@
 
 namespace quorate::metrics {
 
-// Only grows.
+// A value that only increases.
 class Counter {
  public:
   void operator++() { ++value_; }
@@ -57,7 +57,7 @@ class Timer {
 enum class Kind { kCounter, kGauge, kTimer };
 
 struct Description {
-  std::string name;  // Of a family: with its placeholders.
+  std::string name;  // A family's name includes its placeholders.
   Kind kind = Kind::kGauge;
   std::string help;
 };
@@ -70,15 +70,16 @@ class Metrics {
       std::initializer_list<absl::string_view> labels, double value)>;
   using Collector = std::function<void(const Emit& emit)>;
 
-  // The counter of that name, which begins at 0; lives as long as this object.
+  // Returns the counter of that name, which starts at 0 and is valid as long as
+  // this object.
   Counter& AddCounter(absl::string_view name);
   Counter& AddCounter(absl::string_view name, absl::string_view help);
 
-  // Asked at each snapshot. Names are used once.
+  // `gauge` is called for each snapshot. Each name may be added only once.
   void AddGauge(absl::string_view name, Gauge gauge);
   void AddGauge(absl::string_view name, absl::string_view help, Gauge gauge);
 
-  // The timer of that name; lives as long as this object.
+  // Returns the timer of that name, which is valid as long as this object.
   Timer& AddTimer(absl::string_view name);
   Timer& AddTimer(absl::string_view name, absl::string_view help);
 

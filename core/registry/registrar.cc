@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kMaxBatch = 1000;
 constexpr size_t kMaxBatchBytes = 4 << 20;
-// A batch that is not full yet takes one more.
+// A batch that is not full yet takes one more operation of up to this size.
 constexpr size_t kMaxOperationBytes = 8 << 20;
 static_assert(kMaxBatchBytes + kMaxOperationBytes < log::kMaxEntryBytes);
 
@@ -49,7 +49,7 @@ void Registrar::Recover(const mesos::v1::MasterInfo& info, OnRecovered done) {
     return;
   }
   fetch_timer_ = environment_.clock().RunAfter(options_.fetch_timeout, [this] {
-    // Who has resigned waits for nobody.
+    // Get the explanation first; it is gone after resigning.
     const std::string why = log_->status().explanation;
     // An introduction that is under way would answer Aborted.
     const OnRecovered recovered = std::exchange(recovered_, nullptr);
@@ -185,14 +185,14 @@ void Registrar::OnStored(const absl::Status& status) {
   StoreNext();
 }
 
-// Not before the introduction: nobody waits for a snapshot to be led.
+// No snapshot precedes the introduction, so that it does not delay a failover.
 bool Registrar::SnapshotDue() const {
   return acting_ &&
          operation_bytes_ >
              std::max<uint64_t>(options_.snapshot_threshold, snapshot_bytes_);
 }
 
-// Nothing is under way: the state is that of all operations in the log.
+// No entry is in flight, so the state reflects all operations in the log.
 void Registrar::BeginSnapshot() {
   for (Snapshot& part : state_.ToParts(options_.snapshot_part_bytes)) {
     parts_.push_back(std::move(part));
@@ -236,7 +236,7 @@ void Registrar::Resign() {
 void Registrar::Lose(const absl::Status& reason) {
   leading_ = false;
   parts_.clear();
-  // After a timeout the log may still lead: nobody would use that.
+  // After a timeout this replica may still lead the log, to no purpose.
   log_->Resign();
   FailQueue(reason);
   if (recovered_) return FinishRecovery(reason);
@@ -268,7 +268,7 @@ void Registrar::OnCommitted(uint64_t position, absl::string_view payload) {
 }
 
 void Registrar::OnOperations(uint64_t position, const Batch& batch) {
-  // Whoever wrote the parts so far is not the leader any more.
+  // The writer of the parts so far is no longer the leader.
   assembly_.Drop();
   if (!*founded_) {
     return environment_.Exit(
@@ -293,10 +293,11 @@ void Registrar::OnOperations(uint64_t position, const Batch& batch) {
   if (options_.observer != nullptr) {
     options_.observer->OnApplied(position, outcomes);
   }
-  TellLeader();
+  ReportLeader();
 }
 
-// Also the leader takes it over: what a snapshot loses is lost by all alike.
+// The leader installs its own snapshot too, so that anything that a snapshot
+// loses is lost on all replicas alike.
 void Registrar::OnSnapshotPart(uint64_t position, const Snapshot& part,
                                size_t bytes) {
   if (part.first()) {
@@ -310,23 +311,23 @@ void Registrar::OnSnapshotPart(uint64_t position, const Snapshot& part,
   founded_ = true;
   snapshot_bytes_ = assembly_bytes_;
   operation_bytes_ = 0;
-  // Whoever wrote it had introduced itself before.
+  // The snapshot's writer had introduced itself before.
   introduced_ = position;
   if (options_.observer != nullptr) {
     options_.observer->OnState(position, state_);
   }
-  TellLeader();
+  ReportLeader();
 }
 
 void Registrar::OnLeaderChanged(const std::string& address, uint64_t epoch) {
   leader_address_ = address;
   leader_epoch_ = epoch;
-  TellLeader();
+  ReportLeader();
 }
 
-// A leader is known by its introduction, which follows the beginning of its
-// reign in the log.
-void Registrar::TellLeader() {
+// A leader is known by its introduction, which follows the start of its term in
+// the log.
+void Registrar::ReportLeader() {
   if (!on_leader_) return;
   const std::optional<mesos::v1::MasterInfo>& info = state_.master();
   const bool known = !leader_address_.empty() && info &&
@@ -335,8 +336,8 @@ void Registrar::TellLeader() {
                                   static_cast<uint16_t>(info->address().port())}
                              .ToString() == leader_address_;
   std::string id = known ? info->id() : std::string();
-  if (told_leader_ == id) return;
-  told_leader_ = std::move(id);
+  if (reported_leader_ == id) return;
+  reported_leader_ = std::move(id);
   if (!known) return on_leader_(std::nullopt);
   on_leader_(Leader{*info, leader_epoch_});
 }

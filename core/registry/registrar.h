@@ -25,19 +25,19 @@
 
 namespace quorate::registry {
 
-// An entry of the log. DataLoss: no registry wrote it. Unimplemented: a newer
-// release did, and said more than this one knows, however deep inside; with
-// what is left of it this replica's state would silently be another.
+// Parses an entry of the log. Returns DataLoss if no registry wrote it. Returns
+// Unimplemented if it has a field of a newer release at any depth, because
+// ignoring the field would make this replica's state diverge silently.
 absl::StatusOr<Batch> ParseBatch(absl::string_view entry);
 
 // The state as looked up by the master. Pure; used by the registrar and by
 // tests.
 class RegistryState {
  public:
-  // OK when the operation changed the state. AlreadyExists (admitting a known
-  // or gone id, anything for a framework that has ended), NotFound (an unknown
-  // id) leave it as it was: part of an operation's outcome, the same on every
-  // replica.
+  // Returns OK if the operation changed the state. AlreadyExists (admitting a
+  // known or gone id, or any operation on an ended framework) and NotFound (an
+  // unknown id) leave the state unchanged. The result is part of the
+  // operation's outcome and is the same on every replica.
   absl::Status Apply(const Operation& operation);
 
   const std::map<std::string, Registry::Agent>& admitted() const {
@@ -52,18 +52,19 @@ class RegistryState {
   const std::map<std::string, Registry::Framework>& frameworks() const {
     return frameworks_;
   }
-  // Oldest first; as many as the latest EndFramework said.
+  // The ended frameworks, oldest first, up to the limit in the latest
+  // EndFramework.
   const std::deque<Registry::EndedFramework>& ended_frameworks() const {
     return ended_;
   }
   bool HasEnded(const std::string& framework_id) const {
     return ended_ids_.count(framework_id) != 0;
   }
-  // By role; only what is not 1.
+  // The weights other than 1, by role.
   const std::map<std::string, double>& weights() const { return weights_; }
-  // Since the first UpdateWeights.
+  // True once any UpdateWeights has been applied.
   bool weights_are_set() const { return weights_are_set_; }
-  // By role; only those with a guarantee or a limit.
+  // The quotas that have a guarantee or a limit, by role.
   const std::map<std::string, Registry::Quota>& quotas() const {
     return quotas_;
   }
@@ -72,14 +73,14 @@ class RegistryState {
     return deactivations_;
   }
   const Registry::Maintenance& maintenance() const { return maintenance_; }
-  // The latest to introduce itself.
+  // The master that most recently recorded itself as the leader.
   const std::optional<mesos::v1::MasterInfo>& master() const { return master_; }
   Registry ToProto() const;
 
-  // The parts of a snapshot, in order; as entries of the log at most `bytes`
-  // each, unless one agent or framework alone is larger.
+  // Returns the parts of a snapshot in order. Each makes a log entry of at most
+  // `bytes`, unless a single agent or framework is larger.
   std::vector<Snapshot> ToParts(size_t bytes) const;
-  // Adds what a part holds.
+  // Adds the content of one snapshot part.
   void Add(const Snapshot& part);
 
  private:
@@ -101,10 +102,10 @@ class RegistryState {
   absl::Status Reactivate(const std::string& id);
 
   std::optional<mesos::v1::MasterInfo> master_;
-  std::map<std::string, Registry::Agent> admitted_;  // by agent id
+  std::map<std::string, Registry::Agent> admitted_;  // By agent id.
   std::map<std::string, mesos::v1::TimeInfo> unreachable_;
   std::map<std::string, mesos::v1::TimeInfo> gone_;
-  std::map<std::string, Registry::Framework> frameworks_;  // by framework id
+  std::map<std::string, Registry::Framework> frameworks_;  // By framework id.
   std::deque<Registry::EndedFramework> ended_;
   std::set<std::string> ended_ids_;
   std::map<std::string, double> weights_;
@@ -114,34 +115,35 @@ class RegistryState {
   Registry::Maintenance maintenance_;
 };
 
-// Puts the parts of a snapshot together again. Pure.
+// Reassembles a snapshot from its parts, without I/O.
 class SnapshotAssembly {
  public:
-  // The state, when this is the last part and all before it have come.
+  // Returns the state if `part` is the last one and all others have arrived.
   std::optional<RegistryState> Add(const Snapshot& part);
-  // The rest does not come any more.
+  // Discards an incomplete snapshot.
   void Drop() { staged_.reset(); }
 
  private:
   std::optional<RegistryState> staged_;
 };
 
-// Sees what one registrar is asked, what it answers, and what it takes from the
-// log: for the simulator's checkers.
+// Lets the simulator's checkers observe a registrar's requests, its answers,
+// and the entries that it applies from the log.
 class RegistryObserver {
  public:
   virtual ~RegistryObserver() = default;
-  // This is to be persisted. The ticket stands for it in OnAnswered.
+  // An operation was submitted. Returns a ticket that identifies it in
+  // OnAnswered.
   virtual uint64_t OnAsked(const Operation& operation) = 0;
-  // The answer to that. If it is a durable fact, the operation is the
-  // `index`-th of the batch at `position` of the log.
+  // The operation was answered. If the outcome is durable, the operation is
+  // number `index` in the batch at log position `position`.
   virtual void OnAnswered(uint64_t ticket, const absl::Status& outcome,
                           uint64_t position, size_t index) = 0;
   // The operations of the batch at that position had these outcomes.
   virtual void OnApplied(uint64_t position,
                          const std::vector<absl::Status>& outcomes) = 0;
-  // The state, with everything up to that position: taken over from a
-  // snapshot, or what a new leader begins with.
+  // Reports the state up to `position`, after a snapshot was installed or when
+  // a new leader starts.
   virtual void OnState(uint64_t position, const RegistryState& state) = 0;
 };
 
@@ -150,8 +152,9 @@ class Registrar final : public log::LogNode::Listener {
   struct Options {
     io::Duration fetch_timeout = std::chrono::minutes(1);
     io::Duration store_timeout = std::chrono::seconds(20);
-    // Operations of more bytes than this, and than the latest snapshot has,
-    // are followed by a new one: it costs at most as much as they did.
+    // A snapshot is written when the operations since the last one exceed both
+    // this size and that snapshot's size, so it costs at most as much as they
+    // did.
     size_t snapshot_threshold = 4 << 20;
     // A snapshot is written in entries of about this size.
     size_t snapshot_part_bytes = 4 << 20;
@@ -167,10 +170,10 @@ class Registrar final : public log::LogNode::Listener {
   // Leadership of the log was lost after Recover had succeeded. Recovering
   // again is allowed.
   using OnLost = std::function<void(const absl::Status&)>;
-  // The log has another leader, or is heard to have none: then nullopt. Until
-  // the leader has introduced itself it is not known who that is.
+  // The log's leader has changed. The argument is nullopt if the log has no
+  // leader, and until the new leader has recorded its MasterInfo.
   using OnLeader = std::function<void(const std::optional<Leader>&)>;
-  // This replica of the log has a vote, and gives it; or not any more. Not
+  // This replica of the log has started or stopped voting. It does not vote
   // before the first call.
   using OnVote = std::function<void(bool voting)>;
 
@@ -182,35 +185,38 @@ class Registrar final : public log::LogNode::Listener {
   log::LogNode& log() { return *log_; }
   const log::LogNode& log() const { return *log_; }
 
-  // Leads the log and writes `info` as the leading master. DeadlineExceeded
-  // after fetch_timeout; Aborted when another master took over before the
-  // introduction was written; FailedPrecondition when this one is not among
-  // the log's members. With log::LogOptions::builtin_election it waits, for as
-  // long as it takes, until the log has elected this replica.
+  // Takes leadership of the log and records `info` as the leading master (its
+  // introduction). Fails with DeadlineExceeded after fetch_timeout, Aborted if
+  // another master took over before the introduction was written, and
+  // FailedPrecondition if this replica is not a member of the log. With
+  // log::LogOptions::builtin_election it waits indefinitely until the log
+  // elects this replica.
   void Recover(const mesos::v1::MasterInfo& info, OnRecovered done);
 
-  // Leads no more, and does not try to: what waits is answered Aborted, a
-  // Recover under way not at all.
+  // Gives up leadership and stops campaigning. Pending operations fail with
+  // Aborted; a pending Recover is never answered.
   void Resign();
 
-  // Applies and persists; answers in order. OK and the outcomes of
-  // RegistryState::Apply are durable facts. Aborted: leadership lost, outcome
-  // unknown. DeadlineExceeded after store_timeout, outcome unknown. Not tried
-  // at all, and said from inside the call: FailedPrecondition (not leading),
-  // ResourceExhausted (too many wait), InvalidArgument (too large). What this
-  // release does not know is left out: the log holds nothing that its writer
-  // cannot read.
-  // Operations that wait share one log entry; they also wait for a snapshot
-  // that is being written, each entry of which may take store_timeout.
+  // Applies and persists an operation; answers come in order. OK and the other
+  // outcomes of RegistryState::Apply are durable. After Aborted (leadership was
+  // lost) and DeadlineExceeded (store_timeout has passed) the outcome is
+  // unknown. With FailedPrecondition (not leading), ResourceExhausted (too many
+  // are queued) and InvalidArgument (too large), the operation was not
+  // attempted and `done` runs inside the call.
+  //
+  // Fields that this release does not know are dropped, so that the log holds
+  // nothing that its writer cannot read. Queued operations share one log entry.
+  // They also wait for a snapshot that is being written, each entry of which
+  // may take store_timeout.
   void Apply(Operation operation, OnApplied done);
 
-  // Operations that wait for an entry, and how many may.
+  // The operations that wait for a log entry, and the limits on them.
   size_t queued() const { return queue_.size(); }
   size_t queued_bytes() const { return queued_bytes_; }
   static constexpr size_t kMaxQueued = 100000;
   static constexpr size_t kMaxQueuedBytes = 256 << 20;
 
-  // Every committed operation so far; on a standby it trails the leader's.
+  // The result of all committed operations. A standby's trails the leader's.
   const RegistryState& state() const { return state_; }
 
   void OnCommitted(uint64_t position, absl::string_view payload) override;
@@ -228,13 +234,13 @@ class Registrar final : public log::LogNode::Listener {
     // Where the operation lies in the log, once it does.
     uint64_t position = 0;
     size_t index = 0;
-    uint64_t ticket = 0;  // the observer's
+    uint64_t ticket = 0;  // The observer's ticket.
     size_t bytes = 0;
   };
 
   void Introduce(uint64_t epoch);
   void FinishRecovery(absl::StatusOr<uint64_t> epoch);
-  void TellLeader();
+  void ReportLeader();
   void Enqueue(Operation operation, OnApplied done);
   void Answer(const Pending& pending, const absl::Status& outcome);
   void StoreNext();
@@ -256,36 +262,39 @@ class Registrar final : public log::LogNode::Listener {
   const OnLost on_lost_;
   const OnLeader on_leader_;
   const OnVote on_vote_;
-  const bool elects_itself_;  // The log.
+  const bool elects_itself_;  // True if the log uses its built-in election.
   RegistryState state_;
-  uint64_t applied_ = 0;  // the last position that holds anything of ours
-  // Operations count from here on: the log begins at 0, or a snapshot has
-  // come. Not known before the first entry.
+  uint64_t applied_ = 0;  // The last position that held a registry entry.
+  // True if operations can be applied, because the log begins at 0 or a
+  // snapshot has arrived. It is unknown before the first entry.
   std::optional<bool> founded_;
   SnapshotAssembly assembly_;
-  uint64_t assembly_position_ = 0;  // of the latest first part
+  // The position of the latest snapshot's first part.
+  uint64_t assembly_position_ = 0;
   uint64_t assembly_bytes_ = 0;
-  uint64_t snapshot_bytes_ = 0;   // of the latest whole snapshot
-  uint64_t operation_bytes_ = 0;  // committed since
-  mesos::v1::MasterInfo info_;    // To be introduced.
+  uint64_t snapshot_bytes_ = 0;   // The size of the latest complete snapshot.
+  uint64_t operation_bytes_ = 0;  // The bytes committed since that snapshot.
+  mesos::v1::MasterInfo info_;    // The MasterInfo that Recover records.
   OnRecovered recovered_;
-  // Leads since then, and nobody has asked for it yet.
+  // The epoch of an election that was won before Recover was called.
   std::optional<uint64_t> elected_;
-  // The log's leader, and where the latest introduction lies.
+  // The log's leader, and the position of the latest introduction.
   std::string leader_address_;
   uint64_t leader_epoch_ = 0;
   uint64_t introduced_ = 0;
-  std::optional<std::string> told_leader_;  // Its id; empty for none.
-  bool leading_ = false;                    // The log.
-  bool acting_ = false;                     // Leading, and introduced.
+  // The id of the leader last passed to on_leader_; empty for no leader.
+  std::optional<std::string> reported_leader_;
+  bool leading_ = false;  // True while this replica leads the log.
+  // True while it leads and its introduction is committed.
+  bool acting_ = false;
   std::deque<Pending> queue_;
   size_t queued_bytes_ = 0;
-  std::vector<Pending> storing_;  // In the log, not committed yet.
-  // Of the snapshot being written; the first is in the log.
+  std::vector<Pending> storing_;  // Appended to the log, but not yet committed.
+  // The remaining parts of the snapshot being written; the first is in flight.
   std::deque<Snapshot> parts_;
   io::Timer fetch_timer_;
   io::Timer store_timer_;
-  // Last: it calls back.
+  // Declared last, because it calls back into the other members.
   std::unique_ptr<log::LogNode> log_;
 };
 

@@ -8,12 +8,12 @@
 namespace quorate::registry {
 namespace {
 
-// Of a length-delimited field: its tag and its length.
+// The overhead of a length-delimited field: its tag and its length.
 constexpr size_t kFieldBytes = 6;
-// Of an entry beside what a part of a snapshot adds to the state.
+// The overhead of a log entry around the content of a snapshot part.
 constexpr size_t kEnvelopeBytes = 2 * kFieldBytes + 4;
 
-// Puts what it is given into one part after the other.
+// Distributes the items that it is given over consecutive snapshot parts.
 class Splitter {
  public:
   explicit Splitter(size_t bytes) : bytes_(bytes) { parts_.emplace_back(); }
@@ -125,8 +125,8 @@ absl::Status RegistryState::Admit(const AdmitAgent& admit) {
   return absl::OkStatus();
 }
 
-// Also an agent that is not known any more comes back this way: its tasks may
-// still run.
+// An agent that is no longer known also returns this way, because its tasks may
+// still be running.
 absl::Status RegistryState::MarkReachable(const MarkAgentReachable& mark) {
   const std::string& id = mark.info().id().value();
   if (gone_.count(id) != 0) {
@@ -199,7 +199,7 @@ absl::Status RegistryState::Update(const UpdateFramework& update) {
   return absl::OkStatus();
 }
 
-// Also one that only its agents know: it has ended all the same.
+// This also ends a framework that only its agents know.
 absl::Status RegistryState::End(const EndFramework& end) {
   const std::string& id = end.framework().info().id().value();
   if (!ended_ids_.insert(id).second) {
@@ -393,7 +393,7 @@ void RegistryState::Add(const Snapshot& snapshot) {
 
 std::optional<RegistryState> SnapshotAssembly::Add(const Snapshot& part) {
   if (part.first()) staged_.emplace();
-  // It continues what was dropped.
+  // This part continues a snapshot that was dropped.
   if (!staged_) return std::nullopt;
   staged_->Add(part);
   if (!part.last()) return std::nullopt;

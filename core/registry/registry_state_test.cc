@@ -153,7 +153,7 @@ TEST(RegistryState, OnlyKnownAgentsAreRemovedOrLost) {
   EXPECT_TRUE(state.admitted().empty());
 }
 
-TEST(RegistryState, WhoIsGoneNeverComesBack) {
+TEST(RegistryState, AGoneAgentIsNeverReadmitted) {
   RegistryState state;
   EXPECT_TRUE(absl::IsNotFound(state.Apply(MarkGone("a"))));
   for (const char* id : {"a", "b"}) ASSERT_TRUE(state.Apply(Admit(id)).ok());
@@ -169,7 +169,7 @@ TEST(RegistryState, WhoIsGoneNeverComesBack) {
   EXPECT_TRUE(state.unreachable().empty());
 }
 
-TEST(RegistryState, ForgetsWhoIsStillUnreachableOrGone) {
+TEST(RegistryState, PrunesOnlyAgentsThatAreStillUnreachableOrGone) {
   RegistryState state;
   for (const char* id : {"back", "away", "gone"}) {
     ASSERT_TRUE(state.Apply(Admit(id)).ok());
@@ -218,7 +218,7 @@ TEST(RegistryState, RemembersTheLatestThatEnded) {
   EXPECT_EQ(state.ended_frameworks()[0].info().id().value(), "a");
   EXPECT_FALSE(state.HasEnded("c"));
   EXPECT_TRUE(state.HasEnded("a"));
-  // A snapshot keeps who goes first.
+  // A snapshot keeps the order of eviction.
   RegistryState other;
   for (const Snapshot& part : state.ToParts(1)) {
     other.Add(part);
@@ -228,7 +228,7 @@ TEST(RegistryState, RemembersTheLatestThatEnded) {
   EXPECT_TRUE(other.HasEnded("b"));
 }
 
-TEST(RegistryState, AFrameworkThatNobodyWasToldOfLeavesNoTrace) {
+TEST(RegistryState, AForgottenFrameworkLeavesNoTrace) {
   RegistryState state;
   ASSERT_TRUE(state.Apply(End("ended", 1)).ok());
   ASSERT_TRUE(state.Apply(Subscribed("f", 1)).ok());
@@ -285,7 +285,7 @@ TEST(RegistryState, ToProtoHoldsEverything) {
   EXPECT_EQ(registry.unreachable(0).id().value(), "b");
 }
 
-// Of every kind so many; an id says its kind, too.
+// Builds that many entries of every kind; each id names its kind.
 Registry Everything(int agents) {
   Registry registry;
   registry.mutable_master()->set_id("master");

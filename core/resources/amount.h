@@ -26,7 +26,7 @@ struct Amount {
   double scalar() const { return static_cast<double>(millis) / 1000; }
 
   bool Contains(const Amount& other) const;
-  // Ranges and items that both hold are held once in the sum.
+  // A range or item that both amounts hold appears once in the sum.
   void Add(const Amount& other);
   // Requires Contains(other).
   void Subtract(const Amount& other);
@@ -46,7 +46,8 @@ std::string ScalarToText(double value);
 // "[1-5, 7-7]".
 std::string RangesToText(const std::vector<Range>& ranges);
 
-// As written, of "[1-5,7-7]". InvalidArgument for bad syntax.
+// Parses text like "[1-5,7-7]" without sorting or merging the ranges. Returns
+// InvalidArgument for bad syntax.
 absl::StatusOr<std::vector<Range>> ParseRanges(absl::string_view text);
 
 // Sorts, and joins what overlaps or touches. InvalidArgument for a range that

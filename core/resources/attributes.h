@@ -1,4 +1,4 @@
-// Attributes: what an agent says about itself for frameworks to choose by.
+// Attributes describe an agent, so that frameworks can select agents by them.
 
 #ifndef QUORATE_CORE_RESOURCES_ATTRIBUTES_H_
 #define QUORATE_CORE_RESOURCES_ATTRIBUTES_H_
@@ -31,7 +31,7 @@ using Attributes = google::protobuf::RepeatedPtrField<mesos::v1::Attribute>;
 // InvalidArgument for a missing name or colon, an empty value, bad ranges.
 absl::Status ParseAttributes(absl::string_view text, Attributes* attributes);
 
-// The same form.
+// Formats attributes in the form that ParseAttributes reads.
 std::string AttributesToText(const Attributes& attributes);
 
 // One JSON object, as /state shows attributes: scalars as numbers, the others

@@ -248,7 +248,7 @@ absl::StatusOr<Resource> IdentityOf(const Resource& resource) {
   identity.clear_ranges();
   identity.clear_set();
   identity.clear_allocation_info();
-  // What says nothing must not tell identities apart.
+  // Fields without a meaning must not distinguish identities.
   identity.DiscardUnknownFields();
   if (identity.disk().ByteSizeLong() == 0) identity.clear_disk();
   if (identity.reservations().empty()) {

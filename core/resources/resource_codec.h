@@ -1,5 +1,5 @@
-// Between v1 Resources and what Resources keeps of them: an identity and an
-// amount. For this directory only.
+// Converts between a v1 Resource and the identity and amount that Resources
+// stores. This header is internal to core/resources.
 
 #ifndef QUORATE_CORE_RESOURCES_RESOURCE_CODEC_H_
 #define QUORATE_CORE_RESOURCES_RESOURCE_CODEC_H_
@@ -18,7 +18,7 @@ namespace quorate {
 // InvalidArgument as Resources::FromProto, without the resource's name.
 absl::StatusOr<Amount> AmountOf(const mesos::v1::Resource& resource);
 
-// Whether name and type are all that the identity of `resource` says.
+// Returns whether the identity of `resource` has only a name and a type.
 bool HasPlainIdentity(const mesos::v1::Resource& resource);
 
 // `resource` without its amount and allocation mark, in the refined form.
@@ -26,7 +26,7 @@ bool HasPlainIdentity(const mesos::v1::Resource& resource);
 absl::StatusOr<mesos::v1::Resource> IdentityOf(
     const mesos::v1::Resource& resource);
 
-// Of the innermost reservation; "*" if there is none.
+// Returns the role of the innermost reservation, or "*" if there is none.
 std::string ReservationRole(const mesos::v1::Resource& identity);
 
 // Whether amounts of this identity are neither merged nor split.
@@ -35,7 +35,7 @@ bool IsWhole(const mesos::v1::Resource& identity);
 // Turns an identity into the classic form. False if that cannot express it.
 bool ToClassicForm(mesos::v1::Resource& identity);
 
-// Completes an identity.
+// Sets the amount of `resource`, which holds only an identity so far.
 void SetAmount(const Amount& amount, mesos::v1::Resource& resource);
 
 // Splits "name:value;name:value" at semicolons, and at line ends that are not

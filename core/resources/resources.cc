@@ -84,7 +84,7 @@ std::shared_ptr<const Resources::Identity> Resources::CommonIdentity(
     identity.set_type(type);
     return MakeIdentity(std::move(identity));
   };
-  // These are here for ever: nobody has to count who shares them.
+  // These are never destroyed, so they need no reference count.
   static const auto& kCommon =
       *new std::vector<std::shared_ptr<const Identity>>{
           make("cpus", mesos::v1::Value::SCALAR),
@@ -243,7 +243,7 @@ bool Resources::Contains(const Resources& other) const {
       ++held;
       continue;
     }
-    // As many of the same.
+    // There must be at least as many equal entries.
     if (std::count(held, entries_.end(), wanted) <
         std::count(other.entries_.begin(), other.entries_.end(), wanted)) {
       return false;
@@ -289,7 +289,7 @@ Resources& Resources::operator-=(const Resources& other) {
 }
 
 void Resources::Allocate(absl::string_view role) {
-  // Marks may be all that tells some apart.
+  // Some entries may differ only in their marks.
   const bool are_mixed =
       std::any_of(entries_.begin(), entries_.end(), [this](const Entry& entry) {
         return entry.allocated_to != entries_.front().allocated_to;

@@ -52,16 +52,16 @@ class Resources {
  public:
   using Protos = google::protobuf::RepeatedPtrField<mesos::v1::Resource>;
 
-  // The greatest scalar of one resource that is accepted from outside: sums
-  // over 90,000 agents still fit.
+  // The largest scalar that is accepted as input. Sums over 90,000 agents do
+  // not overflow.
   static constexpr double kMaxScalar = 1e11;
 
   // How reservations are written.
   enum class Form {
     kRefined,  // `reservations`, and no `role`.
-    // `role` ("*" if unreserved) and `reservation` if it is dynamic. What has
-    // more than one reservation cannot be said in this form and is left out:
-    // it is not for peers that lack RESERVATION_REFINEMENT.
+    // `role` ("*" if unreserved), and `reservation` if it is dynamic. A
+    // resource with more than one reservation cannot be expressed in this form
+    // and is omitted; peers without RESERVATION_REFINEMENT must not see it.
     kClassic,
   };
 
@@ -73,7 +73,7 @@ class Resources {
   // overlaps another, an item given twice, an invalid role, and for shared
   // resources, which are not supported.
   static absl::StatusOr<Resources> FromProto(const Protos& protos);
-  // Appends, ordered by name.
+  // Appends the resources to `protos`, ordered by name.
   void ToProto(Protos* protos, Form form = Form::kRefined) const;
 
   // The form of the --resources flag: "cpus:4;ports:[31000-32000];disks:{a,b}",
@@ -82,17 +82,18 @@ class Resources {
   // InvalidArgument as FromProto and for bad syntax.
   static absl::StatusOr<Resources> ParseText(
       absl::string_view text, absl::string_view default_role = "*");
-  // The same form. Reservations that it cannot express are written so that they
-  // can be read: "cpus(dynamic eng, dynamic eng/ci):2". The rest of the
-  // identity does not show.
+  // Returns the form that ParseText reads. Reservations that this form cannot
+  // express are written for human readers: "cpus(dynamic eng, dynamic
+  // eng/ci):2". The rest of the identity is omitted.
   std::string ToText() const;
 
   bool empty() const { return entries_.empty(); }
   bool Contains(const Resources& other) const;
-  // No ranges and no sets: a sum with others loses nothing of it.
+  // Returns true if there are no ranges and no sets, so that adding these
+  // resources to others loses nothing.
   bool HasOnlyScalars() const;
 
-  // Ranges and items that both sides hold are held once in the sum.
+  // A range or item that both sides hold appears once in the sum.
   Resources& operator+=(const Resources& other);
   // Requires Contains(other).
   Resources& operator-=(const Resources& other);
@@ -113,7 +114,7 @@ class Resources {
 
   // Marks everything as offered or allocated to `role`, in place of any other.
   void Allocate(absl::string_view role);
-  // Removes such marks.
+  // Removes the marks that Allocate has set.
   void Unallocate();
 
   // The amounts whose identity satisfies `keep`. The identity is in the refined
@@ -124,20 +125,22 @@ class Resources {
 
   bool HasReservations() const;
   Resources Unreserved() const;
-  // By the role of the innermost reservation.
+  // Groups the reserved resources by the role of the innermost reservation.
   std::map<std::string, Resources> Reserved() const;
-  // What is unreserved, and what is reserved to the role or to one above it.
+  // Returns the unreserved resources and those reserved to `role` or an
+  // ancestor.
   Resources VisibleTo(absl::string_view role) const;
 
-  // The sum of the scalars of that name, whatever else their identities say.
+  // Sums the scalars of that name, regardless of their identities.
   double Scalar(absl::string_view name) const;
   // Calls visit(name, role, millis) for each scalar; `role` is that of the
   // innermost reservation, "*" if there is none.
   void VisitScalars(
       const std::function<void(const std::string& name, const std::string& role,
                                int64_t millis)>& visit) const;
-  // The same with at most so many thousandths of each unreserved scalar that
-  // `most` names. What cannot be split is left out if it is more.
+  // Returns a copy in which each unreserved scalar that `most` names is capped
+  // at that many thousandths. A resource that cannot be split is omitted if it
+  // exceeds the cap.
   Resources AtMost(const std::map<std::string, int64_t>& most) const;
 
   // One JSON object, as /state shows resources: the sum by name, for disk, mem,
@@ -145,7 +148,7 @@ class Resources {
   void WriteSummary(json::JsonWriter& writer) const;
 
  private:
-  // All that a v1 Resource says but its amount and its mark; copies share it.
+  // A v1 Resource without its amount and allocation mark, shared among copies.
   struct Identity;
   struct Entry {
     std::shared_ptr<const Identity> identity;
@@ -159,20 +162,20 @@ class Resources {
 
   static std::shared_ptr<const Identity> MakeIdentity(
       mesos::v1::Resource identity);
-  // Null for what is not among the few that nearly all resources have.
+  // Returns a shared identity for the few most common resources, or null.
   static std::shared_ptr<const Identity> CommonIdentity(
       const mesos::v1::Resource& resource);
   static absl::StatusOr<Entry> ToEntry(const mesos::v1::Resource& resource);
-  // Of identities and marks, as for std::string.
+  // Compares identities and marks, with a result like std::string::compare.
   static int Compare(const Entry& a, const Entry& b);
 
   using Iterator = std::vector<Entry>::iterator;
-  // The first one, from `at` on, that does not precede `entry`.
+  // Returns the first entry from `at` on that does not precede `entry`.
   Iterator Seek(Iterator at, const Entry& entry);
-  // The same of all, by bisection.
+  // Like Seek, but a binary search over all entries.
   Iterator Find(const Entry& entry);
-  // Merges `entry` with its like or puts it in its place, which is not before
-  // `at`, and returns where that is.
+  // Merges `entry` into an entry of equal identity and mark, or inserts it in
+  // order, and returns its position. That position must not precede `at`.
   template <typename AnyEntry>
   Iterator Add(Iterator at, AnyEntry&& entry);
 

@@ -29,7 +29,7 @@ std::string TextError(absl::string_view text) {
   return resources.ok() ? "ok" : std::string(resources.status().message());
 }
 
-// Of a JSON array of v1 Resources, through FromProto.
+// Parses a JSON array of v1 Resources through FromProto.
 absl::StatusOr<Resources> FromJson(absl::string_view json) {
   TaskResourceLimitation list;
   const absl::Status status =
@@ -232,7 +232,7 @@ TEST(ResourcesTest, IdentitiesNeverMix) {
   EXPECT_EQ(total.Reserved()["eng"], Parse("cpus(eng):2"));
 }
 
-TEST(ResourcesTest, EachFieldTellsIdentitiesApart) {
+TEST(ResourcesTest, EachFieldDistinguishesIdentities) {
   for (const char* field :
        {R"("revocable":{})", R"("provider_id":{"value":"p"})",
         R"("reservations":[{"type":"STATIC","role":"eng"}])", R"("role":"eng")",
@@ -406,7 +406,7 @@ TEST(RolesTest, OnlyNewOnesAreLimitedInLength) {
   EXPECT_TRUE(Resources::ParseText("cpus:1", role.substr(1)).ok());
   EXPECT_EQ(Resources::ParseText("cpus:1", role).status().message(), problem);
   EXPECT_EQ(TextError("cpus(" + role + "):1"), problem);
-  // Of a task that an agent runs already.
+  // The role is still valid for a task that an agent runs already.
   Resources::Protos running;
   Parse("cpus(eng):2").ToProto(&running);
   running[0].mutable_reservations(0)->set_role(role);

@@ -23,8 +23,8 @@ std::string Problem(absl::string_view component) {
 
 }  // namespace
 
-// Not the length: what runs already counts, whatever its role is called.
-// Whoever takes in something new checks that against kMaxRoleBytes.
+// The length is not checked, because running tasks count whatever their role's
+// name. Callers that accept new input check it against kMaxRoleBytes.
 absl::Status ValidateRole(absl::string_view role) {
   if (role == kDefaultRole) return absl::OkStatus();
   std::string problem;

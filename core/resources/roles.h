@@ -1,4 +1,4 @@
-// Roles: who resources are for. "*", "eng", "eng/ci".
+// Validates role names such as "*", "eng" and "eng/ci".
 
 #ifndef QUORATE_CORE_RESOURCES_ROLES_H_
 #define QUORATE_CORE_RESOURCES_ROLES_H_
@@ -10,10 +10,11 @@
 
 namespace quorate {
 
-// The role of everything that is reserved to nobody.
+// The role of unreserved resources.
 inline constexpr absl::string_view kDefaultRole = "*";
 
-// The name of a folder, with its slashes replaced: of persistent volumes.
+// A role, with its slashes replaced, names a directory of persistent volumes,
+// so it must fit in a file name.
 inline constexpr size_t kMaxRoleBytes = 255;
 
 // InvalidArgument with a message like "Role '/bad' cannot start with a slash".

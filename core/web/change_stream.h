@@ -1,4 +1,4 @@
-// Server-sent events that tell pages when to read their data again.
+// Server-sent events that notify pages to read their data again.
 //
 //   web::ChangeStream changes(clock);
 //   changes.Subscribe(std::move(responder));

@@ -27,7 +27,7 @@
 
 namespace quorate::wire {
 
-// The frame that tells a dialer why it is refused.
+// Returns the frame that gives a dialer the reason for its rejection.
 std::string EncodeRefusal(absl::string_view reason);
 // Unauthenticated if `payload` is such a frame.
 absl::Status CheckNotRefused(absl::string_view payload);
@@ -69,9 +69,9 @@ class Challenge {
   const Purpose purpose_;
   Step step_ = Step::kAwaitAnswer;
   std::string transcript_;                      // A hash chain.
-  std::optional<auth::Credential> credential_;  // Of the dialer.
-  std::vector<auth::Keys> keys_;                // Of the dialer.
-  std::vector<auth::Verifier> verifiers_;       // Of the acceptor.
+  std::optional<auth::Credential> credential_;  // Only the dialer has one.
+  std::vector<auth::Keys> keys_;                // Only the dialer has these.
+  std::vector<auth::Verifier> verifiers_;       // Only the acceptor has these.
   std::string claimed_principal_;
   std::string principal_;
   std::string session_key_;

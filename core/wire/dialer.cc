@@ -1,9 +1,9 @@
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
+#include "core/base/backoff.h"
 #include "core/wire/link.h"
 #include "core/wire/stream_link.h"
 #include "io/random.h"
@@ -11,18 +11,18 @@
 namespace quorate::wire {
 namespace {
 
-class StandingDialer final : public Dialer, public Link::Listener {
+class ReconnectingDialer final : public Dialer, public Link::Listener {
  public:
-  StandingDialer(io::Clock& clock, io::Network& network, io::Endpoint to,
-                 std::function<Handshake()> mine, Options options,
-                 uint64_t jitter_seed, Dialer::Listener* listener)
+  ReconnectingDialer(io::Clock& clock, io::Network& network, io::Endpoint to,
+                     std::function<Handshake()> mine, Options options,
+                     uint64_t jitter_seed, Dialer::Listener* listener)
       : clock_(clock),
         network_(network),
         to_(std::move(to)),
         mine_(std::move(mine)),
         options_(options),
         jitter_(jitter_seed),
-        backoff_(options.min_backoff),
+        backoff_(options.min_backoff, options.max_backoff),
         listener_(listener) {
     timer_ = clock_.RunAfter(io::Duration::zero(), [this] { Dial(); });
   }
@@ -58,22 +58,21 @@ class StandingDialer final : public Dialer, public Link::Listener {
       timer_.Cancel();
       up_ = true;
       up_since_ = clock_.Now();
-      backoff_ = options_.min_backoff;
+      backoff_.Reset();
       NoteRefusal(absl::OkStatus());
       link_->Start(this);
       listener_->OnUp(link_->peer());
     });
   }
 
-  // Dials again after a pause. What is lost is destroyed then, too: this may
-  // run inside one of its callbacks.
+  // Dials again after a pause. The lost link is destroyed only then, because
+  // this may run inside one of its callbacks.
   void Lose(const absl::Status& reason) {
     io::Duration pause{};
     const bool was_good =
         up_ && clock_.Now() - up_since_ > options_.max_backoff;
     if (!was_good || !options_.redials_at_once) {
-      pause = jitter_.Between(backoff_ / 2, backoff_);
-      backoff_ = std::min(backoff_ * 2, options_.max_backoff);
+      pause = backoff_.NextWithJitter(jitter_);
     }
     timer_ = clock_.RunAfter(pause, [this] {
       link_.reset();
@@ -90,7 +89,7 @@ class StandingDialer final : public Dialer, public Link::Listener {
     }
   }
 
-  // Once, though every further attempt ends the same.
+  // Reports a rejection once, although every further attempt ends the same way.
   void NoteRefusal(const absl::Status& reason) {
     if (reason == refusal_) return;
     refusal_ = reason;
@@ -105,7 +104,7 @@ class StandingDialer final : public Dialer, public Link::Listener {
   const std::function<Handshake()> mine_;
   const Options options_;
   io::SeededRandom jitter_;
-  io::Duration backoff_;
+  Backoff backoff_;
   Dialer::Listener* const listener_;
   bool up_ = false;
   io::Instant up_since_;
@@ -122,9 +121,9 @@ std::unique_ptr<Dialer> NewDialer(io::Clock& clock, io::Network& network,
                                   std::function<Handshake()> mine,
                                   Dialer::Options options, uint64_t jitter_seed,
                                   Dialer::Listener* listener) {
-  return std::make_unique<StandingDialer>(clock, network, std::move(to),
-                                          std::move(mine), options, jitter_seed,
-                                          listener);
+  return std::make_unique<ReconnectingDialer>(clock, network, std::move(to),
+                                              std::move(mine), options,
+                                              jitter_seed, listener);
 }
 
 }  // namespace quorate::wire

@@ -14,13 +14,13 @@
 
 namespace quorate::wire {
 
-// Length and checksum in front of the payload.
+// The size of the length and checksum that precede the payload.
 inline constexpr size_t kFrameHeaderBytes = 8;
 
 std::string EncodeFrame(absl::string_view payload);
 
-// Incremental. Memory grows with the bytes received, not with the length
-// announced.
+// Decodes frames incrementally. Its memory grows with the bytes received, not
+// with the length that a header announces.
 class FrameDecoder {
  public:
   explicit FrameDecoder(size_t max_frame_bytes = kMaxFrameBytes)
@@ -29,19 +29,19 @@ class FrameDecoder {
   void set_max_frame_bytes(size_t bytes) { max_frame_bytes_ = bytes; }
   void Add(absl::string_view bytes);
 
-  // True when the next frame is complete: `*payload` is valid until the next
-  // Add. DataLoss for a bad length or checksum: the stream cannot be trusted
-  // any more.
+  // Returns true if the next frame is complete; `*payload` is then valid until
+  // the next Add. Returns DataLoss for a bad length or checksum, after which
+  // the stream cannot be trusted.
   absl::StatusOr<bool> Next(absl::string_view* payload);
 
  private:
   size_t max_frame_bytes_;
   std::string buffer_;
-  size_t begin_ = 0;  // What is before it has been taken.
+  size_t begin_ = 0;  // The bytes before this offset are consumed.
 };
 
 std::string EncodeHandshake(const Handshake& handshake);
-// InvalidArgument when it is not one.
+// Returns InvalidArgument if `payload` is not a handshake.
 absl::StatusOr<Handshake> DecodeHandshake(absl::string_view payload);
 
 }  // namespace quorate::wire

@@ -1,4 +1,4 @@
-// Whose commands count: those of the newest reign.
+// Orders leader terms. Only commands of the newest term are accepted.
 
 #ifndef QUORATE_CORE_WIRE_LEADER_TERM_H_
 #define QUORATE_CORE_WIRE_LEADER_TERM_H_
@@ -11,15 +11,25 @@
 
 namespace quorate::wire {
 
-// With it a master that leads says so to a framework that subscribes; a client
-// that has seen a newer reign of the cluster leaves.
-inline constexpr absl::string_view kTermHeader = "Quorate-Reign";
+using Reign [[deprecated]] = LeaderTerm;
 
-// "<cluster id in hex>/<generation>/<epoch>".
+// The header in which the leading master sends its term to a subscribing
+// framework. A client that has seen a newer term of the cluster disconnects.
+inline constexpr absl::string_view kTermHeader = "Quorate-Reign";
+[[deprecated]] inline constexpr absl::string_view kReignHeader = kTermHeader;
+
+// The text form of a term is "<cluster id in hex>/<generation>/<epoch>".
 std::string TermText(const LeaderTerm& term);
 std::optional<LeaderTerm> ParseTerm(absl::string_view text);
+[[deprecated]] inline std::string ReignText(const LeaderTerm& term) {
+  return TermText(term);
+}
+[[deprecated]] inline std::optional<LeaderTerm> ParseReign(
+    absl::string_view text) {
+  return ParseTerm(text);
+}
 
-// Of the same cluster, and before.
+// Returns true if both terms belong to one cluster and `a` precedes `b`.
 bool IsOlder(const LeaderTerm& a, const LeaderTerm& b);
 bool IsEarlier(const Launch& a, const Launch& b);
 

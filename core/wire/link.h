@@ -4,7 +4,7 @@
 // On the wire: the greeting "QRT/1\n" and a handshake frame from each side,
 // then frames. A frame is a little-endian u32 length, a u32 CRC-32C over the
 // payload, and the payload. A bad length, checksum or handshake closes the
-// link: TCP lost its mind or the peer is not one of ours.
+// link: the stream is corrupt or the peer is not a Quorate process.
 //
 // No HTTP method begins like the greeting, so both protocols share a port
 // (port.h).
@@ -38,12 +38,12 @@ inline constexpr uint32_t kOldestProtocolVersion = 1;
 enum class Purpose : uint32_t {
   kLog = 1,
   kAgent = 2,
-  kDetector = 3,  // Wants to be told who leads.
+  kDetector = 3,  // The peer wants leader announcements.
 };
 
-// The versions of the protocol that a program speaks: from one to the other.
-// A release that changes the protocol speaks the version before, too, so that
-// nodes can be upgraded one by one, and back.
+// The inclusive range of protocol versions that a program supports. A release
+// that changes the protocol also supports the previous version, so that nodes
+// can be upgraded and downgraded one by one.
 struct Versions {
   uint32_t oldest = kOldestProtocolVersion;
   uint32_t newest = kProtocolVersion;
@@ -51,8 +51,9 @@ struct Versions {
   friend bool operator==(const Versions&, const Versions&) = default;
 };
 
-// The highest that both speak. FailedPrecondition when there is none, in words
-// for the operator of the program that speaks `mine`.
+// Returns the highest version that both sides support. If there is none,
+// returns FailedPrecondition with a message for the operator of the program
+// that supports `mine`.
 absl::StatusOr<uint32_t> CommonVersion(const Versions& mine,
                                        const Versions& peers);
 
@@ -89,20 +90,20 @@ class Link {
   };
 
   virtual ~Link() = default;
-  // Delivery begins; `listener` outlives the link.
+  // Starts delivering messages to `listener`, which must outlive the link.
   virtual void Start(Listener* listener) = 0;
-  // False when the link is closed or its queue full: the message is dropped,
-  // as the network might have done. Protocols repeat. False also, for ever, for
-  // more than kMaxFrameBytes.
+  // Returns false and drops the message, as the network might, if the link is
+  // closed or its queue is full; protocols retransmit. Always returns false for
+  // a payload above kMaxFrameBytes.
   virtual bool Send(absl::string_view payload) = 0;
   virtual const Handshake& peer() const = 0;
-  // The highest that both sides speak.
+  // The highest protocol version that both sides support.
   virtual uint32_t version() const = 0;
   virtual io::Endpoint peer_address() const = 0;
 };
 
-// A standing wish for a link to one endpoint: dials, and after a loss dials
-// again with jittered exponential back-off. Destroying it closes.
+// Maintains a link to one endpoint: it dials, and after a loss dials again with
+// jittered exponential back-off. Destroying it closes the link.
 class Dialer {
  public:
   struct Options {
@@ -110,8 +111,9 @@ class Dialer {
     io::Duration handshake_timeout = std::chrono::seconds(5);
     io::Duration min_backoff = std::chrono::milliseconds(50);
     io::Duration max_backoff = std::chrono::seconds(2);
-    // After the loss of a link that was up for longer than `max_backoff`: for
-    // few who must know whether the peer lives.
+    // Redials without a delay after the loss of a link that was up for longer
+    // than `max_backoff`. This is for the few callers that must know quickly
+    // whether the peer is alive.
     bool redials_at_once = false;
   };
   class Listener {
@@ -123,22 +125,22 @@ class Dialer {
     // An attempt has failed; the next one follows. Nothing may be destroyed in
     // this call.
     virtual void OnUnreachable(const absl::Status& /*reason*/) {}
-    // There is no link because who answers at the endpoint is another program,
-    // or of another cluster or an incompatible version, or because
-    // authentication failed. Told once for each reason; OK when it holds no
-    // more.
+    // There is no link because the peer at the endpoint is another program,
+    // belongs to another cluster or has an incompatible version, or because
+    // authentication failed. Called once for each reason, and with OK when the
+    // problem is resolved.
     virtual void OnRefused(const absl::Status& /*reason*/) {}
   };
 
   virtual ~Dialer() = default;
-  // False when there is no link now.
+  // Returns false if there is no link at the moment.
   virtual bool Send(absl::string_view payload) = 0;
   virtual bool up() const = 0;
-  // Of the link; 0 when there is none.
+  // The link's protocol version, or 0 if there is no link.
   virtual uint32_t version() const = 0;
 };
 
-// `mine` is asked at each attempt, so that it may change between them.
+// `mine` is called for each attempt, so the handshake may change.
 std::unique_ptr<Dialer> NewDialer(io::Clock& clock, io::Network& network,
                                   io::Endpoint to,
                                   std::function<Handshake()> mine,

@@ -46,7 +46,7 @@ class SharedPort final : public Port {
       first.append(bytes.data(), bytes.size());
       port->Decide(id);
     }
-    // An end that comes before the protocol is known is nobody's request.
+    // A connection that ends before its protocol is known carries no request.
     void OnEnd() override { port->Drop(id); }
     void OnClosed(const absl::Status&) override { port->Drop(id); }
 

@@ -14,18 +14,18 @@
 
 namespace quorate::wire {
 
-// Looks at the first bytes of each connection: those of a link get the
-// handshake and go to `on_link`, everything else goes to `on_http` with the
-// bytes read so far. A connection that stays silent for 10 s is taken for an
-// idle HTTP client. A handshake must end within 10 s, and at most 10,000
-// connections are kept waiting.
+// Dispatches each connection by its first bytes. A link goes to `on_link` after
+// its handshake; any other connection goes to `on_http` with the bytes read so
+// far. A connection that is silent for 10 s counts as an idle HTTP client. A
+// handshake must finish within 10 s, and at most 10,000 connections are kept
+// waiting.
 class Port {
  public:
   struct Callbacks {
     std::function<void(std::unique_ptr<io::Connection>, std::string first)>
         on_http;
     std::function<void(std::unique_ptr<Link>)> on_link;
-    // What this side says of itself, for the purpose that the peer asks for.
+    // Returns this side's handshake for the purpose that the peer requests.
     std::function<absl::StatusOr<Handshake>(const Handshake& peer)> handshake;
     // Optional. The process is short of descriptors and should close idle
     // connections.

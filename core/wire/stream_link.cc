@@ -12,7 +12,7 @@
 namespace quorate::wire {
 namespace {
 
-// A handshake is small; nothing larger is buffered for a stranger.
+// A handshake is small; nothing larger is buffered for an unknown peer.
 constexpr size_t kMaxHandshakeBytes = 4 << 10;
 
 }  // namespace
@@ -152,7 +152,7 @@ absl::Status StreamLink::AnswerHandshake(absl::string_view payload) {
   challenge_ = std::make_unique<Challenge>(mine_.authenticator, peer_.purpose,
                                            security.channel_binding);
   const auto answer = challenge_->Answer(payload, EncodeHandshake(mine_));
-  // Also to a peer of another version or cluster: it tells its operator why.
+  // Answer even a peer of another version or cluster, so that it can log why.
   if (answer.ok()) WriteHandshakeFrame(*answer);
   return answer.status();
 }
@@ -198,7 +198,7 @@ void StreamLink::BecomeReady(const absl::Status& status) {
     FinishChallenge();
     decoder_->set_max_frame_bytes(kMaxFrameBytes +
                                   (incoming_ ? FrameSigner::kTagBytes : 0));
-    // Of the log, whose leader must hear in time that it still leads.
+    // The log's leader needs its heartbeat replies in time to keep leading.
     if (peer_.purpose == Purpose::kLog) connection_->Prioritize();
     if (listener_ == nullptr) connection_->PauseReading();
   }

@@ -18,16 +18,18 @@ namespace quorate::wire {
 
 class StreamLink final : public Link, public io::Connection::Listener {
  public:
-  // What to answer the peer's handshake with; an error refuses the link.
+  // Returns the reply to the peer's handshake; an error rejects the link.
   using Answer = std::function<absl::StatusOr<Handshake>(const Handshake&)>;
-  // The handshake is over; with an error the link is dead. May destroy it.
+  // Called when the handshake has ended; after an error the link is unusable.
+  // The callback may destroy the link.
   using OnReady = std::function<void(const absl::Status&)>;
 
   explicit StreamLink(std::unique_ptr<io::Connection> connection);
   ~StreamLink() override;
 
-  // One of the two, once. The dialing side greets first; the accepting side
-  // has seen the greeting already and is given what came after it.
+  // Call exactly one of these, once. The dialing side sends its greeting first.
+  // The accepting side has already read the greeting, and passes the bytes that
+  // followed it.
   void Dial(const Handshake& mine, OnReady ready);
   void Accept(absl::string_view after_greeting, Answer answer, OnReady ready);
 
@@ -61,16 +63,16 @@ class StreamLink final : public Link, public io::Connection::Listener {
   Handshake peer_;
   uint32_t version_ = 0;  // Set once the peer's handshake is accepted.
   std::unique_ptr<Challenge> challenge_;  // Until the link is ready.
-  // Of an authenticated link without TLS.
+  // These are set for an authenticated link without TLS.
   std::optional<FrameSigner> outgoing_, incoming_;
-  bool has_greeted_ = false;  // This side has.
-  std::string greeting_;      // Of the peer, as far as it has come.
+  bool has_greeted_ = false;  // True once this side has sent its greeting.
+  std::string greeting_;  // The part of the peer's greeting that has arrived.
   bool greeted_ = false;
   bool shaken_ = false;
   bool closed_ = false;
-  // Shared with a running loop, whose payloads it holds.
+  // Shared with a running delivery loop, whose payloads point into it.
   const std::shared_ptr<FrameDecoder> decoder_;
-  // Tells a running loop that a callback destroyed the link.
+  // Lets a running delivery loop detect that a callback destroyed the link.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

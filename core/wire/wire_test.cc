@@ -58,8 +58,8 @@ TEST(Frame, BoundsTheLength) {
             absl::StatusCode::kDataLoss);
 }
 
-// Remembers what it was told.
-struct Ear final : public Dialer::Listener, public Link::Listener {
+// Records the callbacks that it receives.
+struct Recorder final : public Dialer::Listener, public Link::Listener {
   void OnUp(const Handshake& peer) override {
     log += "up " + peer.node_id + ";";
   }
@@ -130,8 +130,8 @@ class WireTest : public testing::Test {
   Versions versions_;
   std::string http_first_;
   std::unique_ptr<io::Connection> http_;
-  Ear server_;
-  Ear client_;
+  Recorder server_;
+  Recorder client_;
   std::unique_ptr<Link> link_;
   std::unique_ptr<Port> port_;
 };
@@ -197,7 +197,7 @@ TEST_F(WireTest, SpeaksTheHighestVersionInCommon) {
   }
 }
 
-TEST_F(WireTest, TellsTheOperatorWhichSideToUpgrade) {
+TEST_F(WireTest, VersionErrorNamesTheSideToUpgrade) {
   EXPECT_EQ(CommonVersion({2, 3}, {1, 1}).status().message(),
             "the peer speaks version 1 of the protocol, this program the "
             "versions 2 to 3: upgrade the peer to a release that speaks "

@@ -54,7 +54,7 @@ TEST_P(ClockContract, TimersThatAreDueRunInOrderOfCreation) {
   EXPECT_EQ(order, (std::vector<int>{0, 1, 2, 3, 4}));
 }
 
-TEST_P(ClockContract, AnEndlessChainOfTimersStarvesNobody) {
+TEST_P(ClockContract, AnEndlessChainOfTimersStarvesNoOtherTimer) {
   Clock& clock = environment().clock();
   int turns = 0;
   Timer chain;

@@ -77,8 +77,8 @@ class Machine {
     std::string content;
     bool done = false;
     Environment& environment = world_.environment(0);
-    const auto work_queue = environment.NewWorkQueue("contract");
-    work_queue->Run(
+    const auto queue = environment.NewWorkQueue("contract");
+    queue->Run(
         [&] {
           content = environment.disk()
                         .ReadFile(world_.directory(0) + "/" + id + ".out")
@@ -137,7 +137,7 @@ TEST_P(ContainersContract, AStatusIsKeptForALateWaiter) {
   ASSERT_TRUE(machine.Launch("late", "exit 4").ok());
   for (int i = 0; i < 1000 && !machine.List().empty(); ++i) Settle();
   EXPECT_TRUE(Exited(machine.Wait("late"), 4));
-  // It was told: from now on the container is unknown.
+  // The exit was reported, so the container is unknown from now on.
   EXPECT_FALSE(machine.Wait("late").wait_status.has_value());
 }
 

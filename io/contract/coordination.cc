@@ -215,7 +215,7 @@ TEST_P(CoordinationContract, AShortCutDoesNotEndTheSession) {
   EXPECT_EQ(changes, 0);
   world().HealCoordination(0);
   ASSERT_TRUE(Await([&] { return client.connected; }));
-  // The watch was kept, and tells of what it missed.
+  // The watch was kept, and fires for the change that it missed.
   ASSERT_TRUE(Await([&] { return changes == 1; }));
   EXPECT_EQ(client.connections, 2);
   EXPECT_EQ(client.Get("/e")->data, "1");
@@ -230,7 +230,7 @@ TEST_P(CoordinationContract, OperationsFailWhenTheConnectionIsLost) {
   ASSERT_TRUE(client.Create("/a").ok());
   world().CutCoordination(0);
   EXPECT_EQ(client.Set("/a", "x"), StatusCode::kUnavailable);
-  // It has heard of that first, even if the operation was what found out.
+  // The listener was notified first, even if the operation detected the loss.
   EXPECT_FALSE(client.connected);
   EXPECT_FALSE(client.expired);
   world().HealCoordination(0);
@@ -261,7 +261,7 @@ TEST_P(CoordinationContract, SessionsThatStayAwayExpire) {
   EXPECT_EQ(client.Create("/e").status().code(), StatusCode::kAborted);
 }
 
-TEST_P(CoordinationContract, AnIdleSessionLivesOn) {
+TEST_P(CoordinationContract, AnIdleSessionDoesNotExpire) {
   constexpr Duration kShort = std::chrono::seconds(2);
   Client client(world(), 0, kShort);
   client.AwaitConnected();
@@ -446,8 +446,8 @@ TEST_P(CoordinationContract, WatchesFireInOrder) {
   EXPECT_EQ(order, "Bba");
 }
 
-// What changed while nobody could tell is told after the next connection; what
-// did not change is not.
+// A watch fires after the reconnection if its node changed in the meantime, and
+// not otherwise.
 TEST_P(CoordinationContract, WatchesOfAllKindsOutliveAConnection) {
   Client client(world(), 0);
   Client other(world(), 1);
@@ -520,13 +520,13 @@ TEST_P(CoordinationContract, NoWatchIsLeftOnAMissingNode) {
 TEST_P(CoordinationContract, CredentialsProtectWhatTheyCreated) {
   Client owner(world(), 0, kSessionTimeout, "user:secret:with:colons");
   Client same(world(), 1, kSessionTimeout, "user:secret:with:colons");
-  Client stranger(world(), 1);
+  Client anonymous(world(), 1);
   Client wrong(world(), 1, kSessionTimeout, "user:guess");
-  for (Client* client : {&owner, &same, &stranger, &wrong}) {
+  for (Client* client : {&owner, &same, &anonymous, &wrong}) {
     client->AwaitConnected();
   }
   ASSERT_TRUE(owner.Create("/a", "data").ok());
-  for (Client* client : {&stranger, &wrong}) {
+  for (Client* client : {&anonymous, &wrong}) {
     client->CatchUp();
     EXPECT_EQ(client->Get("/a")->data, "data");
     EXPECT_EQ(client->Children("/a").value(), Names());
@@ -536,36 +536,36 @@ TEST_P(CoordinationContract, CredentialsProtectWhatTheyCreated) {
   }
   EXPECT_EQ(same.Set("/a", "new"), StatusCode::kOk);
   ASSERT_TRUE(same.Create("/a/b").ok());
-  EXPECT_EQ(stranger.Delete("/a/b"), StatusCode::kPermissionDenied);
+  EXPECT_EQ(anonymous.Delete("/a/b"), StatusCode::kPermissionDenied);
   EXPECT_EQ(owner.Delete("/a/b"), StatusCode::kOk);
   // Without credentials: open to all.
-  ASSERT_TRUE(stranger.Create("/open").ok());
+  ASSERT_TRUE(anonymous.Create("/open").ok());
   EXPECT_EQ(wrong.Set("/open", "x"), StatusCode::kOk);
 }
 
 TEST_P(CoordinationContract, EachNodeHasItsOwnWriters) {
   Client owner(world(), 0, kSessionTimeout, "user:secret");
-  Client stranger(world(), 1);
+  Client anonymous(world(), 1);
   owner.AwaitConnected();
-  stranger.AwaitConnected();
-  ASSERT_TRUE(stranger.Create("/open").ok());
-  ASSERT_TRUE(stranger.Create("/open/theirs", "").ok());
-  stranger.CatchUp();
+  anonymous.AwaitConnected();
+  ASSERT_TRUE(anonymous.Create("/open").ok());
+  ASSERT_TRUE(anonymous.Create("/open/theirs", "").ok());
+  anonymous.CatchUp();
   ASSERT_TRUE(owner.Create("/open/mine").ok());
   ASSERT_TRUE(owner.Create("/closed").ok());
-  stranger.CatchUp();
-  EXPECT_EQ(stranger.Set("/open/mine", "x"), StatusCode::kPermissionDenied);
+  anonymous.CatchUp();
+  EXPECT_EQ(anonymous.Set("/open/mine", "x"), StatusCode::kPermissionDenied);
   // To remove a child is to write to its parent.
-  EXPECT_EQ(stranger.Delete("/open/mine"), StatusCode::kOk);
+  EXPECT_EQ(anonymous.Delete("/open/mine"), StatusCode::kOk);
   EXPECT_EQ(owner.Set("/open/theirs", "x"), StatusCode::kOk);
-  // Who may not write does not learn what there is, nor its version.
-  EXPECT_EQ(stranger.Delete("/closed/missing"), StatusCode::kPermissionDenied);
-  EXPECT_EQ(stranger.Set("/closed", "x", 7), StatusCode::kPermissionDenied);
+  // A client that may not write learns neither what exists nor its version.
+  EXPECT_EQ(anonymous.Delete("/closed/missing"), StatusCode::kPermissionDenied);
+  EXPECT_EQ(anonymous.Set("/closed", "x", 7), StatusCode::kPermissionDenied);
   EXPECT_EQ(
-      stranger.Create("/closed/x", "", {.sequential = true}).status().code(),
+      anonymous.Create("/closed/x", "", {.sequential = true}).status().code(),
       StatusCode::kPermissionDenied);
-  EXPECT_EQ(stranger.Delete("/missing/x"), StatusCode::kNotFound);
-  EXPECT_EQ(stranger.Set("/closed/missing", ""), StatusCode::kNotFound);
+  EXPECT_EQ(anonymous.Delete("/missing/x"), StatusCode::kNotFound);
+  EXPECT_EQ(anonymous.Set("/closed/missing", ""), StatusCode::kNotFound);
 }
 
 }  // namespace

@@ -25,13 +25,14 @@ namespace quorate::io::contract {
 
 inline constexpr Duration kSessionTimeout = std::chrono::seconds(10);
 
-// A session, what happened to it, and its operations as if they blocked.
+// A session that records its events and offers blocking forms of its
+// operations.
 class CoordinationClient final : public CoordinationSession::Listener {
  public:
   using Names = std::vector<std::string>;
   using CreateOptions = CoordinationSession::CreateOptions;
 
-  // Knows all servers.
+  // Connects with the addresses of all servers.
   CoordinationClient(ContractWorld& world, int process,
                      Duration session_timeout = kSessionTimeout,
                      const std::string& credentials = "")
@@ -81,7 +82,7 @@ class CoordinationClient final : public CoordinationSession::Listener {
     ASSERT_TRUE(Await([&] { return connected; }));
   }
 
-  // An operation with a callback that takes a T, run to its end.
+  // Starts an operation whose callback takes a T, and waits for the result.
   template <typename T>
   T Do(const std::function<void(CoordinationSession&, std::function<void(T)>)>&
            begin) {
@@ -136,7 +137,7 @@ class CoordinationClient final : public CoordinationSession::Listener {
            })
         .code();
   }
-  // What this session sees is not older than what the others have written.
+  // Ensures that this session sees all earlier writes of other sessions.
   void CatchUp() { (void)Create("/catch-up", "", {.sequential = true}); }
 
   CoordinationSession& session() { return *session_; }

@@ -117,7 +117,7 @@ TEST_P(CoordinationContract, MultiFiresWatchesAndFencesOnEphemeralNodes) {
   EXPECT_EQ(writer.Get("/a")->data, "x");
 }
 
-TEST_P(CoordinationContract, MultiAppliesAndObeysAccessControl) {
+TEST_P(CoordinationContract, MultiAppliesAndEnforcesAccessControl) {
   Client owner(world(), 0, kSessionTimeout, "user:secret");
   Client other(world(), 1);
   owner.AwaitConnected();

@@ -363,12 +363,13 @@ TEST_P(DiskContract, Space) {
 // ---------------------------------------------------------------------------
 
 TEST_P(WorkQueueContract, WorkIsDoneInOrder) {
-  const std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("a lane");
+  const std::unique_ptr<WorkQueue> queue =
+      environment().NewWorkQueue("a queue");
   std::vector<int> work;  // Read when the last piece is done.
   std::vector<int> done;
   for (int i = 0; i < 20; ++i) {
-    work_queue->Run([&work, i] { work.push_back(i); },
-              [&done, i] { done.push_back(i); });
+    queue->Run([&work, i] { work.push_back(i); },
+               [&done, i] { done.push_back(i); });
   }
   EXPECT_TRUE(done.empty()) << "done was called inside Run";
   ASSERT_TRUE(Await([&] { return done.size() == 20; }));
@@ -377,27 +378,27 @@ TEST_P(WorkQueueContract, WorkIsDoneInOrder) {
 }
 
 TEST_P(WorkQueueContract, DoneMayRunMoreWork) {
-  const std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("lane");
+  const std::unique_ptr<WorkQueue> queue = environment().NewWorkQueue("queue");
   int value = 0;
   bool done = false;
-  work_queue->Run([&] { value = 1; },
-            [&] {
-              EXPECT_EQ(value, 1);
-              work_queue->Run([&] { value = 2; }, [&] { done = true; });
-              EXPECT_FALSE(done);
-            });
+  queue->Run([&] { value = 1; },
+             [&] {
+               EXPECT_EQ(value, 1);
+               queue->Run([&] { value = 2; }, [&] { done = true; });
+               EXPECT_FALSE(done);
+             });
   ASSERT_TRUE(Await([&] { return done; }));
   EXPECT_EQ(value, 2);
 }
 
 TEST_P(WorkQueueContract, NothingIsDoneAfterDestruction) {
-  std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("lane");
+  std::unique_ptr<WorkQueue> queue = environment().NewWorkQueue("queue");
   int work = 0;
   bool done = false;
   for (int i = 0; i < 100; ++i) {
-    work_queue->Run([&] { ++work; }, [&] { done = true; });
+    queue->Run([&] { ++work; }, [&] { done = true; });
   }
-  work_queue.reset();
+  queue.reset();
   const int begun = work;
   Settle();
   EXPECT_EQ(work, begun);
@@ -405,29 +406,29 @@ TEST_P(WorkQueueContract, NothingIsDoneAfterDestruction) {
 }
 
 TEST_P(WorkQueueContract, MayBeDestroyedWhenDone) {
-  std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("lane");
+  std::unique_ptr<WorkQueue> queue = environment().NewWorkQueue("queue");
   int done = 0;
   for (int i = 0; i < 10; ++i) {
-    work_queue->Run([] {},
-              [&] {
-                ++done;
-                work_queue.reset();
-              });
+    queue->Run([] {},
+               [&] {
+                 ++done;
+                 queue.reset();
+               });
   }
   ASSERT_TRUE(Await([&] { return done > 0; }));
   Settle();
   EXPECT_EQ(done, 1);
 }
 
-TEST_P(WorkQueueContract, LanesAreIndependent) {
+TEST_P(WorkQueueContract, QueuesAreIndependent) {
   std::map<int, int> done;
-  std::vector<std::unique_ptr<WorkQueue>> work_queues;
+  std::vector<std::unique_ptr<WorkQueue>> queues;
   for (int i = 0; i < 4; ++i) {
-    work_queues.push_back(environment(i % 2).NewWorkQueue("lane"));
+    queues.push_back(environment(i % 2).NewWorkQueue("queue"));
     for (int n = 0; n < 10; ++n)
-      work_queues[i]->Run([] {}, [&done, i] { ++done[i]; });
+      queues[i]->Run([] {}, [&done, i] { ++done[i]; });
   }
-  work_queues[0].reset();
+  queues[0].reset();
   ASSERT_TRUE(
       Await([&] { return done[1] == 10 && done[2] == 10 && done[3] == 10; }));
   EXPECT_EQ(done[0], 0);

@@ -160,8 +160,8 @@ TEST_P(EnsembleContract, AnyOneServerMayStop) {
     right.AwaitConnected();
     if (left.connections > 1 && right.connections > 1) ++leaders;
   }
-  // Without their leader the others serve nobody until they have a new one. It
-  // was one of the three, at least.
+  // Without their leader the other servers serve no client until they elect a
+  // new one. At least one of the three was the leader.
   EXPECT_GE(leaders, 1);
 }
 
@@ -190,8 +190,8 @@ TEST_P(EnsembleContract, SessionsOutliveTheLackOfAMajority) {
 
   world().StartCoordinationServer(0);
   EXPECT_EQ(Read(client, "/mine")->ephemeral_owner, client.id);
-  // The new leader gives every session its whole timeout again, also those
-  // that nobody will come back to.
+  // The new leader restarts the timeout of every session, including those whose
+  // client will never return.
   bool changed = false;
   ASSERT_TRUE(Read(client, "/theirs", [&] { changed = true; }).ok());
   late.AwaitConnected();
@@ -199,7 +199,7 @@ TEST_P(EnsembleContract, SessionsOutliveTheLackOfAMajority) {
   EXPECT_FALSE(client.expired);
 }
 
-TEST_P(EnsembleContract, WhoIsGoneWithItsServerExpires) {
+TEST_P(EnsembleContract, ASessionThatDiesWithItsServerExpires) {
   Client other(world(), 1);
   other.AwaitConnected();
   bool changed = false;

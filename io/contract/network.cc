@@ -149,7 +149,7 @@ class Pair {
     ASSERT_TRUE(Await([&] { return done; }));
   }
 
-  // Both ends are there and, unless told otherwise, started.
+  // Connects both ends and starts them, the server only if `start_server`.
   void Open(bool start_server = true) {
     acceptor = ListenFor(&server, start_server);
     Connect(acceptor->local(), &client);
@@ -195,7 +195,8 @@ TEST_P(NetworkContract, APortIsTakenOnce) {
   const auto ignore = [](std::unique_ptr<Connection>) {};
   EXPECT_EQ(pair.network(1).Listen(at, ignore).status().code(),
             StatusCode::kAlreadyExists);
-  // Free again at once, though a connection of it lives on.
+  // The port is free again at once, though one of its connections is still
+  // open.
   pair.acceptor.reset();
   EXPECT_TRUE(pair.network(1).Listen(at, ignore).ok());
 }
@@ -216,7 +217,7 @@ TEST_P(NetworkContract, AddressesThatAreNone) {
   }
 }
 
-TEST_P(NetworkContract, NobodyListens) {
+TEST_P(NetworkContract, ConnectFailsWithoutAListener) {
   Pair pair(world());
   auto acceptor = pair.Listen([](std::unique_ptr<Connection>) {});
   const Endpoint closed = acceptor->local();
@@ -265,7 +266,7 @@ TEST_P(NetworkContract, AnAcceptorMayGoAwayInItsCallback) {
   });
   pair.Connect(pair.acceptor->local(), &pair.client);
   ASSERT_TRUE(Await([&] { return accepted != nullptr; }));
-  // What was accepted lives on.
+  // The accepted connection stays open.
   pair.server.connection = std::move(accepted);
   pair.server.Start();
   pair.client.Write("hello");
@@ -408,7 +409,7 @@ TEST_P(NetworkContract, ADestroyedPeerIsNoticed) {
   pair.server.connection.reset();
   ASSERT_TRUE(Await(
       [&] { return pair.client.ended || pair.client.closed.has_value(); }));
-  // The other direction is gone too, as whoever writes learns.
+  // The other direction is gone too, which a writer detects.
   for (int i = 0; i < 100 && !pair.client.closed.has_value(); ++i) {
     pair.client.Write("is anybody there?");
     pair.RoundTrip();
@@ -416,7 +417,7 @@ TEST_P(NetworkContract, ADestroyedPeerIsNoticed) {
   ASSERT_TRUE(pair.client.closed.has_value());
   EXPECT_EQ(pair.client.closed->code(), StatusCode::kUnavailable)
       << *pair.client.closed;
-  // Of no effect, and harmless.
+  // This has no effect and is harmless.
   EXPECT_TRUE(pair.client.Write("hello?"));
   EXPECT_EQ(pair.client.connection->queued_bytes(), 0);
   pair.client.CloseWrite();
@@ -540,7 +541,7 @@ TEST_P(NetworkContract, TheEndWaitsWhilePaused) {
   EXPECT_TRUE(pair.server.closed->ok()) << *pair.server.closed;
 }
 
-TEST_P(NetworkContract, WritableIsToldOncePerRefusal) {
+TEST_P(NetworkContract, OnWritableRunsOncePerFullQueue) {
   Pair pair(world());
   pair.Open();
   pair.client.Write("small");

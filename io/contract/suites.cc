@@ -13,9 +13,10 @@ void Settle(ContractWorld& world, int turns) {
 }
 
 void DiskContract::OnWorkQueue(const std::function<void(Disk&)>& work) {
-  const std::unique_ptr<WorkQueue> work_queue = environment().NewWorkQueue("contract");
+  const std::unique_ptr<WorkQueue> queue =
+      environment().NewWorkQueue("contract");
   bool done = false;
-  work_queue->Run([&] { work(environment().disk()); }, [&] { done = true; });
+  queue->Run([&] { work(environment().disk()); }, [&] { done = true; });
   ASSERT_TRUE(Await([&] { return done; }));
 }
 

@@ -13,11 +13,11 @@
 
 namespace quorate::io::contract {
 
-// Longer than anything may take, on a busy machine too.
+// This exceeds the duration of any operation, even on a busy machine.
 inline constexpr Duration kTimeout = std::chrono::seconds(60);
 
-// Lets process 0 take `turns` turns of its loop at a millisecond each. Shows
-// that something does *not* happen, as far as anything can.
+// Runs `turns` turns of the event loop of process 0, a millisecond each. Tests
+// use it to check, as far as possible, that something does *not* happen.
 void Settle(ContractWorld& world, int turns = 5);
 
 class ContractTest : public testing::TestWithParam<ContractWorldFactory> {
@@ -43,21 +43,25 @@ class NetworkContract : public ContractTest {};
 
 class DiskContract : public ContractTest {
  protected:
-  // Runs `work` on a lane of process 0, where disk calls belong.
+  // Runs `work` on a work queue of process 0, where disk calls belong.
   void OnWorkQueue(const std::function<void(Disk&)>& work);
-  // A path in the folder of process 0.
+  [[deprecated]] void OnLane(const std::function<void(Disk&)>& work) {
+    OnWorkQueue(work);
+  }
+  // Returns a path in the directory of process 0.
   std::string Path(const std::string& name) {
     return world().directory(0) + "/" + name;
   }
 };
 
 class WorkQueueContract : public ContractTest {};
+using LaneContract [[deprecated]] = WorkQueueContract;
 
 class RandomContract : public ContractTest {};
 
 class CoordinationContract : public ContractTest {};
 
-// Coordination by several servers, of which some stop.
+// Tests coordination with several servers, some of which stop.
 class EnsembleContract : public ContractTest {};
 
 class ContainersContract : public ContractTest {};

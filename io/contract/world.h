@@ -31,31 +31,33 @@ class ContractWorld {
   // The address at which the process may listen.
   virtual std::string ip(int process) = 0;
 
-  // A folder of the process' machine: absolute, without symlinks, empty at
-  // first. It survives Restart, as running containers do.
+  // Returns a directory on the process' machine that is absolute, free of
+  // symlinks and initially empty. It survives Restart, as running containers
+  // do.
   virtual std::string directory(int process) = 0;
 
-  // Kills the process (as SIGKILL would) and starts it anew: environment(i) is
-  // another object from here on. The test has destroyed all that it got from
-  // the old one; callbacks that it gave away do not run.
+  // Kills the process as SIGKILL would, and starts it again; environment(i) is
+  // a new object afterwards. The test must have destroyed everything that it
+  // got from the old environment. Pending callbacks do not run.
   virtual void Restart(int process) = 0;
 
-  // Lets the world go on until `done` says so, which it is asked between
-  // callbacks. False when that did not happen within `timeout`, in the world's
-  // own time.
+  // Runs the world until `done`, which is called between callbacks, returns
+  // true. Returns false if that did not happen within `timeout`, measured in
+  // the world's own time.
   virtual bool RunUntil(const std::function<bool()>& done,
                         Duration timeout) = 0;
 
-  // What the process gives to Coordination::Connect: three servers, in the
-  // same order for all processes, which hold the same tree. Sessions of 2 s to
-  // 10 s are granted as asked for.
+  // Returns the servers that the process passes to Coordination::Connect:
+  // three, in the same order for all processes, which hold the same tree. They
+  // grant session timeouts of 2 s to 10 s as requested.
   virtual std::vector<std::string> coordination_servers(int process) = 0;
-  // Cuts the process off from the servers, and joins them again. The servers
-  // end sessions that stay away for longer than their timeout, not earlier.
+  // These disconnect the process from the servers and reconnect it. The servers
+  // expire a session that is disconnected for longer than its timeout, and
+  // never earlier.
   virtual void CutCoordination(int process) = 0;
   virtual void HealCoordination(int process) = 0;
-  // Kills a server, by its index, and starts it again with the data that it
-  // had on its disk. All run at first.
+  // These kill a server, given by its index, and restart it with the data on
+  // its disk. Initially all servers run.
   virtual void StopCoordinationServer(int server) = 0;
   virtual void StartCoordinationServer(int server) = 0;
 };

@@ -26,8 +26,8 @@ Acceptor::Acceptor(MemberId me, ReplicaState state)
       settled_(std::max(state.base, state.settled)),
       holes_(std::move(state.holes)),
       slots_(std::move(state.slots)),
-      blind_below_(state.blind_below),
-      blind_promised_(state.blind_promised),
+      lost_votes_below_(state.blind_below),
+      lost_votes_promise_(state.blind_promised),
       voted_end_(settled_) {
   for (const auto& [position, slot] : slots_) {
     if (slot.ballot.round > 0) voted_end_ = position + 1;
@@ -35,7 +35,7 @@ Acceptor::Acceptor(MemberId me, ReplicaState state)
   Advance();
 }
 
-// Slots are kept at and above it.
+// Slots are kept in memory at and above this position.
 uint64_t Acceptor::frontier() const {
   return std::max(learned_upto_, settled_);
 }
@@ -49,7 +49,7 @@ bool Acceptor::InHole(uint64_t position) const {
   return after != holes_.begin() && position < std::prev(after)->second;
 }
 
-// Learned, and whole in Storage.
+// Returns whether the position is learned and its record in Storage is intact.
 bool Acceptor::OnDisk(uint64_t position) const {
   return position < learned_upto_ || (position < settled_ && !InHole(position));
 }
@@ -83,7 +83,7 @@ std::map<uint64_t, Slot> Acceptor::Unsettled() const {
 
 Outgoing& Acceptor::Answer(const MemberId& to,
                            std::vector<Outgoing>* out) const {
-  // Everything known so far may show in the answer, so it waits for all of it.
+  // The reply may reflect any state so far, so it waits for all earlier writes.
   out->push_back({to, {}, writes_});
   return out->back();
 }
@@ -93,7 +93,7 @@ DurableWrite& Acceptor::pending() {
   return pending_;
 }
 
-// Whether the next write has room for one more; it has for a first one.
+// Returns whether the next write has room for `entry`; the first always fits.
 // The journal's room allows for the identifiers of max_votes_ahead_ votes. That
 // limit alone does not bound a write: positions are learned while it waits.
 bool Acceptor::HasRoom(const EntryProto& entry) const {
@@ -130,16 +130,17 @@ SlotProto Acceptor::Describe(uint64_t position) const {
     return described;
   }
   auto found = slots_.find(position);
-  const bool blind = position < blind_below_ && !Mutated(Bug::kDamagedIsNone);
+  const bool maybe_lost =
+      position < lost_votes_below_ && !Mutated(Bug::kDamagedIsNone);
   if (found == slots_.end()) {
     const bool unknown =
-        blind || (InHole(position) && !Mutated(Bug::kDamagedIsNone));
+        maybe_lost || (InHole(position) && !Mutated(Bug::kDamagedIsNone));
     described.set_state(unknown ? SlotProto::UNKNOWN : SlotProto::NONE);
     return described;
   }
   // A vote that the disk has lost may have come after this one.
-  if (blind && found->second.state != Slot::State::kLearned &&
-      found->second.ballot < blind_promised_) {
+  if (maybe_lost && found->second.state != Slot::State::kLearned &&
+      found->second.ballot < lost_votes_promise_) {
     described.set_state(SlotProto::UNKNOWN);
     return described;
   }
@@ -172,7 +173,7 @@ void Acceptor::OnPromise(const MemberId& from, const Promise& request,
     result = REJECT;
   } else if (promised_ < ballot) {
     Promised(ballot);
-  }  // Asked again for the promise it holds, it answers again.
+  }  // A repeated request for the current promise is answered again.
   Outgoing& answer = Answer(from, out);
   if (Mutated(Bug::kPromiseBeforeDurable)) answer.after_write = before;
   PromiseReply& reply = *answer.message.mutable_promise_reply();
@@ -181,7 +182,7 @@ void Acceptor::OnPromise(const MemberId& from, const Promise& request,
   reply.set_result(result);
   if (result != OK) return;
   reply.set_end(end());
-  reply.set_blind_below(blind_below_);
+  reply.set_blind_below(lost_votes_below_);
   reply.set_from_position(request.from_position());
   *reply.mutable_slot() = Describe(request.from_position());
 }
@@ -205,7 +206,7 @@ Result Acceptor::Accept(const Ballot& ballot, uint64_t position,
   if (position < base_ || OnDisk(position)) return KNOWN;
   if (position >= frontier() + max_votes_ahead_) return NOT_READY;
   if (disk_full_ && request->entry().type() != TRUNCATE) return NOT_READY;
-  // Of what was learned here and is damaged only the learned value will do.
+  // A learned position whose record is damaged accepts only the learned value.
   if (InHole(position)) return NOT_READY;
   auto found = slots_.find(position);
   if (found != slots_.end() && found->second.state == Slot::State::kLearned) {
@@ -317,9 +318,10 @@ absl::Status Acceptor::OnChosen(uint64_t position, const Ballot& ballot,
   return absl::OkStatus();
 }
 
-// One ballot proposes one value at a position: what was accepted at it, and is
-// chosen according to its proposer, is the chosen value. Below its epoch the
-// proposer may have learned another value than its own from somebody else.
+// A ballot proposes one value at a position, so a value that was accepted at
+// this ballot is the chosen one if its proposer reports the position as chosen.
+// That does not hold below the epoch, where the proposer may have learned
+// another proposer's value.
 void Acceptor::OnCommit(const Ballot& ballot, uint64_t epoch, uint64_t commit) {
   for (auto it = slots_.lower_bound(epoch); it != slots_.end(); ++it) {
     auto& [position, slot] = *it;
@@ -346,8 +348,8 @@ void Acceptor::AdoptBase(uint64_t base) {
 }
 
 void Acceptor::OnLeader(uint64_t position, const Ballot& ballot) {
-  if (ballot <= blind_promised_) return;
-  blind_below_ = std::min(blind_below_, position + 1);
+  if (ballot <= lost_votes_promise_) return;
+  lost_votes_below_ = std::min(lost_votes_below_, position + 1);
 }
 
 void Acceptor::OnDamaged(uint64_t position) {
@@ -357,8 +359,8 @@ void Acceptor::OnDamaged(uint64_t position) {
   learned_upto_ = std::min(learned_upto_, position);
 }
 
-// Takes what has become whole into the learned prefix. A hole in it stops
-// nothing above.
+// Extends the learned prefix over the positions that are now learned and
+// intact. A hole does not block the positions above it.
 void Acceptor::Advance() {
   settled_ = frontier();
   auto next = slots_.begin();

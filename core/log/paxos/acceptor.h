@@ -1,10 +1,10 @@
-// The acceptor: the memory of the log. A pure machine: messages in, durable
-// writes and messages out, and every message names the write that it waits
-// for.
+// The Paxos acceptor, as a pure state machine: it takes messages and produces
+// durable writes and replies. Each reply names the write that must be durable
+// before it is sent.
 //
-// Invariants, also over crashes: the promise never decreases; the ballot at
-// which a position was accepted never decreases; a learned entry never
-// changes; a position that was voted for is never reported as empty.
+// Invariants, which also hold across crashes: the promise never decreases; the
+// ballot at which a position was accepted never decreases; a learned entry
+// never changes; a position that was voted for is never reported as empty.
 // Accepting raises the promise.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_ACCEPTOR_H_
@@ -28,29 +28,29 @@ struct MachineText;
 
 class Acceptor {
  public:
-  // Positions beyond the learned ones that are kept at once. A member that is
-  // further behind catches up before it accepts more.
+  // The maximum number of positions kept beyond the learned prefix. A member
+  // that is further behind must catch up before it accepts more.
   static constexpr uint64_t kMaxAhead = 10000;
 
   Acceptor(MemberId me, ReplicaState state);
 
-  // While it does not vote (its disk may be an older one) promises and writes
-  // are answered NOT_READY.
+  // While the acceptor does not vote, because its disk may have been rolled
+  // back, it answers promises and writes with NOT_READY.
   void set_voting(bool voting) { voting_ = voting; }
   bool voting() const { return voting_; }
   // While the disk is full only truncations are accepted.
   void set_disk_full(bool full) { disk_full_ = full; }
   bool disk_full() const { return disk_full_; }
-  // Of the entries in one write. What would be more is answered NOT_READY, but
-  // for a first entry.
+  // Limits the size of the entries in one durable write. An entry that would
+  // exceed the limit is answered with NOT_READY, unless it is the first.
   void set_max_pending_bytes(uint64_t bytes) { max_pending_bytes_ = bytes; }
-  // For a disk that keeps fewer votes than kMaxAhead.
+  // Lowers kMaxAhead for a disk that can hold fewer votes.
   void set_max_votes_ahead(uint64_t positions) {
     max_votes_ahead_ = std::min(positions, kMaxAhead);
   }
 
-  // Each answers through `out`. `request` came from `from`; its entry is moved
-  // out.
+  // Each of these handles a request of member `from` and appends the reply to
+  // `out`. OnWrite moves the entry out of `request`.
   void OnPromise(const MemberId& from, const Promise& request,
                  std::vector<Outgoing>* out);
   void OnSlotQuery(const MemberId& from, const SlotQuery& request,
@@ -60,64 +60,66 @@ class Acceptor {
   void OnHeartbeat(const MemberId& from, const Heartbeat& request,
                    std::vector<Outgoing>* out);
 
-  // A chosen entry. An error is a breach of the protocol: another value was
-  // learned at this position before. The process must not go on.
+  // Learns a chosen entry. An error means that the protocol was violated:
+  // another value was learned at this position before. The process must exit.
   absl::Status OnLearned(uint64_t position, Entry entry,
                          const std::string& hash);
-  // The entry with this hash, proposed at `ballot`, is chosen: learned if it
-  // was accepted here. An error is a breach as above.
+  // Reports that the entry with `hash`, proposed at `ballot`, is chosen. The
+  // acceptor learns it if it has accepted it. Errors are as for OnLearned.
   absl::Status OnChosen(uint64_t position, const Ballot& ballot,
                         const std::string& hash);
   // The leader with this ballot, whose LEADER entry is at `epoch`, has learned
   // everything below `commit`.
   void OnCommit(const Ballot& ballot, uint64_t epoch, uint64_t commit);
-  // Everything below is truncated, here or at the peer that this base is of.
+  // Drops all positions below `base`, which this replica or a peer has
+  // truncated.
   void AdoptBase(uint64_t base);
-  // This ballot's LEADER entry is learned at that position. Nothing is chosen
-  // above it in a lower ballot, before or after: of the votes that the disk
-  // has lost none matters there.
+  // Reports that the LEADER entry of `ballot` is learned at `position`. No
+  // lower ballot can ever choose a value above it, so votes that the disk has
+  // lost no longer matter there.
   void OnLeader(uint64_t position, const Ballot& ballot);
   // This learned position turned out to be damaged on disk.
   void OnDamaged(uint64_t position);
 
-  // What has to be written since the last call; empty when nothing.
+  // Returns what must be written since the last call, which may be nothing.
   DurableWrite TakeWrite();
-  // A write is due though nothing was promised or accepted.
+  // Requests a durable write although nothing was promised or accepted.
   void RequestWrite() { pending(); }
   const DurableWrite& next_write() const { return pending_; }
-  // Of the entries in it.
+  // The size of the entries in next_write().
   uint64_t pending_bytes() const { return pending_bytes_; }
 
-  // Entries that were learned since the last call, to be kept in Storage. Not
-  // in order, and never twice in one life.
+  // Returns the entries learned since the last call, for Storage. They are
+  // unordered, and none is returned twice in one incarnation.
   std::vector<LearnedEntry> TakeLearned();
 
   const Ballot& promised() const { return promised_; }
   uint64_t base() const { return base_; }
-  // Every position below is learned, and whole.
+  // Every position below this one is learned and undamaged.
   uint64_t learned_upto() const { return learned_upto_; }
-  // Every position in [from, WholeUpto(from)) is learned, and whole.
+  // Every position in [from, WholeUpto(from)) is learned and undamaged.
   uint64_t WholeUpto(uint64_t from) const;
   // One past the highest position that holds anything.
   uint64_t end() const;
-  // One past the highest position voted for: what a crash cannot take away.
+  // One past the highest position voted for. A crash cannot lower it.
   uint64_t voted_end() const { return voted_end_; }
-  uint64_t blind_below() const { return blind_below_; }
+  // The disk may have lost votes below this position; see ReplicaState.
+  uint64_t blind_below() const { return lost_votes_below_; }
   uint64_t writes() const { return writes_; }
-  // Positions whose entry is damaged, and has to come from another member.
+  // The number of damaged positions, which must be fetched from a peer.
   uint64_t damaged() const;
   // The lowest position, at or above `from`, whose entry is damaged.
   std::optional<uint64_t> FirstDamaged(uint64_t from) const;
-  // Everything below is learned, but for damaged positions.
+  // Every position below this one is learned, though some may be damaged.
   uint64_t settled() const { return frontier(); }
-  // What was voted for at and above settled().
+  // Returns the votes at and above settled().
   std::map<uint64_t, Slot> Unsettled() const;
 
   SlotProto Describe(uint64_t position) const;
   void CheckInvariants() const;
 
  private:
-  // Tells equal states from different ones.
+  // The state space exploration reads the private state to compare states.
   friend struct testing::MachineText;
 
   uint64_t frontier() const;
@@ -141,12 +143,14 @@ class Acceptor {
   // Positions in [learned_upto_, settled_) are learned and on disk, but for
   // the holes.
   uint64_t settled_;
-  std::map<uint64_t, uint64_t> holes_;  // begin -> end
-  std::map<uint64_t, Slot> slots_;      // at and above both
-  uint64_t blind_below_;
-  const Ballot blind_promised_;
+  // Maps the begin of each damaged range to its end.
+  std::map<uint64_t, uint64_t> holes_;
+  // The positions at and above both learned_upto_ and settled_.
+  std::map<uint64_t, Slot> slots_;
+  uint64_t lost_votes_below_;
+  const Ballot lost_votes_promise_;
   uint64_t voted_end_;
-  uint64_t writes_ = 0;  // the number of the latest write
+  uint64_t writes_ = 0;  // The number of the latest durable write.
   DurableWrite pending_;
   uint64_t pending_bytes_ = 0;
   uint64_t max_pending_bytes_ = UINT64_MAX;

@@ -9,9 +9,9 @@
 namespace quorate::log {
 namespace {
 
-// After the leader's link broke. In a fast network a leader that lives is heard
-// over the next one before the first of these is over; the second keeps two
-// members from asking at once.
+// The bounds of the wait after the leader's link broke. In a fast network a
+// live leader's heartbeat arrives over a new link within the minimum; the
+// spread keeps two members from starting a pre-vote at once.
 constexpr io::Duration kMinGoneWait = std::chrono::milliseconds(5);
 constexpr io::Duration kMaxGoneWait = std::chrono::milliseconds(60);
 
@@ -23,7 +23,7 @@ Election::Election(MemberId me, Options options, uint64_t seed)
 void Election::OnConfig(std::vector<MemberId> members) {
   if (members == members_) return;
   members_ = std::move(members);
-  // Others vote now than those that were asked.
+  // The pre-vote in progress was sent to a different set of members.
   asked_round_ = 0;
 }
 
@@ -40,13 +40,13 @@ void Election::OnHeartbeat(io::Instant now, const MemberId&,
                            const Ballot& ballot) {
   if (ballot < ballot_ || Mutated(Bug::kHeartbeatsIgnored)) return;
   ballot_ = ballot;
-  hears_until_ = now + options_.min_timeout;
+  leader_alive_until_ = now + options_.min_timeout;
   asked_round_ = 0;
   Arm(now, options_.min_timeout, options_.max_timeout);
 }
 
 void Election::OnLeaderGone(io::Instant now) {
-  hears_until_ = std::min(hears_until_, now + kMinGoneWait);
+  leader_alive_until_ = std::min(leader_alive_until_, now + kMinGoneWait);
   Arm(now, kMinGoneWait, kMaxGoneWait);
 }
 
@@ -68,7 +68,7 @@ void Election::OnTransfer(Output* out) { out->stand = IsMember(me_); }
 
 void Election::OnTick(io::Instant now, Output* out) {
   if (!armed_) {
-    // At the start a leader may be about to be heard.
+    // At startup, a leader's heartbeat may be about to arrive.
     return Arm(now, options_.min_timeout, options_.max_timeout);
   }
   if (now < deadline_) return;
@@ -98,7 +98,9 @@ void Election::OnPreVoteReply(io::Instant, const MemberId& from, uint64_t round,
   out->stand = true;
 }
 
-bool Election::Hears(io::Instant now) const { return now < hears_until_; }
+bool Election::Hears(io::Instant now) const {
+  return now < leader_alive_until_;
+}
 
 bool Election::Grants(io::Instant now, const MemberId& candidate,
                       uint64_t candidate_learned, uint64_t own_learned) const {
@@ -112,20 +114,20 @@ QuorumCheck::QuorumCheck(MemberId me, io::Duration timeout,
   OnConfig(std::move(members), now);
 }
 
-// Who is new has all the time to answer.
+// A new member gets the full timeout to answer.
 void QuorumCheck::OnConfig(std::vector<MemberId> members, io::Instant now) {
   members_ = std::move(members);
-  for (const MemberId& id : members_) heard_.emplace(id, now);
+  for (const MemberId& id : members_) last_reply_.emplace(id, now);
 }
 
 void QuorumCheck::OnReply(const MemberId& from, io::Instant now) {
-  heard_[from] = now;
+  last_reply_[from] = now;
 }
 
 std::string QuorumCheck::Lost(io::Instant now) const {
   const auto answer = static_cast<size_t>(std::count_if(
       members_.begin(), members_.end(), [this, now](const MemberId& id) {
-        return id == me_ || now - heard_.at(id) < timeout_;
+        return id == me_ || now - last_reply_.at(id) < timeout_;
       }));
   if (answer >= WriteQuorum(members_.size())) return "";
   return absl::StrCat("only ", answer, " of ", members_.size(),

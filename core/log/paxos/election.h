@@ -1,11 +1,11 @@
-// Who stands for leadership, and when, without a coordination service; and
-// when a leader has to go.
+// Decides, without a coordination service, when a member campaigns for
+// leadership and when a leader must step down.
 //
-// Election is about liveness only: whatever it decides, the ballots keep the
-// log safe. A member that has not heard a leader for a random time asks the
-// others whether they would vote for it, and stands when a quorum says so.
-// Nothing of the question is persisted: a member that cannot hear the leader,
-// while the others can, disturbs nobody.
+// Election affects only liveness: whatever it decides, the ballots keep the log
+// safe. A member that has received no heartbeat for a random time asks the
+// others in a pre-vote whether they would vote for it, and campaigns if a
+// quorum would. A pre-vote persists nothing, so a member that is cut off from a
+// leader that the others still reach causes no disruption.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_ELECTION_H_
 #define QUORATE_CORE_LOG_PAXOS_ELECTION_H_
@@ -25,27 +25,28 @@ namespace quorate::log {
 class Election {
  public:
   struct Options {
-    // The wait without a heartbeat is random between the two.
+    // The election timeout is drawn at random between these two.
     io::Duration min_timeout = std::chrono::milliseconds(600);
     io::Duration max_timeout = std::chrono::milliseconds(900);
   };
   struct Output {
-    bool ask = false;    // send PreVote to all members, then OnAsked
-    bool stand = false;  // a new ballot
+    bool ask = false;    // Send PreVote to all members, then call OnAsked.
+    bool stand = false;  // Campaign for leadership with a new ballot.
   };
 
   Election(MemberId me, Options options, uint64_t seed);
 
-  // Only members stand.
+  // Sets the members. Only a member campaigns.
   void OnConfig(std::vector<MemberId> members);
   void OnHeartbeat(io::Instant now, const MemberId& leader,
                    const Ballot& ballot);
-  // The connection to the leader broke: unless it is heard again at once, no
-  // need to wait for the timer.
+  // The connection to the leader broke. Unless a heartbeat arrives very soon,
+  // the pre-vote starts without waiting for the election timeout.
   void OnLeaderGone(io::Instant now);
-  // This member's own candidacy or reign has ended.
+  // This member's own candidacy or term has ended.
   void OnLost(io::Instant now);
-  // This member would vote for another one, or has: that one goes first.
+  // This member granted a pre-vote or a promise to another candidate, and
+  // postpones its own campaign.
   void OnGranted(io::Instant now);
   void OnPromised(io::Instant now);
   // The leader asks this member to take over.
@@ -57,15 +58,15 @@ class Election {
   void OnPreVoteReply(io::Instant now, const MemberId& from, uint64_t round,
                       bool granted, Output* out);
 
-  // Whether this member would vote for that one now: it has not heard a
-  // leader itself, and the other one is a member and not behind.
+  // Returns whether this member would vote for `candidate` now: it has no
+  // recent heartbeat, and the candidate is a member and not behind.
   bool Grants(io::Instant now, const MemberId& candidate,
               uint64_t candidate_learned, uint64_t own_learned) const;
 
-  // Whether a leader was heard lately.
+  // Returns whether a leader's heartbeat arrived recently.
   bool Hears(io::Instant now) const;
 
-  // When OnTick has something to do, if nothing happens before.
+  // The time at which OnTick must next run, unless another event comes first.
   io::Instant deadline() const { return deadline_; }
 
  private:
@@ -76,15 +77,16 @@ class Election {
   const Options options_;
   io::SeededRandom random_;
   std::vector<MemberId> members_;
-  io::Instant hears_until_;  // a leader, unless it is heard again
-  Ballot ballot_;            // its
+  // The leader counts as alive until this time; each heartbeat extends it.
+  io::Instant leader_alive_until_;
+  Ballot ballot_;  // The leader's ballot.
   io::Instant deadline_;
   bool armed_ = false;
-  uint64_t asked_round_ = 0;  // 0: not asking
+  uint64_t asked_round_ = 0;  // 0 while no pre-vote is in progress.
   std::set<MemberId> granted_;
 };
 
-// On the leader: whether a quorum still answers.
+// Checks on the leader that a quorum still answers.
 class QuorumCheck {
  public:
   QuorumCheck(MemberId me, io::Duration timeout, std::vector<MemberId> members,
@@ -92,14 +94,14 @@ class QuorumCheck {
 
   void OnConfig(std::vector<MemberId> members, io::Instant now);
   void OnReply(const MemberId& from, io::Instant now);
-  // Why this leader has to step down; empty while it need not.
+  // Returns why the leader must step down, or "" if it need not.
   std::string Lost(io::Instant now) const;
 
  private:
   const MemberId me_;
   const io::Duration timeout_;
   std::vector<MemberId> members_;
-  std::map<MemberId, io::Instant> heard_;
+  std::map<MemberId, io::Instant> last_reply_;
 };
 
 }  // namespace quorate::log

@@ -14,7 +14,7 @@
 namespace quorate::log {
 namespace {
 
-constexpr size_t kMaxPeers = kMaxMembers;
+constexpr size_t kMaxFormationPeers = kMaxMembers;
 constexpr size_t kClusterIdBytes = 16;
 
 bool SameMembers(const Config& a, const Config& b) {
@@ -54,7 +54,8 @@ Config Formation::Seen() const {
 void Formation::OnHello(io::Instant now, const MemberId& from,
                         const Cluster& cluster, const Hello& hello,
                         Output* out) {
-  if (from == me_ || (peers_.size() >= kMaxPeers && peers_.count(from) == 0)) {
+  if (from == me_ ||
+      (peers_.size() >= kMaxFormationPeers && peers_.count(from) == 0)) {
     return;
   }
   const Config& theirs = hello.members();
@@ -65,30 +66,31 @@ void Formation::OnHello(io::Instant now, const MemberId& from,
     forgotten_ = true;
   } else if (!pinned_.has_value() || (SameMembers(*pinned_, theirs) &&
                                       cluster.id == ClusterIdOf(*pinned_))) {
-    // Not if another set is pinned: it may have completed somewhere.
-    HearGenesis(now, {cluster.id, cluster.generation, theirs}, out);
+    // Do not join if another set is pinned: that set may have completed
+    // elsewhere.
+    OnGenesis(now, {cluster.id, cluster.generation, theirs}, out);
   }
 }
 
 // After a forced recovery members of two generations may run.
-void Formation::HearGenesis(io::Instant now, Output::Genesis genesis,
-                            Output* out) {
+void Formation::OnGenesis(io::Instant now, Output::Genesis genesis,
+                          Output* out) {
   if (pinned_.has_value()) {
     if (MayBe(genesis.cluster_id)) out->genesis = std::move(genesis);
     return;
   }
-  if (!heard_) {
-    heard_since_ = now;
-    heard_ = std::move(genesis);
-  } else if (heard_->cluster_id == genesis.cluster_id &&
-             heard_->generation < genesis.generation) {
-    heard_ = std::move(genesis);
+  if (!discovered_) {
+    discovered_at_ = now;
+    discovered_ = std::move(genesis);
+  } else if (discovered_->cluster_id == genesis.cluster_id &&
+             discovered_->generation < genesis.generation) {
+    discovered_ = std::move(genesis);
   }
 }
 
 void Formation::Forget(io::Instant now) {
   for (auto peer = peers_.begin(); peer != peers_.end();) {
-    if (now - peer->second.heard > options_.forget) {
+    if (now - peer->second.last_hello > options_.forget) {
       peer = peers_.erase(peer);
     } else {
       ++peer;
@@ -98,9 +100,9 @@ void Formation::Forget(io::Instant now) {
 
 void Formation::OnTick(io::Instant now, Output* out) {
   Forget(now);
-  if (heard_ && now - heard_since_ >= options_.delay &&
-      MayBe(heard_->cluster_id)) {
-    out->genesis = heard_;
+  if (discovered_ && now - discovered_at_ >= options_.delay &&
+      MayBe(discovered_->cluster_id)) {
+    out->genesis = discovered_;
     return;
   }
   if (pinned_.has_value()) return CheckComplete(out);
@@ -109,7 +111,7 @@ void Formation::OnTick(io::Instant now, Output* out) {
     seen_ = std::move(seen);
     since_ = now;
   }
-  // Where others are, they may have a log, and --quorum=1 may be a mistake.
+  // Other replicas may already have a log, and --quorum=1 may be a mistake.
   const bool alone = options_.quorum == 1 && !others_;
   const bool settled = alone || now - since_ >= options_.delay;
   if (settled && Obstacle().why.empty()) out->pin = seen_;
@@ -121,7 +123,7 @@ bool Formation::HasPinned(const Peer& peer, const Config& members) const {
   return peer.status != FORMATTED && SameMembers(peer.members, members);
 }
 
-// Every single member, not a number of them, has to have pinned this set.
+// Every member, not just a quorum, must have pinned this set.
 void Formation::CheckComplete(Output* out) const {
   for (const MemberId& member : MembersOf(*pinned_)) {
     if (member == me_) continue;
@@ -148,9 +150,9 @@ Explanation Formation::RecordedObstacle() const {
       absl::StrCat(
           options_.record, " names cluster ",
           absl::BytesToHexString(*recorded_),
-          heard_ && heard_->cluster_id != *recorded_
+          discovered_ && discovered_->cluster_id != *recorded_
               ? absl::StrCat(", but the reachable replicas belong to cluster ",
-                             absl::BytesToHexString(heard_->cluster_id))
+                             absl::BytesToHexString(discovered_->cluster_id))
               : ", and none of its masters answers"),
       absl::StrCat(
           "start the masters that hold its log; if all of their disks are "

@@ -1,17 +1,18 @@
-// How empty members become a cluster without anybody's command. A pure
-// machine.
+// Forms a cluster from empty replicas without an operator's command. This is a
+// pure state machine.
 //
-// A formatted member that has seen exactly 2*quorum-1 members that belong to
-// no cluster, itself included, for a while, pins that set: durably, once, for
-// ever; unless one of them declares another quorum, or has pinned another set.
-// When every member of the set says that it has pinned the same set, the
-// genesis configuration is that set. Two sets that both complete have no
-// member in common, and their cluster ids differ, so they refuse each other.
-// A member that meets a formed cluster does not form another: it adopts that
-// cluster's genesis and follows without a vote. One that is named there and
-// does not know it has lost its memory, and with it what it promised: it stays
-// out. And where it is on record which cluster this is, no other one is formed
-// or joined: all masters may have lost their disks at once.
+// When a formatted replica has seen exactly 2*quorum-1 replicas without a
+// cluster, itself included, for a while, it pins that set durably and
+// permanently, unless one of them declares another quorum or has pinned another
+// set. When every member of the set reports that it has pinned the same set,
+// that set is the genesis configuration. Two sets that both complete are
+// disjoint and have different cluster ids, so they reject each other.
+//
+// A replica that meets a formed cluster does not form another: it adopts that
+// cluster's genesis and follows without a vote. A replica that this genesis
+// names, but that has no record of it, has lost its data and its promises, and
+// stays out. If a cluster record exists, no other cluster is formed or joined,
+// because all masters may have lost their disks at once.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_FORMATION_H_
 #define QUORATE_CORE_LOG_PAXOS_FORMATION_H_
@@ -31,19 +32,19 @@ class Formation {
   struct Options {
     int quorum = 1;
     bool auto_initialize = true;
-    // Where it is on record which cluster this is to be, in words; empty:
-    // nowhere. Otherwise nothing is formed or joined before OnRecord.
+    // The location of the cluster record, for messages, or empty if none is
+    // used. If it is set, nothing is formed or joined before OnRecord.
     std::string record;
     // How long the set of members has to stay the same before it is pinned.
     io::Duration delay = std::chrono::seconds(1);
-    // A member not heard of for that long does not count.
+    // A replica that has been silent for this long no longer counts.
     io::Duration forget = std::chrono::seconds(3);
   };
 
-  // `pinned` is what an earlier life pinned, if anything.
+  // `pinned` is the set that an earlier incarnation pinned, if any.
   Formation(MemberId me, Options options, std::optional<Config> pinned);
 
-  // What a step asks for. The role makes it durable, then says so.
+  // The result of a step. The caller makes it durable and then confirms it.
   struct Output {
     std::optional<Config> pin;
     struct Genesis {
@@ -53,7 +54,7 @@ class Formation {
     };
     std::optional<Genesis> genesis;
   };
-  // Of whoever says Hello; without an id when it belongs to none.
+  // The cluster of a Hello's sender. The id is empty if it has none.
   struct Cluster {
     std::string id;
     uint64_t generation = 0;
@@ -63,13 +64,13 @@ class Formation {
                const Hello& hello, Output* out);
   void OnTick(io::Instant now, Output* out);
   void OnPinned(const Config& members);
-  // Whether others may be somewhere, though nothing was heard of them yet.
+  // Sets whether other replicas may exist that have not sent a Hello yet.
   void set_others(bool others) { others_ = others; }
-  // The cluster's id is this; empty: there is none yet.
+  // Reports the id in the cluster record; it is empty if there is none yet.
   void OnRecord(const std::string& cluster_id) { recorded_ = cluster_id; }
 
   const std::optional<Config>& pinned() const { return pinned_; }
-  // For the operator; always something.
+  // Explains the current state to the operator. The result is never empty.
   Explanation Explain() const;
 
  private:
@@ -77,17 +78,17 @@ class Formation {
     MemberStatus status;
     Config members;
     int quorum;
-    io::Instant heard;
+    io::Instant last_hello;
   };
 
-  // Whether the record allows to be of that cluster.
+  // Returns whether the cluster record allows membership in that cluster.
   bool MayBe(const std::string& cluster_id) const;
   bool HasPinned(const Peer& peer, const Config& members) const;
   void Forget(io::Instant now);
-  void HearGenesis(io::Instant now, Output::Genesis genesis, Output* out);
+  void OnGenesis(io::Instant now, Output::Genesis genesis, Output* out);
   void CheckComplete(Output* out) const;
   Config Seen() const;
-  // What the record says against forming a log; empty: nothing.
+  // Returns why the cluster record forbids forming a log; empty if it does not.
   Explanation RecordedObstacle() const;
   // Why the members seen may not be pinned; empty when they may.
   Explanation Obstacle() const;
@@ -99,12 +100,14 @@ class Formation {
   std::optional<Config> pinned_;
   bool others_ = false;
   std::optional<std::string> recorded_;
-  // Of the log to join, of its latest generation; and since when.
-  std::optional<Output::Genesis> heard_;
-  io::Instant heard_since_;
-  bool forgotten_ = false;  // Named by a cluster that it does not know.
+  // The genesis of the latest generation of the log to join, and the time at
+  // which that log was first discovered.
+  std::optional<Output::Genesis> discovered_;
+  io::Instant discovered_at_;
+  // True if a genesis names this replica, which has no record of it.
+  bool forgotten_ = false;
   std::map<MemberId, Peer> peers_;
-  // The set now seen, and since when.
+  // The set of replicas currently seen, and the time of its last change.
   Config seen_;
   io::Instant since_;
 };

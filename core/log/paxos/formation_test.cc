@@ -30,8 +30,8 @@ class Forming {
                    std::optional<Config> pinned = std::nullopt)
       : formation_("A", options, std::move(pinned)) {}
 
-  std::string Hear(const std::string& from, MemberStatus status,
-                   const std::string& members = "", int quorum = 2) {
+  std::string Receive(const std::string& from, MemberStatus status,
+                      const std::string& members = "", int quorum = 2) {
     Hello hello;
     hello.set_status(status);
     hello.set_declared_quorum(quorum);
@@ -78,26 +78,26 @@ const Formation::Options kTwoOfThree{.quorum = 2};
 
 TEST(Formation, ThreeThatSeeEachOtherPinTheSameSetAndForm) {
   Forming a(kTwoOfThree);
-  EXPECT_EQ(a.Hear("B", FORMATTED), "");
-  EXPECT_EQ(a.Hear("C", FORMATTED), "");
+  EXPECT_EQ(a.Receive("B", FORMATTED), "");
+  EXPECT_EQ(a.Receive("C", FORMATTED), "");
   EXPECT_EQ(a.After(milliseconds(500)), "");
   EXPECT_EQ(a.After(milliseconds(500)), "pin ABC");
   // A number of them is not enough: every one has to have pinned this set.
-  EXPECT_EQ(a.Hear("B", PINNED, "ABC"), "");
-  EXPECT_EQ(a.Hear("C", FORMATTED), "");
+  EXPECT_EQ(a.Receive("B", PINNED, "ABC"), "");
+  EXPECT_EQ(a.Receive("C", FORMATTED), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "has not agreed yet"));
-  EXPECT_EQ(a.Hear("C", PINNED, "ABC"), "genesis ABC");
+  EXPECT_EQ(a.Receive("C", PINNED, "ABC"), "genesis ABC");
 }
 
 TEST(Formation, TooFewOrTooManyDoNotForm) {
   Forming a(kTwoOfThree);
-  EXPECT_EQ(a.Hear("B", FORMATTED), "");
+  EXPECT_EQ(a.Receive("B", FORMATTED), "");
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "2 of 3 members"));
   EXPECT_TRUE(absl::StrContains(a.Remedy(), "same --quorum, 2, for 3"));
-  a.Hear("B", FORMATTED);
-  a.Hear("C", FORMATTED);
-  a.Hear("D", FORMATTED);
+  a.Receive("B", FORMATTED);
+  a.Receive("C", FORMATTED);
+  a.Receive("D", FORMATTED);
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "4 of 3 members"));
   EXPECT_TRUE(absl::StrContains(a.Remedy(), "stop all but 3 masters"));
@@ -105,60 +105,60 @@ TEST(Formation, TooFewOrTooManyDoNotForm) {
 
 TEST(Formation, TheSetHasToStayTheSameForAWhile) {
   Forming a(kTwoOfThree);
-  a.Hear("B", FORMATTED);
-  a.Hear("C", FORMATTED);
+  a.Receive("B", FORMATTED);
+  a.Receive("C", FORMATTED);
   a.After(milliseconds(900));
-  a.Hear("D", FORMATTED);
+  a.Receive("D", FORMATTED);
   EXPECT_EQ(a.After(milliseconds(2200)), "");
-  // Of the others only D was heard of within the last three seconds.
-  a.Hear("B", FORMATTED);
+  // Only D has sent a Hello within the last three seconds.
+  a.Receive("B", FORMATTED);
   EXPECT_EQ(a.After(milliseconds(700)), "");
-  a.Hear("D", FORMATTED);
+  a.Receive("D", FORMATTED);
   EXPECT_EQ(a.After(milliseconds(200)), "");
   EXPECT_EQ(a.After(milliseconds(100)), "pin ABD");
 }
 
 TEST(Formation, APinnedSetIsForEver) {
   Forming a(kTwoOfThree, Members("ABC"));
-  a.Hear("B", PINNED, "ABC");
+  a.Receive("B", PINNED, "ABC");
   // C was replaced by D before it agreed. There is no way on but to format A
   // and B anew.
-  EXPECT_EQ(a.Hear("D", FORMATTED), "");
+  EXPECT_EQ(a.Receive("D", FORMATTED), "");
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "not heard of"));
-  EXPECT_EQ(a.Hear("D", ACTIVE, "DEF"), "");
+  EXPECT_EQ(a.Receive("D", ACTIVE, "DEF"), "");
 }
 
-TEST(Formation, OthersThatWaitForSomebodyElseAreNotPinned) {
+TEST(Formation, ReplicasThatPinnedAnotherSetAreNotPinned) {
   Forming a(kTwoOfThree);
-  a.Hear("B", PINNED, "BCX");
-  a.Hear("C", FORMATTED);
+  a.Receive("B", PINNED, "BCX");
+  a.Receive("C", FORMATTED);
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "is waiting for a different set"));
 }
 
 TEST(Formation, AnotherQuorumIsNotPinned) {
   Forming a(kTwoOfThree);
-  a.Hear("B", FORMATTED);
-  a.Hear("C", FORMATTED, "", 3);
+  a.Receive("B", FORMATTED);
+  a.Receive("C", FORMATTED, "", 3);
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "--quorum=3"));
 }
 
 TEST(Formation, AFormedClusterIsFollowedAndNotFormedAgain) {
   Forming a(kTwoOfThree);
-  a.Hear("X", FORMATTED);
+  a.Receive("X", FORMATTED);
   // There may be others, of a later generation.
-  EXPECT_EQ(a.Hear("B", ACTIVE, "BCD"), "");
+  EXPECT_EQ(a.Receive("B", ACTIVE, "BCD"), "");
   EXPECT_EQ(a.After(seconds(2)), "genesis BCD");
-  // Also one that was pinned and crashed before it was told that all had.
+  // So does one that pinned the set and crashed before it learned that all had.
   Forming pinned(kTwoOfThree, Members("ABC"));
-  EXPECT_EQ(pinned.Hear("B", ACTIVE, "ABC"), "genesis ABC");
+  EXPECT_EQ(pinned.Receive("B", ACTIVE, "ABC"), "genesis ABC");
 }
 
 TEST(Formation, AMemberThatDoesNotKnowItsClusterStaysOut) {
   Forming a(kTwoOfThree);
-  EXPECT_EQ(a.Hear("B", ACTIVE, "ABC"), "");
+  EXPECT_EQ(a.Receive("B", ACTIVE, "ABC"), "");
   EXPECT_EQ(a.After(seconds(10)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "backup"));
   EXPECT_TRUE(absl::StrContains(a.Remedy(), "start it empty"));
@@ -178,12 +178,12 @@ TEST(Formation, OneMemberWaitsWhereOthersMayBe) {
   a.set_others(true);
   EXPECT_EQ(a.After(milliseconds(1)), "");
   EXPECT_EQ(a.After(milliseconds(999)), "");
-  EXPECT_EQ(a.Hear("B", ACTIVE, "BCD"), "");
+  EXPECT_EQ(a.Receive("B", ACTIVE, "BCD"), "");
   EXPECT_EQ(a.After(seconds(1)), "genesis BCD");
-  Forming unheard({.quorum = 1});
-  unheard.set_others(true);
-  EXPECT_EQ(unheard.After(milliseconds(1)), "");
-  EXPECT_EQ(unheard.After(seconds(1)), "pin A");
+  Forming undiscovered({.quorum = 1});
+  undiscovered.set_others(true);
+  EXPECT_EQ(undiscovered.After(milliseconds(1)), "");
+  EXPECT_EQ(undiscovered.After(seconds(1)), "pin A");
 }
 
 Formation::Options OnRecordSomewhere() {
@@ -192,8 +192,8 @@ Formation::Options OnRecordSomewhere() {
 
 TEST(Formation, NothingIsFormedBeforeTheRecordIsKnown) {
   Forming a(OnRecordSomewhere());
-  a.Hear("B", FORMATTED);
-  a.Hear("C", FORMATTED);
+  a.Receive("B", FORMATTED);
+  a.Receive("C", FORMATTED);
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "is waiting to learn"));
   EXPECT_TRUE(absl::StrContains(a.Remedy(), "ZooKeeper is running"));
@@ -205,12 +205,12 @@ TEST(Formation, NothingIsFormedBeforeTheRecordIsKnown) {
 TEST(Formation, NothingIsFormedInPlaceOfWhatIsOnRecord) {
   Forming a(OnRecordSomewhere());
   a.OnRecord("another");
-  a.Hear("B", FORMATTED);
-  a.Hear("C", FORMATTED);
+  a.Receive("B", FORMATTED);
+  a.Receive("C", FORMATTED);
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(absl::StrContains(a.Remedy(), "delete /mesos/cluster_id"));
   // Nor is another cluster joined.
-  EXPECT_EQ(a.Hear("X", ACTIVE, "XYZ"), "");
+  EXPECT_EQ(a.Receive("X", ACTIVE, "XYZ"), "");
   EXPECT_EQ(a.After(seconds(2)), "");
   EXPECT_TRUE(
       absl::StrContains(a.Explain(), "the reachable replicas belong to"));
@@ -222,7 +222,7 @@ TEST(Formation, NothingIsFormedInPlaceOfWhatIsOnRecord) {
 TEST(Formation, WhatIsOnRecordIsJoined) {
   const std::string id = ClusterIdOf(Members("BCD"));
   Forming a(OnRecordSomewhere());
-  a.Hear("B", ACTIVE, "BCD");
+  a.Receive("B", ACTIVE, "BCD");
   EXPECT_EQ(a.After(seconds(2)), "");
   a.OnRecord(id);
   EXPECT_EQ(a.After(milliseconds(1)), "genesis BCD");
@@ -232,8 +232,8 @@ TEST(Formation, WhatIsOnRecordIsJoined) {
 TEST(Formation, ThePinnedSetIsFormedIfItIsOnRecord) {
   for (const bool same : {true, false}) {
     Forming a(OnRecordSomewhere(), Members("ABC"));
-    a.Hear("B", PINNED, "ABC");
-    EXPECT_EQ(a.Hear("C", PINNED, "ABC"), "");
+    a.Receive("B", PINNED, "ABC");
+    EXPECT_EQ(a.Receive("C", PINNED, "ABC"), "");
     EXPECT_TRUE(absl::StrContains(a.Explain(), "is waiting to learn"));
     a.OnRecord(same ? ClusterIdOf(Members("ABC")) : "another");
     EXPECT_TRUE(absl::StrContains(
@@ -241,7 +241,7 @@ TEST(Formation, ThePinnedSetIsFormedIfItIsOnRecord) {
     // There is nothing to do but to wait, or a cluster to give up.
     EXPECT_EQ(a.Remedy().empty(), same);
     EXPECT_EQ(a.After(milliseconds(1)), same ? "genesis ABC" : "");
-    EXPECT_EQ(a.Hear("B", ACTIVE, "ABC"), same ? "genesis ABC" : "");
+    EXPECT_EQ(a.Receive("B", ACTIVE, "ABC"), same ? "genesis ABC" : "");
   }
 }
 
@@ -265,25 +265,25 @@ TEST(Formation, TheLatestGenerationIsJoined) {
   EXPECT_EQ(out.genesis->members.members_size(), 1);
 }
 
-// mesos-log format was told other members there.
-TEST(Formation, WhoAgreedWithOthersIsNamed) {
+// On that replica, mesos-log format was given other members.
+TEST(Formation, AReplicaThatPinnedAnotherSetIsNamed) {
   Forming a(kTwoOfThree, Members("ABC"));
-  EXPECT_EQ(a.Hear("B", PINNED, "ABC"), "");
-  EXPECT_EQ(a.Hear("C", PINNED, "BCD"), "");
+  EXPECT_EQ(a.Receive("B", PINNED, "ABC"), "");
+  EXPECT_EQ(a.Receive("C", PINNED, "BCD"), "");
   EXPECT_TRUE(absl::StrContains(a.Explain(), "has agreed with others"));
   EXPECT_EQ(a.After(milliseconds(1)), "");
 }
 
-TEST(Formation, ACrowdOfStrangersKeepsNobodyWhoIsKnownOut) {
+TEST(Formation, ManyUnknownPeersDoNotDisplaceKnownOnes) {
   Forming a(kTwoOfThree, Members("ABC"));
-  a.Hear("B", PINNED, "ABC");
-  a.Hear("C", FORMATTED);
+  a.Receive("B", PINNED, "ABC");
+  a.Receive("C", FORMATTED);
   Forming open(kTwoOfThree);
   for (int i = 0; i < 2 * kMaxMembers; ++i) {
-    a.Hear(absl::StrCat("stranger", i), FORMATTED);
-    open.Hear(absl::StrCat("stranger", i), FORMATTED);
+    a.Receive(absl::StrCat("unknown", i), FORMATTED);
+    open.Receive(absl::StrCat("unknown", i), FORMATTED);
   }
-  EXPECT_EQ(a.Hear("C", PINNED, "ABC"), "genesis ABC");
+  EXPECT_EQ(a.Receive("C", PINNED, "ABC"), "genesis ABC");
   EXPECT_TRUE(absl::StrContains(
       open.Explain(), absl::StrCat(kMaxMembers + 1, " of 3 members")));
 }

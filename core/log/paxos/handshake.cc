@@ -51,20 +51,21 @@ void Handshake::OnProgress(const Ballot& promised, uint64_t end) {
   self_.end = std::max(self_.end, end);
 }
 
-// That this disk is not the one it promised with; empty when there is none.
-std::string Handshake::Evidence(const std::string& who,
+// Returns the evidence in `reply` that this disk was rolled back or cloned, or
+// "" if there is none.
+std::string Handshake::Evidence(const std::string& peer,
                                 const HelloReply& reply) const {
   const SeenProto& seen = reply.seen();
   if (reply.cloned() || (seen.incarnation() == self_.incarnation &&
                          seen.boot_nonce() != self_.boot_nonce)) {
     return absl::StrCat(
-        who,
+        peer,
         " has seen another process with the id of this replica: its "
         "directory was copied");
   }
   if (seen.incarnation() > self_.incarnation) {
     return absl::StrCat(
-        who, " has seen start number ", seen.incarnation(),
+        peer, " has seen start number ", seen.incarnation(),
         " of this replica, whose disk only knows of ", self_.incarnation,
         ": the directory was restored from a backup, or copied");
   }
@@ -74,10 +75,10 @@ std::string Handshake::Evidence(const std::string& who,
     forgotten = Forgotten(opened_, FromProto(seen.promised_before()),
                           seen.end_before());
   }
-  return forgotten.empty() ? "" : absl::StrCat(who, forgotten);
+  return forgotten.empty() ? "" : absl::StrCat(peer, forgotten);
 }
 
-// What others have of it and it has not itself.
+// Describes a promise or vote that a peer has seen and that `self` lacks.
 std::string Handshake::Forgotten(const Self& self, const Ballot& promised,
                                  uint64_t end) {
   if (self.promised < promised) {
@@ -103,7 +104,8 @@ void Handshake::OnReply(const MemberId& from, const HelloReply& reply,
   }
   out->quarantine = Evidence(absl::StrCat("replica ", ShortId(from)), reply);
   if (!out->quarantine.empty()) return;
-  // Whoever was asked by an earlier life may have counted its votes since.
+  // A peer that answered an earlier incarnation may have counted its votes
+  // since.
   if (reply.has_seen() && reply.seen().incarnation() < self_.incarnation) {
     return;
   }
@@ -122,7 +124,8 @@ bool PeerHistory::IsMember(const MemberId& id) const {
   return std::find(members_.begin(), members_.end(), id) != members_.end();
 }
 
-// The one whose votes are the oldest. There is one: members are fewer.
+// Forgets the non-member with the oldest votes. There is one, because kMax
+// exceeds the number of members.
 void PeerHistory::ForgetNonMember() {
   static_assert(kMax > kMaxMembers);
   auto oldest = seen_.end();
@@ -150,14 +153,14 @@ Seen* PeerHistory::Find(const MemberId& id) {
 }
 
 PeerHistory::Verdict PeerHistory::OnHeader(const MemberId& from,
-                                               uint64_t incarnation,
-                                               uint64_t boot_nonce) {
+                                           uint64_t incarnation,
+                                           uint64_t boot_nonce) {
   if (cloned_.count(from) != 0) return Verdict::kCloned;
   Seen* const seen = Find(from);
   if (seen == nullptr || Mutated(Bug::kWipedKeepsId)) return Verdict::kAccept;
   if (incarnation < seen->incarnation) return Verdict::kOlderIncarnation;
   if (incarnation == seen->incarnation) {
-    // Known by its votes only, which others have told of.
+    // So far the replica is known only by votes that other replicas reported.
     if (seen->boot_nonce == boot_nonce) return Verdict::kAccept;
     if (seen->boot_nonce != 0) {
       cloned_.insert(from);
@@ -165,7 +168,7 @@ PeerHistory::Verdict PeerHistory::OnHeader(const MemberId& from,
     }
   }
   if (auto latest = latest_.find(from); latest != latest_.end()) {
-    Life& before = before_[from];
+    Progress& before = before_[from];
     before.promised = std::max(before.promised, latest->second.promised);
     before.end = std::max(before.end, latest->second.end);
     latest_.erase(latest);
@@ -179,8 +182,8 @@ PeerHistory::Verdict PeerHistory::OnHeader(const MemberId& from,
 void PeerHistory::OnPromised(const MemberId& id, const Ballot& promised) {
   Seen* const seen = Find(id);
   if (seen == nullptr) return;
-  Life& life = latest_[id];
-  life.promised = std::max(life.promised, promised);
+  Progress& progress = latest_[id];
+  progress.promised = std::max(progress.promised, promised);
   if (promised <= seen->promised) return;
   seen->promised = promised;
   changed_.insert(id);
@@ -189,8 +192,8 @@ void PeerHistory::OnPromised(const MemberId& id, const Ballot& promised) {
 void PeerHistory::OnVoted(const MemberId& id, uint64_t end) {
   OnOthersVote(id, end);
   if (Find(id) == nullptr) return;
-  Life& life = latest_[id];
-  life.end = std::max(life.end, end);
+  Progress& progress = latest_[id];
+  progress.end = std::max(progress.end, end);
 }
 
 void PeerHistory::OnOthersVote(const MemberId& id, uint64_t end) {

@@ -1,11 +1,12 @@
-// How a replica finds out that its disk is not the one it promised with.
+// Detects that a replica's disk was rolled back or cloned.
 //
-// A disk that was restored from a backup, or copied to a second machine, has
-// forgotten promises and votes that others count on. So each replica remembers
-// what it has seen of the others (Acquaintances), and none votes after a start
-// before a quorum of the members has told it what they remember, and all of
-// them had the time to (Handshake). What comes later still counts against the
-// disk. What a rollback lost before anybody heard of it cannot be found.
+// A disk that was restored from a backup, or copied to a second machine, lacks
+// promises and votes that other members rely on. Each replica therefore records
+// what it has seen of the others (PeerHistory). After a start, a replica does
+// not vote until a quorum of the members has reported what they remember of it
+// and all have had time to answer (Handshake). Later answers are still checked
+// against the disk. A rollback that loses only what no peer has seen cannot be
+// detected.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_HANDSHAKE_H_
 #define QUORATE_CORE_LOG_PAXOS_HANDSHAKE_H_
@@ -23,48 +24,49 @@ namespace quorate::log {
 
 class Handshake {
  public:
-  // What the own disk shows.
+  // The state that this replica's own disk shows.
   struct Self {
     uint64_t incarnation = 0;
     uint64_t boot_nonce = 0;
     Ballot promised;
-    uint64_t end = 0;    // one past the highest vote
-    bool blind = false;  // the disk does not tell the end
-    // Somebody may be there who is no member yet, as far as the disk knows.
+    uint64_t end = 0;  // One past the highest position voted for.
+    // True if the disk has lost votes, so that `end` may be too low.
+    bool blind = false;
+    // True if replicas may exist that the disk does not list as members yet.
     bool others = false;
   };
   struct Output {
-    // Why this replica must never vote again; empty: no reason.
+    // The reason why this replica must never vote again, or empty.
     std::string quarantine;
   };
 
-  // `members` of the latest configuration known.
+  // `members` are those of the latest known configuration.
   Handshake(MemberId me, Self self, std::vector<MemberId> members);
 
   void OnConfig(std::vector<MemberId> members);
-  // All that are there had the time to answer.
+  // Reports that all running replicas have had time to answer.
   void OnTimeUp();
-  // What was promised and voted for in this life: answers that arrive after
-  // done() still count against the disk, and not against what came since.
+  // Reports the promises and votes of this incarnation, so that an answer that
+  // arrives after done() and reflects them is not taken for a rollback.
   void OnProgress(const Ballot& promised, uint64_t end);
-  // An answer that was meant for an earlier life is ignored.
+  // A reply that is addressed to an earlier incarnation is ignored.
   void OnReply(const MemberId& from, const HelloReply& reply, Output* out);
 
-  // A quorum of the members, itself included if it is one, has answered, and
-  // all of them unless time is up. Once true it stays so.
+  // True once a quorum of the members has answered, counting this replica if it
+  // is one, and either all have answered or time is up. It then stays true.
   bool done() const { return done_; }
   // The members that have not answered.
   std::vector<MemberId> Missing() const;
 
  private:
   void CheckDone();
-  std::string Evidence(const std::string& who, const HelloReply& reply) const;
+  std::string Evidence(const std::string& peer, const HelloReply& reply) const;
   static std::string Forgotten(const Self& self, const Ballot& promised,
                                uint64_t end);
 
   const MemberId me_;
   const Self opened_;
-  Self self_;  // and since
+  Self self_;  // `opened_` plus the progress since then.
   std::vector<MemberId> members_;
   std::set<MemberId> answered_;
   bool time_up_ = false;
@@ -75,37 +77,41 @@ class PeerHistory {
  public:
   enum class Verdict {
     kAccept,
-    kOlderIncarnation,  // a later life of that replica was heard of
-    kCloned,     // two processes use its id and incarnation
+    kOlderIncarnation,  // A later incarnation of the sender is known.
+    kOlderLife [[deprecated]] = kOlderIncarnation,
+    kCloned,  // Two processes use the sender's id and incarnation.
   };
-  // Replicas that are remembered. A member always is, in place of one that is
-  // none; others only while there is plenty of room.
+  // At most kMax replicas are remembered. A member always is, and displaces a
+  // non-member if necessary. A non-member is added only while fewer than
+  // kMaxNonMembers replicas are remembered.
   static constexpr size_t kMax = 40;
   static constexpr size_t kMaxNonMembers = 20;
+  [[deprecated]] static constexpr size_t kMaxStrangers = kMaxNonMembers;
 
   PeerHistory(MemberId me, std::map<MemberId, Seen> seen);
 
   void OnConfig(std::vector<MemberId> members);
 
-  // Of every message, before anything else is done with it.
+  // Checks the header of a message. Call it before any other processing.
   Verdict OnHeader(const MemberId& from, uint64_t incarnation,
                    uint64_t boot_nonce);
   void OnPromised(const MemberId& id, const Ballot& promised);
   void OnVoted(const MemberId& id, uint64_t end);
-  // As somebody else says: nobody knows in which of its lives.
+  // Records a vote of `id` that a third replica reported. The incarnation that
+  // cast the vote is unknown.
   void OnOthersVote(const MemberId& id, uint64_t end);
 
-  // For an answer to that replica; nullopt when it is unknown.
+  // Returns the history of `id` for a HelloReply, or nullopt if it is unknown.
   std::optional<SeenProto> SeenOf(const MemberId& id) const;
   bool cloned(const MemberId& id) const { return cloned_.count(id) != 0; }
 
-  // What has changed since the last call and is to be made durable.
+  // Returns the changes since the last call, which must be made durable.
   std::map<MemberId, Seen> TakeChanged();
   bool changed() const { return !changed_.empty(); }
 
  private:
-  // What one life of a replica has said itself.
-  struct Life {
+  // What one incarnation of a replica has reported about itself.
+  struct Progress {
     Ballot promised;
     uint64_t end = 0;
   };
@@ -117,12 +123,14 @@ class PeerHistory {
   const MemberId me_;
   std::vector<MemberId> members_;
   std::map<MemberId, Seen> seen_;
-  // Heard by this process: in the latest life, and in those before.
-  std::map<MemberId, Life> latest_;
-  std::map<MemberId, Life> before_;
+  // What this process has received from each replica's latest incarnation, and
+  // from its earlier ones.
+  std::map<MemberId, Progress> latest_;
+  std::map<MemberId, Progress> before_;
   std::set<MemberId> cloned_;
   std::set<MemberId> changed_;
 };
+using Acquaintances [[deprecated]] = PeerHistory;
 
 }  // namespace quorate::log
 

@@ -1,7 +1,7 @@
-// The machines around leadership, by stories: see testdata/. A line
-// without indentation is a command, the indented ones below it are what it led
-// to; "#" begins a comment. With QUORATE_REWRITE=1 `bazel run` writes down what
-// the commands really lead to.
+// Tests the leadership state machines with the transcripts in testdata/. An
+// unindented line is a command, the indented lines below it are its output, and
+// "#" begins a comment. With QUORATE_REWRITE=1, `bazel run` rewrites the
+// transcripts with the actual output.
 
 #include <gtest/gtest.h>
 
@@ -141,14 +141,15 @@ class Starting final : public Actor {
       self.promised = BallotOf(After(words, "promised"));
     }
     if (Has(words, "end")) self.end = Number(After(words, "end"));
-    self.blind = Has(words, "blind");
+    self.blind = Has(words, "lost-votes");
     self.others = Has(words, "others");
     handshake_.emplace(Id(words[0][0]), self, Ids(After(words, "of")));
     voted_ = false;
     ShowProgress();
   }
 
-  // "B answers", and what it has seen if it is more than this life's Hello.
+  // "B answers", and what it has seen if it is more than this incarnation's
+  // Hello.
   void Answer(const Words& words) {
     HelloReply reply;
     if (!Has(words, "nothing")) {
@@ -201,10 +202,11 @@ class Remembering final : public Actor {
     } else if (words[0] == "members") {
       members_ = Ids(words[1]);
       peer_history_->OnConfig(members_);
-    } else if (words[0] == "strangers") {
-      Strangers(words[1]);
+    } else if (words[0] == "outsiders") {
+      AddOutsiders(words[1]);
     } else if (verb == "sends") {
-      Hear(id, Number(After(words, "start")), Number(After(words, "nonce")));
+      ReceiveHeader(id, Number(After(words, "start")),
+                    Number(After(words, "nonce")));
     } else if (verb == "promised") {
       peer_history_->OnPromised(id, BallotOf(words[2]));
     } else if (verb == "voted") {
@@ -224,23 +226,23 @@ class Remembering final : public Actor {
     peer_history_->OnConfig(members_);
   }
 
-  void Hear(const MemberId& id, uint64_t incarnation, uint64_t nonce) {
+  void ReceiveHeader(const MemberId& id, uint64_t incarnation, uint64_t nonce) {
     switch (peer_history_->OnHeader(id, incarnation, nonce)) {
       case PeerHistory::Verdict::kAccept:
         return Show("accepted");
       case PeerHistory::Verdict::kOlderIncarnation:
-        return Show("refused: of an older life");
+        return Show("refused: of an older incarnation");
       case PeerHistory::Verdict::kCloned:
         return Show("refused: cloned");
     }
   }
 
-  // "strangers 1-30": each says hello.
-  void Strangers(const std::string& range) {
+  // "outsiders 1-30": each of these non-members sends a Hello.
+  void AddOutsiders(const std::string& range) {
     const size_t dash = range.find('-');
     for (uint64_t number = Number(range.substr(0, dash));
          number <= Number(range.substr(dash + 1)); ++number) {
-      const std::string id = absl::StrCat("stranger", number);
+      const std::string id = absl::StrCat("outsider", number);
       peer_history_->OnHeader(id, 1, number);
     }
   }
@@ -333,7 +335,7 @@ class Following final : public Actor {
       election_->OnAsked(++round_);
       ShowAt(absl::StrCat("asks for round ", round_));
     }
-    if (out.stand) ShowAt("stands");
+    if (out.stand) ShowAt("campaigns");
   }
 
   // "asked by B with 10, has 11"
@@ -421,7 +423,7 @@ class Changing final : public Actor {
     } else if (words[0] == "crowd") {
       for (uint64_t number = 0; number < Number(words[1]); ++number) {
         Membership::PeerReport report;
-        report.id = absl::StrCat("stranger", number);
+        report.id = absl::StrCat("outsider", number);
         membership_->OnPeer(now_, report);
       }
     } else {
@@ -546,7 +548,7 @@ class Changing final : public Actor {
 
 std::unique_ptr<Actor> NewActor(const std::string& name) {
   if (absl::StartsWith(name, "handshake")) return std::make_unique<Starting>();
-  if (absl::StartsWith(name, "acquaintances")) {
+  if (absl::StartsWith(name, "peer_history")) {
     return std::make_unique<Remembering>();
   }
   if (absl::StartsWith(name, "election")) return std::make_unique<Following>();
@@ -562,7 +564,7 @@ std::string Play(const std::string& name, const std::string& script) {
     if (absl::StartsWith(line, " ")) continue;
     absl::StrAppend(&result, line, "\n");
     if (line.empty() || line[0] == '#') {
-      // A new story begins.
+      // An empty line begins a new test case.
       if (line.empty()) actor.reset();
       continue;
     }
@@ -574,18 +576,18 @@ std::string Play(const std::string& name, const std::string& script) {
   return result;
 }
 
-class Stories : public ::testing::TestWithParam<const char*> {};
+class LeadershipTranscripts : public ::testing::TestWithParam<const char*> {};
 
-TEST_P(Stories, AreAsWritten) {
+TEST_P(LeadershipTranscripts, AreAsWritten) {
   const std::string path =
       absl::StrCat("core/log/paxos/testdata/", GetParam(), ".txt");
   std::stringstream script;
   script << std::ifstream(path).rdbuf();
   ASSERT_FALSE(script.str().empty());
   const std::string result = Play(GetParam(), script.str());
-  // tidy-allow(environment): how bazel run tells where the sources are
+  // tidy-allow(environment): bazel run passes the source directory
   const char* const workspace = std::getenv("BUILD_WORKSPACE_DIRECTORY");
-  // tidy-allow(environment): how bazel run tells where the sources are
+  // tidy-allow(environment): bazel run passes the source directory
   if (std::getenv("QUORATE_REWRITE") != nullptr && workspace != nullptr) {
     std::ofstream(absl::StrCat(workspace, "/", path)) << result;
     return;
@@ -594,10 +596,10 @@ TEST_P(Stories, AreAsWritten) {
 }
 
 INSTANTIATE_TEST_SUITE_P(
-    Machines, Stories,
-    ::testing::Values("acquaintances", "election", "handshake",
+    Machines, LeadershipTranscripts,
+    ::testing::Values("peer_history", "election", "handshake",
                       "membership_automatic", "membership_conditions",
-                      "membership_refusals", "membership_settling", "reads"),
+                      "membership_rejections", "membership_settling", "reads"),
     [](const auto& info) { return std::string(info.param); });
 
 }  // namespace

@@ -33,9 +33,9 @@ TEST_P(Transcripts, AreAsWritten) {
   const std::string outcome = Transcript().Run(script);
   // To see in a diff what a change of the machines does:
   // QUORATE_REWRITE=1 bazel run //core/log/paxos:machines_test
-  // tidy-allow(environment): how bazel run tells where the sources are
+  // tidy-allow(environment): bazel run passes the source directory
   const char* sources = std::getenv("BUILD_WORKSPACE_DIRECTORY");
-  // tidy-allow(environment): how bazel run tells where the sources are
+  // tidy-allow(environment): bazel run passes the source directory
   if (std::getenv("QUORATE_REWRITE") != nullptr && sources != nullptr) {
     std::ofstream(
         absl::StrCat(sources, "/core/log/paxos/testdata/", GetParam(), ".txt"))
@@ -51,29 +51,29 @@ INSTANTIATE_TEST_SUITE_P(
                       "a_member_that_knows_is_gone",
                       "a_damaged_vote_is_not_forgotten",
                       "a_new_leader_keeps_what_may_be_chosen",
-                      "a_refused_candidate_gives_up", "a_straggler_catches_up",
-                      "an_overtaken_leader_stops", "deposed_leader_is_refused",
+                      "a_rejected_candidate_gives_up", "a_straggler_catches_up",
+                      "an_overtaken_leader_stops", "deposed_leader_is_rejected",
                       "duplicates_count_once", "election_and_append",
                       "nothing_before_durable", "retries_are_answered_again",
                       "two_candidates"),
     [](const auto& info) { return std::string(info.param); });
 
-class Mutated : public ::testing::Test {
+class MutationTest : public ::testing::Test {
  protected:
-  ~Mutated() override { EnableMutation(Bug::kNone); }
+  ~MutationTest() override { EnableMutation(Bug::kNone); }
 };
 
-TEST_F(Mutated, AnAcceptorThatKeepsItsPromiseReplacesAChosenEntry) {
+TEST_F(MutationTest, AnAcceptorThatKeepsItsPromiseReplacesAChosenEntry) {
   EnableMutation(Bug::kAcceptKeepsPromise);
   // The script has no step of its own for the wrong path: A writes B's entry.
   const std::string outcome =
-      Transcript().Run(Script("deposed_leader_is_refused"));
+      Transcript().Run(Script("deposed_leader_is_rejected"));
   EXPECT_TRUE(absl::StrContains(
       outcome, "A learns @1 leader B\n  others have learned leader C there"))
       << outcome;
 }
 
-TEST_F(Mutated, AnswersThatDoNotWaitForTheDiskShow) {
+TEST_F(MutationTest, AnswersThatDoNotWaitForTheDiskShow) {
   const std::string script = Script("nothing_before_durable");
   for (Bug bug : {Bug::kPromiseBeforeDurable, Bug::kWriteAckBeforeDurable}) {
     EnableMutation(bug);
@@ -128,7 +128,7 @@ std::string FirstDisagreement(int walks) {
 
 TEST(RandomWalks, NeverDisagree) { EXPECT_EQ(FirstDisagreement(1000), ""); }
 
-TEST_F(Mutated, RandomWalksFindVotesThatDoNotWaitForTheDisk) {
+TEST_F(MutationTest, RandomWalksFindVotesThatDoNotWaitForTheDisk) {
   EnableMutation(Bug::kWriteAckBeforeDurable);
   EXPECT_NE(FirstDisagreement(2000), "");
 }
@@ -183,8 +183,8 @@ TEST(Acceptor, KeepsOnlySoManyPositionsAhead) {
   EXPECT_EQ(acceptor.end(), Acceptor::kMaxAhead);
 }
 
-// It was not voted for before, so that the answer waits for the disk: who
-// counts it believes that it outlives a crash.
+// The acceptor has not voted for it before, so the reply waits for the disk:
+// the proposer relies on the vote surviving a crash.
 TEST(Acceptor, AVoteForWhatItLearnedElsewhereIsDurable) {
   Acceptor acceptor("A", {});
   ASSERT_TRUE(Learn(acceptor, 3, "x").ok());
@@ -295,7 +295,8 @@ TEST(Acceptor, WhatIsChosenIsLearnedOnce) {
   }
   EXPECT_TRUE(
       absl::IsDataLoss(acceptor.OnChosen(3, {2, "C"}, EntryHash(*Text("y")))));
-  // Of a damaged vote only the name is left: the entry has to be fetched.
+  // Only the identifier of a damaged vote is left, so the entry must be
+  // fetched.
   ReplicaState state;
   state.promised = ballot;
   state.slots[3] = {Slot::State::kFaulty, ballot, nullptr, x};
@@ -329,7 +330,7 @@ TEST(Proposer, GoesOnWhenItLearnsThatFewerPromisesAreNeeded) {
 }
 
 // To force a candidate that is only behind would lose what the other one knows.
-TEST(BlockedProposerTest, AdvisesForceOnlyWhenNobodyCanTell) {
+TEST(BlockedProposerTest, AdvisesForceOnlyWhenNoMemberCanDecide) {
   for (const SlotProto::State third :
        {SlotProto::NONE, SlotProto::LEARNED, SlotProto::TRUNCATED}) {
     Proposer proposer("A", {"A", "B", "C"}, {1, "A"}, 1);
@@ -469,7 +470,7 @@ TEST(Messages, EachPartOfAWriteIsChecked) {
        entry(EntryWith(LEADER, {member, "x"}))});
 }
 
-// A reign outlasts any number of members that have voted in it.
+// Any number of members may come and go, and vote, during one term.
 TEST(Messages, AWriteIsGoodHoweverManyHaveVoted) {
   const MemberId me(kMemberIdBytes, 'a');
   const BallotProto ballot = ToProto({1, me});

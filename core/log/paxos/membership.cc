@@ -13,7 +13,7 @@ namespace quorate::log {
 namespace {
 
 // Replicas that may report at once; more are ignored.
-constexpr size_t kMaxPeers = 100;
+constexpr size_t kMaxReportingPeers = 100;
 
 size_t Count(const Config& config,
              const std::function<bool(const MemberId&)>& holds) {
@@ -52,19 +52,20 @@ Membership::Membership(MemberId me, Options options, Config config,
 
 void Membership::OnPeer(io::Instant now, const PeerReport& report) {
   if (peers_.count(report.id) == 0) {
-    if (peers_.size() >= kMaxPeers) MakeRoom(now);
-    if (peers_.size() >= kMaxPeers && !IsMember(config_, report.id)) return;
+    if (peers_.size() >= kMaxReportingPeers) MakeRoom(now);
+    if (peers_.size() >= kMaxReportingPeers && !IsMember(config_, report.id))
+      return;
   }
   Peer& peer = peers_[report.id];
-  if (peer.heard != io::Instant() && report.learned_upto >= peer.target) {
+  if (peer.last_report != io::Instant() && report.learned_upto >= peer.target) {
     peer.caught_up = now;
   }
   peer.report = report;
-  peer.heard = now;
+  peer.last_report = now;
   peer.target = learned_upto_;
 }
 
-// Newcomers that went away again; members are always heard.
+// Evicts non-members that have fallen silent. Members are never evicted.
 void Membership::MakeRoom(io::Instant now) {
   for (auto peer = peers_.begin(); peer != peers_.end();) {
     if (Recent(now, peer->first) || IsMember(config_, peer->first)) {
@@ -80,10 +81,11 @@ void Membership::OnPromised(const MemberId& id) { promised_.insert(id); }
 bool Membership::Recent(io::Instant now, const MemberId& id) const {
   if (id == me_) return true;
   auto peer = peers_.find(id);
-  return peer != peers_.end() && now - peer->second.heard <= options_.recent;
+  return peer != peers_.end() &&
+         now - peer->second.last_report <= options_.recent;
 }
 
-// It answers, and its answers count.
+// Returns whether the replica answers and its votes count.
 bool Membership::Votes(io::Instant now, const MemberId& id) const {
   if (!Recent(now, id)) return false;
   if (id == me_) return true;
@@ -98,38 +100,38 @@ bool Membership::CaughtUp(io::Instant now, const MemberId& id) const {
          now - *peer->second.caught_up <= options_.recent;
 }
 
-// As a new member: it answers, votes, and holds everything. The leader is a
-// member already.
+// Returns whether the replica can become a member: it answers, votes and has
+// caught up. The leader is a member already.
 bool Membership::Fit(io::Instant now, const MemberId& id) const {
   return WhyNotFit(now, id).empty();
 }
 
 std::string Membership::WhyNotFit(io::Instant now, const MemberId& id) const {
   auto found = peers_.find(id);
-  const std::string who = absl::StrCat("replica ", ShortId(id));
+  const std::string replica = absl::StrCat("replica ", ShortId(id));
   if (found == peers_.end()) {
-    return absl::StrCat(who,
+    return absl::StrCat(replica,
                         " is unknown to the leader: start it, and check that "
                         "it reaches the other replicas");
   }
   const Peer& peer = found->second;
   if (!Recent(now, id)) {
-    return absl::StrCat(who, " has not answered for ",
-                        Seconds(now - peer.heard),
+    return absl::StrCat(replica, " has not answered for ",
+                        Seconds(now - peer.last_report),
                         ": start it, or leave it out");
   }
   if (peer.report.silent) {
-    return absl::StrCat(who,
+    return absl::StrCat(replica,
                         " does not vote: its start handshake is not "
                         "over, or it is quarantined");
   }
-  if (peer.report.disk_full) return absl::StrCat(who, "'s disk is full");
+  if (peer.report.disk_full) return absl::StrCat(replica, "'s disk is full");
   if (peer.report.damaged > 0) {
-    return absl::StrCat(who, " is repairing ", peer.report.damaged,
+    return absl::StrCat(replica, " is repairing ", peer.report.damaged,
                         " damaged records");
   }
   if (!CaughtUp(now, id)) {
-    return absl::StrCat(who, " is still catching up: it has learned ",
+    return absl::StrCat(replica, " is still catching up: it has learned ",
                         peer.report.learned_upto, " of ", learned_upto_,
                         " positions");
   }
@@ -140,7 +142,7 @@ absl::Status Membership::Refusal(const Change& change) const {
   if (change.add.empty() && change.remove.empty()) {
     return absl::InvalidArgumentError("the change names no member");
   }
-  // One that nobody asked for gives way while it can.
+  // An automatic change yields to a request as long as it is not proposed.
   if (pending_ && (pending_->request || pending_->step != Step::kPreparing)) {
     return absl::FailedPreconditionError(
         "another change of the members is under way; try again when it is "
@@ -242,8 +244,8 @@ bool Membership::IsRepeated(const Change& change) const {
 void Membership::Request(io::Instant now, uint64_t id, const Change& change,
                          Output* out) {
   if (IsRepeated(change)) {
-    // The answer may have been lost with a leader that removed itself. Whether
-    // the removed may be stopped has to be found out anew.
+    // The answer may have been lost with a leader that removed itself, so check
+    // again whether the removed members may be stopped.
     pending_ = Pending{.request = id,
                        .target = config_,
                        .added = {},
@@ -352,7 +354,7 @@ void Membership::Advance(io::Instant now, Output* out) {
     case Step::kPreparing:
       return Prepare(now, out);
     case Step::kProposed:
-      // It cannot be taken back.
+      // A proposal cannot be withdrawn.
       if (now - pending_->since > options_.timeout) {
         Finish(absl::DeadlineExceededError(
                    "the change is proposed, and not decided yet: it may still "
@@ -394,12 +396,14 @@ std::optional<int> Membership::Declared(io::Instant now) const {
 
 bool Membership::QuorumMismatch(io::Instant now) const {
   const std::optional<int> declared = Declared(now);
-  // Of an even number a quorum is one more than of the odd one below.
+  // An even number of members has a quorum one larger than the odd number
+  // below.
   return !declared ||
          WriteQuorum(config_.members_size()) != static_cast<size_t>(*declared);
 }
 
-// One step towards the set of all who are there, if it has the declared size.
+// Returns one step towards the set of all live replicas, if that set has the
+// declared size.
 std::optional<Membership::Change> Membership::NextAutomatic(
     io::Instant now) const {
   const std::optional<int> declared = Declared(now);
@@ -412,9 +416,9 @@ std::optional<Membership::Change> Membership::NextAutomatic(
       continue;
     }
     auto peer = peers_.find(member.id());
-    const io::Instant heard =
-        peer == peers_.end() ? began_ : peer->second.heard;
-    if (now - heard < options_.gone_after) continue;
+    const io::Instant last_report =
+        peer == peers_.end() ? began_ : peer->second.last_report;
+    if (now - last_report < options_.gone_after) continue;
     gone.push_back(member.id());
   }
   std::vector<MemberId> learners;

@@ -1,11 +1,11 @@
-// Changes of the log's members, on the leader. A pure machine.
+// Changes the log's membership. This pure state machine runs on the leader.
 //
-// Any change is safe in one step: each position is decided by one, exactly
-// known set of members. What this machine cares for is that the log goes on
-// and forgets nothing: a change is proposed only when its members have
-// answered, have promised the leader's ballot, and hold what was decided; and
-// it is over only when a quorum of the new members holds all that the old ones
-// decided, so that those who left may be stopped.
+// Any change is safe in one step, because each position is decided by one
+// exactly known set of members. This machine ensures that the log stays
+// available and loses nothing. A change is proposed only when its members have
+// answered, have promised the leader's ballot and hold all decided entries. It
+// is complete only when a quorum of the new members holds everything that the
+// old members decided, so that removed members may be stopped.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_MEMBERSHIP_H_
 #define QUORATE_CORE_LOG_PAXOS_MEMBERSHIP_H_
@@ -26,29 +26,30 @@ namespace quorate::log {
 class Membership {
  public:
   struct Options {
-    int declared_quorum = 1;  // of this replica
-    // Whether the members follow what all of them declare.
+    int declared_quorum = 1;  // This replica's --quorum.
+    // Whether the membership follows the --quorum that all replicas declare.
     bool automatic = true;
     // A member is dropped automatically only after that long a silence.
     io::Duration gone_after = std::chrono::minutes(10);
-    // How long all have to declare the same before that counts.
+    // All replicas must declare the same quorum for this long before it counts.
     io::Duration agree_for = std::chrono::seconds(30);
-    // A report older than that says nothing about now.
+    // A report older than this is stale.
     io::Duration recent = std::chrono::seconds(2);
-    // A change that is not over by then is given up, or reported as it is.
+    // A change that is not complete after this time is abandoned, or reported
+    // as incomplete.
     io::Duration timeout = std::chrono::seconds(60);
-    std::string address;  // of this replica
+    std::string address;  // This replica's address.
   };
 
-  // What a replica has answered to a heartbeat, member or not.
+  // A replica's reply to a heartbeat. The replica need not be a member.
   struct PeerReport {
     MemberId id;
     std::string address;
     uint64_t learned_upto = 0;
-    // Of those, what a loss of power leaves.
+    // The learned positions below this one survive a power loss.
     uint64_t stored_upto = 0;
     int declared_quorum = 0;
-    bool silent = false;  // it does not vote
+    bool silent = false;  // True if the replica does not vote.
     bool disk_full = false;
     uint64_t damaged = 0;
   };
@@ -56,52 +57,54 @@ class Membership {
   struct Change {
     std::vector<MemberId> add;
     std::vector<MemberId> remove;
-    // More than one addition, removal or swap in one step.
+    // Allows more than one addition, removal or swap in one step.
     bool bulk = false;
-    bool automatic = false;  // nobody has asked for it
+    bool automatic = false;  // True if no operator requested the change.
     std::string reason;
   };
 
   struct Finished {
     uint64_t id;
-    // OK: those that were removed may be stopped. InvalidArgument, NotFound,
-    // AlreadyExists, FailedPrecondition: not tried. DeadlineExceeded: what was
-    // missing.
+    // OK means that the removed members may be stopped. InvalidArgument,
+    // NotFound, AlreadyExists and FailedPrecondition mean that the change was
+    // not attempted. DeadlineExceeded says what it was waiting for.
     absl::Status status;
   };
 
   struct Output {
-    // Promises of the leader's ballot that are needed before a proposal.
+    // The replicas that must promise the leader's ballot before the proposal.
     std::vector<MemberId> ask_promise;
     std::optional<Config> propose;
-    // An entry at the next position: the first that the new members decide.
+    // Write an entry at the next position, the first that the new members
+    // decide.
     bool barrier = false;
     std::vector<Finished> finished;
-    // The leader is no member any more, and not needed any more.
+    // The leader has been removed and is no longer needed.
     bool resign = false;
   };
 
-  // The leader's epoch was chosen; `learned_upto` is its own.
+  // Created once the leader's epoch is chosen. `learned_upto` is the leader's.
   Membership(MemberId me, Options options, Config config,
              uint64_t config_position, uint64_t learned_upto, io::Instant now);
 
   void OnPeer(io::Instant now, const PeerReport& report);
   // That replica has promised the leader's ballot.
   void OnPromised(const MemberId& id);
-  // The leader has learned everything below.
+  // The leader has learned every position below `learned_upto`.
   void OnLearned(uint64_t learned_upto) { learned_upto_ = learned_upto; }
-  // And a loss of power leaves it that much.
+  // The leader's positions below `stored_upto` survive a power loss.
   void OnStored(uint64_t stored_upto) { stored_upto_ = stored_upto; }
   // This configuration is chosen, and in force from the next position on.
   void OnChosenConfig(io::Instant now, uint64_t position, const Config& config,
                       Output* out);
-  // `id` comes back in Finished. A removal may be asked for again.
+  // Starts a change, whose result is a Finished with this `id`. A removal may
+  // be requested repeatedly.
   void Request(io::Instant now, uint64_t id, const Change& change, Output* out);
   void OnTick(io::Instant now, Output* out);
 
   const Config& config() const { return config_; }
-  // What keeps the change under way waiting, or how --quorum differs from the
-  // members; empty when all is well.
+  // Returns what the current change waits for, or how --quorum differs from the
+  // membership. Returns "" if there is no problem.
   std::string Explain(io::Instant now) const;
   // Whether some live member declares another number of members.
   bool QuorumMismatch(io::Instant now) const;
@@ -109,20 +112,20 @@ class Membership {
  private:
   struct Peer {
     PeerReport report;
-    io::Instant heard;
-    // What the leader had learned when it reported last: it has caught up when
-    // its next report reaches that.
+    io::Instant last_report;
+    // The leader's learned_upto at the time of the peer's last report. The peer
+    // has caught up if its next report reaches it.
     uint64_t target = 0;
     std::optional<io::Instant> caught_up;
   };
   enum class Step { kPreparing, kProposed, kSettling };
   struct Pending {
-    std::optional<uint64_t> request;  // none for an automatic change
+    std::optional<uint64_t> request;  // Absent for an automatic change.
     Config target;
     std::vector<MemberId> added;
     Step step = Step::kPreparing;
     io::Instant since;
-    uint64_t position = 0;  // of the CONFIG entry
+    uint64_t position = 0;  // The position of the CONFIG entry.
   };
 
   bool Recent(io::Instant now, const MemberId& id) const;
@@ -138,14 +141,15 @@ class Membership {
   void Prepare(io::Instant now, Output* out);
   void Conclude(io::Instant now, Output* out);
   void MakeRoom(io::Instant now);
-  // What a proposal, or the end of the change, waits for; empty: nothing.
+  // These return what the proposal, or the completion of the change, is waiting
+  // for, or "" if nothing.
   std::string Unprepared(io::Instant now) const;
   std::string WhyNotFit(io::Instant now, const MemberId& id) const;
   std::string Unsettled() const;
   void Finish(absl::Status status, Output* out);
   void ConsiderAutomatic(io::Instant now);
   std::optional<Change> NextAutomatic(io::Instant now) const;
-  // The --quorum that all who are heard declare, if it is one.
+  // Returns the --quorum of all responsive replicas, if they agree.
   std::optional<int> Declared(io::Instant now) const;
 
   const MemberId me_;
@@ -158,7 +162,7 @@ class Membership {
   std::map<MemberId, Peer> peers_;
   std::set<MemberId> promised_;
   std::optional<Pending> pending_;
-  // The change that all have declared, and since when.
+  // The change that all replicas' --quorum calls for, and since when.
   std::optional<Change> wanted_;
   io::Instant wanted_since_;
 };

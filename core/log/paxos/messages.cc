@@ -18,14 +18,14 @@ bool IsBallot(const BallotProto& ballot) {
          IsMemberId(ballot.member());
 }
 
-// What was promised may be nothing yet.
+// A promised ballot may be empty, if there was no promise yet.
 bool IsPromised(const BallotProto& ballot) {
   return (ballot.round() == 0 && ballot.member().empty()) || IsBallot(ballot);
 }
 
 bool IsHash(const std::string& hash) { return hash.size() == kHashBytes; }
 
-// The number of payloads that its type has, and what they say.
+// Checks the number and content of the payloads for the entry's type.
 bool IsEntry(const EntryProto& entry) {
   switch (entry.type()) {
     case NOOP:
@@ -132,7 +132,7 @@ bool IsChange(const ChangeMembers& change) {
          change.reason().size() <= kMaxReasonBytes;
 }
 
-// False for what has no kind, or one of a later release.
+// Returns false for a message without a type, or with one of a later release.
 bool IsVote(const LogMessage& message) {
   switch (message.kind_case()) {
     case LogMessage::kPromise:
@@ -205,7 +205,7 @@ bool IsKind(const LogMessage& message) {
 }  // namespace
 
 bool ParseMessage(absl::string_view bytes, LogMessage* message) {
-  // What is missing is no reason for protobuf to log an error for each.
+  // A partial parse keeps protobuf from logging each missing field.
   return message->ParsePartialFromArray(bytes.data(),
                                         static_cast<int>(bytes.size())) &&
          message->IsInitialized() && IsMemberId(message->from()) &&

@@ -1,5 +1,5 @@
-// What a message of another replica has to look like before any machine sees
-// it. The machines then rely on it.
+// Validates the messages of other replicas. The state machines see only valid
+// messages and rely on that.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_MESSAGES_H_
 #define QUORATE_CORE_LOG_PAXOS_MESSAGES_H_
@@ -18,18 +18,18 @@ inline constexpr size_t kHashBytes = 16;
 inline constexpr int kMaxMembers = 19;
 inline constexpr size_t kMaxReasonBytes = 256;
 inline constexpr int kMaxRemoved = 2 * kMaxMembers;
-// Rounds and positions stay below: nothing that is added to one overflows.
+// Rounds and positions stay below this, so that adding to one cannot overflow.
 inline constexpr uint64_t kMaxNumber = uint64_t{1} << 62;
 
-// False for bytes that are no message, and for one that lacks what its kind
-// needs, names impossible ids, ballots, positions or members.
+// Returns false if `bytes` do not parse, or if the message lacks a field that
+// its type needs or has an invalid id, ballot, position or member.
 bool ParseMessage(absl::string_view bytes, LogMessage* message);
 
-// Between one and kMaxMembers distinct members, sorted (so that each set of
-// members is written in one way), with a window of 1.
+// Returns true if `config` has a window of 1 and between one and kMaxMembers
+// distinct members, sorted so that each set has a single encoding.
 bool IsConfig(const Config& config);
 
-// Enough of an id to tell members apart in a text for operators.
+// Abbreviates an id for messages to operators.
 std::string ShortId(const MemberId& id);
 
 }  // namespace quorate::log

@@ -20,7 +20,7 @@ bool IsDamaged(const SlotProto& slot) {
          slot.state() == SlotProto::UNKNOWN;
 }
 
-bool IsUntold(const SlotProto& slot) {
+bool IsLearnedWithoutEntry(const SlotProto& slot) {
   return slot.state() == SlotProto::LEARNED && !slot.has_entry();
 }
 
@@ -51,8 +51,9 @@ Decision Decide(const std::map<MemberId, SlotProto>& slots, size_t members) {
       decision.slot = slot;
       return decision;
     }
-    // Only damaged copies are known. Was it chosen? Not if so many did not
-    // vote for it, and never will, that the others are no quorum.
+    // Only damaged copies are known. The value cannot have been chosen if so
+    // many members did not vote for it, and never will, that the rest are no
+    // quorum.
     size_t nacks = 0;
     for (const auto& [member, other] : slots) {
       if (other.state() == SlotProto::NONE ||
@@ -129,7 +130,7 @@ void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
   const bool current = FromProto(reply.ballot()) == ballot_ ||
                        (Mutated(Bug::kOldBallotCounts) && reply.result() == OK);
   if (deposed() || !current) return;
-  // Whoever is asked before it is a member does not stand in the way.
+  // A rejection by a replica that is not a member yet does not count.
   if (reply.result() == REJECT && Counts(from)) {
     return Refused(from, reply.promised(), promise_quorum(), out);
   }
@@ -162,7 +163,7 @@ void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
   }
 }
 
-// With the promises of a quorum: what is at position_?
+// Once a quorum has promised, finds out what position_ holds.
 void Proposer::NextPosition(Output* out) {
   if (CountPromised() < promise_quorum() &&
       !Mutated(Bug::kNoPromiseAfterConfig)) {
@@ -178,16 +179,18 @@ void Proposer::NextPosition(Output* out) {
   Decide(out);
 }
 
-// What the members that promised have told, and what follows from it: at and
-// above the end that came with the promise only this ballot can have written.
+// Returns the slots that promising members have reported, plus the implied
+// ones: at and above the end in a member's promise, only this ballot can have
+// written.
 std::map<MemberId, SlotProto> Proposer::KnownSlots() const {
   std::map<MemberId, SlotProto> known;
   for (const auto& [member, promised] : promised_) {
     if (!Counts(member)) continue;
-    auto told = slots_.find(member);
-    if (told != slots_.end()) {
-      known[member] = told->second;
-    } else if (position_ >= promised.end && position_ >= promised.blind_below) {
+    auto reported = slots_.find(member);
+    if (reported != slots_.end()) {
+      known[member] = reported->second;
+    } else if (position_ >= promised.end &&
+               position_ >= promised.lost_votes_below) {
       known[member].set_state(SlotProto::NONE);
     }
   }
@@ -199,7 +202,8 @@ std::map<MemberId, SlotProto> Proposer::KnownSlots() const {
   return known;
 }
 
-// Asks those who promised and whose slot at position_ is not known.
+// Queries the members that have promised and whose slot at position_ is
+// unknown.
 void Proposer::Query(Output* out) {
   const std::map<MemberId, SlotProto> known = KnownSlots();
   for (const auto& [member, promised] : promised_) {
@@ -227,7 +231,8 @@ void Proposer::OnSlotReply(const MemberId& from, const SlotReply& reply,
   Decide(out);
 }
 
-// What somebody has learned is taken as it is. True when that is under way.
+// Adopts an entry that a member has learned. Returns true if that is in
+// progress.
 bool Proposer::Take(const std::map<MemberId, SlotProto>& slots, Output* out) {
   const MemberId* knows = nullptr;
   for (const auto& [member, slot] : slots) {
@@ -236,7 +241,7 @@ bool Proposer::Take(const std::map<MemberId, SlotProto>& slots, Output* out) {
       std::string hash = EntryHash(*entry);
       out->chosen.push_back(
           {position_, std::move(entry), std::move(hash), false});
-      return true;  // OnLearned goes on.
+      return true;  // OnLearned continues.
     }
     if (slot.state() == SlotProto::LEARNED ||
         (slot.state() == SlotProto::TRUNCATED &&
@@ -297,8 +302,8 @@ std::string Proposer::Blocked() const {
       log::Decide(slots, members_.size()).kind != Decision::Kind::kWait) {
     return "";
   }
-  // Somebody's record is damaged; or its disk has lost votes, perhaps for
-  // nothing.
+  // Either a member's record is damaged, or its disk has lost votes, which may
+  // not have been for this position.
   const bool record =
       std::any_of(slots.begin(), slots.end(), [](const auto& slot) {
         return slot.second.state() == SlotProto::FAULTY;
@@ -387,7 +392,7 @@ void Proposer::OnLearned(uint64_t learned_upto,
   const bool by_us =
       std::exchange(chosen_, false) && learned_upto == position_ + 1;
   if (leading() && !by_us) return Depose(out);
-  // Whoever is removed before its reign begins disturbs nobody.
+  // A candidate that is removed before its term begins gives up.
   if (!leading() &&
       std::find(members.begin(), members.end(), me_) == members.end()) {
     return Depose(out);
@@ -402,8 +407,8 @@ void Proposer::OnLearned(uint64_t learned_upto,
 }
 
 void Proposer::OnRetry(Output* out) {
-  // A quorum without those that refuse may never answer: a higher ballot is
-  // the way on.
+  // A quorum without the rejecting members may never answer, so only a higher
+  // ballot can make progress.
   if (!leading() && CountRefused() > 0) return Depose(out);
   const auto promise_again = [this, out] {
     for (const MemberId& member : members_) {
@@ -416,11 +421,12 @@ void Proposer::OnRetry(Output* out) {
     case Phase::kPromise:
       return promise_again();
     case Phase::kRecover:
-      // Who has learned the entry without telling it may be gone by now: the
-      // others' slots decide as well, if they are enough. And a damaged record
-      // may have been repaired.
+      // A member that reported the position as learned without the entry may be
+      // gone by now; the other members' slots can decide too, if there are
+      // enough. A damaged record may also have been repaired.
       for (auto slot = slots_.begin(); slot != slots_.end();) {
-        const bool stale = IsUntold(slot->second) || IsDamaged(slot->second) ||
+        const bool stale = IsLearnedWithoutEntry(slot->second) ||
+                           IsDamaged(slot->second) ||
                            slot->second.state() == SlotProto::TRUNCATED;
         slot = stale ? slots_.erase(slot) : std::next(slot);
       }
@@ -444,14 +450,14 @@ void Proposer::Propose(Entry entry, Output* out) {
 }
 
 std::vector<MemberId> Proposer::Unheard() const {
-  std::vector<MemberId> unheard;
-  if (phase_ == Phase::kIdle || phase_ == Phase::kDeposed) return unheard;
+  std::vector<MemberId> awaited;
+  if (phase_ == Phase::kIdle || phase_ == Phase::kDeposed) return awaited;
   for (const MemberId& member : members_) {
-    const bool heard = phase_ == Phase::kWrite ? accepted_.count(member) != 0
-                                               : HasPromised(member);
-    if (!heard) unheard.push_back(member);
+    const bool answered = phase_ == Phase::kWrite ? accepted_.count(member) != 0
+                                                  : HasPromised(member);
+    if (!answered) awaited.push_back(member);
   }
-  return unheard;
+  return awaited;
 }
 
 void Proposer::CheckInvariants() const {

@@ -1,18 +1,18 @@
-// The proposer: one attempt of one member to lead the log with one ballot. A
-// pure machine; a new attempt is a new proposer.
+// The Paxos proposer: one member's attempt to lead the log with one ballot. It
+// is a pure state machine, and each attempt has a new proposer.
 //
-// It first has its own acceptor promise the ballot, durably, before anybody
-// else hears of it, so that no ballot is used twice. Then it collects promises
+// It first has its own acceptor promise the ballot, durably, before any other
+// member sees it, so that no ballot is used twice. Then it collects promises
 // from a quorum, finishes every position that an earlier leader may have left
-// half done, and writes its LEADER entry. When that is chosen it leads, and
-// its position is the epoch. One position is under way at a time, so that the
+// half done, and writes its LEADER entry. When that is chosen it leads, and its
+// position is the epoch. One position is in flight at a time, so that the
 // configuration of each is known exactly: after a CONFIG entry the promises of
 // the new members are needed before anything else is written.
 //
-// Invariants: a ballot proposes at most one value at a position; each member
-// of the position's configuration counts once, whatever is duplicated, and
-// nobody else does; a damaged record never counts as "nothing was accepted";
-// once it leads, it alone chooses, so that an entry learned from elsewhere
+// Invariants: a ballot proposes at most one value at a position. Only members
+// of the position's configuration count, each once, even if replies are
+// duplicated. A damaged record never counts as "nothing was accepted". Once the
+// proposer leads, it alone chooses entries, so an entry learned from elsewhere
 // deposes it.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_PROPOSER_H_
@@ -37,33 +37,34 @@ struct MachineText;
 class Proposer {
  public:
   enum class Phase {
-    kSelf,     // our own promise is being made durable
-    kPromise,  // promises of the others
-    kRecover,  // finding out what a position holds
-    kWrite,    // an entry is being written at `position()`
-    kIdle,     // leading, nothing to write
-    kDeposed,  // another ballot is in the way; the end
+    kSelf,     // The local promise is being made durable.
+    kPromise,  // Collecting the other members' promises.
+    kRecover,  // Finding out what a position holds.
+    kWrite,    // Writing an entry at position().
+    kIdle,     // Leading, with nothing to write.
+    kDeposed,  // Superseded by another ballot. This phase is final.
   };
 
   struct Chosen {
     uint64_t position;
     Entry entry;
     std::string hash;
-    bool own;  // from Propose, or the LEADER entry
+    bool own;  // True for an entry from Propose and for the LEADER entry.
   };
 
-  // What a step led to; the role carries it out.
+  // The effects of a step, which the caller carries out.
   struct Output {
     std::vector<Outgoing> messages;
     std::vector<Chosen> chosen;
-    // A position that is learned at that member: fetch it from there.
+    // A member and a position that it has learned; fetch the entry from it.
     std::optional<std::pair<MemberId, uint64_t>> fetch;
-    std::optional<uint64_t> elected;  // the epoch
+    // The epoch, if this step won the election.
+    std::optional<uint64_t> elected;
     bool deposed = false;
   };
 
-  // `members` vote at `learned_upto`, up to which our acceptor has learned,
-  // and include `me`.
+  // The local acceptor has learned every position below `learned_upto`.
+  // `members` is the configuration at that position and includes `me`.
   Proposer(MemberId me, std::vector<MemberId> members, Ballot ballot,
            uint64_t learned_upto);
 
@@ -72,21 +73,22 @@ class Proposer {
                       Output* out);
   void OnSlotReply(const MemberId& from, const SlotReply& reply, Output* out);
   void OnWriteReply(const MemberId& from, const WriteReply& reply, Output* out);
-  // Our acceptor has learned everything below, what was chosen here included;
-  // `members` vote at `learned_upto`.
+  // The local acceptor has learned every position below `learned_upto`,
+  // including those chosen here. `members` is the configuration there.
   void OnLearned(uint64_t learned_upto, const std::vector<MemberId>& members,
                  Output* out);
-  // Time for what was not answered to be sent again.
+  // Resends the requests that have not been answered.
   void OnRetry(Output* out);
 
-  // Asks somebody outside the configuration for a promise, before a
-  // configuration with it is proposed. Requires leading().
+  // Requests a promise from a non-member, before a configuration that includes
+  // it is proposed. Requires leading().
   void AskPromise(const MemberId& member, Output* out);
   bool HasPromised(const MemberId& member) const {
     return promised_.count(member) != 0;
   }
 
-  // Requires leading() and idle(). Chosen comes as Output::chosen with `own`.
+  // Requires leading() and idle(). Once the entry is chosen, it appears in
+  // Output::chosen with `own` set.
   void Propose(Entry entry, Output* out);
 
   bool leading() const { return epoch_.has_value() && !deposed(); }
@@ -96,28 +98,30 @@ class Proposer {
   const Ballot& ballot() const { return ballot_; }
   uint64_t position() const { return position_; }
   std::optional<uint64_t> epoch() const { return epoch_; }
-  // The highest round that stood in the way.
+  // The highest round that a rejection has named.
   uint64_t highest_round() const { return highest_round_; }
-  // The members whose answers would carry it on; none when nothing is asked.
+  // Returns the members whose replies are awaited; none if no request is
+  // outstanding.
   std::vector<MemberId> Unheard() const;
   // Members that answered that they do not vote now.
   const std::set<MemberId>& not_ready() const { return not_ready_; }
-  // Why the position cannot be decided although a quorum has answered: every
-  // copy that is reachable is damaged. Empty when that is not so.
+  // Returns why the position cannot be decided although a quorum has answered,
+  // because every reachable copy is damaged. Otherwise returns "".
   std::string Blocked() const;
 
   void CheckInvariants() const;
 
-  // For the planted bug of that name.
+  // Overrides the quorum size, for the mutation Bug::kQuorumOfFlag.
   void MutateQuorum(size_t quorum) { mutated_quorum_ = quorum; }
+  [[deprecated]] void PlantQuorum(size_t quorum) { MutateQuorum(quorum); }
 
  private:
-  // Tells equal states from different ones.
+  // The state space exploration reads the private state to compare states.
   friend struct testing::MachineText;
 
   struct Promised {
     uint64_t end = 0;
-    uint64_t blind_below = 0;
+    uint64_t lost_votes_below = 0;
   };
 
   size_t promise_quorum() const {
@@ -138,54 +142,57 @@ class Proposer {
   std::map<MemberId, SlotProto> KnownSlots() const;
   void WriteEntry(Entry entry, bool own, Output* out);
   void SendWrite(const MemberId& to, Output* out) const;
-  // Notes a refusal, and gives up when it makes `needed` votes impossible.
+  // Records a rejection, and gives up if `needed` votes are no longer possible.
   void Refused(const MemberId& from, const BallotProto& promised, size_t needed,
                Output* out);
   void Depose(Output* out);
   bool Counts(const MemberId& from) const;
 
   const MemberId me_;
-  std::vector<MemberId> members_;  // of position_
+  std::vector<MemberId> members_;  // The configuration at position_.
   const Ballot ballot_;
   Phase phase_ = Phase::kSelf;
   uint64_t position_;
   uint64_t highest_round_ = 0;
 
-  // Also those outside the configuration.
+  // Includes the promises of non-members.
   std::map<MemberId, Promised> promised_;
   std::set<MemberId> refused_;
   std::set<MemberId> not_ready_;
-  std::map<MemberId, SlotProto> slots_;  // of position_
-  Entry entry_;                          // being written at position_
-  std::string hash_;                     // of entry_
+  std::map<MemberId, SlotProto> slots_;  // Each member's slot at position_.
+  Entry entry_;       // The entry being written at position_.
+  std::string hash_;  // The hash of entry_.
   bool own_ = false;
   std::set<MemberId> accepted_;
-  uint64_t duplicates_ = 0;    // planted
-  size_t mutated_quorum_ = 0;  // 0: not planted
-  bool chosen_ = false;  // entry_ is, and our acceptor will learn it next.
-  // Hash of what this ballot chose at position_ - 1; empty: not by it.
+  uint64_t duplicates_ = 0;    // Counted only by Bug::kDuplicateVotes.
+  size_t mutated_quorum_ = 0;  // 0 unless MutateQuorum was called.
+  // True if entry_ is chosen and the local acceptor will learn it next.
+  bool chosen_ = false;
+  // The hash of the entry at position_ - 1 if this ballot chose it, or empty.
   std::string previous_hash_;
-  // Of members: one past the highest vote for us.
+  // For each member, one past its highest vote in this ballot.
   std::map<MemberId, uint64_t> acked_;
   std::optional<uint64_t> epoch_;
 };
 
-// What the slots of one position allow to be written there.
+// What may be written at a position, given the members' slots there.
 struct Decision {
   enum class Kind {
-    kWait,    // the answers of others are needed
-    kFree,    // nothing can have been chosen, or ever be, at a lower ballot
-    kForced,  // `slot` may have been chosen
+    kWait,    // More answers are needed.
+    kFree,    // No value was or can be chosen at a lower ballot.
+    kForced,  // `slot` may have been chosen.
   };
   Kind kind = Kind::kWait;
   const SlotProto* slot = nullptr;
-  // kWait although q1 have answered: this ballot's value is only known damaged.
+  // Set with kWait if a phase-1 quorum has answered, but every known copy of
+  // the value of this ballot is damaged.
   std::optional<Ballot> damaged;
 };
 
-// The rule of Paxos, made for disks that fail: a record that is damaged is
-// never counted as "nothing was accepted". `slots` holds the answers of
-// members, none of them LEARNED or TRUNCATED, of a configuration of that many.
+// Applies the Paxos rule for selecting a value, extended for faulty disks: a
+// damaged record never counts as "nothing was accepted". `members` is the size
+// of the configuration. `slots` holds the members' answers, none of which is
+// LEARNED or TRUNCATED.
 Decision Decide(const std::map<MemberId, SlotProto>& slots, size_t members);
 
 }  // namespace quorate::log

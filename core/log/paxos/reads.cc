@@ -29,7 +29,7 @@ void ReadIndex::OnRound(uint64_t sequence, Output* out) {
 }
 
 void ReadIndex::OnReply(const MemberId& from, uint64_t sequence, Output* out) {
-  // Who confirms a round also confirms those before it: it began later.
+  // A reply to a round also confirms all earlier rounds.
   for (auto& [number, round] : rounds_) {
     if (number <= sequence) round.confirmed.insert(from);
   }

@@ -19,18 +19,18 @@ class ReadIndex {
   struct Output {
     std::vector<uint64_t> answered;
   };
-  // Rounds that wait for answers at once; the oldest is given up, and its
-  // reads move to the next.
+  // The maximum number of rounds that await replies. Beyond it the oldest round
+  // is dropped, and its reads move to the next one.
   static constexpr size_t kMaxRounds = 100;
 
   ReadIndex(MemberId me, std::vector<MemberId> members);
 
   void OnConfig(std::vector<MemberId> members);
-  // Waits for the next round.
+  // Queues a read for the next round.
   void Read(uint64_t id);
-  // A round of heartbeats with that sequence goes out.
+  // Reports that a round of heartbeats with `sequence` is being sent.
   void OnRound(uint64_t sequence, Output* out);
-  // That member has answered it, and has promised nobody a higher ballot.
+  // Member `from` has answered that round and has promised no higher ballot.
   void OnReply(const MemberId& from, uint64_t sequence, Output* out);
 
  private:

@@ -17,7 +17,7 @@ std::string Bytes(XXH128_hash_t hash) {
 
 }  // namespace
 
-// Over the hashes of the payloads, so that where one ends counts.
+// Hashes the hashes of the payloads, so that their boundaries matter.
 std::string EntryHash(const EntryProto& entry) {
   std::string parts(1, static_cast<char>(entry.type()));
   for (const std::string& payload : entry.payload()) {

@@ -1,4 +1,4 @@
-// Ballots, entries, slots and quorums: the words of the protocol.
+// The basic types of the protocol: ballots, entries, slots and quorums.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_TYPES_H_
 #define QUORATE_CORE_LOG_PAXOS_TYPES_H_
@@ -18,7 +18,7 @@ namespace quorate::log {
 // 16 random bytes, made when a directory is formatted, never reused.
 using MemberId = std::string;
 
-// Who may propose: the higher ballot wins. Round 0 is no ballot.
+// A Paxos ballot; the higher one wins. Round 0 means no ballot.
 struct Ballot {
   uint64_t round = 0;
   MemberId member;
@@ -44,8 +44,8 @@ inline BallotProto ToProto(const Ballot& ballot) {
   return proto;
 }
 
-// Entries are large and travel between machines and lanes: shared, and never
-// changed.
+// Entries are large and pass between state machines and work queues, so they
+// are shared and immutable.
 using Entry = std::shared_ptr<const EntryProto>;
 
 inline bool SameEntry(const EntryProto& a, const EntryProto& b) {
@@ -70,7 +70,7 @@ inline bool IsMember(const Config& config, const MemberId& id) {
   return false;
 }
 
-// 16 bytes, against accidents and not against forgers.
+// Returns a 16-byte hash that detects accidents, but not forgery.
 std::string EntryHash(const EntryProto& entry);
 
 // What a replica holds at a position that is not empty.
@@ -78,17 +78,18 @@ struct Slot {
   enum class State {
     kAccepted,
     kLearned,
-    kFaulty,  // accepted at `ballot`; the entry is damaged
+    kFaulty,  // Accepted at `ballot`, but the entry is damaged.
   };
   State state = State::kAccepted;
   Ballot ballot;
-  Entry entry;       // null when faulty
-  std::string hash;  // EntryHash of what was accepted
+  Entry entry;       // Null if the slot is faulty.
+  std::string hash;  // The EntryHash of the accepted entry.
 };
 
 struct LearnedEntry {
   uint64_t position = 0;
-  // Of the accepted value; none for what was only learned.
+  // The ballot at which the entry was accepted here; none if it was only
+  // learned.
   Ballot ballot;
   Entry entry;
 };
@@ -98,26 +99,26 @@ struct Seen {
   uint64_t incarnation = 0;
   uint64_t boot_nonce = 0;
   Ballot promised;
-  uint64_t end = 0;  // one past the highest position it voted for
+  uint64_t end = 0;  // One past the highest position that it voted for.
 };
 
-// A replica's memory, as its disk shows it.
+// A replica's state as recovered from its disk.
 struct ReplicaState {
   Ballot promised;
   // Every position in [base, settled) is learned. Its record is in Storage,
-  // but for the holes.
+  // except in the holes.
   uint64_t base = 0;
   uint64_t settled = 0;
-  // Begin and end of the learned positions whose record is damaged.
+  // Maps the begin of each range of damaged learned positions to its end.
   std::map<uint64_t, uint64_t> holes;
-  // At and above `settled`.
+  // The non-empty positions at and above `settled`.
   std::map<uint64_t, Slot> slots;
-  // Below it, a position at or above `settled` that is not in `slots` may have
-  // been accepted: the disk does not tell.
+  // The disk may have lost votes below this position: a position in [settled,
+  // blind_below) that is not in `slots` may have been accepted.
   uint64_t blind_below = 0;
-  // Under this promise, or a lower one.
+  // The lost votes were cast under this promise or a lower one.
   Ballot blind_promised;
-  // Its reserve is used, and there is no space for another one.
+  // True if the reserve file is used up and there is no space for a new one.
   bool disk_full = false;
   std::map<MemberId, Seen> seen;
 };
@@ -134,20 +135,20 @@ struct DurableWrite {
   }
 };
 
-// Phase-2 quorum: what makes a value chosen.
+// The size of a phase-2 quorum, whose votes make a value chosen.
 inline size_t WriteQuorum(size_t members) { return members / 2 + 1; }
-// Phase-1 quorum: intersects every phase-2 quorum.
+// The size of a phase-1 quorum, which intersects every phase-2 quorum.
 inline size_t PromiseQuorum(size_t members) {
   return members - WriteQuorum(members) + 1;
 }
 
-// Why something does not go on, and what an operator does about it.
+// Why the log makes no progress, and what an operator can do about it.
 struct Explanation {
-  std::string why;     // empty: it goes on
-  std::string remedy;  // empty: nothing but to wait
+  std::string why;     // Empty if the log makes progress.
+  std::string remedy;  // Empty if the operator can only wait.
 };
 
-// A message to one member. It may leave only when the durable write with this
+// A message to one member. It may be sent only when the durable write with this
 // number, and all before it, have reached the disk.
 struct Outgoing {
   MemberId to;

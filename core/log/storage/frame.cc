@@ -13,29 +13,29 @@
 namespace quorate::log {
 namespace {
 
-constexpr uint32_t kMagic = 0x4d52464a;  // "JFRM"
+constexpr uint32_t kFrameMagic = 0x4d52464a;  // "JFRM"
 // magic, copies, bytes of the payload, previous, noted, before_noted, counts of
 // identifiers and of notes on others.
-constexpr size_t kHeaderBytes = 4 + 4 + 8 + 8 + 8 + 8 + 4 + 4;
+constexpr size_t kPayloadHeaderBytes = 4 + 4 + 8 + 8 + 8 + 8 + 4 + 4;
 // position, round, member, hash, place and size of the record.
 constexpr size_t kIdentifierBytes = 8 + 8 + kMemberIdBytes + kHashBytes + 4 + 4;
 constexpr size_t kSeenBytes = kMemberIdBytes + 8 + 8 + 8 + kMemberIdBytes + 8;
 // A sector's trailer.
 constexpr size_t kIndexAt = kSectorPayloadBytes;
-constexpr size_t kChecksumAt = kIndexAt + 4;
-constexpr size_t kNumberAt = kChecksumAt + 4;
+constexpr size_t kSectorChecksumAt = kIndexAt + 4;
+constexpr size_t kNumberAt = kSectorChecksumAt + 4;
 static_assert(kNumberAt + 8 == kSectorBytes);
 constexpr uint32_t kCopyBit = uint32_t{1} << 31;
-static_assert(kHeaderBytes < kSectorPayloadBytes);
+static_assert(kPayloadHeaderBytes < kSectorPayloadBytes);
 
 // Ids have one length, or are empty.
-void PutId(const std::string& id, std::string* out) {
+void PutFrameId(const std::string& id, std::string* out) {
   CHECK(id.empty() || id.size() == kMemberIdBytes);
   out->append(id);
   out->append(kMemberIdBytes - id.size(), '\0');
 }
 
-std::string GetId(absl::string_view in, size_t at) {
+std::string GetFrameId(absl::string_view in, size_t at) {
   const absl::string_view id = in.substr(at, kMemberIdBytes);
   const bool none =
       std::all_of(id.begin(), id.end(), [](char c) { return c == '\0'; });
@@ -51,7 +51,7 @@ uint64_t EntryBytes(const EntryProto& entry) {
   return bytes;
 }
 
-void PutEntry(const EntryProto& entry, std::string* out) {
+void PutFrameEntry(const EntryProto& entry, std::string* out) {
   out->push_back(static_cast<char>(entry.type()));
   PutFixed(static_cast<uint64_t>(entry.payload_size()), 4, out);
   for (const std::string& payload : entry.payload()) {
@@ -60,7 +60,7 @@ void PutEntry(const EntryProto& entry, std::string* out) {
   for (const std::string& payload : entry.payload()) out->append(payload);
 }
 
-Entry GetEntry(absl::string_view bytes) {
+Entry GetFrameEntry(absl::string_view bytes) {
   if (bytes.size() < 5 || !EntryType_IsValid(bytes[0])) return nullptr;
   auto entry = std::make_shared<EntryProto>();
   entry->set_type(static_cast<EntryType>(bytes[0]));
@@ -76,7 +76,8 @@ Entry GetEntry(absl::string_view bytes) {
   return rest.empty() ? entry : nullptr;
 }
 
-// Place and number as the checksum's beginning: bits of each reach all of it.
+// Mixes the location and the frame number into the checksum's initial value, so
+// that each of their bits affects all of it.
 uint32_t SeedOf(uint64_t number, const SectorPlace& place) {
   uint64_t mixed = number * 0x9e3779b97f4a7c15u;
   mixed ^= mixed >> 29;
@@ -88,10 +89,10 @@ uint32_t SeedOf(uint64_t number, const SectorPlace& place) {
   return static_cast<uint32_t>(mixed >> 32);
 }
 
-// Of a sector up to the checksum.
+// Computes a sector's checksum over the bytes before the checksum field.
 uint32_t ChecksumOf(absl::string_view sector, uint64_t number,
                     const SectorPlace& place) {
-  return Crc32c(sector.substr(0, kChecksumAt), SeedOf(number, place));
+  return Crc32c(sector.substr(0, kSectorChecksumAt), SeedOf(number, place));
 }
 
 }  // namespace
@@ -105,7 +106,7 @@ uint64_t FrameBytes(uint64_t payload_bytes) {
 uint64_t PayloadBytes(const std::map<uint64_t, Slot>& slots, bool with_entries,
                       size_t seen) {
   uint64_t bytes =
-      kHeaderBytes + slots.size() * kIdentifierBytes + seen * kSeenBytes;
+      kPayloadHeaderBytes + slots.size() * kIdentifierBytes + seen * kSeenBytes;
   if (!with_entries) return bytes;
   for (const auto& [position, slot] : slots) bytes += EntryBytes(*slot.entry);
   return bytes;
@@ -118,7 +119,7 @@ std::string EncodePayload(const FrameHeader& header,
   const uint64_t bytes = PayloadBytes(slots, with_entries, seen.size());
   std::string payload;
   payload.reserve(bytes);
-  PutFixed(kMagic, 4, &payload);
+  PutFixed(kFrameMagic, 4, &payload);
   PutFixed(static_cast<uint64_t>(header.copies), 4, &payload);
   PutFixed(bytes, 8, &payload);
   PutFixed(header.previous, 8, &payload);
@@ -131,7 +132,7 @@ std::string EncodePayload(const FrameHeader& header,
     const uint64_t size = with_entries ? EntryBytes(*slot.entry) : 0;
     PutFixed(position, 8, &payload);
     PutFixed(slot.ballot.round, 8, &payload);
-    PutId(slot.ballot.member, &payload);
+    PutFrameId(slot.ballot.member, &payload);
     const std::string hash =
         slot.hash.empty() ? EntryHash(*slot.entry) : slot.hash;
     CHECK_EQ(hash.size(), kHashBytes);
@@ -141,15 +142,16 @@ std::string EncodePayload(const FrameHeader& header,
     at += size;
   }
   for (const auto& [id, note] : seen) {
-    PutId(id, &payload);
+    PutFrameId(id, &payload);
     PutFixed(note.incarnation, 8, &payload);
     PutFixed(note.boot_nonce, 8, &payload);
     PutFixed(note.promised.round, 8, &payload);
-    PutId(note.promised.member, &payload);
+    PutFrameId(note.promised.member, &payload);
     PutFixed(note.end, 8, &payload);
   }
   if (with_entries) {
-    for (const auto& [position, slot] : slots) PutEntry(*slot.entry, &payload);
+    for (const auto& [position, slot] : slots)
+      PutFrameEntry(*slot.entry, &payload);
   }
   CHECK_EQ(payload.size(), bytes);
   return payload;
@@ -167,7 +169,7 @@ void AppendSectors(absl::string_view payload, uint64_t number, int copy,
     payload.remove_prefix(size);
     StoreFixed(index, 4, sector + kIndexAt);
     StoreFixed(ChecksumOf({sector, kSectorBytes}, number, place), 4,
-               sector + kChecksumAt);
+               sector + kSectorChecksumAt);
     StoreFixed(number, 8, sector + kNumberAt);
     place.offset += kSectorBytes;
   }
@@ -181,7 +183,7 @@ std::optional<Sector> ReadSector(absl::string_view bytes,
                                  const SectorPlace& place) {
   Sector sector;
   sector.number = RawNumber(bytes);
-  if (sector.number == 0 || GetFixed(bytes, kChecksumAt, 4) !=
+  if (sector.number == 0 || GetFixed(bytes, kSectorChecksumAt, 4) !=
                                 ChecksumOf(bytes, sector.number, place)) {
     return std::nullopt;
   }
@@ -201,10 +203,10 @@ bool PartialPayload::Has(uint64_t begin, uint64_t end) const {
 }
 
 uint64_t PayloadBytesOf(absl::string_view first, int* copies) {
-  if (GetFixed(first, 0, 4) != kMagic) return 0;
+  if (GetFixed(first, 0, 4) != kFrameMagic) return 0;
   *copies = GetFixed(first, 4, 4) == 1 ? 1 : 2;
   const uint64_t bytes = GetFixed(first, 8, 8);
-  return bytes >= kHeaderBytes ? bytes : 0;
+  return bytes >= kPayloadHeaderBytes ? bytes : 0;
 }
 
 namespace {
@@ -213,12 +215,12 @@ Slot ParseIdentifier(const PartialPayload& payload, uint64_t at, bool settled) {
   const absl::string_view bytes = payload.bytes;
   Slot slot;
   slot.state = Slot::State::kFaulty;
-  slot.ballot = {GetFixed(bytes, at + 8, 8), GetId(bytes, at + 16)};
+  slot.ballot = {GetFixed(bytes, at + 8, 8), GetFrameId(bytes, at + 16)};
   slot.hash = std::string(bytes.substr(at + 32, kHashBytes));
   const uint64_t begin = GetFixed(bytes, at + 48, 4);
   const uint64_t size = GetFixed(bytes, at + 52, 4);
   if (settled || size == 0 || !payload.Has(begin, begin + size)) return slot;
-  Entry entry = GetEntry(bytes.substr(begin, size));
+  Entry entry = GetFrameEntry(bytes.substr(begin, size));
   if (entry == nullptr || EntryHash(*entry) != slot.hash) return slot;
   slot.state = Slot::State::kAccepted;
   slot.entry = std::move(entry);
@@ -229,7 +231,7 @@ Seen ParseSeen(absl::string_view bytes, uint64_t at) {
   Seen note;
   note.incarnation = GetFixed(bytes, at + 16, 8);
   note.boot_nonce = GetFixed(bytes, at + 24, 8);
-  note.promised = {GetFixed(bytes, at + 32, 8), GetId(bytes, at + 40)};
+  note.promised = {GetFixed(bytes, at + 32, 8), GetFrameId(bytes, at + 40)};
   note.end = GetFixed(bytes, at + 56, 8);
   return note;
 }
@@ -238,7 +240,7 @@ Seen ParseSeen(absl::string_view bytes, uint64_t at) {
 
 ParsedFrame ParsePayload(const PartialPayload& payload, uint64_t settled) {
   ParsedFrame frame;
-  if (!payload.Has(0, kHeaderBytes)) return frame;
+  if (!payload.Has(0, kPayloadHeaderBytes)) return frame;
   const absl::string_view bytes = payload.bytes;
   frame.payload_bytes = PayloadBytesOf(bytes, &frame.header.copies);
   if (frame.payload_bytes == 0 || frame.payload_bytes > bytes.size()) {
@@ -251,7 +253,7 @@ ParsedFrame ParsePayload(const PartialPayload& payload, uint64_t settled) {
   const uint64_t identifiers = GetFixed(bytes, 40, 4);
   const uint64_t notes = GetFixed(bytes, 44, 4);
   frame.identified = true;
-  uint64_t at = kHeaderBytes;
+  uint64_t at = kPayloadHeaderBytes;
   for (uint64_t i = 0; i < identifiers; ++i, at += kIdentifierBytes) {
     if (!payload.Has(at, at + kIdentifierBytes)) {
       frame.identified = false;

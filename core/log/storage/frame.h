@@ -1,10 +1,10 @@
-// The bytes of the journal.
+// The on-disk format of the journal.
 //
-// A frame is one write of votes. On disk it is a row of 512-byte sectors, each
-// with a trailer: the place in the frame, a checksum (over where the sector is
-// as well), and, last, the frame's number. Whatever a crash leaves of a frame,
-// each of its sectors is the new one or an older one, and says which; anything
-// else is damage.
+// A frame is one write of votes. On disk it is a sequence of 512-byte sectors.
+// Each sector has a trailer with its index in the frame, a checksum that also
+// covers the sector's location, and finally the frame's number. After a crash
+// each sector of a frame is either the new one or an older one, and its trailer
+// shows which; anything else is damage.
 //
 // The payload begins with a header and an identifier (position, ballot, hash,
 // and where the record is) for each vote; then come the records.
@@ -26,36 +26,37 @@ namespace quorate::log {
 inline constexpr size_t kSectorBytes = 512;
 inline constexpr size_t kTrailerBytes = 16;
 inline constexpr size_t kSectorPayloadBytes = kSectorBytes - kTrailerBytes;
-// Frames begin, and end, at multiples of it.
+// Frames begin and end at multiples of this size.
 inline constexpr size_t kBlockBytes = 4096;
 
 // How many bytes a copy of a frame takes on disk.
 uint64_t FrameBytes(uint64_t payload_bytes);
 
-// What a frame says beside its votes.
+// The fields of a frame other than its votes.
 struct FrameHeader {
-  // The number of the frame that was durable before: what has a number in
-  // between was torn by a crash and counts for nothing.
+  // The number of the previous durable frame. A frame with a number in between
+  // was torn by a crash and is ignored.
   uint64_t previous = 0;
-  // A large frame whose identifiers this one repeats, and what was durable
-  // before that one.
+  // The number of a large frame whose identifiers this frame repeats, and the
+  // number of the durable frame before that one.
   uint64_t noted = 0;
   uint64_t before_noted = 0;
   int copies = 2;
 };
 
-// Without the entries: identifiers only.
+// Encodes a frame's payload. Unless `with_entries` is set, it contains only the
+// votes' identifiers.
 std::string EncodePayload(const FrameHeader& header,
                           const std::map<uint64_t, Slot>& slots,
                           bool with_entries,
                           const std::map<MemberId, Seen>& seen);
-// Of an encoded payload with these slots.
+// Returns the size of the encoded payload for these slots.
 uint64_t PayloadBytes(const std::map<uint64_t, Slot>& slots, bool with_entries,
                       size_t seen);
 
-// A place for a sector: nowhere else it is valid.
+// The location of a sector. A sector is valid only where it was written.
 struct SectorPlace {
-  uint32_t journal = 0;  // anything that tells journals apart
+  uint32_t journal = 0;  // Any value that distinguishes journals.
   int file = 0;
   uint64_t offset = 0;
 };
@@ -69,34 +70,35 @@ struct Sector {
   uint32_t index = 0;
   int copy = 0;
 };
-// nullopt unless it was written for this place and is whole. `bytes` are a
-// sector's.
+// Parses the sector in `bytes`. Returns nullopt unless it is intact and was
+// written for `place`.
 std::optional<Sector> ReadSector(absl::string_view bytes,
                                  const SectorPlace& place);
-// What the trailer says, believable or not.
+// Returns the frame number in a sector's trailer, without verifying it.
 uint64_t RawNumber(absl::string_view bytes);
 
 // A payload some sectors of which may be missing.
 struct PartialPayload {
-  std::string bytes;  // zeros where one is missing
+  std::string bytes;  // Missing sectors are filled with zeros.
   std::vector<bool> whole;
 
   bool Has(uint64_t begin, uint64_t end) const;
 };
 
 struct ParsedFrame {
-  bool readable = false;    // The header is.
-  bool identified = false;  // And all identifiers and notes on others.
+  bool readable = false;  // True if the header is readable.
+  // True if all identifiers and peer history records are readable too.
+  bool identified = false;
   uint64_t payload_bytes = 0;
   FrameHeader header;
-  // Faulty where the record is not readable, or was never there.
+  // A slot is faulty if its record is unreadable or was not included.
   std::map<uint64_t, Slot> slots;
   std::map<MemberId, Seen> seen;
 };
-// The size and copies of a frame, from its first sector's payload; 0 if that
-// is no header.
+// Reads a frame's payload size and number of copies from the payload of its
+// first sector. Returns 0 if that holds no header.
 uint64_t PayloadBytesOf(absl::string_view first, int* copies);
-// Records of positions below `settled` are not looked at.
+// Parses a payload, skipping the records of positions below `settled`.
 ParsedFrame ParsePayload(const PartialPayload& payload, uint64_t settled);
 
 }  // namespace quorate::log

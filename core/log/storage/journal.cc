@@ -17,13 +17,14 @@ namespace {
 // is written.
 constexpr uint64_t kAllocationBytes = 4 << 20;
 constexpr uint64_t kAheadBytes = 3 << 20;
-// Votes with more than that are split.
+// A write of more bytes than this is split into several frames.
 constexpr uint64_t kMaxFrameBytes = 4 << 20;
 constexpr size_t kMaxFrameVotes = 4096;
-// At the end of a file, for truncations, and for what Recycle carries over.
+// Space is reserved at the end of each file for truncations, and for the
+// identifiers that Recycle carries over.
 constexpr uint64_t kTruncationBytes = 128 << 10;
 constexpr uint64_t kCarryBytes = 2 << 20;
-// The number of a frame: the life of the process, and a counter.
+// A frame's number consists of the process' incarnation and a counter.
 constexpr int kCounterBits = 40;
 constexpr uint64_t kTolerantReadBytes = 4096;
 
@@ -31,7 +32,7 @@ uint64_t RoundDown(uint64_t value, uint64_t unit) {
   return value / unit * unit;
 }
 
-// The vote with the highest ballot, and of those one that is whole.
+// Keeps the vote with the highest ballot, preferring an intact copy.
 void Keep(uint64_t position, Slot slot, std::map<uint64_t, Slot>* slots) {
   auto [kept, is_new] = slots->emplace(position, slot);
   if (!is_new && (kept->second.ballot < slot.ballot ||
@@ -70,7 +71,7 @@ struct Journal::Frame {
   uint64_t begin = 0;  // on disk
   uint64_t end = 0;
   bool complete = false;  // Each sector is there, in one of the copies.
-  bool perfect = false;   // In all of them.
+  bool perfect = false;   // Each sector is there in all copies.
   // A sector was written, and is not readable any more.
   bool damaged = false;
   PartialPayload payload;
@@ -147,7 +148,7 @@ absl::Status Journal::ReadSectors(int file, const Options& options,
   return absl::OkStatus();
 }
 
-// Each sector from whichever copy has it.
+// Takes each sector from whichever copy has it.
 Journal::Frame Journal::Assemble(const Scan& scan, uint64_t number,
                                  uint64_t settled) const {
   const Group& group = scan.groups.at(number);
@@ -201,17 +202,17 @@ Journal::Frame Journal::Assemble(const Scan& scan, uint64_t number,
   return frame;
 }
 
-// From the last frame that may have been answered back to the first that
-// matters.
+// Follows the frames from the last one that may have been acknowledged back to
+// the first one that is still needed.
 std::vector<Journal::Frame> Journal::FollowChain(const Scan& scan,
                                                  const Options& options,
-                                                 bool* blind) {
+                                                 bool* lost_votes) {
   std::vector<Frame> chain;
   const auto& groups = scan.groups;
   if (groups.empty()) return chain;
   uint64_t number = groups.rbegin()->first;
-  FrameHeader above;    // of the frame after this one
-  bool proven = false;  // Something that came after it was written.
+  FrameHeader above;    // The header of the frame after this one.
+  bool proven = false;  // True if a later frame was written.
   while (number > 0 && number >= options.from) {
     proven |= number <= options.upto;
     std::optional<Frame> frame;
@@ -226,7 +227,7 @@ std::vector<Journal::Frame> Journal::FollowChain(const Scan& scan,
                number > options.blind_through) {
       LOG(ERROR) << "the journal in " << options.directory
                  << " has lost a write of votes, number " << number;
-      *blind = true;
+      *lost_votes = true;
     }
     proven = true;
     auto lower = groups.lower_bound(number);
@@ -293,7 +294,7 @@ absl::Status Journal::Begin(const std::map<uint64_t, Slot>& faulty) {
   }
   torn_.clear();
   repairs_.clear();
-  // Now, and not while somebody waits for a vote.
+  // Allocate now, so that no vote has to wait for it.
   for (int file : {active_, 1 - active_}) {
     absl::Status extended = Extend(file, segment_bytes_);
     if (!extended.ok() && !absl::IsResourceExhausted(extended)) return extended;
@@ -348,8 +349,8 @@ uint64_t Journal::Room(Use use) const {
   };
   uint64_t room = left(EndOf(active_), offset_);
   if (!full_) room = std::max(room, left(EndOf(1 - active_), 0));
-  // A small frame twice; or sectors with their trailers, identifiers (of small
-  // entries they are more than these), and what frames leave unused.
+  // A small frame is written twice. A large one adds sector trailers,
+  // identifiers (which outweigh small entries) and the unused ends of frames.
   const uint64_t overhead =
       std::max(3 * small_bytes_, std::min(kCarryBytes, segment_bytes_ / 8));
   return room > overhead ? (room - overhead) / 16 * 15 : 0;
@@ -377,7 +378,8 @@ absl::Status Journal::Extend(int file, uint64_t end) {
   return absl::OkStatus();
 }
 
-// What Begin found no space for. That there is none is told by the room.
+// Allocates the space that Begin could not get. If there is still none, Room
+// reflects that.
 absl::Status Journal::ExtendAhead() {
   absl::Status status = Extend(active_, offset_ + kAheadBytes);
   if (status.ok() && !full_ && offset_ + kAheadBytes > segment_bytes_) {
@@ -489,7 +491,7 @@ absl::Status Journal::WriteFrame(const FrameHeader& header,
   return absl::OkStatus();
 }
 
-// Taking turns.
+// Switching files.
 
 absl::Status Journal::Prepare(uint64_t settled,
                               const std::map<uint64_t, Slot>& unsettled) {
@@ -506,7 +508,7 @@ absl::Status Journal::Prepare(uint64_t settled,
   }
   const uint64_t bytes = FrameBytes(PayloadBytes(unsettled, false, 0)) * 2;
   Head head{active_, offset_, full_};
-  // The reserve for it holds more than an acceptor keeps.
+  // The space reserved for this exceeds what an acceptor can keep.
   if (!Place(bytes, Use::kCarriedOver, &head)) return absl::OkStatus();
   for (const auto& [position, slot] : unsettled) {
     votes_[active_].emplace_back(position, slot.ballot);

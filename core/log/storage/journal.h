@@ -1,20 +1,20 @@
-// The journal: what a replica has voted for, in the order of its votes, so that
-// a vote costs one sync.
+// The journal stores a replica's votes in the order in which they were cast, so
+// that a vote costs one sync.
 //
-// Two files take turns. Each is a sequence of frames in space that was
-// preallocated, by writing zeros, so that no sync on the way of a vote has to
-// wait for the file system's own journal.
+// Two files are used in turn. Each is a sequence of frames in space that was
+// preallocated by writing zeros, so that a vote's sync never waits for the file
+// system's own journal.
 //
 // A small frame is written twice, and synced once: either copy is enough. A
 // large one is written once, and when it is durable a small one with its
-// identifiers follows; only then is the vote durable. So a record that is lost
-// leaves its identifier: it is reported as faulty, and never as if nothing had
-// been accepted. What a crash has torn, on the other hand, was never answered,
-// and counts as nothing.
+// identifiers follows; only then is the vote durable. A lost record therefore
+// leaves its identifier, and is reported as faulty, never as if nothing had
+// been accepted. A frame that a crash has torn was never acknowledged, and is
+// ignored.
 //
-// Invariant: a frame is begun only when the one before it is durable. So any
-// sector of a later frame proves an earlier one, and each frame names the one
-// before.
+// Invariant: a frame is started only when the previous one is durable. Any
+// sector of a later frame therefore proves that the earlier frame was durable,
+// and each frame names its predecessor.
 
 #ifndef QUORATE_CORE_LOG_STORAGE_JOURNAL_H_
 #define QUORATE_CORE_LOG_STORAGE_JOURNAL_H_
@@ -34,30 +34,32 @@
 
 namespace quorate::log {
 
-// Whether a truncation is among these votes, for which something is kept back.
+// Returns whether the votes include a truncation, for which space is reserved.
 bool MakesRoom(const std::map<uint64_t, Slot>& accepted);
 
 class Journal {
  public:
-  // Up to such a payload a frame is written twice: on the disks that were
-  // measured, a second sync costs more than the bytes. Of a small file less.
+  // A frame with a payload up to this size is written twice: on the disks that
+  // were measured, a second sync costs more than the extra bytes. The limit is
+  // lower for small files.
   static constexpr uint64_t kSmallBytes = 256 << 10;
 
-  // What the superblock knows of it.
+  // The journal's parameters, as recorded in the superblock.
   struct Options {
     std::string directory;
-    MemberId member;  // whose journal it is
+    MemberId member;  // The journal's owner.
     uint64_t segment_bytes = 0;
-    uint64_t incarnation = 0;  // Frames of different lives differ by it.
-    // Frames with lower numbers do not matter any more.
+    uint64_t incarnation = 0;  // Distinguishes the frames of different runs.
+    // Frames with lower numbers are obsolete.
     uint64_t from = 0;
-    // A frame with this number was durable; 0: maybe none.
+    // The frame with this number is known to have been durable; 0 if none is.
     uint64_t upto = 0;
-    // Votes that were lost without a trace up to here are accounted for.
+    // Votes lost without a trace in frames up to this number are already
+    // accounted for.
     uint64_t blind_through = 0;
-    // Of positions below it only the identifiers are looked at.
+    // For positions below this one, only the identifiers are read.
     uint64_t settled = 0;
-    // What cannot be read counts as damaged, instead of as an error.
+    // If set, a read error counts as damage instead of failing.
     bool tolerant = false;
   };
 
@@ -67,7 +69,7 @@ class Journal {
     // identifier is left.
     std::map<uint64_t, Slot> slots;
     std::map<MemberId, Seen> seen;
-    // Votes were lost without their identifiers.
+    // True if votes were lost together with their identifiers.
     bool blind = false;
   };
 
@@ -76,33 +78,35 @@ class Journal {
                                                        const Options& options,
                                                        Contents* contents);
 
-  // Before the first Append: makes durable what was found, takes away what was
-  // torn, and keeps the identifiers of what is faulty, while there is room.
+  // Must precede the first Append. Makes the recovered frames durable, erases
+  // torn ones, and stores the identifiers of `faulty` as far as there is room.
   absl::Status Begin(const std::map<uint64_t, Slot>& faulty);
 
-  // Durable when OK. ResourceExhausted, with nothing written, when there is no
-  // room; after another error nothing is known.
+  // The votes are durable if this returns OK. Returns ResourceExhausted, with
+  // nothing written, if there is no room. After any other error the journal's
+  // state is unknown.
   absl::Status Append(const std::map<uint64_t, Slot>& accepted,
                       const std::map<MemberId, Seen>& seen);
 
-  // The other file is full, and waits for Recycle.
+  // True if the inactive file is full and waits for Recycle.
   bool wants_recycle() const { return full_; }
-  // Bytes of entries that fit without it, in one Append: of any, and of those
-  // that make room.
+  // The bytes of entries that one Append can take before Recycle: for any
+  // votes, and for votes that include a truncation.
   uint64_t free_bytes() const;
   uint64_t truncation_bytes() const;
 
-  // All votes below `settled` are durable elsewhere, and so are `unsettled`.
-  // Keeps the identifiers of those, durably, if that is all that the full file
-  // holds: votes may have come since `unsettled` was made.
+  // Prepares Recycle, given that all votes below `settled` and those in
+  // `unsettled` are durable elsewhere. Durably stores the identifiers of
+  // `unsettled`, provided that the full file holds no other votes; more may
+  // have arrived since `unsettled` was collected.
   absl::Status Prepare(uint64_t settled,
                        const std::map<uint64_t, Slot>& unsettled);
-  // The full file may be written again, if Prepare found so. Requires that
-  // from() is durable.
+  // Frees the full file for reuse if Prepare allowed that. The value of from()
+  // must be durable first.
   void Recycle();
 
-  // For Options of the next Open: the first frame that matters, and the last
-  // one.
+  // The first frame that is still needed and the last frame, for the Options of
+  // the next Open.
   uint64_t from() const { return prepared_ ? first_[active_] : oldest(); }
   uint64_t upto() const { return last_; }
   // The first frame in the file that is being written.
@@ -117,7 +121,7 @@ class Journal {
   struct Head {
     int active = 0;
     uint64_t offset = 0;
-    bool full = false;  // The other file is.
+    bool full = false;  // True if the inactive file is full.
   };
 
   Journal(io::Disk& disk, const Options& options);
@@ -129,7 +133,7 @@ class Journal {
   absl::Status ReadSectors(int file, const Options& options, Scan* scan);
   Frame Assemble(const Scan& scan, uint64_t number, uint64_t settled) const;
   std::vector<Frame> FollowChain(const Scan& scan, const Options& options,
-                                 bool* blind);
+                                 bool* lost_votes);
   void TakeOver(std::vector<Frame> chain, const Options& options,
                 Contents* contents);
 
@@ -152,20 +156,20 @@ class Journal {
   const uint64_t small_bytes_;
   std::unique_ptr<io::File> files_[2];
   uint64_t allocated_[2] = {0, 0};
-  // No space could be had for more.
+  // True if the disk had no space to extend a file.
   bool disk_full_ = false;
-  uint64_t first_[2] = {0, 0};  // the number of the first frame in each
-  // The votes in each, for Prepare.
+  uint64_t first_[2] = {0, 0};  // The number of each file's first frame.
+  // The votes in each file, for Prepare.
   std::vector<std::pair<uint64_t, Ballot>> votes_[2];
   int active_ = 0;
-  uint64_t offset_ = 0;  // in the active one
-  bool full_ = false;    // The other one is.
+  uint64_t offset_ = 0;  // The write offset in the active file.
+  bool full_ = false;    // True if the inactive file is full.
   bool prepared_ = false;
-  uint64_t next_;             // number of the next frame
-  uint64_t last_ = 0;         // of the last durable one
-  uint64_t before_last_ = 0;  // and of the one before
-  // Begin's: what was torn, as offsets in a file; frames to be written again;
-  // the identifiers of a large frame at the end.
+  uint64_t next_;             // The number of the next frame.
+  uint64_t last_ = 0;         // The number of the last durable frame.
+  uint64_t before_last_ = 0;  // The number of the durable frame before that.
+  // The work that Open leaves for Begin: torn extents to erase, frames to
+  // rewrite, and the identifiers of a large frame at the end.
   struct Extent {
     int file;
     uint64_t begin;

@@ -16,11 +16,11 @@ namespace quorate::log {
 namespace {
 
 constexpr size_t kWriteBufferBytes = 64 << 10;
-// Of a table: two places of blocks, as varints, padded; and a number.
+// A table's footer has two block handles as padded varints, and a magic number.
 constexpr uint64_t kFooterBytes = 48;
 constexpr uint64_t kTableMagic = 0xdb4775248b80fb57;
 
-std::optional<uint64_t> TakeVarint(absl::string_view* in) {
+std::optional<uint64_t> TakeVarint64(absl::string_view* in) {
   uint64_t value = 0;
   for (int shift = 0; shift <= 63 && !in->empty(); shift += 7) {
     const auto byte = static_cast<unsigned char>(in->front());
@@ -31,16 +31,16 @@ std::optional<uint64_t> TakeVarint(absl::string_view* in) {
   return std::nullopt;
 }
 
-// The one part of a table without a checksum. LevelDB would believe it, and
-// allocate whatever size it names.
+// The footer is the only part of a table without a checksum. LevelDB would
+// trust it, and allocate whatever size it names.
 bool IsFooter(absl::string_view footer, uint64_t file_bytes) {
   if (footer.size() != kFooterBytes ||
       GetFixed(footer, kFooterBytes - 8, 8) != kTableMagic) {
     return false;
   }
   for (int block = 0; block < 2; ++block) {
-    const std::optional<uint64_t> offset = TakeVarint(&footer);
-    const std::optional<uint64_t> size = TakeVarint(&footer);
+    const std::optional<uint64_t> offset = TakeVarint64(&footer);
+    const std::optional<uint64_t> size = TakeVarint64(&footer);
     if (!offset || !size || *offset > file_bytes ||
         *size > file_bytes - *offset) {
       return false;
@@ -186,7 +186,7 @@ absl::Status LevelDbEnv::Errors::Take() {
 absl::Status LevelDbEnv::Full() const { return errors_.full(); }
 
 absl::Status LevelDbEnv::Take(const leveldb::Status& status) {
-  // What has failed behind the back of a call that succeeded fails the next.
+  // A disk error during a call that succeeded is reported by the next failure.
   if (status.ok()) return absl::OkStatus();
   absl::Status disk = errors_.Take();
   // Damage, or a file that is missing, has nothing to do with space.
@@ -298,7 +298,8 @@ leveldb::Status LevelDbEnv::GetFileSize(const std::string& path,
 leveldb::Status LevelDbEnv::RenameFile(const std::string& from,
                                        const std::string& to) {
   absl::Status status = disk_.Rename(from, to);
-  // From here on there may be references, whether it is durable or not.
+  // From now on the new files may be referenced, even if the rename is not
+  // durable.
   if (status.ok() && absl::EndsWith(to, "/CURRENT")) made_.clear();
   if (status.ok()) status = disk_.SyncDirectory(ParentOf(to));
   return Report(status);

@@ -1,8 +1,8 @@
 // LevelDB over io::Disk, on one thread, in production and in the simulator.
 //
-// LevelDB wants a background thread for compactions. Here Schedule only
-// queues them; whoever uses the database drains the queue after each operation
-// and before closing, so that LevelDB never waits for one:
+// LevelDB wants a background thread for compactions. Here Schedule only queues
+// them. The database's user drains the queue after each operation and before
+// closing, so that LevelDB never waits for one:
 //
 //   LevelDbEnv env(disk);
 //   options.env = &env;
@@ -22,14 +22,14 @@
 
 namespace quorate::log {
 
-// In the message of an error that a full disk has caused.
+// Marks the message of an error that a full disk caused.
 inline constexpr char kDiskFullMark[] = "disk full: ";
 
-// New files, and new names of files, are durable when they are synced: where
-// LevelDB leaves that to the file system, the directory is synced with them.
+// New and renamed files are durable once they are synced: where LevelDB relies
+// on the file system for that, this class also syncs the directory.
 class LevelDbEnv final : public leveldb::Env {
  public:
-  // Remembers the first error of the disk, and that it was full.
+  // Records the first disk error, and whether the disk was full.
   class Errors {
    public:
     leveldb::Status Report(const absl::Status& status);
@@ -43,23 +43,23 @@ class LevelDbEnv final : public leveldb::Env {
 
   explicit LevelDbEnv(io::Disk& disk) : disk_(disk) {}
 
-  // Before a database is opened.
+  // Must be called before a database is opened.
   void Begin();
-  // After an Open that failed: nothing refers to the files that it has made,
-  // and they would fill the disk further with each attempt.
+  // Removes the files that a failed Open created. Nothing refers to them, and
+  // each attempt would fill the disk further.
   void RemoveMade();
-  // Runs the compactions that were asked for, and those they ask for.
+  // Runs the scheduled compactions, including those that they schedule.
   void Drain();
   // Whether Drain has anything to run.
   bool has_scheduled() const { return !scheduled_.empty(); }
 
-  // ResourceExhausted from the time on when the disk was full, until Begin.
-  // What LevelDB would write behind a write that was cut short nobody could
-  // read.
+  // Returns ResourceExhausted from the moment the disk was full until the next
+  // Begin. Anything that LevelDB appended after a short write would be
+  // unreadable.
   absl::Status Full() const;
 
-  // The result of an operation of LevelDB: an error of the disk since the last
-  // call as the disk told it, any other one as DataLoss.
+  // Converts the result of a LevelDB operation. A disk error since the last
+  // call is returned unchanged; any other error becomes DataLoss.
   absl::Status Take(const leveldb::Status& status);
 
   leveldb::Status NewSequentialFile(const std::string& path,

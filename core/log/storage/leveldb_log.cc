@@ -11,7 +11,7 @@
 namespace quorate::log {
 namespace {
 
-constexpr size_t kBlockBytes = 32 << 10;
+constexpr size_t kLogBlockBytes = 32 << 10;
 // checksum, size, type.
 constexpr size_t kFragmentHeaderBytes = 4 + 2 + 1;
 enum FragmentType { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
@@ -25,7 +25,7 @@ uint32_t Masked(uint32_t sum) {
   return ((sum >> 15) | (sum << 17)) + 0xa282ead8u;
 }
 
-std::optional<uint32_t> TakeVarint(absl::string_view* in) {
+std::optional<uint32_t> TakeVarint32(absl::string_view* in) {
   uint32_t value = 0;
   for (int shift = 0; shift <= 28 && !in->empty(); shift += 7) {
     const auto byte = static_cast<unsigned char>(in->front());
@@ -37,7 +37,7 @@ std::optional<uint32_t> TakeVarint(absl::string_view* in) {
 }
 
 std::optional<absl::string_view> TakeString(absl::string_view* in) {
-  const std::optional<uint32_t> size = TakeVarint(in);
+  const std::optional<uint32_t> size = TakeVarint32(in);
   if (!size || in->size() < *size) return std::nullopt;
   const absl::string_view taken = in->substr(0, *size);
   in->remove_prefix(*size);
@@ -89,8 +89,8 @@ class BatchReader {
 void ForEachPut(absl::string_view log, const OnPut& on_put) {
   BatchReader reader(on_put);
   for (; !log.empty();
-       log.remove_prefix(std::min<size_t>(kBlockBytes, log.size()))) {
-    absl::string_view block = log.substr(0, kBlockBytes);
+       log.remove_prefix(std::min<size_t>(kLogBlockBytes, log.size()))) {
+    absl::string_view block = log.substr(0, kLogBlockBytes);
     while (block.size() >= kFragmentHeaderBytes) {
       const uint64_t size = GetFixed(block, 4, 2);
       const int type = static_cast<unsigned char>(block[6]);

@@ -1,5 +1,5 @@
-// LevelDB's write-ahead log, read without LevelDB: its own repair takes the
-// records of a log unchecked.
+// Reads LevelDB's write-ahead log without LevelDB, whose own repair does not
+// verify the log's records.
 //
 // The format is documented: blocks of 32 KiB hold fragments, each with a
 // checksum; a batch is one fragment or several, and holds insertions.
@@ -16,8 +16,8 @@ namespace quorate::log {
 using OnPut =
     std::function<void(absl::string_view key, absl::string_view value)>;
 
-// Tells of each insertion in the whole batches of `log`, in their order. What
-// is damaged is left out, up to the end of its block.
+// Calls `on_put` for each insertion in the intact batches of `log`, in order.
+// Damaged data is skipped up to the end of its block.
 void ForEachPut(absl::string_view log, const OnPut& on_put);
 
 }  // namespace quorate::log

@@ -80,8 +80,8 @@ void Persistence::Open(OnOpened done) {
       });
 }
 
-// Votes could be taken without the records; but LevelDB does not open without
-// a write, and what is on disk is told as a whole.
+// The replica could vote without the records, but LevelDB cannot open without
+// writing, and the recovered state is reported as a whole.
 void Persistence::AwaitSpace(const absl::Status& status, OnOpened done) {
   if (!std::exchange(disk_full_, true)) {
     LOG(ERROR) << "the disk of the log in " << options_.directory
@@ -192,7 +192,7 @@ void Persistence::Absorb(std::vector<LearnedEntry> entries) {
       environment_.clock().RunAfter(kGatherTime, [this] { StoreGathered(); });
 }
 
-// Nobody waits for it: one write for many is less work for the machine.
+// No caller waits for these entries, so they are batched into one write.
 void Persistence::StoreGathered() {
   gather_timer_.Cancel();
   if (gathered_.empty()) return;
@@ -205,8 +205,9 @@ void Persistence::StoreGathered() {
       [this, status, bytes] {
         backlog_bytes_ -= bytes;
         OnRecordsStatus(*status);
-        // A journal with more votes than it can carry over has room again only
-        // when they are learned, and takes no write that would ask for it.
+        // A journal with more votes than it can carry over regains room only
+        // when they are learned. It accepts no write that would trigger that
+        // checkpoint.
         const bool makes_room =
             room_.wants_checkpoint && listener_->SettledUpto() > stored_upto_;
         if (makes_room || absorbed_bytes_ >= kCheckpointBytes) Checkpoint();
@@ -225,8 +226,9 @@ void Persistence::Checkpoint() {
   auto work = std::make_shared<Work>();
   const uint64_t settled = listener_->SettledUpto();
   work->unsettled = listener_->Unsettled();
-  // Votes that wait to be written are among them: their promise comes first
-  // here, too. Without it the next life takes its superblock for an old one.
+  // These include votes that are not written yet, and their promise must be
+  // durable first here too. Otherwise the next incarnation would conclude that
+  // its superblock was rolled back.
   for (const auto& [position, slot] : work->unsettled) {
     work->promise.promised =
         std::max(work->promise.promised, std::optional(slot.ballot));
@@ -235,7 +237,7 @@ void Persistence::Checkpoint() {
   const uint64_t begun = writes_begun_;
   const auto store = [this, work, settled, absorbed, begun] {
     if (!work->status.ok()) return Fail(work->status);
-    if (disk_full_) {  // Whoever finds space begins another one.
+    if (disk_full_) {  // Another one begins when there is space again.
       checkpointing_ = false;
       return;
     }
@@ -280,18 +282,19 @@ void Persistence::OnCheckpoint(uint64_t settled,
         ++checkpoints_;
         stored_upto_ = std::max(stored_upto_, settled);
         room_ = work->room;
-        // Whoever waited for room is told as for a write.
+        // Wake a writer that waits for room, as a finished write would.
         listener_->OnDurable({});
-        // Votes that came meanwhile kept the full segment. If they have filled
-        // the other one, no write will ask for the next checkpoint. Nor
-        // will what was learned and stored meanwhile.
+        // Votes that arrived in the meantime kept the full segment from being
+        // recycled. If they have filled the other one, no write will trigger
+        // the next checkpoint, and neither will entries that were learned and
+        // stored meanwhile.
         const bool outdated =
             writes_begun_ != begun || listener_->SettledUpto() > settled;
         if (room_.wants_checkpoint && outdated && !busy_) Checkpoint();
       });
 }
 
-// A full disk is waited for; any other error means that nothing is known.
+// Waits out a full disk. After any other error the disk's state is unknown.
 void Persistence::OnRecordsStatus(const absl::Status& status) {
   if (status.ok()) return;
   if (!absl::IsResourceExhausted(status)) return Fail(status);

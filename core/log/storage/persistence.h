@@ -1,5 +1,6 @@
-// A replica's storage, off the event loop: votes on one lane, entries on
-// another, and the checkpoints that let the journal start over.
+// Runs a replica's Storage off the event loop, with one work queue for votes
+// and another for entries, and takes the checkpoints that let the journal reuse
+// its files.
 
 #ifndef QUORATE_CORE_LOG_STORAGE_PERSISTENCE_H_
 #define QUORATE_CORE_LOG_STORAGE_PERSISTENCE_H_
@@ -24,12 +25,13 @@ class Persistence {
     virtual ~Listener() = default;
     // This write is on disk.
     virtual void OnDurable(const DurableWrite& write) = 0;
-    // Nothing can be relied on any more: the process ends.
+    // The disk's state is unknown, and the process must exit.
     virtual void OnDiskFailed(const absl::Status& status) = 0;
-    // No entry can be stored; or again.
+    // The disk has become too full to store entries, or has space again.
     virtual void OnDiskFull(bool full) = 0;
-    // What a checkpoint has to keep beside the learned entries, and up to
-    // where those are without a gap. Everything learned below was absorbed.
+    // These return the votes that a checkpoint must keep besides the learned
+    // entries, and the end of the gapless learned prefix. All entries in that
+    // prefix must have been passed to Absorb.
     virtual std::map<uint64_t, Slot> Unsettled() = 0;
     virtual uint64_t SettledUpto() = 0;
   };
@@ -43,43 +45,43 @@ class Persistence {
               Listener* listener);
   ~Persistence();
 
-  // Once, before everything else. Without space to open in it waits for some,
-  // and OnDiskFull tells.
+  // Must be called once, before any other method. If the disk is too full to
+  // open, it calls OnDiskFull and waits for space.
   void Open(OnOpened done);
   // Kept up to date by SetIdentity; requires that Open has succeeded.
   const SuperblockProto& identity() const { return identity_; }
 
-  // Whether this write may be given now, with entries of that many bytes: none
-  // is under way, and the journal has room.
+  // Returns whether `write`, whose entries have `bytes` bytes, may start now:
+  // no write is in progress, and the journal has room.
   bool CanWrite(const DurableWrite& write, uint64_t bytes) const;
-  // Whether what was seen of others may travel along: the journal has room for
-  // more than truncations.
+  // Returns whether a write may include peer history, because the journal has
+  // room for more than truncations.
   bool CanNote() const { return room_.free_bytes > 0; }
   // Requires CanWrite. OnDurable follows.
   void Write(DurableWrite write);
 
-  // Nothing else is written meanwhile.
+  // Stores the identity. No other write runs in the meantime.
   void SetIdentity(SuperblockProto identity, std::function<void()> done);
-  // The base first, then the space of the records below.
+  // Stores the base, then frees the space of the records below it.
   void Truncate(Base base);
 
-  // Stored in the background; read-your-writes holds.
+  // Stores learned entries in the background. Later reads see them.
   void Absorb(std::vector<LearnedEntry> entries);
-  // Learned entries of [position, end); the first up to that many bytes.
+  // Reads learned entries from the start of [position, end), up to `max_bytes`.
   void Read(uint64_t position, uint64_t end, size_t max_bytes, OnRead done);
   void Scrub(uint64_t position, uint64_t end, size_t max_bytes,
              OnScrubbed done);
 
-  // Makes what was absorbed durable; nothing while the disk is full.
+  // Makes the absorbed entries durable. Does nothing while the disk is full.
   void Checkpoint();
-  // Everything below was learned when a checkpoint began that is over, or in
-  // an earlier life: a loss of power leaves it.
+  // Every position below this one survives a power loss: it was learned before
+  // a completed checkpoint began, or in an earlier incarnation.
   uint64_t stored_upto() const { return stored_upto_; }
 
-  // Bytes absorbed and not yet stored: who fetches entries waits for them.
+  // The bytes absorbed but not yet stored. Catch-up waits for this backlog.
   uint64_t backlog_bytes() const { return backlog_bytes_; }
   bool disk_full() const { return disk_full_; }
-  // In memory until they are stored durably.
+  // The bytes of entries that are kept in memory until they are durable.
   uint64_t absorbed_bytes() const { return absorbed_bytes_; }
   uint64_t checkpoints() const { return checkpoints_; }
   uint64_t writes() const { return writes_; }
@@ -99,22 +101,22 @@ class Persistence {
   const Storage::Options options_;
   Listener* const listener_;
 
-  // Of the lanes, once opened: each touches its own half.
+  // Once it is open, only the work queues use it, each its own half.
   std::unique_ptr<Storage> storage_;
   SuperblockProto identity_;
   Storage::JournalRoom room_;
-  bool busy_ = false;  // A write, or the identity.
+  bool busy_ = false;  // True during a Write or a SetIdentity.
   bool failed_ = false;
   bool checkpointing_ = false;
   uint64_t base_ = 0;
   uint64_t stored_upto_ = 0;
   bool disk_full_ = false;
-  // Absorbed since the last checkpoint: to be absorbed again if the records
-  // have to be opened anew.
+  // The entries absorbed since the last checkpoint. They are absorbed again if
+  // the records must be reopened.
   std::vector<LearnedEntry> absorbed_;
   uint64_t absorbed_bytes_ = 0;
   uint64_t backlog_bytes_ = 0;
-  // Absorbed and not given to the lane yet.
+  // Absorbed entries that were not passed to the work queue yet.
   std::vector<LearnedEntry> gathered_;
   uint64_t gathered_bytes_ = 0;
   io::Timer gather_timer_;
@@ -122,7 +124,8 @@ class Persistence {
   uint64_t writes_ = 0;
   uint64_t writes_begun_ = 0;
   io::Timer retry_;
-  // Last: destroyed first, so that no work outlives what it touches.
+  // These are declared last so that they are destroyed first, and no work
+  // outlives the data that it uses.
   std::unique_ptr<io::WorkQueue> records_;
   std::unique_ptr<io::WorkQueue> journal_;
 };

@@ -24,17 +24,17 @@ namespace {
 constexpr size_t kKeyBytes = 8;
 constexpr size_t kIdBytes = 16;
 // checksum, state, cluster, position, round, member.
-constexpr size_t kHeaderBytes = 4 + 1 + kIdBytes + 8 + 8 + kIdBytes;
-constexpr size_t kWriteBufferBytes = 8 << 20;
-constexpr size_t kBlockBytes = 32 << 10;
+constexpr size_t kRecordHeaderBytes = 4 + 1 + kIdBytes + 8 + 8 + kIdBytes;
+constexpr size_t kMemtableBytes = 8 << 20;
+constexpr size_t kTableBlockBytes = 32 << 10;
 constexpr size_t kCopyBatchBytes = 1 << 20;
 // Truncated records are worth a rewrite when they are this much, and more than
 // what is left.
 constexpr uint64_t kWorthRewriting = 4 << 20;
 constexpr size_t kMaxDamagedPerScrub = 1024;
 
-// Beside the records: a copy that is not complete; what was replaced by a
-// complete one; what was found damaged.
+// The suffixes of sibling directories: an incomplete copy, the records that a
+// complete copy has replaced, and records that were found damaged.
 constexpr char kNew[] = ".new";
 constexpr char kOld[] = ".old";
 constexpr char kDamaged[] = ".damaged";
@@ -56,13 +56,13 @@ uint64_t PositionOf(const leveldb::Slice& key) {
   return position;
 }
 
-void PutId(const std::string& id, std::string* out) {
+void PutRecordId(const std::string& id, std::string* out) {
   const size_t size = std::min(id.size(), kIdBytes);
   out->append(id, 0, size);
   out->append(kIdBytes - size, '\0');
 }
 
-void PutEntry(const EntryProto& entry, std::string* out) {
+void PutRecordEntry(const EntryProto& entry, std::string* out) {
   out->push_back(static_cast<char>(entry.type()));
   PutFixed(static_cast<uint64_t>(entry.payload_size()), 4, out);
   for (const std::string& payload : entry.payload()) {
@@ -71,7 +71,7 @@ void PutEntry(const EntryProto& entry, std::string* out) {
   }
 }
 
-Entry GetEntry(absl::string_view bytes) {
+Entry GetRecordEntry(absl::string_view bytes) {
   if (bytes.size() < 5 || !EntryType_IsValid(bytes[0])) return nullptr;
   auto entry = std::make_shared<EntryProto>();
   entry->set_type(static_cast<EntryType>(bytes[0]));
@@ -94,12 +94,12 @@ void EncodeRecord(const std::string& cluster_id, uint64_t position,
                   std::string* out) {
   out->assign(4, '\0');
   out->push_back(static_cast<char>(state));
-  PutId(cluster_id, out);
+  PutRecordId(cluster_id, out);
   PutFixed(position, 8, out);
   PutFixed(ballot.round, 8, out);
-  PutId(ballot.member, out);
+  PutRecordId(ballot.member, out);
   if (entry != nullptr) {
-    PutEntry(*entry, out);
+    PutRecordEntry(*entry, out);
   } else {
     out->append(hash.data(), hash.size());
   }
@@ -108,13 +108,15 @@ void EncodeRecord(const std::string& cluster_id, uint64_t position,
   memcpy(&(*out)[0], checksum.data(), 4);
 }
 
-// Whether it is whole, of this cluster, and of this very position.
+// Returns whether the record is intact and belongs to this cluster and
+// position.
 bool IsWhole(const leveldb::Slice& key, const leveldb::Slice& value,
              const std::string& cluster_id) {
-  if (key.size() != kKeyBytes || value.size() < kHeaderBytes) return false;
+  if (key.size() != kKeyBytes || value.size() < kRecordHeaderBytes)
+    return false;
   const absl::string_view bytes(value.data(), value.size());
   std::string cluster;
-  PutId(cluster_id, &cluster);
+  PutRecordId(cluster_id, &cluster);
   return Crc32c(bytes.substr(4)) == GetFixed(bytes, 0, 4) &&
          bytes.substr(5, kIdBytes) == cluster &&
          GetFixed(bytes, 5 + kIdBytes, 8) == PositionOf(key);
@@ -125,7 +127,8 @@ Slot::State StateOf(const leveldb::Slice& value) {
 }
 
 Entry EntryOf(const leveldb::Slice& value) {
-  return GetEntry({value.data() + kHeaderBytes, value.size() - kHeaderBytes});
+  return GetRecordEntry(
+      {value.data() + kRecordHeaderBytes, value.size() - kRecordHeaderBytes});
 }
 
 // Requires IsWhole.
@@ -138,7 +141,7 @@ std::optional<Slot> DecodeRecord(const leveldb::Slice& value) {
     slot.ballot.member = std::string(bytes.substr(21 + kIdBytes, kIdBytes));
   }
   if (slot.state == Slot::State::kFaulty) {
-    slot.hash = std::string(bytes.substr(kHeaderBytes));
+    slot.hash = std::string(bytes.substr(kRecordHeaderBytes));
     return slot;
   }
   slot.entry = EntryOf(value);
@@ -147,7 +150,7 @@ std::optional<Slot> DecodeRecord(const leveldb::Slice& value) {
   return slot;
 }
 
-// Of two whole records of a position.
+// Compares two intact records of one position.
 bool IsBetter(const leveldb::Slice& record, const leveldb::Slice& other) {
   const bool learned = StateOf(record) == Slot::State::kLearned;
   if (learned != (StateOf(other) == Slot::State::kLearned)) return learned;
@@ -167,13 +170,13 @@ void AddHole(uint64_t begin, uint64_t end,
 leveldb::Options OptionsOf(LevelDbEnv* env) {
   leveldb::Options options;
   options.env = env;
-  // Blocks that are not checked have LevelDB abort. It refuses to open then,
-  // and what is readable is salvaged.
+  // LevelDB can abort on a damaged block that it has not verified. With this
+  // option it refuses to open instead, and the readable records are salvaged.
   options.paranoid_checks = true;
   options.compression = leveldb::kNoCompression;
-  options.write_buffer_size = kWriteBufferBytes;
-  options.max_file_size = kWriteBufferBytes;
-  options.block_size = kBlockBytes;
+  options.write_buffer_size = kMemtableBytes;
+  options.max_file_size = kMemtableBytes;
+  options.block_size = kTableBlockBytes;
   return options;
 }
 
@@ -271,7 +274,7 @@ absl::Status Records::Open() {
   if (!*there) {
     auto old = Exists(path_ + kOld);
     if (!old.ok()) return old.status();
-    // New, or a salvage was cut short, or a rewrite was.
+    // The database is new, or a salvage or a rewrite was interrupted.
     if (!*old) return Salvage();
     RETURN_IF_ERROR(Move(path_ + kOld, path_));
   }
@@ -303,9 +306,9 @@ absl::Status Records::Salvage() {
   return built.ok() ? OpenDb() : built;
 }
 
-// A complete and durable copy, that is not in its place yet, of the records of
-// `source` in [begin, end), if there is one, and of what can be read in the
-// directory `damaged`.
+// Builds a complete, durable copy under a temporary name. It has the records of
+// `source`, if given, in [begin, end), and those readable in directory
+// `damaged`.
 absl::Status Records::Build(leveldb::DB* source, uint64_t begin, uint64_t end,
                             const std::string& damaged) {
   absl::Status status = Remove(path_ + kNew);
@@ -345,8 +348,8 @@ absl::Status Records::Copy(leveldb::DB& source, uint64_t begin, uint64_t end,
   return Write(target, {}, &batch);
 }
 
-// What can be read in the files of a LevelDB that may have lost track of them;
-// its own repair believes logs, and aborts when a table cannot be read once.
+// Collects the readable records from the files of a damaged LevelDB. LevelDB's
+// own repair trusts its logs, and aborts if one read of a table fails.
 absl::Status Records::Gather(const std::string& directory,
                              leveldb::DB& target) {
   auto there = Exists(directory);
@@ -403,7 +406,7 @@ absl::Status Records::GatherTable(const std::string& path,
   return status;
 }
 
-// Takes the record, unless there is a better one.
+// Stores the record, unless `target` has a better one.
 absl::Status Records::Improve(const leveldb::Slice& key,
                               const leveldb::Slice& record,
                               leveldb::DB& target) {
@@ -529,7 +532,7 @@ absl::StatusOr<Storage::ReadResult> Records::Read(uint64_t position,
   absl::Status status = env_.Take(record->status());
   record.reset();
   env_.Drain();
-  // Damage is what the missing record tells already.
+  // The missing record already reports the damage.
   if (!status.ok() && !absl::IsDataLoss(status) && !tolerant_) return status;
   return result;
 }
@@ -575,8 +578,8 @@ absl::StatusOr<Storage::ScrubResult> Records::Scrub(uint64_t position,
   return result;
 }
 
-// LevelDB frees the space of deleted records only when it comes by with a
-// compaction. What is left after a truncation is little: it is copied.
+// LevelDB frees the space of deleted records only when a compaction reaches
+// them. Little is left after a truncation, so that is copied instead.
 absl::Status Records::DeleteBelow(uint64_t base) {
   if (db_ == nullptr) return Outcome(Closed());
   const std::string first = KeyOf(0);

@@ -1,10 +1,10 @@
-// The records: an entry for each position that is learned, and, since the last
-// checkpoint, what was accepted and not learned. LevelDB in a directory.
+// The records are a LevelDB database with an entry for each learned position,
+// and with the accepted but unlearned entries as of the last checkpoint.
 //
-// Each record has a checksum of its own, over the cluster and the position as
-// well: whatever LevelDB makes of a damaged file, no wrong entry is served. If
-// it cannot make anything of one, what is readable is copied into a new
-// directory, and the old one is left beside it.
+// Each record has its own checksum, which also covers the cluster id and the
+// position, so no wrong entry is served whatever LevelDB reads from a damaged
+// file. If LevelDB cannot use a file at all, the readable records are copied
+// into a new directory, and the old directory is kept beside it.
 
 #ifndef QUORATE_CORE_LOG_STORAGE_RECORDS_H_
 #define QUORATE_CORE_LOG_STORAGE_RECORDS_H_
@@ -35,8 +35,9 @@ class Records {
   struct Contents {
     // Every position of [base, settled) has, or had, a learned record.
     uint64_t settled = 0;
-    std::map<uint64_t, uint64_t> holes;  // those that are damaged or missing
-    std::map<uint64_t, Slot> slots;      // at and above
+    // The ranges whose records are damaged or missing.
+    std::map<uint64_t, uint64_t> holes;
+    std::map<uint64_t, Slot> slots;  // The records at and above `settled`.
   };
 
   // `directory` is the replica's.
@@ -47,18 +48,18 @@ class Records {
     cluster_id_ = std::move(cluster_id);
   }
 
-  // On a disk that is known to fail: what cannot be read is damaged, and what
-  // cannot be stored is dropped.
+  // For a disk that is known to fail: unreadable records count as damaged, and
+  // records that cannot be stored are dropped.
   void set_tolerant() { tolerant_ = true; }
 
-  // Creates what is missing; what is damaged is replaced by what is left of it.
-  // ResourceExhausted and Unavailable are the disk's.
+  // Creates a missing database and salvages a damaged one. ResourceExhausted
+  // and Unavailable come from the disk.
   absl::Status Open();
   // Reads everything from `base` on. Positions below `settled` are known to
   // have been learned, and the learned ones that follow are found.
   absl::StatusOr<Contents> Load(uint64_t base, uint64_t settled);
 
-  // As in Storage.
+  // These behave like the methods of Storage with the same names.
   absl::Status Absorb(const std::vector<LearnedEntry>& entries);
   absl::Status Checkpoint(const std::map<uint64_t, Slot>& unsettled);
   absl::StatusOr<Storage::ReadResult> Read(uint64_t position, uint64_t end,
@@ -66,7 +67,7 @@ class Records {
   absl::StatusOr<Storage::ScrubResult> Scrub(uint64_t position, uint64_t end,
                                              size_t max_bytes);
   absl::Status DeleteBelow(uint64_t base);
-  // For good: a salvage does not find them either.
+  // Deletes the records from `end` on, so that even a salvage cannot find them.
   absl::Status DeleteFrom(uint64_t end);
   absl::Status Reopen();
 

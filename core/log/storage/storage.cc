@@ -19,10 +19,11 @@ constexpr absl::string_view kRecordsName = "records";
 constexpr absl::string_view kSuperblockName = "superblock";
 constexpr absl::string_view kReserveName = "reserve";
 constexpr absl::string_view kLockName = "lock";
-// The superblock names a position that no vote reaches, so that a replica that
-// loses votes knows how far they can have been. It is raised in such steps.
+// The superblock names a position that no vote has reached, so that a replica
+// that loses votes knows how far they can have extended. It is raised in steps
+// of this size.
 constexpr uint64_t kHorizonStep = 16384;
-// Notes on other members that fit into the superblock.
+// The number of peer history records that fit into the superblock.
 constexpr size_t kMaxSeen = 40;
 constexpr uint64_t kReserveStep = 1 << 20;
 
@@ -89,7 +90,7 @@ class DiskStorage final : public Storage {
   absl::Status OnFailedOpen(const absl::Status& failed);
   absl::Status OpenRecords(Records::Contents* contents);
   void Combine(Journal::Contents journal, Records::Contents records);
-  absl::Status Begin(bool blind);
+  absl::Status Begin(bool lost_votes);
   absl::Status Update(SuperblockProto content);
   absl::Status Outcome(const absl::Status& status) const {
     return failing_ && absl::IsUnavailable(status) ? absl::OkStatus() : status;
@@ -104,9 +105,9 @@ class DiskStorage final : public Storage {
   std::unique_ptr<Journal> journal_;
   std::unique_ptr<Records> records_;
   ReplicaState state_;
-  std::map<MemberId, Seen> seen_;  // the journal half's
-  // The disk is known to fail, and the superblock says that the replica does
-  // not vote: nobody counts on what it stores, and what fails is dropped.
+  std::map<MemberId, Seen> seen_;  // Only the journal half uses this.
+  // True if the disk is known to fail and the superblock says that the replica
+  // does not vote. No peer relies on its data, so failed writes are dropped.
   bool failing_ = false;
 };
 
@@ -126,20 +127,18 @@ absl::Status DiskStorage::Open() {
     return absl::NotFoundError(
         absl::StrCat(options_.directory, " holds no replica of a log"));
   }
-  absl::Status status = disk_.MakeDirectories(options_.directory);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(disk_.MakeDirectories(options_.directory));
   auto lock = disk_.Lock(PathOf(kLockName));
   if (!lock.ok()) return lock.status();
   lock_ = *std::move(lock);
-  status = OpenSuperblock();
-  if (!status.ok()) return status;
-  status = OpenFiles();
+  RETURN_IF_ERROR(OpenSuperblock());
+  const absl::Status status = OpenFiles();
   if (!absl::IsUnavailable(status) || options_.inspect) return status;
   return OnFailedOpen(status);
 }
 
-// A disk that fails once may have hiccuped. One that fails again is not to be
-// trusted: the replica says so, and does not vote.
+// A single failure may be transient. A disk that fails again cannot be trusted,
+// so the replica reports that and does not vote.
 absl::Status DiskStorage::OnFailedOpen(const absl::Status& failed) {
   SuperblockProto content = superblock_->content();
   content.set_failed_opens(content.failed_opens() + 1);
@@ -168,7 +167,7 @@ absl::Status DiskStorage::OpenSuperblock() {
 }
 
 absl::Status DiskStorage::Format() {
-  // Whoever forgot his promises must not go on under his old name.
+  // A replica that has lost its promises must not continue under its old id.
   for (absl::string_view name :
        {kRecordsName, absl::string_view("journal.0")}) {
     const absl::Status there = disk_.Stat(PathOf(name)).status();
@@ -219,16 +218,13 @@ absl::Status DiskStorage::OpenFiles() {
   if (!opened.ok()) return opened.status();
   journal_ = *std::move(opened);
   Records::Contents entries;
-  absl::Status status = OpenRecords(&entries);
-  if (!status.ok()) return status;
-  status = disk_.SyncDirectory(options_.directory);
-  if (!status.ok()) return status;
-  const bool blind = votes.blind;
+  RETURN_IF_ERROR(OpenRecords(&entries));
+  RETURN_IF_ERROR(disk_.SyncDirectory(options_.directory));
+  const bool lost_votes = votes.blind;
   Combine(std::move(votes), std::move(entries));
   if (options_.inspect) return absl::OkStatus();
-  status = Begin(blind);
-  if (!status.ok()) return status;
-  status = TakeReserve();
+  RETURN_IF_ERROR(Begin(lost_votes));
+  const absl::Status status = TakeReserve();
   state_.disk_full = absl::IsResourceExhausted(status);
   return state_.disk_full ? absl::OkStatus() : status;
 }
@@ -269,7 +265,8 @@ void DiskStorage::Combine(Journal::Contents journal,
   state_.settled = records.settled;
   state_.holes = std::move(records.holes);
   state_.slots = std::move(records.slots);
-  // A learned entry may be stored before the vote for it is: it was not given.
+  // A learned entry may be stored before the vote for it; that vote was never
+  // sent.
   for (auto& [position, slot] : state_.slots) {
     if (slot.state == Slot::State::kLearned && state_.promised < slot.ballot) {
       slot.ballot = {};
@@ -280,7 +277,7 @@ void DiskStorage::Combine(Journal::Contents journal,
     auto [kept, is_new] = state_.slots.emplace(position, vote);
     const Slot& slot = kept->second;
     if (is_new || slot.state == Slot::State::kLearned) continue;
-    // A vote that is whole in either place is there.
+    // A vote counts if it is intact in either place.
     const bool same = slot.ballot == vote.ballot && slot.hash == vote.hash;
     if (slot.ballot < vote.ballot || (slot.ballot == vote.ballot && !same) ||
         (same && slot.state == Slot::State::kFaulty)) {
@@ -297,9 +294,8 @@ void DiskStorage::Combine(Journal::Contents journal,
   seen_ = state_.seen;
 }
 
-// From here on it is durable that what was found was all there was, and what
-// is missing.
-absl::Status DiskStorage::Begin(bool blind) {
+// Durably records the recovered state, including which votes were lost.
+absl::Status DiskStorage::Begin(bool lost_votes) {
   SuperblockProto content = superblock_->content();
   std::map<uint64_t, Slot> faulty;
   for (const auto& [position, slot] : state_.slots) {
@@ -315,7 +311,7 @@ absl::Status DiskStorage::Begin(bool blind) {
         "its superblock is older than its journal: parts of the directory come "
         "from a backup");
   }
-  if (blind) {
+  if (lost_votes) {
     content.set_blind_below(content.horizon());
     content.set_blind_through(journal_->upto());
     *content.mutable_blind_promised() = ToProto(state_.promised);
@@ -334,7 +330,7 @@ absl::Status DiskStorage::Begin(bool blind) {
 }
 
 absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
-  // It would count, in a log that forms or that is forced.
+  // A failing disk must not vote in a log that is being formed or forced.
   if (failing_ && identity.status() != QUARANTINED) {
     return absl::UnavailableError(
         absl::StrCat("the disk of ", options_.directory,
@@ -348,7 +344,7 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
   content.set_reason(identity.reason());
   content.set_blind_below(
       std::min(content.blind_below(), identity.blind_below()));
-  // Nothing is stored before there is a cluster, so that nobody looks.
+  // No record is stored before there is a cluster, so the records half is idle.
   const bool joins =
       content.cluster_id() != superblock_->content().cluster_id();
   absl::Status status = Update(content);
@@ -356,8 +352,8 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
   return status;
 }
 
-// What the superblock has to say before the votes are written: a promise that
-// covers them, and a horizon beyond them.
+// Before the votes are written, the superblock must have a promise that covers
+// them and a horizon beyond them.
 absl::Status DiskStorage::Promise(const DurableWrite& write) {
   const SuperblockProto& identity = superblock_->content();
   Ballot promised = FromProto(identity.promised());
@@ -384,16 +380,14 @@ absl::Status DiskStorage::Promise(const DurableWrite& write) {
 
 absl::Status DiskStorage::Apply(const DurableWrite& write) {
   if (failing_) return absl::OkStatus();
-  absl::Status status = Promise(write);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Promise(write));
   for (const auto& [id, seen] : write.seen) Merge(seen, &seen_[id]);
   if (write.accepted.empty() && write.seen.empty()) return absl::OkStatus();
-  status = journal_->Append(write.accepted, write.seen);
-  if (!status.ok()) return status;
-  // Another file has its turn: that there are votes in it must be known even
-  // if it gets lost.
+  RETURN_IF_ERROR(journal_->Append(write.accepted, write.seen));
+  // The journal has switched files. Record that the new file has votes, so that
+  // its loss is detected.
   const SuperblockProto& identity = superblock_->content();
-  if (journal_->first() <= identity.journal_upto()) return status;
+  if (journal_->first() <= identity.journal_upto()) return absl::OkStatus();
   SuperblockProto content = identity;
   content.set_journal_upto(journal_->upto());
   return Update(content);
@@ -414,19 +408,18 @@ Storage::JournalRoom DiskStorage::room() const {
 absl::Status DiskStorage::Recycle(uint64_t settled,
                                   const std::map<uint64_t, Slot>& unsettled) {
   if (failing_) return absl::OkStatus();
-  absl::Status status = journal_->Prepare(settled, unsettled);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(journal_->Prepare(settled, unsettled));
   SuperblockProto content = superblock_->content();
   content.set_settled(std::max(settled, content.settled()));
   content.set_journal_upto(journal_->upto());
   content.set_journal_from(std::max(content.journal_from(), journal_->from()));
   PutSeen(&content);
-  status = Update(content);
+  const absl::Status status = Update(content);
   if (status.ok()) journal_->Recycle();
   return status;
 }
 
-// As many as fit: those that voted last.
+// Keeps as many peers as fit, preferring those that voted last.
 void DiskStorage::PutSeen(SuperblockProto* content) const {
   std::vector<std::pair<uint64_t, MemberId>> latest;
   for (const auto& [id, seen] : seen_) latest.emplace_back(seen.end, id);
@@ -457,7 +450,7 @@ absl::Status DiskStorage::CutOff(uint64_t end) {
   RETURN_IF_ERROR(records_->DeleteFrom(end));
   SuperblockProto content = superblock_->content();
   content.set_settled(end);
-  // No frame that there is matters any more, nor that it is missing.
+  // All existing frames are obsolete now, and so is the loss of any.
   content.set_journal_from(journal_->upto() + 1);
   content.set_journal_upto(journal_->upto());
   content.set_blind_through(journal_->upto());

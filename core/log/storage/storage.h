@@ -1,6 +1,6 @@
-// What a replica keeps on disk. Everything here blocks.
+// A replica's files on disk. All calls block.
 //
-//   superblock   who the replica is, what it has promised; four copies
+//   superblock   the replica's identity and its promise; four copies
 //   journal.0/1  what it has accepted, in the order of the votes: two
 //                preallocated segments that take turns, so that a vote costs
 //                one sync
@@ -9,10 +9,10 @@
 //                truncation that makes room
 //   lock         one process at a time
 //
-// After Open there are two halves, for two lanes. The journal half is what a
-// vote waits for. The records half trails behind: it takes learned entries
-// without a sync, and makes them durable at a checkpoint, after which a
-// segment of the journal starts anew.
+// After Open, the storage has two halves for two work queues. A vote waits only
+// for the journal half. The records half trails behind: it takes learned
+// entries without a sync and makes them durable at a checkpoint, after which a
+// journal segment can be reused.
 
 #ifndef QUORATE_CORE_LOG_STORAGE_STORAGE_H_
 #define QUORATE_CORE_LOG_STORAGE_STORAGE_H_
@@ -35,59 +35,63 @@ class Storage {
  public:
   struct Options {
     std::string directory;
-    // Of a directory that has to be formatted: missing or empty.
+    // The member id to use if the directory is missing or empty, and so has to
+    // be formatted.
     MemberId fresh_id;
-    uint64_t boot_nonce = 0;  // of this process, for last_life
+    // This process' nonce, for SuperblockProto.last_life.
+    uint64_t boot_nonce = 0;
     uint64_t segment_bytes = uint64_t{32} << 20;
     uint64_t reserve_bytes = uint64_t{64} << 20;
-    // For tools: a directory that is not there is not created, and the
-    // incarnation is not counted up.
+    // For tools: a missing directory is not created, and the incarnation is not
+    // incremented.
     bool inspect = false;
     io::Disk* disk = nullptr;  // For Persistence; as in LogOptions.
   };
 
-  // Counts the incarnation up, durably.
-  // FailedPrecondition: in use by another process, or records without a
-  // superblock. DataLoss: no copy of the superblock is whole. Unavailable: an
-  // I/O error; at the second such open in a row the replica is quarantined.
-  // ResourceExhausted: no space to format. NotFound: nothing to inspect.
-  // Damage to journal and records is no error: state() tells what it took.
+  // Opens the storage and durably increments the incarnation. Returns
+  // FailedPrecondition if another process uses it or there are records without
+  // a superblock; DataLoss if no copy of the superblock is intact; Unavailable
+  // for an I/O error (the second such Open in a row quarantines the replica);
+  // ResourceExhausted if there is no space to format; NotFound if there is
+  // nothing to inspect. Damage to the journal or the records is not an error:
+  // TakeState shows what was lost.
   static absl::StatusOr<std::unique_ptr<Storage>> Open(io::Disk& disk,
                                                        const Options& options);
 
   virtual ~Storage() = default;
 
-  // As found; the slots are moved out.
+  // Returns the state that Open found. The slots are moved out.
   virtual ReplicaState TakeState() = 0;
 
   // --- The journal half ---
 
   virtual const SuperblockProto& identity() const = 0;
-  // Durable when OK. Leaves promise, base, settled and seen as they are.
+  // Stores the identity durably. Promise, base, settled and seen are unchanged.
   virtual absl::Status SetIdentity(const SuperblockProto& identity) = 0;
 
   struct JournalRoom {
-    // A segment is full: its turn comes after a checkpoint and Recycle.
+    // True if a segment is full. A checkpoint and Recycle make it reusable.
     bool wants_checkpoint = false;
-    // Entries of about that many bytes still fit without Recycle; and with a
-    // truncation among them, for which something is kept back.
+    // The approximate bytes of entries that fit before Recycle: in any write,
+    // and in one with a truncation, for which space is reserved.
     uint64_t free_bytes = 0;
     uint64_t truncation_bytes = 0;
   };
 
-  // Durable when OK; after an error nothing may be answered any more. The
-  // write is split over frames as needed; ResourceExhausted, with nothing
-  // written, when there is no room.
+  // Stores the write durably, split over frames as needed. After an error the
+  // replica must send no more replies. Returns ResourceExhausted, with nothing
+  // written, if there is no room.
   virtual absl::Status Apply(const DurableWrite& write) = 0;
   virtual JournalRoom room() const = 0;
 
-  // A checkpoint of the records half is over: every position below `settled`
-  // is durable there, and so are `unsettled`, all that was voted for at or
-  // above. A full segment may be written again; not if it holds votes that came
-  // after `unsettled` was made: it waits for the next checkpoint.
+  // Reports a finished checkpoint of the records half: every position below
+  // `settled` is durable there, and so is `unsettled`, which has all votes at
+  // or above it. A full segment becomes reusable, unless it holds votes that
+  // arrived after `unsettled` was collected; then it waits for the next
+  // checkpoint.
   virtual absl::Status Recycle(uint64_t settled,
                                const std::map<uint64_t, Slot>& unsettled) = 0;
-  // Durable when OK, and before any record below is deleted.
+  // Stores the base durably. This must precede deleting any record below it.
   virtual absl::Status SetBase(const Base& base) = 0;
 
   // --- The records half ---
@@ -95,30 +99,30 @@ class Storage {
   // DataLoss, of a write: LevelDB has met a damaged file; the next Open, or
   // Reopen, salvages what is left.
 
-  // Without a sync: a crash may take them away, then the journal still has
-  // what was voted for.
+  // Stores learned entries without a sync. A crash may lose them, but the
+  // journal still has the votes.
   virtual absl::Status Absorb(const std::vector<LearnedEntry>& entries) = 0;
-  // Everything absorbed, and these slots, durable when OK.
+  // Makes all absorbed entries and `unsettled` durable.
   virtual absl::Status Checkpoint(
       const std::map<uint64_t, Slot>& unsettled) = 0;
 
   struct ReadResult {
-    // From the position on, without a gap; at least one, then up to the bytes
-    // asked for.
+    // Consecutive entries from the requested position on: at least one, and
+    // then as many as fit in the requested bytes.
     std::vector<Entry> entries;
-    // The record behind them is damaged or missing, or out of reach until a
+    // True if the next record is damaged or missing, or is inaccessible until a
     // full disk has space.
     bool damaged = false;
   };
-  // Learned entries of [position, end). An error is an I/O error.
+  // Reads learned entries of [position, end). Any error is an I/O error.
   virtual absl::StatusOr<ReadResult> Read(uint64_t position, uint64_t end,
                                           size_t max_bytes) = 0;
-  // The records below are not needed. Frees their space when they are more
-  // than what is left, which is copied.
+  // Discards the records below `base`. Their space is freed, by copying the
+  // remaining records, once they outweigh those.
   virtual absl::Status DeleteBelow(uint64_t base) = 0;
-  // Damaged or missing records among [position, end), without reading more
-  // than `max_bytes`; `next` is where to go on. None while they are out of
-  // reach.
+  // Scrub finds the damaged or missing records in [position, end), reading at
+  // most `max_bytes`; `next` is the position to continue from. It reports none
+  // while the records are inaccessible.
   struct ScrubResult {
     std::vector<uint64_t> damaged;
     uint64_t next = 0;
@@ -128,14 +132,14 @@ class Storage {
   // Gives the reserve back to the file system, or takes it again.
   virtual absl::Status ReleaseReserve() = 0;
   virtual absl::Status TakeReserve() = 0;
-  // After ResourceExhausted: opens the records anew. What was absorbed since
-  // the last checkpoint is to be absorbed again.
+  // Reopens the records after ResourceExhausted. The caller must absorb all
+  // entries since the last checkpoint again.
   virtual absl::Status Reopen() = 0;
 
   // --- Both halves, for tools ---
 
-  // Forgets every vote, and every record at or above `end`, for good. What is
-  // below is learned, and a checkpoint has stored it. Durable when OK.
+  // Durably erases every vote, and every record at or above `end`. All
+  // positions below `end` must be learned and checkpointed.
   virtual absl::Status CutOff(uint64_t end) = 0;
 };
 

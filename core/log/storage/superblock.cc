@@ -12,23 +12,23 @@
 namespace quorate::log {
 namespace {
 
-constexpr absl::string_view kMagic = "QRTSUPER";
+constexpr absl::string_view kSuperblockMagic = "QRTSUPER";
 constexpr uint32_t kVersion = 1;
 // magic, version, copy, sequence, size; then the content; the checksum of all
 // of it is in the last four bytes of the copy.
-constexpr size_t kHeaderBytes = 8 + 4 + 4 + 8 + 4;
-constexpr size_t kChecksumAt = Superblock::kCopyBytes - 4;
+constexpr size_t kCopyHeaderBytes = 8 + 4 + 4 + 8 + 4;
+constexpr size_t kCopyChecksumAt = Superblock::kCopyBytes - 4;
 constexpr int kHalf = Superblock::kCopies / 2;
 
 std::string EncodeCopy(uint32_t copy, uint64_t sequence,
                        const std::string& content) {
-  std::string bytes(kMagic);
+  std::string bytes(kSuperblockMagic);
   PutFixed(kVersion, 4, &bytes);
   PutFixed(copy, 4, &bytes);
   PutFixed(sequence, 8, &bytes);
   PutFixed(content.size(), 4, &bytes);
   bytes += content;
-  bytes.resize(kChecksumAt, '\0');
+  bytes.resize(kCopyChecksumAt, '\0');
   PutFixed(Crc32c(bytes), 4, &bytes);
   return bytes;
 }
@@ -40,15 +40,16 @@ struct Decoded {
 
 std::optional<Decoded> DecodeCopy(absl::string_view bytes, uint32_t copy) {
   if (bytes.size() != Superblock::kCopyBytes ||
-      bytes.substr(0, kMagic.size()) != kMagic ||
-      GetFixed(bytes, kChecksumAt, 4) != Crc32c(bytes.substr(0, kChecksumAt)) ||
+      bytes.substr(0, kSuperblockMagic.size()) != kSuperblockMagic ||
+      GetFixed(bytes, kCopyChecksumAt, 4) !=
+          Crc32c(bytes.substr(0, kCopyChecksumAt)) ||
       GetFixed(bytes, 8, 4) != kVersion || GetFixed(bytes, 12, 4) != copy) {
     return std::nullopt;
   }
   const uint64_t size = GetFixed(bytes, 24, 4);
-  if (size > kChecksumAt - kHeaderBytes) return std::nullopt;
+  if (size > kCopyChecksumAt - kCopyHeaderBytes) return std::nullopt;
   Decoded decoded{GetFixed(bytes, 16, 8), {}};
-  if (!decoded.content.ParseFromArray(bytes.data() + kHeaderBytes,
+  if (!decoded.content.ParseFromArray(bytes.data() + kCopyHeaderBytes,
                                       static_cast<int>(size))) {
     return std::nullopt;
   }
@@ -93,7 +94,7 @@ absl::StatusOr<std::unique_ptr<Superblock>> Superblock::Open(
   for (int copy = 0; copy < kCopies; ++copy) {
     std::string bytes;
     absl::Status read = (*file)->ReadAt(copy * kCopyBytes, kCopyBytes, &bytes);
-    // The others may do: what was answered is in all of them.
+    // Another copy may suffice: every acknowledged update is in all of them.
     if (!read.ok()) failed = read;
     if (!read.ok()) bytes.clear();
     std::optional<Decoded> decoded =
@@ -127,7 +128,7 @@ absl::StatusOr<std::unique_ptr<Superblock>> Superblock::Open(
 }
 
 absl::Status Superblock::Update(const SuperblockProto& content) {
-  if (content.ByteSizeLong() > kChecksumAt - kHeaderBytes) {
+  if (content.ByteSizeLong() > kCopyChecksumAt - kCopyHeaderBytes) {
     return absl::InternalError("the superblock's content is too large");
   }
   content_ = content;

@@ -1,9 +1,8 @@
-// The superblock: who this replica is and what it has promised, in a file of
-// its own.
+// The superblock is the file that holds a replica's identity and its promise.
 //
-// Four copies of 8 KiB, each with a checksum and a sequence number.
-// An update writes the first two, syncs, writes the others, syncs: whatever a
-// crash tears, a whole copy of the old or the new state is left.
+// It has four copies of 8 KiB, each with a checksum and a sequence number. An
+// update writes two copies, syncs, writes the other two and syncs again, so a
+// crash always leaves an intact copy of the old or the new state.
 
 #ifndef QUORATE_CORE_LOG_STORAGE_SUPERBLOCK_H_
 #define QUORATE_CORE_LOG_STORAGE_SUPERBLOCK_H_
@@ -29,14 +28,15 @@ class Superblock {
   static absl::StatusOr<std::unique_ptr<Superblock>> Create(
       io::Disk& disk, const std::string& path, const SuperblockProto& content);
 
-  // NotFound when there is no file, DataLoss when no copy is whole. Repairs
-  // the copies that are not the newest.
+  // Returns NotFound if there is no file and DataLoss if no copy is intact.
+  // Repairs the copies that are not the newest.
   static absl::StatusOr<std::unique_ptr<Superblock>> Open(
       io::Disk& disk, const std::string& path);
 
   const SuperblockProto& content() const { return content_; }
 
-  // Durable when OK. Internal, with nothing written, when it does not fit.
+  // Stores `content` durably. Returns Internal, with nothing written, if it
+  // does not fit.
   absl::Status Update(const SuperblockProto& content);
 
  private:

@@ -17,16 +17,16 @@ namespace {
 
 constexpr size_t kMaxReplicas = 5;
 constexpr int kMaxPositions = 8;
-constexpr uint32_t kNobody = ~uint32_t{0};
+constexpr uint32_t kNoState = ~uint32_t{0};
 
-// Everything at one moment.
+// The global state at one moment.
 struct State {
   std::array<uint32_t, kMaxReplicas> replicas{};
   std::vector<uint16_t> messages;  // sorted
   std::vector<uint16_t> facts;     // sorted
   // What the bounds still allow.
-  uint8_t rounds = 0;  // bits: those that are used
-  uint8_t faces = 0;   // how many replicas have stood
+  uint8_t rounds = 0;      // bits: those that are used
+  uint8_t candidates = 0;  // The number of replicas that have campaigned.
   uint8_t appends = 0;
   uint8_t configurations = 0;
   uint8_t crashes = 0;
@@ -42,7 +42,7 @@ std::string Key(const State& state) {
   };
   add(state.replicas.data(), sizeof(state.replicas));
   const uint8_t left[] = {state.rounds,
-                          state.faces,
+                          state.candidates,
                           state.appends,
                           state.configurations,
                           state.crashes,
@@ -75,7 +75,7 @@ class Judge {
  public:
   explicit Judge(const ReplicaTable& table) : table_(table) {}
 
-  // What is wrong; empty when nothing is.
+  // Returns the violated property, or "" if there is none.
   std::string Check(const std::vector<uint16_t>& facts) {
     for (uint16_t number : facts) {
       const char* wrong = Add(table_.fact(number));
@@ -159,7 +159,7 @@ class Search {
 
   Exploration Run() {
     result_.complete = true;
-    Enter(First(), kNobody, 0, {});
+    Enter(First(), kNoState, 0, {});
     for (std::vector<Reached> level = std::move(next_);
          !level.empty() && result_.violation.empty();
          level = std::exchange(next_, {})) {
@@ -216,9 +216,9 @@ class Search {
     for (size_t i = 0; i < state->messages.size();) {
       const uint16_t message = state->messages[i];
       const int to = table_.parcel(message).to;
-      const bool heard = to == 0 || to == helper;
+      const bool delivered = to == 0 || to == helper;
       state->messages.erase(state->messages.begin() + i);
-      if (!heard) continue;
+      if (!delivered) continue;
       Do(state, to, {Input::Kind::kDeliver, message});
       i = 0;
     }
@@ -255,7 +255,7 @@ class Search {
     if (spends != nullptr) --(state.*spends);
     if (input.kind == Input::Kind::kElect) {
       state.rounds |= 1 << input.what;
-      state.faces = std::max<uint8_t>(state.faces, replica + 1);
+      state.candidates = std::max<uint8_t>(state.candidates, replica + 1);
     }
     Enter(std::move(state), at_, replica, input);
   }
@@ -278,7 +278,7 @@ class Search {
   void Report(const std::string& wrong) {
     result_.violation = wrong;
     result_.complete = false;
-    for (uint32_t at = origins_.size() - 1; origins_[at].from != kNobody;
+    for (uint32_t at = origins_.size() - 1; origins_[at].from != kNoState;
          at = origins_[at].from) {
       result_.trace.push_back(
           table_.Text(origins_[at].replica, origins_[at].input));
@@ -286,7 +286,7 @@ class Search {
     std::reverse(result_.trace.begin(), result_.trace.end());
   }
 
-  // It has no effect in this state, nor in any that follows.
+  // Returns whether the message has no effect in this state or any later one.
   bool Dead(const State& state, uint16_t number) const {
     const Parcel& it = table_.parcel(number);
     const auto& to = table_.summary(state.replicas[it.to]);
@@ -328,14 +328,14 @@ class Search {
     }
     for (size_t replica = 0; replica < table_.replicas(); ++replica) {
       if (table_.summary(state.replicas[replica]).gone) continue;
-      Tell(state, replica);
-      Stand(state, replica);
+      DeliverLearned(state, replica);
+      Campaign(state, replica);
       Steer(state, replica);
       Break(state, replica);
     }
   }
 
-  void Tell(const State& state, int replica) {
+  void DeliverLearned(const State& state, int replica) {
     const ReplicaTable::Summary it = table_.summary(state.replicas[replica]);
     for (uint16_t number : state.facts) {
       const Fact fact = table_.fact(number);
@@ -345,13 +345,13 @@ class Search {
     }
   }
 
-  void Stand(const State& state, int replica) {
+  void Campaign(const State& state, int replica) {
     const ReplicaTable::Summary it = table_.summary(state.replicas[replica]);
     if (!it.member || !it.voting || it.learned_upto > bounds_.last_position) {
       return;
     }
     const bool alike = bounds_.led_round == 0 && bounds_.configuration.empty();
-    if (alike && replica > state.faces) return;
+    if (alike && replica > state.candidates) return;
     const int promised = it.promised >> kReplicaBits;
     for (int round = 1; round <= static_cast<int>(bounds_.rounds); ++round) {
       const bool again = Mutated(Bug::kBallotReused) && it.ballot == 0 &&
@@ -362,7 +362,7 @@ class Search {
     }
   }
 
-  // A proposer, by who owns it.
+  // Tries the inputs that a proposer gets from its own replica.
   void Steer(const State& state, int replica) {
     const ReplicaTable::Summary it = table_.summary(state.replicas[replica]);
     if (it.ballot != 0) Try(state, replica, {Input::Kind::kRetry});

@@ -53,7 +53,7 @@ struct ReplicaTable::Replica {
   Acceptor acceptor;
   std::optional<Proposer> proposer;
 
-  // Who votes at the first position that is not learned.
+  // Returns the configuration at the first position that is not learned.
   std::vector<MemberId> Voters() const {
     std::vector<MemberId> voters;
     for (const auto& [position, entry] : known) {
@@ -77,7 +77,7 @@ struct MachineText {
   static void Add(const Acceptor& acceptor, std::string* text) {
     testing::Add(acceptor.promised_, text);
     absl::StrAppend(text, acceptor.base_, ",", acceptor.learned_upto_, ",",
-                    acceptor.settled_, ",", acceptor.blind_below_, ",",
+                    acceptor.settled_, ",", acceptor.lost_votes_below_, ",",
                     acceptor.voting_, acceptor.disk_full_, " ");
     for (const auto& [begin, end] : acceptor.holes_) {
       absl::StrAppend(text, begin, "-", end, " ");
@@ -92,7 +92,7 @@ struct MachineText {
     for (const MemberId& member : proposer.members_) *text += member;
     for (const auto& [member, promised] : proposer.promised_) {
       absl::StrAppend(text, " p", member, promised.end, ",",
-                      promised.blind_below);
+                      promised.lost_votes_below);
     }
     for (const auto& [member, slot] : proposer.slots_) {
       absl::StrAppend(text, " s", member, slot.SerializeAsString());
@@ -192,7 +192,7 @@ class ReplicaTable::Run {
     Carry(std::move(output));
   }
 
-  // Another one has its identity, or, for a test, still this one.
+  // The replica gets a new identity, unless a mutation keeps the old one.
   void Wipe() {
     const auto genesis = *me().known.begin();
     if (!Mutated(Bug::kWipedKeepsId)) me().gone = true;
@@ -297,7 +297,7 @@ class ReplicaTable::Run {
             table_.NumberOf(FromProto(write.ballot())),
             table_.ValueOf(std::make_shared<EntryProto>(write.entry())), 0});
     }
-    // It could but depose the proposer.
+    // A rejection could only depose the proposer.
     if (message.has_promise_reply() &&
         message.promise_reply().result() == REJECT) {
       return;

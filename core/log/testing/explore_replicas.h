@@ -1,5 +1,5 @@
-// The replicas of an exploration, as numbers: each state that a replica has
-// ever been in, each message, and what each input does to each state.
+// Numbers the replica states and messages of an exploration, and caches the
+// effect of each input on each state.
 
 #ifndef QUORATE_CORE_LOG_TESTING_EXPLORE_REPLICAS_H_
 #define QUORATE_CORE_LOG_TESTING_EXPLORE_REPLICAS_H_
@@ -18,36 +18,36 @@
 
 namespace quorate::log::testing {
 
-// Bits: a replica for each.
+// A set of replicas, with one bit for each.
 using Replicas = uint8_t;
-// Round and replica: ordered as ballots are.
+// Encodes a round and a replica so that numbers are ordered like ballots.
 using BallotNumber = uint16_t;
 constexpr int kReplicaBits = 3;
 
-// What happened, for the properties. Never forgotten.
+// An event that the properties are checked against. Facts are never removed.
 struct Fact {
   enum class Kind : uint8_t { kProposed, kVoted, kLearned };
   Kind kind;
   uint8_t position;
-  BallotNumber ballot;  // 0 for kLearned
+  BallotNumber ballot;  // 0 for kLearned.
   uint8_t value;
-  uint8_t replica;  // that voted
+  uint8_t replica;  // The replica that voted.
 };
 
-// What can be done to a replica.
+// An input to a replica. The meaning of `what` depends on the kind.
 struct Input {
   enum class Kind : uint8_t {
-    kDeliver,  // the message with that number
-    kLearn,    // the kLearned fact with that number
-    kElect,    // with that round
+    kDeliver,  // Delivers the message with that number.
+    kLearn,    // Delivers the kLearned fact with that number.
+    kElect,    // Campaigns with that round.
     kAppend,
     kConfigure,
     kRetry,
     kCrash,
     kReady,
     kWipe,
-    kDamage,  // the vote at that position
-    kLose,    // the same, without a trace
+    kDamage,  // Damages the vote at that position.
+    kLose,    // Erases the vote at that position without a trace.
     kTruncate,
   };
   Kind kind;
@@ -81,15 +81,15 @@ class ReplicaTable {
     bool voting = true;
     BallotNumber promised = 0;
     uint8_t learned_upto = 0;
-    bool member = false;      // of the configuration at learned_upto
-    BallotNumber ballot = 0;  // of its proposer; 0: none
+    bool member = false;  // True if it is in the configuration at learned_upto.
+    BallotNumber ballot = 0;  // Its proposer's ballot, or 0.
     Proposer::Phase phase = Proposer::Phase::kDeposed;
-    uint8_t position = 0;   // of the proposer
-    Replicas promises = 0;  // the proposer's
+    uint8_t position = 0;   // The proposer's position.
+    Replicas promises = 0;  // The promises that the proposer has.
     Replicas votes = 0;
     bool can_append = false;
-    uint32_t learned = 0;  // bits: positions
-    uint32_t voted = 0;    // and whole
+    uint32_t learned = 0;  // A bit for each learned position.
+    uint32_t voted = 0;    // A bit for each undamaged vote.
   };
   struct Result {
     uint32_t next = 0;
@@ -106,7 +106,7 @@ class ReplicaTable {
   const Summary& summary(uint32_t state) const { return summaries_[state]; }
   const Parcel& parcel(uint16_t message) const { return parcels_[message]; }
   const Fact& fact(uint16_t number) const { return facts_[number]; }
-  // The members that an entry makes; 0 if it is no CONFIG.
+  // Returns the members that an entry configures, or 0 if it is no CONFIG.
   Replicas MembersBy(uint8_t value) const { return members_by_[value]; }
   Replicas genesis() const { return genesis_; }
   uint64_t machine_steps() const { return results_.size(); }

@@ -70,7 +70,7 @@ std::string Text(const PromiseReply& reply) {
 
 std::string Text(const SlotReply& reply) {
   if (reply.result() == REJECT) {
-    return absl::StrCat("refuses to tell @", reply.position(), " under ",
+    return absl::StrCat("rejects the query of @", reply.position(), " under ",
                         Text(reply.ballot()), ", has promised ",
                         Text(reply.promised()));
   }
@@ -385,10 +385,10 @@ void Transcript::Settle(const MemberId& at) {
   for (const LearnedEntry& learned : node.acceptor->TakeLearned()) {
     node.known[learned.position] = learned.entry;
   }
-  for (; node.told < node.acceptor->learned_upto(); ++node.told) {
-    const std::string text = Text(*node.known.at(node.told));
-    Show(absl::StrCat(at, " learns @", node.told, " ", text));
-    auto known = learned_.emplace(node.told, text).first;
+  for (; node.shown < node.acceptor->learned_upto(); ++node.shown) {
+    const std::string text = Text(*node.known.at(node.shown));
+    Show(absl::StrCat(at, " learns @", node.shown, " ", text));
+    auto known = learned_.emplace(node.shown, text).first;
     if (known->second == text) continue;
     disagreement_ = true;
     Show(absl::StrCat("others have learned ", known->second, " there"));
@@ -399,7 +399,7 @@ void Transcript::Settle(const MemberId& at) {
                              &output);
     Carry(at, std::move(output));
   }
-  if (node.told < node.acceptor->learned_upto()) return Settle(at);
+  if (node.shown < node.acceptor->learned_upto()) return Settle(at);
   node.acceptor->CheckInvariants();
   if (node.proposer) node.proposer->CheckInvariants();
   DurableWrite write = node.acceptor->TakeWrite();
@@ -442,7 +442,7 @@ void Transcript::Restart(const MemberId& at) {
   for (const auto& [position, slot] : node.disk.slots) {
     if (slot.state == Slot::State::kLearned) node.known[position] = slot.entry;
   }
-  node.told = std::min(node.told, node.acceptor->learned_upto());
+  node.shown = std::min(node.shown, node.acceptor->learned_upto());
 }
 
 // The record of that position is unreadable from now on, over a restart.

@@ -16,7 +16,7 @@
 //                  makes the first ones members
 //   A elects 3     a new proposer with round 3
 //   A appends x    by A's proposer, which leads
-//   A asks D       D, who is no member yet, for its promise
+//   A asks D       D, which is no member yet, for its promise
 //   A makes ABD    members of these, by an entry of A's proposer
 //   A damages 3    A's record of that position is unreadable, and A restarts
 //   A retries      what was not answered
@@ -50,29 +50,31 @@ class Transcript {
  public:
   std::string Run(absl::string_view script);
 
-  // For random walks: what is on its way, between whom.
+  // Returns the senders and receivers of messages in flight, for random walks.
   std::vector<std::pair<MemberId, MemberId>> routes() const;
   const std::vector<MemberId>& members() const { return members_; }
-  // The next round of a new proposer there.
+  // Returns the round that a new proposer at that replica would use.
   uint64_t NextRound(const MemberId& at) const;
   bool CanAppend(const MemberId& at) const;
-  // Who votes at the first position that `at` has not learned.
+  // Returns the configuration at the first position that `at` has not learned.
   std::vector<MemberId> VotersAt(const MemberId& at) const;
-  // Two replicas, or one in two lives, have learned different entries at one
-  // position.
+  // True if two replicas, or two incarnations of one, have learned different
+  // entries at one position.
   bool disagreement() const { return disagreement_; }
 
  private:
   struct Node {
-    ReplicaState disk;                // every slot, also of the learned prefix
-    std::map<uint64_t, Entry> known;  // learned, in this life
-    uint64_t told = 1;                // shown, up to here
+    ReplicaState disk;  // Has every slot, including the learned prefix.
+    // The entries learned in this incarnation.
+    std::map<uint64_t, Entry> known;
+    // The output shows the learned positions below this one.
+    uint64_t shown = 1;
     std::optional<Acceptor> acceptor;
     std::optional<Proposer> proposer;
     bool waits = false;
     bool away = false;
     uint64_t durable = 0;
-    std::vector<DurableWrite> writes;  // not yet durable
+    std::vector<DurableWrite> writes;  // The writes that are not yet durable.
     std::deque<Outgoing> held;
   };
   struct InFlight {
@@ -98,10 +100,11 @@ class Transcript {
   void Show(const std::string& text);
 
   std::map<MemberId, Node> nodes_;
-  std::vector<MemberId> members_;  // and learners
+  std::vector<MemberId> members_;  // Includes the learners.
   Entry genesis_;
   std::deque<InFlight> network_;
-  std::map<uint64_t, std::string> learned_;  // by anybody, ever
+  // The entries that any replica has ever learned.
+  std::map<uint64_t, std::string> learned_;
   bool disagreement_ = false;
   bool show_messages_ = true;
   std::string output_;

@@ -15,7 +15,7 @@ constexpr io::Duration kPause = std::chrono::milliseconds(50);
 
 }  // namespace
 
-// Tells what a dialer keeps to itself: that it could not connect.
+// Wraps the network to report failed connection attempts to the client.
 class Client::Network final : public io::Network {
  public:
   Network(io::Network& network, std::function<void(const absl::Status&)> failed)
@@ -73,7 +73,7 @@ void Client::Ask(log::AdminRequest request, OnReply done) {
 
 void Client::Dial(const io::Endpoint& server) {
   server_ = server;
-  // Not from inside the dialer's own callback.
+  // Defer this, because it may run inside the dialer's own callback.
   redialing_ = true;
   redial_ = environment_.clock().RunAfter(kPause, [this] {
     redialing_ = false;
@@ -155,7 +155,7 @@ void Client::OnUnreachable(const absl::Status& reason) {
 
 void Client::OnMessage(absl::string_view payload) {
   log::LogMessage message;
-  // Replicas also tell what is for each other.
+  // Replicas also send messages that are meant for other replicas.
   if (!message.ParseFromArray(payload.data(),
                               static_cast<int>(payload.size())) ||
       !message.has_admin_reply() || !done_ ||

@@ -1,5 +1,5 @@
-// Asks running replicas of a log: whichever answers, and the leader when only
-// it will do.
+// Sends admin requests to the running replicas of a log: to any that answers,
+// or to the leader if the request needs it.
 
 #ifndef QUORATE_CORE_LOG_TOOL_CLIENT_H_
 #define QUORATE_CORE_LOG_TOOL_CLIENT_H_
@@ -22,12 +22,12 @@ class Client final : public wire::Dialer::Listener {
  public:
   struct Options {
     std::vector<io::Endpoint> servers;
-    // A server that has not answered for that long is left for the next.
+    // The client tries the next server after this long without an answer.
     io::Duration patience = std::chrono::seconds(3);
-    // For a question; DeadlineExceeded afterwards.
+    // A query fails with DeadlineExceeded after this time.
     io::Duration timeout = std::chrono::seconds(10);
-    // For a change of the members, which takes its time, and for an append,
-    // which outlasts the end of a leader.
+    // The timeout for a membership change, which is slow, and for an append,
+    // which must outlast a leader failover.
     io::Duration long_timeout = std::chrono::seconds(90);
     // May be null; outlives the client.
     wire::Authenticator* authenticator = nullptr;
@@ -38,9 +38,10 @@ class Client final : public wire::Dialer::Listener {
   Client(io::Environment& environment, Options options);
   ~Client() override;
 
-  // One question at a time. Asks again elsewhere while there is no answer, and
-  // when the server does not lead; what the leader refuses is the reply.
-  // Unavailable, for a question, as soon as no server could be reached at all.
+  // Sends a request; only one may be outstanding. It is resent to other servers
+  // while there is no answer or the server does not lead. A rejection by the
+  // leader is passed on as the reply. A query fails with Unavailable as soon as
+  // every server has proved unreachable.
   void Ask(log::AdminRequest request, OnReply done);
 
   void OnUp(const wire::Handshake& peer) override;
@@ -68,7 +69,7 @@ class Client final : public wire::Dialer::Listener {
   const std::unique_ptr<Network> network_;
   size_t next_server_ = 0;
   io::Endpoint server_;
-  // Those that could not be reached, and why.
+  // The servers that could not be reached, with the reasons.
   std::map<io::Endpoint, std::string> unreachable_;
   std::unique_ptr<wire::Dialer> dialer_;
   log::AdminRequest request_;
@@ -81,9 +82,9 @@ class Client final : public wire::Dialer::Listener {
   bool redialing_ = false;
 };
 
-// The members and their states as the leader sees them, in the status of the
-// replica that was asked. Without the leader's: a replica that follows hears of
-// the others only from the leader, so that its silent ones are "unknown".
+// Returns the status of the replica that was asked, with the members' states as
+// the leader sees them. If `leader` is null, silent members are "unknown",
+// because a follower learns about the other members only from the leader.
 log::LogStatusProto WholeView(log::LogStatusProto asked,
                               const log::LogStatusProto* leader);
 

@@ -28,7 +28,8 @@ constexpr size_t kIdBytes = 16;
 constexpr absl::string_view kBackupMagic = "QRTLOG1\n";
 constexpr size_t kMaxRecordBytes = 64 << 20;
 
-// Of the journal that is there: a larger one would only cost time and space.
+// Returns the existing journal's segment size; a larger one would only cost
+// time and space.
 uint64_t SegmentBytesIn(io::Disk& disk, const std::string& directory) {
   uint64_t bytes = 0;
   for (const char* name : {"/journal.0", "/journal.1"}) {
@@ -38,7 +39,7 @@ uint64_t SegmentBytesIn(io::Disk& disk, const std::string& directory) {
   return bytes > 0 ? bytes : Storage::Options().segment_bytes;
 }
 
-// Opens what is there; to look at it only, or to go on with it.
+// Opens an existing replica, either to inspect it or to start it.
 absl::StatusOr<std::unique_ptr<Storage>> OpenReplica(
     io::Disk& disk, const std::string& directory, bool inspect) {
   if (absl::IsNotFound(
@@ -70,8 +71,8 @@ absl::StatusOr<std::unique_ptr<Storage>> Inspect(io::Disk& disk,
   return OpenReplica(disk, directory, true);
 }
 
-// Whether votes were lost since the replica last ran: only a start writes that
-// down.
+// Returns whether votes were lost since the replica last ran. Only a start
+// records that in the superblock.
 absl::StatusOr<bool> LostVotes(io::Disk& disk, const std::string& directory,
                                const log::SuperblockProto& identity) {
   log::Journal::Options options;
@@ -136,15 +137,15 @@ uint32_t NextGeneration(uint32_t generation, const std::string& member_id) {
          Crc32c(member_id) % kGenerationStep;
 }
 
-// What a new generation says of itself until everything that it begins with is
-// stored: nobody votes in it.
+// The quarantine reason of a new generation until its initial state is stored.
+// It keeps the replica from voting.
 constexpr absl::string_view kForcing =
     "mesos-log force was interrupted: repeat it. Vouched for are positions "
     "below ";
 constexpr absl::string_view kRestoring =
     "mesos-log restore was interrupted: remove the directory and repeat it";
 
-// Up to where an interrupted force vouches, if there was one.
+// Returns Forced::vouched of an interrupted force, if there was one.
 std::optional<uint64_t> InterruptedForce(const log::SuperblockProto& identity) {
   absl::string_view reason = identity.reason();
   uint64_t vouched = 0;
@@ -183,7 +184,7 @@ absl::Status KeepAccepted(Storage& storage, const log::ReplicaState& state,
   return status;
 }
 
-// Everything that follows is stored: the last step of what makes a log anew.
+// Stores the remaining entries: the last step of a force or a restore.
 absl::Status Finish(Storage& storage, std::vector<log::LearnedEntry> entries,
                     uint64_t end) {
   absl::Status status = storage.Absorb(entries);
@@ -471,7 +472,7 @@ absl::StatusOr<log::BackupHeader> VerifyBackup(io::Disk& disk,
 }
 
 absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory) {
-  // A start, which finds out what was lost: it counts as lost from here on.
+  // Open as for a start, which detects lost votes and records their loss.
   auto storage = OpenReplica(disk, directory, false);
   if (!storage.ok()) return storage.status();
   log::SuperblockProto identity = (*storage)->identity();
@@ -500,8 +501,8 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory) {
   identity.set_status(log::QUARANTINED);
   identity.set_reason(absl::StrCat(kForcing, forced.vouched));
   identity.set_blind_below(0);
-  // Before the entry that makes it the only member: in the old generation that
-  // would be a second log.
+  // This must precede the entry that makes it the only member, which in the old
+  // generation would create a second log.
   RETURN_IF_ERROR((*storage)->SetIdentity(identity));
   auto stored = EndsAlone(**storage, forced.end);
   if (!stored.ok()) return stored.status();
@@ -537,7 +538,8 @@ absl::StatusOr<Forced> Restore(io::Disk& disk, const std::string& file,
   identity.set_cluster_id(header->cluster_id());
   identity.set_generation(forced.generation);
   *identity.mutable_members() = header->genesis();
-  // Not ACTIVE before everything is there: an interrupted restore is none.
+  // The replica is not ACTIVE until all is stored, so that an interrupted
+  // restore cannot be used.
   identity.set_status(log::QUARANTINED);
   identity.set_reason(std::string(kRestoring));
   absl::Status status = (*storage)->SetIdentity(identity);
@@ -552,13 +554,11 @@ absl::StatusOr<Forced> Restore(io::Disk& disk, const std::string& file,
   }
   if (!status.ok()) return status;
   forced.end = at + 1;
-  status = Finish(**storage, {{at, {}, ConfigEntry(Alone(forced.member_id))}},
-                  forced.end);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Finish(
+      **storage, {{at, {}, ConfigEntry(Alone(forced.member_id))}}, forced.end));
   identity.set_status(log::ACTIVE);
   identity.clear_reason();
-  status = (*storage)->SetIdentity(identity);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR((*storage)->SetIdentity(identity));
   return forced;
 }
 

@@ -1,9 +1,9 @@
-// What mesos-log does with the directory of a replica that does not run. Every
-// function holds the replica's lock while it works, and opens the records,
-// which tidies LevelDB's files, and salvages them when they are damaged.
-// FailedPrecondition when it runs, NotFound when there is no replica,
-// PermissionDenied when it cannot be written, InvalidArgument for bad input;
-// the messages say what to do.
+// The operations of mesos-log on the directory of a stopped replica. Every
+// function holds the replica's lock while it works and opens the records, which
+// tidies LevelDB's files and salvages damaged ones. The errors are
+// FailedPrecondition if the replica is running, NotFound if there is none,
+// PermissionDenied if it cannot be written, and InvalidArgument for bad input.
+// Their messages say what to do.
 
 #ifndef QUORATE_CORE_LOG_TOOL_OFFLINE_H_
 #define QUORATE_CORE_LOG_TOOL_OFFLINE_H_
@@ -23,28 +23,31 @@
 
 namespace quorate::log_tool {
 
-// Of a stopped replica.
+// The state of a stopped replica.
 struct Summary {
   log::SuperblockProto identity;
   uint64_t base = 0;
-  // Positions below were learned; `damaged` of them have no readable record.
+  // The positions below `learned` are learned; `damaged` of them have no
+  // readable record.
   uint64_t learned = 0;
   uint64_t damaged = 0;
-  // Above: accepted, and of which only the ballot is left.
+  // The number of higher positions that are accepted, and the number of those
+  // for which only the ballot is left.
   uint64_t accepted = 0;
   uint64_t faulty = 0;
   bool blind = false;  // Votes were lost without a trace.
-  // LevelDB's files were damaged; what they were is in DIR/records.damaged.
+  // True if LevelDB's files were damaged. The originals are kept in
+  // DIR/records.damaged.
   bool salvaged = false;
 };
 absl::StatusOr<Summary> Summarize(io::Disk& disk, const std::string& directory);
 
-// Formats a missing or empty directory; the new member's id.
+// Formats a missing or empty directory and returns the new member's id.
 absl::StatusOr<std::string> Format(io::Disk& disk, const std::string& directory,
                                    io::Random& random);
-// The 16 bytes of an id in hexadecimal digits, spaces around it left out.
+// Parses a hexadecimal id into its 16 bytes, ignoring surrounding spaces.
 absl::StatusOr<std::string> ParseMemberId(absl::string_view text);
-// A token that begins a cluster of these members (16-byte ids).
+// Returns a genesis token for a cluster of these members (16-byte ids).
 absl::StatusOr<std::string> MakeGenesis(std::vector<std::string> members,
                                         io::Random& random);
 // Makes a formatted replica, which the token names, part of that cluster.
@@ -59,44 +62,46 @@ struct SlotView {
   std::string hash;      // 16 bytes, or empty
   log::EntryProto entry;
 };
-// Every position of [from, to) that holds something, in order.
+// Visits every non-empty position of [from, to) in order.
 absl::Status ForEachSlot(io::Disk& disk, const std::string& directory,
                          uint64_t from, uint64_t to,
                          const std::function<void(const SlotView&)>& visit);
 
 struct BackedUp {
   log::BackupHeader header;
-  // Of what is at or above header.end() and below this position, the replica
-  // has learned or accepted some; it is not in the backup.
+  // The replica has learned or accepted some entries in [header.end(),
+  // seen_upto), which are not in the backup.
   uint64_t seen_upto = 0;
 };
-// Copies the learned entries, checked. AlreadyExists when `file` is there.
+// Verifies the learned entries and copies them to `file`. Returns AlreadyExists
+// if the file exists.
 absl::StatusOr<BackedUp> Backup(io::Disk& disk, const std::string& directory,
                                 const std::string& file);
 // Reads a backup to its end; DataLoss where it is damaged.
 absl::StatusOr<log::BackupHeader> VerifyBackup(io::Disk& disk,
                                                const std::string& file);
 
-// Generations are counted in such steps. What is left tells apart those that
-// begin from different members: an operator may force two survivors, and their
-// logs must not mix. The lower one stops when it hears of the higher one.
+// Generations advance in steps of this size. The remainder distinguishes
+// generations that were forced on different members: an operator may force two
+// survivors, and their logs must not mix. The lower generation stops when it
+// learns of the higher one.
 inline constexpr uint32_t kGenerationStep = 1'000'000;
 
 struct Forced {
   std::string member_id;
   std::string cluster_id;
   uint32_t generation = 0;
-  // Positions below are as they were when the replica (or backup) learned
-  // them; what it had only accepted follows.
+  // The positions below this one are as the replica or backup learned them.
+  // Entries that it had only accepted follow.
   uint64_t vouched = 0;
   uint64_t end = 0;
 };
-// After the loss of a majority of the disks: the survivor goes on alone, in a
-// new generation that refuses all others of the old one. What was acknowledged
-// and had not reached it is lost. Also from a backup, into an empty directory.
-// When interrupted, what is there is quarantined until Force is repeated, or
-// Restore into another directory. Of `sizes` only those of the new replica's
-// files count.
+// Force recovers from the loss of a majority of the disks: the survivor
+// continues alone in a new generation, which rejects all replicas of the old
+// one. Acknowledged entries that had not reached it are lost. Restore does the
+// same from a backup, into an empty directory. After an interruption the
+// directory is quarantined; repeat Force, or Restore into another directory.
+// Only the file sizes in `sizes` are used.
 absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory);
 absl::StatusOr<Forced> Restore(io::Disk& disk, const std::string& file,
                                const std::string& directory, io::Random& random,

@@ -47,7 +47,7 @@ StatusQuestion::StatusQuestion(io::Environment& environment,
   });
 }
 
-// Only the leader hears of all members.
+// Only the leader receives the state of all members.
 void StatusQuestion::AskLeader() {
   const OnStatus done = done_;
   auto leader = io::ParseEndpoint(asked_.leader_address());

@@ -1,5 +1,5 @@
-// The status of a running log, as its leader sees it, and how people and
-// scripts read it.
+// Queries the status of a running log as its leader sees it, and formats it as
+// text and as JSON.
 
 #ifndef QUORATE_CORE_LOG_TOOL_STATUS_H_
 #define QUORATE_CORE_LOG_TOOL_STATUS_H_
@@ -19,10 +19,10 @@ namespace quorate::log_tool {
 // Asks whichever of the servers answers, and then the leader that it names.
 class StatusQuestion {
  public:
-  // Errors as of Client::Ask.
+  // The errors are those of Client::Ask.
   using OnStatus = std::function<void(absl::StatusOr<log::LogStatusProto>)>;
 
-  // `environment` outlives it. `done` may destroy it.
+  // `environment` must outlive the object. `done` may destroy the object.
   StatusQuestion(io::Environment& environment,
                  std::vector<io::Endpoint> servers, OnStatus done,
                  wire::Authenticator* authenticator = nullptr);
@@ -39,7 +39,7 @@ class StatusQuestion {
 };
 
 std::vector<std::string> StatusLines(const log::LogStatusProto& status);
-// The fields of an object that is open.
+// Writes the status as fields of the writer's open JSON object.
 void WriteStatus(const log::LogStatusProto& status, json::JsonWriter& writer);
 
 }  // namespace quorate::log_tool
