@@ -52,8 +52,8 @@ void CheckParser(absl::string_view bytes) {
   for (const ParsedMessage& message : whole.messages) CompareWithBeast(message);
 }
 
-// What a server answers that echoes most requests at once, some after the end
-// of the input, and some in a stream.
+// Returns the output of a server that echoes most requests at once, some after
+// the end of the input, and some as a stream.
 std::string Serve(absl::string_view bytes, uint64_t seed) {
   http::testing::FakeClock clock;
   http::testing::FakeNetwork network(&clock);
@@ -78,7 +78,7 @@ std::string Serve(absl::string_view bytes, uint64_t seed) {
     peer.Send(piece);
     clock.Run();
   });
-  // Whoever still has a part of a request to come is told so in time.
+  // A client with an incomplete request gets a timeout response.
   clock.Advance(std::chrono::minutes(1));
   for (const auto& stream : streams) stream->Close();
   for (http::Responder& responder : late) {

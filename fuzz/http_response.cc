@@ -1,5 +1,5 @@
-// Responses, to the parser and to a whole client: what is read does not depend
-// on how the bytes are cut.
+// Feeds responses to the parser and to a whole client. The result must not
+// depend on how the bytes are split.
 
 #include <glog/logging.h>
 
@@ -19,8 +19,8 @@
 namespace quorate::fuzz {
 namespace {
 
-// What a client hears from a server that sends `bytes` to whoever connects
-// first, and nothing to others.
+// Returns what a client receives from a server that sends `bytes` on the first
+// connection and nothing on later ones.
 std::string Ask(absl::string_view bytes, uint64_t seed, bool for_stream) {
   http::testing::FakeClock clock;
   http::testing::FakeNetwork network(&clock);
@@ -32,23 +32,24 @@ std::string Ask(absl::string_view bytes, uint64_t seed, bool for_stream) {
         peer = std::make_unique<http::testing::RawPeer>(std::move(connection));
       });
   http::ClientConnection client(clock, network, at, {});
-  std::string heard;
+  std::string received;
   if (for_stream) {
     client.SendForStream(
-        {}, {.on_head =
-                 [&](const http::Response& head) {
-                   absl::StrAppend(&heard, "head ", head.status, "\n");
-                 },
-             .on_data =
-                 [&](absl::string_view data) { absl::StrAppend(&heard, data); },
-             .on_closed =
-                 [&](const absl::Status& status) {
-                   absl::StrAppend(&heard, "\n", status.ToString());
-                 }});
+        {},
+        {.on_head =
+             [&](const http::Response& head) {
+               absl::StrAppend(&received, "head ", head.status, "\n");
+             },
+         .on_data =
+             [&](absl::string_view data) { absl::StrAppend(&received, data); },
+         .on_closed =
+             [&](const absl::Status& status) {
+               absl::StrAppend(&received, "\n", status.ToString());
+             }});
   } else {
     for (int i = 0; i < 3; ++i) {
       client.Send({}, [&](absl::StatusOr<http::Response> response) {
-        absl::StrAppend(&heard, response.status().ToString(), "\n",
+        absl::StrAppend(&received, response.status().ToString(), "\n",
                         response.ok() ? response->body : "", "\n");
       });
     }
@@ -60,18 +61,18 @@ std::string Ask(absl::string_view bytes, uint64_t seed, bool for_stream) {
   });
   peer->CloseWrite();
   clock.Advance(std::chrono::minutes(2));
-  return heard;
+  return received;
 }
 
 void CheckAll(absl::string_view bytes) {
   const auto kind = http::Parser::Kind::kResponse;
   const std::string trace = ParseInPieces(kind, bytes, 0).trace;
-  const std::string heard = Ask(bytes, 0, /*for_stream=*/true);
+  const std::string received = Ask(bytes, 0, /*for_stream=*/true);
   for (uint64_t seed : kSeeds) {
     CHECK_EQ(ParseInPieces(kind, bytes, seed).trace, trace);
-    CHECK_EQ(Ask(bytes, seed, /*for_stream=*/true), heard);
-    // How many answers one piece holds does decide which of them count; here
-    // only that nothing breaks.
+    CHECK_EQ(Ask(bytes, seed, /*for_stream=*/true), received);
+    // Without streaming, the split decides which responses count, so this only
+    // checks that nothing crashes.
     Ask(bytes, seed, /*for_stream=*/false);
   }
 }

@@ -1,7 +1,7 @@
-// The machines of a few replicas of the log, driven by the input: deliveries in
-// any order, losses, repetitions, elections, appends, changes of the members,
-// disks that wait, fail to remember, or are damaged. No two replicas ever learn
-// different entries at one position.
+// The input drives the state machines of a few log replicas: reordered, lost
+// and duplicated messages, elections, appends, membership changes, and slow,
+// forgetful or damaged disks. No two replicas may learn different entries at
+// one position.
 
 #include <glog/logging.h>
 
@@ -20,7 +20,8 @@ using log::testing::Transcript;
 
 constexpr size_t kMaxSteps = 300;
 
-// The step that two bytes ask for; empty when it is not possible now.
+// Returns the step that two input bytes select, or "" if it is not possible
+// now.
 std::string Step(const Transcript& replicas, uint8_t kind, uint8_t choice,
                  size_t step) {
   const auto routes = replicas.routes();
@@ -55,8 +56,8 @@ void Run(const uint8_t* data, size_t size) {
   for (size_t at = 0; at + 1 < size && at < 2 * kMaxSteps; at += 2) {
     const std::string step = Step(replicas, data[at], data[at + 1], at);
     if (step.empty()) continue;
-    const std::string story = replicas.Run(step);
-    CHECK(!replicas.disagreement()) << story;
+    const std::string output = replicas.Run(step);
+    CHECK(!replicas.disagreement()) << output;
   }
 }
 

@@ -1,5 +1,5 @@
-// A replica's superblock and journal, changed by the input: whatever is there,
-// opening it ends well, and what it serves is what was written.
+// The input edits a replica's superblock and journal. Opening them must never
+// crash, and the replica may serve only what was written.
 
 #include <glog/logging.h>
 
@@ -69,7 +69,8 @@ FileSystem::NodePtr FileOf(FileSystem& files, uint8_t which) {
   return found.ok() ? *found : nullptr;
 }
 
-// Edits of five bytes: the file, where, how many bytes, and which.
+// Applies edits of five bytes each: the file, the offset, the length and the
+// value.
 void Edit(FileSystem& files, const uint8_t* data, size_t size) {
   for (size_t at = 0; at + 5 <= size; at += 5) {
     const FileSystem::NodePtr file = FileOf(files, data[at]);

@@ -1,5 +1,5 @@
-// Messages between replicas of the log: what passes the check cannot harm any
-// machine.
+// Messages between log replicas. A message that passes validation must not
+// crash any state machine.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,6 @@ namespace quorate::fuzz {
 namespace {
 
 using log::Acceptor;
-using log::PeerHistory;
 using log::EntryHash;
 using log::EntryProto;
 using log::Formation;
@@ -26,6 +25,7 @@ using log::Handshake;
 using log::LogMessage;
 using log::MemberId;
 using log::Outgoing;
+using log::PeerHistory;
 using log::PromiseReply;
 using log::Proposer;
 using log::ReplicaState;
@@ -74,7 +74,7 @@ void FeedAcceptor(LogMessage message) {
   } else if (message.has_learned() && message.learned().has_entry()) {
     auto entry = std::make_shared<EntryProto>(message.learned().entry());
     const std::string hash = EntryHash(*entry);
-    // Two values at one position are told as an error.
+    // Two different entries at one position are reported as an error.
     acceptor.OnLearned(message.learned().position(), std::move(entry), hash)
         .IgnoreError();
   } else if (message.has_learned()) {
@@ -108,7 +108,7 @@ void FeedProposer(const LogMessage& message) {
 void FeedOthers(const LogMessage& message) {
   PeerHistory peer_history(kMe, {});
   peer_history.OnHeader(message.from(), message.incarnation(),
-                         message.boot_nonce());
+                        message.boot_nonce());
   if (message.has_hello()) {
     Formation formation(kMe, {.quorum = 2}, std::nullopt);
     Formation::Output output;

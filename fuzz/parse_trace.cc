@@ -8,7 +8,7 @@ namespace {
 
 using Event = http::Parser::Event;
 
-// Small, so that inputs come to the limits.
+// The limits are small so that inputs reach them.
 constexpr http::ParserLimits kLimits = {.max_start_line_bytes = 200,
                                         .max_header_bytes = 1000,
                                         .max_headers = 20,

@@ -1,4 +1,4 @@
-// What http::Parser makes of bytes, as text.
+// Runs http::Parser over an input and records the result as text.
 
 #ifndef QUORATE_FUZZ_PARSE_TRACE_H_
 #define QUORATE_FUZZ_PARSE_TRACE_H_
@@ -16,15 +16,15 @@ namespace quorate::fuzz {
 struct ParsedMessage {
   http::Head head;
   std::string body;
-  absl::string_view bytes;  // Of the input.
+  absl::string_view bytes;  // Points into the input.
 };
 
 struct ParseResult {
   std::string trace;
-  std::vector<ParsedMessage> messages;  // The complete ones.
+  std::vector<ParsedMessage> messages;  // Complete messages only.
 };
 
-// Parses `bytes`, cut as FeedInPieces does, and then the end of the stream.
+// Parses `bytes`, split by FeedInPieces, followed by the end of the stream.
 ParseResult ParseInPieces(http::Parser::Kind kind, absl::string_view bytes,
                           uint64_t seed);
 

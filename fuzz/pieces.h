@@ -1,4 +1,4 @@
-// Cuts inputs, as a network does.
+// Splits inputs into pieces, as a network does.
 
 #ifndef QUORATE_FUZZ_PIECES_H_
 #define QUORATE_FUZZ_PIECES_H_
@@ -15,8 +15,8 @@ inline absl::string_view ToView(const uint8_t* data, size_t size) {
   return absl::string_view(reinterpret_cast<const char*>(data), size);
 }
 
-// Calls `feed` with one piece of `bytes` after the other. Seed 0 is the whole,
-// seed 1 single bytes, any other cuts at places of its own.
+// Calls `feed` with consecutive pieces of `bytes`. Seed 0 gives one piece, seed
+// 1 single bytes, and any other seed pseudo-random sizes.
 template <typename Feed>
 void FeedInPieces(absl::string_view bytes, uint64_t seed, const Feed& feed) {
   uint64_t state = seed * 0x9e3779b97f4a7c15u + bytes.size();

@@ -1,5 +1,5 @@
-// RecordIO: any bytes survive the way through it, and what is read of any bytes
-// does not depend on how they are cut.
+// RecordIO: any bytes survive a round trip, and decoding does not depend on how
+// the input is split.
 
 #include "core/http/recordio.h"
 

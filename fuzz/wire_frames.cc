@@ -71,7 +71,7 @@ void CheckHandshake(absl::string_view bytes) {
   CHECK(again->address == once->address);
 }
 
-// Notes what a link brings.
+// Records what a link receives.
 class LinkTracer final : public wire::Link::Listener {
  public:
   explicit LinkTracer(std::string* trace) : trace_(*trace) {}
@@ -93,7 +93,7 @@ class LinkTracer final : public wire::Link::Listener {
   std::unique_ptr<wire::Link> link_;
 };
 
-// What a port makes of one connection that brings `bytes`.
+// Returns a trace of how the port handles a connection that sends `bytes`.
 std::string Accept(absl::string_view bytes, uint64_t seed) {
   http::testing::FakeClock clock;
   http::testing::FakeNetwork network(&clock);
@@ -138,7 +138,8 @@ void CheckAll(absl::string_view bytes) {
   const wire::Handshake handshake = {.cluster_id = "c", .node_id = "peer"};
   const std::string inputs[] = {
       std::string(bytes),
-      // Behind the checksums, where mutations of bytes alone do not come.
+      // Valid checksums let the input reach code that byte mutations alone
+      // would not.
       absl::StrCat(wire::kGreeting, wire::EncodeFrame(bytes),
                    wire::EncodeFrame("hello")),
       absl::StrCat(wire::kGreeting,

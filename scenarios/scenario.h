@@ -1,4 +1,4 @@
-// Scenarios: stories about a cluster, each run under many seeds.
+// Scenarios: scripted tests of a simulated cluster, each run with many seeds.
 //
 //   SCENARIO(Log, SurvivesCrashes) {
 //     sim::LogCluster log(world, 3);
@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "sim/swarm/plan.h"
 #include "sim/world/world.h"
 
@@ -33,7 +34,19 @@ using std::chrono_literals::operator""s;
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""us;
 
-// A story, or a run of the swarm, which is told by a plan.
+// Names of random streams, for World::NewRandom. A name seeds its stream, so
+// changing one would silently turn every line of a seeds.txt that depends on it
+// into a different run.
+//
+// The choices that a scenario leaves to its seed.
+inline constexpr char kScenarioStream[] = "story";
+// The steps of a phase of random faults.
+inline constexpr char kFaultPhaseStream[] = "storm";
+// The latencies of the network.
+inline constexpr char kNetworkStream[] = "weather";
+
+// A scripted scenario, which sets `story`, or a swarm, which sets `draw` to
+// draw a plan from the seed and `swarm` to run that plan.
 struct Scenario {
   std::string name;  // "Log.SurvivesCrashes"
   std::function<void(sim::World&)> story;
@@ -41,8 +54,10 @@ struct Scenario {
   std::function<void(sim::World&, const sim::Plan&)> swarm;
 };
 
-// All of the program, by name.
+// Returns all scenarios that are linked into this program, sorted by name.
 const std::vector<Scenario>& All();
+// Returns the scenario with this current or former name, or null.
+const Scenario* FindScenario(absl::string_view name);
 
 class Registration {
  public:
@@ -50,8 +65,9 @@ class Registration {
 };
 
 struct Outcome {
-  std::optional<std::string> failure;  // With events and replay command.
-  std::string cause;                   // of the failure, alone
+  // The report of a failed run, with the last events and the replay command.
+  std::optional<std::string> failure;
+  std::string cause;  // Only the cause of the failure.
   sim::FailureKind failure_kind = sim::FailureKind::kViolation;
   sim::FaultCounts faults;
   uint64_t trace_hash = 0;
@@ -63,31 +79,35 @@ struct Outcome {
 };
 
 struct RunOptions {
-  // Outlives the run; null: nobody looks on.
-  sim::WorldObserver* observer = nullptr;
-  // Instead of the plan that the seed draws; null: that one.
+  union {
+    // Must outlive the run; may be null.
+    sim::WorldObserver* observer = nullptr;
+    sim::WorldObserver* spectator [[deprecated]];
+  };
+  // Replaces the plan that the seed draws, unless it is null.
   const sim::Plan* plan = nullptr;
   // Called before the run begins.
   std::function<void(sim::World&)> prepare;
-  // What a replay needs beside the seed, asked when the run has failed.
+  // Returns the flags that a replay needs besides the seed. Called after a
+  // failure.
   std::function<std::string()> replay_flags;
 };
 
 Outcome Run(const Scenario& scenario, uint64_t seed,
             const RunOptions& options = {});
 
-// The world of the story that runs now, null between stories: for what a
-// process says last when it dies of a bug.
+// Returns the world of the running scenario, or null between runs. Crash
+// handlers use it to report the last events.
 const sim::World* RunningWorld();
 
-// What a failure prints: the cause, the last events, how to replay it.
-// `replay_flags` begin with a space, or are empty.
+// Formats a failure: the cause, the last events and the replay command.
+// `replay_flags` is empty or begins with a space.
 std::string Report(const std::string& scenario, uint64_t seed,
                    const std::string& cause,
                    const std::vector<std::string>& last_events,
                    const std::string& replay_flags = "");
 std::string ReplayCommand(const std::string& scenario, uint64_t seed);
-// What runs scenarios as this program does, if that is not ./dev sim.
+// Sets the program that replay commands name; the default is ./dev sim.
 void SetReplayProgram(const std::string& program);
 
 }  // namespace quorate::scenarios

@@ -1,5 +1,5 @@
-// Agents whose disks are not what they were: emptied, restored from a backup,
-// copied to another machine; and disks that are all full at once.
+// Agent disks that are wiped, restored from a backup or cloned, and all disks
+// of a cluster being full at once.
 
 #include <string>
 
@@ -17,7 +17,7 @@ using sim::AgentNode;
 using sim::Cluster;
 using sim::Fault;
 
-// Down with its machine, or alone.
+// Kills the agent, or cuts the power of its machine.
 void Stop(AgentNode& agent, bool with_its_machine) {
   if (with_its_machine) {
     agent.LosePower();
@@ -26,14 +26,14 @@ void Stop(AgentNode& agent, bool with_its_machine) {
   }
 }
 
-void LaunchForEver(Cluster& c, const std::string& task) {
+void LaunchEndlessTask(Cluster& c, const std::string& task) {
   c.framework().Launch(task, "sleep 1000000");
   c.AwaitTask(task, "TASK_RUNNING", 60s);
 }
 
-// Every agent is called alike, as copies of one machine are. Nothing has
-// happened yet.
-void CallAlike(Cluster& c) {
+// Gives all agents the same host name, as clones of a machine have. Call it at
+// the start of the scenario.
+void UseOneHostname(Cluster& c) {
   for (AgentNode* agent : c.agents()) {
     agent->process()->Terminate();
     agent->ChangeFlags(
@@ -44,14 +44,14 @@ void CallAlike(Cluster& c) {
 
 }  // namespace
 
-// An agent that finds its --work_dir empty is a new one. What the old one ran
-// is over, and its framework hears so at once, whoever leads by then.
-SCENARIO(AgentDisk, AnEmptyOneMakesANewAgent) {
-  auto random = world.NewRandom("story");
+// An agent with an empty --work_dir registers as a new agent. The old agent's
+// tasks are reported as ended at once, whichever master leads by then.
+SCENARIO(AgentDisk, AWipedDiskMakesANewAgent) {
+  auto random = world.NewRandom(kScenarioStream);
   Cluster c(world, AnyElection(world));
   c.Supervise();
   c.AwaitRegistered(60s);
-  LaunchForEver(c, "old");
+  LaunchEndlessTask(c, "old");
   AgentNode& agent = *c.agents().front();
   const std::string id = agent.id();
   Stop(agent, random->Below(2) == 0);
@@ -64,14 +64,14 @@ SCENARIO(AgentDisk, AnEmptyOneMakesANewAgent) {
   c.AwaitSettled();
 }
 
-// An agent whose disk is restored from a backup keeps its id, and the task that
-// still runs. Of what was launched since it knows nothing: that ends, and its
-// framework hears so. What had ended it may report once more.
-SCENARIO(AgentDisk, AnOlderCopyForgetsWhatWasLaunchedSince) {
-  auto random = world.NewRandom("story");
+// An agent whose disk is restored from a backup keeps its id and the task that
+// still runs. Tasks launched after the backup end, and their framework is
+// notified. Tasks that had ended may be reported again.
+SCENARIO(AgentDisk, ARestoredBackupLosesLaterTasks) {
+  auto random = world.NewRandom(kScenarioStream);
   Cluster c(world, AnyElection(world));
   c.AwaitRegistered(60s);
-  LaunchForEver(c, "kept");
+  LaunchEndlessTask(c, "kept");
   c.framework().Launch("ended", "sleep 5");
   c.AwaitTask("ended", "TASK_RUNNING", 60s);
   AgentNode& agent = *c.agents().front();
@@ -79,7 +79,7 @@ SCENARIO(AgentDisk, AnOlderCopyForgetsWhatWasLaunchedSince) {
   REQUIRE_NOW(!id.empty());
   const auto backup = sim::FileSystem::Copy(*agent.files().root());
   c.AwaitTask("ended", "TASK_FINISHED", 60s);
-  LaunchForEver(c, "later");
+  LaunchEndlessTask(c, "later");
   const bool power = random->Below(2) == 0;
   Stop(agent, power);
   RestoreDisk(c, agent, backup);
@@ -92,17 +92,17 @@ SCENARIO(AgentDisk, AnOlderCopyForgetsWhatWasLaunchedSince) {
   EXPECT_NOW(c.framework().Ended("ended"));
 }
 
-// A machine is copied, and the copy started beside it, perhaps when a new
-// leader has yet to hear of the original. The copy is an agent of its own, and
-// the original's task goes on.
-SCENARIO(AgentDisk, ACopyOfAMachineHarmsNobody) {
-  auto random = world.NewRandom("story");
+// A clone of an agent's machine starts beside the original, perhaps before the
+// original has reregistered with a new leader. The clone becomes a separate
+// agent, and the original's task keeps running.
+SCENARIO(AgentDisk, ACloneDoesNotDisturbTheOriginal) {
+  auto random = world.NewRandom(kScenarioStream);
   sim::ClusterOptions options = AnyElection(world);
   options.agents = 2;
   Cluster c(world, options);
-  CallAlike(c);
+  UseOneHostname(c);
   c.AwaitRegistered(60s);
-  LaunchForEver(c, "steady");
+  LaunchEndlessTask(c, "steady");
   AgentNode* const found = c.AgentWithId(c.framework().AgentOf("steady"));
   EXPECT_NOW(found != nullptr);
   AgentNode& original = *found;
@@ -114,7 +114,7 @@ SCENARIO(AgentDisk, ACopyOfAMachineHarmsNobody) {
   if (random->Below(2) == 0) {
     for (sim::MasterNode* master : c.masters()) {
       c.Cut({original}, {*master});
-      // It may have led before, and ended when another one was elected.
+      // This master may have led before, and exited when another was elected.
       master->Restart();
     }
     sim::MasterNode& leader = c.AwaitLeader(60s);
@@ -122,7 +122,7 @@ SCENARIO(AgentDisk, ACopyOfAMachineHarmsNobody) {
     c.AwaitLeaderOtherThan(leader, 60s);
   }
   copy.Restart();
-  // Perhaps before anybody has heard of it.
+  // The clone may start before the original has reregistered.
   world.RunFor(random->Between(0s, 3s));
   copy.Kill();
   copy.Restart();
@@ -134,14 +134,14 @@ SCENARIO(AgentDisk, ACopyOfAMachineHarmsNobody) {
   c.AwaitSettled();
 }
 
-// All disks are full in the same minute. When there is space again everything
-// serves, and what was acknowledged before is there.
-SCENARIO(FullDisk, OfEverybodyAtOnce) {
-  auto random = world.NewRandom("story");
+// All disks fill up within one minute. Once there is space again, the cluster
+// recovers and has lost nothing that was acknowledged.
+SCENARIO(FullDisk, TheClusterRecoversAfterAllDisksWereFull) {
+  auto random = world.NewRandom(kScenarioStream);
   Cluster c(world, AnyElection(world));
   c.Supervise();
   c.AwaitRegistered(60s);
-  LaunchForEver(c, "steady");
+  LaunchEndlessTask(c, "steady");
   const auto set = c.console().SetQuota("eng", {.limit = 2});
   EXPECT_SOON(set->status == 200, 30s);
   const auto set_full = [&c](bool full) {

@@ -11,7 +11,7 @@ namespace {
 using sim::Cluster;
 using sim::FrameworkNode;
 
-// Two roles with a framework each, whose tasks take a cpu; agents have four.
+// Two roles with one framework each. A task takes one CPU; an agent has four.
 sim::ClusterOptions TwoRoles(int agents) {
   sim::ClusterOptions options{.masters = 1, .quorum = 1, .agents = agents};
   options.frameworks = 2;
@@ -28,8 +28,8 @@ void LaunchMany(FrameworkNode& framework, int count, const char* command) {
 
 }  // namespace
 
-// Two roles, each of which could use the whole cluster again and again: what
-// they get is as their weights are.
+// Two roles that could each use the whole cluster get shares in proportion to
+// their weights.
 SCENARIO(Sharing, FollowsTheWeights) {
   Cluster c(world, TwoRoles(4));
   c.AwaitRegistered(60s);
@@ -47,9 +47,9 @@ SCENARIO(Sharing, FollowsTheWeights) {
   EXPECT_NOW(c.checks().fair_shares().compared() > 0);
 }
 
-// Of eight cpus three are promised to a role that does not use them yet: others
-// get five. They are there when it wants them, and it gets no more than its
-// limit, whatever is free.
+// Three of eight CPUs are guaranteed to an idle role, so the other role gets
+// five. The first role gets its CPUs when it wants them, and never more than
+// its limit.
 SCENARIO(Quota, IsHeldBackForItsRoleAndNotExceeded) {
   Cluster c(world, TwoRoles(2));
   c.AwaitRegistered(60s);

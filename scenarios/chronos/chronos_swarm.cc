@@ -1,4 +1,4 @@
-// Swarm.Chronos: drawn jobs run while every kind of fault strikes Chronos, its
+// Swarm.Chronos: drawn jobs run under every kind of fault in Chronos, its
 // store and Mesos, and users run, kill, repost and delete jobs. After healing,
 // every due time must be accounted for and no deleted job may run.
 
@@ -60,7 +60,7 @@ class ChronosSwarm {
     swarm_.InjectFaults();
     swarm_.Heal();
     // An unanswered request may or may not have deleted a job.
-    for (const std::string& name : permanently_failed_) {
+    for (const std::string& name : deletable_) {
       if (user_.Call("DELETE", "/job/" + name).status == 204 &&
           deleted_.contains(name)) {
         world_.Fail(absl::StrCat("deleted job ", name, " has come back"));
@@ -85,7 +85,7 @@ class ChronosSwarm {
     for (const char* name : {"doomed0", "doomed1"}) {
       user_.AddPeriodic(name, 9999, 7s, "'command':'sleep 99999'");
       user_.Forget(name);
-      permanently_failed_.emplace_back(name);
+      deletable_.emplace_back(name);
     }
   }
 
@@ -97,7 +97,7 @@ class ChronosSwarm {
       Send(random, "POST", "/iso8601", body, [](const http::Response&) {});
     });
     swarm_.Recur("delete-job", [this](io::Random& random) {
-      const std::string& name = Any(permanently_failed_, random);
+      const std::string& name = Any(deletable_, random);
       Send(random, "DELETE", "/job/" + name, "", [this, name](const auto& r) {
         if (r.status == 204) deleted_.insert(name);
       });
@@ -127,7 +127,7 @@ class ChronosSwarm {
   // must then be killed, and no task may follow it.
   void VerifyDeletedJobs() {
     sim::RunAccounting& runs = user_.runs();
-    for (const std::string& name : permanently_failed_) {
+    for (const std::string& name : deletable_) {
       if (!world_.RunUntil([&] { return runs.Running(name) == 0; },
                            kFinishBound)) {
         return world_.FailStuck("the task of a deleted job still runs");
@@ -145,7 +145,7 @@ class ChronosSwarm {
   sim::FrameworkHostSwarm swarm_;
   ChronosUser user_;
   std::vector<std::string> jobs_;
-  std::vector<std::string> permanently_failed_;
+  std::vector<std::string> deletable_;
   std::set<std::string> deleted_;  // Acknowledged.
 };
 

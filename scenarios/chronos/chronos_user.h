@@ -24,8 +24,8 @@ chronos::ChronosOptions SimulatedOptions();
 class ChronosUser {
  public:
   // All arguments outlive the user.
-  ChronosUser(sim::World& world, sim::Cluster& cluster, sim::FrameworkHostGroup& group,
-              sim::ApiClient& client);
+  ChronosUser(sim::World& world, sim::Cluster& cluster,
+              sim::FrameworkHostGroup& group, sim::ApiClient& client);
 
   // Repeats the request until a leader has answered. `target` is relative to
   // /v1/scheduler.

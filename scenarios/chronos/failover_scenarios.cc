@@ -15,7 +15,7 @@ using sim::FrameworkHostNode;
 // happens, and the dependent follows each run of its parent.
 SCENARIO(Chronos, LeaderCrashesMissNoRun) {
   ChronosCluster c(world);
-  const auto random = world.NewRandom("story");
+  const auto random = world.NewRandom(kScenarioStream);
   c.cluster.Supervise();
   c.user.AddPeriodic("extract", 6, 60s, "'command':'sleep 1','retries':0");
   c.user.AddDependent("load", "extract", "'command':'true','retries':0");
@@ -36,7 +36,7 @@ SCENARIO(Chronos, LeaderCrashesMissNoRun) {
 // the launch, or between the end of a task and its acknowledgement.
 SCENARIO(Chronos, PowerLossDuringACommitRunsNothingTwice) {
   ChronosCluster c(world);
-  const auto random = world.NewRandom("story");
+  const auto random = world.NewRandom(kScenarioStream);
   c.user.AddPeriodic("job", 3, 120s, "'command':'true','retries':0");
   world.RunFor(29s);
   for (FrameworkHostNode* node : c.group.instances()) node->SetDiskStall(300ms);
@@ -54,7 +54,7 @@ SCENARIO(Chronos, PowerLossDuringACommitRunsNothingTwice) {
 // A leader that is cut off from its store but not from Mesos must not launch.
 SCENARIO(Chronos, DeposedLeaderLaunchesNothing) {
   ChronosCluster c(world);
-  const auto random = world.NewRandom("story");
+  const auto random = world.NewRandom(kScenarioStream);
   c.user.AddPeriodic("job", 10, 10s, "'command':'sleep 1','concurrent':true");
   world.RunFor(random->Between(28s, 42s));
   FrameworkHostNode& old = c.group.AwaitLeader();
@@ -90,7 +90,7 @@ SCENARIO(Chronos, OutageIsRecordedAsMissedRuns) {
 // Runs continue across a failover of the Mesos master.
 SCENARIO(Chronos, MasterFailoverMissesNoRun) {
   ChronosCluster c(world, SimulatedOptions(), /*masters=*/3);
-  const auto random = world.NewRandom("story");
+  const auto random = world.NewRandom(kScenarioStream);
   c.user.AddPeriodic("job", 3, 120s, "'command':'sleep 2','retries':0");
   world.RunFor(random->Between(29s, 33s));
   c.cluster.AwaitLeader(60s).Kill();

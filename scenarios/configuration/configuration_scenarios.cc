@@ -67,7 +67,7 @@ void UseNames(Cluster& c) {
 // The agent may die at any disk call while it stores its new description, and
 // the leader may change meanwhile.
 SCENARIO(Configuration, AnAgentThatGrowsKeepsItsTask) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   Cluster c(world, AnyElection(world));
   c.Supervise();
   c.AwaitRegistered(60s);

@@ -130,7 +130,7 @@ SCENARIO(Containers, DiskQuotaHoldsAfterAnAgentRestart) {
 // Steps fail, and tasks are killed while their steps run. Every task ends, and
 // whatever its steps had acquired is released.
 SCENARIO(Containers, FailedAndCancelledLaunchesAreUndone) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   Cluster c(world, AnyElection(world));
   ConfigureAgent(c, /*step_failure=*/0.25);
   for (int i = 0; i < 20; ++i) {

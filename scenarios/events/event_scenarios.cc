@@ -20,7 +20,7 @@ class WatchedCluster {
  public:
   explicit WatchedCluster(sim::World& world)
       : world_(world),
-        random_(world.NewRandom("story")),
+        random_(world.NewRandom(kScenarioStream)),
         cluster_(world, Options(world)),
         watcher_(world, cluster_.network(),
                  [this]() -> std::optional<io::Endpoint> {

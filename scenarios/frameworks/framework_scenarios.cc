@@ -1,5 +1,4 @@
-// What frameworks may do to a cluster, by mistake or out of spite, and what
-// masters answer.
+// How masters handle faulty and hostile frameworks.
 
 #include <algorithm>
 #include <string>
@@ -18,8 +17,8 @@ using sim::Fault;
 using sim::FrameworkNode;
 using sim::MasterNode;
 
-// The task ran from its beginning to its end; perhaps told more than once.
-bool Undisturbed(std::vector<std::string> states) {
+// True if the task ran from start to finish. Updates may be duplicated.
+bool RanToCompletion(std::vector<std::string> states) {
   states.erase(std::unique(states.begin(), states.end()), states.end());
   return states == std::vector<std::string>{"TASK_STARTING", "TASK_RUNNING",
                                             "TASK_FINISHED"};
@@ -27,9 +26,9 @@ bool Undisturbed(std::vector<std::string> states) {
 
 }  // namespace
 
-// A framework that leaves and comes back, again and again, keeps its id, and
-// its tasks do not notice.
-SCENARIO(Frameworks, AReconnectStormCostsNoTask) {
+// A framework that reconnects repeatedly keeps its id, and its tasks are not
+// disturbed.
+SCENARIO(Frameworks, RepeatedReconnectsLoseNoTask) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 2});
   c.AwaitRegistered(60s);
   FrameworkNode& framework = c.framework();
@@ -37,7 +36,7 @@ SCENARIO(Frameworks, AReconnectStormCostsNoTask) {
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   const std::string id = framework.id();
   REQUIRE_NOW(!id.empty());
-  for (int storm = 0; storm < 5; ++storm) {
+  for (int round = 0; round < 5; ++round) {
     framework.Reconnect(10);
     world.RunFor(4s);
   }
@@ -48,9 +47,9 @@ SCENARIO(Frameworks, AReconnectStormCostsNoTask) {
   c.AwaitSettled();
 }
 
-// An executor that a framework brings along runs all its tasks on an agent, and
-// runs on while the agent is restarted.
-SCENARIO(Frameworks, AnExecutorOfTheirOwnOutlivesTheAgent) {
+// A custom executor runs all of its framework's tasks on an agent, and survives
+// a restart of the agent.
+SCENARIO(Frameworks, ACustomExecutorSurvivesAnAgentRestart) {
   Cluster c(world, {.masters = 1,
                     .quorum = 1,
                     .agents = 1,
@@ -74,8 +73,8 @@ SCENARIO(Frameworks, AnExecutorOfTheirOwnOutlivesTheAgent) {
   c.AwaitSettled();
 }
 
-// Who subscribes last with an id has the framework; the other is told, and may
-// take it back.
+// The latest subscription with a framework id wins. The previous scheduler is
+// notified and may subscribe again.
 SCENARIO(Frameworks, TheSecondSubscriptionWins) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(60s);
@@ -92,8 +91,8 @@ SCENARIO(Frameworks, TheSecondSubscriptionWins) {
   c.AwaitSettled();
 }
 
-// A launch on an offer that is gone is told to be TASK_DROPPED, and runs
-// nothing.
+// A launch on an offer that no longer exists runs nothing and gets
+// TASK_DROPPED.
 SCENARIO(Frameworks, AnOfferThatIsGoneLaunchesNothing) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(60s);
@@ -110,9 +109,9 @@ SCENARIO(Frameworks, AnOfferThatIsGoneLaunchesNothing) {
   c.AwaitService();
 }
 
-// An acknowledgement that fits no update changes nothing: what waits is told
-// all the same.
-SCENARIO(Frameworks, AnAcknowledgementOfNothingIsIgnored) {
+// An acknowledgement that matches no update is ignored, and pending updates are
+// still delivered.
+SCENARIO(Frameworks, AnUnknownAcknowledgementIsIgnored) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 10");
@@ -122,14 +121,14 @@ SCENARIO(Frameworks, AnAcknowledgementOfNothingIsIgnored) {
     world.RunFor(500ms);
   }
   c.AwaitTask("long", "TASK_FINISHED", 60s);
-  EXPECT_NOW(Undisturbed(c.framework().States("long")));
+  EXPECT_NOW(RanToCompletion(c.framework().States("long")));
   EXPECT_NOW(world.faults().of(Fault::kUnknownAcknowledged) == 20);
   c.AwaitSettled();
 }
 
-// A task id may be used again when its task has ended; while it has not, the
-// second is refused and the first goes on. While the former run's executor is
-// still there, the launch is told to be dropped.
+// A task id may be reused once its task has ended. Before that, the second
+// launch is rejected and the first task continues. While the first task's
+// executor still exists, the launch is reported as dropped.
 SCENARIO(Frameworks, ATaskIdIsUsedAgain) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(60s);
@@ -137,24 +136,24 @@ SCENARIO(Frameworks, ATaskIdIsUsedAgain) {
   framework.LaunchNextTwice();
   framework.Launch("twin", "sleep 3");
   c.AwaitTask("twin", "TASK_FINISHED", 30s);
-  EXPECT_NOW(Undisturbed(framework.States("twin")));
+  EXPECT_NOW(RanToCompletion(framework.States("twin")));
   EXPECT_NOW(world.faults().of(Fault::kTaskIdReused) == 1);
   EXPECT_NOW(framework.ReuseId());
   EXPECT_SOON(framework.Ended("twin"), 60s);
   EXPECT_NOW(framework.States("twin").back() == "TASK_DROPPED");
-  for (int life = 2; life <= 6; ++life) {
+  for (int run = 2; run <= 6; ++run) {
     world.RunFor(3s);
     EXPECT_NOW(framework.ReuseId());
     EXPECT_SOON(framework.Ended("twin"), 60s);
     EXPECT_NOW(framework.States("twin").back() == "TASK_FINISHED");
-    EXPECT_NOW(c.checks().task_truth().started() == life);
+    EXPECT_NOW(c.checks().task_truth().started() == run);
   }
   EXPECT_NOW(world.faults().of(Fault::kTaskIdReused) == 6);
   c.AwaitSettled();
 }
 
-// The framework means the task that it has launched last, whichever of two
-// agents a new leader meets first.
+// If two agents report tasks with the same id, the task launched last counts,
+// whichever agent reregisters first with a new leader.
 SCENARIO(Frameworks, OfTwoTasksWithOneIdTheLaterCounts) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 2});
   c.AwaitRegistered(60s);
@@ -166,7 +165,7 @@ SCENARIO(Frameworks, OfTwoTasksWithOneIdTheLaterCounts) {
   framework.Launch("twin", "sleep 5");
   c.AwaitTask("twin", "TASK_RUNNING", 30s);
   world.RunFor(1s);
-  // That its end has been heard does not reach the agent.
+  // The acknowledgement of the terminal update does not reach the agent.
   c.CutOneWay({master}, {former});
   c.AwaitTask("twin", "TASK_FINISHED", 30s);
   framework.LaunchOnlyOn(later.ip());
@@ -185,9 +184,10 @@ SCENARIO(Frameworks, OfTwoTasksWithOneIdTheLaterCounts) {
   c.AwaitSettled();
 }
 
-// Neither the acknowledgement of a task's end nor the next task with its id
-// gets through to the agent. That end is not taken for the next one's.
-SCENARIO(Frameworks, ATaskThatWasLostHasItsOwnEnd) {
+// Neither the acknowledgement of a terminal update nor the next task with the
+// same id reaches the agent. The old terminal update is not attributed to the
+// new task.
+SCENARIO(Frameworks, AReusedTaskIdGetsItsOwnTerminalUpdate) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(60s);
   FrameworkNode& framework = c.framework();
@@ -204,7 +204,8 @@ SCENARIO(Frameworks, ATaskThatWasLostHasItsOwnEnd) {
   c.AwaitSettled();
 }
 
-// Ten thousand calls at once are all answered, and nobody else waits for that.
+// Ten thousand simultaneous calls are all answered without delaying other
+// clients.
 SCENARIO(Frameworks, TenThousandCallsAtOnce) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 2, .frameworks = 2});
   c.AwaitRegistered(60s);
@@ -221,8 +222,9 @@ SCENARIO(Frameworks, TenThousandCallsAtOnce) {
   c.AwaitService();
 }
 
-// A framework that does not read what it asks for is cut off when it has left
-// too much, comes back, and hears then what it has missed of its tasks.
+// A framework that does not read its event stream is disconnected when its
+// backlog is too large. It resubscribes and receives the updates that it
+// missed.
 SCENARIO(Frameworks, ASlowReaderIsCutOff) {
   Cluster c(world, {.masters = 1,
                     .quorum = 1,
@@ -233,7 +235,7 @@ SCENARIO(Frameworks, ASlowReaderIsCutOff) {
   framework.Launch("long", "sleep 30");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
   framework.Flood(150, 1000);
-  // Its calls are on their way, and the answers will not be read.
+  // The framework's calls are in flight, and it will not read the replies.
   EXPECT_SOON(framework.flood_answers() > 0, 30s);
   framework.ReadNothingFor(240s);
   world.RunFor(200s);
@@ -248,11 +250,11 @@ SCENARIO(Frameworks, ASlowReaderIsCutOff) {
   c.AwaitSettled();
 }
 
-// Nor does one wait for what it has missed that was away for long: the agent
-// would repeat that only after minutes.
-SCENARIO(Frameworks, WhoReturnsHearsAtOnceWhatItHasMissed) {
+// A framework that returns after a long absence receives its missed updates
+// promptly, although the agent's next retry would be minutes away.
+SCENARIO(Frameworks, MissedUpdatesArriveOnResubscription) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   FrameworkNode& framework = c.framework();
   framework.Launch("long", "sleep 20");
@@ -262,19 +264,19 @@ SCENARIO(Frameworks, WhoReturnsHearsAtOnceWhatItHasMissed) {
   EXPECT_NOW(!framework.Ended("long"));
   c.Heal();
   EXPECT_SOON(framework.subscribed(), 90s);
-  // If the agent has just tried, it does again after ten seconds.
+  // If the agent has just sent the update, it retries after ten seconds.
   c.AwaitTask("long", "TASK_FINISHED", 15s);
 }
 
-// A framework has its failover_timeout to come back. At the edge it is either
-// in time, with its id and its tasks, or it is removed: then its tasks are
-// killed, it is told so, and it may begin anew.
+// A framework returns just as its failover_timeout expires. Either it keeps its
+// id and its tasks, or it is removed: then its tasks are killed, it is
+// notified, and it may subscribe as a new framework.
 SCENARIO(Frameworks, TheFailoverTimeoutIsKeptAtItsEdge) {
   Cluster c(world, {.masters = 1,
                     .quorum = 1,
                     .agents = 1,
                     .framework = {.failover_timeout = 20s}});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   FrameworkNode& framework = c.framework();
   framework.Launch("long", "sleep 60");
@@ -287,7 +289,7 @@ SCENARIO(Frameworks, TheFailoverTimeoutIsKeptAtItsEdge) {
   EXPECT_SOON(framework.subscriptions() > subscriptions, 60s);
   if (framework.id() == id) {
     c.AwaitTask("long", "TASK_FINISHED", 120s);
-    EXPECT_NOW(Undisturbed(framework.States("long")));
+    EXPECT_NOW(RanToCompletion(framework.States("long")));
   } else {
     EXPECT_NOW(framework.errors().back() == "Framework has been removed");
     EXPECT_SOON(c.checks().task_truth().running() == 0, 30s);
@@ -297,8 +299,8 @@ SCENARIO(Frameworks, TheFailoverTimeoutIsKeptAtItsEdge) {
   c.AwaitSettled();
 }
 
-// A task is unreachable when the registry says so of its agent, and runs on
-// when the agent is back.
+// A task is reported unreachable only after the registry has marked its agent
+// so, and is running again when the agent returns.
 SCENARIO(Tasks, AreUnreachableAndComeBack) {
   Cluster c(world, {.masters = 3, .quorum = 2, .agents = 2});
   c.AwaitRegistered(60s);
@@ -316,14 +318,14 @@ SCENARIO(Tasks, AreUnreachableAndComeBack) {
   c.AwaitSettled();
 }
 
-// A launch that is lost on its way to the agent is told to be so.
+// A launch that is lost on its way to the agent is reported to the framework.
 SCENARIO(Tasks, ALaunchIsLostOnItsWay) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   AgentNode& agent = *c.agents().front();
   MasterNode& master = *c.masters().front();
-  // The link is made anew only when the framework has used an offer.
+  // The link is reconnected only after the framework has accepted an offer.
   c.CutOneWay({master}, {agent});
   for (int i = 0; i < 3; ++i) {
     c.framework().Launch(absl::StrCat("lost", i), "sleep 1");
@@ -369,11 +371,11 @@ void Disturb(Cluster& c, io::Random& random) {
 }  // namespace
 
 // Frameworks misbehave in every way while masters and agents die and links
-// break: when it is over all agree with each other again.
-SCENARIO(Storm, OfFrameworksComesToRest) {
+// break. After the faults end, all components agree again.
+SCENARIO(RandomFaults, MisbehavingFrameworksConverge) {
   Cluster c(world, {.masters = 3, .quorum = 2, .agents = 3, .frameworks = 2});
   c.Supervise();
-  auto random = world.NewRandom("storm");
+  auto random = world.NewRandom(kFaultPhaseStream);
   c.AwaitRegistered(60s);
   for (FrameworkNode* framework : c.frameworks()) {
     framework->Misbehave(kEveryMisdeed);

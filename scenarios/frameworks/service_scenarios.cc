@@ -1,4 +1,4 @@
-// What frameworks that keep services and jobs running get from a cluster.
+// Guarantees for frameworks that run services and periodic jobs.
 
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
@@ -15,14 +15,13 @@ using sim::ServiceFramework;
 
 }  // namespace
 
-// One agent after the other is lost, with what it runs or only out of reach:
-// each time the others get as many instances as are missing. Those that come
-// back are too many, and go.
+// The agents die or are partitioned in turn. Each time, the missing instances
+// are relaunched on other agents. Surplus instances that return are killed.
 SCENARIO(Services, KeepTheirCountWhileAgentsAreLostInTurn) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 3, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   ServiceFramework services(world, c, {.instances = 5});
   services.AwaitInstances(60s);
@@ -42,13 +41,13 @@ SCENARIO(Services, KeepTheirCountWhileAgentsAreLostInTurn) {
   services.AwaitOrder();
 }
 
-// A job is due at any time, also while nobody leads: it runs when another
-// master does, late, but not too late. Instances do not notice.
+// A job that becomes due while no master leads runs after the failover, with a
+// bounded delay. Service instances are not disturbed.
 SCENARIO(Services, NoJobIsSkippedWhenTheLeaderDies) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   ServiceFramework services(world, c, {.interval = 10s, .epsilon = 90s});
   services.AwaitInstances(60s);

@@ -1,4 +1,4 @@
-// What the operational and the high-availability guide promise of a cluster.
+// The guarantees of the Mesos operational and high-availability guides.
 
 #include <algorithm>
 #include <string>
@@ -20,11 +20,11 @@ using sim::MasterNode;
 // High-availability guide: when the leading master fails, another is elected
 // and takes over; agents and frameworks register with it again, under their
 // ids, and tasks keep running meanwhile.
-SCENARIO(FailOver, ATaskSurvivesTheDeathOfTheLeadingMaster) {
+SCENARIO(Failover, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
   const std::vector<std::string> ids = c.AgentIds();
@@ -45,13 +45,13 @@ SCENARIO(FailOver, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// A framework that died with the leader, and comes back with its id while
-// another leads, hears how its task ended.
-SCENARIO(FailOver, AFrameworkThatComesBackHearsOfItsTask) {
+// A framework dies together with the leader and resubscribes with its id at the
+// next leader. It receives its task's terminal update.
+SCENARIO(Failover, AResubscribedFrameworkGetsItsUpdates) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
   c.framework().Launch("long", "sleep 20");
@@ -71,11 +71,11 @@ SCENARIO(FailOver, AFrameworkThatComesBackHearsOfItsTask) {
 }
 
 // Leaders die one after another, each restarted by its supervisor.
-SCENARIO(FailOver, EveryMasterMayDieInTurn) {
+SCENARIO(Failover, EveryMasterMayDieInTurn) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.Supervise();
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 120");
@@ -94,13 +94,13 @@ SCENARIO(FailOver, EveryMasterMayDieInTurn) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// Agent recovery: an agent that is restarted finds the executors of its
-// previous life, and their tasks go on.
+// Agent recovery: a restarted agent reconnects to the executors of its previous
+// run, and their tasks continue.
 SCENARIO(AgentRecovery, ATaskSurvivesTheRestartOfItsAgent) {
   Cluster c(
       world,
       {.masters = 1, .quorum = 1, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("steady", "sleep 30");
   c.AwaitTask("steady", "TASK_RUNNING", 30s);
@@ -118,7 +118,7 @@ SCENARIO(AgentRecovery, ATaskSurvivesTheRestartOfItsAgent) {
 }
 
 // Executors wait for their agent for its --recovery_timeout, 15 minutes. Then
-// they end their tasks, and the agent tells of it when it is back.
+// they end their tasks, which the agent reports when it returns.
 SCENARIO(AgentRecovery, TasksEndWhenTheirAgentStaysAway) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(60s);
@@ -142,12 +142,12 @@ SCENARIO(AgentRecovery, TasksEndWhenTheirAgentStaysAway) {
   c.AwaitSettled();
 }
 
-// What ended while its agent was down is told when the agent is back.
+// A task that ends while its agent is down is reported when the agent returns.
 SCENARIO(AgentRecovery, ATaskEndsWhileItsAgentIsDown) {
   Cluster c(
       world,
       {.masters = 1, .quorum = 1, .agents = 1, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("brief", "sleep 5");
   c.AwaitTask("brief", "TASK_RUNNING", 30s);
@@ -159,13 +159,13 @@ SCENARIO(AgentRecovery, ATaskEndsWhileItsAgentIsDown) {
   EXPECT_NOW(Undisturbed(c.framework().States("brief")));
 }
 
-// The agent dies at any disk call while a task is launched: either the task
-// runs, or its framework hears that it does not; and it is never started twice.
+// The agent dies at a random disk call during a launch. Either the task runs or
+// its framework is notified that it does not; it never starts twice.
 SCENARIO(AgentRecovery, AnAgentDiesWhileItLaunchesATask) {
   Cluster c(
       world,
       {.masters = 1, .quorum = 1, .agents = 1, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   AgentNode& agent = *c.agents().front();
   agent.Supervise(random->Between(100ms, 5s));
@@ -178,7 +178,7 @@ SCENARIO(AgentRecovery, AnAgentDiesWhileItLaunchesATask) {
 }
 
 // An agent that is shut down leaves the cluster at once, however long its tasks
-// take to end: what is launched meanwhile waits for another one.
+// take to end. New tasks wait for another agent.
 SCENARIO(AgentRecovery, AnAgentThatIsShutDownStaysAway) {
   Cluster c(
       world,
@@ -196,12 +196,12 @@ SCENARIO(AgentRecovery, AnAgentThatIsShutDownStaysAway) {
   c.AwaitTask("next", "TASK_FINISHED", 60s);
 }
 
-// A framework ends what it launched, also while the leader changes.
-SCENARIO(Tasks, AreKilledWhenTheirFrameworkWantsThat) {
+// A framework can kill its tasks, even during a failover.
+SCENARIO(Tasks, AreKilledOnRequestDuringAFailover) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(60s);
   c.framework().Launch("polite", "sleep 1000");
@@ -240,13 +240,13 @@ SCENARIO(SplitBrain, MinorityLeaderStepsDown) {
   EXPECT_NOW(c.Leader() == &next);
 }
 
-// An agent that has obeyed a master obeys no former one, though it dies while
-// it notes whom it obeys, and then its machine loses power.
-SCENARIO(SplitBrain, AnAgentForgetsNoMaster) {
+// An agent that has accepted an epoch rejects older ones, even if it dies while
+// it checkpoints the epoch and its machine then loses power.
+SCENARIO(SplitBrain, AnAgentKeepsItsEpochAcrossCrashes) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.Supervise();
   c.AwaitRegistered(60s);
   AgentNode& agent = *c.agents().front();
@@ -261,12 +261,12 @@ SCENARIO(SplitBrain, AnAgentForgetsNoMaster) {
   c.AwaitRegistered(60s);
 }
 
-// A leader slept, and ZooKeeper's data is restored from before: it says again
-// that this one leads, and so it believes itself, cut off from the other
-// masters. An agent that has obeyed its successor does not obey it any more.
-SCENARIO(SplitBrain, AnAgentMeetsAMasterOfThePast) {
+// A leader is suspended and partitioned from the other masters. ZooKeeper is
+// restored from a backup that names it as the leader, which it still believes
+// it is. An agent that has accepted its successor rejects it.
+SCENARIO(SplitBrain, AnAgentRejectsAStaleEpoch) {
   Cluster c(world, {.masters = 3, .quorum = 2, .agents = 1});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.Supervise();
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
@@ -283,8 +283,8 @@ SCENARIO(SplitBrain, AnAgentMeetsAMasterOfThePast) {
   c.AwaitRegistered(180s);
 }
 
-// A leader that ZooKeeper still hears, but the other masters do not, cannot
-// write its registry: it steps down as well.
+// A leader that reaches ZooKeeper but not the other masters cannot write the
+// registry, so it steps down.
 SCENARIO(SplitBrain, ALeaderWithoutAQuorumOfTheLogStepsDown) {
   Cluster c(
       world,
@@ -297,9 +297,8 @@ SCENARIO(SplitBrain, ALeaderWithoutAQuorumOfTheLogStepsDown) {
   c.AwaitRegistered(next, 90s);
 }
 
-// A leader that was suspended, and wakes after another took over, ends itself
-// before it does harm.
-SCENARIO(SplitBrain, ASuspendedLeaderEndsItselfWhenItWakes) {
+// A suspended leader that wakes after a failover exits before it does harm.
+SCENARIO(SplitBrain, ASuspendedLeaderExitsWhenItWakes) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
@@ -313,9 +312,9 @@ SCENARIO(SplitBrain, ASuspendedLeaderEndsItselfWhenItWakes) {
   EXPECT_NOW(c.Leader() == &next);
 }
 
-// Without ZooKeeper nobody leads; tasks do not care, and when it is back all
-// goes on.
-SCENARIO(ZooKeeper, AnOutageEndsTheReignAndNothingElse) {
+// No master leads during a ZooKeeper outage. Tasks keep running, and the
+// cluster recovers when ZooKeeper returns.
+SCENARIO(ZooKeeper, AnOutageEndsTheTermButNoTask) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
@@ -342,7 +341,7 @@ void DieAtDiskCall(sim::Node& node, io::Random& random) {
   node.DieAtDiskCall(1 + random.Below(40), power);
 }
 
-// One step of a storm: something breaks or heals.
+// Injects or heals one random fault.
 void Disturb(Cluster& c, io::Random& random) {
   MasterNode& master = *c.masters()[random.Below(c.masters().size())];
   AgentNode& agent = *c.agents()[random.Below(c.agents().size())];
@@ -382,15 +381,15 @@ void Disturb(Cluster& c, io::Random& random) {
 
 }  // namespace
 
-// Everything dies, sleeps, restarts and is cut off, again and again;
-// afterwards the cluster serves as if nothing had been, and no checker has
-// seen a task started twice, or a wrong word about one.
-SCENARIO(Storm, TheClusterServesWhenItIsOver) {
+// All components are repeatedly killed, suspended, restarted and partitioned.
+// Afterwards the cluster serves normally, and no checker has seen a task start
+// twice or a wrong status update.
+SCENARIO(RandomFaults, TheClusterRecovers) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 3, .network = DrawNetwork(world)});
   c.Supervise();
-  auto random = world.NewRandom("storm");
+  auto random = world.NewRandom(kFaultPhaseStream);
   c.AwaitRegistered(60s);
   for (int step = 0; step < 30 && !world.failure(); ++step) {
     c.framework().Launch(absl::StrCat("task", step),
@@ -400,7 +399,8 @@ SCENARIO(Storm, TheClusterServesWhenItIsOver) {
   }
   c.EndDisturbances();
   c.AwaitRegistered(180s);
-  // What was under way when the last disturbance ended may still reset a link.
+  // Messages that were in flight when the last fault ended may still reset a
+  // link.
   world.RunFor(60s);
   c.framework().Launch("last", "sleep 1");
   c.AwaitTask("last", "TASK_FINISHED", 120s);

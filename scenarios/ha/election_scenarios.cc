@@ -1,5 +1,4 @@
-// Masters that elect their leader by themselves, and masters that stay when
-// they lead no more.
+// The built-in election, and deposed leaders that become standbys.
 
 #include <algorithm>
 #include <functional>
@@ -20,7 +19,7 @@ using sim::MasterNode;
 
 ClusterOptions WithoutZooKeeper(sim::World& world, bool standby = false) {
   sim::NetworkOptions network = DrawNetwork(world);
-  // A silence of 600 ms is reason enough for an election.
+  // A silence of 600 ms starts an election.
   network.spike = std::min<io::Duration>(network.spike, 100ms);
   return {.masters = 3,
           .quorum = 2,
@@ -31,7 +30,7 @@ ClusterOptions WithoutZooKeeper(sim::World& world, bool standby = false) {
           .network = network};
 }
 
-// It is to feel nothing of what happens.
+// Launches a task that the scenario's faults must not disturb.
 void BeginTask(Cluster& c) {
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 120");
@@ -43,7 +42,8 @@ void AwaitUndisturbedTask(sim::World& world, Cluster& c) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// A rolling restart with other flags, with a task in between.
+// Restarts the masters one at a time with changed flags, and runs a task after
+// each restart.
 void RestartMasters(sim::World& world, Cluster& c,
                     const std::function<void(master::MasterOptions&)>& change) {
   static constexpr io::Duration kApart = 20s;
@@ -57,7 +57,7 @@ void RestartMasters(sim::World& world, Cluster& c,
   }
 }
 
-// The same with agents and the framework.
+// Restarts the agents and the framework with another master location.
 void RestartOthers(sim::World& world, Cluster& c,
                    const election::MasterLocation& location) {
   for (AgentNode* agent : c.agents()) {
@@ -75,8 +75,7 @@ void RestartOthers(sim::World& world, Cluster& c,
 }
 
 void LoseLeader(sim::World& world, Cluster& c) {
-  // On a slow network one may have lost its leadership by itself, and was
-  // started again.
+  // On a slow network a master may have lost its leadership and exited.
   for (MasterNode* master : c.masters()) master->Restart();
   MasterNode& old = c.AwaitLeader(60s);
   old.Kill();
@@ -88,11 +87,11 @@ void LoseLeader(sim::World& world, Cluster& c) {
 
 }  // namespace
 
-// Users asked for masters that need no ZooKeeper (A8). The leader dies, and
-// the others have elected another within two seconds.
+// The masters run without ZooKeeper. When the leader dies, the others elect a
+// new one within two seconds.
 SCENARIO(Builtin, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   Cluster c(world, WithoutZooKeeper(world));
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   BeginTask(c);
   const std::vector<std::string> ids = c.AgentIds();
   REQUIRE_NOW(std::ranges::count(ids, "") == 0);
@@ -105,7 +104,8 @@ SCENARIO(Builtin, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   AwaitUndisturbedTask(world, c);
 }
 
-// A leader that loses its power says nothing: it is missed.
+// A leader that loses power closes no connection, so a timeout detects the
+// loss.
 SCENARIO(Builtin, TheLeadersHostLosesPower) {
   Cluster c(world, WithoutZooKeeper(world));
   BeginTask(c);
@@ -118,8 +118,8 @@ SCENARIO(Builtin, TheLeadersHostLosesPower) {
   EXPECT_NOW(next.leads());
 }
 
-// A leader that the others do not hear ends its process, and another leads.
-// Back again it follows, and disturbs nobody.
+// A leader that is partitioned from the other masters exits, and another one is
+// elected. After a restart it follows without disturbing the new leader.
 SCENARIO(Builtin, TheLeaderIsCutOffFromTheOthers) {
   Cluster c(world, WithoutZooKeeper(world));
   BeginTask(c);
@@ -137,11 +137,11 @@ SCENARIO(Builtin, TheLeaderIsCutOffFromTheOthers) {
   AwaitUndisturbedTask(world, c);
 }
 
-// A link that carries one way only: a leader that is not answered goes, and a
-// follower that hears no leader does not bring it down.
+// With one-way links, a leader that receives no replies steps down, and a
+// follower that receives no heartbeats does not depose the leader.
 SCENARIO(Builtin, AOneWayCutAtTheLeaderOrAtAFollower) {
   Cluster c(world, WithoutZooKeeper(world));
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   BeginTask(c);
   MasterNode& old = c.AwaitLeader(5s);
   const bool deaf = random->Below(2) == 0;
@@ -159,12 +159,12 @@ SCENARIO(Builtin, AOneWayCutAtTheLeaderOrAtAFollower) {
   AwaitUndisturbedTask(world, c);
 }
 
-// Fencing: a leader that stood still for longer than any timeout gives no
-// command that an agent obeys when it goes on (the checkers watch that), and
-// ends as soon as it hears of its successor.
-SCENARIO(Builtin, ALeaderThatStoodStillDoesNoHarm) {
+// Fencing: a leader resumes after a pause longer than any timeout. The checkers
+// verify that no agent accepts its commands, and it exits as soon as it learns
+// of its successor.
+SCENARIO(Builtin, APausedLeaderIsFenced) {
   Cluster c(world, WithoutZooKeeper(world));
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   BeginTask(c);
   MasterNode& old = c.AwaitLeader(5s);
   old.PauseFor(random->Between(10s, 100s));
@@ -174,10 +174,11 @@ SCENARIO(Builtin, ALeaderThatStoodStillDoesNoHarm) {
   AwaitUndisturbedTask(world, c);
 }
 
-// Pauses of 200 ms, as of a busy disk or a virtual machine, elect nobody.
-SCENARIO(Builtin, ShortPausesElectNobody) {
+// Pauses of 200 ms, as a busy disk or a virtual machine causes, start no
+// election.
+SCENARIO(Builtin, ShortPausesStartNoElection) {
   Cluster c(world, WithoutZooKeeper(world));
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   MasterNode& leader = c.AwaitLeader(5s);
   for (int i = 0; i < 50; ++i) {
@@ -188,8 +189,8 @@ SCENARIO(Builtin, ShortPausesElectNobody) {
   }
 }
 
-// Users asked for leaders that step down without an end of their process
-// (A12). It is a warm standby then, and may lead again.
+// A leader can step down without exiting. It becomes a warm standby and may
+// lead again.
 SCENARIO(Builtin, AFormerLeaderStandsByAndLeadsAgain) {
   Cluster c(world, WithoutZooKeeper(world, /*standby=*/true));
   BeginTask(c);
@@ -213,8 +214,7 @@ SCENARIO(Builtin, AFormerLeaderStandsByAndLeadsAgain) {
   AwaitUndisturbedTask(world, c);
 }
 
-// The same with ZooKeeper: a session that is lost costs the leadership, and
-// nothing else.
+// With ZooKeeper, a leader that loses its session also becomes a standby.
 SCENARIO(ZooKeeper, AFormerLeaderStandsBy) {
   Cluster c(world, {.masters = 3,
                     .quorum = 2,
@@ -232,9 +232,9 @@ SCENARIO(ZooKeeper, AFormerLeaderStandsBy) {
   AwaitUndisturbedTask(world, c);
 }
 
-// A cluster that has ZooKeeper elect moves to the built-in election, program
-// by program and under load, does without ZooKeeper for a while, and moves
-// back. docs/operating/masters.md tells operators the same steps.
+// A cluster under load moves from ZooKeeper to the built-in election, one
+// process at a time, runs without ZooKeeper for a while, and moves back.
+// docs/operating/masters.md describes the same steps.
 SCENARIO(Builtin, AClusterMovesAwayFromZooKeeperAndBack) {
   Cluster c(
       world,

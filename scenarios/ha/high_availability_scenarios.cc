@@ -19,7 +19,7 @@ using sim::AgentNode;
 using sim::Cluster;
 using sim::MasterNode;
 
-// What its framework was last told.
+// Returns the last state of `task` that its framework received.
 std::string LastState(Cluster& c, const std::string& task) {
   const std::vector<std::string>& states = c.framework().States(task);
   return states.empty() ? "" : states.back();
@@ -31,11 +31,12 @@ bool Unreachable(Cluster& c, const std::string& task) {
 
 }  // namespace
 
-// Operational guide, the table of what a quorum tolerates: of 1, 3, 5 and 7
-// masters 0, 1, 2 and 3 may fail, always the leader. With one more nothing is
-// done, and what runs goes on; when it is back, so does all else.
+// Operational guide, quorum table: 1, 3, 5 and 7 masters tolerate 0, 1, 2 and 3
+// failures, each of them the leader's. After one more failure nothing is
+// launched but tasks keep running. The cluster recovers when that master
+// returns.
 SCENARIO(Tolerance, AsManyMastersFailAsTheGuideAllows) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   const auto tolerated = static_cast<int>(random->Below(4));
   sim::ClusterOptions options = AnyElection(world);
   options.masters = 2 * tolerated + 1;
@@ -48,11 +49,11 @@ SCENARIO(Tolerance, AsManyMastersFailAsTheGuideAllows) {
   c.AwaitService();
   MasterNode& last = c.AwaitLeader(60s);
   last.LosePower();
-  // Those that are elected and find no quorum end in the end.
+  // A master that is elected and finds no quorum eventually exits.
   for (MasterNode* master : c.masters()) {
     if (master->running()) master->Supervise(1s);
   }
-  // Five heartbeats are missed before its framework believes it.
+  // The framework notices the loss after five missed heartbeats.
   world.RunFor(100s);
   c.framework().Launch("waits", "sleep 1");
   world.RunFor(30s);
@@ -66,13 +67,13 @@ SCENARIO(Tolerance, AsManyMastersFailAsTheGuideAllows) {
 }
 
 // High-availability guide: an agent that answers no ping of the leader for 75
-// seconds is unreachable, and no sooner. Its task runs on, and is told to run
-// again when the agent is back.
+// seconds is unreachable, and no sooner. Its task keeps running and is reported
+// as running when the agent returns.
 SCENARIO(Partition, AnAgentIsUnreachableAfter75Seconds) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 400");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
@@ -89,12 +90,12 @@ SCENARIO(Partition, AnAgentIsUnreachableAfter75Seconds) {
   c.AwaitTask("long", "TASK_FINISHED", 500s);
 }
 
-// High-availability guide: a shorter partition costs nothing at all.
+// High-availability guide: a shorter partition has no effect.
 SCENARIO(Partition, AnAgentIsBackBefore75Seconds) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 120");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
@@ -110,13 +111,13 @@ SCENARIO(Partition, AnAgentIsBackBefore75Seconds) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// High-availability guide: a framework that is cut off from the leader goes on
-// where it was when it is back, and hears how its task ended meanwhile.
+// High-availability guide: a framework that was partitioned from the leader
+// resumes, and receives the terminal update of a task that ended meanwhile.
 SCENARIO(Partition, AFrameworkIsCutOffFromTheLeader) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& leader = c.AwaitLeader(60s);
   c.AwaitRegistered(leader, 60s);
   c.framework().Launch("brief", "sleep 10");
@@ -137,10 +138,10 @@ SCENARIO(Partition, AFrameworkIsCutOffFromTheLeader) {
   c.AwaitTask("next", "TASK_FINISHED", 60s);
 }
 
-// High-availability guide: after a fail-over, agents have ten minutes
-// (--agent_reregister_timeout) to come back. Nothing is said of their tasks
-// before, and then that they are unreachable.
-SCENARIO(FailOver, AnAgentThatDoesNotComeBackIsUnreachable) {
+// High-availability guide: after a failover, agents have ten minutes
+// (--agent_reregister_timeout) to reregister. Only then are their tasks
+// reported as unreachable.
+SCENARIO(Failover, AnAgentThatDoesNotComeBackIsUnreachable) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
@@ -156,18 +157,18 @@ SCENARIO(FailOver, AnAgentThatDoesNotComeBackIsUnreachable) {
   world.RunFor(580s);
   EXPECT_NOW(LastState(c, "lost") == "TASK_RUNNING");
   EXPECT_SOON(Unreachable(c, "lost"), 120s);
-  // Back at last, its machine was started anew: the task is no more.
+  // The agent finally returns after a reboot, so the task is gone.
   agent->Restart();
   EXPECT_SOON(c.framework().Ended("lost"), 120s);
 }
 
-// Operational guide, a rolling restart of everything: masters one by one, then
-// agents, then the framework. Tasks do not notice.
+// Operational guide, rolling restart: the masters one by one, then the agents,
+// then the framework. No task is disturbed.
 SCENARIO(Operations, ARollingRestartDisturbsNoTask) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 200");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
@@ -192,13 +193,13 @@ SCENARIO(Operations, ARollingRestartDisturbsNoTask) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// S31, of a whole cluster: every machine loses its power at once. Agents come
-// back under their ids, and the framework hears that its task is over.
-SCENARIO(Operations, TheWholeRoomLosesItsPower) {
+// S31 for a whole cluster: all machines lose power at once. Agents return with
+// their ids, and the framework is notified that its task has ended.
+SCENARIO(Operations, AllMachinesLosePower) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 1000");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
@@ -218,14 +219,14 @@ SCENARIO(Operations, TheWholeRoomLosesItsPower) {
   c.AwaitTask("next", "TASK_FINISHED", 60s);
 }
 
-// S27. A suspended leader has accepted launches when it wakes, and its agent
-// has heard of the next one, or not yet, or is being restarted: whatever the
-// old one still sends, no task is started twice, and all end as they are told.
+// S27. A suspended leader accepts launches when it wakes. The agent may know
+// the new leader, not know it yet, or be restarting. Whatever the old leader
+// sends, no task starts twice and every task ends as reported.
 SCENARIO(SplitBrain, AZombieLeaderStartsNothingTwice) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
   for (int i = 0; i < 4; ++i) {
@@ -249,13 +250,13 @@ SCENARIO(SplitBrain, AZombieLeaderStartsNothingTwice) {
   }
 }
 
-// S28, of a whole cluster: clocks are wrong by days, drift, and jump by hours.
-// Nobody is thought to be unreachable for that, and fail-over works.
+// S28 for a whole cluster: clocks are wrong by days, drift, and jump by hours.
+// No agent is marked unreachable because of that, and failover works.
 SCENARIO(Operations, WrongClocksDisturbNothing) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   std::vector<sim::Host*> hosts(c.masters().begin(), c.masters().end());
   hosts.insert(hosts.end(), c.agents().begin(), c.agents().end());
   hosts.push_back(&c.framework());
@@ -279,8 +280,8 @@ SCENARIO(Operations, WrongClocksDisturbNothing) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// High-availability guide: standby masters answer for themselves and send
-// everybody else to the leader; while none leads, they say so.
+// High-availability guide: a standby master answers requests about itself and
+// redirects all others to the leader. It reports when there is no leader.
 SCENARIO(Operations, StandbysSendClientsToTheLeader) {
   Cluster c(
       world,
@@ -288,7 +289,7 @@ SCENARIO(Operations, StandbysSendClientsToTheLeader) {
   HttpProbe probe(world, c.network());
   MasterNode& leader = c.AwaitLeader(60s);
   c.AwaitRegistered(leader, 60s);
-  world.RunFor(5s);  // The standbys hear who leads as well.
+  world.RunFor(5s);  // The standbys learn the leader, too.
   for (MasterNode* master : c.masters()) {
     const HttpProbe::Answer answer = probe.Get(*master, "/state");
     EXPECT_NOW(answer.status == (master == &leader ? 200 : 307));
@@ -306,14 +307,13 @@ SCENARIO(Operations, StandbysSendClientsToTheLeader) {
   }
 }
 
-// Operational guide, a supervisor watches each master: one that runs is well,
-// whether it leads or not; one that was stopped or hangs is not. After a start
-// it is well again.
-SCENARIO(Operations, AMonitorSeesWhetherAMasterIsWell) {
+// Operational guide, supervision: a running master is healthy, whether or not
+// it leads. A stopped or hung master is unhealthy until it is restarted.
+SCENARIO(Operations, AMonitorSeesWhetherAMasterIsHealthy) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   HttpProbe probe(world, c.network());
   const auto well = [&](const MasterNode& master) {
     return probe.Get(master, "/health").status == 200;
@@ -328,16 +328,16 @@ SCENARIO(Operations, AMonitorSeesWhetherAMasterIsWell) {
   MasterNode& hangs = *c.masters()[random->Below(3)];
   hangs.Pause();
   EXPECT_NOW(!well(hangs));
-  // What the supervisor does then: stop and start.
+  // The supervisor restarts the hung master.
   hangs.Kill();
   hangs.Restart();
   EXPECT_NOW(well(hangs));
   c.AwaitRegistered(120s);
 }
 
-// Operational guide: a master that lost its leadership ends with an exit code
-// of its own, by which its supervisor knows that a restart is all it takes.
-SCENARIO(Operations, AnExitCodeTellsThatLeadershipWasLost) {
+// Operational guide: a master that loses its leadership exits with a distinct
+// code, so its supervisor knows that a restart is enough.
+SCENARIO(Operations, TheExitCodeReportsLostLeadership) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
@@ -354,16 +354,15 @@ SCENARIO(Operations, AnExitCodeTellsThatLeadershipWasLost) {
   EXPECT_NOW(probe.Get(old, "/redirect").status == 307);
 }
 
-// OCF page: agents are tagged with what they have, such as "nfs:true", and a
-// framework that needs it finds it in their offers; also with the next leader,
-// and after the agent was restarted.
-SCENARIO(Offers, TellWhatTheAgentsAreTaggedWith) {
+// OCF page: offers carry the agent's attributes, such as "nfs:true", also after
+// a failover and after a restart of the agent.
+SCENARIO(Offers, CarryAgentAttributes) {
   Cluster c(world, {.masters = 3,
                     .quorum = 2,
                     .agents = 3,
                     .framework = {.attributes = "nfs:true"},
                     .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   AgentNode& tagged = *c.agents()[random->Below(3)];
   tagged.Kill();
   tagged.ChangeFlags(

@@ -1,6 +1,6 @@
-// What happens to single hosts, links and processes, as operators meet it: a
-// program started twice, an address that belongs to another program, links that
-// carry little or late, clocks that are wrong.
+// Faults of single hosts, links and processes: a program that is started twice,
+// an address that another program takes over, slow or lossy links, and wrong
+// clocks.
 
 #include <memory>
 #include <string>
@@ -23,7 +23,7 @@ constexpr uint16_t kLogPort = 5050;
 using LinkFault =
     std::function<void(const std::string& from, const std::string& to)>;
 
-// Does that to every link of the log, one after the other.
+// Calls `act` for each link between the replicas.
 void ForEachLink(sim::LogCluster& log, const LinkFault& act) {
   for (int i = 0; i < log.size(); ++i) {
     for (int j = 0; j < log.size(); ++j) {
@@ -32,7 +32,7 @@ void ForEachLink(sim::LogCluster& log, const LinkFault& act) {
   }
 }
 
-// Each does something else to one direction of a link.
+// Returns one function for each kind of fault in one direction of a link.
 std::vector<LinkFault> LinkFaults(sim::Network& network, io::Random& random) {
   const bool lower_forgets = random.Below(2) == 0;
   return {
@@ -51,7 +51,8 @@ std::vector<LinkFault> LinkFaults(sim::Network& network, io::Random& random) {
       [&](auto& from, auto& to) { network.Flap(from, to); },
       [&](auto& from, auto& to) { network.ResetConnections(from, to); },
       [&network, lower_forgets](auto& from, auto& to) {
-        // One end only: of a connection that both forget nothing is left.
+        // Only one end forgets the connection; if both did, it would not be
+        // half-open.
         if ((from < to) == lower_forgets) network.HalfOpenConnections(from, to);
       },
       [&](auto& from, auto& to) {
@@ -61,8 +62,8 @@ std::vector<LinkFault> LinkFaults(sim::Network& network, io::Random& random) {
   };
 }
 
-// As Acknowledges, for a leader that may be slow: appends that are asked for
-// after each of its events would never let it catch up.
+// Like Acknowledges, but for a leader that may be slow: appending after each of
+// its events would never let it catch up.
 bool Works(sim::World& world, sim::LogCluster& log, io::Duration time) {
   const uint64_t before = log.acknowledged();
   const io::Instant deadline = world.now() + time;
@@ -75,9 +76,9 @@ bool Works(sim::World& world, sim::LogCluster& log, io::Duration time) {
 
 }  // namespace
 
-// The lock in its directory ends a replica that is started twice; the first
-// one does not notice.
-SCENARIO(Twice, AReplica) {
+// A second replica on the same directory exits because of the lock, and does
+// not disturb the first.
+SCENARIO(StartedTwice, TheSecondReplicaExits) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
@@ -93,9 +94,9 @@ SCENARIO(Twice, AReplica) {
   EXPECT_NOW(world.faults().of(Fault::kSecondProcess) == 3);
 }
 
-// A master or an agent that is started twice on its directory ends with the
-// reason. The first ones do not notice, nor does the task that they run.
-SCENARIO(Twice, AMasterAndAnAgent) {
+// A second master or agent on the same directory exits with the reason. It
+// disturbs neither the first one nor the running task.
+SCENARIO(StartedTwice, TheSecondMasterOrAgentExits) {
   sim::Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(c.AwaitLeader(60s), 60s);
   c.framework().Launch("service", "sleep 100000");
@@ -115,7 +116,7 @@ SCENARIO(Twice, AMasterAndAnAgent) {
 
 // Restarted with other flags, an agent keeps its id and its task, and a master
 // its log.
-SCENARIO(OtherFlags, AreNoOtherNode) {
+SCENARIO(ChangedFlags, KeepIdentityAndState) {
   sim::Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(c.AwaitLeader(60s), 60s);
   c.framework().Launch("service", "sleep 100000");
@@ -142,10 +143,11 @@ SCENARIO(OtherFlags, AreNoOtherNode) {
   EXPECT_NOW(world.faults().of(Fault::kOtherFlags) == 2);
 }
 
-// The address of a replica that is down is given to another program: silent,
-// talkative, or of another cluster. Nobody takes it for the replica.
+// Another program takes the address of a stopped replica. Whether it is silent,
+// sends garbage or belongs to another cluster, no member mistakes it for the
+// replica.
 SCENARIO(AddressReuse, AnotherProgramIsNoReplica) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   for (const std::string& answer : sim::SquatterAnswers()) {
@@ -170,8 +172,8 @@ SCENARIO(AddressReuse, AnotherProgramIsNoReplica) {
   }
 }
 
-// The address of a replica that is down is given to one of another cluster: the
-// others say so, and go on without it until their own is back.
+// A replica of another cluster takes the address of a stopped replica. The
+// members report it and continue without it until their peer returns.
 SCENARIO(AddressReuse, AnotherClusterIsRefused) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -194,10 +196,10 @@ SCENARIO(AddressReuse, AnotherClusterIsRefused) {
   EXPECT_NOW(world.faults().of(Fault::kAddressReused) > 0);
 }
 
-// Links that lose, crawl, clog, flap and forget: the log does what it can
-// meanwhile, and everything afterwards.
-SCENARIO(BadLinks, TheLogBearsEachKind) {
-  auto random = world.NewRandom("story");
+// Links lose data, slow down, clog, flap and become half-open. The log stays
+// safe meanwhile and recovers afterwards.
+SCENARIO(BadLinks, TheLogToleratesEachKind) {
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   sim::Network& network = log.network();
@@ -220,10 +222,11 @@ SCENARIO(BadLinks, TheLogBearsEachKind) {
   }
 }
 
-// Wall clocks of any time, monotonic ones that drift apart by a tenth, hosts
-// that sleep, loops that are slow: the log keeps its promises and its leaders.
-SCENARIO(BadClocks, TheLogBearsEachKind) {
-  auto random = world.NewRandom("story");
+// Wall clocks are arbitrary, monotonic clocks drift apart by a tenth, hosts are
+// suspended and event loops are slow. The log keeps its guarantees and its
+// leaders.
+SCENARIO(BadClocks, TheLogToleratesEachKind) {
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   for (int turn = 0; turn < 10 && !world.failure(); ++turn) {

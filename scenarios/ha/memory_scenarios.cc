@@ -1,5 +1,5 @@
-// What masters remember over fail-overs: frameworks and their end, agents that
-// are gone; and how many agents they give up.
+// State that survives a failover (frameworks, removed frameworks and gone
+// agents), and limits on the removal of agents.
 
 #include <functional>
 #include <string>
@@ -19,7 +19,7 @@ using sim::Cluster;
 using sim::FrameworkNode;
 using sim::MasterNode;
 
-// From the first start on.
+// Changes the masters' flags before they first serve.
 void SetFlags(sim::Cluster& c,
               const std::function<void(master::MasterOptions&)>& change) {
   for (MasterNode* master : c.masters()) {
@@ -38,7 +38,7 @@ bool HasEnded(MasterNode& leader, const std::string& framework_id) {
   return leader.leads() && leader.role()->registry().HasEnded(framework_id);
 }
 
-int Unreachable(Cluster& c) {
+int UnreachableAgents(Cluster& c) {
   MasterNode* leader = c.Leader();
   return leader == nullptr
              ? 0
@@ -48,15 +48,15 @@ int Unreachable(Cluster& c) {
 
 }  // namespace
 
-// A framework that was torn down has ended for every leader to come. Its
-// agent, which could not be told, ends its task when it is back; and whoever
-// uses its id hears that it has been removed.
-SCENARIO(FailOver, AnEndedFrameworkStaysEnded) {
+// A framework that was torn down stays removed under every later leader. An
+// agent that missed the teardown ends the framework's task when it returns, and
+// a scheduler that uses the id is notified of the removal.
+SCENARIO(Failover, AnEndedFrameworkStaysEnded) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
   c.Supervise();
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   FrameworkNode& framework = c.framework();
   framework.Launch("long", "sleep 3000");
@@ -83,10 +83,9 @@ SCENARIO(FailOver, AnEndedFrameworkStaysEnded) {
   c.AwaitSettled();
 }
 
-// A new leader knows the frameworks of the one before, although neither they
-// nor any agent has come back, and counts their failover_timeout from its own
-// election.
-SCENARIO(FailOver, AFrameworkThatStaysAwayIsRemovedByTheNextLeader) {
+// A new leader knows its predecessor's frameworks before they or any agent
+// reregister, and counts their failover_timeout from its own election.
+SCENARIO(Failover, AFrameworkThatStaysAwayIsRemovedByTheNextLeader) {
   Cluster c(world, {.masters = 3,
                     .quorum = 2,
                     .agents = 1,
@@ -115,13 +114,13 @@ SCENARIO(FailOver, AFrameworkThatStaysAwayIsRemovedByTheNextLeader) {
   EXPECT_SOON(framework.subscribed() && framework.id() != id, 60s);
 }
 
-// An operator may tear down a framework that has not come back after a
-// fail-over, so that its tasks end.
-SCENARIO(FailOver, AFrameworkThatIsAwayIsTornDown) {
+// An operator can tear down a framework that has not resubscribed after a
+// failover, which ends its tasks.
+SCENARIO(Failover, AFrameworkThatIsAwayIsTornDown) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
   FrameworkNode& framework = c.framework();
@@ -131,7 +130,7 @@ SCENARIO(FailOver, AFrameworkThatIsAwayIsTornDown) {
   framework.Kill();
   old.Kill();
   MasterNode& next = c.AwaitLeaderOtherThan(old, 60s);
-  // Before its agent is back, or later.
+  // The teardown may come before or after the agent reregisters.
   world.RunFor(random->Between(0s, 20s));
   const auto call = c.console().TearDown(id);
   EXPECT_SOON(call->status == 200, 60s);
@@ -141,15 +140,15 @@ SCENARIO(FailOver, AFrameworkThatIsAwayIsTornDown) {
   EXPECT_SOON(framework.subscribed() && framework.id() != id, 60s);
 }
 
-// An agent that an operator has marked gone never comes back, whoever leads: it
-// is told to shut down, ends what it runs, and begins anew as another one.
-// Wherever it was meanwhile, its framework hears that the task is gone.
-SCENARIO(FailOver, AnAgentThatIsGoneStaysGone) {
+// An agent that an operator has marked gone is never readmitted, by any leader.
+// It is ordered to shut down, ends its tasks, and registers as a new agent. In
+// every case its framework is notified that the task is gone.
+SCENARIO(Failover, AnAgentThatIsGoneStaysGone) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
   c.Supervise();
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 3000");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
@@ -157,10 +156,10 @@ SCENARIO(FailOver, AnAgentThatIsGoneStaysGone) {
   AgentNode* const found = c.AgentWithId(id);
   REQUIRE_NOW(found != nullptr);
   AgentNode& agent = *found;
-  // It may hear of it at once, later, or from the next leader.
+  // The agent learns of it at once, later, or from the next leader.
   const uint64_t where = random->Below(3);
   if (where != 0) c.Cut({agent}, c.Others(agent));
-  if (where == 2) EXPECT_SOON(Unreachable(c) == 1, 180s);
+  if (where == 2) EXPECT_SOON(UnreachableAgents(c) == 1, 180s);
   const auto call = c.console().MarkGone(id);
   REQUIRE_SOON(call->status == 200, 60s);
   c.AwaitTask("long", "TASK_GONE_BY_OPERATOR", 120s);
@@ -175,10 +174,10 @@ SCENARIO(FailOver, AnAgentThatIsGoneStaysGone) {
   c.AwaitSettled();
 }
 
-// After a fail-over most agents are missing: then it is more likely that the
-// new leader is cut off than that they are dead, and nobody is told anything of
-// their tasks, until they are back.
-SCENARIO(FailOver, MostAgentsAreMissingAndWaitedFor) {
+// If most agents are missing after a failover, the new leader is more likely
+// partitioned than the agents dead. It reports nothing about their tasks until
+// they return.
+SCENARIO(Failover, MostAgentsAreMissingAndWaitedFor) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 3, .network = DrawNetwork(world)});
@@ -190,7 +189,7 @@ SCENARIO(FailOver, MostAgentsAreMissingAndWaitedFor) {
   old.Kill();
   MasterNode& next = c.AwaitLeaderOtherThan(old, 60s);
   world.RunFor(1300s);
-  EXPECT_NOW(Unreachable(c) == 0 && next.leads());
+  EXPECT_NOW(UnreachableAgents(c) == 0 && next.leads());
   EXPECT_NOW(c.framework().States("long").back() == "TASK_RUNNING");
   c.Heal();
   c.AwaitRegistered(180s);
@@ -199,7 +198,7 @@ SCENARIO(FailOver, MostAgentsAreMissingAndWaitedFor) {
 }
 
 // Agents are marked unreachable no faster than --agent_unreachable_rate_limit
-// says; whoever is back before its turn has never been unreachable.
+// allows. An agent that returns before its turn is never marked.
 SCENARIO(Partition, AgentsAreUnreachableAtALimitedRate) {
   Cluster c(
       world,
@@ -208,17 +207,17 @@ SCENARIO(Partition, AgentsAreUnreachableAtALimitedRate) {
     options.agent_unreachable_rate_limit =
         master::RateLimit{1, std::chrono::minutes(10)};
   });
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(180s);
   const std::vector<std::string> ids = c.AgentIds();
   for (AgentNode* agent : c.agents()) c.Cut({*agent}, c.Others(*agent));
-  EXPECT_SOON(Unreachable(c) == 1, 180s);
+  EXPECT_SOON(UnreachableAgents(c) == 1, 180s);
   world.RunFor(random->Between(60s, 500s));
-  EXPECT_NOW(Unreachable(c) == 1);
+  EXPECT_NOW(UnreachableAgents(c) == 1);
   c.Heal();
   c.AwaitRegistered(180s);
   world.RunFor(1300s);
-  EXPECT_NOW(Unreachable(c) == 0 && c.AgentIds() == ids);
+  EXPECT_NOW(UnreachableAgents(c) == 0 && c.AgentIds() == ids);
   c.AwaitService();
 }
 

@@ -1,4 +1,4 @@
-// What the masters tell operators, and load balancers.
+// What the masters report to operators and load balancers.
 
 #include <string>
 
@@ -18,13 +18,13 @@ namespace {
 using sim::Cluster;
 using sim::MasterNode;
 
-// What a master says of the masters: "200 healthy".
+// Polls a master's /quorum and summarizes the reply, as in "200 healthy".
 class Quorum {
  public:
   Quorum(sim::World& world, Cluster& c)
       : world_(world), probe_(world, c.network()) {}
 
-  // Asks, now and then, until it says so.
+  // Polls `master` until its summary is `wanted`.
   bool Becomes(const MasterNode& master, const std::string& wanted,
                io::Duration at_most) {
     const io::Instant end = world_.now() + at_most;
@@ -63,10 +63,9 @@ class Quorum {
 
 }  // namespace
 
-// Whichever master is asked, it tells who leads and how the masters are; the
-// leader misses one that is lost; and without a majority nobody says that all
-// is well.
-SCENARIO(Quorum, EveryMasterTellsHowTheMastersAre) {
+// Every master reports the leader and the state of all masters. The leader
+// reports a lost master, and without a majority no master reports health.
+SCENARIO(Quorum, EveryMasterReportsClusterHealth) {
   Cluster c(world, AnyElection(world));
   Quorum quorum(world, c);
   MasterNode& leader = c.AwaitLeader(60s);
@@ -99,7 +98,7 @@ SCENARIO(Quorum, EveryMasterTellsHowTheMastersAre) {
 }
 
 // One master is started with another --quorum: the leader names it.
-SCENARIO(Quorum, TheLeaderNamesWhoWasStartedWrongly) {
+SCENARIO(Quorum, TheLeaderNamesAMisconfiguredMaster) {
   Cluster c(world, AnyElection(world));
   Quorum quorum(world, c);
   MasterNode& leader = c.AwaitLeader(60s);
@@ -115,14 +114,14 @@ SCENARIO(Quorum, TheLeaderNamesWhoWasStartedWrongly) {
   EXPECT_NOW(leader.leads());
 }
 
-// All masters lose their disks, and --log_auto_initialize is on. A new log
-// would forget the agents, and nobody would see that anything is wrong: the
-// znode of the old one stops it, and says what to do.
-SCENARIO(Quorum, MastersThatLostAllTheirDisksBeginNothingNew) {
+// All masters lose their disks while --log_auto_initialize is on. A new log
+// would silently forget the agents. The old log's znode prevents that, and the
+// masters report the remedy.
+SCENARIO(Quorum, WipedMastersDoNotInitializeANewLog) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   c.framework().Launch("long", "sleep 600");
   c.AwaitTask("long", "TASK_RUNNING", 30s);
@@ -133,7 +132,7 @@ SCENARIO(Quorum, MastersThatLostAllTheirDisksBeginNothingNew) {
     master->Restart();
     master->Supervise(1s);
   }
-  // Whatever befalls it now, it must not go on.
+  // The cluster must not recover, whatever extra fault is injected.
   world.demand_recovery = nullptr;
   Quorum quorum(world, c);
   for (int i = 0; i < 5; ++i) {
@@ -147,9 +146,9 @@ SCENARIO(Quorum, MastersThatLostAllTheirDisksBeginNothingNew) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// S32. Three of five masters lose their disks, and the leader stands still:
-// nobody takes over until an operator forces the fifth. Its agent and its task
-// go on; when the old leader wakes, nobody obeys it.
+// S32. Three of five masters lose their disks and the leader is suspended. No
+// master takes over until an operator forces the fifth. The agent and its task
+// continue, and the old leader is rejected when it wakes.
 SCENARIO(Quorum, AForcedSurvivorTakesTheClusterOver) {
   sim::ClusterOptions options = AnyElection(world);
   options.masters = 5;
@@ -184,14 +183,13 @@ SCENARIO(Quorum, AForcedSurvivorTakesTheClusterOver) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// A limit that an operator has set holds under the next leader as under the one
-// that took it, until it is raised.
-SCENARIO(Quota, OutlivesTheLeaderThatTookIt) {
+// A quota limit survives a failover and holds until it is raised.
+SCENARIO(Quota, SurvivesAFailover) {
   sim::ClusterOptions options = AnyElection(world);
   options.framework.role = "eng";
   Cluster c(world, options);
   c.AwaitRegistered(60s);
-  // Two tasks' worth.
+  // The limit allows two tasks.
   const auto set = c.console().SetQuota("eng", {.limit = 0.2});
   EXPECT_SOON(set->status == 200, 30s);
   MasterNode& old = c.AwaitLeader(60s);
@@ -208,10 +206,9 @@ SCENARIO(Quota, OutlivesTheLeaderThatTookIt) {
   EXPECT_SOON(c.framework().Waiting() == 0, 30s);
 }
 
-// A framework that reaches one master only, which does not lead (issue "High
-// availability"): with --proxy_to_leader its calls and its stream of events go
-// through that. Its stream ends with the leader, and the next one is of the
-// next leader; its task feels nothing.
+// A framework can reach only a follower. With --proxy_to_leader, its calls and
+// its event stream pass through that follower. The stream ends when the leader
+// dies and the next one comes from the new leader; the task is not disturbed.
 SCENARIO(Proxy, AFrameworkThatOnlyReachesAFollower) {
   Cluster c(world, AnyElection(world));
   for (MasterNode* master : c.masters()) {

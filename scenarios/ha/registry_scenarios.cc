@@ -54,15 +54,15 @@ class Member final : public sim::Program {
   std::unique_ptr<wire::Port> port_;
 };
 
-// Registrars whose answers are held to the log.
+// Three registrars whose results are checked against the log.
 class Registry {
  public:
   explicit Registry(sim::World& world)
-      : agreement_(world), witness_(world), network_(world, {}) {
+      : agreement_(world), linearizability_(world), network_(world, {}) {
     agreement_.appends_differ = false;
     agreement_.on_entry = [this](uint64_t position,
                                  const log::EntryProto& entry) {
-      witness_.Entry(position, entry);
+      linearizability_.Entry(position, entry);
     };
     for (int i = 0; i < kHosts; ++i) {
       const std::string name = absl::StrCat("master", i);
@@ -74,16 +74,18 @@ class Registry {
       log.address = AddressOf(i);
       log.observer = agreement_.Observe(name);
       registry::Registrar::Options options;
-      options.observer = witness_.Observe(name);
+      options.observer = linearizability_.Observe(name);
       hosts_.back()->Start(name, [=](io::Environment& environment) {
         return std::make_unique<Member>(environment, i, options, log);
       });
     }
   }
 
-  const sim::RegistryLinearizability& witness() const { return witness_; }
+  const sim::RegistryLinearizability& linearizability() const {
+    return linearizability_;
+  }
 
-  // At the first.
+  // Runs `callback` on the first registrar.
   void Run(const std::function<void(registry::Registrar&)>& callback) {
     sim::Process& process = *hosts_.front()->processes().front();
     process.Run([&] {
@@ -93,7 +95,7 @@ class Registry {
 
  private:
   sim::LogAgreement agreement_;
-  sim::RegistryLinearizability witness_;
+  sim::RegistryLinearizability linearizability_;
   sim::Network network_;
   std::vector<std::unique_ptr<sim::Host>> hosts_;
 };
@@ -105,7 +107,7 @@ mesos::v1::AgentInfo InfoOf(const std::string& agent) {
   return info;
 }
 
-// Any change of one of few agents.
+// Returns a random change of one of a few agents.
 registry::Operation AnyChange(io::Random& random) {
   registry::Operation operation;
   const std::string agent = absl::StrCat("agent", random.Below(3));
@@ -130,10 +132,10 @@ registry::Operation AnyChange(io::Random& random) {
 
 }  // namespace
 
-// Changes of the same agents that are asked for while others are under way:
-// each is answered by what it met in the log, not when it was asked for.
-SCENARIO(Registry, ChangesThatMeetAreAnsweredInOrder) {
-  auto random = world.NewRandom("story");
+// Concurrent changes of the same agents get the results that their order in the
+// log implies, regardless of the state when they were requested.
+SCENARIO(Registry, ConcurrentChangesAreAnsweredInLogOrder) {
+  auto random = world.NewRandom(kScenarioStream);
   Registry registry(world);
   bool leads = false;
   registry.Run([&](registry::Registrar& registrar) {
@@ -156,7 +158,7 @@ SCENARIO(Registry, ChangesThatMeetAreAnsweredInOrder) {
     if (alone) world.RunFor(random->Between(0ms, 10ms));
   }
   EXPECT_SOON(answers == kChanges, 60s);
-  EXPECT_NOW(registry.witness().answered() >= kChanges);
+  EXPECT_NOW(registry.linearizability().answered() >= kChanges);
 }
 
 }  // namespace quorate::scenarios

@@ -1,5 +1,5 @@
-// ZooKeeper proposes who leads, and the replicated log decides: what happens
-// when one of them is away, late, or of another opinion.
+// ZooKeeper proposes a leader and the replicated log confirms it. These
+// scenarios cover the cases where one of them is down, late, or disagrees.
 
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
@@ -12,15 +12,14 @@ namespace {
 using sim::Cluster;
 using sim::MasterNode;
 
-// After which ZooKeeper takes a silent master for dead, and what an election
-// takes from then on.
+// The session timeout, and the time that an election may take after it.
 constexpr io::Duration kSession = 10s;
 constexpr io::Duration kFailOver = 8s;
 
 }  // namespace
 
-// High-availability guide: a leader that is cut off from ZooKeeper, and from
-// nothing else, ends itself when its session is over, and another leads.
+// High-availability guide: a leader that is partitioned only from ZooKeeper
+// exits when its session expires, and another master leads.
 SCENARIO(ZooKeeper, ALeaderThatCannotReachItStepsDown) {
   Cluster c(
       world,
@@ -37,14 +36,14 @@ SCENARIO(ZooKeeper, ALeaderThatCannotReachItStepsDown) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// S24. The session of the leader expires while it lives and hears everybody: it
-// ends itself at once, and what it began is seen to its end by another.
+// S24. The session of a healthy, connected leader expires. It exits at once,
+// and its successor completes its work.
 SCENARIO(ZooKeeper, TheLeadersSessionExpires) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
   c.Supervise();
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   for (int turn = 0; turn < 3 && !world.failure(); ++turn) {
     MasterNode& old = c.AwaitLeader(60s);
     c.AwaitRegistered(old, 90s);
@@ -55,18 +54,18 @@ SCENARIO(ZooKeeper, TheLeadersSessionExpires) {
     EXPECT_NOW(c.zookeeper().ExpireSessionsOf(old) > 0);
     EXPECT_SOON(!old.leads() || old.epoch() > epoch, 15s);
     c.AwaitRegistered(90s);
-    // Perhaps as lost, if the launch was on its way.
+    // The task may be lost if the launch was in flight.
     EXPECT_SOON(c.framework().Ended(task), 120s);
   }
 }
 
 // Sessions of an agent and of a framework expire: each finds the same leader
 // again, and nothing else changes.
-SCENARIO(ZooKeeper, SessionsOfOthersExpire) {
+SCENARIO(ZooKeeper, AgentAndFrameworkSessionsExpire) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 2, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& leader = c.AwaitLeader(60s);
   c.AwaitRegistered(leader, 60s);
   c.framework().Launch("long", "sleep 30");
@@ -82,8 +81,8 @@ SCENARIO(ZooKeeper, SessionsOfOthersExpire) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// S25. ZooKeeper has no quorum for an hour: nobody leads, tasks run on and end,
-// and afterwards all of it is told.
+// S25. ZooKeeper has no quorum for an hour. No master leads, tasks run to their
+// end, and all updates are delivered afterwards.
 SCENARIO(ZooKeeper, AnOutageOfAnHour) {
   Cluster c(
       world,
@@ -107,9 +106,8 @@ SCENARIO(ZooKeeper, AnOutageOfAnHour) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// S26. ZooKeeper says X, the log says Y: a master that ZooKeeper elects, and
-// that reaches no quorum of the log, never acts; it gives up, and one that the
-// log can follow leads.
+// S26. A master that ZooKeeper elects but that reaches no quorum of the log
+// never acts. It gives up, and a master that reaches a quorum leads.
 SCENARIO(ZooKeeper, ElectsAMasterThatTheLogDoesNot) {
   Cluster c(
       world,
@@ -117,7 +115,7 @@ SCENARIO(ZooKeeper, ElectsAMasterThatTheLogDoesNot) {
   c.Supervise();
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
-  // Two are cut off from the other masters, of which three are left.
+  // Two masters are partitioned from the other three.
   std::vector<MasterNode*> alone;
   for (MasterNode* master : c.masters()) {
     if (master == &old || alone.size() == 2) continue;
@@ -133,14 +131,14 @@ SCENARIO(ZooKeeper, ElectsAMasterThatTheLogDoesNot) {
   c.AwaitTask("after", "TASK_FINISHED", 120s);
 }
 
-// Its data is restored from a backup, again and again: numbers of candidates
-// come back, for others than before. Whoever leads by then, one does.
-SCENARIO(ZooKeeper, ABackupOfItIsRestored) {
+// ZooKeeper is repeatedly restored from a backup, so sequence numbers are
+// reused by other candidates. Exactly one master leads in the end.
+SCENARIO(ZooKeeper, IsRestoredFromABackup) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
   c.Supervise();
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(c.AwaitLeader(60s), 60s);
   for (int turn = 0; turn < 4 && !world.failure(); ++turn) {
     const sim::Ensemble::Backup backup = c.zookeeper().BackUp();
@@ -156,14 +154,14 @@ SCENARIO(ZooKeeper, ABackupOfItIsRestored) {
   c.AwaitService();
 }
 
-// The numbers of candidates overflow, and are negative then: whoever leads
-// notices that another has a lower one, and the cluster goes on.
-SCENARIO(ZooKeeper, ItsNumbersOverflow) {
+// The candidates' sequence numbers overflow and become negative. The leader
+// notices that another candidate has a lower one, and the cluster recovers.
+SCENARIO(ZooKeeper, SequenceNumbersOverflow) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
   c.Supervise();
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(c.AwaitLeader(60s), 60s);
   c.zookeeper().SetSequence(c.zookeeper_path(), 2147483646);
   for (int turn = 0; turn < 4 && !world.failure(); ++turn) {
@@ -175,8 +173,8 @@ SCENARIO(ZooKeeper, ItsNumbersOverflow) {
   c.AwaitService();
 }
 
-// Nobody may write any more where masters stand for leadership: those that
-// have a node lead on, the others try until they may.
+// ZooKeeper denies writes to the election path. A master that has a znode keeps
+// leading, and the others retry until writes are allowed.
 SCENARIO(ZooKeeper, DeniesWriting) {
   Cluster c(
       world,
@@ -196,8 +194,8 @@ SCENARIO(ZooKeeper, DeniesWriting) {
   c.AwaitService();
 }
 
-// A master without a vote in the log, whose disk was wiped, is first in line
-// when the leader dies. It cannot lead, and holds nobody up who can.
+// A wiped master, which has no vote in the log, is first in line when the
+// leader dies. It cannot lead and does not block the masters that can.
 SCENARIO(ZooKeeper, AMasterWithoutAVoteIsPassedOver) {
   Cluster c(
       world,
@@ -227,8 +225,8 @@ SCENARIO(ZooKeeper, AMasterWithoutAVoteIsPassedOver) {
   c.AwaitService();
 }
 
-// A leader that is told to stop says so to ZooKeeper: another leads before its
-// session would be over.
+// A leader that is shut down withdraws from ZooKeeper, so its successor leads
+// before the session would have expired.
 SCENARIO(ZooKeeper, ALeaderThatStopsIsSucceededAtOnce) {
   Cluster c(
       world,
@@ -241,14 +239,14 @@ SCENARIO(ZooKeeper, ALeaderThatStopsIsSucceededAtOnce) {
   c.AwaitService();
 }
 
-// An agent that reaches the leader but not ZooKeeper hears of no leader once
-// its session is over. It stays with the one that it has: tasks run on, and new
-// ones begin.
+// An agent that reaches the leader but not ZooKeeper detects no leader once its
+// session expires. It stays with its current master: tasks keep running and new
+// ones start.
 SCENARIO(ZooKeeper, AnAgentThatCannotReachItKeepsItsTasks) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   MasterNode& leader = c.AwaitLeader(60s);
   c.AwaitRegistered(leader, 60s);
   c.framework().Launch("long", "sleep 60");
@@ -267,9 +265,9 @@ SCENARIO(ZooKeeper, AnAgentThatCannotReachItKeepsItsTasks) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// Only a standby master loses its session: it stands for election again, and
-// nothing else happens. When its turn comes it leads.
-SCENARIO(ZooKeeper, AStandbyThatLosesItsSessionStandsAgain) {
+// A standby loses its session and campaigns again without any other effect. It
+// leads when its turn comes.
+SCENARIO(ZooKeeper, AStandbyThatLosesItsSessionCampaignsAgain) {
   Cluster c(
       world,
       {.masters = 3, .quorum = 2, .agents = 1, .network = DrawNetwork(world)});
@@ -280,13 +278,13 @@ SCENARIO(ZooKeeper, AStandbyThatLosesItsSessionStandsAgain) {
   for (MasterNode* master : c.masters()) {
     if (master != &leader) standbys.push_back(master);
   }
-  const sim::Process* life = standbys[0]->process();
+  const sim::Process* process = standbys[0]->process();
   EXPECT_NOW(c.zookeeper().ExpireSessionsOf(*standbys[0]) > 0);
   world.RunFor(30s);
   EXPECT_NOW(leader.leads() && leader.epoch() == epoch);
-  EXPECT_NOW(standbys[0]->running() && standbys[0]->process() == life);
+  EXPECT_NOW(standbys[0]->running() && standbys[0]->process() == process);
   EXPECT_NOW(c.Registered(leader));
-  // The other one is behind it now.
+  // The other standby is now behind it in line.
   standbys[1]->Kill();
   world.RunFor(1s);
   standbys[1]->Restart();

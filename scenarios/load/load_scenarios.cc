@@ -1,4 +1,4 @@
-// What a cluster bears for long.
+// A cluster under sustained load.
 
 #include <functional>
 #include <string>
@@ -12,8 +12,8 @@ namespace {
 using sim::Cluster;
 using sim::FrameworkNode;
 
-// So many times, and so far apart. The steps of the story are few, and out of
-// time with what is repeated.
+// Calls `act` `times` times, `interval` apart. The scenario's steps are few and
+// not aligned with the calls.
 void Repeat(sim::World& world, int times, io::Duration interval,
             const std::function<void(int)>& act) {
   constexpr int kSteps = 11;
@@ -25,12 +25,12 @@ void Repeat(sim::World& world, int times, io::Duration interval,
 
 }  // namespace
 
-// Minutes of tasks that come and go, with a framework that reads slowly and
-// ten thousand calls in between: no queue, on no machine, grows. One that did
-// would have to for as long as sim/checkers/cluster/queue_bounds.h watches.
+// No queue on any machine grows during minutes of short tasks, with a slow
+// framework and a burst of ten thousand calls. The run lasts long enough for
+// sim/checkers/cluster/queue_bounds.h to detect growth.
 SCENARIO(Load, ForMinutesGrowsNoQueue) {
   Cluster c(world, {.masters = 3, .quorum = 2, .agents = 2, .frameworks = 2});
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   c.AwaitRegistered(60s);
   FrameworkNode& slow = *c.frameworks()[1];
   constexpr int kTasks = 400;
@@ -47,9 +47,8 @@ SCENARIO(Load, ForMinutesGrowsNoQueue) {
   c.AwaitSettled();
 }
 
-// What a cluster does all day it can do tomorrow as well: after thousands of
-// tasks, and more than ten thousand calls on one subscription, the next task
-// runs like the first.
+// After thousands of tasks and more than ten thousand calls on one
+// subscription, the next task runs like the first.
 SCENARIO(Load, ThousandsOfTasksLeaveNoTrace) {
   Cluster c(world, {.masters = 1, .quorum = 1, .agents = 2});
   c.AwaitRegistered(60s);
@@ -59,7 +58,7 @@ SCENARIO(Load, ThousandsOfTasksLeaveNoTrace) {
       c.framework().Launch(absl::StrCat("task", 10 * burst + i), "sleep 1");
     }
   });
-  // One more, if the connection was broken meanwhile.
+  // A broken connection may have caused a second subscription.
   EXPECT_NOW(c.framework().subscriptions() <= 2);
   c.AwaitTask(absl::StrCat("task", kTasks - 1), "TASK_FINISHED", 10s);
   c.AwaitSettled();

@@ -1,4 +1,5 @@
-// Disks that lie: what was written is damaged, older, or was never there.
+// The replicated log on faulty disks: written data is damaged, stale or
+// missing.
 
 #include <algorithm>
 #include <functional>
@@ -33,8 +34,8 @@ bool IsZero(const std::string& sector) {
   return sector.find_first_not_of('\0') == std::string::npos;
 }
 
-// Changes sectors of files that hold something, on the disk of a replica that
-// is down; those that `chosen` names, by path and number.
+// Applies `damage` to the non-empty sectors that `chosen` selects by path and
+// index, on the disk of the stopped replica `i`.
 void Damage(sim::LogCluster& log, int i, const Sectors& damage,
             const std::function<bool(const std::string&, size_t)>& chosen) {
   log.disks().SetState(i, sim::DiskState::kDamaged);
@@ -58,7 +59,7 @@ bool InJournal(const std::string& path) {
   return absl::StrContains(path, "/journal.");
 }
 
-// The number of the journal's frame that the sector is part of.
+// Returns the number of the journal frame that contains `sector`.
 uint64_t FrameOf(const std::string& sector) {
   uint64_t frame = 0;
   for (size_t i = 0; i < 8; ++i) {
@@ -68,8 +69,8 @@ uint64_t FrameOf(const std::string& sector) {
   return frame;
 }
 
-// The disk of a replica that is down has lost the journal's last frame of many
-// sectors: they look as if they had never been written. Whether there was one.
+// Zeroes the last large frame in the journal of the stopped replica `i`, as if
+// it had never been written. Returns false if there is no such frame.
 bool LoseLargeFrame(sim::LogCluster& log, int i) {
   const auto in_journal = [](const std::string& path, size_t) {
     return InJournal(path);
@@ -91,8 +92,8 @@ bool LoseLargeFrame(sim::LogCluster& log, int i) {
   return large != 0;
 }
 
-// Flips a bit in every sector of a replica that is down, but in that copy of
-// its superblock.
+// Flips a bit in every sector of the stopped replica `i`, except in the given
+// copy of its superblock.
 void FlipAllBut(sim::LogCluster& log, int i, uint64_t copy) {
   Damage(log, i, Flip, [&](const std::string& path, size_t sector) {
     return !absl::EndsWith(path, "/superblock") ||
@@ -100,12 +101,12 @@ void FlipAllBut(sim::LogCluster& log, int i, uint64_t copy) {
   });
 }
 
-// One leads, and all that run have everything.
+// True if there is one leader and all running replicas have caught up.
 bool Serves(sim::LogCluster& log) {
   return log.Leaders().size() == 1 && log.Converged();
 }
 
-// Appends through 0, which leads, and waits for the acknowledgement.
+// Appends through replica 0, the leader, and waits for the acknowledgement.
 bool AppendAt0(sim::World& world, sim::LogCluster& log, size_t bytes = 0) {
   const auto listens = [&] { return log.up(0) && !log.process(0).paused(); };
   if (!world.RunUntil(listens, 5s)) return false;
@@ -114,21 +115,21 @@ bool AppendAt0(sim::World& world, sim::LogCluster& log, size_t bytes = 0) {
   return world.RunUntil([&] { return log.acknowledged() > before; }, 5s);
 }
 
-void Restart(sim::LogCluster& log, const std::vector<int>& replicas) {
+void StartReplicas(sim::LogCluster& log, const std::vector<int>& replicas) {
   for (int i : replicas) log.Start(i);
 }
 
-// Somebody leads among those that run, if the log can go on at all.
-bool SomebodyLeads(sim::World& world, sim::LogCluster& log, int asked,
+// Makes replica `asked` campaign. Returns true if any replica leads in `time`.
+bool ElectsALeader(sim::World& world, sim::LogCluster& log, int asked,
                    io::Duration time) {
   log.Elect(asked);
   return world.RunUntil([&] { return !log.Leaders().empty(); }, time);
 }
 
-// 0 leads a log of three, without 2.
+// Makes replica 0 the leader of a three-replica log and kills replica 2.
 bool BeginWithoutTheThird(sim::World& world, sim::LogCluster& log) {
   if (!world.RunUntil([&] { return log.Converged(); }, 30s)) return false;
-  if (!SomebodyLeads(world, log, 0, 10s) || !AppendAt0(world, log)) {
+  if (!ElectsALeader(world, log, 0, 10s) || !AppendAt0(world, log)) {
     return false;
   }
   world.RunFor(2s);
@@ -138,10 +139,11 @@ bool BeginWithoutTheThird(sim::World& world, sim::LogCluster& log) {
 
 }  // namespace
 
-// What two of three have acknowledged is damaged on one of them, and the other
-// is away: the log waits for it, and does not decide anew.
+// Two of three replicas acknowledge an entry. It is then damaged on one while
+// the other is down. The log waits for the intact copy instead of choosing
+// another entry.
 SCENARIO(Damage, OfTheLatestVotes) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_NOW(BeginWithoutTheThird(world, log));
   for (uint64_t n = 1 + random->Below(3); n > 0; --n) {
@@ -150,24 +152,25 @@ SCENARIO(Damage, OfTheLatestVotes) {
   if (random->Below(2) == 0) world.RunFor(1s);
   log.LosePower(0);
   log.LosePower(1);
-  // Everything that 1 keeps of its votes, here or there.
+  // Damages all votes of replica 1, wherever they are stored.
   const bool records = random->Below(2) == 0;
   Damage(log, 1, Flip, [&](const std::string& path, size_t) {
     return InJournal(path) || (records && absl::StrContains(path, "/records/"));
   });
-  Restart(log, {1, 2});
-  SomebodyLeads(world, log, static_cast<int>(1 + random->Below(2)), 5s);
+  StartReplicas(log, {1, 2});
+  ElectsALeader(world, log, static_cast<int>(1 + random->Below(2)), 5s);
   log.Append(1);
   log.Append(2);
   world.RunFor(3s);
   log.Start(0);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 30s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 30s));
   EXPECT_SOON(log.Converged(), 20s);
 }
 
-// A large vote is written once; what tells of its loss is written apart.
+// A large vote is written only once. The identifier that reveals its loss is
+// written separately.
 SCENARIO(Damage, OfTheLatestLargeVote) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_NOW(BeginWithoutTheThird(world, log));
   EXPECT_NOW(AppendAt0(world, log, 60 << 10));
@@ -177,18 +180,18 @@ SCENARIO(Damage, OfTheLatestLargeVote) {
   Damage(log, 1, Zero, [](const std::string& path, size_t) {
     return absl::StrContains(path, "/records/") && absl::EndsWith(path, ".log");
   });
-  Restart(log, {1, 2});
-  SomebodyLeads(world, log, static_cast<int>(1 + random->Below(2)), 5s);
+  StartReplicas(log, {1, 2});
+  ElectsALeader(world, log, static_cast<int>(1 + random->Below(2)), 5s);
   world.RunFor(3s);
   log.Start(0);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 30s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 30s));
   EXPECT_SOON(log.Converged(), 20s);
 }
 
-// Every sector of one replica's files has a flipped bit, but one copy of its
-// superblock. It serves nothing wrong, fetches what it lost, and votes.
+// Every sector of one replica has a flipped bit, except one superblock copy.
+// The replica serves no wrong data, fetches what it lost, and votes again.
 SCENARIO(Damage, OfEverythingOnOneDisk) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing());
   EXPECT_SOON(log.Leaders().size() == 1, 30s);
   for (int i = 0; i < 100; ++i) {
@@ -207,13 +210,13 @@ SCENARIO(Damage, OfEverythingOnOneDisk) {
   EXPECT_SOON(log.Leaders().size() == 1 && log.status(victim).voting, 30s);
   EXPECT_SOON(Serves(log) && log.status(victim).metrics["log/damaged"] == 0,
               60s);
-  // The votes that it has lost may matter until somebody has led anew. Then
-  // the log goes on with its help, though another one is gone.
+  // The lost votes may matter until a new leader has been elected. After that
+  // the repaired replica counts toward the quorum, even with another one down.
   const int leader = log.Leaders()[0];
   log.Kill(leader);
   log.Start(leader);
   EXPECT_SOON(Serves(log), 30s);
-  // Also after a restart.
+  // The repair survives a restart.
   log.Kill(victim);
   log.Start(victim);
   log.Retire((victim + 1) % 3);
@@ -223,12 +226,12 @@ SCENARIO(Damage, OfEverythingOnOneDisk) {
               30s);
 }
 
-// A record is damaged while its replica runs, which cannot ask anybody: the
-// others truncate it away, and the replica goes on.
+// A record is damaged on a running replica that cannot reach its peers. The
+// peers truncate the record away, and the replica continues.
 SCENARIO(Damage, OfARecordThatTheOthersTruncate) {
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   for (int i = 0; i < 30; ++i) EXPECT_NOW(AppendAt0(world, log));
   EXPECT_SOON(log.Converged(), 10s);
   // A checkpoint brings the records to the disk.
@@ -256,15 +259,15 @@ SCENARIO(Damage, OfARecordThatTheOthersTruncate) {
   EXPECT_NOW(log.status(2).metrics["log/damaged"] == 0);
 }
 
-// A replica with nobody to ask goes on appending beside a damaged record, and
-// says that there is one.
+// A replica without peers keeps appending after a damaged record, and reports
+// the damage.
 SCENARIO(Damage, OfARecordOfTheOnlyReplica) {
   sim::LogCluster log(world, 1);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   for (int i = 0; i < 30; ++i) EXPECT_NOW(AppendAt0(world, log));
   log.Kill(0);
   log.Start(0);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   Damage(log, 0, Flip, [](const std::string& path, size_t) {
     return absl::StrContains(path, "/records/");
   });
@@ -280,16 +283,16 @@ SCENARIO(Damage, OfARecordOfTheOnlyReplica) {
   EXPECT_NOW(AppendAt0(world, log));
 }
 
-// One disk becomes full: its replica says so, and votes again when the log was
-// truncated. Started again it has used its reserve: it stays and waits for
-// space, or says that there is not even enough to begin with.
+// One disk fills up. Its replica reports that, and votes again after a
+// truncation. After a restart its reserve is used up, so it waits for space, or
+// reports that there is too little to start.
 SCENARIO(FullDisk, IsWaitedFor) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogClusterOptions options;
   options.log.reserve_bytes = 20 << 20;
   sim::LogCluster log(world, options);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   sim::FileSystem& files = log.host(2).files();
   files.capacity = (34 << 20) + random->Below(8 << 20);
   const auto full = [&] {
@@ -321,28 +324,30 @@ SCENARIO(FullDisk, IsWaitedFor) {
   EXPECT_NOW(AppendAt0(world, log));
 }
 
-// The leader's disk is full and it leads on, by the votes of others. A member
-// that could not vote needs an entry that the leader cannot read: they have it.
-SCENARIO(FullDisk, OfTheLeaderKeepsNobodyBehind) {
+// A leader with a full disk keeps leading with the votes of the others. A
+// member that missed an entry which the leader cannot read fetches it from
+// another follower.
+SCENARIO(FullDisk, OfTheLeaderDoesNotBlockCatchUp) {
   sim::LogCluster log(world, 5);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   for (int i : {0, 4}) log.host(i).files().SetFull(true);
   EXPECT_NOW(AppendAt0(world, log));
-  world.RunFor(5s);  // Both have found out, and followers not met for long.
+  // By now both have noticed, and the followers have long been out of contact.
+  world.RunFor(5s);
   EXPECT_NOW(AppendAt0(world, log));
   const uint64_t end = log.status(0).learned_upto;
   log.host(4).files().SetFull(false);
   EXPECT_SOON(log.status(4).learned_upto >= end, 10s);
 }
 
-// What waits for space on the leader's disk cannot be had from it. Whoever
-// misses it asks now and then, also if the leader has answered several
-// questions at once.
-SCENARIO(FullDisk, IsNotAskedAllTheTime) {
+// The leader cannot serve entries that wait for space on its disk. A replica
+// that lacks them backs off between fetches, even if the leader answered
+// several fetches at once.
+SCENARIO(FullDisk, FetchesFromItBackOff) {
   sim::LogCluster log(world, 1);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   log.Add(2);
   EXPECT_SOON(log.Converged(), 30s);
   log.Kill(1);
@@ -361,13 +366,14 @@ SCENARIO(FullDisk, IsNotAskedAllTheTime) {
   EXPECT_SOON(log.Converged(), 30s);
 }
 
-// Not even the start of a replica fits, a new one's or that of one that has
-// used its reserve. It waits, says so, and goes on when there is space.
+// The disk is too full for a replica to start, whether it is new or has used
+// its reserve. The replica waits, reports why, and continues when there is
+// space.
 SCENARIO(FullDisk, IsWaitedForAtAStart) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   EXPECT_NOW(AppendAt0(world, log, 10 << 10));
   log.Kill(2);
   if (random->Below(2) == 0) log.Wipe(2);
@@ -390,12 +396,12 @@ SCENARIO(FullDisk, IsWaitedForAtAStart) {
   EXPECT_SOON(log.Converged(), 30s);
 }
 
-// A replica stands for election as often as it likes though its disk is full:
-// what it notes of the others waits when its journal has no more room.
-SCENARIO(FullDisk, BearsManyElections) {
+// A replica with a full disk can campaign any number of times. It defers
+// recording its peers' state while its journal is full.
+SCENARIO(FullDisk, ToleratesManyElections) {
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   log.host(2).files().SetFull(true);
   for (int i = 0; i < 100; ++i) {
     log.Elect(i % 2 == 0 ? 2 : 0);
@@ -405,14 +411,14 @@ SCENARIO(FullDisk, BearsManyElections) {
   EXPECT_NOW(log.status(2).metrics["log/disk_full"] == 1);
   log.host(2).files().SetFull(false);
   EXPECT_SOON(log.status(2).metrics["log/disk_full"] == 0, 10s);
-  EXPECT_SOON(SomebodyLeads(world, log, 0, 1s) && log.Converged(), 30s);
+  EXPECT_SOON(ElectsALeader(world, log, 0, 1s) && log.Converged(), 30s);
 }
 
-// Every copy of an entry is damaged: the log stops, and says at which position.
+// Every copy of an entry is damaged. The log halts and reports the position.
 SCENARIO(Damage, OfAllCopiesStopsTheLog) {
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   for (int i = 0; i < 5; ++i) EXPECT_NOW(AppendAt0(world, log));
   EXPECT_SOON(log.Converged(), 10s);
   world.RunFor(2s);
@@ -426,13 +432,14 @@ SCENARIO(Damage, OfAllCopiesStopsTheLog) {
   EXPECT_NOW(sim::AwaitRecovery(world, log) == sim::Recovery::kMustNot);
 }
 
-// Two of three disks have lost all their votes, which may have chosen what the
-// third has not heard of. No waiting helps, and the log says what does.
+// Two of three disks lose all their votes, which may have chosen an entry that
+// the third replica never received. Waiting cannot help, so the log reports
+// what the operator must do.
 SCENARIO(Damage, OfAMajorityAsksForTheOperator) {
   sim::LogCluster log(world, 3);
   REQUIRE_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
-  // Who has never voted knows that by its superblock.
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
+  // A replica that has never voted knows so from its superblock.
   REQUIRE_SOON(log.status(1).voting && log.status(2).voting, 10s);
   LoadFor(world, log, 2s);
   world.RunFor(2s);
@@ -444,7 +451,7 @@ SCENARIO(Damage, OfAMajorityAsksForTheOperator) {
     return absl::StrContains(log.status(0).explanation, "mesos-log force");
   };
   EXPECT_SOON(advises(), 30s);
-  EXPECT_SAFE(!SomebodyLeads(world, log, 0, 10s));
+  EXPECT_SAFE(!ElectsALeader(world, log, 0, 10s));
   EXPECT_NOW(log.disks().HasAll(0));
   for (int i = 0; i < 3; ++i) log.Retire(i);
   EXPECT_NOW(log.Force(0).ok());
@@ -453,10 +460,9 @@ SCENARIO(Damage, OfAMajorityAsksForTheOperator) {
   EXPECT_NOW(sim::AwaitRecovery(world, log) == sim::Recovery::kMust);
 }
 
-// A sync that failed has lost what it should have written, whatever the next
-// one says.
+// A failed sync has lost its data, even if the next sync succeeds.
 SCENARIO(Damage, ASyncThatFailed) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_NOW(BeginWithoutTheThird(world, log));
   log.host(1).files().failing_syncs = 1;
@@ -465,18 +471,18 @@ SCENARIO(Damage, ASyncThatFailed) {
   log.host(1).files().failing_syncs = 0;
   if (log.up(1)) log.LosePower(1);
   log.LosePower(0);
-  Restart(log, {1, 2});
-  SomebodyLeads(world, log, static_cast<int>(1 + random->Below(2)), 5s);
+  StartReplicas(log, {1, 2});
+  ElectsALeader(world, log, static_cast<int>(1 + random->Below(2)), 5s);
   world.RunFor(2s);
   log.Start(0);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 30s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 30s));
   EXPECT_SOON(log.Converged(), 20s);
 }
 
-// Power is lost in the middle of a promise, and one copy of the superblock is
-// damaged as well: the replica still knows who it is, and what it promised.
+// Power is lost during a promise, and one superblock copy is damaged as well.
+// The replica still knows its identity and its promise.
 SCENARIO(Damage, OfASuperblock) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
   for (int turn = 0; turn < 4 && !world.failure(); ++turn) {
@@ -485,7 +491,7 @@ SCENARIO(Damage, OfASuperblock) {
     log.Elect((i + 1) % 3);
     world.RunFor(1s);
     if (log.up(i)) log.LosePower(i);
-    // Any one of those that both syncs of an update have written.
+    // Damages one of the copies that the two syncs of an update have written.
     const uint64_t damaged = random->Below(4);
     int whole = 0;
     for (auto& [path, node] : log.Files(i)) {
@@ -509,20 +515,21 @@ SCENARIO(Damage, OfASuperblock) {
   }
   log.HealAll();
   world.RunFor(3s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 30s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 30s));
 }
 
-// One that was restored from a backup, and one that missed an entry, are a
-// majority that could forget it. The second knows that the first has voted.
-SCENARIO(Damage, ARestoredBackupHelpsNobodyForget) {
-  auto random = world.NewRandom("story");
+// A replica restored from a backup and a replica that missed an entry form a
+// majority that could lose the entry. They do not, because the second knows
+// that the first has voted.
+SCENARIO(Damage, ARestoredBackupLosesNoChosenEntry) {
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   sim::NetworkOptions network;
   network.min_stall = 1ms;
   network.max_stall = 2ms;
   log.network().SetOptions(network);
   EXPECT_SOON(log.Converged(), 30s);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 10s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 10s));
   EXPECT_NOW(AppendAt0(world, log));
   world.RunFor(1s);
   const auto backup = log.Backup(1);
@@ -531,7 +538,8 @@ SCENARIO(Damage, ARestoredBackupHelpsNobodyForget) {
   world.RunFor(random->Between(0ms, 20ms));
   EXPECT_NOW(AppendAt0(world, log));
   log.network().ClearAllFaults();
-  // 2 hears of the next entry, and with it of the vote of 1 for the one before.
+  // With the next entry, replica 2 learns that replica 1 voted for the previous
+  // one.
   for (int i = 0; i < 20; ++i) {
     log.Append(0);
     world.RunFor(random->Between(0us, 400us));
@@ -541,10 +549,10 @@ SCENARIO(Damage, ARestoredBackupHelpsNobodyForget) {
   log.Restore(1, backup);
   log.network().SetOptions({});
   log.Start(1);
-  SomebodyLeads(world, log, static_cast<int>(1 + random->Below(2)), 5s);
+  ElectsALeader(world, log, static_cast<int>(1 + random->Below(2)), 5s);
   world.RunFor(2s);
   log.Start(0);
-  EXPECT_NOW(SomebodyLeads(world, log, 0, 30s));
+  EXPECT_NOW(ElectsALeader(world, log, 0, 30s));
 }
 
 }  // namespace quorate::scenarios

@@ -1,5 +1,5 @@
-// The log under everything at once: each seed draws which faults there are, how
-// strong, and what is asked of the log meanwhile.
+// The replicated log under random faults. Each seed draws the kinds of faults,
+// their strength and the workload.
 
 #include "scenarios/scenario.h"
 #include "scenarios/support/log_fault_phase.h"
@@ -8,9 +8,9 @@
 namespace quorate::scenarios {
 namespace {
 
-void Run(sim::World& world, int replicas, const LogFaultPlan& weather, int extra,
-         bool builtin_election = true) {
-  auto random = world.NewRandom("weather");
+void RunFaultPlan(sim::World& world, int replicas, const LogFaultPlan& plan,
+                  int extra, bool builtin_election = true) {
+  auto random = world.NewRandom(kNetworkStream);
   sim::LogClusterOptions options;
   options.replicas = replicas;
   options.builtin_election = builtin_election;
@@ -19,48 +19,48 @@ void Run(sim::World& world, int replicas, const LogFaultPlan& weather, int extra
   for (int i = 0; i < extra; ++i) log.Add(replicas / 2 + 1);
   world.RunFor(1s);
   log.network().SetOptions(DrawNetwork(*random));
-  LogFaultPhase(world, log, weather).Blow(60);
+  LogFaultPhase(world, log, plan).Run(60);
   log.network().SetOptions({});
   EXPECT_NOW(sim::AwaitRecovery(world, log) == sim::Recovery::kMust);
 }
 
 }  // namespace
 
-// Three members that elect by themselves lose nothing in any weather, and serve
-// again within the protocol's bounds when it is over.
-SCENARIO(Storm, OfThree) {
-  Run(world, 3, DrawFaultPlan(*world.NewRandom("faults")), 0);
+// Three members with the built-in election lose nothing under any faults, and
+// recover within the protocol's bounds when the faults end.
+SCENARIO(RandomFaults, ThreeReplicas) {
+  RunFaultPlan(world, 3, DrawFaultPlan(*world.NewRandom("faults")), 0);
 }
 
-// The same of five.
-SCENARIO(Storm, OfFive) {
-  Run(world, 5, DrawFaultPlan(*world.NewRandom("faults")), 0);
+// Five members give the same guarantees.
+SCENARIO(RandomFaults, FiveReplicas) {
+  RunFaultPlan(world, 5, DrawFaultPlan(*world.NewRandom("faults")), 0);
 }
 
-// Several are asked to lead at once, again and again, whoever leads already.
-SCENARIO(Storm, OfRivals) {
+// Several replicas repeatedly campaign at once, even while there is a leader.
+SCENARIO(RandomFaults, CompetingCandidates) {
   auto random = world.NewRandom("faults");
-  LogFaultPlan weather = DrawFaultPlan(*random);
-  weather.elections = true;
-  weather.truncation = random->Below(3) == 0;
-  weather.members = random->Below(2) == 0;
-  Run(world, random->Below(3) == 0 ? 5 : 3, weather, weather.members ? 2 : 0,
-      false);
+  LogFaultPlan plan = DrawFaultPlan(*random);
+  plan.elections = true;
+  plan.truncation = random->Below(3) == 0;
+  plan.members = random->Below(2) == 0;
+  RunFaultPlan(world, random->Below(3) == 0 ? 5 : 3, plan, plan.members ? 2 : 0,
+               false);
 }
 
-// Entries are given up while others have yet to get them.
-SCENARIO(Storm, WithTruncation) {
-  LogFaultPlan weather = DrawFaultPlan(*world.NewRandom("faults"));
-  weather.truncation = true;
-  Run(world, 3, weather, 0);
+// The leader truncates entries that other replicas have not received yet.
+SCENARIO(RandomFaults, WithTruncation) {
+  LogFaultPlan plan = DrawFaultPlan(*world.NewRandom("faults"));
+  plan.truncation = true;
+  RunFaultPlan(world, 3, plan, 0);
 }
 
-// Members come and go, one or a swap at a time, by the wish of whoever leads.
-SCENARIO(Storm, WithChangingMembers) {
-  LogFaultPlan weather = DrawFaultPlan(*world.NewRandom("faults"));
-  weather.members = true;
-  weather.truncation = world.NewRandom("truncation")->Below(2) == 0;
-  Run(world, 3, weather, 2);
+// The leader adds, removes or swaps one member at a time.
+SCENARIO(RandomFaults, WithChangingMembers) {
+  LogFaultPlan plan = DrawFaultPlan(*world.NewRandom("faults"));
+  plan.members = true;
+  plan.truncation = world.NewRandom("truncation")->Below(2) == 0;
+  RunFaultPlan(world, 3, plan, 2);
 }
 
 }  // namespace quorate::scenarios

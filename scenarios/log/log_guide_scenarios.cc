@@ -1,5 +1,5 @@
-// What operators do to the masters' log, in the right order and in wrong ones,
-// and what their machines do to them.
+// Operator procedures on the masters' log, in the right and in wrong orders,
+// and failures of the masters' machines.
 
 #include <algorithm>
 #include <functional>
@@ -29,8 +29,8 @@ void Restart(sim::LogCluster& log, int i) {
   log.Start(i);
 }
 
-// One bit of each sector of the records that a stopped replica has on disk.
-// Whether it has any: they may still be in the journal.
+// Flips one bit in each sector of the records of the stopped replica `i`.
+// Returns false if it has none on disk, because they are still in the journal.
 bool DamageRecords(sim::LogCluster& log, int i) {
   log.disks().SetState(i, sim::DiskState::kDamaged);
   bool any = false;
@@ -49,10 +49,10 @@ bool DamageRecords(sim::LogCluster& log, int i) {
 
 }  // namespace
 
-// S5. Operational guide, replacing a master: the old machine, switched on again
-// after another has its place, has no vote and harms nobody.
+// S5. Operational guide, replacing a master. If the old machine is switched on
+// after its replacement has joined, it has no vote and disturbs no member.
 SCENARIO(Members, AReplacedMasterThatReturnsHasNoVote) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
@@ -65,7 +65,7 @@ SCENARIO(Members, AReplacedMasterThatReturnsHasNoVote) {
   REQUIRE_SOON(log.status(old).state == State::kJoining, 30s);
   EXPECT_SOON(world.faults().of(sim::Fault::kReplacedReturns) > 0, 10s);
   EXPECT_NOW(Acknowledges(world, log, 30s));
-  // With it there are three again that hear each other, of which two vote.
+  // Three replicas can now reach each other again, but only two of them vote.
   log.Retire((old + 1) % 3);
   log.Retire((old + 2) % 3);
   world.RunFor(5s);
@@ -73,10 +73,10 @@ SCENARIO(Members, AReplacedMasterThatReturnsHasNoVote) {
   EXPECT_SAFE(!log.status(old).voting);
 }
 
-// S7. A disk is wiped, and before its successor has a vote another master dies:
-// the log waits for that one, and forgets nothing.
+// S7. A disk is wiped, and another master dies before the replacement can vote.
+// The log waits for the dead master and loses nothing.
 SCENARIO(Members, AWipedDiskAndThenAnotherDeath) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, static_cast<int>(random->Below(20)));
@@ -101,10 +101,10 @@ SCENARIO(Members, AWipedDiskAndThenAnotherDeath) {
 // the larger --quorum, and two are added, in whatever order the operator does
 // it. The members follow, and appends go on throughout.
 SCENARIO(Members, ThreeBecomeFiveInAnyOrderOfSteps) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
-  // 0 to 2: restart that one; 3, 4: add one.
+  // Steps 0 to 2 restart that replica; steps 3 and 4 add one.
   for (int step : Shuffled({0, 1, 2, 3, 4}, *random)) {
     if (step < 3) {
       log.SetQuorum(step, 3);
@@ -116,44 +116,44 @@ SCENARIO(Members, ThreeBecomeFiveInAnyOrderOfSteps) {
     EXPECT_NOW(Acknowledges(world, log, 30s));
   }
   EXPECT_SOON(Leader(log) >= 0 && log.Members(Leader(log)).size() == 5, 3min);
-  // Five tolerate two.
+  // Five members tolerate two failures.
   const int leader = Leader(log);
   log.Retire((leader + 1) % 5);
   log.Retire((leader + 2) % 5);
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// S17. A master of another cluster comes to the same place: nothing of it is
-// believed, in either direction.
+// S17. A master of another cluster appears at a member's address. Each side
+// rejects the other's messages.
 SCENARIO(Members, AMasterOfAnotherClusterIsRefused) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const std::string ours = log.status(Leader(log)).cluster_id;
-  const int stranger = log.AddForeign(1);
-  for (int i = 0; i < 3; ++i) log.Cut(stranger, i);
-  EXPECT_SOON(log.status(stranger).state == State::kLeading, 30s);
-  const std::string theirs = log.status(stranger).cluster_id;
+  const int foreign = log.AddForeign(1);
+  for (int i = 0; i < 3; ++i) log.Cut(foreign, i);
+  EXPECT_SOON(log.status(foreign).state == State::kLeading, 30s);
+  const std::string theirs = log.status(foreign).cluster_id;
   EXPECT_NOW(ours != theirs);
   log.network().ClearAllFaults();
-  EXPECT_SOON(!log.status(stranger).refusals.empty(), 30s);
-  world.Took(sim::Fault::kWrongPath, log.host(stranger).name());
+  EXPECT_SOON(!log.status(foreign).refusals.empty(), 30s);
+  world.Took(sim::Fault::kWrongPath, log.host(foreign).name());
   const uint64_t before = log.acknowledged();
   for (int i = 0; i < 200 && !world.failure(); ++i) {
     for (int leader : log.Leaders()) {
-      if (leader != stranger) log.Append(leader);
+      if (leader != foreign) log.Append(leader);
     }
     world.RunFor(20ms);
   }
   EXPECT_NOW(log.acknowledged() > before + 100);
   for (int i = 0; i < 3; ++i) EXPECT_NOW(log.status(i).cluster_id == ours);
-  EXPECT_NOW(log.status(stranger).cluster_id == theirs);
-  EXPECT_NOW(log.status(stranger).state == State::kLeading);
+  EXPECT_NOW(log.status(foreign).cluster_id == theirs);
+  EXPECT_NOW(log.status(foreign).state == State::kLeading);
 }
 
-// S19. The same records are damaged on two of three: the third has them, and
-// gives them to the others.
+// S19. The same records are damaged on two of three replicas. Both fetch them
+// from the third.
 SCENARIO(Damage, OfTheSameRecordsOnTwoOfThree) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   for (int i = 0; i < 20; ++i) EXPECT_NOW(Acknowledges(world, log, 10s));
@@ -182,10 +182,10 @@ SCENARIO(Damage, OfTheSameRecordsOnTwoOfThree) {
   EXPECT_NOW(!any_damaged || repaired > 0);
 }
 
-// S28. Wall clocks are days apart, live a second twice, and jump by hours while
-// leaders come and go: the log does not look at them.
+// S28. Wall clocks are days apart, repeat a second, and jump by hours while
+// leaders change. The log does not depend on wall clocks.
 SCENARIO(Log, ClocksThatJumpMeanNothing) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   for (int i = 0; i < 3; ++i) {
     log.host(i).clock().SetWallOffset(random->Between(-24h, 24h));
@@ -204,10 +204,10 @@ SCENARIO(Log, ClocksThatJumpMeanNothing) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// S29. A replica comes back and fetches what it missed, while the leader gives
-// up the very entries that it asks for.
+// S29. A returning replica fetches the entries that it missed while the leader
+// truncates them.
 SCENARIO(Log, TruncationRacesWithCatchingUp) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   for (int turn = 0; turn < 4 && !world.failure(); ++turn) {
     EXPECT_SOON(Leader(log) >= 0 && log.Converged(), 30s);
@@ -229,10 +229,10 @@ SCENARIO(Log, TruncationRacesWithCatchingUp) {
   EXPECT_NOW(log.status(0).base > 60);
 }
 
-// S31. The power of the whole room fails while appends are under way, again and
-// again: what was acknowledged is there afterwards.
+// S31. All machines repeatedly lose power during appends. Every acknowledged
+// entry survives.
 SCENARIO(Log, AllLosePowerAtOnce) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   const int replicas = random->Below(2) == 0 ? 3 : 5;
   sim::LogCluster log(world, Electing(replicas));
   for (int turn = 0; turn < 6 && !world.failure(); ++turn) {
@@ -252,11 +252,11 @@ SCENARIO(Log, AllLosePowerAtOnce) {
   EXPECT_SOON(log.Converged(), 20s);
 }
 
-// A leader that is about to be stopped hands over: another one leads before
-// anybody could have missed it.
+// A leader that is about to be stopped hands over. Its successor leads before
+// any election timeout expires.
 SCENARIO(Log, ALeaderHandsOver) {
   sim::LogCluster log(world, Electing(3));
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   EXPECT_SOON(Leader(log) >= 0, 30s);
   Load(world, log, static_cast<int>(random->Below(50)));
   EXPECT_NOW(Acknowledges(world, log, 10s));
@@ -271,10 +271,10 @@ SCENARIO(Log, ALeaderHandsOver) {
   EXPECT_SOON(log.Converged(), 30s);
 }
 
-// Operational guide, a rolling restart: one master after the other, waiting for
-// each to be back; the log is never without a leader for long.
+// Operational guide, rolling restart. The masters restart one at a time, and
+// the log is never without a leader for long.
 SCENARIO(Log, ARollingRestartStopsNothing) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   for (int i : Shuffled({0, 1, 2}, *random)) {
@@ -285,10 +285,10 @@ SCENARIO(Log, ARollingRestartStopsNothing) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// Operational guide, first start: nothing is decided before all that the
-// --quorum declares are there, and then by itself.
+// Operational guide, first start. The log initializes itself once all masters
+// that --quorum implies are up, and decides nothing before.
 SCENARIO(Members, AFirstStartWaitsForAll) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   const int late = static_cast<int>(random->Below(3));
   log.Kill(late);

@@ -1,4 +1,5 @@
-// The members of the log change, are lost, come back as somebody else, or lie.
+// Membership of the replicated log: members are added, removed, lost, wiped,
+// restored and cloned.
 
 #include <algorithm>
 #include <vector>
@@ -17,8 +18,8 @@ using State = log::LogStatus::State;
 
 }  // namespace
 
-// The operational guide's way from three masters to five: start two more, tell
-// the log. Nobody restarts, and appends go on.
+// Operational guide, from three masters to five: start two more and add them to
+// the log. No master restarts, and appends continue.
 SCENARIO(Members, ThreeBecomeFiveUnderLoad) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -29,19 +30,19 @@ SCENARIO(Members, ThreeBecomeFiveUnderLoad) {
   Load(world, log, 20);
   EXPECT_NOW(ChangeMembers(world, log, {e}, {}));
   EXPECT_NOW(log.Members(Leader(log)).size() == 5);
-  // Five tolerate two.
+  // Five members tolerate two failures.
   log.Retire(0);
   log.Retire(1);
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// From five to three with the removed ones stopped first, as the guide has it:
-// what only they and one other had decided is not lost.
+// From five members to three, with the removed ones stopped first as the guide
+// says. Entries that only they and one remaining member chose are not lost.
 SCENARIO(Members, FiveBecomeThreeAlsoWhenTheOthersWereStoppedFirst) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(5));
   EXPECT_SOON(Leader(log) >= 0, 30s);
-  // Two that stay do not hear of the latest entries.
+  // Two of the remaining members miss the latest entries.
   const int leader = Leader(log);
   const int first = (leader + 1) % 5;
   const int second = (leader + 2) % 5;
@@ -81,8 +82,8 @@ SCENARIO(Members, OneBecomesThreeAndOneAgain) {
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// Every member is replaced, one after the other, the leader as well, while
-// appends go on.
+// Every member, including the leader, is replaced in turn while appends
+// continue.
 SCENARIO(Members, AllThreeAreReplacedUnderLoad) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -96,7 +97,7 @@ SCENARIO(Members, AllThreeAreReplacedUnderLoad) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// A leader that is removed sees the change through, and goes.
+// A leader that is removed completes the change and then steps down.
 SCENARIO(Members, ALeaderRemovesItself) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -111,8 +112,9 @@ SCENARIO(Members, ALeaderRemovesItself) {
   EXPECT_NOW(Acknowledges(world, log, 10s));
 }
 
-// The answer to a removal may be lost with a leader that removed itself: its
-// successor, asked the same again, says when it may be stopped.
+// The reply to a removal can be lost when a leader removes itself. If the
+// request is repeated, the successor reports when the old leader may be
+// stopped.
 SCENARIO(Members, ARemovalIsAskedForAgain) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -128,9 +130,9 @@ SCENARIO(Members, ARemovalIsAskedForAgain) {
   EXPECT_NOW(Acknowledges(world, log, 10s));
 }
 
-// A removed member that still runs, and is cut off while it is removed, may
-// stand for leadership as often as it likes.
-SCENARIO(Members, ARemovedMemberDisturbsNobody) {
+// A member is partitioned while it is removed and keeps running. Its campaigns
+// do not disturb the remaining members.
+SCENARIO(Members, ARemovedMemberDoesNotDisturbTheLeader) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int leader = Leader(log);
@@ -146,8 +148,8 @@ SCENARIO(Members, ARemovedMemberDisturbsNobody) {
   EXPECT_NOW(log.status(removed).state == State::kJoining);
 }
 
-// A change to members that do not answer would stop the log. It is refused,
-// with the reason, and the log goes on.
+// Adding unreachable members would halt the log. The change is rejected with
+// the reason, and the log continues.
 SCENARIO(Members, AChangeToMembersThatDoNotAnswerIsRefused) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -158,7 +160,8 @@ SCENARIO(Members, AChangeToMembersThatDoNotAnswerIsRefused) {
               10s);
   log.Kill(fresh);
   world.RunFor(3s);
-  // With a bulk change one would be enough to take the quorum away.
+  // In a bulk change, one unreachable member would be enough to lose the
+  // quorum.
   log.ChangeMembers(leader, {fresh}, {(leader + 1) % 3, (leader + 2) % 3},
                     true);
   EXPECT_SOON(Changed(log), 90s);
@@ -169,10 +172,10 @@ SCENARIO(Members, AChangeToMembersThatDoNotAnswerIsRefused) {
   EXPECT_NOW(log.Members(leader).size() == 3);
 }
 
-// One master that runs with another --quorum changes nothing: votes are counted
-// by the members in the log.
+// A different --quorum on one master has no effect: the membership stored in
+// the log determines the quorum.
 SCENARIO(Members, AWrongQuorumOnOneMasterChangesNothing) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int odd = static_cast<int>(random->Below(3));
@@ -196,8 +199,8 @@ SCENARIO(Members, AWrongQuorumOnOneMasterChangesNothing) {
   EXPECT_NOW(world.faults().of(sim::Fault::kWrongQuorum) > 0);
 }
 
-// Nor do two of three while the third is away. With two masters too many they
-// are four, and believe in five.
+// A different --quorum on two of three masters has no effect while the third is
+// down, even with two extra masters that make four of a supposed five.
 SCENARIO(Members, AWrongQuorumOnMostMastersChangesNothing) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -222,9 +225,9 @@ SCENARIO(Members, AWrongQuorumOnMostMastersChangesNothing) {
   EXPECT_NOW(world.faults().of(sim::Fault::kWrongQuorum) > 1);
 }
 
-// Nor does a master decide alone that believes in a quorum of one.
+// A master started with --quorum=1 cannot decide alone.
 SCENARIO(Members, AQuorumOfOneDecidesNothing) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
   const int odd = static_cast<int>(random->Below(3));
@@ -248,7 +251,7 @@ SCENARIO(Members, AQuorumOfOneDecidesNothing) {
   EXPECT_SOON(log.Converged(), 30s);
 }
 
-// A master too many follows without a vote, whatever it declares.
+// An extra master follows the log without a vote, whatever its --quorum is.
 SCENARIO(Members, AnExtraMasterIsALearner) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -258,7 +261,7 @@ SCENARIO(Members, AnExtraMasterIsALearner) {
               10s);
   EXPECT_NOW(log.Members(Leader(log)).size() == 3);
   EXPECT_NOW(world.faults().of(sim::Fault::kExtraMaster) > 0);
-  // Nor does it help when a majority is gone.
+  // The learner does not replace a lost majority.
   const int leader = Leader(log);
   log.Retire((leader + 1) % 3);
   log.Retire((leader + 2) % 3);
@@ -266,7 +269,7 @@ SCENARIO(Members, AnExtraMasterIsALearner) {
   EXPECT_NOW(log.Leaders().empty());
 }
 
-// Three fresh masters beside two old ones do not begin a second log.
+// Three empty masters beside two existing members do not form a second log.
 SCENARIO(Members, FreshMastersBesideOldOnesFormNothing) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -278,8 +281,8 @@ SCENARIO(Members, FreshMastersBesideOldOnesFormNothing) {
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// All that declare the same --quorum for a while is a wish: the log grows by
-// itself. One that stays away is dropped only after a long time.
+// If all masters declare the same larger --quorum for a while, the log grows by
+// itself. An absent member is dropped only after a long time.
 SCENARIO(Members, TheMembersFollowADeclaredQuorum) {
   sim::LogClusterOptions options = Electing(3);
   options.log.member_gone_after = std::chrono::minutes(2);
@@ -306,12 +309,12 @@ SCENARIO(Members, TheMembersFollowADeclaredQuorum) {
               std::chrono::minutes(4));
 }
 
-// Disks that are not what they were.
+// Wiped, restored and cloned disks.
 
-// A disk is wiped while a write may be half acknowledged: whoever comes back
-// with it is somebody else, and takes its place only by a change.
+// A disk is wiped while a write may be half acknowledged. The replica returns
+// with a new identity and joins only through a membership change.
 SCENARIO(Members, AWipedDiskIsANewMember) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   REQUIRE_SOON(Leader(log) >= 0, 30s);
   for (int turn = 0; turn < 3 && !world.failure(); ++turn) {
@@ -323,7 +326,8 @@ SCENARIO(Members, AWipedDiskIsANewMember) {
     log.LosePower(wiped);
     log.Wipe(wiped);
     log.Start(wiped);
-    // The others must be enough, and the wiped one must not help them forget.
+    // The other replicas must suffice, and the wiped one must not help to form
+    // a quorum that loses an entry.
     log.Cut(wiped, static_cast<int>((wiped + 1 + random->Below(2)) % 3));
     Load(world, log, 20);
     log.network().ClearAllFaults();
@@ -338,10 +342,10 @@ SCENARIO(Members, AWipedDiskIsANewMember) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// A replica restored from a backup has forgotten votes that count. It finds
-// out before it votes again, and never votes any more.
+// A replica restored from a backup has lost votes that count. It detects the
+// rollback before it votes, and never votes again.
 SCENARIO(Members, ARestoredBackupIsQuarantined) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int victim = static_cast<int>(random->Below(3));
@@ -364,10 +368,10 @@ SCENARIO(Members, ARestoredBackupIsQuarantined) {
   EXPECT_SOON(log.Converged(), 20s);
 }
 
-// A backup of a time when the log had one member, or two: what its members do
-// not remember the others do.
+// A backup from when the log had one or two members is restored. The members
+// that joined later detect the rollback.
 SCENARIO(Members, ABackupOfASmallerLogIsQuarantined) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(1));
   EXPECT_SOON(Leader(log) == 0, 30s);
   const bool two = random->Below(2) == 0;
@@ -387,8 +391,9 @@ SCENARIO(Members, ABackupOfASmallerLogIsQuarantined) {
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// Of the others the one answers first that missed everything since the backup.
-SCENARIO(Members, AMemberThatMissedTheSameDoesNotVouchForABackup) {
+// The first peer to answer the restored replica has itself missed everything
+// since the backup.
+SCENARIO(Members, AStaleMemberDoesNotVouchForABackup) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0 && log.Converged(), 30s);
   world.RunFor(1s);
@@ -411,28 +416,28 @@ SCENARIO(Members, AMemberThatMissedTheSameDoesNotVouchForABackup) {
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// A newcomer without the token of the log is not let in; with it, it is.
+// A new replica can join only with the log's join token.
 SCENARIO(Members, ANewcomerHasToShowTheToken) {
   sim::LogClusterOptions options = Electing(3);
   options.log.join_token = "secret";
   sim::LogCluster log(world, options);
   EXPECT_SOON(Leader(log) >= 0, 30s);
-  const int stranger = log.Add(2);
-  log.SetJoinToken(stranger, "guess");
-  log.Kill(stranger);
-  log.Start(stranger);
-  EXPECT_SOON(log.up(stranger) && !log.status(stranger).member_id.empty(), 10s);
-  log.ChangeMembers(Leader(log), {stranger}, {});
+  const int newcomer = log.Add(2);
+  log.SetJoinToken(newcomer, "guess");
+  log.Kill(newcomer);
+  log.Start(newcomer);
+  EXPECT_SOON(log.up(newcomer) && !log.status(newcomer).member_id.empty(), 10s);
+  log.ChangeMembers(Leader(log), {newcomer}, {});
   EXPECT_SOON(Changed(log), 90s);
   EXPECT_NOW(!log.change_outcome->ok());
-  log.Kill(stranger);
-  log.SetJoinToken(stranger, "secret");
-  log.Start(stranger);
-  EXPECT_NOW(ChangeMembers(world, log, {stranger}, {}));
+  log.Kill(newcomer);
+  log.SetJoinToken(newcomer, "secret");
+  log.Start(newcomer);
+  EXPECT_NOW(ChangeMembers(world, log, {newcomer}, {}));
 }
 
-// A disk that is copied to a second machine makes two replicas of one name:
-// neither may vote, and each says so.
+// Copying a disk to a second machine creates two replicas with one id. Neither
+// may vote, and both report why.
 SCENARIO(Members, AClonedDiskIsQuarantined) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -453,9 +458,9 @@ SCENARIO(Members, AClonedDiskIsQuarantined) {
   EXPECT_NOW(!log.status(copy).voting && !log.status(original).voting);
 }
 
-// A copy of a disk that starts when the original has lived on: the copy is
-// found out and says so, and the original is not disturbed.
-SCENARIO(Members, ACopyOfAnEarlierLifeIsQuarantined) {
+// A copy of a disk starts after the original has reached a later incarnation.
+// The copy is quarantined and reports why; the original is not disturbed.
+SCENARIO(Members, ACopyOfAnEarlierIncarnationIsQuarantined) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
@@ -464,12 +469,12 @@ SCENARIO(Members, ACopyOfAnEarlierLifeIsQuarantined) {
   log.Kill(copy);
   log.Kill(original);
   log.Clone(original, copy);
-  for (int life = 0; life < 2; ++life) {
+  for (int run = 0; run < 2; ++run) {
     log.Start(original);
     EXPECT_SOON(log.status(original).voting, 60s);
-    if (life == 0) log.Kill(original);
+    if (run == 0) log.Kill(original);
   }
-  world.RunFor(5s);  // Everybody has a link to the original.
+  world.RunFor(5s);  // Every peer has a link to the original by then.
   log.Start(copy);
   EXPECT_SOON(log.status(copy).state == State::kQuarantined, 60s);
   EXPECT_NOW(Acknowledges(world, log, 30s));
@@ -478,21 +483,21 @@ SCENARIO(Members, ACopyOfAnEarlierLifeIsQuarantined) {
 
 namespace {
 
-// The member on `old` moves to a new machine with a copy of its disk, and is
-// started twice there: with as many starts as the old machine it would be a
-// clone, and neither vote. Returns the new machine.
+// Moves the member on `old` to a new machine with a copy of its disk, and
+// starts it there twice. With the same number of starts as the old machine,
+// both would be quarantined as clones. Returns the new machine.
 int Move(sim::World& world, sim::LogCluster& log, int old) {
   const int moved = log.Add(2);
   log.Kill(old);
   log.Kill(moved);
   log.Clone(old, moved);
-  for (int life = 0; life < 2; ++life) {
+  for (int run = 0; run < 2; ++run) {
     log.Start(moved);
     if (!world.RunUntil([&] { return log.status(moved).voting; }, 60s)) {
       world.DeferMissesUntil(0);  // Later safety checks need both starts.
       world.FailStuck("the member does not vote where it has moved");
     }
-    if (life == 0) log.Kill(moved);
+    if (run == 0) log.Kill(moved);
   }
   world.RunFor(5s);
   return moved;
@@ -501,18 +506,18 @@ int Move(sim::World& world, sim::LogCluster& log, int old) {
 }  // namespace
 
 // A member has moved to another machine with a copy of its disk, and the old
-// machine is switched on again: what is meant for the member still reaches it.
-SCENARIO(Members, OneThatHasMovedIsNotSilencedByItsOldMachine) {
+// machine is switched on again. Messages for the member still reach it.
+SCENARIO(Members, AMovedMemberKeepsItsVoteWhenItsOldMachineStarts) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int old = (Leader(log) + 1) % 3;
   Move(world, log, old);
   log.Start(old);
   EXPECT_SOON(log.status(old).state == State::kQuarantined, 60s);
-  world.RunFor(5s);  // Everybody has a link to both.
+  world.RunFor(5s);  // Every peer has a link to both by then.
   log.Kill((old + 1) % 3);
   EXPECT_NOW(Acknowledges(world, log, 30s));
-  // Nor is the operator sent to empty the good disk.
+  // The operator is not advised to wipe the good disk.
   world.RunFor(2s);
   for (const auto& peer : log.status((old + 2) % 3).peers) {
     EXPECT_NOW(peer.state != "quarantined" ||
@@ -520,14 +525,14 @@ SCENARIO(Members, OneThatHasMovedIsNotSilencedByItsOldMachine) {
   }
 }
 
-// Nor does it lose its vote when the old machine is started again and again,
-// more often in the end than the member ever was.
+// A moved member keeps its vote when its old machine restarts repeatedly, even
+// more often than the member itself ever has.
 SCENARIO(Members, AQuarantinedCopyThatRestartsCostsNoVote) {
   sim::LogCluster log(world, Electing(3));
   REQUIRE_SOON(Leader(log) >= 0, 30s);
   const int old = (Leader(log) + 1) % 3;
   const int moved = Move(world, log, old);
-  for (int life = 0; life < 4; ++life) {
+  for (int run = 0; run < 4; ++run) {
     log.Start(old);
     EXPECT_SOON(log.status(old).state == State::kQuarantined, 60s);
     world.RunFor(5s);
@@ -538,8 +543,8 @@ SCENARIO(Members, AQuarantinedCopyThatRestartsCostsNoVote) {
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// The member that has moved leads, and an operator stops the old machine, as he
-// was told to: nobody takes that for the end of the leader.
+// A moved member leads, and the operator stops its old machine as advised. No
+// replica mistakes that for the death of the leader.
 SCENARIO(Members, StoppingACopyOfTheLeaderStartsNoElection) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -548,7 +553,7 @@ SCENARIO(Members, StoppingACopyOfTheLeaderStartsNoElection) {
   const int leader = Leader(log);
   EXPECT_NOW(leader >= 0);
   if (leader != moved) {
-    log.Kill(3 - old - leader);  // Nobody else is left to take over.
+    log.Kill(3 - old - leader);  // No other replica is left to take over.
     world.RunFor(1s);
     log.TransferLeadership(leader);
   }
@@ -557,7 +562,7 @@ SCENARIO(Members, StoppingACopyOfTheLeaderStartsNoElection) {
     if (i != old && !log.up(i)) log.Start(i);
   }
   const uint64_t epoch = log.status(moved).epoch;
-  for (int life = 0; life < 5; ++life) {
+  for (int run = 0; run < 5; ++run) {
     log.Start(old);
     world.RunFor(10s);
     log.Kill(old);
@@ -566,8 +571,8 @@ SCENARIO(Members, StoppingACopyOfTheLeaderStartsNoElection) {
   EXPECT_NOW(Leader(log) == moved && log.status(moved).epoch == epoch);
 }
 
-// With a majority of the disks gone the log stops, and the member that is left
-// says whom it misses.
+// When a majority of the disks is lost, the log halts and the surviving member
+// names the missing ones.
 SCENARIO(Members, AMajorityOfDisksLostStopsTheLog) {
   sim::LogCluster log(world, Electing(3));
   REQUIRE_SOON(Leader(log) >= 0, 30s);
@@ -588,13 +593,13 @@ SCENARIO(Members, AMajorityOfDisksLostStopsTheLog) {
   }
 }
 
-// S32. After the loss of a majority an operator forces two survivors by
-// mistake. When they meet, the lower generation stops; the other one goes on,
-// with everything that was acknowledged.
-SCENARIO(Members, OfTwoThatWereForcedOneGoesOn) {
+// S32. After the loss of a majority, an operator forces two survivors by
+// mistake. When they meet, the lower generation stops and the higher one
+// continues with every acknowledged entry.
+SCENARIO(Members, OnlyOneOfTwoForcedSurvivorsContinues) {
   sim::LogCluster log(world, Electing(5));
   EXPECT_NOW(Acknowledges(world, log, 30s));
-  // What they have only just learned is not on their disks yet.
+  // The entries that they have just learned are not durable yet.
   io::Instant behind = world.now();
   const auto stored = [&] {
     if (!log.disks().HasAll(0) || !log.disks().HasAll(1)) behind = world.now();
@@ -621,9 +626,9 @@ SCENARIO(Members, OfTwoThatWereForcedOneGoesOn) {
 
 // Elections without a coordination service.
 
-// B hears both A and C, who do not hear each other: somebody leads, and stays.
+// B reaches A and C, which cannot reach each other. A stable leader is elected.
 SCENARIO(Members, ALineOfThreeHasALeader) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int middle = static_cast<int>(random->Below(3));
@@ -634,8 +639,8 @@ SCENARIO(Members, ALineOfThreeHasALeader) {
   EXPECT_NOW(log.acknowledged() > before + 500);
 }
 
-// Each of five hears only its two neighbours: all see a majority, and no two
-// the same one. Somebody leads, and stays.
+// Each of five replicas reaches only its two neighbours, so each sees a
+// different majority. A stable leader is elected.
 SCENARIO(Members, ARingOfFiveHasALeader) {
   sim::LogCluster log(world, Electing(5));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -650,9 +655,8 @@ SCENARIO(Members, ARingOfFiveHasALeader) {
   EXPECT_NOW(Leader(log) == leader && log.status(leader).epoch == epoch);
 }
 
-// A member that hears nobody, and is heard by all, does not depose the leader
-// again and again.
-SCENARIO(Members, ADeafMemberDisturbsNobody) {
+// A member that can send but not receive does not keep deposing the leader.
+SCENARIO(Members, AMemberThatCannotReceiveDoesNotDeposeTheLeader) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int leader = Leader(log);
@@ -666,9 +670,9 @@ SCENARIO(Members, ADeafMemberDisturbsNobody) {
   EXPECT_NOW(log.status(leader).epoch == epoch);
 }
 
-// Nor does it when the other member's connection to the leader breaks: who
-// lives is heard again over the next one, before anybody is elected.
-SCENARIO(Members, ABrokenConnectionCostsNoReign) {
+// A broken connection between the leader and the other member starts no
+// election either: heartbeats resume on a new connection before the timeout.
+SCENARIO(Members, ABrokenConnectionStartsNoElection) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   const int leader = Leader(log);
@@ -686,8 +690,8 @@ SCENARIO(Members, ABrokenConnectionCostsNoReign) {
   EXPECT_NOW(log.status(leader).epoch == epoch);
 }
 
-// A leader that sleeps for an hour wakes up to somebody else's reign, and does
-// no harm.
+// A leader that was suspended for an hour wakes in another leader's term and
+// does no harm.
 SCENARIO(Members, ALeaderThatSleptDoesNoHarm) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -705,10 +709,10 @@ SCENARIO(Members, ALeaderThatSleptDoesNoHarm) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// A read is answered only by who leads at that time, and with everything that
-// was acknowledged before.
+// Only the current leader answers a read, and the answer includes every entry
+// that was acknowledged before.
 SCENARIO(Members, ReadsAreLinearizable) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   for (int turn = 0; turn < 6 && !world.failure(); ++turn) {

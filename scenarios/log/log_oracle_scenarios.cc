@@ -1,5 +1,5 @@
-// Disks die, lie and return in any number, and an oracle that knows them all
-// says what must come of the log.
+// Any number of disks is lost, damaged or restored. An oracle that sees all
+// disks determines whether the log must, may or must not recover.
 
 #include <memory>
 #include <optional>
@@ -14,7 +14,7 @@
 namespace quorate::scenarios {
 namespace {
 
-enum class Blow {
+enum class DiskFault {
   kDies,
   kWiped,
   kZeroed,
@@ -28,62 +28,63 @@ struct Backup {
   sim::FileSystem::NodePtr disk;
 };
 
-// What hits the disks while nobody runs, or only those that are not hit.
-class Catastrophe {
+// Damages disks while their replicas, or all replicas, are stopped.
+class DataLoss {
  public:
-  Catastrophe(sim::World& world, sim::LogCluster& log)
+  DataLoss(sim::World& world, sim::LogCluster& log)
       : world_(world), log_(log), random_(world.NewRandom("catastrophe")) {
-    // From harmless to everybody.
+    // Each disk is hit with a probability of 1/6 to 5/6.
     odds_ = 1 + random_->Below(5);
     if (random_->Below(2) == 0) {
       backup_ = {static_cast<int>(random_->Below(log.size())), nullptr};
     }
   }
 
-  // At any moment before.
+  // May be called at any time before Inject.
   void TakeBackup() {
     if (backup_) backup_->disk = log_.Backup(backup_->replica);
   }
 
-  void Strike() {
-    const bool everybody = random_->Below(2) == 0 || backup_;
-    for (int i = 0; everybody && i < log_.size(); ++i) log_.Kill(i);
+  void Inject() {
+    const bool stop_all = random_->Below(2) == 0 || backup_;
+    for (int i = 0; stop_all && i < log_.size(); ++i) log_.Kill(i);
     for (int i = 0; i < log_.size(); ++i) {
       const bool hit = random_->Below(6) < odds_;
-      const uint64_t blow = random_->Below(static_cast<uint64_t>(Blow::kCount));
-      if (hit) Hit(i, static_cast<Blow>(blow));
+      const uint64_t fault =
+          random_->Below(static_cast<uint64_t>(DiskFault::kCount));
+      if (hit) Hit(i, static_cast<DiskFault>(fault));
     }
-    // Older disks are put back only where nobody runs who could take a vote
-    // that they have forgotten for a new one.
+    // A backup is restored only while no replica runs that could mistake a vote
+    // that the backup has forgotten for a new one.
     if (backup_ && hit_.count(backup_->replica) == 0 &&
         log_.MayForget(backup_->replica)) {
       log_.Restore(backup_->replica, backup_->disk);
     }
-    if (everybody && random_->Below(6) == 0) Clone();
+    if (stop_all && random_->Below(6) == 0) Clone();
   }
 
-  // Those that were away come back, with the disks that they had.
-  void BringBackTheDead() {
+  // Restarts the dead replicas with their unchanged disks.
+  void RestartDeadReplicas() {
     for (int i : dead_) log_.Start(i);
   }
   bool any_dead() const { return !dead_.empty(); }
 
  private:
-  void Hit(int i, Blow blow) {
+  void Hit(int i, DiskFault fault) {
     hit_.insert(i);
-    world_.Note(log_.host(i).name(), "is hit", static_cast<uint64_t>(blow));
+    world_.Note(log_.host(i).name(), "is hit", static_cast<uint64_t>(fault));
     if (log_.up(i)) log_.Kill(i);
-    switch (blow) {
-      case Blow::kDies:
+    switch (fault) {
+      case DiskFault::kDies:
         log_.Retire(i);
         dead_.push_back(i);
         break;
-      case Blow::kWiped:
+      case DiskFault::kWiped:
         log_.Wipe(i);
         break;
-      case Blow::kZeroed:
-      case Blow::kGarbled:
-        log_.LoseContents(i, blow == Blow::kZeroed);
+      case DiskFault::kZeroed:
+      case DiskFault::kGarbled:
+        log_.LoseContents(i, fault == DiskFault::kZeroed);
         break;
       default:
         log_.DamageSectors(i, 1 + random_->Below(30), *random_);
@@ -118,10 +119,10 @@ sim::LogClusterOptions DrawOptions(io::Random& random) {
 
 }  // namespace
 
-// One replica comes from a backup of its own present life, and another one runs
-// twice: each side takes the other for a clone, and they do not answer each
-// other for ever. None of them votes, and each says so.
-SCENARIO(Damage, ClonesOfEachOthersEyesStaySilent) {
+// One replica is restored from a backup of its current incarnation, and another
+// runs twice. Each side suspects the other of being a clone. They must not
+// reply to each other forever; all stop voting and report it.
+SCENARIO(Damage, ReplicasThatSuspectEachOtherOfBeingClonesDoNotVote) {
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
   const auto backup = log.Backup(0);
@@ -141,31 +142,31 @@ SCENARIO(Damage, ClonesOfEachOthersEyesStaySilent) {
   }
 }
 
-// Any number of disks is wiped, emptied, damaged, restored or cloned, and any
-// number of machines dies; later the dead return.
-SCENARIO(Storm, OfEverything) {
-  auto random = world.NewRandom("story");
+// Any number of disks is wiped, zeroed, damaged, restored or cloned, and any
+// number of machines dies. The dead machines return later.
+SCENARIO(RandomFaults, WithDataLoss) {
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, DrawOptions(*random));
   EXPECT_SOON(log.Converged(), 30s);
-  // A log that was lost is not begun anew by those that are left.
+  // The survivors must not initialize a new log in place of a lost one.
   for (int i = 0; i < log.size(); ++i) log.SetAutoInitialize(i, false);
-  LogFaultPlan weather = DrawFaultPlan(*world.NewRandom("faults"));
-  weather.truncation = random->Below(3) == 0;
+  LogFaultPlan plan = DrawFaultPlan(*world.NewRandom("faults"));
+  plan.truncation = random->Below(3) == 0;
   log.network().SetOptions(DrawNetwork(*random));
-  LogFaultPhase storm(world, log, weather);
+  LogFaultPhase faults(world, log, plan);
   const int steps = static_cast<int>(random->Below(20));
-  storm.Blow(steps);
-  Catastrophe catastrophe(world, log);
-  catastrophe.TakeBackup();
-  storm.Blow(20 - steps);
-  // The members tell each other what they have promised and voted for.
+  faults.Run(steps);
+  DataLoss data_loss(world, log);
+  data_loss.TakeBackup();
+  faults.Run(20 - steps);
+  // Let the members exchange their promises and votes.
   log.network().SetOptions({});
   EXPECT_NOW(sim::AwaitRecovery(world, log) == sim::Recovery::kMust);
   world.RunFor(2s);
-  catastrophe.Strike();
+  data_loss.Inject();
   sim::AwaitRecovery(world, log);
-  if (!catastrophe.any_dead()) return;
-  catastrophe.BringBackTheDead();
+  if (!data_loss.any_dead()) return;
+  data_loss.RestartDeadReplicas();
   sim::AwaitRecovery(world, log);
 }
 

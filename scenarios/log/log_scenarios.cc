@@ -1,4 +1,4 @@
-// The replicated log by itself, under everything that its fault model allows.
+// The replicated log alone, under every fault that its fault model allows.
 
 #include <algorithm>
 
@@ -8,8 +8,8 @@
 namespace quorate::scenarios {
 namespace {
 
-// One step of a storm: something breaks, heals, or works.
-void Storm(sim::LogCluster& log, io::Random& random) {
+// Injects or heals one random fault, or starts an election.
+void InjectOrHealFault(sim::LogCluster& log, io::Random& random) {
   const int i = static_cast<int>(random.Below(log.size()));
   const int j = static_cast<int>(random.Below(log.size()));
   switch (random.Below(12)) {
@@ -48,9 +48,9 @@ void Storm(sim::LogCluster& log, io::Random& random) {
   }
 }
 
-// Disturbances have ended: deposed leaders find out, one that is asked to
-// leads, and everybody catches up.
-void AwaitRecovery(sim::World& world, sim::LogCluster& log) {
+// Heals all faults, lets deposed leaders step down, elects replica 0, and waits
+// until all replicas have caught up.
+void HealAndAwaitProgress(sim::World& world, sim::LogCluster& log) {
   log.HealAll();
   world.RunFor(3s);
   log.Elect(0);
@@ -61,9 +61,9 @@ void AwaitRecovery(sim::World& world, sim::LogCluster& log) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// The kernels, which repeat what was lost ever more rarely, would say nothing
-// for another 11 s.
-SCENARIO(Log, ALongCutEndsForEverybodyAtOnce) {
+// The replicas reconnect promptly after a long partition. TCP's exponential
+// retransmission back-off alone would take another 11 s.
+SCENARIO(Log, ReplicasReconnectPromptlyAfterALongPartition) {
   sim::LogCluster log(world, {.replicas = 3, .builtin_election = true});
   sim::NetworkOptions patient;
   patient.min_stall = patient.max_stall = 60s;
@@ -80,48 +80,48 @@ void AppendEverywhere(sim::LogCluster& log) {
   for (int leader : log.Leaders()) log.Append(leader);
 }
 
-void RunStorm(sim::World& world, int replicas) {
-  auto random = world.NewRandom("storm");
+void RunRandomFaults(sim::World& world, int replicas) {
+  auto random = world.NewRandom(kFaultPhaseStream);
   sim::LogCluster log(world, replicas);
   EXPECT_SOON(log.Converged(), 30s);
   for (int step = 0; step < 60 && !world.failure(); ++step) {
-    Storm(log, *random);
+    InjectOrHealFault(log, *random);
     AppendEverywhere(log);
     world.RunFor(random->Between(1ms, 400ms));
   }
-  AwaitRecovery(world, log);
+  HealAndAwaitProgress(world, log);
 }
 
 }  // namespace
 
 // Acknowledged entries survive crashes, power losses, pauses and partitions
 // of any of three replicas, at any moment, and the log goes on afterwards.
-SCENARIO(Log, ThreeReplicasInAStorm) { RunStorm(world, 3); }
+SCENARIO(Log, ThreeReplicasSurviveRandomFaults) { RunRandomFaults(world, 3); }
 
-// The same with five, of which any three are a majority.
-SCENARIO(Log, FiveReplicasInAStorm) { RunStorm(world, 5); }
+// Five replicas, of which any three are a majority, give the same guarantee.
+SCENARIO(Log, FiveReplicasSurviveRandomFaults) { RunRandomFaults(world, 5); }
 
-// Two candidates that do not hear each other need the same third replica, and
-// that one loses its power while it promises. If it forgot a promise that it
-// has given, both would have a majority.
-SCENARIO(Log, TheOnlyWitnessLosesItsPower) {
-  auto random = world.NewRandom("story");
+// Two candidates that cannot reach each other need the same third replica,
+// which loses power during a promise. If it forgot a promise that it had sent,
+// both candidates would have a majority.
+SCENARIO(Log, TheAcceptorInBothQuorumsLosesPower) {
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
   for (int turn = 0; turn < 10 && !world.failure(); ++turn) {
     const int first = static_cast<int>(random->Below(3));
     const int second = static_cast<int>((first + 1 + random->Below(2)) % 3);
-    const int witness = 3 - first - second;
+    const int acceptor = 3 - first - second;
     log.Elect(first);
     world.RunFor(500ms);
     log.Cut(first, second);
-    log.process(witness).DieAtDiskCall(1 + random->Below(16), true);
+    log.process(acceptor).DieAtDiskCall(1 + random->Below(16), true);
     log.Elect(second);
     for (int i = 0; i < 4; ++i) {
       AppendEverywhere(log);
       world.RunFor(random->Between(100us, 2ms));
     }
-    if (!log.up(witness)) log.Start(witness);
+    if (!log.up(acceptor)) log.Start(acceptor);
     for (int i = 0; i < 4; ++i) {
       AppendEverywhere(log);
       world.RunFor(random->Between(10ms, 400ms));
@@ -129,11 +129,11 @@ SCENARIO(Log, TheOnlyWitnessLosesItsPower) {
     log.HealAll();
     world.RunFor(random->Between(10ms, 3s));
   }
-  AwaitRecovery(world, log);
+  HealAndAwaitProgress(world, log);
 }
 
-// The disk of one is so slow that two large votes wait for it, which together
-// do not fit into its journal. It takes them one after the other.
+// One disk is so slow that two large votes queue up, which together do not fit
+// into the journal. The replica writes them one after the other.
 SCENARIO(Log, ASlowDiskGetsMoreThanFits) {
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
@@ -153,17 +153,17 @@ SCENARIO(Log, ASlowDiskGetsMoreThanFits) {
   EXPECT_SOON(log.acknowledged() > before, 20s);
 }
 
-// A disk that fails to sync ends the process: what it wrote is uncertain, and
-// only its disk can tell the next life.
-SCENARIO(Log, AReplicaWhoseDiskFailsEndsItself) {
-  auto random = world.NewRandom("story");
+// A failed sync ends the process, because the state of the disk is uncertain
+// until the next incarnation reads it back.
+SCENARIO(Log, AReplicaWhoseDiskFailsExits) {
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, 3);
   EXPECT_SOON(log.Converged(), 30s);
   log.Elect(0);
   EXPECT_SOON(log.Leaders() == std::vector<int>{0}, 10s);
   for (int turn = 0; turn < 5 && !world.failure(); ++turn) {
     const int i = static_cast<int>(random->Below(3));
-    // On a full disk it goes on in the space that it has.
+    // On a full disk the replica continues in its preallocated space.
     const bool fails = random->Below(2) == 0;
     log.host(i).files().failing_syncs = fails ? 1 : 0;
     log.host(i).files().SetFull(!fails);
@@ -183,14 +183,14 @@ SCENARIO(Log, AReplicaWhoseDiskFailsEndsItself) {
     log.Elect(0);
     world.RunFor(3s);
   }
-  AwaitRecovery(world, log);
+  HealAndAwaitProgress(world, log);
 }
 
-// A single replica is a log, too: what it acknowledged survives its power.
+// Entries that a single-replica log acknowledged survive a power loss.
 SCENARIO(Log, OneReplicaKeepsWhatItAcknowledged) {
-  auto random = world.NewRandom("storm");
+  auto random = world.NewRandom(kFaultPhaseStream);
   sim::LogCluster log(world, 1);
-  for (int life = 0; life < 8 && !world.failure(); ++life) {
+  for (int run = 0; run < 8 && !world.failure(); ++run) {
     log.Elect(0);
     EXPECT_SOON(!log.Leaders().empty(), 10s);
     for (int i = 0; i < 5; ++i) {
@@ -203,8 +203,7 @@ SCENARIO(Log, OneReplicaKeepsWhatItAcknowledged) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// Two of three directories are enough to go on; one is not, and says so by
-// acknowledging nothing.
+// Two of three replicas can acknowledge appends; one alone cannot.
 SCENARIO(Log, AMinorityDoesNotAcknowledge) {
   sim::LogCluster log(world, 3);
   REQUIRE_SOON(log.Converged(), 30s);

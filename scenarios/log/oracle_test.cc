@@ -1,9 +1,8 @@
-// The oracle has both to say, and often: a story in which a log always must go
-// on, or never can, would prove little.
+// The oracle must often give each verdict: a scenario in which the log always
+// has to recover, or never can, would prove little.
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <map>
 #include <string>
@@ -15,40 +14,33 @@
 namespace quorate::scenarios {
 namespace {
 
-class Listener final : public sim::WorldObserver {
+class VerdictCounter final : public sim::WorldObserver {
  public:
   void OnNote(const Note& note) override {
-    if (note.who == "oracle") ++said[note.what];
+    if (note.who == "oracle") ++verdicts[note.what];
   }
-  std::map<std::string, int> said;
+  std::map<std::string, int> verdicts;
 };
 
-const Scenario& Story() {
-  const auto story =
-      std::find_if(All().begin(), All().end(), [](const Scenario& scenario) {
-        return scenario.name == "Storm.OfEverything";
-      });
-  CHECK(story != All().end());
-  return *story;
-}
-
-TEST(OracleTest, SaysMustAndMustNot) {
+TEST(OracleTest, GivesEachVerdictOften) {
   FLAGS_minloglevel = google::FATAL;
-  Listener listener;
+  const Scenario* scenario = FindScenario("RandomFaults.WithDataLoss");
+  ASSERT_NE(scenario, nullptr);
+  VerdictCounter counter;
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     const Outcome outcome =
-        scenarios::Run(Story(), seed, {.observer = &listener});
+        scenarios::Run(*scenario, seed, {.observer = &counter});
     ASSERT_FALSE(outcome.failure) << *outcome.failure;
   }
   const auto times = [&](sim::Recovery recovery) {
-    return listener.said[ToString(recovery)];
+    return counter.verdicts[ToString(recovery)];
   };
-  // Each run begins with one that must go on.
+  // Each run begins with one verdict of kMust.
   EXPECT_GT(times(sim::Recovery::kMust), 200 + 50);
   EXPECT_GT(times(sim::Recovery::kMay), 10);
   EXPECT_GT(times(sim::Recovery::kMustNot), 20);
-  for (const auto& [said, count] : listener.said) {
-    std::printf("%s: %d\n", said.c_str(), count);
+  for (const auto& [verdict, count] : counter.verdicts) {
+    std::printf("%s: %d\n", verdict.c_str(), count);
   }
 }
 

@@ -120,7 +120,7 @@ struct Site {
 // Pulls and downloads that take longer than the executor registration timeout
 // succeed. Tasks share them, and images share their layers.
 SCENARIO(Provisioning, SlowPullsAndFetchesAreShared) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   Site site(world);
   site.remote.images[kApp].behavior.delay = random->Between(2min, 10min);
   site.remote.images[kOther].behavior.delay =
@@ -184,7 +184,7 @@ SCENARIO(Provisioning, FailuresAreReportedAndNotCached) {
 // A kill does not wait for a pull or a download, and does not disturb the other
 // tasks that wait for it.
 SCENARIO(Provisioning, AKillEndsTheWaitOfOneTask) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   Site site(world);
   const bool pull = random->Below(2) == 0;
   const std::string name = pull ? kApp : kUrl;
@@ -256,7 +256,7 @@ SCENARIO(Provisioning, TheFetcherCacheKeepsToItsCapacity) {
 // plugin calls, cleanups and collections. No container sees an incomplete
 // layer, and in the end no mount, address or file is left.
 SCENARIO(Provisioning, CrashesLeakNothing) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   Site site(world, {.images = {.gc_delay = 2s, .gc_interval = 3s}});
   std::vector<std::string> ids;
   for (int round = 0; round < 12; ++round) {

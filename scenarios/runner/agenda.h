@@ -1,5 +1,5 @@
-// Which runs there are to do, one after the other. With --extra_fault=each,
-// those of a story's steps follow once it is known how many it has.
+// The sequence of runs to do. With --extra_fault=each, the runs for a
+// scenario's steps are added once a plain run has counted the steps.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_AGENDA_H_
 #define QUORATE_SCENARIOS_RUNNER_AGENDA_H_
@@ -18,27 +18,31 @@ namespace quorate::scenarios {
 
 class Agenda {
  public:
-  // `first_seed` counts unless the options, which live on, name one seed.
+  // `first_seed` is ignored if `options` names one seed. `options` must outlive
+  // the agenda.
   Agenda(std::vector<size_t> scenarios, const Options& options,
          uint64_t first_seed);
 
-  // All seeds of one scenario and then of the next; without an end, a seed of
-  // each and then the next seed. Nothing when there is no more to do.
+  // Returns the next run, or nullopt if none is left. All seeds of one scenario
+  // come before the next scenario; with --minutes, each seed runs in every
+  // scenario before the next seed.
   std::optional<Job> Next();
-  // A run that Next has named has passed.
+  // Records that a run returned by Next has passed.
   void Passed(const Result& result);
-  // No more of that one, or of any.
+  // Drop cancels the remaining runs of one scenario, and Stop those of all.
   void Drop(size_t scenario);
   void Stop();
-  // Whether Next has come past that one for good, unless Passed brings more.
+  // True if Next will return no further run of `scenario`, unless Passed adds
+  // some.
   bool Past(size_t scenario) const;
 
  private:
-  // A run with a hiccup and one with a blow at each step; or at some of them,
-  // spread over the story, and at others with the next seed.
+  // One run with a minor and one with a major fault at each step. With
+  // --extra_fault_steps, only some steps are used, spread over the scenario and
+  // shifted by the seed.
   struct Sweep {
     Job job;
-    uint64_t steps = 0;  // of the story
+    uint64_t steps = 0;  // The scenario's number of steps.
     uint64_t runs = 0;
     uint64_t begun = 0;
   };
@@ -52,8 +56,8 @@ class Agenda {
   const uint64_t count_;
   std::deque<Sweep> sweeps_;
   std::set<size_t> dropped_;
-  size_t at_ = 0;       // of scenarios_
-  uint64_t seeds_ = 0;  // done with, of that scenario or of all
+  size_t at_ = 0;       // An index into scenarios_.
+  uint64_t seeds_ = 0;  // Seeds begun: of that scenario, or of all if endless_.
 };
 
 }  // namespace quorate::scenarios

@@ -1,4 +1,4 @@
-// Stories that fail, each in its way: for the test of the runner.
+// Scenarios that fail in different ways, for the runner's test.
 
 #include <glog/logging.h>
 

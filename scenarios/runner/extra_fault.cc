@@ -28,7 +28,7 @@ constexpr io::Duration kDiskStall = 51ms;
 constexpr io::Duration kSlowLoop = 50ms;
 constexpr io::Duration kSlowFor = 1s;
 
-// What it strikes: one host, or the link from it to another.
+// The target of a fault: `host`, or the link from `host` to `other`.
 struct Target {
   Host* host = nullptr;
   Host* other = nullptr;
@@ -38,12 +38,12 @@ struct Kind {
   const char* name;
   FaultClass fault_class;
   bool of_link;
-  Fault sign;  // that it took effect
-  // False if there was nothing to do.
-  bool (*strike)(World&, io::Random&, const Target&);
+  Fault sign;  // The counter that shows that the fault took effect.
+  // Injects the fault. Returns false if it does not apply to the target.
+  bool (*inject)(World&, io::Random&, const Target&);
 };
 
-// The program that a host is there for; null when none runs.
+// Returns the host's main process, or null if it is not running.
 Process* MainProcess(const Host& host) {
   for (const auto& process : host.processes()) {
     if (process->alive() && process->name() == host.name()) {
@@ -75,7 +75,7 @@ bool Reset(World&, io::Random&, const Target& target) {
   return true;
 }
 
-// Not if the story has made the disk slow itself, before or meanwhile.
+// Leaves alone a stall that the scenario sets, before or during this fault.
 bool StallDisk(World& world, io::Random&, const Target& target) {
   Host& host = *target.host;
   if (host.disk_stall() != io::Duration::zero()) return false;
@@ -100,7 +100,8 @@ bool JumpClock(World&, io::Random& random, const Target& target) {
   return true;
 }
 
-// As its supervisor would, if it has one that the story does not play.
+// Restarts the host as a supervisor would, unless the scenario manages its
+// processes.
 void StartAgain(Host& host) {
   if (auto* node = dynamic_cast<sim::Node*>(&host)) {
     node->Restart();
@@ -154,7 +155,7 @@ bool Isolate(World& world, io::Random& random, const Target& target) {
   return true;
 }
 
-// The next sync of the disk fails, which ends whoever asked for it.
+// The next sync on the disk fails, which ends the calling process.
 bool FailSync(World& world, io::Random& random, const Target& target) {
   Host& host = *target.host;
   host.files().failing_syncs = 1;
@@ -165,7 +166,7 @@ bool FailSync(World& world, io::Random& random, const Target& target) {
   return true;
 }
 
-// Not if the story has filled the disk itself.
+// Does not apply if the scenario has filled the disk itself.
 bool FillDisk(World& world, io::Random& random, const Target& target) {
   Host& host = *target.host;
   if (host.files().full()) return false;
@@ -199,7 +200,7 @@ const Kind* FindKind(absl::string_view name) {
   return nullptr;
 }
 
-// Those that are up, in order of their addresses.
+// Returns the hosts that are up, ordered by address.
 std::vector<Host*> HostsUp(const World& world) {
   std::vector<Host*> hosts;
   if (world.network == nullptr) return hosts;
@@ -223,7 +224,7 @@ Host* FindHost(const std::vector<Host*>& hosts, absl::string_view name) {
 
 std::optional<ExtraFault> injected_now;
 
-// Waits for its step, and strikes.
+// Injects the fault when the scenario reaches its step.
 class Injector {
  public:
   // `safety_checks` is how many the scenario passes without the fault.
@@ -241,9 +242,9 @@ class Injector {
   }
 
   const std::optional<ExtraFault>& injected() const { return injected_; }
-  // Without effect if nothing was injected.
+  // The fault's counter before the injection; meaningless if none was injected.
   uint64_t signs_before() const { return signs_before_; }
-  // False when a cluster was asked to, and did not.
+  // False if the cluster was required to recover and did not.
   bool recovered() const { return recovered_; }
 
  private:
@@ -258,12 +259,12 @@ class Injector {
     const ExtraFault fault = {fault_.step, kind->fault_class, kind->name,
                               NameOf(*target)};
     signs_before_ = world_.faults().of(kind->sign);
-    // All that is left to replay a run that crashes.
+    // If the run crashes, this note is the only record of the fault.
     world_.Note(target->host->name(), "suffers extra fault", "",
                 ToString(fault));
-    // What fails of it does so at once, perhaps.
+    // Set before the injection, which may crash the run at once.
     injected_ = injected_now = fault;
-    if (!kind->strike(world_, *Stream("strength"), *target)) {
+    if (!kind->inject(world_, *Stream("strength"), *target)) {
       injected_.reset();
       injected_now.reset();
     } else if (kind->fault_class == FaultClass::kMajor) {
@@ -271,7 +272,8 @@ class Injector {
     }
   }
 
-  // What is drawn first depends on nothing that a replay is told.
+  // Each draw has its own stream, so a replay that names the kind and the
+  // target draws the same strength.
   std::unique_ptr<io::Random> Stream(absl::string_view what) {
     return world_.NewRandom(
         absl::StrCat("extra fault ", fault_.step, " ", what));
@@ -316,7 +318,7 @@ class Injector {
   bool recovered_ = true;
 };
 
-bool IsExcused(const Outcome& outcome, const Injector& injector) {
+bool IsTolerated(const Outcome& outcome, const Injector& injector) {
   if (outcome.failure_kind == sim::FailureKind::kViolation) {
     return absl::EndsWith(outcome.cause, sim::LogAgreement::kVoteForgotten);
   }
@@ -340,7 +342,13 @@ uint64_t CountSafetyChecks(const Scenario& scenario, uint64_t seed) {
 }
 
 const char* NameOf(FaultClass fault_class) {
-  return fault_class == FaultClass::kMajor ? "blow" : "hiccup";
+  return fault_class == FaultClass::kMajor ? "major" : "minor";
+}
+
+std::optional<FaultClass> ParseFaultClass(absl::string_view name) {
+  if (name == "minor" || name == "hiccup") return FaultClass::kMinor;
+  if (name == "major" || name == "blow") return FaultClass::kMajor;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -349,27 +357,28 @@ absl::StatusOr<ExtraFault> ParseExtraFault(absl::string_view text) {
   const std::vector<std::string> parts = absl::StrSplit(text, ':');
   ExtraFault fault;
   const bool has_step = absl::SimpleAtoi(parts[0], &fault.step);
-  for (const FaultClass drawn : {FaultClass::kMinor, FaultClass::kMajor}) {
-    if (!has_step || parts.size() != 2 || parts[1] != NameOf(drawn)) continue;
-    fault.fault_class = drawn;
+  const std::optional<FaultClass> drawn =
+      parts.size() == 2 ? ParseFaultClass(parts[1]) : std::nullopt;
+  if (has_step && drawn) {
+    fault.fault_class = *drawn;
     return fault;
   }
   if (!has_step || parts.size() != 3) {
     return absl::InvalidArgumentError(
         absl::StrCat("expecting STEP:KIND:TARGET, such as 3:doze:master0, or "
-                     "STEP:hiccup, or STEP:blow, not '",
+                     "STEP:minor, or STEP:major, not '",
                      text, "'"));
   }
   const Kind* kind = FindKind(parts[1]);
   if (kind == nullptr) {
     std::string known;
     for (const Kind& one : kKinds) absl::StrAppend(&known, " ", one.name);
-    return absl::InvalidArgumentError(
-        absl::StrCat("no extra fault is called '", parts[1], "'; but:", known));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "no extra fault is called '", parts[1], "'; the kinds are:", known));
   }
   if (kind->of_link != absl::StrContains(parts[2], ">")) {
     return absl::InvalidArgumentError(absl::StrCat(
-        parts[1], " strikes ",
+        parts[1], " applies to ",
         kind->of_link ? "a link, such as master0>agent1" : "one host"));
   }
   fault.fault_class = kind->fault_class;
@@ -387,16 +396,16 @@ std::string ToString(const ExtraFault& fault) {
 
 const std::optional<ExtraFault>& InjectedNow() { return injected_now; }
 
-ExtraOutcome RunWithExtraFault(const Scenario& story, uint64_t seed,
+ExtraOutcome RunWithExtraFault(const Scenario& scenario, uint64_t seed,
                                const ExtraFault& fault,
                                sim::WorldObserver* observer) {
   const uint64_t safety_checks = fault.fault_class == FaultClass::kMajor
-                                     ? CountSafetyChecks(story, seed)
+                                     ? CountSafetyChecks(scenario, seed)
                                      : 0;
   std::unique_ptr<Injector> injector;
   ExtraOutcome extra;
   extra.outcome = Run(
-      story, seed,
+      scenario, seed,
       {.observer = observer,
        .prepare =
            [&](World& world) {
@@ -414,11 +423,12 @@ ExtraOutcome RunWithExtraFault(const Scenario& story, uint64_t seed,
   if (!extra.injected) return extra;
   const Fault sign = FindKind(extra.injected->kind)->sign;
   extra.took_effect = extra.outcome.faults.of(sign) > injector->signs_before();
-  if (extra.outcome.failure && IsExcused(extra.outcome, *injector)) {
+  if (extra.outcome.failure && IsTolerated(extra.outcome, *injector)) {
     ++extra.outcome.tolerated[ToleratedReason(extra.outcome)];
     extra.outcome.failure = std::nullopt;
   }
-  SayHowToKeep(story, seed, ToString(*extra.injected), nullptr, &extra.outcome);
+  SayHowToKeep(scenario, seed, ToString(*extra.injected), nullptr,
+               &extra.outcome);
   return extra;
 }
 

@@ -31,37 +31,42 @@
 
 namespace quorate::scenarios {
 
-enum class FaultClass { kMinor, kMajor };
+enum class FaultClass {
+  kMinor,
+  kMajor,
+  kHiccup [[deprecated]] = kMinor,
+  kBlow [[deprecated]] = kMajor,
+};
 
 struct ExtraFault {
   uint64_t step = 0;
   FaultClass fault_class = FaultClass::kMinor;
-  // Empty: both are drawn by seed and step.
+  // If these are empty, both are drawn from the seed and the step.
   std::string kind;    // "suspend"
-  std::string target;  // "master0", or of a link "master0>agent1"
+  std::string target;  // A host, "master0", or a link, "master0>agent1".
 };
 
-// STEP:KIND:TARGET, as replay commands have it; or STEP:hiccup and STEP:blow
-// for one that is drawn.
+// Parses STEP:KIND:TARGET, as printed in replay commands, or STEP:minor or
+// STEP:major for a random fault. STEP:hiccup and STEP:blow are deprecated
+// spellings of the last two.
 absl::StatusOr<ExtraFault> ParseExtraFault(absl::string_view text);
 std::string ToString(const ExtraFault& fault);
 
 struct ExtraOutcome {
-  // Without a failure if that is excused.
+  // Holds no failure if the failure was tolerated.
   Outcome outcome;
-  // What was injected; nothing if the story has no such step, or nobody whom it
-  // could strike.
+  // The injected fault; nullopt if the scenario has no such step or no suitable
+  // target at that step.
   std::optional<ExtraFault> injected;
-  // It had an effect, by the world's own count.
+  // True if the world's fault counters show that the fault had an effect.
   bool took_effect = false;
 };
 
-// What the story that runs now has suffered: for what a process says last when
-// it dies of a bug.
+// Returns the fault injected into the running scenario, for crash reports.
 const std::optional<ExtraFault>& InjectedNow();
 
-// `spectator` may be null.
-ExtraOutcome RunWithExtraFault(const Scenario& story, uint64_t seed,
+// Runs `scenario` and injects `fault`. `observer` may be null.
+ExtraOutcome RunWithExtraFault(const Scenario& scenario, uint64_t seed,
                                const ExtraFault& fault,
                                sim::WorldObserver* observer = nullptr);
 

@@ -14,7 +14,7 @@
 namespace quorate::scenarios {
 namespace {
 
-// Three steps, of a log that leads by itself.
+// A scenario of three steps, on a log with the built-in election.
 void Quiet(sim::World& world) {
   sim::LogClusterOptions options;
   options.builtin_election = true;
@@ -25,10 +25,10 @@ void Quiet(sim::World& world) {
   EXPECT_SOON(log.Converged(), 60s);
 }
 
-const Scenario& Story() {
-  static const auto& story =
+const Scenario& QuietScenario() {
+  static const auto& scenario =
       *new Scenario{"Test.Quiet", Quiet, nullptr, nullptr};
-  return story;
+  return scenario;
 }
 
 ExtraFault Parsed(const std::string& text) {
@@ -42,7 +42,7 @@ TEST(ExtraFault, EveryKindTakesEffect) {
        {"doze", "disk-stall", "slow-loop", "kill", "power-loss", "sleep",
         "isolate", "sync-fails", "disk-full"}) {
     const ExtraOutcome extra = RunWithExtraFault(
-        Story(), 1, Parsed(absl::StrCat("1:", kind, ":replica0")));
+        QuietScenario(), 1, Parsed(absl::StrCat("1:", kind, ":replica0")));
     EXPECT_TRUE(extra.injected.has_value()) << kind;
     EXPECT_TRUE(extra.took_effect) << kind;
     EXPECT_FALSE(extra.outcome.failure) << *extra.outcome.failure;
@@ -52,7 +52,7 @@ TEST(ExtraFault, EveryKindTakesEffect) {
     int took_effect = 0;
     for (uint64_t seed = 1; seed <= 10; ++seed) {
       const ExtraOutcome extra = RunWithExtraFault(
-          Story(), seed,
+          QuietScenario(), seed,
           Parsed(absl::StrCat("1:", kind, ":replica0>replica1")));
       took_effect += extra.took_effect ? 1 : 0;
       EXPECT_FALSE(extra.outcome.failure) << *extra.outcome.failure;
@@ -61,18 +61,18 @@ TEST(ExtraFault, EveryKindTakesEffect) {
   }
 }
 
-TEST(ExtraFault, WhatWasDrawnIsReplayedExactly) {
-  const uint64_t plain = scenarios::Run(Story(), 1).trace_hash;
+TEST(ExtraFault, ADrawnFaultIsReplayedExactly) {
+  const uint64_t plain = scenarios::Run(QuietScenario(), 1).trace_hash;
   for (FaultClass fault_class : {FaultClass::kMinor, FaultClass::kMajor}) {
     std::set<std::string> kinds;
     for (uint64_t seed = 1; seed <= 30; ++seed) {
       const ExtraFault some = {.step = 1, .fault_class = fault_class};
       const ExtraOutcome drawn =
-          RunWithExtraFault(Story(), seed, Parsed(ToString(some)));
+          RunWithExtraFault(QuietScenario(), seed, Parsed(ToString(some)));
       ASSERT_TRUE(drawn.injected.has_value());
       kinds.insert(drawn.injected->kind);
-      const ExtraOutcome again =
-          RunWithExtraFault(Story(), seed, Parsed(ToString(*drawn.injected)));
+      const ExtraOutcome again = RunWithExtraFault(
+          QuietScenario(), seed, Parsed(ToString(*drawn.injected)));
       EXPECT_EQ(again.outcome.trace_hash, drawn.outcome.trace_hash)
           << ToString(*drawn.injected);
       EXPECT_EQ(again.injected->fault_class, fault_class);
@@ -80,7 +80,8 @@ TEST(ExtraFault, WhatWasDrawnIsReplayedExactly) {
     EXPECT_GE(kinds.size(), 4u);
   }
   // A step that never comes is no fault.
-  const ExtraOutcome never = RunWithExtraFault(Story(), 1, {.step = 99});
+  const ExtraOutcome never =
+      RunWithExtraFault(QuietScenario(), 1, {.step = 99});
   EXPECT_FALSE(never.injected.has_value());
   EXPECT_EQ(never.outcome.trace_hash, plain);
 }
@@ -97,24 +98,25 @@ Scenario Fragile(void (*fail)(sim::World&)) {
           nullptr, nullptr};
 }
 
-TEST(ExtraFault, ABlowExcusesWhatTheStoryExpectsAndNothingElse) {
+TEST(ExtraFault, AMajorFaultToleratesOnlyMissedExpectations) {
   const Scenario expects = Fragile([](auto& w) { w.FailExpectation("hoped"); });
   const Scenario stuck = Fragile([](auto& w) { w.FailStuck("stuck"); });
   const Scenario broken = Fragile([](auto& w) { w.Fail("broken"); });
-  const ExtraFault blow = Parsed("1:kill:replica0");
-  const ExtraFault hiccup = Parsed("1:doze:replica0");
-  for (const Scenario* story : {&expects, &stuck}) {
-    EXPECT_FALSE(RunWithExtraFault(*story, 1, blow).outcome.failure);
-    EXPECT_TRUE(RunWithExtraFault(*story, 1, hiccup).outcome.failure);
+  const ExtraFault major_fault = Parsed("1:kill:replica0");
+  const ExtraFault minor_fault = Parsed("1:doze:replica0");
+  for (const Scenario* scenario : {&expects, &stuck}) {
+    EXPECT_FALSE(RunWithExtraFault(*scenario, 1, major_fault).outcome.failure);
+    EXPECT_TRUE(RunWithExtraFault(*scenario, 1, minor_fault).outcome.failure);
   }
-  EXPECT_TRUE(RunWithExtraFault(broken, 1, hiccup).outcome.failure);
-  const auto failure = RunWithExtraFault(broken, 1, blow).outcome.failure;
+  EXPECT_TRUE(RunWithExtraFault(broken, 1, minor_fault).outcome.failure);
+  const auto failure =
+      RunWithExtraFault(broken, 1, major_fault).outcome.failure;
   ASSERT_TRUE(failure);
   EXPECT_TRUE(absl::StrContains(*failure, "--extra_fault='1:kill:replica0'"))
       << *failure;
 }
 
-TEST(ExtraFault, NothingExcusesWhatHasToBeSafe) {
+TEST(ExtraFault, AFailedSafetyCheckIsNeverTolerated) {
   const Scenario unsafe =
       Fragile([](sim::World& world) { EXPECT_SAFE(world.seed() == 0); });
   const Outcome outcome =
@@ -173,20 +175,21 @@ TEST(ExtraFault, AMissedRequirementEndsTheScenario) {
   EXPECT_EQ(outcome.safety_checks, 0u);
 }
 
-// All that was wrong is undone, and the cluster asked whether it serves.
-TEST(ExtraFault, AClusterThatDoesNotRecoverFromABlowIsNotExcused) {
+// After a missed expectation, all faults are healed and the cluster must
+// recover.
+TEST(ExtraFault, AClusterMustRecoverFromAMajorFault) {
   const Scenario hangs = Fragile([](sim::World& w) {
-    w.demand_recovery = [&w] { w.FailStuck("it hangs for ever"); };
+    w.demand_recovery = [&w] { w.FailStuck("it hangs forever"); };
     w.FailStuck("it hangs");
   });
   const Outcome outcome =
       RunWithExtraFault(hangs, 1, Parsed("1:kill:replica0")).outcome;
   ASSERT_TRUE(outcome.failure);
   EXPECT_EQ(outcome.cause.substr(0, outcome.cause.find('\n')),
-            "it hangs for ever");
+            "it hangs forever");
 }
 
-TEST(ExtraFault, OnlyAForgottenVoteExcusesAViolation) {
+TEST(ExtraFault, OnlyAViolationFromAForgottenVoteIsTolerated) {
   const Scenario forgotten = Fragile([](sim::World& w) {
     w.Fail(std::string("broken") + sim::LogAgreement::kVoteForgotten);
   });
@@ -194,17 +197,24 @@ TEST(ExtraFault, OnlyAForgottenVoteExcusesAViolation) {
     w.Took(sim::Fault::kDiskRolledBack, "replica0");
     w.Fail("broken");
   });
-  const ExtraFault blow = Parsed("1:kill:replica0");
-  EXPECT_TRUE(RunWithExtraFault(other, 1, blow).outcome.failure);
-  EXPECT_FALSE(RunWithExtraFault(forgotten, 1, blow).outcome.failure);
+  const ExtraFault major_fault = Parsed("1:kill:replica0");
+  EXPECT_TRUE(RunWithExtraFault(other, 1, major_fault).outcome.failure);
+  EXPECT_FALSE(RunWithExtraFault(forgotten, 1, major_fault).outcome.failure);
 }
 
-TEST(ExtraFault, WordsThatAreNoFaultAreRefused) {
+TEST(ExtraFault, MalformedFaultsAreRejected) {
   for (const char* text :
-       {"", "1", "blow", "x:blow", "1:doze", "x:doze:master0", "1:nap:master0",
-        "1:doze:a>b", "1:clog:master0"}) {
+       {"", "1", "major", "x:major", "1:doze", "x:doze:master0",
+        "1:nap:master0", "1:doze:a>b", "1:clog:master0"}) {
     EXPECT_FALSE(ParseExtraFault(text).ok()) << text;
   }
+}
+
+TEST(ExtraFault, FormerClassNamesAreAccepted) {
+  EXPECT_EQ(Parsed("3:minor").fault_class, FaultClass::kMinor);
+  EXPECT_EQ(Parsed("3:major").fault_class, FaultClass::kMajor);
+  EXPECT_EQ(ToString(Parsed("3:hiccup")), "3:minor");
+  EXPECT_EQ(ToString(Parsed("3:blow")), "3:major");
 }
 
 // Draws two faults, and fails when it has them.
@@ -221,7 +231,7 @@ Scenario Drawn() {
           }};
 }
 
-const Registration kept_story({"Test.Kept", Quiet, nullptr, nullptr});
+const Registration kept_scenario({"Test.Kept", Quiet, nullptr, nullptr});
 const Registration kept_swarm(Drawn());
 
 TEST(KeptSeeds, AreReadLineByLine) {
@@ -235,7 +245,7 @@ TEST(KeptSeeds, AreReadLineByLine) {
   EXPECT_FALSE(RunKeptSeed((*kept)[1]).failure);
   for (const char* line :
        {"Test.Kept 7", "Test.Kept x # why", "Nothing 7 # why",
-        "Test.Kept 7/1:nap:a # why", "Test.Kept 7/1:blow # why",
+        "Test.Kept 7/1:nap:a # why", "Test.Kept 7/1:major # why",
         "Test.Kept 7 kill=1 # why", "Test.Drawn 7 # why",
         "Test.Drawn 7 kill=x # why", "Test.Drawn 7 kill=101 # why",
         "Test.Drawn 7 nap=1 # why"}) {
@@ -243,7 +253,7 @@ TEST(KeptSeeds, AreReadLineByLine) {
   }
 }
 
-// Whatever the seed would draw today.
+// The kept plan applies, whatever plan the seed would draw.
 TEST(KeptSeeds, ARunOfTheSwarmKeepsItsPlan) {
   const Scenario scenario = Drawn();
   sim::Plan plan = scenario.draw(7);

@@ -16,14 +16,14 @@
 #include "scenarios/runner/extra_fault.h"
 #include "scenarios/runner/show.h"
 #include "scenarios/runner/variation.h"
-#include "sim/report/observer_list.h"
 #include "sim/report/event_log.h"
 #include "sim/report/marks.h"
+#include "sim/report/observer_list.h"
 
 namespace quorate::scenarios {
 namespace {
 
-// --- Twice -------------------------------------------------------------------
+// --- Determinism -------------------------------------------------------------
 
 std::string EventsOf(const Job& job, const Options& options) {
   std::string events;
@@ -34,7 +34,8 @@ std::string EventsOf(const Job& job, const Options& options) {
   return events;
 }
 
-// A run that differs does so again, as a rule.
+// Returns the first differing event. A nondeterministic run usually differs
+// again.
 std::string Explain(const Job& job, const Options& options) {
   const std::string events = EventsOf(job, options);
   for (int i = 0; i < 5; ++i) {
@@ -72,26 +73,26 @@ struct Running {
   Show* show = nullptr;
 };
 std::optional<Running> running;
-void (*tell_of_crash)(const Result&) = nullptr;
-std::string& LastWords() {
-  static auto& words = *new std::string;
-  return words;
+void (*report_crash)(const Result&) = nullptr;
+std::string& FatalMessage() {
+  static auto& message = *new std::string;
+  return message;
 }
 
-// Keeps what a failed check says.
+// Keeps the message of a failed CHECK.
 class FatalSink final : public google::LogSink {
  public:
   void send(google::LogSeverity severity, const char*, const char* file,
             int line, const google::LogMessageTime&, const char* message,
             size_t size) override {
     if (severity != google::FATAL) return;
-    LastWords() =
+    FatalMessage() =
         absl::StrCat(file, ":", line, ": ", absl::string_view(message, size));
   }
 };
 
 ABSL_ATTRIBUTE_NORETURN void OnFatal() {
-  if (running && tell_of_crash != nullptr) {
+  if (running && report_crash != nullptr) {
     Running died = *running;
     running.reset();  // What follows may fail as well.
     if (InjectedNow()) died.job.extra_fault = ToString(*InjectedNow());
@@ -99,11 +100,11 @@ ABSL_ATTRIBUTE_NORETURN void OnFatal() {
     if (const sim::World* world = RunningWorld()) {
       last = world->LastNotes();
       if (died.show != nullptr) {
-        died.show->Write(*world, Ending::kCrash, LastWords());
+        died.show->Write(*world, Ending::kCrash, FatalMessage());
       }
     }
-    tell_of_crash(
-        Failed(died.job, *died.options, Ending::kCrash, LastWords(), last));
+    report_crash(
+        Failed(died.job, *died.options, Ending::kCrash, FatalMessage(), last));
   }
   std::abort();
 }
@@ -159,9 +160,9 @@ int ExitCodeOf(Ending ending) {
   return 1;
 }
 
-void OnCrash(void (*tell)(const Result& result)) {
-  tell_of_crash = tell;
-  google::AddLogSink(new FatalSink);  // for ever
+void OnCrash(void (*report)(const Result& result)) {
+  report_crash = report;
+  google::AddLogSink(new FatalSink);  // Never deleted.
   google::InstallFailureFunction(&OnFatal);
 }
 
@@ -179,12 +180,12 @@ Result Failed(const Job& job, const Options& options, Ending ending,
 }
 
 Result RunJob(const Job& job, const Options& options, bool shown,
-              sim::WorldObserver* witness) {
-  // Over all runs of this process, so that each is told once.
+              sim::WorldObserver* observer) {
+  // Shared by all runs of this process, so that each mark is reported once.
   static auto& marks = *new sim::Marks;
   sim::ObserverList observers;
   observers.Add(&marks);
-  if (witness != nullptr) observers.Add(witness);
+  if (observer != nullptr) observers.Add(observer);
   std::optional<Show> show;
   if (shown) show.emplace(job, options, observers);
   running = Running{job, &options, show ? &*show : nullptr};

@@ -1,4 +1,4 @@
-// One run of one scenario, and what came of it.
+// One run of one scenario, and its result.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_JOB_H_
 #define QUORATE_SCENARIOS_RUNNER_JOB_H_
@@ -17,12 +17,12 @@
 namespace quorate::scenarios {
 
 struct Job {
-  size_t scenario = 0;  // of All()
+  size_t scenario = 0;  // An index into All().
   uint64_t seed = 0;
-  std::string extra_fault;  // as ParseExtraFault takes it; or none
+  std::string extra_fault;  // Input for ParseExtraFault, or empty.
 };
 
-// In order of how serious it is.
+// How a run ended, from the least to the most serious.
 enum class Ending {
   kPassed,
   kExpectation,
@@ -33,45 +33,43 @@ enum class Ending {
 };
 inline constexpr Ending kWorstEnding = Ending::kViolation;
 Ending EndingOf(const Outcome& outcome);
-// "violation".
+// Returns a name such as "violation".
 const char* NameOf(Ending ending);
-// Of the whole program.
+// Returns the runner's exit code for `ending`.
 int ExitCodeOf(Ending ending);
 inline constexpr int kExitUsage = 2;
 
 struct Result {
   Job job;
   Ending ending = Ending::kPassed;
-  std::string cause;   // of a failure
-  std::string report;  // with the last events and the replay command
+  std::string cause;   // Empty if the run passed.
+  std::string report;  // The cause, the last events and the replay command.
   uint64_t trace_hash = 0;
   uint64_t events = 0;
-  uint64_t steps = 0;  // of the story as it is told; 0 with an extra fault
+  uint64_t steps = 0;  // The scenario's steps; 0 with an extra fault.
   io::Duration simulated{};
   sim::FaultCounts faults;
-  std::map<std::string, uint64_t> tolerated;  // failures, by reason
-  std::set<std::string> marks;  // not yet seen by the process that ran it
+  std::map<std::string, uint64_t> tolerated;  // Tolerated failures, by reason.
+  std::set<std::string> marks;  // Those new to the process that ran the job.
 };
 
-// A line, and back.
+// Encode and decode a result as one line, for the pipe from a worker.
 std::string ToLine(const Result& result);
 absl::StatusOr<Result> FromLine(absl::string_view line);
 
-// A failure that is not the simulator's word: the program died, or was too
-// slow.
+// Returns the result for a failure that the simulator cannot report itself: the
+// process crashed or timed out.
 Result Failed(const Job& job, const Options& options, Ending ending,
               const std::string& cause,
               const std::vector<std::string>& last_events = {});
 
-// Runs it in this process. With `shown`, the files that the options name are
-// written, also when the program dies of a bug. `witness`, if there is one,
-// looks on.
+// Runs `job` in this process. If `shown` is set, writes the files that
+// `options` names, even if the run crashes. `observer` may be null.
 Result RunJob(const Job& job, const Options& options, bool shown,
-              sim::WorldObserver* witness = nullptr);
+              sim::WorldObserver* observer = nullptr);
 
-// Should the program die of a failed check while it runs a job, `tell` gets
-// the result; call it once.
-void OnCrash(void (*tell)(const Result& result));
+// Calls `report` with the result if a CHECK fails during a job. Call it once.
+void OnCrash(void (*report)(const Result& result));
 
 }  // namespace quorate::scenarios
 

@@ -1,4 +1,4 @@
-// What a worker writes is read back as it was, or not at all.
+// A result that a worker writes is read back unchanged, or rejected.
 
 #include "scenarios/runner/job.h"
 
@@ -12,7 +12,7 @@
 
 namespace quorate::scenarios {
 
-SCENARIO(Job, Story) { world.RunFor(1s); }
+SCENARIO(Job, WaitsOneSecond) { world.RunFor(1s); }
 
 namespace {
 

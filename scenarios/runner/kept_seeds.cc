@@ -14,13 +14,6 @@
 namespace quorate::scenarios {
 namespace {
 
-const Scenario* Find(const std::string& name) {
-  for (const Scenario& scenario : All()) {
-    if (scenario.name == name) return &scenario;
-  }
-  return nullptr;
-}
-
 // SEED or SEED/STEP:KIND:TARGET.
 absl::Status ParseRun(const std::string& run, KeptSeed* kept) {
   const std::pair<std::string, std::string> parts =
@@ -35,13 +28,14 @@ absl::Status ParseRun(const std::string& run, KeptSeed* kept) {
   if (fault->kind.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the seed may draw another fault for '", parts.second,
-        "' some day: name the one it suffers now, which the last events show"));
+        "' some day: name the injected fault, which the last events show"));
   }
   kept->extra_fault = *std::move(fault);
   return absl::OkStatus();
 }
 
-// "kill=90,storm-ms=500": everything else is tame.
+// Parses settings such as "kill=90,pause=5". All other knobs get their harmless
+// value.
 absl::StatusOr<sim::Plan> ParsePlan(sim::Plan plan, const std::string& text) {
   for (const sim::Plan::Knob& knob : plan.knobs()) {
     CHECK(plan.Set(knob.name, knob.tame).ok()) << knob.name;
@@ -64,12 +58,12 @@ absl::StatusOr<KeptSeed> ParseLine(absl::string_view line) {
   if (words.size() < 2 || kept.why.empty()) {
     return absl::InvalidArgumentError("expecting SCENARIO SEED  # WHY");
   }
-  kept.story = words[0];
-  const Scenario* scenario = Find(kept.story);
+  const Scenario* scenario = FindScenario(words[0]);
   if (scenario == nullptr) {
     return absl::NotFoundError(
-        absl::StrCat("no scenario is called '", kept.story, "'"));
+        absl::StrCat("no scenario is called '", words[0], "'"));
   }
+  kept.story = scenario->name;
   RETURN_IF_ERROR(ParseRun(words[1], &kept));
   const std::string settings =
       absl::StrJoin(words.begin() + 2, words.end(), ",");
@@ -126,12 +120,12 @@ void SayHowToKeep(const Scenario& scenario, uint64_t seed,
 }
 
 Outcome RunKeptSeed(const KeptSeed& kept) {
-  const Scenario& story = *Find(kept.story);
+  const Scenario& scenario = *FindScenario(kept.story);
   if (!kept.extra_fault) {
     const sim::Plan* plan = kept.plan ? &*kept.plan : nullptr;
-    return Run(story, kept.seed, {.plan = plan});
+    return Run(scenario, kept.seed, {.plan = plan});
   }
-  return RunWithExtraFault(story, kept.seed, *kept.extra_fault).outcome;
+  return RunWithExtraFault(scenario, kept.seed, *kept.extra_fault).outcome;
 }
 
 }  // namespace quorate::scenarios

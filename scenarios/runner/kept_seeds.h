@@ -1,5 +1,5 @@
-// The seeds that once failed, which are run again for ever:
-// the seeds.txt beside their scenario.
+// Regression seeds: runs that once failed and are replayed by every test run.
+// They are listed in the seeds.txt beside their scenario.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_KEPT_SEEDS_H_
 #define QUORATE_SCENARIOS_RUNNER_KEPT_SEEDS_H_
@@ -17,23 +17,24 @@
 namespace quorate::scenarios {
 
 struct KeptSeed {
-  std::string story;
+  std::string story;  // The name of the scenario.
   uint64_t seed = 0;
   std::optional<ExtraFault> extra_fault;
-  std::optional<sim::Plan> plan;  // of a run of the swarm
+  std::optional<sim::Plan> plan;  // Set only for a swarm.
   std::string why;
 };
 
-// Lines as HowToKeep has them; those that begin with '#' are comments. Knobs
-// that a plan does not name are tame: what is added later changes no run that
-// was kept. The error names the line, and says what is wrong with it.
+// Parses lines in the format of HowToKeep; lines that begin with '#' are
+// comments. Knobs that a plan omits get their harmless value, so a knob added
+// later changes no kept run. An error names the line and the problem.
 absl::StatusOr<std::vector<KeptSeed>> ParseKeptSeeds(absl::string_view text);
 
-// For the report of a run that has failed: the line that keeps it.
-// `extra_fault` is as in --extra_fault, or empty; `plan` is null for a story.
+// Returns the seeds.txt line for a failed run, with instructions. `extra_fault`
+// is a value of --extra_fault, or empty; `plan` is null for a scripted
+// scenario.
 std::string HowToKeep(const Scenario& scenario, uint64_t seed,
                       const std::string& extra_fault, const sim::Plan* plan);
-// Adds that to the failure, if there is one.
+// Appends HowToKeep to the failure in `outcome`, if there is one.
 void SayHowToKeep(const Scenario& scenario, uint64_t seed,
                   const std::string& extra_fault, const sim::Plan* plan,
                   Outcome* outcome);

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "scenarios/runner/former_names.h"
 #include "scenarios/scenario.h"
 
 namespace quorate::scenarios {
@@ -36,6 +37,15 @@ flags::Program SimProgram() {
 }
 
 namespace {
+
+// True if the scenario's current name or a former one starts with `prefix`.
+bool AnyNameStartsWith(const std::string& name, absl::string_view prefix) {
+  return absl::StartsWith(name, prefix) ||
+         std::ranges::any_of(FormerNames(), [&](const FormerName& alias) {
+           return alias.current == name &&
+                  absl::StartsWith(alias.former, prefix);
+         });
+}
 
 void AddFilesFlags(Options& options, flags::FlagSet& flags) {
   flags
@@ -78,14 +88,14 @@ void AddFlags(Options& options, flags::FlagSet& flags) {
             "a new one each time, which is printed.");
   flags.Add(&options.seeds, "seeds", "Seeds for each scenario.");
   flags.Add(&options.set, "set",
-            "Changes the drawn plan of a swarm's run: kill=0,storm-ms=500.");
+            "Changes the drawn plan of a swarm's run: kill=0,pause=5.");
   flags.Add(&options.shrink_seconds, "shrink_seconds",
             "Seconds to spend shrinking the swarm's first failure; 60 by "
             "default, and 0 with --seed.");
   flags.Add(&options.extra_fault, "extra_fault",
             "Injects one additional fault into the scenario: STEP:KIND:TARGET, "
-            "as printed in replay commands; STEP:hiccup or STEP:blow for a "
-            "random minor or major fault; or 'each' for one run with a minor "
+            "as printed in replay commands; STEP:minor or STEP:major for a "
+            "random fault of that class; or 'each' for one run with a minor "
             "and one with a major fault at every step.");
   flags.Add(&options.extra_fault_steps, "extra_fault_steps",
             "With --extra_fault=each, the number of steps to try, spread over "
@@ -120,10 +130,10 @@ void AddFlags(Options& options, flags::FlagSet& flags) {
 bool Chosen(const std::string& name, const std::string& wanted) {
   if (wanted == "all") return true;
   for (absl::string_view one : absl::StrSplit(wanted, ',')) {
-    const bool whole = std::any_of(
-        All().begin(), All().end(),
-        [one](const Scenario& scenario) { return scenario.name == one; });
-    if (whole ? name == one : absl::StartsWith(name, one)) return true;
+    const Scenario* named = FindScenario(one);
+    if (named != nullptr ? name == named->name : AnyNameStartsWith(name, one)) {
+      return true;
+    }
   }
   return false;
 }

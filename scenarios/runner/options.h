@@ -1,4 +1,4 @@
-// What `./dev sim` is asked to do.
+// The command line of `./dev sim`.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_OPTIONS_H_
 #define QUORATE_SCENARIOS_RUNNER_OPTIONS_H_
@@ -37,19 +37,21 @@ struct Options {
   std::optional<std::string> hashes;
   std::optional<std::string> diff;
 
-  // Stories run again with a fault more at each of their steps.
+  // True if each scenario is rerun with an extra fault at each of its steps.
   bool at_each_step() const { return extra_fault == "each"; }
-  // Whether a run is to be shown in a file.
+  // True if a run is to be written to a file.
   bool shows() const { return trace || html || events; }
-  // There is one run only of each story.
+  // True if each scenario runs only once.
   bool one_run() const { return seed && !at_each_step(); }
 };
 
 flags::Program SimProgram();
 void AddFlags(Options& options, flags::FlagSet& flags);
 
-// "Log,Storm.OfThree": whether the name is one of these, or begins with one
-// that is no whole name; "all": any.
+// True if `wanted` selects the scenario `name`. `wanted` is "all" or a list
+// such as "Log.,Swarm.Cluster". An item that is the full name of a scenario
+// selects only that one; any other item is a prefix. Former names count as
+// names.
 bool Chosen(const std::string& name, const std::string& wanted);
 
 }  // namespace quorate::scenarios

@@ -14,7 +14,7 @@ MUTATIONS = RUNFILES / "scenarios" / "mutations"
 SCENARIOS = RUNFILES / "scenarios" / "scenarios"
 # Only a restart shows it, so that the page has crashes.
 BUG = "--plant=a ballot is used again after a restart"
-STORY = "Storm.OfThree"
+STORY = "RandomFaults.ThreeReplicas"
 
 
 class Browser:
@@ -235,7 +235,7 @@ class PagesTest(unittest.TestCase):
         self.assertIn("acknowledges", self.details())
         # Of a cluster, what its framework has heard.
         page = self.folder / "cluster.html"
-        story = "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster"
+        story = "Failover.ATaskSurvivesTheDeathOfTheLeadingMaster"
         passed = run(SCENARIOS, "--scenario=" + story, "--seed=1",
                      "--html=%s" % page)
         self.assertEqual(passed.returncode, 0, passed.stderr)

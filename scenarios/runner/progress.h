@@ -1,5 +1,5 @@
-// The progress of long work: a line that changes on a terminal, and a new line
-// now and then elsewhere.
+// Shows the progress of long work: as one updating line on a terminal, and as
+// occasional new lines elsewhere.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_PROGRESS_H_
 #define QUORATE_SCENARIOS_RUNNER_PROGRESS_H_
@@ -13,13 +13,13 @@ namespace quorate::scenarios {
 
 class Progress {
  public:
-  // To `out`; `line` is asked for the text when it is shown.
+  // Writes to `out`, and calls `line` for the text each time.
   Progress(std::FILE* out, std::function<std::string()> line);
   ~Progress() { Clear(); }
 
-  // Often; shows what is due.
+  // Updates the display if an update is due. Call it often.
   void Tick();
-  // Before anything else is printed.
+  // Erases the line. Call it before printing anything else.
   void Clear();
 
  private:

@@ -45,22 +45,22 @@ class VirtualLog final : public google::LogSink {
   void send(google::LogSeverity severity, const char*, const char* file,
             int line, const google::LogMessageTime&, const char* message,
             size_t size) override {
-    std::string who = "sim";
+    std::string origin = "sim";
     if (const sim::Process* process = sim::RunningProcess()) {
-      who = absl::StrFormat(
+      origin = absl::StrFormat(
           "%.6f %s",
           std::chrono::duration<double>(process->world().elapsed()).count(),
           process->name());
     }
     std::fprintf(stderr, "%c %s %s:%d] %.*s\n",
-                 google::GetLogSeverityName(severity)[0], who.c_str(), file,
+                 google::GetLogSeverityName(severity)[0], origin.c_str(), file,
                  line, static_cast<int>(size), message);
   }
 };
 
-// Simulated processes log by the hundred: to nowhere, unless asked for.
+// Discards the logs of the simulated processes unless `verbose` is set.
 void InitLogging(bool verbose) {
-  // Otherwise each line, also one that nobody sees, asks what zone this is.
+  // Without TZ, every log line looks up the time zone, even a discarded one.
   setenv("TZ", "UTC0", 1);
   google::InitGoogleLogging("sim");
   for (auto severity : {google::INFO, google::WARNING, google::ERROR}) {
@@ -72,8 +72,8 @@ void InitLogging(bool verbose) {
   if (verbose) google::AddLogSink(&log);
 }
 
-// Ctrl-C: what runs is finished, then the result is told. A second one ends
-// the program.
+// After Ctrl-C, the current runs finish and the result is printed. A second
+// Ctrl-C ends the program.
 volatile std::sig_atomic_t interrupted = 0;
 void OnInterrupt(int) {
   interrupted = 1;
@@ -123,7 +123,7 @@ class Runner {
       const Scenario& scenario = All()[i];
       if (!scenario.draw) continue;
       const auto plan = PlanOf(scenario, *options_.seed, options_);
-      if (!plan.ok()) continue;  // Told before.
+      if (!plan.ok()) continue;  // Already reported.
       absl::FPrintF(stderr, "The plan of %s with seed %d: %s\n", scenario.name,
                     *options_.seed, plan->ToString());
     }
@@ -166,13 +166,13 @@ class Runner {
     PrintFinished();
   }
 
-  // A line for each story, in order, once it is over.
+  // Prints a line for each finished scenario, in order.
   void PrintFinished() {
     while (printed_ < scenarios_.size()) {
       const size_t scenario = scenarios_[printed_];
       if (!agenda_.Past(scenario) || under_way_[scenario] > 0) return;
       ++printed_;
-      if (options_.json || totals_.stories().count(scenario) == 0) continue;
+      if (options_.json || totals_.by_scenario().count(scenario) == 0) continue;
       progress_.Clear();
       std::printf("%s\n", totals_.ScenarioLine(scenario).c_str());
       std::fflush(stdout);
@@ -192,7 +192,7 @@ class Runner {
             .c_str());
   }
 
-  // Runs it again, looked at.
+  // Reruns the first failure to write the requested files.
   void ShowFirstFailure() {
     if (totals_.failures().empty()) {
       std::fprintf(stderr, "nothing has failed: there is nothing to show\n");
@@ -269,7 +269,7 @@ int Diff(const std::string& files) {
   return ExitCodeOf(difference ? Ending::kNotDeterministic : Ending::kPassed);
 }
 
-// Better before hours of work than after.
+// Checked up front, so that hours of runs do not end in a write error.
 bool CanWrite(const std::string& path) {
   if (std::FILE* fresh = std::fopen(path.c_str(), "wx")) {
     return std::fclose(fresh) == 0 && std::remove(path.c_str()) == 0;
@@ -305,7 +305,7 @@ int RunKeptSeeds(const std::string& path) {
   return ExitCodeOf(worst);
 }
 
-// A new one each time, and with room before the next second's.
+// Returns the time in milliseconds, so that each invocation gets new seeds.
 uint64_t FreshSeed() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return static_cast<uint64_t>(
@@ -315,8 +315,8 @@ uint64_t FreshSeed() {
 std::vector<size_t> ScenariosOf(const Options& options) {
   std::string wanted = options.scenario;
   if (wanted.empty()) {
-    const bool stories = options.list || !options.extra_fault.empty();
-    wanted = stories ? "all" : "Swarm.";
+    const bool scripted = options.list || !options.extra_fault.empty();
+    wanted = scripted ? "all" : "Swarm.";
   }
   std::vector<size_t> scenarios;
   for (size_t i = 0; i < All().size(); ++i) {

@@ -1,5 +1,5 @@
-// The program behind `./dev sim`: many runs in several processes, with
-// progress, or one run again.
+// The program behind `./dev sim`. It runs many seeds in several processes, or
+// replays one.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_RUNNER_H_
 #define QUORATE_SCENARIOS_RUNNER_RUNNER_H_
@@ -9,7 +9,7 @@
 
 namespace quorate::scenarios {
 
-// Arguments without the program's name. The result is the exit code.
+// Returns the exit code. `arguments` excludes the program name.
 int RunnerMain(const std::vector<std::string>& arguments);
 
 }  // namespace quorate::scenarios

@@ -106,7 +106,7 @@ class RunnerTest(unittest.TestCase):
     def test_a_check_tells_the_last_events(self):
         self.assert_failure(run("--scenario=Broken.Checks", "--seed=7"), 5,
                             "The last events:", "node1          beats",
-                            "broken_stories.cc")
+                            "broken_scenarios.cc")
 
     def test_whoever_is_killed_leaves_the_last_events(self):
         self.assert_failure(run("--scenario=Broken.Dies", "--seed=7"), 5,

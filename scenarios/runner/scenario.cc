@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "scenarios/runner/former_names.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -11,6 +12,13 @@ namespace {
 std::vector<Scenario>& Registry() {
   static auto& scenarios = *new std::vector<Scenario>;
   return scenarios;
+}
+
+const Scenario* FindByCurrentName(absl::string_view name) {
+  for (const Scenario& scenario : Registry()) {
+    if (scenario.name == name) return &scenario;
+  }
+  return nullptr;
 }
 
 const sim::World* running_world = nullptr;
@@ -31,6 +39,14 @@ Registration::Registration(Scenario scenario) {
 }
 
 const std::vector<Scenario>& All() { return Registry(); }
+
+const Scenario* FindScenario(absl::string_view name) {
+  if (const Scenario* scenario = FindByCurrentName(name)) return scenario;
+  for (const FormerName& alias : FormerNames()) {
+    if (alias.former == name) return FindByCurrentName(alias.current);
+  }
+  return nullptr;
+}
 
 const sim::World* RunningWorld() { return running_world; }
 

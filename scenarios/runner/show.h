@@ -1,4 +1,4 @@
-// Files that show one run: --trace, --html, --events.
+// Writes the files that show one run: --trace, --html and --events.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_SHOW_H_
 #define QUORATE_SCENARIOS_RUNNER_SHOW_H_
@@ -10,21 +10,21 @@
 #include "scenarios/runner/job.h"
 #include "scenarios/runner/options.h"
 #include "scenarios/scenario.h"
-#include "sim/report/observer_list.h"
 #include "sim/report/event_log.h"
+#include "sim/report/observer_list.h"
 #include "sim/report/recording.h"
 
 namespace quorate::scenarios {
 
-// A file that cannot be written ends the program, with the reason.
+// If a file cannot be written, the program exits with the reason.
 class Show {
  public:
-  // All outlive the show, which joins the audience.
+  // Adds its recorders to `observers`. All arguments must outlive this object.
   Show(const Job& job, const Options& options, sim::ObserverList& observers);
 
-  // The run is over: writes the files.
+  // Writes the files after the run has ended.
   void Write(const Outcome& outcome, Ending ending);
-  // The same in the middle of a run, as the program is about to die.
+  // Writes the files in the middle of a run that is about to crash.
   void Write(const sim::World& world, Ending ending, const std::string& cause);
 
  private:

@@ -1,5 +1,4 @@
-// Makes a failed run of the swarm as small as it can: fewer faults, a smaller
-// cluster, an earlier end.
+// Shrinks a failed swarm run: fewer faults, a smaller cluster, an earlier end.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_SHRINKING_H_
 #define QUORATE_SCENARIOS_RUNNER_SHRINKING_H_
@@ -13,9 +12,10 @@
 
 namespace quorate::scenarios {
 
-// The report of the smallest run that still fails in the same way; each attempt
-// runs in a process of its own, and none goes on for long after `at_most`.
-// `tick` is called now and then; no attempt begins when `may_go_on` says no.
+// Returns the report of the smallest run found that fails in the same way. Each
+// attempt runs in its own process, and none continues long after `at_most`.
+// `tick` is called periodically. No attempt starts once `may_go_on` returns
+// false.
 std::string ShrinkFailure(const Result& failed, const Options& options,
                           std::chrono::seconds at_most,
                           const std::function<void()>& tick,

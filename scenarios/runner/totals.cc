@@ -22,11 +22,11 @@ std::string Hex(uint64_t hash) { return absl::StrFormat("%016x", hash); }
 }  // namespace
 
 void Totals::Add(const Result& result) {
-  Story& story = stories_[result.job.scenario];
-  ++story.runs;
-  story.events += result.events;
-  story.simulated += result.simulated;
-  story.trace_hash ^= result.trace_hash;
+  ScenarioTotals& totals = by_scenario_[result.job.scenario];
+  ++totals.runs;
+  totals.events += result.events;
+  totals.simulated += result.simulated;
+  totals.trace_hash ^= result.trace_hash;
   ++runs_;
   simulated_ += result.simulated;
   faults_.Add(result.faults);
@@ -36,7 +36,7 @@ void Totals::Add(const Result& result) {
   marks_.insert(result.marks.begin(), result.marks.end());
   worst_ = std::max(worst_, result.ending);
   if (result.ending == Ending::kPassed) return;
-  ++story.failed;
+  ++totals.failed;
   failures_.push_back(result);
 }
 
@@ -62,19 +62,21 @@ std::string Totals::Line(double real_seconds) const {
 }
 
 std::string Totals::ScenarioLine(size_t scenario) const {
-  const Story& story = stories_.at(scenario);
+  const ScenarioTotals& totals = by_scenario_.at(scenario);
   return absl::StrFormat(
       "%-44s %6d runs  %10d events  %8.0f simulated s  trace %s%s",
-      All()[scenario].name, story.runs, story.events, Seconds(story.simulated),
-      Hex(story.trace_hash), story.failed == 0 ? "" : "  FAILED");
+      All()[scenario].name, totals.runs, totals.events,
+      Seconds(totals.simulated), Hex(totals.trace_hash),
+      totals.failed == 0 ? "" : "  FAILED");
 }
 
 std::string Totals::Verdict() const {
   size_t failed = 0;
-  for (const auto& [scenario, story] : stories_) {
-    if (story.failed > 0) ++failed;
+  for (const auto& [scenario, totals] : by_scenario_) {
+    if (totals.failed > 0) ++failed;
   }
-  return absl::StrCat(stories_.size() - failed, " passed, ", failed, " failed");
+  return absl::StrCat(by_scenario_.size() - failed, " passed, ", failed,
+                      " failed");
 }
 
 std::string Totals::ToleratedTable() const {
@@ -96,12 +98,12 @@ std::string Totals::Json(double real_seconds, uint64_t first_seed,
   json.Key("seconds").Double(real_seconds);
   json.Key("simulated_seconds").Double(Seconds(simulated_));
   json.Key("scenarios").StartObject();
-  for (const auto& [scenario, story] : stories_) {
+  for (const auto& [scenario, totals] : by_scenario_) {
     json.Key(All()[scenario].name).StartObject();
-    json.Key("runs").Uint(story.runs).Key("failed").Uint(story.failed);
-    json.Key("events").Uint(story.events);
-    json.Key("simulated_seconds").Double(Seconds(story.simulated));
-    json.Key("trace_hash").String(Hex(story.trace_hash)).EndObject();
+    json.Key("runs").Uint(totals.runs).Key("failed").Uint(totals.failed);
+    json.Key("events").Uint(totals.events);
+    json.Key("simulated_seconds").Double(Seconds(totals.simulated));
+    json.Key("trace_hash").String(Hex(totals.trace_hash)).EndObject();
   }
   json.EndObject().Key("failures").StartArray();
   for (const Result& failure : failures_) {

@@ -1,4 +1,4 @@
-// What all runs together have come to: for the progress line, and at the end.
+// Totals over all runs, for the progress line and the final summary.
 
 #ifndef QUORATE_SCENARIOS_RUNNER_TOTALS_H_
 #define QUORATE_SCENARIOS_RUNNER_TOTALS_H_
@@ -17,37 +17,47 @@ namespace quorate::scenarios {
 
 class Totals {
  public:
-  // Of one scenario.
-  struct Story {
+  // The totals of one scenario.
+  struct ScenarioTotals {
     uint64_t runs = 0;
     uint64_t failed = 0;
     uint64_t events = 0;
     io::Duration simulated{};
-    uint64_t trace_hash = 0;  // of all its runs, in any order
+    uint64_t trace_hash = 0;  // The XOR of the hashes of all runs.
   };
+  using Story [[deprecated]] = ScenarioTotals;
 
   void Add(const Result& result);
 
-  const std::map<size_t, Story>& stories() const { return stories_; }
+  const std::map<size_t, ScenarioTotals>& by_scenario() const {
+    return by_scenario_;
+  }
+  [[deprecated]] const std::map<size_t, ScenarioTotals>& stories() const {
+    return by_scenario();
+  }
   const std::vector<Result>& failures() const { return failures_; }
-  // However the runs were shared out, it is the same. Of one at least.
+  // Returns the failure with the lowest scenario, seed and step, which does not
+  // depend on how the runs were distributed. Requires at least one failure.
   Job LowestFailure() const;
   Ending worst() const { return worst_; }
 
-  // "1234 runs, 56.1/s, 7.8 simulated hours, 90 faults, 45 marks".
+  // Returns "1234 runs, 56.1/s, 7.8 simulated hours, 90 faults, 45 marks".
   std::string Line(double real_seconds) const;
-  // Of one scenario, as a line of a table.
+  // Returns the totals of one scenario as a table row.
   std::string ScenarioLine(size_t scenario) const;
-  // "12 passed, 0 failed": stories.
+  [[deprecated]] std::string StoryLine(size_t scenario) const {
+    return ScenarioLine(scenario);
+  }
+  // Returns "12 passed, 0 failed", counting scenarios.
   std::string Verdict() const;
   // A table of the tolerated failures by reason; empty if there were none.
   std::string ToleratedTable() const;
-  // One object with everything, for scripts.
+  // Returns all totals as one JSON object, for scripts.
   std::string Json(double real_seconds, uint64_t first_seed,
                    const Options& options) const;
 
  private:
-  std::map<size_t, Story> stories_;
+  std::map<size_t, ScenarioTotals> by_scenario_;
   std::vector<Result> failures_;
   std::set<std::string> marks_;
   sim::FaultCounts faults_;

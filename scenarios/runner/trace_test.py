@@ -106,7 +106,8 @@ class TraceTest(unittest.TestCase):
                                  if name == "process_name"})
 
     def test_what_viewers_rely_on(self):
-        for story, seed in [("SplitBrain.", 1), ("Twice.AReplica", 1),
+        for story, seed in [("SplitBrain.", 1),
+                            ("StartedTwice.TheSecondReplicaExits", 1),
                             ("Swarm.Log", 23), ("Swarm.Cluster", 40)]:
             names = subprocess.run(
                 [PROGRAM, "--list", "--scenario=" + story], check=True,

@@ -14,12 +14,12 @@ namespace {
 
 Outcome RunWithFault(const Job& job, const Options& options,
                      sim::WorldObserver* observer) {
-  const Scenario& story = All()[job.scenario];
+  const Scenario& scenario = All()[job.scenario];
   const auto fault = ParseExtraFault(job.extra_fault);
   CHECK(fault.ok()) << fault.status();
-  ExtraOutcome extra = RunWithExtraFault(story, job.seed, *fault, observer);
+  ExtraOutcome extra = RunWithExtraFault(scenario, job.seed, *fault, observer);
   Outcome outcome = std::move(extra.outcome);
-  // Of all steps, some have nobody whom it could strike.
+  // With --extra_fault=each, some steps have no suitable target.
   if (extra.injected || outcome.failure || options.at_each_step()) {
     return outcome;
   }
@@ -27,7 +27,7 @@ Outcome RunWithFault(const Job& job, const Options& options,
       "the extra fault was not injected: the scenario has fewer steps, or its "
       "target is not running at that step";
   outcome.failure =
-      Report(story.name, job.seed, outcome.cause, {}, FlagsOf(job, options));
+      Report(scenario.name, job.seed, outcome.cause, {}, FlagsOf(job, options));
   outcome.failure_kind = sim::FailureKind::kExpectation;
   return outcome;
 }

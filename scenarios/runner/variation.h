@@ -1,5 +1,5 @@
-// A run as the flags want it: with a plan that is changed, or with a fault more
-// than its story tells of.
+// Runs a scenario with the variations that the flags request: a changed plan
+// (--set) or an extra fault (--extra_fault).
 
 #ifndef QUORATE_SCENARIOS_RUNNER_VARIATION_H_
 #define QUORATE_SCENARIOS_RUNNER_VARIATION_H_
@@ -16,28 +16,30 @@
 
 namespace quorate::scenarios {
 
-// Whether --set and --extra_fault are understood by these, of All().
+// Checks that --set and --extra_fault are valid for `scenarios`, which are
+// indexes into All().
 absl::Status CheckVariation(const Options& options,
                             const std::vector<size_t>& scenarios);
 
 struct Varied {
   Outcome outcome;
-  // Of the story as it is told; 0 with an extra fault.
+  // The scenario's number of steps; 0 with an extra fault.
   uint64_t steps = 0;
 };
 
-// CheckVariation has said yes. `spectator` may be null.
+// Requires that CheckVariation has passed. `observer` may be null.
 Varied RunVaried(const Job& job, const Options& options,
                  sim::WorldObserver* observer);
 
-// What a replay needs beside the seed: "" or " --set=kill=0".
+// Returns the flags that a replay needs besides the seed: "" or "
+// --set=kill=0".
 std::string FlagsOf(const Job& job, const Options& options);
 
-// As HowToKeep of kept_seeds.h; empty when it is not known what exactly the
-// extra fault was.
+// Like HowToKeep in kept_seeds.h. Returns "" if the extra fault's kind and
+// target are unknown.
 std::string HowToKeep(const Job& job, const Options& options);
 
-// The plan of that seed, changed by --set.
+// Returns the plan that `seed` draws, with --set applied.
 absl::StatusOr<sim::Plan> PlanOf(const Scenario& scenario, uint64_t seed,
                                  const Options& options);
 

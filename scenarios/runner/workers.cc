@@ -22,7 +22,7 @@
 namespace quorate::scenarios {
 namespace {
 
-// In a worker: where its results go.
+// The pipe to which a worker writes its results.
 int results_fd = -1;
 
 void WriteAll(int fd, absl::string_view text) {
@@ -34,14 +34,14 @@ void WriteAll(int fd, absl::string_view text) {
   }
 }
 
-void Tell(const Result& result) {
+void SendResult(const Result& result) {
   WriteAll(results_fd, absl::StrCat(ToLine(result), "\n"));
 }
 
-// A worker's life: jobs come as lines, "scenario seed fault", until there are
-// none.
+// The main loop of a worker. It reads jobs as lines, "scenario seed fault",
+// until the pipe closes.
 [[noreturn]] void Work(int jobs, const Options& options, sim::BlackBox& box) {
-  OnCrash(&Tell);
+  OnCrash(&SendResult);
   std::FILE* in = fdopen(jobs, "r");
   char* line = nullptr;
   size_t capacity = 0;
@@ -54,7 +54,8 @@ void Tell(const Result& result) {
           absl::CUnescape(words[2], &job.extra_fault))
         << line;
     box.Clear();
-    Tell(RunJob(job, options, options.one_run() && options.shows(), &box));
+    SendResult(
+        RunJob(job, options, options.one_run() && options.shows(), &box));
   }
   _exit(0);
 }
@@ -88,7 +89,8 @@ void Workers::Start(Worker& worker) {
   const pid_t pid = fork();
   PCHECK(pid >= 0) << "fork";
   if (pid == 0) {
-    // It ends with its parent. Ctrl-C goes to all: the parent decides.
+    // The worker dies with its parent. It ignores Ctrl-C, which the parent
+    // handles.
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     signal(SIGINT, SIG_IGN);
     for (const Worker& other : workers_) {
@@ -143,7 +145,7 @@ void Workers::Run(const Next& next, const Done& done,
   }
 }
 
-// Until one of them has said something, or a moment has passed.
+// Waits until a worker has written something, or a short timeout expires.
 void Workers::Wait() {
   constexpr int kMomentMs = 100;
   std::vector<pollfd> waiting;
@@ -174,10 +176,10 @@ void Workers::OnLine(Worker& worker, const std::string& line,
                      const Done& done) {
   absl::StatusOr<Result> result = FromLine(line);
   CHECK(result.ok()) << result.status();
-  // What a dying worker says counts when it is dead: until then nothing can be
-  // given to it.
+  // A crashing worker's result is held back until it has exited, so that it
+  // gets no new job.
   if (result->ending == Ending::kCrash) {
-    worker.last_words = *std::move(result);
+    worker.crash_result = *std::move(result);
     return;
   }
   worker.job.reset();
@@ -200,7 +202,7 @@ void Workers::OnDeath(Worker& worker, const Done& done) {
                              " of real time (--run_timeout)"),
                 last));
   } else {
-    done(dead.last_words.value_or(
+    done(dead.crash_result.value_or(
         Failed(*dead.job, options_, Ending::kCrash, HowItDied(status), last)));
   }
 }

@@ -1,5 +1,5 @@
-// Processes that run jobs, one at a time each. A process that dies fails its
-// job only; another takes its place.
+// A pool of worker processes, each of which runs one job at a time. A worker
+// that dies fails only its own job and is replaced.
 //
 //   Workers workers(4, options);
 //   workers.Run(next, done, tick);
@@ -27,15 +27,15 @@ class Workers {
   using Next = std::function<std::optional<Job>()>;
   using Done = std::function<void(const Result&)>;
 
-  // `options` outlives the workers. Without threads in this process, as they
-  // are forks of it. OnCrash is theirs.
+  // `options` must outlive the workers. This process must have no other
+  // threads, because the workers are forked from it. The workers call OnCrash.
   Workers(int count, const Options& options);
   ~Workers();
   Workers(const Workers&) = delete;
   Workers& operator=(const Workers&) = delete;
 
-  // Until all are done and `next` has no job: a run that is done may have
-  // brought one. `tick` is called now and then, several times a second.
+  // Runs jobs until all workers are idle and `next` returns none; a finished
+  // job may have added more. Calls `tick` several times a second.
   void Run(const Next& next, const Done& done,
            const std::function<void()>& tick);
 
@@ -43,13 +43,13 @@ class Workers {
   using RealTime = std::chrono::steady_clock::time_point;
   struct Worker {
     pid_t pid = 0;
-    int jobs = -1;     // we write
-    int results = -1;  // we read
+    int jobs = -1;     // The parent writes jobs to this pipe.
+    int results = -1;  // The parent reads results from this pipe.
     std::string unread;
     std::optional<Job> job;
     RealTime since;
     bool too_slow = false;
-    std::optional<Result> last_words;  // of one that is dying
+    std::optional<Result> crash_result;  // Sent by a crashing worker.
     std::unique_ptr<sim::BlackBox> box;
   };
 

@@ -64,7 +64,7 @@ class SecuredCluster {
     for (sim::Node* agent : cluster_.agents()) Restart(*agent);
     cluster_.Supervise();
     world.demand_recovery = [this, &world, recover = world.demand_recovery] {
-      AllowEverybody(world);
+      AllowAllPrincipals(world);
       recover();
     };
   }
@@ -115,7 +115,7 @@ class SecuredCluster {
   }
 
   // A scenario that an extra fault ends early may have locked its clients out.
-  void AllowEverybody(sim::World& world) {
+  void AllowAllPrincipals(sim::World& world) {
     for (MasterNode* master : cluster_.masters()) master->files().EndFaults();
     cluster_.EndDisturbances();
     SetCredentials(kBothSecrets);
@@ -230,7 +230,7 @@ SCENARIO(Security, ARemovedPrincipalLosesItsSubscription) {
   c->AwaitService();
 }
 
-// A damaged file neither opens the cluster nor locks anybody out.
+// A damaged file neither opens the cluster nor locks a principal out.
 SCENARIO(Security, AnInvalidFileChangesNothing) {
   SecuredCluster c(world);
   HttpProbe probe(world, c->network());

@@ -58,7 +58,7 @@ SCENARIO(Volumes, AreDurableWhenReported) {
 SCENARIO(Volumes, AnAgentCrashesDuringOperations) {
   StorageCluster s(world, AnyElection(world));
   s.cluster().Supervise();
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   const Disk disk = AnyDisk(world);
   s.agent(0).DieAtDiskCall(1 + random->Below(30), /*power=*/true);
   Volume& first = s.db().Want("first", s.agent(0), disk);
@@ -77,7 +77,7 @@ SCENARIO(Volumes, APartitionDuringOperationsHeals) {
   StorageCluster s(world, AnyElection(world));
   const Volume& volume = s.db().Want("v", s.agent(0), AnyDisk(world));
   EXPECT_SOON(volume.last_attempt.has_value(), 120s);
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   world.RunFor(random->Between(0ms, 20ms));
   s.cluster().Cut({s.agent(0)}, s.cluster().Others(s.agent(0)));
   world.RunFor(random->Between(1s, 200s));
@@ -156,7 +156,7 @@ SCENARIO(Draining, SurvivesRestartsOfAgentAndLeader) {
   EXPECT_SOON(volume.Find(mesos::v1::TASK_RUNNING) != nullptr, 120s);
   s.operator_client().Drain(s.agent(0), 30s);
   EXPECT_SOON(s.DrainState(s.agent(0)) == mesos::v1::DRAINING, 60s);
-  world.RunFor(world.NewRandom("story")->Between(0ms, 20ms));
+  world.RunFor(world.NewRandom(kScenarioStream)->Between(0ms, 20ms));
   s.agent(0).Kill();
   s.cluster().AwaitLeader(60s).Kill();
   s.cluster().EndDisturbances();

@@ -13,7 +13,7 @@ namespace {
 using sim::AnyStore;
 using sim::FrameworkHostNode;
 
-SCENARIO(Shell, AStandbyProxiesAllButItsLocalRoutes) {
+SCENARIO(FrameworkHost, AStandbyProxiesAllButItsLocalRoutes) {
   KeyValueCluster c(world, AnyStore(world));
   FrameworkHostNode& leader = c.group.AwaitLeader();
   FrameworkHostNode& standby = c.group.Other(leader);
@@ -37,7 +37,7 @@ SCENARIO(Shell, AStandbyProxiesAllButItsLocalRoutes) {
 
 // The stream ends although the old leader cannot close it, so that the client
 // subscribes again.
-SCENARIO(Shell, AProxiedStreamEndsWhenTheLeaderIsCutOff) {
+SCENARIO(FrameworkHost, AProxiedStreamEndsWhenTheLeaderIsCutOff) {
   KeyValueCluster c(world, AnyStore(world));
   FrameworkHostNode& old = c.group.AwaitLeader();
   const auto events =
@@ -51,7 +51,7 @@ SCENARIO(Shell, AProxiedStreamEndsWhenTheLeaderIsCutOff) {
   EXPECT_SOON(events->ended, 5s);
 }
 
-SCENARIO(Shell, ARequestWaitsOutAFailover) {
+SCENARIO(FrameworkHost, ARequestWaitsOutAFailover) {
   KeyValueCluster c(world, sim::StoreKind::kLog);
   FrameworkHostNode& old = c.group.AwaitLeader();
   FrameworkHostNode& standby = c.group.Other(old);
@@ -62,7 +62,7 @@ SCENARIO(Shell, ARequestWaitsOutAFailover) {
 }
 
 // KeyValue fails the run if the next leader receives the change as well.
-SCENARIO(Shell, AChangeThatReachedTheLeaderIsNotRepeated) {
+SCENARIO(FrameworkHost, AChangeThatReachedTheLeaderIsNotRepeated) {
   KeyValueCluster c(world, sim::StoreKind::kLog);
   FrameworkHostNode& old = c.group.AwaitLeader();
   std::optional<http::Response> response;
@@ -76,7 +76,7 @@ SCENARIO(Shell, AChangeThatReachedTheLeaderIsNotRepeated) {
   EXPECT_NOW(absl::StrContains(response->body, "may or may not"));
 }
 
-SCENARIO(Shell, AbdicationHandsOverWithoutARestart) {
+SCENARIO(FrameworkHost, AbdicationHandsOverWithoutARestart) {
   KeyValueCluster c(world, AnyStore(world));
   FrameworkHostNode& old = c.group.AwaitLeader();
   FrameworkHostNode& standby = c.group.Other(old);
@@ -88,7 +88,7 @@ SCENARIO(Shell, AbdicationHandsOverWithoutARestart) {
   EXPECT_NOW(old.processes().size() == 1);
 }
 
-SCENARIO(Shell, ASingleInstanceLeadsAgainAfterAbdicating) {
+SCENARIO(FrameworkHost, ASingleInstanceLeadsAgainAfterAbdicating) {
   KeyValueCluster c(world, AnyStore(world), 1);
   FrameworkHostNode& only = c.group.AwaitLeader();
   const uint64_t epoch = only.epoch();
@@ -98,7 +98,7 @@ SCENARIO(Shell, ASingleInstanceLeadsAgainAfterAbdicating) {
   EXPECT_NOW(only.epoch() > epoch);
 }
 
-SCENARIO(Shell, AnIsolatedLeaderAnswersWithErrors) {
+SCENARIO(FrameworkHost, AnIsolatedLeaderAnswersWithErrors) {
   KeyValueCluster c(world, AnyStore(world));
   FrameworkHostNode& old = c.group.AwaitLeader();
   EXPECT_NOW(c.Put(old, "a", "1") == 200);
@@ -113,7 +113,7 @@ SCENARIO(Shell, AnIsolatedLeaderAnswersWithErrors) {
   EXPECT_NOW(c.Get(old, "a").body == "1");
 }
 
-SCENARIO(Shell, ChangesAreRefusedWhileTheStoreIsBehind) {
+SCENARIO(FrameworkHost, ChangesAreRefusedWhileTheStoreIsBehind) {
   KeyValueCluster c(world, sim::StoreKind::kLog, 1);
   FrameworkHostNode& only = c.group.AwaitLeader();
   only.ChangeFlags([](auto& flags) { flags.max_pending_bytes = 100; });

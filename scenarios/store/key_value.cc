@@ -12,7 +12,8 @@ namespace quorate::scenarios {
 
 class KeyValue::Leader final : public framework_host::Leader {
  public:
-  Leader(KeyValue& owner, framework_host::FrameworkHost& shell, const framework_host::Term& term)
+  Leader(KeyValue& owner, framework_host::FrameworkHost& shell,
+         const framework_host::Term& term)
       : owner_(owner),
         shell_(shell),
         term_(term),

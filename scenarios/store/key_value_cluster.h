@@ -32,7 +32,8 @@ struct KeyValueCluster {
           const std::string& value) {
     return client.Call(node.address(), "POST", Target(key), value).status;
   }
-  http::Response Get(const sim::FrameworkHostNode& node, const std::string& key) {
+  http::Response Get(const sim::FrameworkHostNode& node,
+                     const std::string& key) {
     return client.Call(node.address(), "GET", "/value?key=" + key);
   }
 

@@ -72,7 +72,8 @@ class ZooKeeperClient final : private io::CoordinationSession::Listener {
 };
 
 // Restarts `node`, and expects it to refuse the stored data.
-void ExpectRefusal(sim::World& world, FrameworkHostNode& node, const char* message) {
+void ExpectRefusal(sim::World& world, FrameworkHostNode& node,
+                   const char* message) {
   node.may_exit = [message](const sim::Process::Ended& ended) {
     return absl::StrContains(ended.message, message);
   };
@@ -260,11 +261,11 @@ absl::Status Restore(sim::World& world, FrameworkHostNode& node,
   absl::Status result = absl::UnknownError("no result");
   sim::Process& process = node.Start("restore", [&](io::Environment& own) {
     auto tool = std::make_unique<Tool>();
-    tool->transfer = framework_host::WriteStore(own, node.options(), state, overwrite,
-                                       [&](const absl::Status& status) {
-                                         result = status;
-                                         own.Exit(io::kExitOk, "done");
-                                       });
+    tool->transfer = framework_host::WriteStore(
+        own, node.options(), state, overwrite, [&](const absl::Status& status) {
+          result = status;
+          own.Exit(io::kExitOk, "done");
+        });
     return tool;
   });
   world.RunUntil([&] { return !process.alive(); }, 5min);

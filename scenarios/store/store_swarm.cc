@@ -23,7 +23,8 @@ sim::Plan DrawPlan(uint64_t seed) {
 
 void RunSwarm(sim::World& world, const sim::Plan& plan) {
   KeyValue framework(world);
-  sim::FrameworkHostSwarm swarm(world, plan, KeyValue::kName, framework.factory());
+  sim::FrameworkHostSwarm swarm(world, plan, KeyValue::kName,
+                                framework.factory());
   const auto ignore = [](const http::Response&) {};
   int changes = 0;
   swarm.Recur("change", [&](io::Random& random) {

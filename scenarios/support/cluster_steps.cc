@@ -7,7 +7,7 @@
 namespace quorate::scenarios {
 
 sim::NetworkOptions DrawNetwork(sim::World& world) {
-  auto random = world.NewRandom("weather");
+  auto random = world.NewRandom(kNetworkStream);
   sim::NetworkOptions options;
   options.latency = random->Between(50us, 5ms);
   options.jitter = random->Between(50us, 20ms);

@@ -1,4 +1,4 @@
-// What stories about whole clusters say again and again.
+// Steps that scenarios of whole clusters share.
 
 #ifndef QUORATE_SCENARIOS_SUPPORT_CLUSTER_STEPS_H_
 #define QUORATE_SCENARIOS_SUPPORT_CLUSTER_STEPS_H_
@@ -11,18 +11,19 @@
 
 namespace quorate::scenarios {
 
-// Latencies as different as those of a rack and of a continent.
+// Draws latencies between those of a rack and those of a continent.
 sim::NetworkOptions DrawNetwork(sim::World& world);
 
-// Three masters, which elect by themselves or with ZooKeeper, and an agent.
+// Returns three masters and one agent. The seed selects the built-in election
+// or ZooKeeper.
 sim::ClusterOptions AnyElection(sim::World& world);
 
-// The task went its way without a disturbance that its framework can see.
+// True if `states` holds only the states of a task that runs normally.
 bool Undisturbed(const std::vector<std::string>& states);
 
-// The hosts of ZooKeeper, as one side of a cut.
+// Returns the ZooKeeper hosts, as one side of a partition.
 sim::Cluster::Side ZooKeepers(sim::Cluster& c);
-// The masters but that one.
+// Returns all masters except `one`.
 sim::Cluster::Side OtherMasters(sim::Cluster& c, const sim::MasterNode& one);
 
 }  // namespace quorate::scenarios

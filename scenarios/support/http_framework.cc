@@ -8,11 +8,11 @@
 #include "core/http/recordio.h"
 #include "core/json/value.h"
 #include "core/json/writer.h"
+#include "sim/cluster/node.h"
 
 namespace quorate::scenarios {
 namespace {
 
-constexpr uint16_t kMasterPort = 5050;
 constexpr char kTaskId[] = "over-http";
 
 using Memory = HttpFramework::Memory;
@@ -129,7 +129,7 @@ class Subscriber final : public sim::Program {
 
   void OnUpdate(const json::Value& status) {
     memory_->states.emplace_back(status["state"].AsString());
-    truth_.Told(memory_->id, kTaskId, memory_->states.back());
+    truth_.Reported(memory_->id, kTaskId, memory_->states.back());
     if (!status["uuid"].is_string()) return;
     Send("ACKNOWLEDGE",
          absl::StrCat(R"("acknowledge":{"agent_id":{"value":)",
@@ -157,8 +157,8 @@ void HttpFramework::Subscribe(const sim::Host& master,
   if (!host_.has_power()) return;
   host_.Start(
       absl::StrCat("subscriber", ++subscriptions_),
-      [to = io::Endpoint{master.ip(), kMasterPort}, command, memory = memory_,
-       &truth = truth_](io::Environment& environment) {
+      [to = io::Endpoint{master.ip(), sim::kMasterPort}, command,
+       memory = memory_, &truth = truth_](io::Environment& environment) {
         return std::make_unique<Subscriber>(environment, to, command, memory,
                                             truth);
       });

@@ -1,5 +1,5 @@
-// A framework that speaks HTTP with one master only, whichever it is told: it
-// looks for no leader, as behind a firewall that lets one address through.
+// A framework that speaks HTTP with one given master and does not detect the
+// leader, as if a firewall allowed only that address.
 //
 //   HttpFramework framework(world, c.network(), c.checks().task_truth());
 //   framework.Subscribe(follower);
@@ -21,7 +21,7 @@ namespace quorate::scenarios {
 
 class HttpFramework {
  public:
-  // What it knows, through all its subscriptions.
+  // The state that the framework keeps across subscriptions.
   struct Memory {
     std::string id;
     std::string stream_id;
@@ -30,13 +30,13 @@ class HttpFramework {
     std::vector<std::string> states;
   };
 
-  // On a host of its own. All of them outlive it; `truth` hears what it asks
-  // for and what it is told.
+  // Runs on its own host, and records its launches and status updates in
+  // `truth`. All arguments must outlive the framework.
   HttpFramework(sim::World& world, sim::Network& network,
                 sim::TaskTruth& truth);
 
-  // Its stream lasts until something ends it; it launches one task, which runs
-  // that command.
+  // Subscribes at `master` and keeps the stream open until it breaks. The
+  // framework launches one task in total, which runs `command`.
   void Subscribe(const sim::Host& master, const std::string& command);
 
   const sim::Host& host() const { return host_; }

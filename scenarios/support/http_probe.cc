@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/http/client.h"
+#include "sim/cluster/node.h"
 
 namespace quorate::scenarios {
 namespace {
 
-constexpr uint16_t kMasterPort = 5050;
 constexpr io::Duration kPatience = std::chrono::seconds(5);
 
 class Question final : public sim::Program {
@@ -49,8 +49,8 @@ HttpProbe::Answer HttpProbe::Get(const sim::Host& host,
   auto done = std::make_shared<bool>(false);
   sim::Process& process =
       host_.Start(absl::StrCat("probe", ++asked_),
-                  [to = io::Endpoint{host.ip(), kMasterPort}, target, answer,
-                   done](io::Environment& environment) {
+                  [to = io::Endpoint{host.ip(), sim::kMasterPort}, target,
+                   answer, done](io::Environment& environment) {
                     return std::make_unique<Question>(environment, to, target,
                                                       answer, done);
                   });

@@ -1,4 +1,5 @@
-// Asks a simulated program over HTTP, as a load balancer or a monitor would.
+// Sends HTTP requests to a simulated master, as a load balancer or a monitor
+// would.
 //
 //   HttpProbe probe(world, c.network());
 //   EXPECT_NOW(probe.Get(master, "/health").status == 200);
@@ -17,15 +18,15 @@ namespace quorate::scenarios {
 class HttpProbe {
  public:
   struct Answer {
-    int status = 0;  // 0: none within some seconds, or no connection
+    int status = 0;  // 0 after a timeout or a failed connection.
     std::string location;
     std::string body;
   };
 
-  // On a host of its own. Both outlive the probe.
+  // Runs on its own host. Both arguments must outlive the probe.
   HttpProbe(sim::World& world, sim::Network& network);
 
-  // Waits for the answer; time passes.
+  // Runs the world until the response arrives or the request fails.
   Answer Get(const sim::Host& host, const std::string& target);
 
  private:

@@ -8,16 +8,16 @@
 namespace quorate::scenarios {
 
 LogFaultPlan DrawFaultPlan(io::Random& random) {
-  LogFaultPlan weather;
-  weather.kills = random.Below(2) == 0;
-  weather.power = random.Below(2) == 0;
-  weather.disk_calls = random.Below(2) == 0;
-  weather.cuts = random.Below(4) != 0;
-  weather.one_way = random.Below(2) == 0;
-  weather.pauses = random.Below(3) == 0;
-  weather.elections = random.Below(2) == 0;
-  weather.large = random.Below(4) == 0;
-  return weather;
+  LogFaultPlan plan;
+  plan.kills = random.Below(2) == 0;
+  plan.power = random.Below(2) == 0;
+  plan.disk_calls = random.Below(2) == 0;
+  plan.cuts = random.Below(4) != 0;
+  plan.one_way = random.Below(2) == 0;
+  plan.pauses = random.Below(3) == 0;
+  plan.elections = random.Below(2) == 0;
+  plan.large = random.Below(4) == 0;
+  return plan;
 }
 
 sim::NetworkOptions DrawNetwork(io::Random& random) {
@@ -33,7 +33,7 @@ sim::NetworkOptions DrawNetwork(io::Random& random) {
   return options;
 }
 
-void LogFaultPhase::Blow(int steps) {
+void LogFaultPhase::Run(int steps) {
   for (int step = 0; step < steps && !world_.failure(); ++step) {
     Break();
     Work();
@@ -46,29 +46,29 @@ void LogFaultPhase::Break() {
   const int j = Any();
   switch (random_->Below(10)) {
     case 0:
-      if (weather_.kills && log_.up(i)) log_.Kill(i);
+      if (plan_.kills && log_.up(i)) log_.Kill(i);
       break;
     case 1:
-      if (weather_.power && log_.up(i)) log_.LosePower(i);
+      if (plan_.power && log_.up(i)) log_.LosePower(i);
       break;
     case 2:
-      if (weather_.disk_calls && log_.up(i)) {
+      if (plan_.disk_calls && log_.up(i)) {
         const bool power = random_->Below(2) != 0;
         log_.process(i).DieAtDiskCall(1 + random_->Below(20), power);
       }
       break;
     case 3:
-      if (weather_.cuts && i != j) log_.Cut(i, j);
+      if (plan_.cuts && i != j) log_.Cut(i, j);
       break;
     case 4:
-      if (weather_.one_way && i != j) log_.CutOneWay(i, j);
+      if (plan_.one_way && i != j) log_.CutOneWay(i, j);
       break;
     case 5:
     case 6:
       log_.network().ClearAllFaults();
       break;
     case 7:
-      if (weather_.pauses && log_.up(i)) log_.process(i).Pause();
+      if (plan_.pauses && log_.up(i)) log_.process(i).Pause();
       break;
     default:
       if (log_.up(i)) {
@@ -80,16 +80,16 @@ void LogFaultPhase::Break() {
 }
 
 void LogFaultPhase::Work() {
-  if (weather_.elections && random_->Below(2) == 0) log_.Elect(Any());
+  if (plan_.elections && random_->Below(2) == 0) log_.Elect(Any());
   for (int leader : log_.Leaders()) {
-    log_.Append(leader, weather_.large ? random_->Below(40 << 10) : 0);
+    log_.Append(leader, plan_.large ? random_->Below(40 << 10) : 0);
     if (random_->Below(2) == 0) log_.Append(leader);
     log_.Read(leader);
-    if (weather_.truncation && random_->Below(4) == 0) {
+    if (plan_.truncation && random_->Below(4) == 0) {
       const uint64_t end = log_.progress(leader).learned_upto;
       log_.Truncate(leader, end - std::min<uint64_t>(end, random_->Below(4)));
     }
-    if (weather_.members && random_->Below(4) == 0)
+    if (plan_.members && random_->Below(4) == 0)
       log_.ChangeAnyMembers(leader, *random_);
   }
 }

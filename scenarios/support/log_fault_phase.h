@@ -1,8 +1,8 @@
-// A storm over the replicated log: each step something breaks, or heals, and
-// something is asked of whoever leads.
+// A phase of random faults on the replicated log. Each step injects or heals a
+// fault and sends requests to every leader.
 //
-//   const LogFaultPlan weather = DrawFaultPlan(*world.NewRandom("faults"));
-//   LogFaultPhase(world, log, weather).Blow(60);
+//   const LogFaultPlan plan = DrawFaultPlan(*world.NewRandom("faults"));
+//   LogFaultPhase(world, log, plan).Run(60);
 
 #ifndef QUORATE_SCENARIOS_SUPPORT_LOG_FAULT_PHASE_H_
 #define QUORATE_SCENARIOS_SUPPORT_LOG_FAULT_PHASE_H_
@@ -10,39 +10,46 @@
 #include <memory>
 
 #include "io/random.h"
+#include "scenarios/scenario.h"
 #include "sim/log_cluster.h"
 #include "sim/network/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::scenarios {
 
-// Which faults there are, and what is asked for.
+// The kinds of faults and requests that a fault phase uses.
 struct LogFaultPlan {
   bool kills = false;
   bool power = false;
-  bool disk_calls = false;  // dying in the middle of writing
+  bool disk_calls = false;  // A process dies during a disk call.
   bool cuts = false;
   bool one_way = false;
   bool pauses = false;
-  bool elections = false;  // several that try at once
+  bool elections = false;  // Several replicas campaign at once.
   bool truncation = false;
   bool members = false;
-  bool large = false;
+  bool large = false;  // Entries of up to 40 KiB.
 };
+using LogWeather [[deprecated]] = LogFaultPlan;
 
-// Of the faults; truncation and changes of the members are up to the story.
+// Draws the kinds of faults. The scenario sets `truncation` and `members`.
 LogFaultPlan DrawFaultPlan(io::Random& random);
+[[deprecated]] inline LogFaultPlan DrawWeather(io::Random& random) {
+  return DrawFaultPlan(random);
+}
 sim::NetworkOptions DrawNetwork(io::Random& random);
 
 class LogFaultPhase {
  public:
-  LogFaultPhase(sim::World& world, sim::LogCluster& log, LogFaultPlan weather)
+  LogFaultPhase(sim::World& world, sim::LogCluster& log, LogFaultPlan plan)
       : world_(world),
         log_(log),
-        weather_(weather),
-        random_(world.NewRandom("storm")) {}
+        plan_(plan),
+        random_(world.NewRandom(kFaultPhaseStream)) {}
 
-  void Blow(int steps);
+  // Runs `steps` steps, or fewer if the scenario fails.
+  void Run(int steps);
+  [[deprecated]] void Blow(int steps) { Run(steps); }
 
  private:
   int Any() { return static_cast<int>(random_->Below(log_.size())); }
@@ -51,9 +58,10 @@ class LogFaultPhase {
 
   sim::World& world_;
   sim::LogCluster& log_;
-  const LogFaultPlan weather_;
+  const LogFaultPlan plan_;
   std::unique_ptr<io::Random> random_;
 };
+using LogStorm [[deprecated]] = LogFaultPhase;
 
 }  // namespace quorate::scenarios
 

@@ -1,4 +1,4 @@
-// What stories about the log's members say again and again.
+// Steps that scenarios of the replicated log share.
 //
 //   sim::LogCluster log(world, Electing(3));
 //   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -15,28 +15,28 @@
 
 namespace quorate::scenarios {
 
-// With somebody leading, by itself.
+// Returns the options for a log with the built-in election.
 sim::LogClusterOptions Electing(int replicas);
 
-// The one that leads a log whose members all hear each other; -1: none, or
-// several.
+// Returns the only leader, or -1 if there is none or more than one.
 int Leader(sim::LogCluster& log);
 
 bool Has(const std::vector<int>& list, int i);
 
-// Appends at whoever leads until one more is acknowledged.
+// Appends at every leader until an append is acknowledged. Returns false if
+// `time` passes first.
 bool Acknowledges(sim::World& world, sim::LogCluster& log, io::Duration time);
 
-// So many appends at whoever leads, 5 ms apart, whatever becomes of them.
+// Appends `appends` times at every leader, 5 ms apart, and ignores the results.
 void Load(sim::World& world, sim::LogCluster& log, int appends);
-// The same for so many seconds, each of which is one step of the story.
+// Like Load, but for `time`. Each second is one step of the scenario.
 void LoadFor(sim::World& world, sim::LogCluster& log,
              std::chrono::seconds time);
 
-// Whether the latest change of the members was answered.
+// True if the latest membership change has been answered.
 bool Changed(sim::LogCluster& log);
 
-// Asks the leader for the change, and again if it had to give up.
+// Requests the membership change from the leader, and retries if it fails.
 bool ChangeMembers(sim::World& world, sim::LogCluster& log,
                    const std::vector<int>& add, const std::vector<int>& remove);
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The swarm under seeds that belong to the tree under test: each commit tries
-# some that nobody has tried before, and tries the same ones again.
+# new seeds, and a rerun of the same commit tries the same ones.
 #
 # usage: fresh_swarm.sh SCENARIOS TREE_FILE SEEDS
 set -euo pipefail

@@ -1,5 +1,5 @@
-// The swarm: runs that are not told but drawn, each by its seed.
-// docs/internals/simulator.md
+// The swarm: runs that are drawn from their seed instead of scripted. See
+// docs/internals/simulator.md.
 
 #include "scenarios/scenario.h"
 #include "sim/swarm/cluster_swarm.h"

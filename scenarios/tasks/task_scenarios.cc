@@ -77,7 +77,7 @@ int HealthChanges(const std::vector<TaskStatus>& updates) {
   return changes;
 }
 
-// Each spell of failure is shorter than the limit, so the task lives on. The
+// Each spell of failure is shorter than the limit, so the task survives. The
 // framework ends up with the true state, and the last spell kills the task.
 SCENARIO(Health, FlappingBelowTheLimitNeverKills) {
   Cluster c(world, AnyElection(world));

@@ -4,18 +4,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/base/enable_mutation.h"
 #include "scenarios/scenario.h"
 
 namespace quorate::scenarios {
 namespace {
-
-const Scenario* Story(const std::string& name) {
-  for (const Scenario& scenario : All()) {
-    if (scenario.name == name) return &scenario;
-  }
-  return nullptr;
-}
 
 std::string FirstLine(const std::string& text) {
   return text.substr(0, text.find('\n'));
@@ -25,51 +19,56 @@ std::string FirstLine(const std::string& text) {
 // //sim/tests/log:log_damage_test finds it.
 const Mutation kMutations[] = {
     {Bug::kAcceptKeepsPromise, "accepting does not raise the promise",
-     "Storm.OfRivals", "voted at position"},
+     "RandomFaults.CompetingCandidates", "voted at position"},
     {Bug::kPromiseBeforeDurable, "a promise is answered before it is durable",
-     "Log.TheOnlyWitnessLosesItsPower", "answers that it has promised"},
+     "Log.TheAcceptorInBothQuorumsLosesPower", "answers that it has promised"},
     {Bug::kWriteAckBeforeDurable, "a vote is answered before it is durable",
-     "Log.TheOnlyWitnessLosesItsPower", "answers that it has voted"},
+     "Log.TheAcceptorInBothQuorumsLosesPower", "answers that it has voted"},
     {Bug::kAckBeforeIdentifier,
      "a large vote is answered before its identifier is durable",
      "Damage.OfTheLatestLargeVote", "proposed another entry"},
     {Bug::kConfigOnAccept, "a configuration counts when it is accepted",
-     "Storm.OfRivals", "proposed another entry"},
+     "RandomFaults.CompetingCandidates", "proposed another entry"},
     {Bug::kForeignVotes, "votes of others than the members count",
-     "Storm.OfRivals", "proposed another entry"},
+     "RandomFaults.CompetingCandidates", "proposed another entry"},
     {Bug::kDuplicateVotes, "a vote that arrives twice counts twice",
-     "Storm.OfRivals", "learned what no quorum has voted for"},
+     "RandomFaults.CompetingCandidates",
+     "learned what no quorum has voted for"},
     {Bug::kQuorumOfFlag, "the quorum is what --quorum says",
      "Members.AQuorumOfOneDecidesNothing",
      "learned what no quorum has voted for"},
-    {Bug::kEpochIgnored, "an agent obeys an older epoch",
-     "SplitBrain.AnAgentMeetsAMasterOfThePast", "accepts a master of epoch"},
+    {Bug::kEpochIgnored, "an agent accepts an older epoch",
+     "SplitBrain.AnAgentRejectsAStaleEpoch", "accepts a master of epoch",
+     /*former_name=*/"an agent obeys an older epoch"},
     {Bug::kReadWithoutQuorum, "a read is answered without asking a quorum",
      "Members.ReadsAreLinearizable", "answered a read without position"},
     {Bug::kLearnedWithoutHash, "what is accepted is learned without its hash",
-     "Storm.OfRivals", "learned another entry than others did"},
+     "RandomFaults.CompetingCandidates",
+     "learned another entry than others did"},
     {Bug::kTruncationForgetsConfig, "truncation forgets the members",
-     "Storm.WithChangingMembers", "counts other members than others do"},
+     "RandomFaults.WithChangingMembers", "counts other members than others do"},
     {Bug::kHandshakeSkipped, "votes are given before the start handshake",
-     "Damage.ARestoredBackupHelpsNobodyForget", "proposed another entry"},
-    {Bug::kNotReadyCounts, "a refusal counts as a vote", "Storm.OfRivals",
-     "learned what no quorum has voted for"},
+     "Damage.ARestoredBackupLosesNoChosenEntry", "proposed another entry"},
+    {Bug::kNotReadyCounts, "a rejection counts as a vote",
+     "RandomFaults.CompetingCandidates", "learned what no quorum has voted for",
+     /*former_name=*/"a refusal counts as a vote"},
     {Bug::kTruncatedIsNone, "a truncated position counts as empty",
-     "Storm.OfRivals", "proposed another entry"},
+     "RandomFaults.CompetingCandidates", "proposed another entry"},
     {Bug::kNoPromiseAfterConfig,
-     "new members are written to without their promises", "Storm.OfRivals",
-     "proposed another entry"},
+     "new members are written to without their promises",
+     "RandomFaults.CompetingCandidates", "proposed another entry"},
     {Bug::kConfigUnprepared, "members are changed that do not answer",
      "Members.AChangeToMembersThatDoNotAnswerIsRefused",
      "Acknowledges(world, log, 10s)"},
     {Bug::kBallotReused, "a ballot is used again after a restart",
-     "Log.ThreeReplicasInAStorm", "proposed two entries at position"},
+     "Log.ThreeReplicasSurviveRandomFaults",
+     "proposed two entries at position"},
     {Bug::kSyncRetried, "a failed sync is tried again",
      "Damage.ASyncThatFailed", "proposed another entry"},
     {Bug::kSingleSuperblock, "the superblock has one copy",
      "Damage.OfASuperblock", "log.status(i).voting"},
     {Bug::kWipedKeepsId, "a wiped disk keeps its member's id",
-     "Storm.OfEverything", "as a member whose disk was lost"},
+     "RandomFaults.WithDataLoss", "as a member whose disk was lost"},
     {Bug::kDamagedIsNone, "a damaged record is an empty one",
      "Damage.OfTheLatestVotes", "proposed another entry"},
     {Bug::kNackTestSkipped,
@@ -78,42 +77,49 @@ const Mutation kMutations[] = {
     {Bug::kHeartbeatsIgnored, "a follower does not notice its leader",
      "Swarm.Log", "ended without need"},
     {Bug::kNoPreVote, "a candidate does not ask first",
-     "Members.ADeafMemberDisturbsNobody", "epoch == epoch"},
+     "Members.AMemberThatCannotReceiveDoesNotDeposeTheLeader",
+     "epoch == epoch"},
     {Bug::kAckBeforeChosen, "an append is answered when it is proposed",
      "Log.AMinorityDoesNotAcknowledge",
      "was acknowledged and holds something else"},
     {Bug::kBatchReadInPart, "of appends that share a position one can be read",
-     "Storm.OfThree",
+     "RandomFaults.ThreeReplicas",
      "something else than the append that was acknowledged there"},
     {Bug::kTruncatesMore, "truncation takes more than it was asked to",
-     "Storm.WithTruncation", " was given up"},
+     "RandomFaults.WithTruncation", " was given up"},
     {Bug::kStartAwaitsAll, "a start waits for all members, not for a majority",
-     "Storm.OfEverything", "the log must go on"},
-    {Bug::kHaltUnexplained, "nobody says what the log waits for",
-     "Storm.OfEverything", "and no member says"},
-    {Bug::kOneCopyNotified, "one of two copies hears that it is one",
-     "Members.AClonedDiskIsQuarantined", "Quarantined"},
-    {Bug::kQuarantinedGetsNewIncarnation, "a quarantined copy counts its starts",
+     "RandomFaults.WithDataLoss", "the log must go on"},
+    {Bug::kHaltUnexplained, "no replica reports what the log waits for",
+     "RandomFaults.WithDataLoss", "and no member says",
+     /*former_name=*/"nobody says what the log waits for"},
+    {Bug::kOneCopyNotified, "only one of two clones is notified",
+     "Members.AClonedDiskIsQuarantined", "Quarantined",
+     /*former_name=*/"one of two copies hears that it is one"},
+    {Bug::kQuarantinedGetsNewIncarnation,
+     "a quarantined copy counts its starts",
      "Members.AQuarantinedCopyThatRestartsCostsNoVote", "(moved).state"},
     {Bug::kCopyIsLeader, "the end of the leader's copy is the leader's",
      "Members.StoppingACopyOfTheLeaderStartsNoElection",
      "although it and a majority were healthy"},
-    {Bug::kOnlyLeaderAsked, "a follower asks nobody but its leader",
-     "FullDisk.OfTheLeaderKeepsNobodyBehind", "learned_upto >= end"},
+    {Bug::kOnlyLeaderAsked, "a follower fetches only from its leader",
+     "FullDisk.OfTheLeaderDoesNotBlockCatchUp", "learned_upto >= end",
+     /*former_name=*/"a follower asks nobody but its leader"},
     {Bug::kEpochCounted, "each master counts its epochs itself",
-     "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster", " both act in epoch "},
+     "Failover.ATaskSurvivesTheDeathOfTheLeadingMaster", " both act in epoch "},
     {Bug::kEpochAhead, "a master commands in the epoch after its own",
-     "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster",
+     "Failover.ATaskSurvivesTheDeathOfTheLeadingMaster",
      ", which the log has not chosen"},
     {Bug::kRegistryStale, "a change is answered by the state that it found",
-     "Registry.ChangesThatMeetAreAnsweredInOrder", "; in order it is"},
-    {Bug::kUpdateBeforeDurable, "an update is told before it is durable",
+     "Registry.ConcurrentChangesAreAnsweredInLogOrder", "; in order it is"},
+    {Bug::kUpdateBeforeDurable, "an update is sent before it is durable",
      "AgentRecovery.AnAgentDiesWhileItLaunchesATask",
-     "has not made durable before sending it"},
+     "has not made durable before sending it",
+     /*former_name=*/"an update is told before it is durable"},
     {Bug::kForwardAcknowledges, "an update that was sent needs no answer",
-     "Storm.OfFrameworksComesToRest", " updates of "},
-    {Bug::kStreamsKept, "streams of updates are kept for ever",
-     "Load.ForMinutesGrowsNoQueue", "checkpointed streams; the limit is"},
+     "RandomFaults.MisbehavingFrameworksConverge", " updates of "},
+    {Bug::kStreamsKept, "streams of updates are kept forever",
+     "Load.ForMinutesGrowsNoQueue", "checkpointed streams; the limit is",
+     /*former_name=*/"streams of updates are kept for ever"},
     {Bug::kExecutorsForgotten, "an agent takes its executors for dead",
      "AgentRecovery.ATaskSurvivesTheRestartOfItsAgent", "was killed by signal"},
     {Bug::kOrphanedContainersKept, "a restarted agent leaves orphans running",
@@ -124,26 +130,28 @@ const Mutation kMutations[] = {
      "a restarted agent releases nothing of earlier containers",
      "Containers.AgentCrashesAtEveryLaunchStep", " leaks the "},
     {Bug::kFirstLeaderForEver, "an agent stays with its first leader",
-     "FailOver.ATaskSurvivesTheDeathOfTheLeadingMaster",
+     "Failover.ATaskSurvivesTheDeathOfTheLeadingMaster",
      "all agents are registered"},
     {Bug::kOfferedIsAvailable, "what is in an offer is offered again",
-     "Storm.OfFrameworksComesToRest", "gives away more than agent"},
+     "RandomFaults.MisbehavingFrameworksConverge",
+     "gives away more than agent"},
     {Bug::kUnreachableUncommitted,
      "tasks are unreachable before the registry says so",
      "Tasks.AreUnreachableAndComeBack",
      ", and its registry has it as admitted"},
-    {Bug::kLaunchLossUnreported, "a launch that is lost is not told",
-     "Tasks.ALaunchIsLostOnItsWay", "no outcome was reported for"},
+    {Bug::kLaunchLossUnreported, "a lost launch is not reported",
+     "Tasks.ALaunchIsLostOnItsWay", "no outcome was reported for",
+     /*former_name=*/"a launch that is lost is not told"},
     {Bug::kSlowReaderKept, "a framework that does not read is not cut off",
      "Frameworks.ASlowReaderIsCutOff", "->connected()"},
     {Bug::kSubscribedUncommitted,
      "a framework is subscribed before the registry says so",
-     "FailOver.AnEndedFrameworkStaysEnded", "whose registry does not know it"},
+     "Failover.AnEndedFrameworkStaysEnded", "whose registry does not know it"},
     {Bug::kEndedRecovered,
      "what an agent still runs brings back a framework that has ended",
-     "FailOver.AnEndedFrameworkStaysEnded", "has ended, and is back with"},
+     "Failover.AnEndedFrameworkStaysEnded", "has ended, and is back with"},
     {Bug::kGoneReadmitted, "an agent that was marked gone may register again",
-     "FailOver.AnAgentThatIsGoneStaysGone", "was gone, and is registered with"},
+     "Failover.AnAgentThatIsGoneStaysGone", "was gone, and is registered with"},
     {Bug::kSilentAgentKept, "an agent that does not answer is waited for",
      "Services.KeepTheirCountWhileAgentsAreLostInTurn",
      " of 5 instances serve"},
@@ -160,13 +168,15 @@ const Mutation kMutations[] = {
      "Chronos.PowerLossDuringACommitRunsNothingTwice", "\"succeeded\") == 3"},
     {Bug::kChronosSkipsSilently, "Chronos does not record missed due times",
      "Chronos.OutageIsRecordedAsMissedRuns", "neither a run nor a reason"},
-    {Bug::kSharesIgnored, "offers go in turn, whatever somebody has",
-     "Sharing.FollowsTheWeights", " has less"},
+    {Bug::kSharesIgnored, "offers go in turn, regardless of shares",
+     "Sharing.FollowsTheWeights", " has less",
+     /*former_name=*/"offers go in turn, whatever somebody has"},
     {Bug::kLimitExceeded, "a role may have more than its limit",
      "Quota.IsHeldBackForItsRoleAndNotExceeded", "its limit is"},
     {Bug::kHeadroomGranted, "what a role is guaranteed is given to others",
      "Quota.IsHeldBackForItsRoleAndNotExceeded", "that others are guaranteed"},
-    {Bug::kHeadroomWithheldFromOwner, "what is held back for a role is not offered",
+    {Bug::kHeadroomWithheldFromOwner,
+     "what is held back for a role is not offered",
      "Quota.IsHeldBackForItsRoleAndNotExceeded",
      "lacks of its guarantees for a while"},
     {Bug::kOldBallotCounts, "promises for an earlier ballot count", "Swarm.Log",
@@ -232,13 +242,31 @@ const std::vector<Mutation>& Mutations() {
   return mutations;
 }
 
+const Mutation* FindMutation(absl::string_view name) {
+  for (const Mutation& mutation : Mutations()) {
+    if (mutation.name == name ||
+        (mutation.former_name != nullptr && mutation.former_name == name)) {
+      return &mutation;
+    }
+  }
+  return nullptr;
+}
+
+std::optional<std::string> ParseMutationFlag(absl::string_view argument) {
+  if (absl::ConsumePrefix(&argument, "--mutation=") ||
+      absl::ConsumePrefix(&argument, "--plant=")) {
+    return std::string(argument);
+  }
+  return std::nullopt;
+}
+
 Verdict Hunt(const Mutation& mutation, uint64_t max_seeds) {
-  const Scenario* story = Story(mutation.story);
-  if (story == nullptr) return {std::nullopt, "its scenario does not exist"};
+  const Scenario* scenario = FindScenario(mutation.story);
+  if (scenario == nullptr) return {std::nullopt, "its scenario does not exist"};
   std::string other;
   for (uint64_t seed = 1; seed <= max_seeds; ++seed) {
     EnableMutation(mutation.bug);
-    const Outcome outcome = Run(*story, seed);
+    const Outcome outcome = Run(*scenario, seed);
     EnableMutation(Bug::kNone);
     if (!outcome.failure) continue;
     if (!absl::StrContains(outcome.cause, mutation.sees)) {
@@ -246,9 +274,9 @@ Verdict Hunt(const Mutation& mutation, uint64_t max_seeds) {
                            " fails otherwise: ", FirstLine(outcome.cause));
       continue;
     }
-    if (Run(*story, seed).failure) {
+    if (Run(*scenario, seed).failure) {
       return {std::nullopt,
-              absl::StrCat("seed ", seed, " fails without the bug, too")};
+              absl::StrCat("seed ", seed, " fails without the mutation, too")};
     }
     return {seed, FirstLine(outcome.cause)};
   }

@@ -1,5 +1,5 @@
-// Planted bugs, each with the story that has to find it: proof that the
-// checkers bite.
+// Mutations (deliberate bugs), each with a scenario that must detect it. They
+// show that the checkers work.
 
 #ifndef QUORATE_SCENARIOS_TOOLS_MUTATIONS_H_
 #define QUORATE_SCENARIOS_TOOLS_MUTATIONS_H_
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "core/base/mutation.h"
 
 namespace quorate::scenarios {
@@ -16,22 +17,28 @@ namespace quorate::scenarios {
 struct Mutation {
   Bug bug;
   const char* name;
-  const char* story;  // finds it soonest
-  const char* sees;   // part of what the checker says that is there for it
+  const char* story;  // The scenario that detects the mutation soonest.
+  const char* sees;   // A substring of the expected failure.
+  const char* former_name = nullptr;  // Also accepted by --mutation.
 };
 
 const std::vector<Mutation>& Mutations();
+// Returns the mutation with this current or former name, or null.
+const Mutation* FindMutation(absl::string_view name);
+
+// Returns NAME if `argument` is --mutation=NAME or the deprecated --plant=NAME.
+std::optional<std::string> ParseMutationFlag(absl::string_view argument);
 
 struct Verdict {
-  // The first seed that was found out; nullopt: the bug survived.
+  // The first seed that detected the mutation; nullopt if it survived.
   std::optional<uint64_t> seed;
-  // What was seen, in a line.
+  // The first line of the failure, or why the search failed.
   std::string finding;
 };
 
-// Runs the story with the bug from seed 1 on. A seed that fails in another way
-// than it has to is no finding; one that fails without the bug, too, is none
-// either, and ends the search.
+// Runs the mutation's scenario with the mutation enabled, from seed 1 on. A
+// failure other than the expected one does not count. A seed that also fails
+// without the mutation ends the search unsuccessfully.
 Verdict Hunt(const Mutation& mutation, uint64_t max_seeds);
 
 }  // namespace quorate::scenarios

@@ -1,15 +1,15 @@
-// ./dev sim --mutations: prints which planted bugs are found, and how soon.
-// Fails when one survives. With --plant='NAME' it runs scenarios as ./dev sim
-// does, with that bug.
+// ./dev sim --mutations: prints the first seed that detects each mutation, and
+// fails if one survives. With --mutation='NAME' as its first argument, it runs
+// scenarios as ./dev sim does, with that mutation enabled.
 
 #include <glog/logging.h>
 
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/enable_mutation.h"
 #include "scenarios/runner/runner.h"
 #include "scenarios/scenario.h"
@@ -18,17 +18,16 @@
 namespace quorate::scenarios {
 namespace {
 
-constexpr char kPlant[] = "--plant=";
-
 int RunMutated(const std::string& name, char** begin, char** end) {
-  for (const Mutation& mutation : Mutations()) {
-    if (mutation.name != name) continue;
-    EnableMutation(mutation.bug);
-    SetReplayProgram("bazel-bin/scenarios/mutations --plant='" + name + "'");
-    return RunnerMain(std::vector<std::string>(begin, end));
+  const Mutation* mutation = FindMutation(name);
+  if (mutation == nullptr) {
+    std::fprintf(stderr, "no mutation is called '%s'\n", name.c_str());
+    return 2;
   }
-  std::fprintf(stderr, "no planted bug is called '%s'\n", name.c_str());
-  return 2;
+  EnableMutation(mutation->bug);
+  SetReplayProgram(absl::StrCat("bazel-bin/scenarios/mutations --mutation='",
+                                mutation->name, "'"));
+  return RunnerMain(std::vector<std::string>(begin, end));
 }
 
 }  // namespace
@@ -36,21 +35,24 @@ int RunMutated(const std::string& name, char** begin, char** end) {
 
 int main(int argc, char** argv) {
   using namespace quorate::scenarios;
-  const size_t length = std::strlen(kPlant);
-  if (argc > 1 && std::strncmp(argv[1], kPlant, length) == 0) {
-    return RunMutated(argv[1] + length, argv + 2, argv + argc);
+  if (const auto name = ParseMutationFlag(argc > 1 ? argv[1] : "")) {
+    return RunMutated(*name, argv + 2, argv + argc);
   }
   const uint64_t max_seeds = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 0;
   const std::string only = argc > 2 ? argv[2] : "";
   if (max_seeds == 0) {
-    std::fprintf(stderr, "usage: mutations SEEDS [STORY]\n");
+    std::fprintf(stderr,
+                 "usage: mutations SEEDS [SCENARIO]\n"
+                 "       mutations --mutation=NAME [FLAG...]\n");
     return 2;
   }
   google::InitGoogleLogging("mutations");
   FLAGS_minloglevel = google::FATAL;
   int survived = 0;
   for (const Mutation& mutation : Mutations()) {
-    if (!only.empty() && only != mutation.story) continue;
+    if (!only.empty() && FindScenario(only) != FindScenario(mutation.story)) {
+      continue;
+    }
     const Verdict verdict = Hunt(mutation, max_seeds);
     if (!verdict.seed) ++survived;
     const std::string seeds =
@@ -59,6 +61,6 @@ int main(int argc, char** argv) {
                 mutation.story, verdict.finding.c_str());
     std::fflush(stdout);
   }
-  std::printf("%zu planted bugs, %d survived\n", Mutations().size(), survived);
+  std::printf("%zu mutations, %d survived\n", Mutations().size(), survived);
   return survived == 0 ? 0 : 1;
 }

@@ -6,7 +6,7 @@
 set -euo pipefail
 
 table=$1
-stories=$("$2" --list)
+scenarios=$("$2" --list)
 missing=0
 
 complain() {
@@ -16,13 +16,13 @@ complain() {
 
 # The quotes of code in Markdown are no commands.
 # shellcheck disable=SC2016
-story_pattern='`[A-Z][A-Za-z]+\.[A-Z][A-Za-z0-9]+`'
+scenario_pattern='`[A-Z][A-Za-z]+\.[A-Z][A-Za-z0-9]+`'
 # shellcheck disable=SC2016
 test_pattern='`[a-z0-9_/]+\.(cc|py):[A-Za-z0-9_]+`'
 
 while read -r name; do
-  grep -qxF "$name" <<<"$stories" || complain "names $name, which is no story"
-done < <(grep -oE "$story_pattern" "$table" | tr -d '`')
+  grep -qxF "$name" <<<"$scenarios" || complain "names $name, which is no scenario"
+done < <(grep -oE "$scenario_pattern" "$table" | tr -d '`')
 while IFS=: read -r file name; do
   grep -qwF "$name" "$file" || complain "names $name, which is not in $file"
 done < <(grep -oE "$test_pattern" "$table" | tr -d '`')
@@ -30,9 +30,9 @@ done < <(grep -oE "$test_pattern" "$table" | tr -d '`')
 for number in $(seq 1 32); do
   grep -qE "^\| S$number \|.*\`" "$table" || complain "proves nothing of S$number"
 done
-while read -r story; do
-  case "$story" in Swarm.*) continue ;; esac
-  case "$story" in Storm.*) continue ;; esac
-  grep -qF "\`$story\`" "$table" || complain "does not name $story"
-done <<<"$stories"
+while read -r scenario; do
+  case "$scenario" in Swarm.*) continue ;; esac
+  case "$scenario" in RandomFaults.*) continue ;; esac
+  grep -qF "\`$scenario\`" "$table" || complain "does not name $scenario"
+done <<<"$scenarios"
 exit "$missing"

@@ -1,5 +1,5 @@
-// Programs of different releases in one cluster: the versions of the protocol
-// that they speak overlap, as in a rolling upgrade, or do not.
+// Clusters of mixed releases, whose protocol versions overlap, as in a rolling
+// upgrade, or do not.
 
 #include <string>
 #include <vector>
@@ -16,8 +16,8 @@ namespace {
 using sim::Fault;
 
 constexpr uint32_t kNow = wire::kProtocolVersion;
-// The next release speaks the protocol of this one, too; the one after it does
-// not any more.
+// The next release also speaks this release's protocol; the one after it does
+// not.
 constexpr wire::Versions kThis{kNow, kNow};
 constexpr wire::Versions kNext{kNow, kNow + 1};
 constexpr wire::Versions kAfterNext{kNow + 1, kNow + 2};
@@ -28,7 +28,8 @@ void Restart(sim::LogCluster& log, int i, const wire::Versions& protocol) {
   log.Start(i);
 }
 
-// The version of the link from one replica to another; 0: none.
+// Returns the protocol version of the link between two replicas, or 0 if there
+// is no link.
 uint32_t VersionBetween(sim::LogCluster& log, int from, int to) {
   log.status(to);
   for (const log::LogStatus::Peer& peer : log.status(from).peers) {
@@ -46,8 +47,8 @@ bool AllSpeak(sim::LogCluster& log, uint32_t version) {
   return true;
 }
 
-// One replica after the other, in any order, under appends; before each the
-// log works.
+// Restarts the replicas one at a time, in random order and under load. The log
+// must work before each restart.
 void Roll(sim::World& world, sim::LogCluster& log, io::Random& random,
           const wire::Versions& protocol) {
   const int first = static_cast<int>(random.Below(log.size()));
@@ -60,7 +61,8 @@ void Roll(sim::World& world, sim::LogCluster& log, io::Random& random,
   }
 }
 
-// A cut of one replica, or of one direction, that lasts while others restart.
+// Partitions one replica, or cuts one direction of a link, while others
+// restart.
 void Disturb(sim::LogCluster& log, io::Random& random) {
   const int alone = static_cast<int>(random.Below(log.size()));
   const bool one_way = random.Below(2) == 0;
@@ -73,10 +75,10 @@ void Disturb(sim::LogCluster& log, io::Random& random) {
 
 }  // namespace
 
-// The guide's way to upgrade: one master after the other. Mixed versions talk
-// in the older one's protocol, and the way back is open.
+// The masters are upgraded one at a time, as the guide says. Mixed releases use
+// the older protocol, and a downgrade is possible.
 SCENARIO(Upgrade, ReplicasRollToTheNextReleaseAndBack) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   EXPECT_SOON(AllSpeak(log, kNow), 30s);
@@ -93,10 +95,10 @@ SCENARIO(Upgrade, ReplicasRollToTheNextReleaseAndBack) {
   EXPECT_NOW(world.faults().of(Fault::kUpgrade) == 6);
 }
 
-// While the replicas are upgraded the network is cut somewhere, heals, and is
-// cut elsewhere. Nothing that was acknowledged is lost, and it goes on.
+// Partitions come and go during an upgrade. No acknowledged entry is lost, and
+// the log continues.
 SCENARIO(Upgrade, MeetsAPartition) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
   for (const wire::Versions& protocol : {kNext, kThis}) {
@@ -116,10 +118,10 @@ SCENARIO(Upgrade, MeetsAPartition) {
   EXPECT_SOON(log.Converged(), 60s);
 }
 
-// Two releases at once: the replica that went too far is refused and says what
-// to do. The others go on; done in order, the upgrade works.
+// A replica that skips a release is rejected and reports the remedy. The others
+// continue, and the upgrade succeeds one release at a time.
 SCENARIO(Upgrade, AReleaseIsSkipped) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
   REQUIRE_SOON(Leader(log) >= 0, 30s);
   Load(world, log, 10);
@@ -144,8 +146,8 @@ SCENARIO(Upgrade, AReleaseIsSkipped) {
   EXPECT_SOON(log.status(hasty).explanation.empty(), 30s);
 }
 
-// Nothing in common with anybody: the log stops rather than lose anything, and
-// goes on when enough replicas understand each other.
+// If no two replicas share a protocol version, the log halts without losing
+// data. It resumes when a majority shares one.
 SCENARIO(Upgrade, WithNothingInCommonTheLogStops) {
   sim::LogCluster log(world, Electing(3));
   REQUIRE_SOON(Leader(log) >= 0, 30s);
@@ -163,10 +165,10 @@ SCENARIO(Upgrade, WithNothingInCommonTheLogStops) {
   EXPECT_SOON(log.Converged(), 60s);
 }
 
-// A whole cluster: masters first, then agents, as the guide says; a task runs
-// on all the time.
+// A whole cluster is upgraded, masters before agents as the guide says, while a
+// task keeps running.
 SCENARIO(Upgrade, AClusterRollsUnderARunningTask) {
-  auto random = world.NewRandom("story");
+  auto random = world.NewRandom(kScenarioStream);
   sim::Cluster c(world, {.masters = 3, .quorum = 2, .agents = 2});
   c.AwaitRegistered(c.AwaitLeader(60s), 60s);
   c.framework().Launch("service", "sleep 100000");
@@ -185,8 +187,8 @@ SCENARIO(Upgrade, AClusterRollsUnderARunningTask) {
   EXPECT_NOW(!c.framework().Reached("service", "TASK_FAILED"));
 }
 
-// An agent that was not upgraded in time is refused, keeps its task, and is
-// there again when it is.
+// An agent that is too old is rejected but keeps its task. It registers again
+// once it is upgraded.
 SCENARIO(Upgrade, AnAgentThatIsTooOldIsRefused) {
   sim::Cluster c(world, {.masters = 1, .quorum = 1, .agents = 1});
   c.AwaitRegistered(c.AwaitLeader(60s), 60s);

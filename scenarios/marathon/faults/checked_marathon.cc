@@ -54,7 +54,8 @@ framework_host::FrameworkFactory CheckedMarathon::Factory() {
 }
 
 CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
-                                 sim::FrameworkHostGroup& group, sim::ApiClient& client)
+                                 sim::FrameworkHostGroup& group,
+                                 sim::ApiClient& client)
     : world_(world),
       cluster_(cluster),
       group_(group),
@@ -130,16 +131,14 @@ CheckedMarathon::Outcome CheckedMarathon::Put(const sim::FrameworkHostNode& via,
   return Change(via, app.id, force, &app);
 }
 
-CheckedMarathon::Outcome CheckedMarathon::Delete(const sim::FrameworkHostNode& via,
-                                                 const std::string& app,
-                                                 bool force) {
+CheckedMarathon::Outcome CheckedMarathon::Delete(
+    const sim::FrameworkHostNode& via, const std::string& app, bool force) {
   return Change(via, app, force, nullptr);
 }
 
-CheckedMarathon::Outcome CheckedMarathon::Change(const sim::FrameworkHostNode& via,
-                                                 const std::string& app,
-                                                 bool force,
-                                                 const TestApp* definition) {
+CheckedMarathon::Outcome CheckedMarathon::Change(
+    const sim::FrameworkHostNode& via, const std::string& app, bool force,
+    const TestApp* definition) {
   std::optional<sim::AcknowledgedChanges::Definition> wanted;
   if (definition) wanted = {definition->Command(), definition->instances};
   const auto outcome = std::make_shared<std::optional<int>>();

@@ -61,9 +61,10 @@ class CheckedMarathon {
 
   Outcome Put(const sim::FrameworkHostNode& via, const TestApp& app,
               bool force = false);
-  Outcome Delete(const sim::FrameworkHostNode& via, const std::string& app, bool force);
-  void KillTask(const sim::FrameworkHostNode& via, const sim::RunningTasks::Task& task,
-                bool wipe = false);
+  Outcome Delete(const sim::FrameworkHostNode& via, const std::string& app,
+                 bool force);
+  void KillTask(const sim::FrameworkHostNode& via,
+                const sim::RunningTasks::Task& task, bool wipe = false);
 
   // Restarts the agents with the launch steps that persistent volumes need.
   void EnableVolumes();
@@ -86,8 +87,8 @@ class CheckedMarathon {
   };
 
   void Check(sim::FrameworkHostNode& node);
-  Outcome Change(const sim::FrameworkHostNode& via, const std::string& app, bool force,
-                 const TestApp* definition);
+  Outcome Change(const sim::FrameworkHostNode& via, const std::string& app,
+                 bool force, const TestApp* definition);
 
   sim::World& world_;
   sim::Cluster& cluster_;

@@ -10,8 +10,6 @@ namespace quorate::scenarios {
 namespace {
 
 using sim::FrameworkHostNode;
-using Setup = MarathonSetup;
-
 TestApp Service() {
   return {.instances = 8,
           .minimum_health = 0.75,
@@ -20,7 +18,7 @@ TestApp Service() {
 }
 
 SCENARIO(MarathonFaults, AnUpgradeSurvivesTheDeathOfTwoLeaders) {
-  Setup s(world);
+  MarathonSetup s(world);
   TestApp app = Service();
   s.Deploy(app);
   s.Require(app, 6, 10);
@@ -40,7 +38,7 @@ SCENARIO(MarathonFaults, AnUpgradeSurvivesTheDeathOfTwoLeaders) {
 
 // The old leader can still reach the Mesos masters, but not its store.
 SCENARIO(MarathonFaults, ADeposedLeaderDoesNotDisturbAnUpgrade) {
-  Setup s(world);
+  MarathonSetup s(world);
   TestApp app = Service();
   s.Deploy(app);
   s.Require(app, 6, 10);
@@ -63,7 +61,7 @@ SCENARIO(MarathonFaults, ADeposedLeaderDoesNotDisturbAnUpgrade) {
 }
 
 SCENARIO(MarathonFaults, AnUpgradeSurvivesAFailoverOfTheMesosMaster) {
-  Setup s(world);
+  MarathonSetup s(world);
   TestApp app = Service();
   s.Deploy(app);
   s.Require(app, 6, 10);
@@ -77,7 +75,7 @@ SCENARIO(MarathonFaults, AnUpgradeSurvivesAFailoverOfTheMesosMaster) {
 
 // A slow disk widens the window between a request and its durability.
 SCENARIO(MarathonFaults, AnAcknowledgedChangeSurvivesAPowerLoss) {
-  Setup s(world, /*instances=*/1);
+  MarathonSetup s(world, /*instances=*/1);
   FrameworkHostNode& only = s.group.AwaitLeader();
   TestApp app{.instances = 2};
   for (; app.revision <= 3; ++app.revision) {
@@ -92,7 +90,7 @@ SCENARIO(MarathonFaults, AnAcknowledgedChangeSurvivesAPowerLoss) {
 }
 
 SCENARIO(MarathonFaults, TasksOfAReturningAgentAreKilledAsOrphans) {
-  Setup s(world);
+  MarathonSetup s(world);
   const TestApp app{.instances = 3, .constraint = R"("MAX_PER","2")"};
   s.Deploy(app);
   sim::AgentNode* absent = nullptr;
@@ -111,7 +109,7 @@ SCENARIO(MarathonFaults, TasksOfAReturningAgentAreKilledAsOrphans) {
 }
 
 SCENARIO(MarathonFaults, ConstraintsHoldAcrossAFailover) {
-  Setup s(world);
+  MarathonSetup s(world);
   TestApp app{.instances = 2, .constraint = R"("UNIQUE")"};
   s.Deploy(app);
   FrameworkHostNode& old = s.group.AwaitLeader();
@@ -125,7 +123,7 @@ SCENARIO(MarathonFaults, ConstraintsHoldAcrossAFailover) {
 }
 
 SCENARIO(MarathonFaults, TheNextLeaderRollsBackAFailedDeployment) {
-  Setup s(world);
+  MarathonSetup s(world);
   const TestApp good{.instances = 3, .health_check = true};
   s.Deploy(good);
   s.Require(good, 3, 6);

@@ -9,8 +9,8 @@
 namespace quorate::scenarios {
 namespace {
 
-struct Setup : MarathonSetup {
-  Setup(sim::World& world, int instances)
+struct HaproxySetup : MarathonSetup {
+  HaproxySetup(sim::World& world, int instances)
       : MarathonSetup(world), haproxy(marathon.AddHaproxy()) {
     app.instances = instances;
     Deploy(app);
@@ -24,7 +24,7 @@ struct Setup : MarathonSetup {
 };
 
 SCENARIO(MarathonHaproxy, AnUpgradeNeverLeavesADeadServerOrNone) {
-  Setup s(world, 1 + static_cast<int>(world.seed() % 3));
+  HaproxySetup s(world, 1 + static_cast<int>(world.seed() % 3));
   const int reloads = s.haproxy.reloads();
   ++s.app.revision;
   s.Put(s.app);
@@ -43,7 +43,7 @@ SCENARIO(MarathonHaproxy, AnUpgradeNeverLeavesADeadServerOrNone) {
 }
 
 SCENARIO(MarathonHaproxy, AnUnhealthyInstanceIsWithdrawnWithinASecond) {
-  Setup s(world, 2);
+  HaproxySetup s(world, 2);
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
   const sim::RunningTasks::Task task = s.marathon.truth().Of(s.app.id).front();
@@ -62,7 +62,7 @@ SCENARIO(MarathonHaproxy, AnUnhealthyInstanceIsWithdrawnWithinASecond) {
 }
 
 SCENARIO(MarathonHaproxy, TheServersStayWhileMarathonIsAway) {
-  Setup s(world, 3);
+  HaproxySetup s(world, 3);
   const auto servers = s.haproxy.Servers();
   world.RunFor(2s);
   for (sim::FrameworkHostNode* node : s.group.instances()) node->LosePower();
@@ -78,7 +78,7 @@ SCENARIO(MarathonHaproxy, TheServersStayWhileMarathonIsAway) {
 }
 
 SCENARIO(MarathonHaproxy, ItTurnsToAnotherInstanceWhenOneFallsSilent) {
-  Setup s(world, 1);
+  HaproxySetup s(world, 1);
   sim::FrameworkHostNode& followed = *s.group.instances().front();
   followed.LosePower();
   const io::Instant lost_at = world.now();

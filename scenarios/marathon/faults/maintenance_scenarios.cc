@@ -5,12 +5,12 @@
 namespace quorate::scenarios {
 namespace {
 
-using Setup = MarathonSetup;
-
-io::WallTime WallNow(Setup& s) { return s.client.process().clock().WallNow(); }
+io::WallTime WallNow(MarathonSetup& s) {
+  return s.client.process().clock().WallNow();
+}
 
 SCENARIO(MarathonMaintenance, InstancesMoveBeforeTheWindowWithoutAGap) {
-  Setup s(world);
+  MarathonSetup s(world);
   const TestApp app{
       .instances = 4, .over_capacity = 0.25, .health_check = true};
   s.Deploy(app);
@@ -28,7 +28,7 @@ SCENARIO(MarathonMaintenance, InstancesMoveBeforeTheWindowWithoutAGap) {
 }
 
 SCENARIO(MarathonMaintenance, AnInstanceWithNowhereToGoKeepsRunning) {
-  Setup s(world);
+  MarathonSetup s(world);
   const TestApp app{.instances = 3, .constraint = R"("UNIQUE")"};
   s.Deploy(app);
   const auto waits = [&] {
@@ -45,7 +45,7 @@ SCENARIO(MarathonMaintenance, AnInstanceWithNowhereToGoKeepsRunning) {
 }
 
 SCENARIO(MarathonMaintenance, TheInstancesOfADrainedAgentAreReplacedAtOnce) {
-  Setup s(world);
+  MarathonSetup s(world);
   const TestApp app{.instances = 6};
   s.Deploy(app);
   sim::AgentNode* agent = s.AgentOf(app);

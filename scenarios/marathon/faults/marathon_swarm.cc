@@ -1,5 +1,5 @@
 // Random changes of a few apps through any Marathon instance, while random
-// faults strike Marathon, its store, the masters and the agents.
+// faults hit Marathon, its store, the masters and the agents.
 
 #include <map>
 #include <set>

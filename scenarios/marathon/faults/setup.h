@@ -15,7 +15,7 @@ namespace quorate::scenarios {
 struct MarathonSetup {
   explicit MarathonSetup(sim::World& world, int instances = 3)
       : world(world),
-        random(world.NewRandom("story")),
+        random(world.NewRandom(kScenarioStream)),
         cluster(world, {.agents = 3, .frameworks = 0}),
         group(world, cluster,
               {.name = CheckedMarathon::kName,

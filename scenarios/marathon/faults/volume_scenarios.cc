@@ -8,8 +8,8 @@
 namespace quorate::scenarios {
 namespace {
 
-struct Setup : MarathonSetup {
-  Setup(sim::World& world, int instances) : MarathonSetup(world) {
+struct VolumeSetup : MarathonSetup {
+  VolumeSetup(sim::World& world, int instances) : MarathonSetup(world) {
     marathon.EnableVolumes();
     app.instances = instances;
     Deploy(app);
@@ -36,7 +36,7 @@ struct Setup : MarathonSetup {
 };
 
 SCENARIO(MarathonVolumes, InstancesReturnToTheirData) {
-  Setup s(world, 3);
+  VolumeSetup s(world, 3);
   const std::set<std::string> instances = s.Running();
   s.Kill();
   s.Require(s.app, 2, 3);
@@ -56,7 +56,7 @@ SCENARIO(MarathonVolumes, InstancesReturnToTheirData) {
 }
 
 SCENARIO(MarathonVolumes, ScalingDownKeepsVolumesUntilTheyAreWiped) {
-  Setup s(world, 3);
+  VolumeSetup s(world, 3);
   const std::set<std::string> all = s.Running();
   s.app.instances = 1;
   s.Deploy(s.app);
@@ -79,14 +79,14 @@ SCENARIO(MarathonVolumes, ScalingDownKeepsVolumesUntilTheyAreWiped) {
 }
 
 SCENARIO(MarathonVolumes, AWipedInstanceIsReplacedByAnEmptyOne) {
-  Setup s(world, 2);
+  VolumeSetup s(world, 2);
   s.Kill(/*wipe=*/true);
   EXPECT_NOW(s.marathon.volumes().used() == 3);
   EXPECT_NOW(s.master.ReservedInstances() == s.Running());
 }
 
 SCENARIO(MarathonVolumes, AnInstanceWaitsForItsAgentUnlessThatIsGone) {
-  Setup s(world, 1);
+  VolumeSetup s(world, 1);
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
   const std::set<std::string> first = s.Running();
@@ -105,7 +105,7 @@ SCENARIO(MarathonVolumes, AnInstanceWaitsForItsAgentUnlessThatIsGone) {
 }
 
 SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentReturnsLate) {
-  Setup s(world, 2);
+  VolumeSetup s(world, 2);
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
   s.cluster.Cut({*agent}, s.cluster.Others(*agent));
@@ -120,7 +120,7 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentReturnsLate) {
 }
 
 SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
-  Setup s(world, 1);
+  VolumeSetup s(world, 1);
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
   s.app.instances = 0;
@@ -140,7 +140,7 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
 
 // The leader dies at a random point between the request and the first launch.
 SCENARIO(MarathonVolumes, AnInterruptedReservationDoesNotLeak) {
-  Setup s(world, 0);
+  VolumeSetup s(world, 0);
   for (s.app.instances = 1; s.app.instances <= 4; ++s.app.instances) {
     s.Put(s.app);
     world.RunFor(s.random->Between(0ms, 50ms));
@@ -153,7 +153,7 @@ SCENARIO(MarathonVolumes, AnInterruptedReservationDoesNotLeak) {
 }
 
 SCENARIO(MarathonVolumes, TheDataOfATaskThatWasNeverReportedIsKept) {
-  Setup s(world, 0);
+  VolumeSetup s(world, 0);
   s.marathon.truth().on_change = [&] {
     if (sim::AgentNode* agent = s.AgentOf(s.app))
       s.cluster.Cut({*agent}, s.cluster.Others(*agent));
@@ -172,7 +172,7 @@ SCENARIO(MarathonVolumes, TheDataOfATaskThatWasNeverReportedIsKept) {
 }
 
 SCENARIO(MarathonVolumes, AnInstanceStaysWithItsVolumeThroughADrain) {
-  Setup s(world, 1);
+  VolumeSetup s(world, 1);
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
   const std::set<std::string> first = s.Running();
