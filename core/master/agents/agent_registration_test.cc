@@ -1,5 +1,5 @@
-// Registrations that overlap: with each other, with the end of their links, and
-// with what takes an agent for lost, while the registry is being written.
+// Registrations that overlap with each other, with the closing of their links,
+// and with timeouts, while the registry is being written.
 
 #include <gtest/gtest.h>
 
@@ -42,7 +42,7 @@ double Metric(Harness& master, const std::string& name) {
   return master.context().metrics.Snapshot().at(absl::StrCat("master/", name));
 }
 
-// What one link asks for, twice: a new id if empty.
+// The two ids that one link asks for. An empty one asks for a new id.
 class OneLinkTest
     : public ::testing::TestWithParam<std::pair<std::string, std::string>> {
  protected:
@@ -71,13 +71,13 @@ class OneLinkTest
   TestAgent agent_{master_, "10.0.0.2"};
 };
 
-TEST_P(OneLinkTest, IsOfOneAgent) {
+TEST_P(OneLinkTest, ServesOnlyOneAgent) {
   AskTwice();
   EXPECT_EQ(agent_.connected(), asks_for_one_thing());
   Answer();
   EXPECT_EQ(cluster().agents().size(), asks_for_one_thing() ? 1 : 0);
   EXPECT_FALSE(agent_.Next(AgentMessage::kShutdownAgent));
-  // Whoever was attached to it is not pinged through it any more.
+  // The agent that was attached to the link is no longer pinged through it.
   agent_.Break();
   master_.Run(minutes(2));
   EXPECT_TRUE(cluster().agents().empty());
@@ -88,7 +88,7 @@ TEST_P(OneLinkTest, MayCloseBeforeTheRegistryAnswers) {
   agent_.Break();
   Answer();
   EXPECT_TRUE(cluster().agents().empty());
-  // Whoever has an id is waited for.
+  // The master waits for an agent that has an id.
   EXPECT_EQ(admitted(), GetParam().first.empty() ? 0 : 1);
   EXPECT_EQ(cluster().recovered_agents().size(), admitted());
   master_.Run(minutes(11));
@@ -105,7 +105,7 @@ INSTANTIATE_TEST_SUITE_P(Pairs, OneLinkTest,
 
 // An agent whose id became durable only when it had dialed again asks for a new
 // one first, and then for its own.
-TEST(RegisteredLinkTest, WhoAsksForAnotherIdKeepsItsTasks) {
+TEST(RegisteredLinkTest, AgentThatAsksForAnotherIdKeepsItsTasks) {
   Harness master;
   TestAgent agent(master, "10.0.0.2");
   agent.Register("cpus:2");
@@ -120,7 +120,7 @@ TEST(RegisteredLinkTest, WhoAsksForAnotherIdKeepsItsTasks) {
 
 // Ids can be guessed.
 
-TEST(NewIdTest, OneThatIsTakenIsNotGiven) {
+TEST(NewIdTest, IdInUseIsNotAssigned) {
   Harness master;
   TestAgent first(master, "10.0.0.9");
   first.info.mutable_id()->set_value("M1-S0");
@@ -131,12 +131,12 @@ TEST(NewIdTest, OneThatIsTakenIsNotGiven) {
   EXPECT_EQ(master.registry().state().admitted().size(), 2);
 }
 
-TEST(NewIdTest, OneThatIsBeingGivenIsNobodyElses) {
+TEST(NewIdTest, UndeliveredIdCannotBeUsedToReregister) {
   Harness master;
   master.registry().Hold();
   TestAgent agent(master, "10.0.0.2");
   agent.Register("cpus:2");
-  // A change of it, after which it is in the registry and has not been told.
+  // After this correction the id is in the registry, but has not been sent.
   agent.Register("cpus:4");
   TestAgent guesses(master, "10.0.0.9");
   guesses.info.mutable_id()->set_value("M1-S0");
@@ -156,7 +156,7 @@ double AdmittedCpus(Harness& master, const std::string& id) {
       ->Scalar("cpus");
 }
 
-// The registry has what the agent has, before anybody is offered it.
+// The registry holds the agent's current resources before they are offered.
 
 TEST(NewestDescriptionTest, IsWhatTheRegistryAndFrameworksGet) {
   Harness master;
@@ -203,7 +203,7 @@ TEST(NewestDescriptionTest, IsWhatTheRegistryGetsOfOneThatReturns) {
             2);
 }
 
-// What equals nothing, not even itself.
+// NaN does not even equal itself.
 TEST(NewestDescriptionTest, IsWrittenOnce) {
   Harness master;
   TestAgent agent(master, "10.0.0.2");
@@ -216,8 +216,7 @@ TEST(NewestDescriptionTest, IsWrittenOnce) {
   EXPECT_TRUE(agent.Next(AgentMessage::kAgentRegistered));
 }
 
-// An agent that registers again is not taken for lost while the registry is
-// told.
+// An agent is not marked unreachable while its reregistration is being written.
 class ReturningTest : public ::testing::Test {
  protected:
   void Begin(MasterOptions options) {
@@ -297,7 +296,7 @@ TEST_F(ReturningTest, APermitThatIsGrantedMeanwhileIsNotUsed) {
   EXPECT_EQ(master_->registry().state().admitted().count(agent_->id()), 1);
 }
 
-TEST_F(ReturningTest, TheEndOfTheRecoveryIsNotItsEnd) {
+TEST_F(ReturningTest, RecoveryTimeoutDoesNotMarkItUnreachable) {
   Begin({});
   FailOver({.recovery_agent_removal_limit = 100});
   next_->Run(minutes(9));
@@ -320,7 +319,7 @@ TEST_F(ReturningTest, ItIsNotWithheldAnyMore) {
   EXPECT_EQ(Metric(*next_, "recovery_slaves_withheld"), 0);
 }
 
-TEST_F(ReturningTest, AfterAFailOverItsTimeStartsAgainIfItsLinkBreaks) {
+TEST_F(ReturningTest, AfterAFailoverItsTimeoutRestartsIfItsLinkBreaks) {
   Begin({});
   FailOver({.recovery_agent_removal_limit = 100});
   next_->Run(minutes(9));
@@ -335,7 +334,7 @@ TEST_F(ReturningTest, AfterAFailOverItsTimeStartsAgainIfItsLinkBreaks) {
   EXPECT_EQ(next_->registry().state().unreachable().count(agent_->id()), 1);
 }
 
-TEST_F(ReturningTest, ItsTimeStartsAgainIfItsLinkBreaks) {
+TEST_F(ReturningTest, ItsTimeoutRestartsIfItsLinkBreaks) {
   Begin({});
   agent_->Break();
   master_->Run(seconds(70));
@@ -351,8 +350,8 @@ TEST_F(ReturningTest, ItsTimeStartsAgainIfItsLinkBreaks) {
   EXPECT_EQ(master_->registry().state().unreachable().count(agent_->id()), 1);
 }
 
-// Whoever is being removed for another reason is not back.
-TEST_F(ReturningTest, WhoIsMarkedGoneMeanwhileIsNotBack) {
+// An agent that is being removed for another reason is not readmitted.
+TEST_F(ReturningTest, AgentMarkedGoneMeanwhileIsNotReadmitted) {
   Begin({});
   agent_->Break();
   framework_->Take();
@@ -368,7 +367,7 @@ TEST_F(ReturningTest, WhoIsMarkedGoneMeanwhileIsNotBack) {
   EXPECT_TRUE(agent_->Next(AgentMessage::kShutdownAgent));
 }
 
-// What an agent asks for again and again, until it hears that it is registered.
+// An agent repeats its request until it receives the answer.
 class RepeatedTest : public ::testing::Test {
  protected:
   RepeatedTest() {
@@ -406,7 +405,7 @@ TEST_F(RepeatedTest, IsDoneAgainWhenItSaysSomethingElse) {
   EXPECT_TRUE(master_.context().cluster.FindAgent("M1-S7")->total.empty());
 }
 
-TEST_F(RepeatedTest, IsASignOfLife) {
+TEST_F(RepeatedTest, CountsAsAPong) {
   master_.Run(seconds(70));  // Four of five pings are not answered.
   agent_.Reregister();
   master_.Run(seconds(70));
@@ -422,7 +421,7 @@ TEST_F(RepeatedTest, IsDoneAgainOverAnotherLink) {
   EXPECT_EQ(times_readmitted(), 2);
 }
 
-TEST_F(RepeatedTest, IsNotAnsweredByWhoMarksItGone) {
+TEST_F(RepeatedTest, IsNotAnsweredWhileTheAgentIsBeingMarkedGone) {
   master_.registry().Hold();
   const auto answer = master_.Ask(MarkGone("M1-S7"));
   agent_.Reregister();
@@ -433,9 +432,9 @@ TEST_F(RepeatedTest, IsNotAnsweredByWhoMarksItGone) {
   EXPECT_TRUE(agent_.Next(AgentMessage::kShutdownAgent));
 }
 
-// How many.
+// The limit on the number of agents.
 
-TEST(AgentLimitTest, CountsWhoIsKnownAndWhoIsBeingAdmitted) {
+TEST(AgentLimitTest, CountsAdmittedAgentsAndPendingAdmissions) {
   registry::RegistryState registry;
   registry::Operation operation;
   for (size_t i = 0; i < kMaxAgents - 2; ++i) {
@@ -447,9 +446,9 @@ TEST(AgentLimitTest, CountsWhoIsKnownAndWhoIsBeingAdmitted) {
   master.registry().Hold();
   TestAgent fresh(master, "10.0.1.1");
   fresh.Register("cpus:2");
-  TestAgent stranger(master, "10.0.1.2");
-  stranger.info = Info("M0-S0", "10.0.1.2");
-  stranger.Reregister();
+  TestAgent unknown(master, "10.0.1.2");
+  unknown.info = Info("M0-S0", "10.0.1.2");
+  unknown.Reregister();
 
   TestAgent refused(master, "10.0.1.3");
   refused.Register("cpus:2");
@@ -458,16 +457,16 @@ TEST(AgentLimitTest, CountsWhoIsKnownAndWhoIsBeingAdmitted) {
   TestAgent ignored(master, "10.0.1.4");
   ignored.info = Info("M0-S1", "10.0.1.4");
   ignored.Reregister();
-  // Those that are known or asked before have their places.
+  // Agents that are known, or that asked earlier, keep their slots.
   TestAgent known(master, "10.0.0.3");
   known.info = Info("M1-S0", "10.0.0.3");
   known.Reregister();
   fresh.Register("cpus:2");
-  stranger.Reregister();
+  unknown.Reregister();
   master.registry().Release();
   master.Run();
   EXPECT_TRUE(fresh.Next(AgentMessage::kAgentRegistered));
-  EXPECT_TRUE(stranger.Next(AgentMessage::kAgentReregistered));
+  EXPECT_TRUE(unknown.Next(AgentMessage::kAgentReregistered));
   EXPECT_TRUE(known.Next(AgentMessage::kAgentReregistered));
   EXPECT_EQ(master.registry().state().admitted().size(), kMaxAgents);
 
@@ -476,8 +475,8 @@ TEST(AgentLimitTest, CountsWhoIsKnownAndWhoIsBeingAdmitted) {
   EXPECT_TRUE(ignored.connected());
   AgentMessage unregister;
   *unregister.mutable_unregister_agent()->mutable_agent_id() =
-      stranger.info.id();
-  stranger.Send(unregister);
+      unknown.info.id();
+  unknown.Send(unregister);
   ignored.Reregister();
   EXPECT_TRUE(ignored.Next(AgentMessage::kAgentReregistered));
 }

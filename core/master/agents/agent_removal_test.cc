@@ -1,4 +1,5 @@
-// Agents that are given up: gone, too many at once, too fast, and forgotten.
+// The removal of agents: marking them gone, the recovery limit, rate limits and
+// pruning.
 
 #include <gtest/gtest.h>
 
@@ -53,7 +54,7 @@ class Workplace {
     agent.Register("cpus:1");
     framework.Subscribe();
     framework.Launch(framework.TakeOffers(), {"t"}, "cpus:1");
-    // Other agents are for others.
+    // Other agents are left to other frameworks.
     Call suppress;
     suppress.set_type(Call::SUPPRESS);
     framework.Send(suppress);
@@ -105,7 +106,7 @@ TEST_F(GoneTest, TheRegistryComesFirst) {
   EXPECT_EQ(Mark("nobody"), 404);
 }
 
-TEST_F(GoneTest, TheAgentIsToldToShutDown) {
+TEST_F(GoneTest, TheAgentIsShutDown) {
   Mark(id_);
   const auto shutdown = aware_.agent.Next(AgentMessage::kShutdownAgent);
   ASSERT_TRUE(shutdown);
@@ -113,7 +114,7 @@ TEST_F(GoneTest, TheAgentIsToldToShutDown) {
                                 "marked gone by an operator"));
 }
 
-TEST_F(GoneTest, ItIsRefusedForEver) {
+TEST_F(GoneTest, TheAgentIsRejectedForever) {
   Mark(id_);
   aware_.agent.Connect();
   aware_.agent.Reregister();
@@ -130,7 +131,7 @@ TEST_F(GoneTest, ItIsRefusedForEver) {
   EXPECT_EQ(next.Ask(MarkGone(id_))->response->status, 200);
 }
 
-TEST_F(GoneTest, FrameworksThatKnowNoPartitionsHearThatTasksAreLost) {
+TEST_F(GoneTest, NonPartitionAwareFrameworksReceiveTaskLost) {
   Workplace unaware(master_, "10.0.0.3", false);
   Mark(unaware.agent.id());
   EXPECT_EQ(unaware.framework.TakeUpdates().at(0).state(),
@@ -181,7 +182,7 @@ TEST_F(GoneTest, NotWhileItIsBeingMarkedUnreachable) {
   EXPECT_EQ(Mark(id_), 200);
 }
 
-TEST_F(GoneTest, NotWhoIsForgottenMeanwhile) {
+TEST_F(GoneTest, FailsIfTheAgentIsPrunedMeanwhile) {
   master_.Run(seconds(100));
   master_.Run(hours(24 * 14) - hours(1));
   ASSERT_EQ(registry().unreachable().count(id_), 1);
@@ -197,10 +198,10 @@ TEST_F(GoneTest, NotWhoIsForgottenMeanwhile) {
   EXPECT_TRUE(registry().gone().empty());
 }
 
-// What the registry does not try.
+// Writes that the registry does not attempt.
 
-// The registry keeps unreachable agents for so long; then nobody can say more
-// of their tasks, whose ids are free again.
+// When an unreachable agent is pruned, nothing more is known about its tasks,
+// and their ids are free again.
 TEST(Unreachable, TasksAreForgottenWithTheirAgent) {
   Harness master({.registry_gc_interval = minutes(1),
                   .registry_max_agent_age = minutes(10)});
@@ -215,7 +216,7 @@ TEST(Unreachable, TasksAreForgottenWithTheirAgent) {
   EXPECT_TRUE(tasks.empty());
 }
 
-class RefusedTest : public GoneTest {
+class RejectedWriteTest : public GoneTest {
  protected:
   void Refuse() {
     master_.registry().Refuse(absl::ResourceExhaustedError("too many wait"));
@@ -223,7 +224,7 @@ class RefusedTest : public GoneTest {
   void Accept() { master_.registry().Refuse(absl::OkStatus()); }
 };
 
-TEST_F(RefusedTest, WhoIsNotMarkedGoneIsAsBefore) {
+TEST_F(RejectedWriteTest, FailedMarkGoneLeavesTheAgentUnchanged) {
   Refuse();
   const auto answer = master_.Ask(MarkGone(id_));
   EXPECT_EQ(answer->response->status, 503);
@@ -234,7 +235,7 @@ TEST_F(RefusedTest, WhoIsNotMarkedGoneIsAsBefore) {
   EXPECT_EQ(Mark(id_), 200);
 }
 
-TEST_F(RefusedTest, WhoWaitedToBeUnreachableWaitsAgain) {
+TEST_F(RejectedWriteTest, RateLimitedAgentIsScheduledAgain) {
   // Its turn was given up when it was to be marked gone.
   Harness master({.agent_unreachable_rate_limit = RateLimit{1, minutes(10)}});
   Workplace first(master, "10.0.0.2", true);
@@ -250,7 +251,7 @@ TEST_F(RefusedTest, WhoWaitedToBeUnreachableWaitsAgain) {
   EXPECT_TRUE(admitted.empty());
 }
 
-TEST_F(RefusedTest, WhoIsSilentIsMarkedUnreachableLater) {
+TEST_F(RejectedWriteTest, SilentAgentIsMarkedUnreachableLater) {
   Refuse();
   master_.Run(seconds(100));
   EXPECT_TRUE(aware_.framework.TakeUpdates().empty());
@@ -262,7 +263,7 @@ TEST_F(RefusedTest, WhoIsSilentIsMarkedUnreachableLater) {
   EXPECT_EQ(registry().unreachable().count(id_), 1);
 }
 
-TEST_F(RefusedTest, WhoDoesNotComeBackIsMarkedUnreachableLater) {
+TEST_F(RejectedWriteTest, AgentThatDoesNotReregisterIsMarkedUnreachableLater) {
   Harness next({.recovery_agent_removal_limit = 100}, registry());
   next.registry().Refuse(absl::ResourceExhaustedError("too many wait"));
   next.Run(minutes(11));
@@ -273,7 +274,7 @@ TEST_F(RefusedTest, WhoDoesNotComeBackIsMarkedUnreachableLater) {
   EXPECT_EQ(next.registry().state().unreachable().count(id_), 1);
 }
 
-TEST_F(RefusedTest, WhoUnregistersIsThereUntilItIsSilent) {
+TEST_F(RejectedWriteTest, UnregisteringAgentStaysUntilItMissesPings) {
   AgentMessage message;
   *message.mutable_unregister_agent()->mutable_agent_id() =
       aware_.agent.info.id();
@@ -287,7 +288,7 @@ TEST_F(RefusedTest, WhoUnregistersIsThereUntilItIsSilent) {
   EXPECT_EQ(registry().unreachable().count(id_), 1);
 }
 
-TEST_F(RefusedTest, WhoRegistersTriesAgain) {
+TEST_F(RejectedWriteTest, RegisteringAgentCanRetry) {
   Refuse();
   TestAgent agent(master_, "10.0.0.3");
   agent.Register("cpus:1");
@@ -304,7 +305,7 @@ TEST_F(RefusedTest, WhoRegistersTriesAgain) {
   EXPECT_TRUE(aware_.agent.Next(AgentMessage::kAgentReregistered));
 }
 
-TEST_F(RefusedTest, WhoLeftUnheardIsUnreachableInTime) {
+TEST_F(RejectedWriteTest, AgentWithUndeliveredIdBecomesUnreachable) {
   master_.registry().Hold();
   TestAgent agent(master_, "10.0.0.3");
   agent.Register("cpus:1");
@@ -319,7 +320,7 @@ TEST_F(RefusedTest, WhoLeftUnheardIsUnreachableInTime) {
   EXPECT_TRUE(registry().admitted().empty());
 }
 
-// What the registry remembers.
+// Pruning the registry.
 
 TEST_F(GoneTest, OldEntriesAreForgotten) {
   Mark(id_);
@@ -350,7 +351,7 @@ TEST(RegistryGarbageTest, TheOldestAreForgottenWhenThereAreTooMany) {
   EXPECT_EQ(gone.count(agents[2]->id()) + gone.count(agents[3]->id()), 2);
 }
 
-// How many at once.
+// The recovery limit.
 
 class RecoveryLimitTest : public ::testing::Test {
  protected:
@@ -416,7 +417,7 @@ TEST_F(RecoveryLimitTest, MoreAreWaitedFor) {
   EXPECT_EQ(Metric(*master_, "recovery_slaves_withheld"), 0);
 }
 
-TEST_F(RecoveryLimitTest, AnOperatorKnowsBetter) {
+TEST_F(RecoveryLimitTest, AnOperatorCanMarkWithheldAgentsGone) {
   FailOver({});
   Live(minutes(11));
   EXPECT_EQ(Metric(*master_, "recovery_slaves_withheld"), 4);
@@ -433,7 +434,7 @@ TEST_F(RecoveryLimitTest, AsMesosHasIt) {
   EXPECT_EQ(Unreachable(), 4);
 }
 
-// Whoever has forgotten who it is has replaced what it was.
+// An agent that has lost its id replaces the agent that it was.
 
 TEST_F(RecoveryLimitTest, AnAgentThatRegistersAnewReplacesItsFormerSelf) {
   FailOver({});
@@ -466,7 +467,7 @@ TEST_F(RecoveryLimitTest, TheRegistryFollowsAnAgentToAnotherPort) {
             "10.0.0.2:6051");
 }
 
-// How fast.
+// Rate limits.
 
 class RateTest : public ::testing::Test {
  protected:
@@ -523,8 +524,8 @@ TEST_F(RateTest, AnAgentThatAnswersAfterAllIsNotUnreachable) {
   EXPECT_TRUE(answers.framework.TakeUpdates().empty());
 }
 
-// A limit for the loss of tasks does not keep anybody from hearing that an
-// agent is out of reach.
+// The rate limit on losing tasks does not delay the report that an agent is
+// unreachable.
 TEST_F(RateTest, RemovalIsNotUnreachability) {
   Begin({.agent_removal_rate_limit = RateLimit{1, minutes(10)}});
   std::vector<std::unique_ptr<Workplace>> aware, unaware;
@@ -546,7 +547,7 @@ TEST_F(RateTest, RemovalIsNotUnreachability) {
   EXPECT_EQ(Unreachable(), 6);
 }
 
-TEST_F(RateTest, WhoIsGoneDoesNotWait) {
+TEST_F(RateTest, MarkingGoneIsNotRateLimited) {
   Begin({.agent_unreachable_rate_limit = RateLimit{1, minutes(10)}});
   Workplace first(*master_, "10.0.0.2", true);
   Workplace second(*master_, "10.0.0.3", true);

@@ -2,14 +2,12 @@
 
 #include <glog/logging.h>
 
+#include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "core/master/agents/agent_connection.h"
 #include "core/master/auth/checks.h"
 #include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
-#include "core/master/state/limits.h"
 
 namespace quorate::master {
 namespace {
@@ -26,11 +24,16 @@ Agents::Agents(Context& context, Offers& offers, Tasks& tasks,
       offers_(offers),
       tasks_(tasks),
       frameworks_(frameworks),
-      removals_(context.clock(), context.options.agent_removal_rate_limit),
-      unreachables_(context.clock(),
-                    context.options.agent_unreachable_rate_limit) {
-  context_.metrics.AddGauge("master/recovery_slaves_withheld",
-                            [this] { return static_cast<double>(withheld_); });
+      links_(context, *this),
+      health_(context, *this),
+      recovery_(context, health_),
+      removal_(context, offers, tasks, links_, health_, recovery_),
+      admission_(context, links_),
+      registration_(context, offers, links_, health_, recovery_, removal_,
+                    admission_),
+      reregistration_(context, offers, tasks, frameworks, links_, health_,
+                      recovery_, removal_, admission_, registration_),
+      registry_gc_(context) {
   context_.metrics.AddCounter(
       kValidMessages, "Messages of executors that reached their framework.");
   context_.metrics.AddCounter(
@@ -45,33 +48,38 @@ Agents::~Agents() {
 }
 
 void Agents::Start() {
-  for (const auto& [id, agent] : context_.registry->state().admitted()) {
-    AddRecovered(agent, {});
-    expected_.insert(id);
-  }
-  inherited_ = expected_.size();
-  recovery_timer_ = context_.clock().RunAfter(
-      context_.options.agent_reregister_timeout, [this] { EndRecovery(); });
-  garbage_timer_ = context_.clock().RunAfter(
-      context_.options.registry_gc_interval, [this] { CollectGarbage(); });
+  recovery_.Start();
+  registry_gc_.Start();
+}
+
+void Agents::MarkGone(const std::string& id, OnMarked done) {
+  removal_.MarkGone(id, std::move(done));
+}
+
+void Agents::ShutDownForMaintenance(Agent& agent, absl::string_view reason) {
+  removal_.ShutDownForMaintenance(agent, reason);
 }
 
 void Agents::Accept(std::unique_ptr<wire::Link> link) {
-  if (unregistered_ >= kMaxUnregisteredLinks) {
-    LOG(WARNING) << "refusing a link from " << link->peer_address().ToString()
-                 << ": too many agents wait for registration";
-    return;
-  }
-  ++unregistered_;
-  const uint64_t id = ++last_connection_;
-  auto& connection = connections_[id];
-  connection = std::make_unique<Connection>(*this, id, std::move(link));
-  connection->Start();
+  links_.Accept(std::move(link));
 }
 
-// The agent is not told to shut down: a mistake in the ACLs must kill no task.
-bool Agents::IsAuthorized(Connection& connection,
-                          const mesos::v1::AgentInfo& info) {
+bool Agents::IsLeaving(const std::string& id) const {
+  return removal_.IsLeaving(id);
+}
+
+bool Agents::IsReregistering(const std::string& id) const {
+  return reregistration_.IsPending(id);
+}
+
+void Agents::MarkUnreachable(const std::string& id, const std::string& reason) {
+  CHECK(!IsReregistering(id)) << id;
+  removal_.MarkUnreachable(id, reason);
+}
+
+// The agent is not shut down: a mistake in the ACLs must not kill tasks.
+bool Agents::Authorize(AgentConnection& connection,
+                       const mesos::v1::AgentInfo& info) {
   const absl::Status allowed =
       AuthorizeAgent(context_, connection.principal(), info);
   if (allowed.ok()) return true;
@@ -81,16 +89,17 @@ bool Agents::IsAuthorized(Connection& connection,
   return false;
 }
 
-void Agents::OnMessage(Connection& connection, wire::AgentMessage message) {
+void Agents::OnMessage(AgentConnection& connection,
+                       wire::AgentMessage message) {
   switch (message.kind_case()) {
     case wire::AgentMessage::kRegisterAgent:
-      if (!IsAuthorized(connection, message.register_agent().agent_info()))
-        return;
-      return OnRegister(connection, message);
+      if (!Authorize(connection, message.register_agent().agent_info())) return;
+      return registration_.OnRegister(connection, message);
     case wire::AgentMessage::kReregisterAgent:
-      if (!IsAuthorized(connection, message.reregister_agent().agent_info()))
+      if (!Authorize(connection, message.reregister_agent().agent_info())) {
         return;
-      return OnReregister(connection, std::move(message));
+      }
+      return reregistration_.OnReregister(connection, std::move(message));
     default:
       break;
   }
@@ -102,13 +111,17 @@ void Agents::OnMessage(Connection& connection, wire::AgentMessage message) {
   OnRegisteredMessage(*agent, std::move(message));
 }
 
+bool Agents::OnRepeatedReregistration(AgentConnection& connection) {
+  return reregistration_.AnswerAgain(connection);
+}
+
 void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
   switch (message.kind_case()) {
     case wire::AgentMessage::kPong:
-      return OnPong(agent);
+      return health_.OnPong(agent);
     case wire::AgentMessage::kStatusUpdate:
       ++context_.metrics.AddCounter("master/messages_status_update");
-      // Nobody would ever acknowledge it.
+      // A framework that has ended would never acknowledge the update.
       if (const std::string& id =
               message.status_update().framework_id().value();
           context_.registry->state().HasEnded(id)) {
@@ -144,18 +157,12 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
   }
 }
 
-void Agents::OnPong(Agent& agent) {
-  agent.awaits_pong = false;
-  agent.missed_pings = 0;
-  CancelUnreachable(agent.id);
-}
-
 void Agents::OnExecutorExited(Agent& agent,
                               const wire::ExecutorExited& message) {
   const std::string& framework_id = message.framework_id().value();
   const std::string& executor_id = message.executor_id().value();
   auto executors = agent.executors.find(framework_id);
-  // The command executor of a task shows to nobody.
+  // The master does not track or report the command executor of a task.
   if (executors == agent.executors.end() ||
       executors->second.count(executor_id) == 0) {
     return;
@@ -170,66 +177,25 @@ void Agents::OnExecutorExited(Agent& agent,
 
 void Agents::OnUnregister(Agent& agent) {
   const bool is_down = agent.unavailability && agent.deactivated;
-  RemoveFromRegistry(agent.id,
-                     is_down ? Removal::kMachineDown : Removal::kUnregistered);
+  removal_.RemoveFromRegistry(agent.id,
+                              is_down ? AgentRemoval::Cause::kMachineDown
+                                      : AgentRemoval::Cause::kUnregistered);
 }
 
-void Agents::OnClosed(Connection& connection, const absl::Status& reason) {
+void Agents::OnClosed(AgentConnection& connection, const absl::Status& reason) {
   if (Agent* agent = connection.agent()) {
     LOG(WARNING) << "agent " << agent->id << " at " << agent->address.ToString()
                  << " is disconnected: " << reason;
     Disconnect(*agent);
   }
-  Drop(connection.id());
-}
-
-Agents::Connection* Agents::FindConnection(uint64_t id) {
-  auto it = connections_.find(id);
-  return it == connections_.end() ? nullptr : it->second.get();
-}
-
-void Agents::Drop(uint64_t id) {
-  auto node = connections_.extract(id);
-  if (node.empty()) return;
-  if (node.mapped()->agent_id().empty()) --unregistered_;
-  closed_.insert(std::move(node));
-  cleanup_timer_ = context_.clock().RunAfter(io::Duration::zero(),
-                                             [this] { closed_.clear(); });
+  links_.Drop(connection.id());
 }
 
 void Agents::Disconnect(Agent& agent) {
   context_.cluster.SetPeer(agent, nullptr);
   offers_.RescindAll(agent);
   tasks_.LoseUncheckpointed(agent);
-  AwaitLink(agent);
-}
-
-void Agents::AwaitLink(Agent& agent) {
-  agent.reregister_timer = context_.clock().RunAfter(
-      context_.options.agent_reregister_timeout,
-      [this, id = agent.id] { MarkUnreachable(id, "did not come back"); });
-}
-
-// A disconnected agent misses pings too. Whoever is to become unreachable, and
-// waits for its turn, may answer after all.
-void Agents::Ping(const std::string& id) {
-  Agent* agent = context_.cluster.FindAgent(id);
-  if (agent == nullptr) return;
-  if (agent->awaits_pong &&
-      ++agent->missed_pings >= context_.options.max_agent_ping_timeouts) {
-    MarkUnreachable(id, absl::StrCat("missed ", agent->missed_pings, " pings"));
-    agent = context_.cluster.FindAgent(id);
-    if (agent == nullptr || leaving_.count(id) > 0) return;
-  }
-  agent->awaits_pong = true;
-  agent->ping_timer =
-      context_.clock().RunAfter(context_.options.agent_ping_timeout,
-                                [this, id] { Ping(std::string(id)); });
-  if (!agent->connected()) return;
-  wire::AgentMessage message;
-  *message.mutable_ping()->mutable_term() = context_.term;
-  message.mutable_ping()->set_connected(true);
-  agent->peer->Send(message);
+  health_.AwaitLink(agent);
 }
 
 }  // namespace quorate::master

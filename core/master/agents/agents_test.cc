@@ -1,4 +1,5 @@
-// Agents: registered, lost, back again, and what frameworks hear of it.
+// The registration, loss and return of agents, and the events that frameworks
+// receive about them.
 
 #include <gtest/gtest.h>
 
@@ -41,7 +42,7 @@ TEST(RegistrationTest, TheRegistryComesFirst) {
   master.registry().Hold();
   TestAgent agent(master, "10.0.0.2");
   agent.Register("cpus:2");
-  // Impatient.
+  // The agent repeats its request.
   agent.Register("cpus:2");
   master.Run(seconds(1));
   EXPECT_TRUE(agent.Take().empty());
@@ -64,7 +65,8 @@ TEST(RegistrationTest, TheRegistryComesFirst) {
   EXPECT_EQ(message->agent_registered().agent_id().value(), "M1-S0");
 }
 
-// It would not hear a ping that came first, and the next one has to find it.
+// The agent would ignore a ping that preceded the answer, and must still be
+// registered at the next one.
 TEST(RegistrationTest, OneMissedPingMayBeOneTooMany) {
   Harness master({.max_agent_ping_timeouts = 1});
   TestAgent agent(master, "10.0.0.2");
@@ -76,7 +78,7 @@ TEST(RegistrationTest, OneMissedPingMayBeOneTooMany) {
   EXPECT_TRUE(messages[1].has_ping());
 }
 
-TEST(RegistrationTest, AnIdThatNobodyHeardOfIsForgotten) {
+TEST(RegistrationTest, AnUndeliveredIdIsRemoved) {
   Harness master;
   master.registry().Hold();
   TestAgent agent(master, "10.0.0.2");
@@ -101,7 +103,7 @@ TEST(RegistrationTest, TheNewestLinkIsAnswered) {
   EXPECT_EQ(master.registry().state().admitted().size(), 1);
 }
 
-TEST(RegistrationTest, WhoRegistersAnewReplacesTheFormerAgent) {
+TEST(RegistrationTest, NewAgentAtTheSameAddressReplacesTheFormerOne) {
   Harness master;
   TestAgent agent(master, "10.0.0.2");
   agent.Register("cpus:2");
@@ -123,7 +125,7 @@ TEST(RegistrationTest, WhoRegistersAnewReplacesTheFormerAgent) {
   EXPECT_EQ(events[2].type(), Event::OFFERS);
 }
 
-TEST(RegistrationTest, BadAgentsAreToldToShutDown) {
+TEST(RegistrationTest, InvalidAgentsAreShutDown) {
   Harness master;
   TestAgent agent(master, "10.0.0.2");
   agent.info.add_resources()->set_name("cpus");
@@ -136,7 +138,7 @@ TEST(RegistrationTest, BadAgentsAreToldToShutDown) {
   agent.Send(message);
   EXPECT_TRUE(agent.Next(AgentMessage::kShutdownAgent));
 
-  // Agents of another age are ignored.
+  // Agents of unsupported versions are ignored.
   message.mutable_register_agent()->mutable_agent_info()->clear_resources();
   message.mutable_register_agent()->set_version("0.28.0");
   agent.Send(message);
@@ -144,7 +146,7 @@ TEST(RegistrationTest, BadAgentsAreToldToShutDown) {
   EXPECT_TRUE(master.registry().state().admitted().empty());
 }
 
-TEST(RegistrationTest, StrangersAreNotListenedTo) {
+TEST(RegistrationTest, MessagesOfUnregisteredAgentsAreDropped) {
   Harness master;
   TestAgent agent(master, "10.0.0.2");
   agent.Connect();
@@ -223,7 +225,7 @@ TEST_F(AgentsTest, SilentAgentsBecomeUnreachable) {
   master_.registry().Hold();
   master_.Run(seconds(100));
   EXPECT_TRUE(framework_.TakeUpdates().empty())
-      << "nothing is told before the registry has it";
+      << "nothing is sent before the registry has it";
   master_.registry().Release();
   master_.Run();
   const std::vector<Event> events = framework_.Take();
@@ -278,7 +280,7 @@ TEST_F(AgentsTest, UnreachableAgentsComeBackWithoutTheirTasks) {
   EXPECT_EQ(framework().completed_tasks.size(), 1);
 }
 
-TEST_F(AgentsTest, FrameworksThatKnowNoPartitionsHearThatTasksAreLost) {
+TEST_F(AgentsTest, NonPartitionAwareFrameworksReceiveTaskLost) {
   master_.Run(seconds(100));
   EXPECT_EQ(framework_.TakeUpdates().at(0).state(), mesos::v1::TASK_LOST);
   agent_.Reregister();
@@ -303,9 +305,9 @@ TEST_F(AgentsTest, DisconnectedAgentsOffersAreRescinded) {
   EXPECT_FALSE(agent_.Next(AgentMessage::kReconcileTasks));
 }
 
-// They send again what it has missed. A framework that has nothing there does
-// not concern them.
-TEST_F(AgentsTest, HearThatTheirFrameworkIsBack) {
+// Agents resend the updates that the framework has missed. They are not
+// notified of a framework that has no tasks on them.
+TEST_F(AgentsTest, AreNotifiedWhenTheirFrameworkResubscribes) {
   TestFramework other(master_);
   other.info.set_name("other");
   other.Subscribe();
@@ -318,7 +320,7 @@ TEST_F(AgentsTest, HearThatTheirFrameworkIsBack) {
             framework_.id());
 }
 
-TEST_F(AgentsTest, OfTasksThatNobodyKnowsAnUpdateMayWaitToo) {
+TEST_F(AgentsTest, AgentWithAnUpdateOfAnUnknownTaskIsNotifiedToo) {
   TestAgent other(master_, "10.0.0.3");
   other.Register("cpus:2");
   framework_.Disconnect();
@@ -422,7 +424,7 @@ TEST_F(AgentsTest, ChangedResourcesGoIntoTheRegistry) {
   EXPECT_EQ(Resources::FromProto(offers[0].resources())->Scalar("cpus"), 3);
 }
 
-TEST_F(AgentsTest, WhatAnAgentHasIsAllocatedToNobody) {
+TEST_F(AgentsTest, AllocationMarksInAgentResourcesAreIgnored) {
   agent_.Break();
   const Resources total = *Resources::ParseText("cpus:4;mem:128");
   Resources marked = total;
@@ -469,7 +471,7 @@ TEST_F(AgentsTest, APortOfTwoTasksIsUsedUntilBothHaveEnded) {
 }
 
 TEST_F(AgentsTest, OneTaskIdOnTwoAgents) {
-  // As after a fail-over, when the framework could not know of the first.
+  // As after a failover, when the framework could not know of the first.
   TestAgent other(master_, "10.0.0.3");
   other.Register("cpus:2");
   other.listing = agent_.listing;
@@ -484,10 +486,10 @@ TEST_F(AgentsTest, OneTaskIdOnTwoAgents) {
   const std::string uuid =
       other.SendUpdate(framework_.id(), "t", mesos::v1::TASK_KILLED);
   EXPECT_TRUE(framework_.TakeUpdates().empty());
-  const auto heard = other.Next(AgentMessage::kStatusUpdateAcknowledgement);
-  ASSERT_TRUE(heard);
-  EXPECT_EQ(heard->status_update_acknowledgement().task_id().value(), "t");
-  EXPECT_EQ(heard->status_update_acknowledgement().uuid(), uuid);
+  const auto received = other.Next(AgentMessage::kStatusUpdateAcknowledgement);
+  ASSERT_TRUE(received);
+  EXPECT_EQ(received->status_update_acknowledgement().task_id().value(), "t");
+  EXPECT_EQ(received->status_update_acknowledgement().uuid(), uuid);
   EXPECT_FALSE(IsTerminal(framework().tasks.at("t").info.state()));
 }
 
@@ -497,14 +499,15 @@ TEST_F(AgentsTest, OfTwoTasksWithOneIdTheLaterCounts) {
   other.listing = agent_.listing;
   wire::AgentTask& listed = *other.listing.mutable_tasks(0);
   wire::Launch& launch = *listed.mutable_launch();
-  // An earlier one, whose end was acknowledged while no master could tell.
+  // An earlier task, whose end was acknowledged while no master could forward
+  // that.
   launch.set_epoch(launch.epoch() - 1);
   listed.set_state(mesos::v1::TASK_FAILED);
   other.Reregister();
   EXPECT_EQ(framework().tasks.at("t").agent_id(), agent_.id());
   EXPECT_FALSE(other.Next(AgentMessage::kKillTask));
 
-  // The later one has ended as well, and nobody knows that yet.
+  // The later task has ended as well, but that has not been reported yet.
   launch.set_epoch(launch.epoch() + 2);
   listed.set_state(mesos::v1::TASK_FINISHED);
   other.Reregister();
@@ -755,10 +758,10 @@ TEST_F(FailoverTest, AgentsThatDoNotComeBackAreUnreachable) {
 }
 
 TEST_F(FailoverTest, AgentsThatTheRegistryDoesNotKnowAreAdmitted) {
-  TestAgent stranger(master_, "10.0.0.7");
-  stranger.info = Info("M9-S9", "10.0.0.7");
-  stranger.Reregister();
-  EXPECT_TRUE(stranger.Next(AgentMessage::kAgentReregistered));
+  TestAgent unknown(master_, "10.0.0.7");
+  unknown.info = Info("M9-S9", "10.0.0.7");
+  unknown.Reregister();
+  EXPECT_TRUE(unknown.Next(AgentMessage::kAgentReregistered));
   EXPECT_EQ(master_.registry().state().admitted().count("M9-S9"), 1);
 }
 

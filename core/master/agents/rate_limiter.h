@@ -1,9 +1,9 @@
-// Lets so many of a kind through in a time, at even distances, in the order in
-// which they ask.
+// Grants permits at a limited rate: evenly spaced, and in the order in which
+// they were requested.
 //
 //   RateLimiter limiter(clock, RateLimit{1, minutes(10)});
 //   limiter.Acquire(agent_id, [&] { Remove(agent_id); });
-//   limiter.Cancel(agent_id);   // it is back
+//   limiter.Cancel(agent_id);   // The agent has come back.
 
 #ifndef QUORATE_CORE_MASTER_AGENTS_RATE_LIMITER_H_
 #define QUORATE_CORE_MASTER_AGENTS_RATE_LIMITER_H_
@@ -25,13 +25,14 @@ struct RateLimit {
 
 class RateLimiter {
  public:
-  // Without a limit everybody passes at once. `clock` outlives the limiter.
+  // Without a limit, every permit is granted at once. `clock` outlives the
+  // limiter.
   RateLimiter(io::Clock& clock, std::optional<RateLimit> limit);
 
-  // Calls `granted` when it is the turn of `id`, which does not wait yet: now,
-  // or from the event loop.
+  // Calls `granted` when it is the turn of `id`, either at once or from the
+  // event loop. `id` must not be waiting already.
   void Acquire(const std::string& id, std::function<void()> granted);
-  // It does not want to pass any more. False when it does not wait.
+  // Withdraws the request of `id`. Returns false if `id` is not waiting.
   bool Cancel(const std::string& id);
 
   size_t waiting() const { return queue_.size(); }
@@ -41,7 +42,7 @@ class RateLimiter {
 
   io::Clock& clock_;
   const io::Duration distance_;
-  io::Instant next_;  // Nobody passes before.
+  io::Instant next_;  // No permit is granted before this time.
   std::deque<std::pair<std::string, std::function<void()>>> queue_;
   io::Timer timer_;
 };

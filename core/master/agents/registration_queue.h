@@ -45,7 +45,8 @@ class RegistrationQueue {
   void RunTurn();
 
   io::Clock& clock_;
-  size_t new_links_ = 0;  // That have delivered no message yet.
+  // The number of links that have not delivered a message yet.
+  size_t new_links_ = 0;
   std::list<QueuedLink*> waiting_;
   size_t bytes_ = 0;
   io::Timer timer_;

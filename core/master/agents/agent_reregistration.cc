@@ -1,0 +1,235 @@
+#include "core/master/agents/agent_reregistration.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/master/operations/operations.h"
+#include "core/master/state/limits.h"
+#include "core/master/tasks/validation.h"
+#include "core/resources/operations.h"
+
+namespace quorate::master {
+
+AgentReregistration::AgentReregistration(Context& context, Offers& offers,
+                                         Tasks& tasks, Frameworks& frameworks,
+                                         AgentLinks& links, AgentHealth& health,
+                                         AgentRecovery& recovery,
+                                         AgentRemoval& removal,
+                                         AgentAdmission& admission,
+                                         const AgentRegistration& registration)
+    : context_(context),
+      offers_(offers),
+      tasks_(tasks),
+      frameworks_(frameworks),
+      links_(links),
+      health_(health),
+      recovery_(recovery),
+      removal_(removal),
+      admission_(admission),
+      registration_(registration) {}
+
+void AgentReregistration::OnReregister(AgentConnection& connection,
+                                       wire::AgentMessage message) {
+  ++context_.metrics.AddCounter("master/messages_reregister_slave");
+  const wire::ReregisterAgent& wanted = message.reregister_agent();
+  const std::string id = wanted.agent_info().id().value();
+  if (Reject(connection, wanted) || !connection.Claim(id)) return;
+  // The agent will retry, and by then the pending write has settled its state.
+  if (removal_.IsLeaving(id) || registration_.IsUndelivered(id)) return;
+  const bool pending = IsPending(id);
+  if (!pending && admission_.full() &&
+      context_.registry->state().admitted().count(id) == 0) {
+    // The agent will retry. A shutdown would kill its tasks.
+    LOG(WARNING) << "ignoring agent " << id << ": there are too many agents";
+    return;
+  }
+  pending_[id] = {connection.id(), connection.address(), std::move(message),
+                  connection.fingerprint()};
+  if (pending) return;
+  // The agent must not be marked unreachable while the write is pending.
+  health_.CancelUnreachable(id);
+  recovery_.StopExpecting(id);
+  Write(id);
+}
+
+bool AgentReregistration::AnswerAgain(AgentConnection& connection) {
+  Agent* agent = connection.agent();
+  if (agent == nullptr || removal_.IsLeaving(agent->id) ||
+      IsPending(agent->id)) {
+    return false;
+  }
+  ++context_.metrics.AddCounter("master/messages_reregister_slave");
+  health_.OnPong(*agent);  // The request shows that the agent is alive.
+  SendReregistered(*agent);
+  return true;
+}
+
+bool AgentReregistration::Reject(AgentConnection& connection,
+                                 const wire::ReregisterAgent& message) {
+  const mesos::v1::AgentInfo& info = message.agent_info();
+  const std::string& id = info.id().value();
+  absl::Status valid = ValidateId("Agent", id);
+  if (valid.ok()) valid = ValidateAgentResources(message);
+  if (valid.ok()) valid = admission_.AskListeners(info, connection.address());
+  if (!valid.ok()) {
+    connection.SendShutdown(valid.message());
+    return true;
+  }
+  if (context_.registry->state().gone().count(id) > 0 &&
+      !Mutated(Bug::kGoneReadmitted)) {
+    connection.SendShutdown(kMarkedGone);
+    return true;
+  }
+  if (!IsSupportedAgentVersion(message.version())) {
+    LOG(WARNING) << "ignoring agent " << id << " of version "
+                 << message.version();
+    return true;
+  }
+  // A shutdown would kill the agent's tasks because of a mistake in the flags.
+  if (valid = CheckAgentDomain(info, context_.options); !valid.ok()) {
+    LOG(WARNING) << "ignoring agent " << id << ": " << valid.message();
+    return true;
+  }
+  const Agent* agent = context_.cluster.FindAgent(id);
+  if (agent == nullptr) return false;
+  if (agent->info.hostname() == info.hostname() &&
+      agent->address.ip == connection.address().ip) {
+    return false;
+  }
+  connection.SendShutdown(
+      absl::StrCat("Agent ", id, " was registered as ", agent->info.hostname(),
+                   " at ", agent->address.ip, "; now it is ", info.hostname(),
+                   " at ", connection.address().ip));
+  return true;
+}
+
+void AgentReregistration::Write(const std::string& id) {
+  const RegistrationRequest& newest = pending_.at(id);
+  const Entry entry = RegistryEntryOf(newest, id);
+  const auto& admitted = context_.registry->state().admitted();
+  auto known = admitted.find(id);
+  const bool joins = known == admitted.end();
+  if (!joins && IsSameEntry(known->second, entry)) return OnReadmitted(id);
+  registry::Operation operation;
+  if (joins) {
+    *operation.mutable_mark_agent_reachable()->mutable_info() = entry.info();
+    operation.mutable_mark_agent_reachable()->set_address(entry.address());
+    admission_.ReserveSlot();
+  } else {
+    *operation.mutable_update_agent()->mutable_info() = entry.info();
+    operation.mutable_update_agent()->set_address(entry.address());
+  }
+  context_.registry->Apply(
+      std::move(operation),
+      [this, id, joins, entry](const absl::Status& outcome) {
+        if (joins) admission_.ReleaseSlot();
+        OnWritten(id, entry, outcome);
+      });
+}
+
+void AgentReregistration::OnWritten(const std::string& id, const Entry& written,
+                                    const absl::Status& outcome) {
+  const RegistrationRequest& newest = pending_.at(id);
+  if (!outcome.ok() && !Mutated(Bug::kGoneReadmitted)) {
+    // The agent will retry.
+    pending_.erase(id);
+    return removal_.AwaitReturn(id);
+  }
+  if (links_.Find(newest.connection) != nullptr &&
+      !IsSameEntry(RegistryEntryOf(newest, id), written)) {
+    return Write(id);
+  }
+  OnReadmitted(id);
+}
+
+void AgentReregistration::OnReadmitted(const std::string& id) {
+  const RegistrationRequest request = std::move(pending_.extract(id).mapped());
+  const wire::ReregisterAgent& message = request.message.reregister_agent();
+  AgentConnection* connection = links_.Find(request.connection);
+  // The checks are repeated, because the state may have changed meanwhile.
+  if (connection == nullptr || removal_.IsLeaving(id) ||
+      Reject(*connection, message)) {
+    return removal_.AwaitReturn(id);
+  }
+  Agent* agent = context_.cluster.FindAgent(id);
+  const bool is_new = agent == nullptr;
+  const bool is_first = is_new || agent->peer != connection;
+  if (is_new) {
+    agent = &admission_.Add(message.agent_info(), TotalResourcesOf(message),
+                            *connection);
+    recovery_.Forget(id);
+  } else {
+    links_.Attach(*agent, *connection);
+    context_.cluster.SetAddress(*agent, connection->address());
+    Refresh(*agent, message, is_first);
+  }
+  Readmit(*agent, message, is_first);
+  if (is_new) health_.Ping(id);
+  connection->set_completed(request.fingerprint);
+}
+
+void AgentReregistration::Refresh(Agent& agent,
+                                  const wire::ReregisterAgent& message,
+                                  bool is_first) {
+  agent.info = message.agent_info();
+  Resources total = TotalResourcesOf(message);
+  // A repetition may predate the operations that were sent on its link.
+  if (is_first ? total == agent.total
+               : WithoutOperations(total) == WithoutOperations(agent.total)) {
+    return;
+  }
+  offers_.RescindAll(agent);
+  offers_.Forget(agent);
+  context_.cluster.SetTotal(agent, std::move(total));
+}
+
+void AgentReregistration::Readmit(Agent& agent,
+                                  const wire::ReregisterAgent& message,
+                                  bool is_first) {
+  ++context_.metrics.AddCounter("master/slave_reregistrations");
+  agent.reregistered_time = context_.clock().WallNow();
+  CopyVersionAndCapabilities(message, agent);
+  context_.cluster.NoteChange(agent);
+  LOG(INFO) << "agent " << agent.id << " at " << agent.address.ToString()
+            << " (" << agent.info.hostname() << ") is registered again with "
+            << message.tasks_size() << " tasks";
+  SendReregistered(agent);
+  RecoverFrameworks(agent, message);
+  tasks_.OnReregistered(agent, message);
+  if (is_first) context_.operations->OnRegistered(agent, message);
+  admission_.NotifyRegistered(agent);
+  // The agent may run more than was known when its offers were made.
+  if (!agent.total.Contains(agent.used + agent.offered)) {
+    offers_.RescindAll(agent);
+  }
+  offers_.Poke();
+}
+
+void AgentReregistration::RecoverFrameworks(
+    Agent& agent, const wire::ReregisterAgent& message) {
+  for (const mesos::v1::FrameworkInfo& info : message.frameworks()) {
+    const std::string& id = info.id().value();
+    if (!ValidateId("Framework", id).ok()) continue;
+    if (context_.cluster.FindFramework(id) != nullptr) continue;
+    if (context_.registry->state().HasEnded(id) &&
+        !Mutated(Bug::kEndedRecovered)) {
+      frameworks_.ShutDownOn(agent, id);
+    } else if (context_.cluster.frameworks().size() < kMaxFrameworks) {
+      frameworks_.Recover(info);
+    }
+  }
+}
+
+void AgentReregistration::SendReregistered(Agent& agent) {
+  wire::AgentMessage message;
+  wire::AgentReregistered& registered = *message.mutable_agent_reregistered();
+  registered.mutable_agent_id()->set_value(agent.id);
+  *registered.mutable_term() = context_.term;
+  registered.set_ping_timeout_ns(admission_.PingTimeoutNs());
+  agent.peer->Send(message);
+}
+
+}  // namespace quorate::master
