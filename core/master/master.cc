@@ -49,8 +49,8 @@ namespace {
 
 using mesos::v1::MasterInfo;
 
-// The bytes of an IPv4 address as they lie in memory in network order.
-// InvalidArgument when it is none.
+// Returns an IPv4 address as an integer whose bytes in memory are in network
+// order, or InvalidArgument if `ip` is not an IPv4 address.
 absl::StatusOr<uint32_t> NetworkOrder(const std::string& ip) {
   uint32_t value = 0;
   int parts = 0;
@@ -101,9 +101,9 @@ MasterOptions Completed(MasterOptions options) {
 
 }  // namespace
 
-// What a master knows of the cluster and does with it. A master that stands
-// down, and stays, gets a new one: it has another id then, and knows nothing
-// but what the registry holds.
+// The state of the cluster and the components that act on it. A master that
+// loses leadership and becomes a standby creates them anew: it then has another
+// id, and knows only what the registry holds.
 struct MasterComponents {
   MasterComponents(io::Environment& environment, const MasterOptions& options,
                    uint32_t ip, Leadership& leadership, LeaderProxy* proxy,
@@ -266,12 +266,12 @@ class Master::Core final : public Leadership::Listener {
 
   // Empty in normal operation, where a report is not worth its cost.
   ProblemLog::Problems Problems() {
-    const LeadershipState& standing = leadership_.standing();
+    const LeadershipState& leadership_state = leadership_.standing();
     const bool follows =
-        standing.leader &&
+        leadership_state.leader &&
         leadership_.log().progress().state == log::LogStatus::State::kFollowing;
     if (leads() || follows) return {};
-    return MakeQuorumReport(leadership_.log().status(), standing,
+    return MakeQuorumReport(leadership_.log().status(), leadership_state,
                             components_->context.info)
         .problems;
   }
@@ -280,7 +280,7 @@ class Master::Core final : public Leadership::Listener {
     if (peer.purpose == wire::Purpose::kLog) {
       return leadership_.log().MyHandshake();
     }
-    // Agents are not wanted before this master leads: they try the next.
+    // Only the leader accepts agents. They try the next master.
     if (peer.purpose == wire::Purpose::kAgent && !leads()) {
       return absl::UnavailableError("this master does not lead");
     }
@@ -317,13 +317,14 @@ class Master::Core final : public Leadership::Listener {
     components_->maintenance.Start();
     components_->agents.Start();
     components_->ui.OnLeading();
-    // Last: it begins to make offers.
+    // This comes last, because it starts the offers.
     components_->roles.Start();
   }
 
-  // What it had in hand may be in the middle of something now.
+  // The old components may be on the call stack, so they are replaced in the
+  // next turn of the event loop.
   void OnStandby() override {
-    new_components_ =
+    recreate_timer_ =
         environment_.clock().RunAfter(io::Duration::zero(), [this] {
           CreateComponents();
           leadership_.Contend(components_->context.info);
@@ -345,17 +346,17 @@ class Master::Core final : public Leadership::Listener {
   }
 
   void OnLeaderKnown() override {
-    const LeadershipState& standing = leadership_.standing();
+    const LeadershipState& leadership_state = leadership_.standing();
     election::LeaderAnnouncement announcement;
-    if (standing.leader) {
-      ExitUnlessSameRegion(*standing.leader);
-      *announcement.mutable_leader() = *standing.leader;
-      auto leader = AddressOf(*standing.leader);
+    if (leadership_state.leader) {
+      ExitUnlessSameRegion(*leadership_state.leader);
+      *announcement.mutable_leader() = *leadership_state.leader;
+      auto leader = AddressOf(*leadership_state.leader);
       if (leader.ok()) proxy_.OnLeader(*leader);
-      if (standing.leader->id() == standing.log_leader_id &&
-          standing.log_leader_epoch > 0) {
+      if (leadership_state.leader->id() == leadership_state.log_leader_id &&
+          leadership_state.log_leader_epoch > 0) {
         announcement.set_generation(leadership_.Generation());
-        announcement.set_epoch(standing.log_leader_epoch);
+        announcement.set_epoch(leadership_state.log_leader_epoch);
       }
     }
     announcer_.Announce(announcement);
@@ -373,7 +374,7 @@ class Master::Core final : public Leadership::Listener {
   std::unique_ptr<MasterComponents> components_;
   http::Server server_;
   std::unique_ptr<wire::Port> port_;
-  io::Timer new_components_;
+  io::Timer recreate_timer_;
   std::optional<ProblemLog> problem_log_;
 };
 

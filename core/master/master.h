@@ -30,11 +30,12 @@ class Master {
  public:
   // Counts and facts for tests and for the simulator's checkers.
   struct View {
-    bool elected = false;  // leads and has finished recovery
+    // True if this master leads and has finished recovery.
+    bool elected = false;
     uint64_t epoch = 0;
     std::string id;
-    std::string election_problem;  // as in Standing
-    // Agent id -> registered and connected.
+    std::string election_problem;  // See LeadershipState.
+    // Maps the id of each registered agent to whether it is connected.
     std::map<std::string, bool> agents;
   };
 
@@ -42,22 +43,25 @@ class Master {
   Master(io::Environment& environment, MasterOptions options);
   ~Master();
 
-  // Opens the port and begins to contend. An error is for the operator.
+  // Opens the port and begins to contend for leadership. The message of an
+  // error is meant for the operator.
   absl::Status Start();
 
   View view() const;
-  // The view's first facts, for little.
+  // Cheap accessors for `elected`, `epoch` and `id`; view() also builds the map
+  // of all agents.
   bool leads() const;
   uint64_t epoch() const;
   const std::string& id() const;
-  // What this master knows, and the registry as far as it has folded it.
+  // The in-memory state of this master, and the registry as far as this master
+  // has applied the log.
   const Cluster& cluster() const;
   const registry::RegistryState& registry() const;
-  // What waits in this master, each with its limit.
+  // The size and the limit of each queue in this master.
   std::vector<QueueSize> queues() const;
 
-  // Ends the process when the master's books do not agree with each other:
-  // resources held twice, tasks without an agent. For simulations.
+  // Ends the process if the master's accounting is inconsistent, for example if
+  // resources are held twice or a task has no agent. Simulations call this.
   void CheckInvariants() const;
 
  private:

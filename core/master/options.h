@@ -33,9 +33,9 @@ struct Bundle;
 
 namespace quorate::master {
 
-// What a leading master does that may not lead any more.
+// What a master does when it loses leadership.
 enum class LostLeadership {
-  kExit,  // With io::kExitLostLeadership; its supervisor starts it again.
+  kExit,  // Exit with io::kExitLostLeadership, to be restarted by a supervisor.
   kStandby,
 };
 
@@ -43,33 +43,36 @@ struct MasterOptions {
   io::Endpoint bind;       // --ip, --port
   io::Endpoint advertise;  // --advertise_ip, --advertise_port; default bind
   std::string hostname;    // --hostname; default the advertised ip
-  std::string work_dir;    // log and registry live below
-  // The masters, with this one, elect a leader among themselves; a leader is
-  // also announced in ZooKeeper, if that is given.
+  std::string work_dir;    // Holds the replicated log and the registry.
+  // All masters, including this one. They elect a leader among themselves,
+  // which is also announced in ZooKeeper if `zk` is set.
   std::vector<io::Endpoint> masters;
-  // Without `masters`: ZooKeeper elects. Without both: standalone, quorum 1.
+  // If `masters` is empty, ZooKeeper elects the leader. If this is unset too,
+  // the master is standalone with a quorum of 1.
   std::optional<election::ZooKeeperUrl> zk;
   io::Duration zk_session_timeout = std::chrono::seconds(10);
   int quorum = 1;
   LostLeadership on_lost_leadership = LostLeadership::kExit;
   bool log_auto_initialize = true;
-  // Whether a master that does not lead passes requests on to the leader, and
-  // does not redirect them.
+  // Whether a master that does not lead forwards requests to the leader instead
+  // of redirecting them.
   bool proxy_to_leader = false;
-  std::string cluster;  // a name for people
+  std::string cluster;  // The display name of the cluster.
 
   io::Duration registry_fetch_timeout = std::chrono::minutes(1);
   io::Duration registry_store_timeout = std::chrono::seconds(20);
   io::Duration agent_ping_timeout = std::chrono::seconds(15);
   int max_agent_ping_timeouts = 5;
   io::Duration agent_reregister_timeout = std::chrono::minutes(10);
-  // In percent of the agents that a new leader finds in the registry.
+  // A percentage of the agents that a new leader finds in the registry.
   double recovery_agent_removal_limit = 50;
-  // Of agents whose tasks a framework takes for lost when they are unreachable,
-  // and of all.
+  // Both limit the rate at which agents are marked unreachable. The first
+  // applies only if a framework would receive TASK_LOST, the second to all
+  // agents.
   std::optional<RateLimit> agent_removal_rate_limit;
   std::optional<RateLimit> agent_unreachable_rate_limit;
-  // Of agents that are unreachable or gone.
+  // These control when unreachable and gone agents are pruned from the
+  // registry.
   io::Duration registry_gc_interval = std::chrono::minutes(15);
   io::Duration registry_max_agent_age = std::chrono::hours(24 * 14);
   size_t registry_max_agent_count = 102400;
@@ -78,24 +81,25 @@ struct MasterOptions {
   size_t max_completed_frameworks = 50;
   size_t max_completed_tasks_per_framework = 1000;
   bool root_submissions = true;
-  // Of roles, as long as the registry has none.
+  // The weights of roles, used as long as the registry has none.
   std::map<std::string, double> weights;
 
-  // Name -> value as given or by default, in Mesos' text forms, for /flags.
+  // The given or default value of each flag, in Mesos' text form, for /flags.
   std::map<std::string, std::string> flags;
-  std::string log_file;  // served as /master/log; empty: none
+  std::string log_file;  // Served as /master/log, unless it is empty.
 
-  // As in log::LogOptions; also with agents.
+  // The protocol versions, as in log::LogOptions. They also apply to agents.
   wire::Versions protocol;
-  // Of the replicated log; outlives the master; may be null.
+  // Observes the replicated log. It outlives the master and may be null.
   log::LogObserver* log_observer = nullptr;
-  // Of the registry; the same.
+  // Observes the registry. It outlives the master and may be null.
   registry::RegistryObserver* registry_observer = nullptr;
-  // What the log sets aside on disk, as in log::LogOptions; 0: its default.
+  // The disk space that the log preallocates, as in log::LogOptions. Zero
+  // selects the log's defaults.
   uint64_t log_segment_bytes = 0;
   uint64_t log_reserve_bytes = 0;
 
-  // As election::MasterLocation::names, for `masters`.
+  // The host names of `masters`, as in election::MasterLocation::names.
   std::vector<election::NamedMaster> master_names;
   // A file of host names, one on each line, which is read again periodically.
   // Only those agents are offered. Empty: all agents are.

@@ -86,7 +86,7 @@ constexpr RouteRule kRouteRules[] = {
     {"GET", "/weights", kReadOnly, Call::GET_WEIGHTS},
     {"GET", "/quota", kReadOnly, Call::GET_QUOTA},
     {"*", "/flags", kReadOnly, Call::GET_FLAGS},
-    // The registry is not filtered, so it is for those who may read the log.
+    // The registry is not filtered, so it requires permission to read the log.
     {"*", "/registrar(1)/registry", kReadOnly, Call::READ_FILE},
     {"*", "/files/browse", kReadOnly, Call::LIST_FILES},
     {"*", "/files/read", kReadOnly, Call::READ_FILE},

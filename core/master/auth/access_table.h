@@ -1,4 +1,4 @@
-// The one table of who may use each route and each call of the master.
+// The one table of the access rules for each route and call of the master.
 
 #ifndef QUORATE_CORE_MASTER_AUTH_ACCESS_TABLE_H_
 #define QUORATE_CORE_MASTER_AUTH_ACCESS_TABLE_H_

@@ -23,11 +23,6 @@ bool IsOpen(const Context& context) {
           !context.security->audit().has_file());
 }
 
-Principal PrincipalOf(const FrameworkInfo& framework) {
-  if (framework.principal().empty()) return std::nullopt;
-  return framework.principal();
-}
-
 // Launches and registrations are frequent, so those that are allowed are
 // recorded only in an audit log that has its own file.
 absl::Status Decide(auth::Security& security, const Principal& principal,

@@ -80,7 +80,7 @@ Gate::Refusal CheckSubscribe(Context& context, const Request& request,
                 .object = absl::StrCat(info.name(), " ", info.id().value()),
                 .changes = true};
   AddRoles(info, &intent.needs);
-  // A framework without a principal may gain one, but not just anybody's.
+  // A framework without a principal may gain one, but not an arbitrary one.
   const Framework* known = context.cluster.FindFramework(info.id().value());
   if (known != nullptr && known->info.principal() != info.principal()) {
     AddRoles(known->info, &intent.needs);

@@ -136,7 +136,7 @@ Intent IntentOf(const CallRule& rule, const Call& call,
     const Agent* known = cluster.FindAgent(agent->value());
     intent = IntentOf(operation, known);
     intent.object = absl::StrCat(agent->value(), " ", intent.object);
-    // Only the leader knows who created a volume, and it refuses an unknown
+    // Only the leader knows the creator of a volume, and it refuses an unknown
     // agent.
     if (known == nullptr && call.type() == Call::DESTROY_VOLUMES) {
       intent.needs.clear();

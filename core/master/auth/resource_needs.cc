@@ -18,12 +18,6 @@ using Principal = std::optional<std::string>;
 using Protos = google::protobuf::RepeatedPtrField<Resource>;
 using Reservation = Resource::ReservationInfo;
 
-template <typename Message>
-Principal PrincipalOf(const Message& message) {
-  if (message.principal().empty()) return std::nullopt;
-  return message.principal();
-}
-
 // The stack of reservations, from either format. Validation refuses a resource
 // whose two formats disagree.
 std::vector<Reservation> StackOf(const Resource& resource) {

@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_MASTER_AUTH_RESOURCE_NEEDS_H_
 #define QUORATE_CORE_MASTER_AUTH_RESOURCE_NEEDS_H_
 
+#include <optional>
 #include <string>
 
 #include "core/api/mesos.pb.h"
@@ -12,6 +13,13 @@
 namespace quorate::master {
 
 struct Agent;
+
+// Returns the `principal` field of a message, or nothing if it is empty.
+template <typename Message>
+std::optional<std::string> PrincipalOf(const Message& message) {
+  if (message.principal().empty()) return std::nullopt;
+  return message.principal();
+}
 
 // For RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME and SHRINK_VOLUME; other
 // operations need nothing. `agent` is null if it is unknown.

@@ -55,7 +55,7 @@ class RegistryFirstTest : public ::testing::Test {
     master_.registry().Release();
     master_.Run();
   }
-  // Of a subscription whose answer has come later.
+  // Reads the delayed answer to a subscription.
   std::string IdOf(TestFramework& framework) {
     for (const Event& event : framework.Take()) {
       if (event.has_subscribed()) {
@@ -65,7 +65,7 @@ class RegistryFirstTest : public ::testing::Test {
     return "";
   }
 
-  // Of this framework, to be made what `info` says.
+  // Returns a call that updates this framework to `info`.
   std::shared_ptr<Answer> AskUpdate(const TestFramework& framework,
                                     const FrameworkInfo& info) {
     Call call;
@@ -106,7 +106,7 @@ TEST_F(RegistryFirstTest, SubscribedIsAnsweredWhenItIsDurable) {
   EXPECT_EQ(registry().frameworks().at("M1-0000").info().name(), "test");
 }
 
-TEST_F(RegistryFirstTest, WhoWasNotToldItsIdIsNotKept) {
+TEST_F(RegistryFirstTest, FrameworkWithUndeliveredIdIsNotKept) {
   master_.registry().Hold();
   TestFramework framework(master_);
   framework.info.set_failover_timeout(1e6);
@@ -115,11 +115,11 @@ TEST_F(RegistryFirstTest, WhoWasNotToldItsIdIsNotKept) {
   Release();
   EXPECT_TRUE(registry().frameworks().empty());
   EXPECT_TRUE(master_.context().cluster.frameworks().empty());
-  // Or as many attempts as one likes would push out those that have ended.
+  // Otherwise repeated attempts would push out the frameworks that have ended.
   EXPECT_TRUE(registry().ended_frameworks().empty());
 }
 
-TEST_F(RegistryFirstTest, AnIdThatNobodyWasToldMayBeGuessed) {
+TEST_F(RegistryFirstTest, AnUndeliveredIdMayBeGuessed) {
   master_.registry().Hold();
   TestFramework framework(master_);
   framework.Subscribe();
@@ -199,7 +199,7 @@ TEST_F(RegistryFirstTest, ItsTimeIsNotOverWhileItWaitsForTheRegistry) {
   EXPECT_TRUE(registry().HasEnded("M1-0000"));
 }
 
-TEST_F(RegistryFirstTest, AnEndIsToldWhenItIsDurable) {
+TEST_F(RegistryFirstTest, AnEndIsReportedOnlyWhenItIsDurable) {
   TestFramework framework(master_);
   framework.Subscribe();
   framework.Take();
@@ -208,7 +208,7 @@ TEST_F(RegistryFirstTest, AnEndIsToldWhenItIsDurable) {
   auto again = master_.Ask(TearDownById(framework.id()));
   EXPECT_FALSE(answer->response || again->response);
   EXPECT_FALSE(framework.closed());
-  // Comes too late, and is not told so before that is certain.
+  // This call is too late, but is not rejected until the end is durable.
   TestFramework successor(master_);
   successor.info = framework.info;
   successor.Subscribe();
@@ -281,7 +281,7 @@ TEST_F(RegistryFirstTest, OfAnUpdateAndASubscriptionTheLastCounts) {
 }
 
 // -----------------------------------------------------------------------------
-// What the registry does not try
+// Writes that the registry does not attempt
 
 TEST_F(RegistryFirstTest, WhatWasNotTriedMayBeTriedAgain) {
   TestFramework framework(master_);
@@ -310,7 +310,7 @@ TEST_F(RegistryFirstTest, WhatWasNotTriedMayBeTriedAgain) {
   EXPECT_TRUE(registry().HasEnded(framework.id()));
 }
 
-TEST_F(RegistryFirstTest, WhoseSubscriptionWasNotTriedHasItsTimeAgain) {
+TEST_F(RegistryFirstTest, UnwrittenSubscriptionRestartsTheFailoverTimeout) {
   TestFramework framework(master_);
   framework.info.set_failover_timeout(10);
   framework.Subscribe();
@@ -341,8 +341,8 @@ TEST_F(RegistryFirstTest, AnEndThatWasNotTriedIsTriedAgain) {
   EXPECT_EQ(Find("M1-0000"), nullptr);
 }
 
-// It is as one whose leader has changed.
-TEST_F(RegistryFirstTest, WhoCouldNotBeForgottenEndsInTime) {
+// The framework is treated as after a master failover.
+TEST_F(RegistryFirstTest, FrameworkThatCouldNotBeDeletedTimesOut) {
   master_.registry().Hold();
   TestFramework framework(master_);
   framework.Subscribe();
@@ -357,7 +357,7 @@ TEST_F(RegistryFirstTest, WhoCouldNotBeForgottenEndsInTime) {
 }
 
 // -----------------------------------------------------------------------------
-// What it is not asked to hold
+// Limits on what is written to the registry
 
 TEST_F(RegistryFirstTest, AllDescriptionsTogetherAreBounded) {
   const size_t bytes = kMaxInfoBytes - 1000;
@@ -380,7 +380,8 @@ TEST_F(RegistryFirstTest, AllDescriptionsTogetherAreBounded) {
       << refused[0].error().message();
   Release();
   EXPECT_EQ(registry().frameworks().size(), kMaxFrameworkBytes / bytes);
-  // Who is known may come back, also with something else, but not with more.
+  // A known framework may subscribe again with another FrameworkInfo, but not
+  // with a larger one.
   TestFramework& first = *frameworks[0];
   first.info.set_name(std::string(bytes, 'y'));
   first.Subscribe();
@@ -398,7 +399,7 @@ TEST_F(RegistryFirstTest, AllDescriptionsTogetherAreBounded) {
   EXPECT_EQ(subscribe().at(0).type(), Event::SUBSCRIBED);
 }
 
-// Also what somebody says who is gone before the answer.
+// This includes the write of a framework that disconnects before the answer.
 TEST_F(RegistryFirstTest, WhatTheRegistryHasTakenCounts) {
   std::vector<std::unique_ptr<TestFramework>> frameworks;
   for (size_t i = 0; i < kMaxFrameworkBytes / kMaxInfoBytes + 10; ++i) {
@@ -420,7 +421,7 @@ TEST_F(RegistryFirstTest, WhatTheRegistryHasTakenCounts) {
   EXPECT_LE(bytes, kMaxFrameworkBytes);
 }
 
-TEST_F(RegistryFirstTest, LittleIsKeptOfWhoHasEnded) {
+TEST_F(RegistryFirstTest, EndedFrameworksKeepOnlyEssentialFields) {
   TestFramework framework(master_);
   framework.info.set_name(std::string(1000, 'n'));
   for (int i = 0; i < 200; ++i) framework.info.mutable_user()->append("é");
@@ -435,7 +436,7 @@ TEST_F(RegistryFirstTest, LittleIsKeptOfWhoHasEnded) {
   EXPECT_EQ(kept.user(), framework.info.user().substr(0, 254));
 }
 
-TEST_F(RegistryFirstTest, WhatAnAgentTellsOfAFrameworkIsBounded) {
+TEST_F(RegistryFirstTest, FrameworkInfoReportedByAnAgentIsBounded) {
   TestAgent agent(master_, "10.0.0.2");
   agent.info.mutable_id()->set_value("A");
   FrameworkInfo& info = *agent.listing.add_frameworks();
@@ -453,7 +454,7 @@ TEST_F(RegistryFirstTest, WhatAnAgentTellsOfAFrameworkIsBounded) {
   EXPECT_LT(registry().ended_frameworks().at(0).ByteSizeLong(), 1000);
 }
 
-TEST_F(RegistryFirstTest, AmountsThatAreNoneAreRefused) {
+TEST_F(RegistryFirstTest, InvalidAmountsAreRejected) {
   const auto subscribe = [this](double cpus) {
     TestFramework framework(master_);
     auto& minimum = *(*framework.info.mutable_offer_filters())["*"]
@@ -486,8 +487,7 @@ TEST_F(RegistryFirstTest, AmountsThatAreNoneAreRefused) {
   EXPECT_TRUE(absl::StrContains(subscribe(0.5), "SUBSCRIBED"));
 }
 
-// A comparison that says "another" for the same for ever must not make the
-// leader write for ever.
+// A value that never equals itself must not make the leader write forever.
 TEST_F(RegistryFirstTest, ASubscriptionIsWrittenOnce) {
   TestFramework framework(master_);
   auto& filters = *framework.info.mutable_offer_filters();
@@ -514,8 +514,8 @@ TEST_F(RegistryFirstTest, WhatWasJustWrittenIsNotComparedAgain) {
   EXPECT_EQ(master_.registry().asked(), 1);
 }
 
-// What the registry could not hold is refused, and does not cost the leader
-// its life.
+// A FrameworkInfo that the registry could not hold is rejected, and does not
+// make the leader exit.
 TEST_F(RegistryFirstTest, HugeDescriptionsAreRefused) {
   TestFramework framework(master_);
   framework.info.set_name(std::string(kMaxInfoBytes, 'x'));
@@ -649,13 +649,12 @@ TEST_F(NextLeaderTest, AnEndedFrameworkStaysEnded) {
   EXPECT_EQ(Find(), nullptr);
 }
 
-// The leader died while it was about to forget a framework that nobody was told
-// of.
-TEST_F(NextLeaderTest, WhoWasToBeForgottenEndsInTime) {
+// The leader died while it was deleting a framework whose id was never sent.
+TEST_F(NextLeaderTest, FrameworkThatWasToBeDeletedTimesOut) {
   master_.registry().Hold();
-  TestFramework unheard(master_);
-  unheard.Subscribe();
-  unheard.Disconnect();
+  TestFramework disconnected(master_);
+  disconnected.Subscribe();
+  disconnected.Disconnect();
   master_.registry().Answer(1);
   master_.Run();
   master_.registry().Lose();
@@ -672,12 +671,12 @@ TEST_F(NextLeaderTest, MoreAreRefusedThanListed) {
     framework.Subscribe();
     framework.Disconnect();
   }
-  // Not counted: nobody was told their ids.
+  // These do not count, because their ids were never sent.
   for (int i = 0; i < 3; ++i) {
-    TestFramework unheard(master_);
+    TestFramework disconnected(master_);
     master_.registry().Hold();
-    unheard.Subscribe();
-    unheard.Disconnect();
+    disconnected.Subscribe();
+    disconnected.Disconnect();
     master_.registry().Release();
     master_.Run();
   }

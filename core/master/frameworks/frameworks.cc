@@ -45,8 +45,8 @@ absl::Status ValidateMinimums(const FrameworkInfo& info) {
   return absl::OkStatus();
 }
 
-// Of a framework that subscribes or changes. One that agents tell of may have
-// roles with longer names.
+// Validates a SUBSCRIBE or UPDATE_FRAMEWORK call. A framework that an agent
+// reports is not checked here, and may have longer role names.
 template <typename SubscribeOrUpdate>
 absl::Status ValidateNew(const SubscribeOrUpdate& call, bool root_submissions) {
   const FrameworkInfo& info = call.framework_info();
@@ -66,7 +66,7 @@ absl::Status ValidateNew(const SubscribeOrUpdate& call, bool root_submissions) {
                    " bytes; at most ", kMaxRoleBytes, " are allowed"));
 }
 
-// Not half a character at its end.
+// Truncates `text` to kMaxEndedTextBytes without splitting a UTF-8 character.
 std::string Shortened(absl::string_view text) {
   if (text.size() <= kMaxEndedTextBytes) return std::string(text);
   size_t end = kMaxEndedTextBytes;
@@ -77,7 +77,7 @@ std::string Shortened(absl::string_view text) {
   return std::string(text.substr(0, end));
 }
 
-// Who it is and whose.
+// Returns only the fields that identify the framework and its owner.
 FrameworkInfo EssenceOf(const FrameworkInfo& info) {
   FrameworkInfo essence;
   *essence.mutable_id() = info.id();
@@ -117,8 +117,8 @@ void Frameworks::Start() {
   }
 }
 
-// Whoever runs the framework needs time to notice that there is a new leader,
-// also if it has asked for none.
+// A scheduler needs time to notice that there is a new leader, even if its
+// failover timeout is zero.
 io::Duration Frameworks::RecoveryTimeout(const FrameworkInfo& info) const {
   return std::max(FailoverTimeout(info),
                   context_.options.agent_reregister_timeout);
@@ -161,7 +161,7 @@ void Frameworks::Subscribe(const Call::Subscribe& call,
   }
   info.mutable_id()->set_value(id);
   if (Framework* known = context_.cluster.FindFramework(id)) {
-    // Tasks run with these.
+    // These cannot change, because running tasks depend on them.
     info.set_user(known->info.user());
     info.set_checkpoint(known->info.checkpoint());
     known->failover_timer.Cancel();
@@ -192,14 +192,14 @@ bool Frameworks::InRegistry(const FrameworkInfo& info) const {
   const auto& frameworks = context_.registry->state().frameworks();
   auto known = frameworks.find(id);
   if (known == frameworks.end() || writes_.count(id) > 0) return false;
-  // Bytes, as these are equal to themselves: NaN is not.
+  // Compare the bytes, because a NaN field would differ from itself.
   const auto bytes = [](const FrameworkInfo& info) {
     return api::SerializeBody(api::MediaType::kProtobuf, info);
   };
   return bytes(known->second.info()) == bytes(info);
 }
 
-// As far as the registry allows now.
+// Advances the waiting subscription as far as the registry allows now.
 void Frameworks::Proceed(const std::string& id) {
   auto it = waiting_.find(id);
   if (it == waiting_.end() || it->second.writing || ending_.count(id) > 0 ||
@@ -217,7 +217,7 @@ void Frameworks::Proceed(const std::string& id) {
     return Accept(Take(it));
   }
   it->second.writing = true;
-  it->second.told = true;
+  it->second.is_current = true;
   Write(info,
         [this, id](const absl::Status& outcome) { OnWritten(id, outcome); });
 }
@@ -226,11 +226,11 @@ void Frameworks::OnWritten(const std::string& id, const absl::Status& outcome) {
   auto it = waiting_.find(id);
   Waiting& waiting = it->second;
   waiting.writing = false;
-  const bool told = std::exchange(waiting.told, false);
+  const bool is_current = std::exchange(waiting.is_current, false);
   if (!RegistryWriter::IsDurable(outcome)) return PutOff(Take(it), outcome);
-  // Without a look at what the registry holds now: it was told, and if it did
-  // not hold that it would be told for ever.
-  if (outcome.ok() && told && !waiting.left && ending_.count(id) == 0) {
+  // Do not compare with the registry again: if it did not store exactly what
+  // was written, the write would be repeated forever.
+  if (outcome.ok() && is_current && !waiting.left && ending_.count(id) == 0) {
     return Accept(Take(it));
   }
   Proceed(id);
@@ -261,7 +261,8 @@ void Frameworks::Accept(Waiting waiting) {
   offers_.Poke();
 }
 
-// Not an ERROR, which ends frameworks: this one may subscribe again.
+// Closes the stream without an ERROR event, which would end the framework: it
+// may subscribe again.
 void Frameworks::PutOff(Waiting waiting, const absl::Status& reason) {
   const std::string& id = waiting.call.framework_info().id().value();
   LOG(WARNING) << "framework " << id
@@ -273,7 +274,7 @@ void Frameworks::PutOff(Waiting waiting, const absl::Status& reason) {
   }
 }
 
-// It has gone before it could be told anything.
+// The framework disconnected before its subscription could be answered.
 void Frameworks::GiveUp(const Waiting& waiting) {
   const FrameworkInfo& info = waiting.call.framework_info();
   Framework* known = context_.cluster.FindFramework(info.id().value());
@@ -286,7 +287,8 @@ void Frameworks::GiveUp(const Waiting& waiting) {
   AwaitReturn(*known);
 }
 
-// What a subscription has changed there stays so, also if it was not accepted.
+// A FrameworkInfo that a subscription has written to the registry takes effect
+// even if the subscription was not accepted.
 void Frameworks::FollowRegistry(Framework& framework) {
   const auto& frameworks = context_.registry->state().frameworks();
   auto held = frameworks.find(framework.id);
@@ -295,7 +297,8 @@ void Frameworks::FollowRegistry(Framework& framework) {
   offers_.RescindForeign(framework);
 }
 
-// Not as one that has ended: those are remembered in place of others.
+// Deletes the framework instead of recording it as ended, which would push
+// another out of the bounded list of ended frameworks.
 void Frameworks::Forget(const FrameworkInfo& info) {
   const std::string id = info.id().value();
   forgetting_.insert(id);
@@ -306,7 +309,7 @@ void Frameworks::Forget(const FrameworkInfo& info) {
         forgetting_.erase(id);
         if (!RegistryWriter::IsDurable(outcome) &&
             context_.cluster.FindFramework(id) == nullptr) {
-          // It ends as it would under the next leader.
+          // The framework will time out, as it would under the next leader.
           Framework& kept = Add(info, context_.clock().WallNow());
           kept.recovered = true;
           AwaitReturn(kept);
@@ -343,7 +346,8 @@ absl::Status Frameworks::Check(const Call::Subscribe& call) const {
           kMaxFrameworks) {
     return absl::ResourceExhaustedError("There are too many frameworks");
   }
-  // It may gain one, so that authentication can be switched on.
+  // A framework may gain a principal, so that authentication can be switched
+  // on.
   if (known != nullptr && !known->info.principal().empty() &&
       known->info.principal() != info.principal()) {
     return absl::InvalidArgumentError(
@@ -352,7 +356,7 @@ absl::Status Frameworks::Check(const Call::Subscribe& call) const {
   return CheckRoom(info);
 }
 
-// One that does not grow may always come back.
+// A framework whose FrameworkInfo does not grow may always subscribe again.
 absl::Status Frameworks::CheckRoom(const FrameworkInfo& info) const {
   const Framework* known = context_.cluster.FindFramework(info.id().value());
   const size_t before = known == nullptr ? 0 : known->info.ByteSizeLong();
@@ -391,18 +395,18 @@ void Frameworks::FailOver(Framework& framework, const FrameworkInfo& info) {
     framework.subscriber->Close("Framework failed over");
     context_.cluster.SetSubscriber(framework, nullptr);
   }
-  // Of the connection before this one.
+  // The offers and filters belonged to the previous connection.
   offers_.DiscardAll(framework);
   offers_.Forget(framework);
   SetInfo(framework, info);
   framework.recovered = false;
   framework.reregistered_time = context_.clock().WallNow();
-  TellAgentsOfReturn(framework);
+  NotifyAgentsOfReturn(framework);
 }
 
-// Otherwise what it has missed would come when it is repeated anyway: in ten
-// minutes, perhaps.
-void Frameworks::TellAgentsOfReturn(Framework& framework) {
+// Makes the agents resend their unacknowledged updates now. Their next regular
+// retry may be ten minutes away.
+void Frameworks::NotifyAgentsOfReturn(Framework& framework) {
   wire::AgentMessage message;
   wire::FrameworkReturned& returned = *message.mutable_framework_returned();
   *returned.mutable_term() = context_.term;
@@ -430,7 +434,7 @@ void Frameworks::OnDisconnected(const std::string& framework_id) {
   AwaitReturn(*framework);
 }
 
-// Unless it is connected.
+// Starts the failover timeout, unless the framework is connected.
 void Frameworks::AwaitReturn(Framework& framework) {
   if (framework.connected()) return;
   AwaitReturn(framework, framework.recovered ? RecoveryTimeout(framework.info)
@@ -438,7 +442,7 @@ void Frameworks::AwaitReturn(Framework& framework) {
 }
 
 void Frameworks::AwaitReturn(Framework& framework, io::Duration timeout) {
-  // It is back already.
+  // A new subscription is already waiting for the registry.
   if (waiting_.count(framework.id) > 0) return;
   framework.failover_timer = context_.clock().RunAfter(
       timeout, [this, id = framework.id] { OnTimeout(id); });
@@ -503,7 +507,7 @@ void Frameworks::Change(Framework& framework,
 }
 
 // -----------------------------------------------------------------------------
-// The end
+// Removal
 
 void Frameworks::Remove(const Framework& framework, OnDone done) {
   auto [it, first] = ending_.try_emplace(framework.id);
@@ -558,8 +562,8 @@ void Frameworks::Complete(Framework& framework) {
                                      context_.options.max_completed_frameworks);
 }
 
-void Frameworks::Recover(const FrameworkInfo& told) {
-  FrameworkInfo info = told;
+void Frameworks::Recover(const FrameworkInfo& reported) {
+  FrameworkInfo info = reported;
   info.DiscardUnknownFields();
   absl::Status valid = ValidateFrameworkInfo(info, {}, true);
   if (valid.ok()) valid = CheckRoom(info);
@@ -570,10 +574,10 @@ void Frameworks::Recover(const FrameworkInfo& told) {
         << "; keeping only id, name, user, principal, checkpoint and "
            "failover_timeout: "
         << valid.message();
-    info = EssenceOf(told);
-    info.set_checkpoint(told.checkpoint());
-    if (FailoverTimeout(told) > io::Duration::zero()) {
-      info.set_failover_timeout(told.failover_timeout());
+    info = EssenceOf(reported);
+    info.set_checkpoint(reported.checkpoint());
+    if (FailoverTimeout(reported) > io::Duration::zero()) {
+      info.set_failover_timeout(reported.failover_timeout());
     }
   }
   LOG(INFO) << "framework " << info.id().value() << " ('"
@@ -592,10 +596,10 @@ void Frameworks::CheckInvariants() const {
   for (const auto& [id, waiting] : waiting_) {
     bytes += waiting.call.framework_info().ByteSizeLong();
     CHECK(!waiting.writing || writes_.count(id) > 0) << id;
-    CHECK(waiting.writing || !waiting.told) << id;
+    CHECK(waiting.writing || !waiting.is_current) << id;
   }
   CHECK_GE(bytes_, bytes);
-  // Otherwise also of updates.
+  // While writes are pending, `bytes_` also includes UPDATE_FRAMEWORK calls.
   if (writes_.empty()) CHECK_EQ(bytes_, bytes);
 }
 

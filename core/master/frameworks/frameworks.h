@@ -1,9 +1,10 @@
-// The life of frameworks: subscribed, disconnected, failed over, removed.
+// The lifecycle of frameworks: subscription, disconnection, failover and
+// removal.
 //
-// The registry comes first: a framework hears that it is subscribed, and its
-// executors are shut down, only when a quorum of masters has that on disk. So
-// a new leader knows every framework before any of its agents has come back,
-// and one that has ended stays so.
+// The registry is written first: a framework receives SUBSCRIBED, and its
+// executors are shut down, only when a quorum of masters has the change on
+// disk. A new leader therefore knows every framework before any agent has
+// reregistered, and a framework that has ended stays ended.
 
 #ifndef QUORATE_CORE_MASTER_FRAMEWORKS_FRAMEWORKS_H_
 #define QUORATE_CORE_MASTER_FRAMEWORKS_FRAMEWORKS_H_
@@ -30,9 +31,9 @@ class Frameworks {
  public:
   Frameworks(Context& context, Offers& offers, Tasks& tasks);
 
-  // The master leads: the frameworks of the registry have their
-  // failover_timeout, and not less than --agent_reregister_timeout, to come
-  // back.
+  // Call this when the master begins to lead. Each framework in the registry
+  // then has its failover_timeout, but at least --agent_reregister_timeout, to
+  // subscribe again.
   void Start();
 
   // A stream on which the framework wants its events.
@@ -41,45 +42,49 @@ class Frameworks {
     std::string stream_id;
     std::unique_ptr<http::Stream> stream;
   };
-  // Answers with SUBSCRIBED, or with ERROR and the end of the stream. Whoever
-  // subscribes last with an id has the framework.
+  // Answers with SUBSCRIBED, or with ERROR and the end of the stream. Of
+  // several subscriptions with one id, the last replaces the others.
   void Subscribe(const mesos::v1::scheduler::Call::Subscribe& call,
                  Subscription subscription);
 
-  // Unavailable: the registry could not take it, nothing has changed.
+  // Unavailable means that the registry did not accept the write, and that
+  // nothing has changed.
   using OnDone = std::function<void(const absl::Status&)>;
 
-  // InvalidArgument for what may not be changed, or is invalid;
-  // ResourceExhausted for what is too large; FailedPrecondition when the
-  // framework is about to end; Unavailable.
+  // `done` gets InvalidArgument if the call is invalid or changes an immutable
+  // field, ResourceExhausted if the FrameworkInfo is too large,
+  // FailedPrecondition if the framework is about to end, or Unavailable.
   void Update(Framework& framework,
               const mesos::v1::scheduler::Call::UpdateFramework& call,
               OnDone done);
 
-  // Shuts down its executors on all agents and remembers it as completed, or is
-  // Unavailable. May be asked for again meanwhile.
+  // Shuts down the framework's executors on all agents and records it as
+  // completed, or fails with Unavailable. It may be called again while the
+  // removal is pending.
   void Remove(const Framework& framework, OnDone done);
 
-  // An agent runs tasks of a framework that is not known, not even to the
-  // registry: one of an older release has let it in. It has as long to
-  // subscribe as those of Start. Of what would be refused from a framework
-  // only the essence is kept.
+  // Adds a framework that an agent has reported and the registry does not know,
+  // because a master of an older release admitted it. It has as long to
+  // subscribe as the frameworks of Start. If `info` is invalid or too large,
+  // only its essential fields are kept.
   void Recover(const mesos::v1::FrameworkInfo& info);
 
-  // Tells an agent to end what it runs of a framework.
+  // Orders an agent to shut down everything that it runs for a framework.
   void ShutDownOn(Agent& agent, const std::string& framework_id);
 
   void CheckInvariants() const;
 
  private:
-  // A subscription that the registry has yet to hold.
+  // A subscription that waits for the registry.
   struct Waiting {
-    mesos::v1::scheduler::Call::Subscribe call;  // Its framework has an id.
+    // Its FrameworkInfo always has an id.
+    mesos::v1::scheduler::Call::Subscribe call;
     Subscription subscription;
-    bool is_new = false;   // Nobody has heard of the id.
-    bool writing = false;  // The registry is being told of this framework,
-    bool told = false;     // and that it is exactly what this call says.
-    bool left = false;     // The framework has gone meanwhile.
+    bool is_new = false;   // The id was generated, and has not been sent yet.
+    bool writing = false;  // A write for this framework is pending.
+    bool is_current =
+        false;          // The pending write holds this call's FrameworkInfo.
+    bool left = false;  // The framework has disconnected meanwhile.
   };
   using WaitingById = std::map<std::string, Waiting>;
 
@@ -103,12 +108,12 @@ class Frameworks {
   void Change(Framework& framework,
               const mesos::v1::scheduler::Call::UpdateFramework& call);
   void FailOver(Framework& framework, const mesos::v1::FrameworkInfo& info);
-  void TellAgentsOfReturn(Framework& framework);
+  void NotifyAgentsOfReturn(Framework& framework);
   void OnDisconnected(const std::string& framework_id);
   void AwaitReturn(Framework& framework);
   void AwaitReturn(Framework& framework, io::Duration timeout);
   void OnTimeout(const std::string& id);
-  // After a change of leaders.
+  // The failover timeout that applies after a master failover.
   io::Duration RecoveryTimeout(const mesos::v1::FrameworkInfo& info) const;
   void OnEnded(const std::string& id, const absl::Status& outcome);
   void Complete(Framework& framework);
@@ -118,14 +123,15 @@ class Frameworks {
   Tasks& tasks_;
   uint64_t next_framework_ = 0;
   WaitingById waiting_;  // By framework id.
-  // How often the registry is being told of a framework.
+  // The number of pending writes of each framework's FrameworkInfo.
   std::map<std::string, int> writes_;
-  // What the registry is about to have as ended, and who waits for that.
+  // The frameworks whose end is being written, and the callbacks that wait for
+  // it.
   std::map<std::string, std::vector<OnDone>> ending_;
-  // What it is about to know no more.
+  // The frameworks that are being deleted from the registry.
   std::set<std::string> forgetting_;
-  // Of the descriptions of all frameworks that have not ended, and of those
-  // that the registry has yet to hold: kMaxFrameworkBytes.
+  // The total size of the FrameworkInfos of all frameworks that have not ended,
+  // and of those that wait for the registry. kMaxFrameworkBytes bounds it.
   size_t bytes_ = 0;
 };
 

@@ -20,10 +20,10 @@ class Response;
 
 namespace quorate::master {
 
-// The refusal of a request with another method.
+// Returns an error response unless the method is POST.
 std::optional<http::Response> RequirePost(const http::Request& request);
 
-// Fills `call`, or says how to refuse the request.
+// Parses the body into `call`, or returns the error response.
 std::optional<http::Response> ParseCall(const http::Request& request,
                                         google::protobuf::Message* call);
 

@@ -43,9 +43,10 @@ bool IsFromUi(const Request& request) {
 }  // namespace
 
 struct Endpoints::Parts {
-  Parts(Context& context, const LeadershipState& standing, Dispatch& dispatch)
+  Parts(Context& context, const LeadershipState& leadership_state,
+        Dispatch& dispatch)
       : process(context, dispatch),
-        state(context, standing, dispatch),
+        state(context, leadership_state, dispatch),
         framework_metrics(context) {}
 
   ProcessRoutes process;
@@ -53,12 +54,12 @@ struct Endpoints::Parts {
   FrameworkMetrics framework_metrics;
 };
 
-Endpoints::Endpoints(Context& context, const LeadershipState& standing,
+Endpoints::Endpoints(Context& context, const LeadershipState& leadership_state,
                      QuorumView quorum, LeaderProxy* proxy,
                      SchedulerApi& scheduler_api, OperatorApi& operator_api,
                      files::Files& files)
     : context_(context),
-      standing_(standing),
+      leadership_state_(leadership_state),
       quorum_(std::move(quorum)),
       proxy_(proxy),
       scheduler_api_(scheduler_api),
@@ -67,7 +68,7 @@ Endpoints::Endpoints(Context& context, const LeadershipState& standing,
   AddLeadership();
   AddFiles(files);
   AddOperatorRoutes(context, operator_api, *this);
-  parts_ = std::make_unique<Parts>(context, standing, *this);
+  parts_ = std::make_unique<Parts>(context, leadership_state, *this);
   scheduler_api.SetFrameworkMetrics(&parts_->framework_metrics);
 }
 
@@ -176,10 +177,10 @@ void Endpoints::Serve(const RouteInfo& route, const Handler& handler,
     }
   }
   if (route.scope == Scope::kLocal ||
-      standing_.phase == LeadershipState::Phase::kLeading) {
+      leadership_state_.phase == LeadershipState::Phase::kLeading) {
     return handler(std::move(request), std::move(responder));
   }
-  if (standing_.phase == LeadershipState::Phase::kRecovering) {
+  if (leadership_state_.phase == LeadershipState::Phase::kRecovering) {
     return responder.Send(
         Response::Text(503, "Master has not finished recovery"));
   }
@@ -188,12 +189,13 @@ void Endpoints::Serve(const RouteInfo& route, const Handler& handler,
 
 // A follower may find its own previous incarnation announced as the leader.
 const mesos::v1::MasterInfo* Endpoints::Leader() const {
-  if (!standing_.leader) return nullptr;
-  if (standing_.phase == LeadershipState::Phase::kFollowing) {
-    const absl::StatusOr<io::Endpoint> leader = AddressOf(*standing_.leader);
+  if (!leadership_state_.leader) return nullptr;
+  if (leadership_state_.phase == LeadershipState::Phase::kFollowing) {
+    const absl::StatusOr<io::Endpoint> leader =
+        AddressOf(*leadership_state_.leader);
     if (leader.ok() && *leader == context_.options.advertise) return nullptr;
   }
-  return &*standing_.leader;
+  return &*leadership_state_.leader;
 }
 
 void Endpoints::Elsewhere(Request request, Responder responder) const {

@@ -15,8 +15,8 @@
 #include "core/master/http/operator_api.h"
 #include "core/master/http/proxy.h"
 #include "core/master/http/scheduler_api.h"
-#include "core/master/leadership/quorum_report.h"
 #include "core/master/leadership/leadership_state.h"
+#include "core/master/leadership/quorum_report.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
@@ -26,8 +26,8 @@ class Endpoints final : public Dispatch {
   using QuorumView = std::function<QuorumReport()>;
 
   // Without `proxy`, which may be null, requests for the leader are redirected.
-  Endpoints(Context& context, const LeadershipState& standing, QuorumView quorum,
-            LeaderProxy* proxy, SchedulerApi& scheduler_api,
+  Endpoints(Context& context, const LeadershipState& leadership_state,
+            QuorumView quorum, LeaderProxy* proxy, SchedulerApi& scheduler_api,
             OperatorApi& operator_api, files::Files& files);
   ~Endpoints() override;
 
@@ -69,7 +69,7 @@ class Endpoints final : public Dispatch {
   http::Response Help(const http::Request& request) const;
 
   Context& context_;
-  const LeadershipState& standing_;
+  const LeadershipState& leadership_state_;
   const QuorumView quorum_;
   LeaderProxy* const proxy_;
   LeaderProxy* ui_proxy_ = nullptr;

@@ -8,6 +8,7 @@
 #include "core/api/media.h"
 #include "core/json/value.h"
 #include "core/master/testing/harness.h"
+#include "core/master/testing/requests.h"
 #include "core/resources/attributes.h"
 
 namespace quorate::master {
@@ -15,12 +16,9 @@ namespace {
 
 using std::chrono::seconds;
 using testing::Harness;
+using testing::Outcome;
 using testing::TestAgent;
 using testing::TestFramework;
-
-std::string AnswerTo(const http::Response& response) {
-  return absl::StrCat(response.status, " ", response.body);
-}
 
 MasterOptions Options() {
   MasterOptions options;
@@ -32,7 +30,7 @@ MasterOptions Options() {
 class EndpointsTest : public ::testing::Test {
  protected:
   std::string Call(const std::string& body) {
-    return AnswerTo(master_.Post("/api/v1", body));
+    return Outcome(master_.Post("/api/v1", body));
   }
   std::string CallType(const std::string& type) {
     return Call(absl::StrCat(R"({"type":")", type, R"("})"));
@@ -74,11 +72,11 @@ TEST_F(EndpointsTest, FollowersRedirect) {
   }
 }
 
-// What a master that was started again may hear of its former life.
+// A restarted master may see its previous incarnation announced as the leader.
 TEST_F(EndpointsTest, FollowersDoNotSendToThemselves) {
   master_.standing().phase = LeadershipState::Phase::kFollowing;
   for (const char* path : {"/state", "/master/slaves", "/redirect"}) {
-    EXPECT_EQ(AnswerTo(master_.Get(path)), "503 No leader elected") << path;
+    EXPECT_EQ(Outcome(master_.Get(path)), "503 No leader elected") << path;
   }
 }
 
@@ -89,21 +87,21 @@ TEST_F(EndpointsTest, FollowersAnswerForThemselves) {
                            "/master/health", "/files/debug"}) {
     EXPECT_EQ(master_.Get(path).status, 200) << path;
   }
-  EXPECT_EQ(AnswerTo(master_.Get("/state")), "503 No leader elected");
-  EXPECT_EQ(AnswerTo(master_.Get("/redirect")), "503 No leader elected");
+  EXPECT_EQ(Outcome(master_.Get("/state")), "503 No leader elected");
+  EXPECT_EQ(Outcome(master_.Get("/redirect")), "503 No leader elected");
 }
 
-TEST_F(EndpointsTest, ARecoveringLeaderAsksForPatience) {
+TEST_F(EndpointsTest, ARecoveringLeaderIsUnavailable) {
   master_.standing().phase = LeadershipState::Phase::kRecovering;
-  EXPECT_EQ(AnswerTo(master_.Get("/state")),
+  EXPECT_EQ(Outcome(master_.Get("/state")),
             "503 Master has not finished recovery");
-  EXPECT_EQ(AnswerTo(master_.Post("/api/v1/scheduler", "")),
+  EXPECT_EQ(Outcome(master_.Post("/api/v1/scheduler", "")),
             "503 Master has not finished recovery");
   EXPECT_EQ(master_.Get("/health").status, 200);
 }
 
 // Load balancers and scripts look at the status alone.
-TEST_F(EndpointsTest, QuorumTellsWhetherTheClusterServes) {
+TEST_F(EndpointsTest, QuorumReportsWhetherTheClusterServes) {
   for (const char* path : {"/quorum", "/master/quorum"}) {
     EXPECT_EQ(master_.Get(path).status, 200);
     EXPECT_EQ(Json(path)["status"].AsString(), "healthy");
@@ -120,10 +118,10 @@ TEST_F(EndpointsTest, QuorumTellsWhetherTheClusterServes) {
 // Views.
 
 TEST_F(EndpointsTest, SmallViews) {
-  EXPECT_EQ(AnswerTo(master_.Get("/health")), "200 ");
+  EXPECT_EQ(Outcome(master_.Get("/health")), "200 ");
   EXPECT_FALSE(master_.Get("/health").headers.Has("Content-Type"));
-  EXPECT_EQ(AnswerTo(master_.Get("/nothing")), "404 404 Not Found.");
-  EXPECT_EQ(AnswerTo(master_.Get("/redirect/x")), "404 404 Not Found.");
+  EXPECT_EQ(Outcome(master_.Get("/nothing")), "404 404 Not Found.");
+  EXPECT_EQ(Outcome(master_.Get("/redirect/x")), "404 404 Not Found.");
   EXPECT_EQ(master_.Get("/flags").body,
             R"({"flags":{"port":"5050","quorum":"2"}})");
   EXPECT_EQ(Json("/version")["version"].AsString(), "1.12.0");
@@ -315,7 +313,7 @@ TEST_F(RunningTaskTest, MetricsOfFrameworksRolesAndEnds) {
 }
 
 TEST_F(EndpointsTest, TheLoggingLevelIsRaisedForATime) {
-  EXPECT_EQ(AnswerTo(master_.Get("/logging/toggle")), "200 0\n");
+  EXPECT_EQ(Outcome(master_.Get("/logging/toggle")), "200 0\n");
   for (const char* query :
        {"level=1", "duration=1secs", "level=-1&duration=1secs",
         "level=1&duration=1", "level=1&duration=999weeks",
@@ -347,13 +345,13 @@ TEST_F(EndpointsTest, HelpListsRoutesAndCalls) {
 }
 
 TEST_F(RunningTaskTest, Teardown) {
-  EXPECT_EQ(AnswerTo(master_.Get("/teardown")),
+  EXPECT_EQ(Outcome(master_.Get("/teardown")),
             "405 405 Method Not Allowed. Expecting one of { 'POST' }, but "
             "received 'GET'.");
-  EXPECT_EQ(AnswerTo(master_.Post("/teardown", "frameworkId=nope", {})),
+  EXPECT_EQ(Outcome(master_.Post("/teardown", "frameworkId=nope", {})),
             "400 No framework found with specified ID");
   EXPECT_EQ(master_.Post("/teardown", "", {}).status, 400);
-  EXPECT_EQ(AnswerTo(master_.Post("/teardown", "frameworkId=M1-0000", {})),
+  EXPECT_EQ(Outcome(master_.Post("/teardown", "frameworkId=M1-0000", {})),
             "200 ");
   EXPECT_TRUE(framework_.closed());
   EXPECT_EQ(Json("/frameworks")["completed_frameworks"][0]["completed_tasks"][0]
@@ -383,9 +381,9 @@ TEST_F(EndpointsTest, BadOperatorCalls) {
   EXPECT_EQ(CallType("GET_METRICS"),
             "400 Failed to validate master::Call: Expecting 'get_metrics' to "
             "be present");
-  EXPECT_EQ(AnswerTo(master_.Post("/api/v1", R"({"type":"GET_HEALTH"})",
-                                  {{"Content-Type", "application/json"},
-                                   {"Accept", "text/html"}})),
+  EXPECT_EQ(Outcome(master_.Post("/api/v1", R"({"type":"GET_HEALTH"})",
+                                 {{"Content-Type", "application/json"},
+                                  {"Accept", "text/html"}})),
             "406 Expecting 'Accept' to allow 'application/x-protobuf' or "
             "'application/json'");
   EXPECT_TRUE(absl::StartsWith(CallType("UNKNOWN"), "501 "));

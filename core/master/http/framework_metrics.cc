@@ -14,7 +14,7 @@ namespace {
 
 using mesos::v1::TaskState;
 using mesos::v1::TaskStatus;
-using mesos::v1::scheduler::Call;
+using SchedulerCall = mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 using metrics::Kind;
 using Operation = mesos::v1::Offer::Operation;
@@ -77,13 +77,14 @@ FrameworkMetrics::FrameworkMetrics(Context& context) : context_(context) {
 
 FrameworkMetrics::~FrameworkMetrics() { context_.cluster.RemoveObserver(this); }
 
-void FrameworkMetrics::CountCall(const Framework& framework, const Call& call) {
+void FrameworkMetrics::CountCall(const Framework& framework,
+                                 const SchedulerCall& call) {
   Counts& counts = counts_[framework.id];
   ++counts.calls[call.type()];
-  if (call.type() == Call::DECLINE) {
+  if (call.type() == SchedulerCall::DECLINE) {
     counts.declined_offers += call.decline().offer_ids_size();
   }
-  if (call.type() != Call::ACCEPT) return;
+  if (call.type() != SchedulerCall::ACCEPT) return;
   counts.accepted_offers += call.accept().offer_ids_size();
   for (const Operation& operation : call.accept().operations()) {
     ++counts.operations[operation.type()];
@@ -93,7 +94,7 @@ void FrameworkMetrics::CountCall(const Framework& framework, const Call& call) {
 void FrameworkMetrics::OnFrameworkChanged(const Framework& framework) {
   if (!framework.connected() || framework.subscriber->is_counted()) return;
   Counts& counts = counts_[framework.id];
-  ++counts.calls[Call::SUBSCRIBE];
+  ++counts.calls[SchedulerCall::SUBSCRIBE];
   framework.subscriber->CountInto(counts.sent);
 }
 
@@ -166,7 +167,8 @@ void FrameworkMetrics::AddCallsAndEvents() {
          [](const Published& one) { return Sum(one.counts->calls); });
   AddEach("calls/{type}", Kind::kCounter, "Its calls of one type.",
           [](const Published& one, const EmitEach& emit) {
-            EmitByType(*Call::Type_descriptor(), one.counts->calls, emit);
+            EmitByType(*SchedulerCall::Type_descriptor(), one.counts->calls,
+                       emit);
           });
   AddOne("events", Kind::kCounter, "Events sent to the framework.",
          [](const Published& one) { return Sum(one.counts->sent->events); });

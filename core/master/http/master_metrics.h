@@ -1,4 +1,4 @@
-// The master's numbers for /metrics/snapshot.
+// The master's metrics for /metrics/snapshot.
 
 #ifndef QUORATE_CORE_MASTER_HTTP_MASTER_METRICS_H_
 #define QUORATE_CORE_MASTER_HTTP_MASTER_METRICS_H_

@@ -29,22 +29,23 @@ class OperatorApi {
   OperatorApi(Context& context, Agents& agents, Frameworks& frameworks,
               RoleSettings& roles, files::Files& files);
 
-  // This master leads.
+  // Requires that this master leads.
   void Handle(const http::Request& request, http::Responder responder);
 
-  // As in Dispatch.
+  // See Dispatch::AddOperatorCall.
   void AddCall(mesos::v1::master::Call::Type type, std::string help,
                Dispatch::OperatorHandler handler);
   void SetGate(Gate* gate) { gate_ = gate; }
   const Calls& calls() const { return calls_; }
 
-  // By id, and also before it has subscribed with this master. Answers when
-  // that is durable; with 400 when there is no such framework.
+  // Removes a framework, even one that has not subscribed with this master.
+  // Answers once the removal is durable, or with 400 if there is no such
+  // framework.
   void TearDown(const std::string& framework_id, http::Responder responder);
 
-  // These answer when it is durable; with 400 for what is invalid.
+  // These answer once the change is durable, or with 400 if it is invalid.
   void UpdateWeights(const WeightInfos& infos, http::Responder responder);
-  // With 409 when more would be guaranteed than there is.
+  // Answers with 409 if more would be guaranteed than the cluster has.
   void SetQuota(const mesos::v1::quota::QuotaRequest& request,
                 http::Responder responder);
   void RemoveQuota(const std::string& role, http::Responder responder);

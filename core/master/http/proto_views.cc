@@ -12,10 +12,10 @@
 namespace quorate::master {
 namespace {
 
-using mesos::v1::master::Response;
+using Reply = mesos::v1::master::Response;
 
-Response Answer(const Context& context, Query::Kind kind) {
-  Response response;
+Reply Answer(const Context& context, Query::Kind kind) {
+  Reply response;
   CHECK(response.ParsePartialFromString(AnswerDirectly(
       context, {.kind = kind, .encoding = Encoding::kProtobuf})));
   return response;
@@ -29,7 +29,7 @@ void WriteList(json::JsonWriter& writer, absl::string_view key,
   writer.EndArray();
 }
 
-void WriteTasks(json::JsonWriter& writer, const Response::GetTasks& tasks) {
+void WriteTasks(json::JsonWriter& writer, const Reply::GetTasks& tasks) {
   writer.Key("get_tasks").StartObject();
   WriteList(writer, "tasks", tasks.tasks());
   WriteList(writer, "unreachable_tasks", tasks.unreachable_tasks());
@@ -38,21 +38,21 @@ void WriteTasks(json::JsonWriter& writer, const Response::GetTasks& tasks) {
 }
 
 void WriteExecutors(json::JsonWriter& writer,
-                    const Response::GetExecutors& executors) {
+                    const Reply::GetExecutors& executors) {
   writer.Key("get_executors").StartObject();
   WriteList(writer, "executors", executors.executors());
   writer.EndObject();
 }
 
 void WriteFrameworks(json::JsonWriter& writer,
-                     const Response::GetFrameworks& frameworks) {
+                     const Reply::GetFrameworks& frameworks) {
   writer.Key("get_frameworks").StartObject();
   WriteList(writer, "frameworks", frameworks.frameworks());
   WriteList(writer, "completed_frameworks", frameworks.completed_frameworks());
   writer.EndObject();
 }
 
-void WriteAgents(json::JsonWriter& writer, const Response::GetAgents& agents) {
+void WriteAgents(json::JsonWriter& writer, const Reply::GetAgents& agents) {
   writer.Key("get_agents").StartObject();
   WriteList(writer, "agents", agents.agents());
   WriteList(writer, "recovered_agents", agents.recovered_agents());
@@ -60,21 +60,21 @@ void WriteAgents(json::JsonWriter& writer, const Response::GetAgents& agents) {
 }
 
 // False for a reply without such lists.
-bool WriteLists(json::JsonWriter& writer, const Response& reply) {
+bool WriteLists(json::JsonWriter& writer, const Reply& reply) {
   switch (reply.type()) {
-    case Response::GET_TASKS:
+    case Reply::GET_TASKS:
       WriteTasks(writer, reply.get_tasks());
       return true;
-    case Response::GET_EXECUTORS:
+    case Reply::GET_EXECUTORS:
       WriteExecutors(writer, reply.get_executors());
       return true;
-    case Response::GET_FRAMEWORKS:
+    case Reply::GET_FRAMEWORKS:
       WriteFrameworks(writer, reply.get_frameworks());
       return true;
-    case Response::GET_AGENTS:
+    case Reply::GET_AGENTS:
       WriteAgents(writer, reply.get_agents());
       return true;
-    case Response::GET_STATE:
+    case Reply::GET_STATE:
       writer.Key("get_state").StartObject();
       WriteTasks(writer, reply.get_state().get_tasks());
       WriteExecutors(writer, reply.get_state().get_executors());
@@ -89,11 +89,11 @@ bool WriteLists(json::JsonWriter& writer, const Response& reply) {
 
 }  // namespace
 
-std::string ReplyJson(const Response& reply) {
+std::string ReplyJson(const Reply& reply) {
   std::string text;
   json::JsonWriter writer(&text);
   writer.StartObject();
-  writer.Key("type").String(Response::Type_Name(reply.type()));
+  writer.Key("type").String(Reply::Type_Name(reply.type()));
   if (!WriteLists(writer, reply)) return api::MessageToJson(reply);
   writer.EndObject();
   return text;
@@ -107,7 +107,7 @@ void FillVersion(mesos::v1::VersionInfo* info) {
   if (const std::string sha = GitSha(); !sha.empty()) info->set_git_sha(sha);
 }
 
-void FillMaster(const Context& context, Response::GetMaster* master) {
+void FillMaster(const Context& context, Reply::GetMaster* master) {
   *master->mutable_master_info() = context.info;
   master->set_start_time(io::ToUnixSeconds(context.start_time));
   if (context.elected_time) {
@@ -115,22 +115,21 @@ void FillMaster(const Context& context, Response::GetMaster* master) {
   }
 }
 
-void FillAgents(const Context& context, Response::GetAgents* agents) {
+void FillAgents(const Context& context, Reply::GetAgents* agents) {
   agents->MergeFrom(Answer(context, Query::Kind::kAgents).get_agents());
 }
 
-void FillFrameworks(const Context& context,
-                    Response::GetFrameworks* frameworks) {
+void FillFrameworks(const Context& context, Reply::GetFrameworks* frameworks) {
   frameworks->MergeFrom(
       Answer(context, Query::Kind::kFrameworks).get_frameworks());
 }
 
-void FillExecutors(const Context& context, Response::GetExecutors* executors) {
+void FillExecutors(const Context& context, Reply::GetExecutors* executors) {
   executors->MergeFrom(
       Answer(context, Query::Kind::kExecutors).get_executors());
 }
 
-void FillTasks(const Context& context, Response::GetTasks* tasks) {
+void FillTasks(const Context& context, Reply::GetTasks* tasks) {
   tasks->MergeFrom(Answer(context, Query::Kind::kTasks).get_tasks());
 }
 

@@ -25,8 +25,9 @@ void FillExecutors(const Context& context,
 void FillTasks(const Context& context,
                mesos::v1::master::Response::GetTasks* tasks);
 
-// As JSON. Lists of tasks, agents, frameworks and executors are written also
-// when they are empty: clients walk over them without looking.
+// Returns the reply as JSON. Lists of tasks, agents, frameworks and executors
+// are written even if they are empty, because clients iterate over them without
+// checking that they exist.
 std::string ReplyJson(const mesos::v1::master::Response& reply);
 
 }  // namespace quorate::master

@@ -181,14 +181,14 @@ void SchedulerApi::Perform(Framework& framework, Call& call) {
                                  call.reconcile_operations());
     case Call::MESSAGE:
       return SendToExecutor(framework, call.message());
-    // Nothing here asks for an answer: there are no inverse offers and no
-    // operations, and requests are hints.
+    // These calls are ignored unless a handler was added for them. Requests are
+    // only hints.
     case Call::ACCEPT_INVERSE_OFFERS:
     case Call::DECLINE_INVERSE_OFFERS:
     case Call::ACKNOWLEDGE_OPERATION_STATUS:
     case Call::REQUEST:
     case Call::UNKNOWN:
-    // Elsewhere.
+    // These calls are handled before Perform is reached.
     case Call::SUBSCRIBE:
     case Call::TEARDOWN:
     case Call::UPDATE_FRAMEWORK:

@@ -24,14 +24,14 @@ class SchedulerApi {
   SchedulerApi(Context& context, Offers& offers, Tasks& tasks,
                Frameworks& frameworks);
 
-  // This master leads.
+  // Requires that this master leads.
   void Handle(const http::Request& request, http::Responder responder);
 
-  // As in Dispatch.
+  // See Dispatch::AddSchedulerCall.
   void AddCall(mesos::v1::scheduler::Call::Type type,
                Dispatch::SchedulerHandler handler);
   void SetGate(Gate* gate) { gate_ = gate; }
-  // Calls are counted there; null for none.
+  // Calls are counted in `metrics`, unless it is null.
   void SetFrameworkMetrics(FrameworkMetrics* metrics) { metrics_ = metrics; }
 
  private:
@@ -39,13 +39,13 @@ class SchedulerApi {
 
   void Subscribe(const http::Request& request, const Call& call,
                  http::Responder responder);
-  // What is wrong with a call of a framework that should be subscribed; null
-  // for one that is not known.
+  // Returns the error response, if any, for a call that requires a
+  // subscription. `framework` is null if it is unknown.
   static std::optional<http::Response> Refusal(const http::Request& request,
                                                const Call& call,
                                                const Framework* framework);
   void Perform(Framework& framework, Call& call);
-  // Answered when they are durable.
+  // These calls are answered once they are durable.
   void TearDown(Framework& framework, http::Responder responder);
   void Update(Framework& framework, const Call::UpdateFramework& call,
               http::Responder responder);
@@ -60,7 +60,7 @@ class SchedulerApi {
   Gate* gate_ = nullptr;
   FrameworkMetrics* metrics_ = nullptr;
   std::map<Call::Type, Dispatch::SchedulerHandler> handlers_;
-  api::ReusedMessage<Call> call_;  // That is handled.
+  api::ReusedMessage<Call> call_;  // The call that is being handled.
 };
 
 }  // namespace quorate::master

@@ -8,6 +8,7 @@
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
 #include "core/master/testing/harness.h"
+#include "core/master/testing/requests.h"
 
 namespace quorate::master {
 namespace {
@@ -16,6 +17,7 @@ using mesos::v1::FrameworkInfo;
 using mesos::v1::TaskStatus;
 using std::chrono::seconds;
 using testing::Harness;
+using testing::Outcome;
 using testing::TestAgent;
 using testing::TestFramework;
 using wire::AgentMessage;
@@ -24,14 +26,10 @@ using Event = TestFramework::Event;
 
 constexpr char kPath[] = "/api/v1/scheduler";
 
-std::string AnswerTo(const http::Response& response) {
-  return absl::StrCat(response.status, " ", response.body);
-}
-
 class SchedulerTest : public ::testing::Test {
  protected:
   std::string Post(const std::string& body, http::Headers headers) {
-    return AnswerTo(master_.Post(kPath, body, std::move(headers)));
+    return Outcome(master_.Post(kPath, body, std::move(headers)));
   }
   std::string Post(const std::string& body) {
     return Post(body, {{"Content-Type", "application/json"}});
@@ -43,7 +41,7 @@ class SchedulerTest : public ::testing::Test {
 // The texts that existing clients see for bad input.
 
 TEST_F(SchedulerTest, RefusesWhatIsNotACall) {
-  EXPECT_EQ(AnswerTo(master_.Get(kPath)),
+  EXPECT_EQ(Outcome(master_.Get(kPath)),
             "405 405 Method Not Allowed. Expecting one of { 'POST' }, but "
             "received 'GET'.");
   EXPECT_EQ(Post("{}", {}), "400 Expecting 'Content-Type' to be present");
@@ -130,14 +128,14 @@ TEST_F(SchedulerTest, CallsNeedTheFrameworksStream) {
   framework.Subscribe();
   Call revive;
   revive.set_type(Call::REVIVE);
-  EXPECT_EQ(AnswerTo(framework.Send(revive)), "202 ");
+  EXPECT_EQ(Outcome(framework.Send(revive)), "202 ");
   const std::string stream_id = framework.stream_id;
   framework.stream_id = "";
-  EXPECT_EQ(AnswerTo(framework.Send(revive)),
+  EXPECT_EQ(Outcome(framework.Send(revive)),
             "400 All non-subscribe calls should include the 'Mesos-Stream-Id' "
             "header");
   framework.stream_id = "not-a-uuid";
-  EXPECT_EQ(AnswerTo(framework.Send(revive)),
+  EXPECT_EQ(Outcome(framework.Send(revive)),
             absl::StrCat("400 The stream ID 'not-a-uuid' included in this "
                          "request didn't match the stream ID currently "
                          "associated with framework ID ",
@@ -145,8 +143,7 @@ TEST_F(SchedulerTest, CallsNeedTheFrameworksStream) {
   framework.info.set_failover_timeout(100);
   framework.Subscribe();
   framework.Disconnect();
-  EXPECT_EQ(AnswerTo(framework.Send(revive)),
-            "403 Framework is not subscribed");
+  EXPECT_EQ(Outcome(framework.Send(revive)), "403 Framework is not subscribed");
 }
 
 // SUBSCRIBE.
@@ -203,10 +200,9 @@ TEST_F(SchedulerTest, AFrameworkOfARemovedIdIsRefused) {
   framework.Subscribe();
   Call teardown;
   teardown.set_type(Call::TEARDOWN);
-  EXPECT_EQ(AnswerTo(framework.Send(teardown)), "202 ");
+  EXPECT_EQ(Outcome(framework.Send(teardown)), "202 ");
   EXPECT_TRUE(framework.closed());
-  EXPECT_EQ(AnswerTo(framework.Send(teardown)),
-            "400 Framework cannot be found");
+  EXPECT_EQ(Outcome(framework.Send(teardown)), "400 Framework cannot be found");
   framework.Subscribe();
   EXPECT_EQ(framework.TakeBytes(),
             "65\n{\"type\":\"ERROR\",\"error\":{\"message\":\"Framework has "
@@ -325,7 +321,7 @@ TEST_F(SchedulerTest, ANewFrameworkGetsAnUnusedId) {
   removed.Subscribe();
   Call teardown;
   teardown.set_type(Call::TEARDOWN);
-  ASSERT_EQ(AnswerTo(removed.Send(teardown)), "202 ");
+  ASSERT_EQ(Outcome(removed.Send(teardown)), "202 ");
 
   TestFramework framework(master_);
   framework.Subscribe();
@@ -549,7 +545,7 @@ TEST_F(SchedulerTest, UpdateFrameworkRescindsOffersOfRolesThatAreGone) {
   *update.mutable_update_framework()->mutable_framework_info() = framework.info;
   update.mutable_update_framework()->mutable_framework_info()->set_roles(0,
                                                                          "eng");
-  EXPECT_EQ(AnswerTo(framework.Send(update)), "200 ");
+  EXPECT_EQ(Outcome(framework.Send(update)), "200 ");
   const std::vector<Event> events = framework.Take();
   ASSERT_EQ(events.size(), 2);
   EXPECT_EQ(events[0].type(), Event::RESCIND);
@@ -558,7 +554,7 @@ TEST_F(SchedulerTest, UpdateFrameworkRescindsOffersOfRolesThatAreGone) {
   EXPECT_EQ(framework.Send(update).status, 400);
 }
 
-TEST_F(SchedulerTest, UpdateFrameworkForgetsRefusalsInRolesThatAreGone) {
+TEST_F(SchedulerTest, UpdateFrameworkClearsFiltersOfRolesThatAreGone) {
   TestAgent agent(master_, "10.0.0.2");
   agent.Register("cpus:2");
   TestFramework framework(master_);
@@ -573,7 +569,7 @@ TEST_F(SchedulerTest, UpdateFrameworkForgetsRefusalsInRolesThatAreGone) {
     Call call;
     call.set_type(Call::UPDATE_FRAMEWORK);
     *call.mutable_update_framework()->mutable_framework_info() = framework.info;
-    EXPECT_EQ(AnswerTo(framework.Send(call)), "200 ");
+    EXPECT_EQ(Outcome(framework.Send(call)), "200 ");
     return framework.TakeOffers().size();
   };
   EXPECT_EQ(update("eng"), 1);

@@ -12,42 +12,42 @@ using http::Request;
 using http::Responder;
 using http::Response;
 using mesos::v1::master::Call;
-using Kind = Query::Kind;
 
 constexpr struct {
   const char* path;
-  Kind kind;
+  Query::Kind kind;
   const char* help;
 } kRoutes[] = {
-    {"/state", Kind::kState,
+    {"/state", Query::Kind::kState,
      "The whole cluster: agents, frameworks, tasks, executors and offers."},
-    {"/state.json", Kind::kState, "An older name of `/state`."},
-    {"/state-summary", Kind::kSummary,
+    {"/state.json", Query::Kind::kState, "An older name of `/state`."},
+    {"/state-summary", Query::Kind::kSummary,
      "Agents and frameworks, with counts instead of tasks."},
-    {"/slaves", Kind::kAgents,
+    {"/slaves", Query::Kind::kAgents,
      "All agents, or the one with `slave_id`, with their reservations and "
      "volumes."},
-    {"/frameworks", Kind::kFrameworks,
+    {"/frameworks", Query::Kind::kFrameworks,
      "All frameworks, or the one with `framework_id`, with their tasks."},
-    {"/tasks", Kind::kTasks,
+    {"/tasks", Query::Kind::kTasks,
      "Tasks, newest first. Takes `limit` (100; -1 for all), `offset`, `order` "
      "(`asc` or `desc`), `framework_id` and `task_id`."},
-    {"/tasks.json", Kind::kTasks, "An older name of `/tasks`."},
+    {"/tasks.json", Query::Kind::kTasks, "An older name of `/tasks`."},
 };
 
 constexpr struct {
   Call::Type type;
-  Kind kind;
+  Query::Kind kind;
   const char* help;
 } kCalls[] = {
-    {Call::GET_STATE, Kind::kState,
+    {Call::GET_STATE, Query::Kind::kState,
      "All tasks, executors, frameworks and agents."},
-    {Call::GET_AGENTS, Kind::kAgents,
+    {Call::GET_AGENTS, Query::Kind::kAgents,
      "Registered agents, and those that are expected after a failover."},
-    {Call::GET_FRAMEWORKS, Kind::kFrameworks,
+    {Call::GET_FRAMEWORKS, Query::Kind::kFrameworks,
      "Live and completed frameworks, with their offers."},
-    {Call::GET_TASKS, Kind::kTasks, "Live, unreachable and completed tasks."},
-    {Call::GET_EXECUTORS, Kind::kExecutors,
+    {Call::GET_TASKS, Query::Kind::kTasks,
+     "Live, unreachable and completed tasks."},
+    {Call::GET_EXECUTORS, Query::Kind::kExecutors,
      "The executors that frameworks have launched."},
 };
 
@@ -58,9 +58,12 @@ std::string Parameter(const Request& request, const std::string& key) {
 
 }  // namespace
 
-StateRoutes::StateRoutes(Context& context, const LeadershipState& standing,
+StateRoutes::StateRoutes(Context& context,
+                         const LeadershipState& leadership_state,
                          Dispatch& dispatch)
-    : standing_(standing), reads_(context), events_(context, reads_) {
+    : leadership_state_(leadership_state),
+      reads_(context),
+      events_(context, reads_) {
   AddRoutes(dispatch);
   AddCalls(dispatch);
 }
@@ -106,13 +109,15 @@ void StateRoutes::AddCalls(Dispatch& dispatch) {
       });
 }
 
-void StateRoutes::AnswerClassic(Kind kind, const Request& request,
+void StateRoutes::AnswerClassic(Query::Kind kind, const Request& request,
                                 Responder responder) {
   Query query{.kind = kind, .filter = auth::ViewFilter(request)};
-  if (kind == Kind::kState) query.leader = standing_.leader;
-  if (kind == Kind::kAgents) query.id = Parameter(request, "slave_id");
-  if (kind == Kind::kFrameworks) query.id = Parameter(request, "framework_id");
-  if (kind == Kind::kTasks) {
+  if (kind == Query::Kind::kState) query.leader = leadership_state_.leader;
+  if (kind == Query::Kind::kAgents) query.id = Parameter(request, "slave_id");
+  if (kind == Query::Kind::kFrameworks) {
+    query.id = Parameter(request, "framework_id");
+  }
+  if (kind == Query::Kind::kTasks) {
     absl::StatusOr<TaskQuery> tasks = ParseTaskQuery(request.query);
     if (!tasks.ok()) {
       return responder.Send(Response::Text(400, tasks.status().message()));

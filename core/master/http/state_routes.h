@@ -13,7 +13,8 @@ namespace quorate::master {
 
 class StateRoutes {
  public:
-  StateRoutes(Context& context, const LeadershipState& standing, Dispatch& dispatch);
+  StateRoutes(Context& context, const LeadershipState& leadership_state,
+              Dispatch& dispatch);
 
   void CheckInvariants() const { reads_.CheckInvariants(); }
 
@@ -23,7 +24,7 @@ class StateRoutes {
   void AnswerClassic(Query::Kind kind, const http::Request& request,
                      http::Responder responder);
 
-  const LeadershipState& standing_;
+  const LeadershipState& leadership_state_;
   StateReads reads_;
   EventStream events_;
 };

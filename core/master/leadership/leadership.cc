@@ -13,13 +13,13 @@
 namespace quorate::master {
 namespace {
 
-// While there is no log yet, or while it is of another cluster, the record is
-// looked at that often: an operator may delete it.
+// While there is no log yet, or the record names another cluster, the record is
+// read at this interval, because an operator may delete it.
 constexpr io::Duration kRecordInterval = std::chrono::seconds(5);
-// Before a leader is announced again.
+// The delay before a leader is announced again.
 constexpr io::Duration kAnnounceDelay = std::chrono::seconds(1);
 
-// What a replica of the log is called in ZooKeeper, before its address.
+// The prefix of a replica's address in ZooKeeper.
 constexpr absl::string_view kReplicaPrefix = "log-replica(1)@";
 
 // An in-memory registry gets a new log at each start, but its agents must not
@@ -70,7 +70,7 @@ Leadership::Leadership(io::Environment& environment,
 Leadership::~Leadership() = default;
 
 void Leadership::Start() {
-  standing_.url_prefix = io::UrlPrefix(environment_.network());
+  leadership_state_.url_prefix = io::UrlPrefix(environment_.network());
   registrar_.log().Start();
   if (!options_.master_names.empty()) {
     names_ = std::make_unique<election::MasterNames>(
@@ -154,7 +154,7 @@ void Leadership::ClaimRecord(std::function<void()> then) {
   record_ = std::make_unique<election::ClusterRecord>(
       environment_, ZooKeeperGroup(), absl::BytesToHexString(ClusterId()),
       [this, then = std::move(then)](const auto& content) {
-        // It holds this.
+        // The record owns this callback, and must outlive the call.
         const auto claimed = std::move(record_);
         OnClaimed(content, then);
       },
@@ -180,8 +180,8 @@ void Leadership::OnClaimed(const std::optional<std::string>& content,
   then();
 }
 
-// Masters of two clusters at one path: agents would be sent from one to the
-// other.
+// If the masters of two clusters shared one path, agents would be sent from one
+// cluster to the other.
 void Leadership::OnForeignRecord(const absl::Status& why) {
   const std::string words = absl::StrCat(
       why.message(),
@@ -192,7 +192,7 @@ void Leadership::OnForeignRecord(const absl::Status& why) {
              absl::StrCat(words,
                           ". Until then this master is not announced "
                           "there"));
-  if (standing_.phase == LeadershipState::Phase::kLeading) {
+  if (leadership_state_.phase == LeadershipState::Phase::kLeading) {
     return AnnounceAfter(kRecordInterval);
   }
   record_timer_ =
@@ -245,7 +245,8 @@ void Leadership::Contend(const mesos::v1::MasterInfo& me) {
   UpdateCandidacy();
 }
 
-// Not from inside what the log or a contender is doing.
+// The candidacy is updated in the next turn of the event loop, not from inside
+// a call of the log or the contender.
 void Leadership::OnVoting(bool voting) {
   votes_ = voting;
   candidacy_timer_ = environment_.clock().RunAfter(
@@ -254,23 +255,23 @@ void Leadership::OnVoting(bool voting) {
 
 void Leadership::UpdateCandidacy() {
   if (!contends_ || !record_checked_) return;
-  if (contender_ != nullptr && stands_ == votes_) return;
-  // The log ends the reign itself, when its own removal is done.
-  if (standing_.phase == LeadershipState::Phase::kLeading) return;
+  if (contender_ != nullptr && campaigning_ == votes_) return;
+  // The log itself ends the term once the leader's removal is complete.
+  if (leadership_state_.phase == LeadershipState::Phase::kLeading) return;
   StopRecovering();
-  stands_ = votes_;
-  LOG_IF(INFO, !stands_)
+  campaigning_ = votes_;
+  LOG_IF(INFO, !campaigning_)
       << "not campaigning, because this master's replica of the "
          "log has no vote";
   std::optional<mesos::v1::MasterInfo> candidate;
-  if (stands_) candidate = me_;
+  if (campaigning_) candidate = me_;
   contender_ = election::NewZooKeeperContender(environment_, ZooKeeperGroup(),
                                                candidate, this);
 }
 
 void Leadership::StopRecovering() {
-  if (standing_.phase != LeadershipState::Phase::kRecovering) return;
-  standing_.phase = LeadershipState::Phase::kFollowing;
+  if (leadership_state_.phase != LeadershipState::Phase::kRecovering) return;
+  leadership_state_.phase = LeadershipState::Phase::kFollowing;
   record_.reset();
   claim_timer_.Cancel();
   SetProblem(&record_problem_, "");
@@ -287,7 +288,8 @@ std::string Leadership::ReplicaName() const {
 }
 
 void Leadership::OnMembers(const std::optional<election::Members>& members) {
-  // Not known: those of before are the best guess, and harmless.
+  // While the members are unknown, the previous ones are the best guess, and
+  // harmless.
   if (!members) return;
   found_replicas_.clear();
   for (const auto& [sequence, content] : *members) {
@@ -322,17 +324,18 @@ void Leadership::OnMembershipLost(const absl::Status&) {
 }
 
 void Leadership::OnLeader(const std::optional<mesos::v1::MasterInfo>& leader) {
-  standing_.leader = leader;
+  leadership_state_.leader = leader;
   LOG(INFO) << (leader ? absl::StrCat("the leading master is ", leader->pid())
                        : std::string("no master leads"));
   listener_->OnLeaderKnown();
 }
 
-// With ZooKeeper the log only adds the epoch to what ZooKeeper tells.
+// With ZooKeeper, the log only adds the epoch to the leader that ZooKeeper
+// reports.
 void Leadership::OnLogLeader(
     const std::optional<registry::Registrar::Leader>& leader) {
-  standing_.log_leader_id = leader ? leader->info.id() : "";
-  standing_.log_leader_epoch = leader ? leader->epoch : 0;
+  leadership_state_.log_leader_id = leader ? leader->info.id() : "";
+  leadership_state_.log_leader_epoch = leader ? leader->epoch : 0;
   if (!elects_itself()) return listener_->OnLeaderKnown();
   std::optional<mesos::v1::MasterInfo> info;
   if (leader) info = leader->info;
@@ -341,7 +344,7 @@ void Leadership::OnLogLeader(
 
 void Leadership::OnElected() {
   LOG(INFO) << "elected; recovering the registry";
-  standing_.phase = LeadershipState::Phase::kRecovering;
+  leadership_state_.phase = LeadershipState::Phase::kRecovering;
   Recover();
 }
 
@@ -358,7 +361,8 @@ void Leadership::Recover() {
 
 void Leadership::OnRecovered(const absl::StatusOr<uint64_t>& epoch) {
   if (absl::IsAborted(epoch.status())) {
-    // Nobody was promised anything: this one waits for its next turn.
+    // This master has not acted as the leader yet, so it simply campaigns
+    // again.
     if (elects_itself()) return Recover();
     return OnLost(
         absl::StrCat("another master took over the replicated log while this "
@@ -366,7 +370,7 @@ void Leadership::OnRecovered(const absl::StatusOr<uint64_t>& epoch) {
                      epoch.status().message()));
   }
   const bool elected_there = options_.zk && !elects_itself();
-  // It was a member when it was elected, as far as it knew.
+  // As far as this master knew, it was a member when it was elected.
   if (absl::IsFailedPrecondition(epoch.status()) && elected_there &&
       !registrar_.log().status().voting) {
     LOG(WARNING) << "elected, but cannot lead: " << epoch.status().message();
@@ -392,8 +396,8 @@ void Leadership::OnRecovered(const absl::StatusOr<uint64_t>& epoch) {
 }
 
 void Leadership::BeginToLead(uint64_t epoch) {
-  standing_.phase = LeadershipState::Phase::kLeading;
-  standing_.epoch = epoch;
+  leadership_state_.phase = LeadershipState::Phase::kLeading;
+  leadership_state_.epoch = epoch;
   LOG(INFO) << "leading, in epoch " << epoch;
   if (elects_itself() && options_.zk) Announce();
   listener_->OnLeading(epoch);
@@ -404,15 +408,15 @@ void Leadership::OnDeposed(const absl::Status& reason) {
 }
 
 void Leadership::OnLost(absl::string_view reason) {
-  if (standing_.phase == LeadershipState::Phase::kFollowing) return;
-  standing_.phase = LeadershipState::Phase::kFollowing;
-  standing_.epoch = 0;
+  if (leadership_state_.phase == LeadershipState::Phase::kFollowing) return;
+  leadership_state_.phase = LeadershipState::Phase::kFollowing;
+  leadership_state_.epoch = 0;
   record_.reset();
   claim_timer_.Cancel();
   SetProblem(&record_problem_, "");
   contends_ = false;
   if (elects_itself()) {
-    // It has nothing to announce.
+    // A master that does not lead has nothing to announce.
     announcement_.reset();
     record_timer_.Cancel();
     SetProblem(&election_problem_, "");
@@ -426,9 +430,10 @@ void Leadership::OnLost(absl::string_view reason) {
   listener_->OnStandby();
 }
 
-// Who leads now is told later, perhaps much later: until then nobody does.
+// The new leader may not be reported until much later. Until then this master
+// knows of no leader.
 void Leadership::ForgetOwnTerm() {
-  if (standing_.leader && standing_.leader->id() == me_.id()) {
+  if (leadership_state_.leader && leadership_state_.leader->id() == me_.id()) {
     OnLeader(std::nullopt);
   }
 }
@@ -441,9 +446,9 @@ void Leadership::SetProblem(std::string* problem, const std::string& words) {
   if (*problem == words) return;
   *problem = words;
   LOG_IF(WARNING, !words.empty()) << words;
-  standing_.election_problem = record_problem_;
+  leadership_state_.election_problem = record_problem_;
   if (!election_problem_.empty() && election_problem_ != record_problem_) {
-    absl::StrAppend(&standing_.election_problem,
+    absl::StrAppend(&leadership_state_.election_problem,
                     record_problem_.empty() ? "" : "; ", election_problem_);
   }
 }
@@ -451,7 +456,7 @@ void Leadership::SetProblem(std::string* problem, const std::string& words) {
 void Leadership::Apply(registry::Operation operation, OnApplied done) {
   registrar_.Apply(std::move(operation), [this, done = std::move(done)](
                                              const absl::Status& outcome) {
-    // What became of it cannot be known here; a successor will see.
+    // This master cannot know the outcome of the write. Its successor will.
     if (absl::IsDeadlineExceeded(outcome)) {
       return environment_.Exit(
           io::kExitFailure,
@@ -465,7 +470,7 @@ void Leadership::Apply(registry::Operation operation, OnApplied done) {
   });
 }
 
-// One question for all who ask in the same turn.
+// All calls in one turn of the event loop share one barrier.
 void Leadership::Confirm(std::function<void()> done) {
   unconfirmed_.push_back(std::move(done));
   if (unconfirmed_.size() > 1) return;

@@ -1,18 +1,18 @@
-// Whether this master leads. Two things must be true: the masters have elected
-// it, through ZooKeeper or by themselves, and the replicated log has chosen its
-// epoch. The first makes masters agree quickly, the second makes it safe: what
-// a former leader still tries to write is refused by a quorum.
+// Decides whether this master leads. Two conditions must hold: the masters have
+// elected it, through ZooKeeper or among themselves, and the replicated log has
+// chosen its epoch. The first makes the masters agree quickly. The second makes
+// it safe, because a quorum rejects the writes of a former leader.
 //
-// With ZooKeeper a third must be: the cluster that meets there is this one
-// (election::ClusterRecord). Otherwise the master says so and ends; one that is
-// elected without ZooKeeper goes on, and is not announced there until it is so.
+// With ZooKeeper there is a third condition: the cluster that is recorded there
+// must be this one (election::ClusterRecord). Otherwise the master reports the
+// mismatch and exits. A master that is elected without ZooKeeper keeps running,
+// but is not announced there until the record matches.
 //
-// With ZooKeeper only a master that has a vote in the log stands for election:
-// any other could not lead, and while it is first nobody else does.
+// With ZooKeeper, a master campaigns only if it has a vote in the log. Any
+// other could not lead, and would block all others while it is first in line.
 //
-// A master that leads, and then may not any more, ends its process at once, or
-// becomes a standby whose registry stays warm (MasterOptions::
-// on_lost_leadership).
+// A master that loses leadership exits at once, or becomes a standby whose
+// registry stays warm (MasterOptions::on_lost_leadership).
 
 #ifndef QUORATE_CORE_MASTER_LEADERSHIP_LEADERSHIP_H_
 #define QUORATE_CORE_MASTER_LEADERSHIP_LEADERSHIP_H_
@@ -43,30 +43,30 @@ class Leadership final : public RegistryWriter,
   class Listener {
    public:
     virtual ~Listener() = default;
-    // This master may act.
+    // This master may now act as the leader.
     virtual void OnLeading(uint64_t epoch) = 0;
-    // It may not any more. To be followed by Contend, at another turn of the
-    // loop.
+    // This master has lost leadership. The listener must call Contend in a
+    // later turn of the event loop.
     virtual void OnStandby() = 0;
     // standing().leader has changed.
     virtual void OnLeaderKnown() = 0;
   };
 
-  // All arguments outlive it.
+  // All arguments outlive this object.
   Leadership(io::Environment& environment, const MasterOptions& options,
              Listener* listener);
   ~Leadership() override;
 
   // Opens the log.
   void Start();
-  // Puts this master forward, under that name.
+  // Begins to campaign, with `me` as this master's identity.
   void Contend(const mesos::v1::MasterInfo& me);
 
-  const LeadershipState& standing() const { return standing_; }
+  const LeadershipState& standing() const { return leadership_state_; }
   log::LogNode& log() { return registrar_.log(); }
 
-  // What agents and frameworks know the cluster by: that of the log, unless the
-  // registry is in memory. Empty before the log is formed.
+  // The id by which agents and frameworks know the cluster. It is the log's id,
+  // unless the registry is in memory, and is empty before the log is formed.
   std::string ClusterId();
   // The generation in this master's terms.
   uint32_t Generation();
@@ -88,27 +88,28 @@ class Leadership final : public RegistryWriter,
 
   void OnAnnouncementLost(const absl::Status& reason) override;
 
-  // Of the masters' replicas of the log.
+  // These report on the ZooKeeper group of the log's replicas.
   void OnMembers(const std::optional<election::Members>& members) override;
   void OnJoined(int32_t sequence) override;
   void OnMembershipLost(const absl::Status& reason) override;
 
-  // Which cluster this is, as ZooKeeper has it on record.
+  // These read ZooKeeper's record of the cluster id and compare it with the
+  // log.
   void ReadRecord();
   void OnRecord(const std::optional<std::string>& content);
   void OnRecordChecked(const absl::Status& checked);
-  // The leader's: writes it, or finds it there; then does `then`.
+  // The leader writes the record, or finds it in place, and then calls `then`.
   void ClaimRecord(std::function<void()> then);
   void OnClaimed(const std::optional<std::string>& content,
                  const std::function<void()>& then);
   void OnForeignRecord(const absl::Status& why);
-  // Of a leader that was elected without ZooKeeper.
+  // Announces in ZooKeeper a leader that was elected without it.
   void Announce();
   void AnnounceAfter(io::Duration delay);
 
-  // The log's word on whether this replica votes.
+  // The log reports whether this replica votes.
   void OnVoting(bool voting);
-  // Puts this master forward, or not any more, as its vote has it.
+  // Starts or stops campaigning, depending on whether this replica votes.
   void UpdateCandidacy();
   void StopRecovering();
   void BeginToLead(uint64_t epoch);
@@ -130,30 +131,32 @@ class Leadership final : public RegistryWriter,
   const MasterOptions& options_;
   Listener* const listener_;
   mesos::v1::MasterInfo me_;
-  LeadershipState standing_;
+  LeadershipState leadership_state_;
   registry::Registrar registrar_;
   // Null unless --masters has host names.
   std::unique_ptr<election::MasterNames> names_;
   io::Timer names_timer_;
   uint32_t in_memory_generation_ = 0;
-  // As ZooKeeper has them.
+  // The replicas that are registered in ZooKeeper.
   std::vector<io::Endpoint> found_replicas_;
   std::unique_ptr<election::Group> replicas_;
   std::unique_ptr<election::ClusterRecord> record_;
-  // The record is not that of another cluster.
+  // True once the record is known not to name another cluster.
   bool record_checked_ = false;
-  bool contends_ = false;  // or is to, once the record is checked
-  bool votes_ = false;     // in the log
-  // Until the record is looked at, or claimed, again.
+  // True if this master contends, or will once the record is checked.
+  bool contends_ = false;
+  bool votes_ = false;  // True if this replica votes in the log.
+  // Fires when the record is to be read or claimed again.
   io::Timer record_timer_;
-  io::Timer claim_timer_;  // for how long it may take
+  io::Timer claim_timer_;  // The deadline for claiming the record.
   io::Timer candidacy_timer_;
   std::string record_problem_;
   std::string election_problem_;
   std::unique_ptr<election::Contender> contender_;
-  bool stands_ = false;  // the contender puts this master forward
+  bool campaigning_ = false;  // True if `contender_` campaigns for this master.
   std::unique_ptr<election::Announcement> announcement_;
-  std::vector<std::function<void()>> unconfirmed_;  // of Confirm
+  // The callbacks of Confirm that wait for the next barrier.
+  std::vector<std::function<void()>> unconfirmed_;
   io::Timer confirm_timer_;
 };
 

@@ -1,4 +1,5 @@
-// Where a master stands: what it may answer itself, and to whom it refers.
+// A master's view of the leadership, which decides whether it answers a request
+// itself, and to which master it refers the client otherwise.
 
 #ifndef QUORATE_CORE_MASTER_LEADERSHIP_LEADERSHIP_STATE_H_
 #define QUORATE_CORE_MASTER_LEADERSHIP_LEADERSHIP_STATE_H_
@@ -20,18 +21,20 @@ struct LeadershipState {
   Phase phase = Phase::kFollowing;
   // 0 until this master leads.
   uint64_t epoch = 0;
-  // As it was elected, through ZooKeeper or by the masters themselves; perhaps
-  // this master.
+  // The master that was elected, through ZooKeeper or by the masters
+  // themselves. It may be this master.
   std::optional<mesos::v1::MasterInfo> leader;
-  // As the replicated log has it, which may be ahead of ZooKeeper or behind:
-  // the leader's id, empty when it is not known, and its epoch.
+  // The leader according to the replicated log, which may be ahead of ZooKeeper
+  // or behind it. The id is empty if the leader is not known.
   std::string log_leader_id;
   uint64_t log_leader_epoch = 0;
-  // What is wrong with the election, in words for the operator; empty: nothing.
+  // Describes a problem with the election for the operator. Empty if there is
+  // none.
   std::string election_problem;
-  // How URLs of the masters begin.
+  // The prefix of the masters' URLs.
   const char* url_prefix = "http://";
 };
+using Standing [[deprecated]] = LeadershipState;
 
 }  // namespace quorate::master
 

@@ -27,7 +27,7 @@ class ProblemLog {
 
   io::Clock& clock_;
   const std::function<Problems()> problems_;
-  std::vector<std::string> lines_;  // Of the last poll.
+  std::vector<std::string> lines_;  // The result of the last poll.
   int unchanged_polls_ = 0;
   io::Timer timer_;
 };

@@ -84,7 +84,7 @@ bool GivesVotes(const Member& member) {
           member.state == "damaged" || member.state == "misconfigured");
 }
 
-// How many failures so many voters tolerate, of whom `alive` vote.
+// How many more failures the log tolerates while `alive` members vote.
 size_t Tolerated(size_t alive, size_t quorum) {
   return alive < quorum ? 0 : alive - quorum;
 }
@@ -100,22 +100,23 @@ std::string NameOf(const Member& member) {
 
 class Reporter {
  public:
-  Reporter(const LogStatus& log, const LeadershipState& standing,
+  Reporter(const LogStatus& log, const LeadershipState& leadership_state,
            const mesos::v1::MasterInfo& me)
-      : log_(log), standing_(standing) {
-    report_.phase = standing.phase;
-    report_.leader = standing.leader;
+      : log_(log), leadership_state_(leadership_state) {
+    report_.phase = leadership_state.phase;
+    report_.leader = leadership_state.leader;
     report_.me = me;
     report_.cluster_id = log.cluster_id;
     report_.generation = log.generation;
     report_.voters = log.members.size();
     report_.quorum = log.members.size() / 2 + 1;
-    report_.complete = standing.phase == LeadershipState::Phase::kLeading &&
-                       log.state == LogStatus::State::kLeading;
+    report_.complete =
+        leadership_state.phase == LeadershipState::Phase::kLeading &&
+        log.state == LogStatus::State::kLeading;
   }
 
   QuorumReport Make() {
-    report_.url_prefix = standing_.url_prefix;
+    report_.url_prefix = leadership_state_.url_prefix;
     AddMembers();
     JudgeElection();
     for (const Member& member : report_.members) Judge(member);
@@ -143,10 +144,10 @@ class Reporter {
           report_.members.begin(), report_.members.end(),
           [&](const Member& m) { return m.address == refusal.address; });
       if (known) continue;
-      Member stranger;
-      stranger.address = refusal.address;
-      stranger.state = "foreign";
-      report_.members.push_back(std::move(stranger));
+      Member non_member;
+      non_member.address = refusal.address;
+      non_member.state = "foreign";
+      report_.members.push_back(std::move(non_member));
     }
   }
 
@@ -184,7 +185,7 @@ class Reporter {
   }
 
   void AddPeer(const LogStatus::Peer& peer) {
-    // One that was removed, or a newcomer that went away.
+    // This is a removed member, or a new replica that went away.
     if (!peer.member && peer.state == "silent") return;
     Member member;
     member.id = peer.id;
@@ -210,7 +211,8 @@ class Reporter {
       return report_.complete || peer.state != "behind" ? peer.state : "ok";
     }
     if (RefusalAt(peer.address) != nullptr) return "foreign";
-    // Followers need not speak to each other; a link between them there is.
+    // Followers need not exchange messages, but they do keep a link to each
+    // other.
     const bool link = peer.protocol_version != 0;
     return report_.complete || !link ? "missing" : "unknown";
   }
@@ -240,7 +242,7 @@ class Reporter {
     report_.problems.push_back(std::move(problem));
   }
 
-  // Of itself a master knows why it gives no votes.
+  // A master knows why its own replica does not vote.
   void ExplainSelf(Problem* problem) const {
     const std::string& state = problem->kind;
     const bool waits =
@@ -282,13 +284,13 @@ class Reporter {
     }
   }
 
-  // What keeps masters from being elected or announced is the cause of what is
-  // said below.
+  // A problem with the election or the announcement is the cause of the
+  // problems that are added later.
   void JudgeElection() {
-    if (standing_.election_problem.empty()) return;
+    if (leadership_state_.election_problem.empty()) return;
     Add(report_.complete || HasLeader() ? Severity::kWarning
                                         : Severity::kCritical,
-        "election", standing_.election_problem,
+        "election", leadership_state_.election_problem,
         "check that ZooKeeper runs, that this master reaches it, and that it "
         "may "
         "write below the path in --zk, which no other cluster may "
@@ -296,14 +298,14 @@ class Reporter {
   }
 
   void JudgeLeadership() {
-    switch (standing_.phase) {
+    switch (leadership_state_.phase) {
       case LeadershipState::Phase::kLeading:
         if (!report_.complete) {
           return Add(Severity::kCritical, "no leader",
                      "is losing its leadership of the log",
                      "wait some seconds for another master to be elected");
         }
-        report_.epoch = standing_.epoch;
+        report_.epoch = leadership_state_.epoch;
         return CountVotes();
       case LeadershipState::Phase::kRecovering:
         return JudgeRecovery();
@@ -324,10 +326,10 @@ class Reporter {
         "see the problems of the other masters");
   }
 
-  // Of a master that is elected.
+  // Judges a master that is elected and still recovering.
   void JudgeRecovery() {
     const bool has_log = log_.state == LogStatus::State::kLeading;
-    if (has_log && !standing_.election_problem.empty()) return;
+    if (has_log && !leadership_state_.election_problem.empty()) return;
     Add(Severity::kCritical, "recovering",
         absl::StrCat("is elected, and does not lead yet",
                      Because(log_.explanation)),
@@ -338,61 +340,65 @@ class Reporter {
 
   bool Votes() const { return log_.voting && report_.members.front().votes; }
 
-  // The log's leader is the one that was elected. Replicas that do not vote
-  // are not told of every leader of the log.
+  // True if the log's leader is the elected master. Replicas that do not vote
+  // are not notified of every leader of the log.
   bool AgreesOnLeader() const {
-    return standing_.leader &&
-           (!Votes() || standing_.leader->id() == standing_.log_leader_id);
+    return leadership_state_.leader &&
+           (!Votes() ||
+            leadership_state_.leader->id() == leadership_state_.log_leader_id);
   }
 
-  // That was elected.
+  // True if `peer` is the elected master.
   bool IsLeader(const LogStatus::Peer& peer) const {
-    return standing_.leader && peer.state != "silent" &&
-           peer.address == AddressOf(*standing_.leader);
+    return leadership_state_.leader && peer.state != "silent" &&
+           peer.address == AddressOf(*leadership_state_.leader);
   }
 
-  bool HearsLeader() const {
+  bool HasContactWithLeader() const {
     return std::any_of(log_.peers.begin(), log_.peers.end(),
                        [this](const auto& peer) { return IsLeader(peer); });
   }
 
-  // Of a master that follows: it knows nothing that keeps another from leading.
+  // True if this master follows, and knows of nothing that keeps the elected
+  // master from leading.
   bool HasLeader() const {
-    if (standing_.phase != LeadershipState::Phase::kFollowing) return false;
+    if (leadership_state_.phase != LeadershipState::Phase::kFollowing)
+      return false;
     switch (log_.state) {
       case LogStatus::State::kOpening:
       case LogStatus::State::kForming:
       case LogStatus::State::kQuarantined:
-        return standing_.leader.has_value();  // Nobody speaks to it.
+        return leadership_state_.leader
+            .has_value();  // No replica sends it messages.
       default:
-        return AgreesOnLeader() && HearsLeader();
+        return AgreesOnLeader() && HasContactWithLeader();
     }
   }
 
-  // Of a master that follows.
+  // Judges a follower's view of the leader.
   void JudgeLeader() {
-    if (!standing_.leader) return JudgeNoLeader();
-    if (standing_.leader->id() == standing_.log_leader_id) {
-      report_.epoch = standing_.log_leader_epoch;
+    if (!leadership_state_.leader) return JudgeNoLeader();
+    if (leadership_state_.leader->id() == leadership_state_.log_leader_id) {
+      report_.epoch = leadership_state_.log_leader_epoch;
     }
     if (HasLeader()) return;
     if (AgreesOnLeader()) {
       return Add(
           Severity::kCritical, "no leader",
-          absl::StrCat("does not hear ", standing_.leader->pid(),
+          absl::StrCat("does not hear ", leadership_state_.leader->pid(),
                        ", which was elected"),
           "check that the elected master runs and is reachable from this one");
     }
     Add(Severity::kCritical, "recovering",
-        absl::StrCat(standing_.leader->pid(),
+        absl::StrCat(leadership_state_.leader->pid(),
                      " is elected, and the log does not say so yet"),
         "wait some seconds; if that does not help, look at what that master "
         "says");
   }
 
   void JudgeNoLeader() {
-    // The cause is told already.
-    if (!standing_.election_problem.empty() ||
+    // The cause has been reported already.
+    if (!leadership_state_.election_problem.empty() ||
         log_.state == LogStatus::State::kForming) {
       return;
     }
@@ -412,8 +418,8 @@ class Reporter {
                         "then, check /quorum on each of them");
   }
 
-  // As far as this master can tell: of some it may know no more than that there
-  // is a link to them.
+  // This is an estimate: of some members, this master may know only that it has
+  // a link to them.
   bool MajorityIsHere() const {
     const auto here = std::count_if(
         report_.members.begin(), report_.members.end(), [](const Member& m) {
@@ -428,7 +434,7 @@ class Reporter {
                         " of ", report_.voters, " are needed");
   }
 
-  // What the log says beyond that.
+  // Adds the remaining problems that the log reports.
   void JudgeLog() {
     if (report_.voters > 0 && report_.voters % 2 == 0) {
       Add(Severity::kNote, "even number",
@@ -444,7 +450,7 @@ class Reporter {
     }
   }
 
-  // About this master.
+  // Adds a problem that concerns this master.
   void Add(Severity severity, absl::string_view kind, absl::string_view what,
            absl::string_view remedy) {
     report_.problems.push_back({severity, std::string(kind),
@@ -457,7 +463,7 @@ class Reporter {
   }
 
   const LogStatus& log_;
-  const LeadershipState& standing_;
+  const LeadershipState& leadership_state_;
   QuorumReport report_;
 };
 
@@ -523,9 +529,10 @@ void WriteProblems(JsonWriter& w, const std::vector<Problem>& problems) {
 
 }  // namespace
 
-QuorumReport MakeQuorumReport(const LogStatus& log, const LeadershipState& standing,
+QuorumReport MakeQuorumReport(const LogStatus& log,
+                              const LeadershipState& leadership_state,
                               const mesos::v1::MasterInfo& me) {
-  return Reporter(log, standing, me).Make();
+  return Reporter(log, leadership_state, me).Make();
 }
 
 std::string QuorumJson(const QuorumReport& report) {

@@ -1,8 +1,8 @@
-// What an operator asks of the masters: can they serve, who leads, how is each
-// of them, and what is to be done about what is wrong. A pure function of what
-// one master knows.
+// The report behind /quorum: whether the masters can serve, which one leads,
+// the state of each, and a remedy for each problem. It is a pure function of
+// what one master knows.
 //
-//   QuorumReport report = MakeQuorumReport(log.status(), standing, me);
+//   QuorumReport report = MakeQuorumReport(log.status(), leadership_state, me);
 //   if (report.health == QuorumReport::Health::kUnavailable) ...
 
 #ifndef QUORATE_CORE_MASTER_LEADERSHIP_QUORUM_REPORT_H_
@@ -23,62 +23,64 @@ namespace quorate::master {
 struct QuorumReport {
   enum class Health {
     kHealthy,
-    kDegraded,  // Serves, and something needs attention.
+    kDegraded,  // The cluster serves, but something needs attention.
     kUnavailable,
   };
   enum class Severity {
     kNote,      // Nothing is impaired.
-    kWarning,   // Less is tolerated than should be.
-    kCritical,  // The cluster does not serve, as far as this master can tell.
+    kWarning,   // Fewer failures are tolerated than should be.
+    kCritical,  // The cluster does not serve, as far as this master knows.
   };
 
   // A replica of the log, that is a master.
   struct Member {
-    std::string id;       // 16 bytes; empty: not known
-    std::string address;  // empty: not known
+    std::string id;       // 16 bytes, or empty if unknown.
+    std::string address;  // Empty if unknown.
     bool self = false;
     bool leads = false;
-    bool votes = false;  // is a member of the log
+    bool votes = false;  // True for a voting member of the log.
     // "ok", "missing", "behind", "not voting", "disk full", "damaged",
     // "quarantined", "cloned", "foreign", "misconfigured", "learner",
     // "forming", "opening", "unknown"
     std::string state;
     std::optional<io::Duration> silent;
     uint64_t learned_upto = 0;
-    int declared_quorum = 0;  // 0: not known
+    int declared_quorum = 0;  // 0 if unknown.
   };
 
   struct Problem {
     Severity severity = Severity::kWarning;
-    std::string kind;    // a Member's state, or "no leader" and the like
-    std::string master;  // whom it concerns, as people know it; maybe empty
+    std::string kind;  // A Member's state, or another kind such as "no leader".
+    // The display name of the affected master. May be empty.
+    std::string master;
     std::string what;
     std::string remedy;
   };
 
   Health health = Health::kUnavailable;
-  // Only the leader hears of every master. The others tell what they know.
+  // True if the report covers every master. Only the leader is in contact with
+  // all of them; the others report what they know.
   bool complete = false;
   LeadershipState::Phase phase = LeadershipState::Phase::kFollowing;
-  uint64_t epoch = 0;  // of the leader; 0: not known
+  uint64_t epoch = 0;  // The leader's epoch, or 0 if unknown.
   std::optional<mesos::v1::MasterInfo> leader;
   mesos::v1::MasterInfo me;
   std::string cluster_id;  // 16 bytes, or empty
   uint32_t generation = 0;
-  size_t voters = 0;  // members of the log
-  size_t quorum = 0;  // of them, a majority
-  // How many more masters may fail now; only of a complete report.
+  size_t voters = 0;  // The number of voting members of the log.
+  size_t quorum = 0;  // A majority of `voters`.
+  // How many more masters may fail now. Set only in a complete report.
   std::optional<size_t> tolerates;
   std::vector<Member> members;
-  std::vector<Problem> problems;  // the gravest first
+  std::vector<Problem> problems;  // The most severe comes first.
   const char* url_prefix = "http://";
 };
 
 QuorumReport MakeQuorumReport(const log::LogStatus& log,
-                              const LeadershipState& standing,
+                              const LeadershipState& leadership_state,
                               const mesos::v1::MasterInfo& me);
 
-// As /quorum answers.
+// Returns the body of a response to /quorum.
 std::string QuorumJson(const QuorumReport& report);
 
 }  // namespace quorate::master

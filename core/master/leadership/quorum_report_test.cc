@@ -40,7 +40,7 @@ LogStatus::Peer Peer(int number, const std::string& state = "ok") {
 // One master of three, as it sees them; all is well.
 struct Seen {
   LogStatus log;
-  LeadershipState standing;
+  LeadershipState leadership_state;
 
   static Seen ByTheLeader() {
     Seen seen;
@@ -55,13 +55,13 @@ struct Seen {
     seen.log.voting = true;
     seen.log.declared_quorum = 2;
     seen.log.peers = {Peer(2), Peer(3)};
-    seen.standing.phase = LeadershipState::Phase::kLeading;
-    seen.standing.epoch = 7;
-    seen.standing.leader = InfoOf(1);
+    seen.leadership_state.phase = LeadershipState::Phase::kLeading;
+    seen.leadership_state.epoch = 7;
+    seen.leadership_state.leader = InfoOf(1);
     return seen;
   }
 
-  // Number 2 leads; the third is not heard, as is usual.
+  // Number 2 leads; the third is silent, as is usual.
   static Seen ByAFollower() {
     Seen seen = ByTheLeader();
     seen.log.state = State::kFollowing;
@@ -69,16 +69,16 @@ struct Seen {
     seen.log.leader_address = "10.0.0.2:5050";
     seen.log.peers[1].state = "silent";
     seen.log.peers[1].silent = seconds(60);
-    seen.standing.phase = LeadershipState::Phase::kFollowing;
-    seen.standing.epoch = 0;
-    seen.standing.leader = InfoOf(2);
-    seen.standing.log_leader_id = "id2";
-    seen.standing.log_leader_epoch = 7;
+    seen.leadership_state.phase = LeadershipState::Phase::kFollowing;
+    seen.leadership_state.epoch = 0;
+    seen.leadership_state.leader = InfoOf(2);
+    seen.leadership_state.log_leader_id = "id2";
+    seen.leadership_state.log_leader_epoch = 7;
     return seen;
   }
 
   QuorumReport Report() const {
-    return MakeQuorumReport(log, standing, InfoOf(1));
+    return MakeQuorumReport(log, leadership_state, InfoOf(1));
   }
 };
 
@@ -126,14 +126,14 @@ void Check(const std::function<Seen()>& make, const std::vector<Case>& cases) {
   }
 }
 
-// What is wrong with the peer, as the leader's log tells it.
+// What is wrong with the peer, as the leader's log reports it.
 Case OfPeer(const std::string& state, const std::string& expected,
             const std::string& what, const std::string& remedy) {
   return {[state](Seen& seen) { seen.log.peers[1].state = state; }, expected,
           what, remedy};
 }
 
-// Four members, of whom the first is asked.
+// Four members. The first one makes the report.
 void MakeFour(Seen& seen, int quorum) {
   seen.log.members.push_back("r4");
   seen.log.peers.push_back(Peer(4));
@@ -149,7 +149,7 @@ TEST(QuorumReport, OfALeaderAboutItsPeers) {
             seen.log.peers[1].silent = seconds(12);
           },
           "degraded/0: warning missing 10.0.0.3:5050,", "12 s ago", "start it"},
-         // Of an earlier life of the leader nothing was heard.
+         // The leader has received nothing from the peer since it restarted.
          {[](Seen& seen) {
             seen.log.peers[1].state = "silent";
             seen.log.peers[1].silent = io::Duration::max();
@@ -184,7 +184,7 @@ TEST(QuorumReport, OfALeaderAboutItsPeers) {
           "1 of 3", "see the problems of the other masters"}});
 }
 
-TEST(QuorumReport, OfWhoIsNoMember) {
+TEST(QuorumReport, OfNonMembers) {
   Check(Seen::ByTheLeader,
         {{[](Seen& seen) {
             seen.log.peers.push_back(Peer(4, "not voting"));
@@ -253,19 +253,21 @@ TEST(QuorumReport, OfALeaderAboutItself) {
          {[](Seen& seen) { seen.log.explanation = "a change waits"; },
           "healthy/1: note log 10.0.0.1:5050,", "a change waits",
           "mesos-log status"},
-         // It serves; nobody who looks in ZooKeeper finds it.
-         {[](Seen& seen) { seen.standing.election_problem = "not announced"; },
+         // The leader serves, but clients cannot find it in ZooKeeper.
+         {[](Seen& seen) {
+            seen.leadership_state.election_problem = "not announced";
+          },
           "degraded/1: warning election 10.0.0.1:5050,", "not announced",
           "ZooKeeper runs"},
          {[](Seen& seen) {
-            seen.standing.phase = LeadershipState::Phase::kRecovering;
+            seen.leadership_state.phase = LeadershipState::Phase::kRecovering;
             seen.log.state = State::kElecting;
             seen.log.explanation = "waiting for r2";
           },
           "unavailable/unknown: critical recovering 10.0.0.1:5050,",
           "waiting for r2", kWaitOnly},
          {[](Seen& seen) {
-            seen.standing.phase = LeadershipState::Phase::kRecovering;
+            seen.leadership_state.phase = LeadershipState::Phase::kRecovering;
             seen.log.state = State::kElecting;
             seen.log.peers[0].state = seen.log.peers[1].state = "silent";
             seen.log.peers[0].protocol_version = 0;
@@ -276,8 +278,9 @@ TEST(QuorumReport, OfALeaderAboutItself) {
           "does not lead yet", "start the masters that do not run: 2 of 3"},
          // The log has elected it; the record of the cluster is in the way.
          {[](Seen& seen) {
-            seen.standing.phase = LeadershipState::Phase::kRecovering;
-            seen.standing.election_problem = "cannot write the record: NoAuth";
+            seen.leadership_state.phase = LeadershipState::Phase::kRecovering;
+            seen.leadership_state.election_problem =
+                "cannot write the record: NoAuth";
           },
           "unavailable/unknown: critical election 10.0.0.1:5050,", "NoAuth",
           "may write"},
@@ -293,13 +296,13 @@ TEST(QuorumReport, OfAFollower) {
        {[](Seen& seen) { seen.log.peers[1].protocol_version = 0; },
         "degraded/unknown: warning missing 10.0.0.3:5050,", "60 s", "start it"},
        {[](Seen& seen) {
-          seen.standing.leader.reset();
+          seen.leadership_state.leader.reset();
           seen.log.explanation = "no member leads";
         },
         "unavailable/unknown: critical no leader 10.0.0.1:5050,",
         "no member leads", "enough masters run"},
        {[](Seen& seen) {
-          seen.standing.leader.reset();
+          seen.leadership_state.leader.reset();
           seen.log.peers[0].state = "silent";
           seen.log.peers[0].protocol_version = 0;
           seen.log.peers[1].protocol_version = 0;
@@ -308,7 +311,7 @@ TEST(QuorumReport, OfAFollower) {
         "missing 10.0.0.2:5050, warning missing 10.0.0.3:5050,",
         "knows no leader", "start the masters that do not run: 2 of 3"},
        // Elected in ZooKeeper; what the log says is older, or nothing.
-       {[](Seen& seen) { seen.standing.log_leader_id = "id9"; },
+       {[](Seen& seen) { seen.leadership_state.log_leader_id = "id9"; },
         "unavailable/unknown: critical recovering 10.0.0.1:5050,",
         "master@10.0.0.2:5050", "what that master says"},
        {[](Seen& seen) { seen.log.peers[0].state = "silent"; },
@@ -335,8 +338,8 @@ TEST(QuorumReport, OfAFollower) {
         "make space"}});
 }
 
-// Those without a vote are not told of every leader of the log, and need not
-// know of the newest.
+// Replicas without a vote are not notified of every leader of the log, and need
+// not know the newest.
 TEST(QuorumReport, OfOneThatDoesNotVote) {
   const auto quarantine = [](Seen& seen) {
     seen.log.state = State::kQuarantined;
@@ -355,12 +358,12 @@ TEST(QuorumReport, OfOneThatDoesNotVote) {
         {{quarantine, quarantined, "it was copied", "move its --work_dir away"},
          {[&](Seen& seen) {
             quarantine(seen);
-            seen.standing.log_leader_id = "id3";
+            seen.leadership_state.log_leader_id = "id3";
           },
           quarantined, "it was copied", "move its --work_dir away"},
          {[&](Seen& seen) {
             quarantine(seen);
-            seen.standing.leader.reset();
+            seen.leadership_state.leader.reset();
           },
           "unavailable/unknown: critical no leader 10.0.0.1:5050, warning "
           "quarantined 10.0.0.1:5050,",
@@ -369,7 +372,7 @@ TEST(QuorumReport, OfOneThatDoesNotVote) {
           "without a vote", "members add ID"},
          {[&](Seen& seen) {
             learn(seen);
-            seen.standing.log_leader_id = "";
+            seen.leadership_state.log_leader_id = "";
           },
           "healthy/unknown: note learner 10.0.0.1:5050,", "without a vote",
           "members add ID"},
@@ -387,29 +390,29 @@ TEST(QuorumReport, OfOneThatDoesNotVote) {
             seen.log.peers.clear();
             seen.log.explanation = "the disk is full: waits for space";
             seen.log.remedy = "make space on its disk";
-            seen.standing.log_leader_id = "";
+            seen.leadership_state.log_leader_id = "";
           },
           "degraded/unknown: warning opening 10.0.0.1:5050,",
           "the disk is full", "make space on its disk"}});
 }
 
-// All masters run, and ZooKeeper does not: nothing is said of masters that do
-// not run, and nobody is said to lead.
+// All masters run, but ZooKeeper does not. No master is reported as down, and
+// none as the leader.
 TEST(QuorumReport, WithoutZooKeeper) {
   Seen seen = Seen::ByAFollower();
-  seen.standing.leader.reset();
-  seen.standing.election_problem = "ZooKeeper's session is lost";
+  seen.leadership_state.leader.reset();
+  seen.leadership_state.election_problem = "ZooKeeper's session is lost";
   const QuorumReport report = seen.Report();
   EXPECT_EQ(Brief(report),
             "unavailable/unknown: critical election 10.0.0.1:5050,");
-  EXPECT_EQ(report.problems[0].what, seen.standing.election_problem);
+  EXPECT_EQ(report.problems[0].what, seen.leadership_state.election_problem);
   EXPECT_NE(report.problems[0].remedy.find("ZooKeeper runs"),
             std::string::npos);
   for (const QuorumReport::Member& member : report.members) {
     EXPECT_FALSE(member.leads) << member.address;
   }
   // A leader that is known goes on.
-  seen.standing.leader = InfoOf(2);
+  seen.leadership_state.leader = InfoOf(2);
   EXPECT_EQ(Brief(seen.Report()),
             "degraded/unknown: warning election 10.0.0.1:5050,");
   EXPECT_TRUE(seen.Report().members[1].leads);
@@ -421,12 +424,11 @@ TEST(QuorumReport, WithoutZooKeeper) {
   EXPECT_FALSE(seen.Report().members[1].leads);
 }
 
-// Whom the log had as its leader leads only when it is the one that was
-// elected.
+// The log's leader is reported as leading only if it is the elected master.
 TEST(QuorumReport, OnlyTheElectedOneLeads) {
   Seen seen = Seen::ByAFollower();
   EXPECT_TRUE(seen.Report().members[1].leads);
-  seen.standing.leader = InfoOf(3);
+  seen.leadership_state.leader = InfoOf(3);
   for (const QuorumReport::Member& member : seen.Report().members) {
     EXPECT_FALSE(member.leads) << member.address;
   }

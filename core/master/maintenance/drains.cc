@@ -65,7 +65,8 @@ void Drains::Drain(const std::string& id, const mesos::v1::DrainConfig& config,
   auto& deactivate = *operation.mutable_deactivate_agent();
   deactivate.mutable_id()->set_value(id);
   *deactivate.mutable_drain() = config;
-  // Frameworks may already have been told that their tasks are gone for good.
+  // Frameworks may already have been notified that their tasks are gone for
+  // good.
   const auto& deactivations = context_.registry->state().deactivations();
   const auto former = deactivations.find(id);
   if (former != deactivations.end() &&

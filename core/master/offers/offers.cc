@@ -23,8 +23,8 @@ using mesos::v1::FrameworkInfo;
 using mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 
-// Between allocations: what becomes available at nearly the same time, as when
-// many tasks end together, is offered together.
+// The minimum pause between allocations. Resources that become available at
+// nearly the same time, as when many tasks end, are offered together.
 constexpr io::Duration kRest = std::chrono::milliseconds(5);
 
 constexpr char kRuns[] = "allocator/mesos/allocation_runs";
@@ -162,7 +162,8 @@ void Offers::Send(Framework& framework,
 void Offers::UpdateSupplies() {
   const Cluster& cluster = context_.cluster;
   for (const Agent* agent : cluster.ChangedSince(seen_changes_)) {
-    // What is on a disconnected agent counts for those who have it.
+    // The resources in use on a disconnected agent still count towards the
+    // shares of their holders.
     const bool gives =
         agent->connected() && IsWhitelisted(*agent) &&
         (!agent->deactivated || Mutated(Bug::kDrainedAgentOffered));

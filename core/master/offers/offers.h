@@ -1,5 +1,5 @@
-// The life of offers: made from what the allocator grants, accepted,
-// declined, rescinded. An offer is gone as soon as anything happens to it.
+// The lifecycle of offers: they are made from the allocator's grants, and then
+// accepted, declined or rescinded. Each of these removes the offer.
 
 #ifndef QUORATE_CORE_MASTER_OFFERS_OFFERS_H_
 #define QUORATE_CORE_MASTER_OFFERS_OFFERS_H_
@@ -33,35 +33,37 @@ class Offers {
   // Makes offers from now on: each allocation interval, and soon after
   // resources have become available.
   void Start();
-  // Soon: at the next turn of the loop, or a few milliseconds after the last
-  // time.
+  // Schedules an allocation for the next turn of the event loop, but no sooner
+  // than a few milliseconds after the previous one.
   void Poke();
 
-  // As allocator::Allocator has them.
+  // These are passed on to allocator::Allocator.
   void SetWeight(const std::string& role, double weight);
   void SetQuota(const std::string& role, const allocator::Quota& quota);
 
-  // Unknown offers, and those of others, are ignored.
+  // Ignores unknown offers and the offers of other frameworks.
   void Decline(Framework& framework,
                const mesos::v1::scheduler::Call::Decline& call);
   // No roles means all of the framework's.
   void Revive(Framework& framework, const std::vector<std::string>& roles);
   void Suppress(Framework& framework, const std::vector<std::string>& roles);
 
-  // The rest of an accepted offer, or a declined one, is not offered again for
-  // so many seconds, as v1 Filters say. `refused` has no allocation marks.
+  // Installs an offer filter for `seconds`, as in v1 Filters, on a declined
+  // offer or the rest of an accepted one. `refused` has no allocation marks.
   void Refuse(const Offer& offer, const Resources& refused, double seconds);
 
-  // Take offers away: with an event to their framework or without.
+  // These remove offers. Rescinding sends a RESCIND event to the framework, and
+  // discarding does not.
   void Rescind(const std::string& offer_id);
   void RescindAll(Agent& agent);
-  // Of everybody: new weights count for what was offered, too.
+  // Rescinds the offers of all frameworks, so that new weights also apply to
+  // the resources that were on offer.
   void RescindAll();
   void Discard(const std::string& offer_id);
   void DiscardAll(Framework& framework);
 
-  // Whether the agent may be offered, or what its offers say, has changed:
-  // rescinds its offers and forgets the refusals of it.
+  // Rescinds the agent's offers and clears the offer filters on it. Call this
+  // when the content of its offers, or whether it may be offered, has changed.
   void Reconsider(Agent& agent);
 
   // Takes over the framework's offer filters and its offer constraints, which
@@ -70,21 +72,23 @@ class Offers {
       Framework& framework,
       const mesos::v1::scheduler::OfferConstraints& constraints);
 
-  // For explaining why a framework gets no offers.
+  // These serve to explain why a framework gets no offers.
   bool started() const { return started_; }
   bool IsWhitelisted(const Agent& agent) const;
   allocator::Demand DemandOf(const Framework& framework,
                              std::string role) const;
-  // Brought up to date with the cluster.
+  // Returns the allocator after bringing it up to date with the cluster.
   const allocator::Allocator& CurrentAllocator();
 
-  // Offers of roles that the framework has no more.
+  // Rescinds the offers for roles that the framework no longer has.
   void RescindForeign(Framework& framework);
 
+  // The number of offer filters.
   size_t refusals() const;
-  // Forgets refusals.
+  // Clears the framework's offer filters.
   void Forget(const Framework& framework);
-  // Also what it has: nothing of it is offered until that changes.
+  // Clears the offer filters on the agent, and withdraws its resources from the
+  // allocator until they next change.
   void Forget(const Agent& agent);
 
  private:
@@ -102,12 +106,12 @@ class Offers {
   Context& context_;
   const std::unique_ptr<allocator::Allocator> allocator_;
   std::unique_ptr<Whitelist> whitelist_;  // Null without --whitelist.
-  // By framework and role; only for those that have any.
+  // Keyed by framework and role. Only roles with requirements have an entry.
   using ByRole =
       std::map<std::string, std::shared_ptr<const allocator::Requirements>>;
   std::map<std::string, ByRole> requirements_;
   uint64_t next_offer_ = 0;
-  // What the allocation knows of the cluster: as of so many changes.
+  // The value of Cluster::changes when the allocator was last updated.
   uint64_t seen_changes_ = 0;
   bool started_ = false;
   io::Instant last_run_;

@@ -193,10 +193,9 @@ absl::Status Operations::ApplyOffered(Framework& framework, Agent& agent,
                                       Resources& remaining) {
   absl::StatusOr<Info> info = Normalized(requested);
   if (!info.ok()) return info.status();
-  absl::Status valid = ValidateForFramework(*info, framework, role);
-  if (valid.ok()) valid = ValidateForAgent(*info, agent, framework.id);
-  if (valid.ok()) valid = CheckMasters(context_, *info);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateForFramework(*info, framework, role));
+  RETURN_IF_ERROR(ValidateForAgent(*info, agent, framework.id));
+  RETURN_IF_ERROR(CheckMasters(context_, *info));
   if (info->has_id() && places_.count({framework.id, info->id().value()}) > 0) {
     return absl::AlreadyExistsError(
         "Another operation with this ID is pending or not acknowledged");
@@ -264,16 +263,14 @@ absl::StatusOr<std::string> Operations::StartForOperator(
     return absl::UnavailableError(absl::StrCat(
         "Agent ", agent_id, " is not connected; try again when it is back"));
   }
-  absl::Status valid = ValidatePrincipal(*info, principal);
-  if (valid.ok()) valid = ValidateForAgent(*info, *agent, "");
-  if (valid.ok()) valid = CheckMasters(context_, *info);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidatePrincipal(*info, principal));
+  RETURN_IF_ERROR(ValidateForAgent(*info, *agent, ""));
+  RETURN_IF_ERROR(CheckMasters(context_, *info));
   KeepCreator(*agent, *info);
   const Conversion conversion = *ConversionOf(*info);
   absl::StatusOr<Resources> total = TotalAfter(*agent, conversion);
   if (!total.ok()) return total.status();
-  valid = Reclaim(*agent, conversion.consumed);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(Reclaim(*agent, conversion.consumed));
   return Start(*agent, "", *std::move(info), *std::move(total));
 }
 

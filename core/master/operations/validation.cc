@@ -12,7 +12,7 @@ namespace {
 
 using mesos::v1::FrameworkInfo;
 using mesos::v1::Resource;
-using Operation = mesos::v1::Offer::Operation;
+using OfferOperation = mesos::v1::Offer::Operation;
 using Protos = Resources::Protos;
 
 // Of all reservations and volumes of an agent, which it sends in one message.
@@ -58,41 +58,41 @@ absl::Status ValidateReservation(const Resource& resource,
 
 }  // namespace
 
-absl::StatusOr<Operation> Normalized(const Operation& operation) {
+absl::StatusOr<OfferOperation> Normalized(const OfferOperation& operation) {
   if (operation.ByteSizeLong() > kMaxOperationBytes) {
     return Invalid(absl::StrCat("The operation is larger than ",
                                 kMaxOperationBytes >> 10, " KiB"));
   }
   RETURN_IF_ERROR(ConversionOf(operation).status());
-  Operation copy;
+  OfferOperation copy;
   copy.set_type(operation.type());
   if (operation.has_id()) copy.mutable_id()->set_value(operation.id().value());
   switch (operation.type()) {
-    case Operation::RESERVE:
+    case OfferOperation::RESERVE:
       Copy(operation.reserve().source(),
            copy.mutable_reserve()->mutable_source());
       Copy(operation.reserve().resources(),
            copy.mutable_reserve()->mutable_resources());
       break;
-    case Operation::UNRESERVE:
+    case OfferOperation::UNRESERVE:
       Copy(operation.unreserve().resources(),
            copy.mutable_unreserve()->mutable_resources());
       break;
-    case Operation::CREATE:
+    case OfferOperation::CREATE:
       Copy(operation.create().volumes(),
            copy.mutable_create()->mutable_volumes());
       break;
-    case Operation::DESTROY:
+    case OfferOperation::DESTROY:
       Copy(operation.destroy().volumes(),
            copy.mutable_destroy()->mutable_volumes());
       break;
-    case Operation::GROW_VOLUME:
+    case OfferOperation::GROW_VOLUME:
       Copy(operation.grow_volume().volume(),
            copy.mutable_grow_volume()->mutable_volume());
       Copy(operation.grow_volume().addition(),
            copy.mutable_grow_volume()->mutable_addition());
       break;
-    case Operation::SHRINK_VOLUME:
+    case OfferOperation::SHRINK_VOLUME:
       Copy(operation.shrink_volume().volume(),
            copy.mutable_shrink_volume()->mutable_volume());
       copy.mutable_shrink_volume()->mutable_subtract()->set_value(
@@ -104,7 +104,7 @@ absl::StatusOr<Operation> Normalized(const Operation& operation) {
   return copy;
 }
 
-absl::Status ValidatePrincipal(const Operation& operation,
+absl::Status ValidatePrincipal(const OfferOperation& operation,
                                const std::string& principal) {
   if (principal.empty()) return absl::OkStatus();
   for (const Resource& resource : operation.reserve().resources()) {
@@ -123,7 +123,7 @@ absl::Status ValidatePrincipal(const Operation& operation,
   return absl::OkStatus();
 }
 
-absl::Status ValidateForFramework(const Operation& operation,
+absl::Status ValidateForFramework(const OfferOperation& operation,
                                   const Framework& framework,
                                   const std::string& role) {
   if (operation.has_id() && (operation.id().value().empty() ||
@@ -141,14 +141,15 @@ absl::Status ValidateForFramework(const Operation& operation,
   return ValidatePrincipal(operation, framework.info.principal());
 }
 
-absl::Status ValidateForAgent(const Operation& operation, const Agent& agent,
+absl::Status ValidateForAgent(const OfferOperation& operation,
+                              const Agent& agent,
                               const std::string& framework_id) {
   const bool resizes =
       operation.has_grow_volume() || operation.has_shrink_volume();
   const char* needed = resizes ? "RESIZE_VOLUME" : "AGENT_OPERATION_FEEDBACK";
   if (!agent.Has(needed)) {
     return Invalid(absl::StrCat("Agent ", agent.id, " cannot apply ",
-                                Operation::Type_Name(operation.type()),
+                                OfferOperation::Type_Name(operation.type()),
                                 ": it lacks the capability ", needed,
                                 "; upgrade the agent"));
   }

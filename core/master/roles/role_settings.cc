@@ -9,13 +9,14 @@
 #include "core/master/roles/role_views.h"
 #include "core/master/state/limits.h"
 #include "core/resources/amount.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
 
 using registry::Registry;
 
-allocator::Quota ToQuota(const Registry::Quota& stored) {
+allocator::Quota ToAllocatorQuota(const Registry::Quota& stored) {
   allocator::Quota quota;
   for (const Registry::Quantity& quantity : stored.guarantees()) {
     quota.guarantees[quantity.resource()] = quantity.thousandths();
@@ -26,7 +27,7 @@ allocator::Quota ToQuota(const Registry::Quota& stored) {
   return quota;
 }
 
-// By resource.
+// Adds the quota's guarantees to the sum for each resource.
 void AddGuarantees(const Registry::Quota& quota, Quantities* sums) {
   for (const Registry::Quantity& quantity : quota.guarantees()) {
     (*sums)[quantity.resource()] += quantity.thousandths();
@@ -37,7 +38,7 @@ std::string ToText(int64_t thousandths) {
   return ScalarToText(static_cast<double>(thousandths) / 1000);
 }
 
-// Also of agents that have yet to register with this leader.
+// Includes the agents that have yet to reregister with this leader.
 int64_t TotalOf(const Context& context, const std::string& resource) {
   double total = 0;
   for (const auto& [id, agent] : context.cluster.agents()) {
@@ -56,8 +57,8 @@ int64_t TotalOf(const Context& context, const std::string& resource) {
 RoleSettings::RoleSettings(Context& context, Offers& offers)
     : context_(context), offers_(offers) {}
 
-// What became of the first nobody knows. Who is told may ask for the next
-// change at once: it joins the queue, and is told the same.
+// The outcome of the first change is unknown, so it gets no answer. A callback
+// may request another change at once, which joins the queue and fails too.
 RoleSettings::~RoleSettings() {
   for (size_t i = 1; i < changes_.size(); ++i) {
     const OnDone done = std::move(changes_[i].done);
@@ -75,7 +76,7 @@ void RoleSettings::Start() {
   }
   const auto& quotas = context_.registry->state().quotas();
   for (const auto& [role, quota] : quotas) {
-    offers_.SetQuota(role, ToQuota(quota));
+    offers_.SetQuota(role, ToAllocatorQuota(quota));
   }
   if (quotas.empty()) return offers_.Start();
   inherited_ = context_.cluster.recovered_agents().size();
@@ -162,13 +163,13 @@ void RoleSettings::WriteNext() {
   if (!operation.ok()) return Finish(operation.status());
   context_.registry->Apply(
       *operation, [this, operation = *operation](const absl::Status& outcome) {
-        if (outcome.ok()) Obey(operation);
+        if (outcome.ok()) ApplyToAllocator(operation);
         Finish(outcome);
       });
 }
 
-// Whoever hears the outcome may ask for the next change at once: it has to find
-// this one still in the queue, or two would be written at a time.
+// The callback may request the next change at once. This change must still be
+// in the queue then, or two would be written at the same time.
 void RoleSettings::Finish(const absl::Status& outcome) {
   const OnDone done = std::move(changes_.front().done);
   done(outcome);
@@ -176,13 +177,13 @@ void RoleSettings::Finish(const absl::Status& outcome) {
   WriteNext();
 }
 
-// What was offered before may be another's now.
-void RoleSettings::Obey(const registry::Operation& written) {
+// Resources that are on offer may now be due to another role.
+void RoleSettings::ApplyToAllocator(const registry::Operation& written) {
   for (const auto& weight : written.update_weights().weights()) {
     offers_.SetWeight(weight.role(), weight.weight());
   }
   for (const auto& quota : written.update_quotas().quotas()) {
-    offers_.SetQuota(quota.role(), ToQuota(quota));
+    offers_.SetQuota(quota.role(), ToAllocatorQuota(quota));
   }
   offers_.RescindAll();
 }
@@ -190,8 +191,8 @@ void RoleSettings::Obey(const registry::Operation& written) {
 // -----------------------------------------------------------------------------
 // Checks
 
-// The first change makes --weights durable, too: nothing that counted until
-// then is lost by it.
+// The first change also makes --weights durable, so that no weight that applied
+// until then is lost.
 absl::StatusOr<registry::Operation> RoleSettings::MakeWeights(
     registry::UpdateWeights update) const {
   std::map<std::string, double> weights = WeightsOf(context_);
@@ -222,10 +223,9 @@ absl::StatusOr<registry::Operation> RoleSettings::MakeWeights(
 
 absl::StatusOr<registry::Operation> RoleSettings::MakeQuotas(
     const registry::UpdateQuotas& update, bool force) const {
-  absl::Status valid = CheckRoom(update);
-  if (valid.ok() && !force) valid = CheckLimits(update);
-  if (valid.ok() && !force) valid = CheckGuarantees(update);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(CheckRoom(update));
+  if (!force) RETURN_IF_ERROR(CheckLimits(update));
+  if (!force) RETURN_IF_ERROR(CheckGuarantees(update));
   registry::Operation operation;
   *operation.mutable_update_quotas() = update;
   return operation;
@@ -240,9 +240,8 @@ absl::StatusOr<registry::Operation> RoleSettings::MakeNewQuota(
                      "' has a quota: change it with UPDATE_QUOTA, or remove it "
                      "first"));
   }
-  absl::Status valid = CheckRoom(update);
-  if (valid.ok() && !force) valid = CheckGuarantees(update);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(CheckRoom(update));
+  if (!force) RETURN_IF_ERROR(CheckGuarantees(update));
   registry::Operation operation;
   *operation.mutable_update_quotas() = update;
   return operation;
@@ -273,8 +272,8 @@ absl::Status RoleSettings::CheckRoom(
                    "any more"));
 }
 
-// Of resources of which this change guarantees more than before: who lowers a
-// guarantee is not held up by machines that were lost.
+// Checks only the resources whose guarantee this change raises, so that lost
+// machines do not prevent an operator from lowering a guarantee.
 absl::Status RoleSettings::CheckGuarantees(
     const registry::UpdateQuotas& update) const {
   std::map<std::string, Registry::Quota> quotas =

@@ -1,8 +1,8 @@
-// Weights and quotas of roles, as operators set them: checked, made durable in
-// the registry, and then obeyed by the allocator.
+// The weights and quotas that operators set for roles. A change is validated,
+// made durable in the registry, and then applied to the allocator.
 //
-// Changes are made one after the other, so that each is checked against what
-// the one before has left.
+// Changes are made one at a time, so that each is checked against the result of
+// the previous one.
 
 #ifndef QUORATE_CORE_MASTER_ROLES_ROLE_SETTINGS_H_
 #define QUORATE_CORE_MASTER_ROLES_ROLE_SETTINGS_H_
@@ -22,32 +22,34 @@ namespace quorate::master {
 class RoleSettings {
  public:
   RoleSettings(Context& context, Offers& offers);
-  // Changes that were not tried yet are Unavailable.
+  // Fails the changes that have not been attempted with Unavailable.
   ~RoleSettings();
   RoleSettings(const RoleSettings&) = delete;
   RoleSettings& operator=(const RoleSettings&) = delete;
 
-  // The master leads, and knows which agents are to come back. Offers begin;
-  // if any role has a quota, only when 80 % of those agents are back or
-  // kQuotaRecoveryTimeout is over: with half a cluster guarantees could not be
-  // kept.
+  // Starts the offers. Call this when the master leads and has recovered its
+  // agents from the registry. If any role has a quota, offers wait until 80% of
+  // those agents are back or kQuotaRecoveryTimeout has passed, because half a
+  // cluster could not honour the guarantees.
   void Start();
 
-  // OK when it is durable. InvalidArgument; FailedPrecondition when more would
-  // be guaranteed than there is; anything else: it was not tried, and may be
-  // again. Of several roles all are changed or none.
+  // Gets OK once the change is durable, InvalidArgument if it is invalid, and
+  // FailedPrecondition if it would guarantee more than the cluster has. Any
+  // other status means that the change was not attempted and may be retried. A
+  // change to several roles is atomic.
   using OnDone = std::function<void(const absl::Status&)>;
   void SetWeights(const WeightInfos& infos, OnDone done);
-  // `force` leaves out what depends on the cluster's present state.
+  // `force` skips the checks that depend on the cluster's present state.
   void SetQuotas(const QuotaConfigs& configs, bool force, OnDone done);
-  // The older calls, for a role without a quota, and for one with.
+  // The older calls. AddQuota requires that the role has no quota, and
+  // RemoveQuota that it has one.
   void AddQuota(const mesos::v1::quota::QuotaRequest& request, OnDone done);
   void RemoveQuota(std::string role, OnDone done);
 
  private:
   struct Change {
-    // Checks it against the cluster, when its turn has come. Holds no more of
-    // the request than the registry will.
+    // Checks the change against the cluster when its turn comes. It captures no
+    // more of the request than the registry will store.
     std::function<absl::StatusOr<registry::Operation>()> make;
     OnDone done;
   };
@@ -56,7 +58,7 @@ class RoleSettings {
   void Enqueue(Change change);
   void WriteNext();
   void Finish(const absl::Status& outcome);
-  void Obey(const registry::Operation& written);
+  void ApplyToAllocator(const registry::Operation& written);
 
   absl::StatusOr<registry::Operation> MakeWeights(
       registry::UpdateWeights update) const;
@@ -73,7 +75,7 @@ class RoleSettings {
   Context& context_;
   Offers& offers_;
   std::deque<Change> changes_;  // The first is being written.
-  // Agents that were to come back, and until when they are waited for.
+  // The number of agents that are expected back, and the deadline for them.
   size_t inherited_ = 0;
   io::Instant recovery_end_;
   io::Timer recovery_timer_;

@@ -9,6 +9,7 @@
 #include "core/master/roles/role_views.h"
 #include "core/master/state/limits.h"
 #include "core/master/testing/harness.h"
+#include "core/master/testing/requests.h"
 
 namespace quorate::master {
 namespace {
@@ -16,12 +17,9 @@ namespace {
 using std::chrono::minutes;
 using std::chrono::seconds;
 using testing::Harness;
+using testing::Outcome;
 using testing::TestAgent;
 using testing::TestFramework;
-
-std::string AnswerTo(const http::Response& response) {
-  return absl::StrCat(response.status, " ", response.body);
-}
 
 http::Request Call(const std::string& body) {
   return {.method = "POST",
@@ -51,13 +49,13 @@ constexpr char kQuota[] =
 class RoleSettingsTest : public ::testing::Test {
  protected:
   std::string Ask(const http::Request& request) {
-    return AnswerTo(master_.Send(request));
+    return Outcome(master_.Send(request));
   }
   std::string CallType(const std::string& type) {
     return Ask(Call(absl::StrCat(R"({"type":")", type, R"("})")));
   }
   std::string Get(const std::string& target) {
-    return AnswerTo(master_.Get(target));
+    return Outcome(master_.Get(target));
   }
   const registry::RegistryState& registry() {
     return master_.registry().state();
@@ -150,8 +148,8 @@ TEST_F(RoleSettingsTest, AnAnswerWaitsForTheRegistry) {
   EXPECT_EQ(Get("/weights"), "200 []");
   master_.registry().Release();
   master_.Run();
-  EXPECT_EQ(AnswerTo(*weights->response), "200 ");
-  EXPECT_EQ(AnswerTo(*quota->response), "200 ");
+  EXPECT_EQ(Outcome(*weights->response), "200 ");
+  EXPECT_EQ(Outcome(*quota->response), "200 ");
   master_.registry().Refuse(absl::ResourceExhaustedError("full"));
   EXPECT_EQ(Ask(UpdateWeights(R"([{"role":"a","weight":3}])")), "503 full");
   EXPECT_EQ(registry().weights().at("a"), 2);
@@ -218,7 +216,7 @@ TEST_F(RoleSettingsTest, WhatIsWrongInItselfDoesNotWait) {
 }
 
 // Of several roles all are changed, or none.
-TEST_F(RoleSettingsTest, RefusesWhatIsNoWeight) {
+TEST_F(RoleSettingsTest, RejectsInvalidWeights) {
   for (const char* bad :
        {R"("role":"a","weight":0)", R"("role":"a","weight":-1)",
         R"("role":"a","weight":"NaN")", R"("role":"a","weight":"Infinity")",
@@ -241,7 +239,7 @@ TEST_F(RoleSettingsTest, RefusesWhatIsNoWeight) {
   EXPECT_EQ(master_.registry().asked(), 0);
 }
 
-TEST_F(RoleSettingsTest, RefusesWhatIsNoQuota) {
+TEST_F(RoleSettingsTest, RejectsInvalidQuotas) {
   TestAgent agent(master_, "10.0.0.2");
   agent.Register("cpus:2;mem:1024");
   const int asked = master_.registry().asked();
@@ -290,7 +288,7 @@ TEST_F(RoleSettingsTest, GuaranteesNoMoreThanThereIs) {
   EXPECT_EQ(master_.Post("/quota", absl::StrCat(old_form, R"(,"force":true})"))
                 .status,
             200);
-  // What was too much before does not hold up who asks for less.
+  // Guarantees that were already too high do not block a request for less.
   EXPECT_EQ(
       Ask(UpdateQuota(R"([{"role":"b","guarantees":{"cpus":{"value":1.5}}}])")),
       "200 ");
@@ -332,7 +330,7 @@ TEST_F(RoleSettingsTest, OverPlainHttp) {
   EXPECT_EQ(send("POST", "/weights").headers.Get("Allow"), "GET, PUT");
   EXPECT_EQ(send("PUT", "/quota").headers.Get("Allow"), "GET, POST");
   ASSERT_EQ(Ask(UpdateQuota(kQuota)), "200 ");
-  EXPECT_EQ(AnswerTo(send("DELETE", "/quota/a/b")),
+  EXPECT_EQ(Outcome(send("DELETE", "/quota/a/b")),
             "400 Role 'a/b' has no quota");
   EXPECT_EQ(send("DELETE", "/master/quota/role1/").status, 200);
   EXPECT_TRUE(registry().quotas().empty());
@@ -341,7 +339,7 @@ TEST_F(RoleSettingsTest, OverPlainHttp) {
   EXPECT_EQ(send("DELETE", "/quota/a").status, 307);
 }
 
-// What was offered under the old weights is anybody's.
+// Resources that were offered under the old weights are allocated again.
 TEST_F(RoleSettingsTest, AChangeTakesOffersBack) {
   TestAgent agent(master_, "10.0.0.2");
   agent.Register("cpus:2;mem:1024");
@@ -375,7 +373,7 @@ TEST(ParseWeights, AcceptsATrailingComma) {
   EXPECT_EQ(*weights, *ParseWeights("a=2"));
 }
 
-TEST(ParseWeights, RefusesWhatIsNone) {
+TEST(ParseWeights, RejectsInvalidText) {
   for (const char* bad : {"", "a", "a=", "a=x", "=2", "a=0", "a=nan", "a=inf",
                           "a=1,a=2", "a=1=2", "/a=2"}) {
     EXPECT_FALSE(ParseWeights(bad).ok()) << bad;
@@ -460,7 +458,7 @@ TEST_F(QuotaRecoveryTest, UntilTheLastQuotaIsRemoved) {
   EXPECT_EQ(framework.TakeOffers().size(), 1u);
 }
 
-TEST_F(QuotaRecoveryTest, WithoutQuotasNobodyWaits) {
+TEST_F(QuotaRecoveryTest, WithoutQuotasOffersDoNotWait) {
   Harness master({}, Registry(5, false));
   TestAgent agent(master, "10.0.1.0");
   Return(agent, 0);

@@ -33,7 +33,7 @@ absl::Status CheckRole(const std::string& role) {
   return ValidateRole(role);
 }
 
-// NaN is not between anything.
+// The range check also rejects NaN.
 absl::Status CheckWeight(const std::string& role, double weight) {
   RETURN_IF_ERROR(CheckRole(role));
   if (weight >= kMinWeight && weight <= kMaxWeight) return absl::OkStatus();
@@ -76,7 +76,8 @@ absl::Status Add(const std::string& role, const std::string& resource,
   return absl::OkStatus();
 }
 
-// In the order of their names, which is not that of the map.
+// Adds the quantities in the order of their names, which is not that of the
+// map.
 absl::Status AddAll(const std::string& role, const Scalars& scalars,
                     Quantities* quantities) {
   std::map<std::string, double> sorted;
@@ -88,7 +89,7 @@ absl::Status AddAll(const std::string& role, const Scalars& scalars,
   return absl::OkStatus();
 }
 
-// Nothing is guaranteed by 0; a limit of 0 means none of it.
+// A guarantee of 0 has no effect. A limit of 0 does, and is kept.
 void DropZeros(Quantities* guarantees) {
   for (int i = guarantees->size() - 1; i >= 0; --i) {
     if (guarantees->Get(i).thousandths() == 0) guarantees->DeleteSubrange(i, 1);
@@ -111,20 +112,16 @@ absl::Status CheckAgainstLimits(const Registry::Quota& quota) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Registry::Quota> ToQuota(
+absl::StatusOr<Registry::Quota> ToRegistryQuota(
     const mesos::v1::quota::QuotaConfig& config) {
   Registry::Quota quota;
   quota.set_role(config.role());
-  absl::Status valid = CheckQuotaRole(config.role());
-  if (valid.ok()) {
-    valid =
-        AddAll(config.role(), config.guarantees(), quota.mutable_guarantees());
-  }
-  if (valid.ok()) {
-    valid = AddAll(config.role(), config.limits(), quota.mutable_limits());
-  }
-  if (valid.ok()) valid = CheckAgainstLimits(quota);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(CheckQuotaRole(config.role()));
+  RETURN_IF_ERROR(
+      AddAll(config.role(), config.guarantees(), quota.mutable_guarantees()));
+  RETURN_IF_ERROR(
+      AddAll(config.role(), config.limits(), quota.mutable_limits()));
+  RETURN_IF_ERROR(CheckAgainstLimits(quota));
   DropZeros(quota.mutable_guarantees());
   return quota;
 }
@@ -183,7 +180,7 @@ absl::StatusOr<registry::UpdateQuotas> ToUpdate(const QuotaConfigs& configs) {
   registry::UpdateQuotas update;
   std::set<std::string> roles;
   for (const mesos::v1::quota::QuotaConfig& config : configs) {
-    absl::StatusOr<Registry::Quota> quota = ToQuota(config);
+    absl::StatusOr<Registry::Quota> quota = ToRegistryQuota(config);
     if (!quota.ok()) return quota.status();
     if (!roles.insert(config.role()).second) return Twice(config.role());
     *update.add_quotas() = *std::move(quota);

@@ -1,6 +1,7 @@
-// What operators may say of roles, and how the registry is told. Pure.
+// Validates the weights and quotas that operators request, and converts them to
+// registry operations. All functions are pure.
 //
-// All errors are InvalidArgument, for whoever asked.
+// All errors are InvalidArgument, with a message for the client.
 
 #ifndef QUORATE_CORE_MASTER_ROLES_ROLE_VALIDATION_H_
 #define QUORATE_CORE_MASTER_ROLES_ROLE_VALIDATION_H_
@@ -20,13 +21,13 @@ using WeightInfos = google::protobuf::RepeatedPtrField<mesos::v1::WeightInfo>;
 using QuotaConfigs =
     google::protobuf::RepeatedPtrField<mesos::v1::quota::QuotaConfig>;
 
-// The form of --weights: "eng=2,ops=0.5".
+// Parses the value of --weights, such as "eng=2,ops=0.5".
 absl::StatusOr<std::map<std::string, double>> ParseWeights(
     absl::string_view text);
 
 absl::StatusOr<registry::UpdateWeights> ToUpdate(const WeightInfos& infos);
 absl::StatusOr<registry::UpdateQuotas> ToUpdate(const QuotaConfigs& configs);
-// The older form: what is guaranteed is the limit as well.
+// Converts the older form of request, in which the guarantee is also the limit.
 absl::StatusOr<registry::UpdateQuotas> ToUpdate(
     const mesos::v1::quota::QuotaRequest& request);
 

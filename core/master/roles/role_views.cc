@@ -17,7 +17,7 @@ double ToScalar(int64_t thousandths) {
   return static_cast<double>(thousandths) / 1000;
 }
 
-// Counts for the role and for all above it.
+// Adds the amount to the role and to all its ancestors.
 void Consume(const std::string& role, const std::string& resource,
              int64_t thousandths, std::map<std::string, Quantities>* consumed) {
   for (size_t end = role.find('/');; end = role.find('/', end + 1)) {

@@ -1,5 +1,5 @@
-// Roles as operators see them: who uses them, what they have, and how they are
-// weighted and limited. Pure.
+// Roles as operators see them: their frameworks, resources, weights and quotas.
+// All functions are pure.
 
 #ifndef QUORATE_CORE_MASTER_ROLES_ROLE_VIEWS_H_
 #define QUORATE_CORE_MASTER_ROLES_ROLE_VIEWS_H_
@@ -15,8 +15,8 @@
 
 namespace quorate::master {
 
-// Those that are not 1: of the registry, or of --weights as long as no operator
-// has set any.
+// Returns the weights other than 1. They come from the registry, or from
+// --weights until an operator has set any.
 const std::map<std::string, double>& WeightsOf(const Context& context);
 
 // Scalar resources by name, in thousandths.
@@ -28,19 +28,20 @@ Quantities ToQuantities(
 
 struct RoleView {
   double weight = 1;
-  // Of tasks and executors, without the roles below.
+  // The resources of the role's tasks and executors, without its subroles.
   Quantities allocated;
   Quantities offered;
   Quantities reserved;
-  // What counts against a limit, with the roles below: what is allocated, and
-  // all that is reserved.
+  // The resources that count against a limit: everything that is allocated or
+  // reserved, including subroles.
   Quantities consumed;
-  std::set<std::string> frameworks;  // By id, those that want its offers.
+  // The ids of the frameworks that subscribe to the role.
+  std::set<std::string> frameworks;
 };
-// All roles that have any of this, or a quota.
+// Returns every role that has a weight, resources, frameworks or a quota.
 std::map<std::string, RoleView> ViewRoles(const Context& context);
 
-// /roles, /weights and /quota.
+// These return the bodies of /roles, /weights and /quota.
 std::string RolesJson(const Context& context,
                       const auth::ViewFilter& filter = {});
 std::string WeightsJson(const Context& context,

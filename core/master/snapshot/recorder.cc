@@ -40,7 +40,7 @@ void KeepReservations(const v1::AgentMessage& message, AgentRecord& record) {
       std::make_unique<Reservations>(Reservations{.message = message});
 }
 
-size_t BytesOf(const AgentRecord& record) {
+size_t AgentRecordBytes(const AgentRecord& record) {
   size_t bytes = sizeof(record) + record.text.size();
   if (record.reservations) bytes += sizeof(Reservations) + record.text.size();
   for (const Offered& offered : record.offers) {
@@ -69,7 +69,7 @@ std::shared_ptr<const AgentRecord> Recorder::OfAgent(const Agent& agent,
   for (const std::string& id : agent.offers) {
     AddOffer(agent, cluster_.offers().at(id), *record);
   }
-  record->charge.Add(meter_, BytesOf(*record));
+  record->charge.Add(meter_, AgentRecordBytes(*record));
   budget.Spend(Budget::kPerObject + record->charge.bytes());
   if (format_.encoding != Encoding::kClassic ||
       format_.detail == Detail::kResources) {
@@ -108,7 +108,7 @@ std::shared_ptr<const AgentRecord> Recorder::OfRecoveredAgent(
     *message->mutable_agent_info() = agent.info;
     KeepReservations(*message, *record);
   }
-  record->charge.Add(meter_, BytesOf(*record));
+  record->charge.Add(meter_, AgentRecordBytes(*record));
   budget.Spend(Budget::kPerObject + record->charge.bytes());
   return record;
 }

@@ -12,7 +12,7 @@ class AgentListener {
  public:
   virtual ~AgentListener() = default;
 
-  // An error tells the agent to shut down, with that message.
+  // If this returns an error, the agent is shut down with its message.
   virtual absl::Status CheckAgent(const mesos::v1::AgentInfo&,
                                   const io::Endpoint&) const {
     return absl::OkStatus();

@@ -86,28 +86,6 @@ Resources Offer::allocated() const {
   return allocated;
 }
 
-bool IsTerminal(TaskState state) {
-  switch (state) {
-    case mesos::v1::TASK_FINISHED:
-    case mesos::v1::TASK_FAILED:
-    case mesos::v1::TASK_KILLED:
-    case mesos::v1::TASK_ERROR:
-    case mesos::v1::TASK_LOST:
-    case mesos::v1::TASK_DROPPED:
-    case mesos::v1::TASK_GONE:
-    case mesos::v1::TASK_GONE_BY_OPERATOR:
-      return true;
-    case mesos::v1::TASK_STAGING:
-    case mesos::v1::TASK_STARTING:
-    case mesos::v1::TASK_RUNNING:
-    case mesos::v1::TASK_KILLING:
-    case mesos::v1::TASK_UNREACHABLE:
-    case mesos::v1::TASK_UNKNOWN:
-      return false;
-  }
-  return false;
-}
-
 Cluster::Cluster() = default;
 Cluster::~Cluster() = default;
 
@@ -402,8 +380,9 @@ void Cluster::Use(Agent& agent, const std::string& framework_id,
   NoteChange(agent);
 }
 
-// Tasks that agents list may overlap (the same port twice): what one of them
-// gives back, another may still have. And their sum may be out of all bounds.
+// The tasks that an agent reports may overlap (the same port twice), so another
+// task may still hold what this one releases. Their sum may also be arbitrarily
+// large.
 void Cluster::Free(Agent& agent, const std::string& framework_id,
                    const std::string& role, const Resources& resources) {
   if (resources.empty()) return;
@@ -497,8 +476,8 @@ void Cluster::CheckSums(const Agent& agent) const {
 
 void Cluster::CheckInvariants() const {
   for (const auto& [id, agent] : agents_) {
-    // Offers are made of what is available only. An agent that lists more
-    // tasks than it has resources for gets no offers.
+    // Only available resources are offered. An agent that reports more tasks
+    // than it has resources for gets no offers.
     CHECK(agent->offers.empty() ||
           agent->total.Contains(agent->used + agent->offered))
         << "agent " << id << " has " << agent->total.ToText() << "; "

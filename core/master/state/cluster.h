@@ -1,6 +1,6 @@
-// What the leading master knows of its cluster, in memory: agents, frameworks,
-// tasks, offers, and who holds which resources. Data and accounting only; what
-// happens to them is in agents.h, frameworks.h, tasks.h and offers.h.
+// The leading master's in-memory state: agents, frameworks, tasks, offers, and
+// which framework holds which resources. This is only data and accounting; the
+// behaviour is in agents.h, frameworks.h, tasks.h and offers.h.
 //
 // Resources of an agent are used by tasks that are not terminal and by
 // executors, held in offers, or available.
@@ -24,6 +24,7 @@
 #include "absl/strings/string_view.h"
 #include "core/allocator/holdings.h"
 #include "core/api/mesos.pb.h"
+#include "core/api/task_state.h"
 #include "core/master/state/observer.h"
 #include "core/resources/resources.h"
 #include "core/wire/agent.pb.h"
@@ -50,14 +51,14 @@ class AgentPeer {
   AgentPeer() = default;
   AgentPeer(const AgentPeer&) = delete;
   AgentPeer& operator=(const AgentPeer&) = delete;
-  // It is no agent's peer any more.
+  // By now this must not be the peer of any agent.
   virtual ~AgentPeer();
 
   // A message that cannot be queued breaks the connection, so that the agent's
   // registration reconciles what it missed.
   virtual void Send(const wire::AgentMessage& message) = 0;
 
-  // Whose peer it is; null if nobody's.
+  // The agent whose peer this is, or null.
   Agent* agent() const { return agent_; }
 
  private:
@@ -66,8 +67,8 @@ class AgentPeer {
 };
 
 struct Task {
-  // Without `resources`, to save memory. `state` is the newest known,
-  // `status_update_state` that of the newest update that was forwarded.
+  // The field `resources` is left empty to save memory. `state` is the newest
+  // known state, and `status_update_state` that of the newest forwarded update.
   mesos::v1::Task info;
   Resources resources;  // Allocated to a role.
   std::string role;
@@ -75,14 +76,14 @@ struct Task {
   // Unique within the TasksByAge that holds the task; 0 elsewhere.
   uint64_t serial = 0;
 
-  // As the operator API shows it.
+  // Writes the task as the operator API shows it.
   void ToProto(mesos::v1::Task* out) const;
 
   const std::string& id() const { return info.task_id().value(); }
   const std::string& agent_id() const { return info.agent_id().value(); }
 };
 
-// Those that are over, or out of reach: the oldest first, no two of one id.
+// A list of completed or unreachable tasks, oldest first, with unique ids.
 class TasksByAge {
  public:
   using const_iterator = std::list<Task>::const_iterator;
@@ -91,8 +92,8 @@ class TasksByAge {
   TasksByAge(TasksByAge&&) = default;
   TasksByAge& operator=(TasksByAge&&) = default;
 
-  // As the youngest, in place of one of the same id. The oldest are forgotten
-  // while there are more than `max`.
+  // Appends the task, and removes any other with the same id. Then drops the
+  // oldest tasks until at most `max` are left.
   void Add(Task task, size_t max);
   // Null when there is none.
   const Task* Find(absl::string_view id) const;
@@ -106,7 +107,7 @@ class TasksByAge {
 
  private:
   std::list<Task> tasks_;
-  // By the ids that these have.
+  // The keys point into the tasks.
   absl::flat_hash_map<absl::string_view, std::list<Task>::iterator> by_id_;
   uint64_t last_serial_ = 0;
 };
@@ -125,14 +126,15 @@ struct Agent {
   std::vector<std::string> capabilities;
   io::WallTime registered_time;
   std::optional<io::WallTime> reregistered_time;
-  // With dynamic reservations and volumes, also those of pending operations.
+  // Includes dynamic reservations and volumes, also those of pending
+  // operations.
   Resources total;
 
   // Null when disconnected. Set by Cluster.
   AgentPeer* peer = nullptr;
 
-  // By framework. Executors are those that frameworks bring; the command
-  // executor of a task does not count.
+  // Both maps are keyed by framework id. They hold only the executors that
+  // frameworks define, not the command executors of tasks.
   std::map<std::string, std::set<std::string>> tasks;
   std::map<std::string, std::map<std::string, Executor>> executors;
   std::set<std::string> offers;
@@ -152,16 +154,19 @@ struct Agent {
   // Maintained by Cluster, without allocation marks.
   Resources used;
   Resources offered;
-  allocator::Holdings held;  // By whom: all of both.
-  // When any of this, or who holds it, last changed: Cluster::changes.
+  // Which frameworks and roles hold `used` and `offered`.
+  allocator::Holdings held;
+  // The value of Cluster::changes when these resources or their holders last
+  // changed.
   uint64_t changed = 0;
-  std::list<const Agent*>::iterator place;  // By that.
+  // The agent's position in the list that is ordered by `changed`.
+  std::list<const Agent*>::iterator place;
 
   // By UUID: pending, or terminal and not yet acknowledged by the framework.
   std::map<std::string, mesos::v1::Operation> operations;
 
-  // As the registry has it. A deactivated agent is not offered; a draining or
-  // drained agent is also deactivated.
+  // These mirror the registry. A deactivated agent is not offered; a draining
+  // or drained agent is also deactivated.
   bool deactivated = false;
   std::optional<mesos::v1::DrainInfo> drain_info;
   std::optional<io::WallTime> drain_start_time;
@@ -174,16 +179,16 @@ struct Agent {
 // An agent of the registry that has not registered with this master yet.
 struct RecoveredAgent {
   mesos::v1::AgentInfo info;
-  std::string address;  // Empty: the registry does not tell.
+  std::string address;  // Empty if the registry has no address.
   io::Timer timer;
 };
 
 struct Framework {
   std::string id;
-  mesos::v1::FrameworkInfo info;  // With id.
+  mesos::v1::FrameworkInfo info;  // Includes the id.
   std::set<std::string> suppressed_roles;
-  // Known from the registry, or from agents: it has not subscribed with this
-  // master yet.
+  // True if the framework is known from the registry or from agents, but has
+  // not subscribed with this master yet.
   bool recovered = false;
   io::WallTime registered_time;
   std::optional<io::WallTime> reregistered_time;
@@ -196,13 +201,14 @@ struct Framework {
   std::map<std::string, Task> tasks;
   TasksByAge unreachable_tasks;
   TasksByAge completed_tasks;
-  // Agents that have sent updates of others, since it subscribed.
+  // The agents that, since the framework subscribed, have sent updates for
+  // tasks that are not in `tasks`.
   std::set<std::string> agents_with_others;
   std::set<std::string> offers;
 
   // How many of `tasks` are in each state.
   std::array<uint32_t, mesos::v1::TaskState_ARRAYSIZE> task_counts{};
-  // Null if it has none.
+  // Null if the framework has no offer constraints.
   std::shared_ptr<const mesos::v1::scheduler::OfferConstraints>
       offer_constraints;
   std::map<std::string, mesos::v1::InverseOffer> inverse_offers;  // By id.
@@ -212,7 +218,7 @@ struct Framework {
 
   bool connected() const { return subscriber != nullptr; }
   bool Has(mesos::v1::FrameworkInfo::Capability::Type capability) const;
-  // Those it wants offers for.
+  // The roles for which the framework wants offers.
   std::vector<std::string> roles() const;
 };
 
@@ -224,11 +230,11 @@ struct Offer {
   Resources resources;  // Without allocation marks.
   io::Timer timeout;
 
-  // Its resources, marked as allocated to its role.
+  // Returns `resources`, marked as allocated to `role`.
   Resources allocated() const;
 };
 
-bool IsTerminal(mesos::v1::TaskState state);
+using api::IsTerminal;
 
 class Cluster {
  public:
@@ -283,33 +289,36 @@ class Cluster {
   Offer* FindOffer(const std::string& id);
 
   Agent& AddAgent(std::unique_ptr<Agent> agent);
-  // The agent has no tasks, no offers and no peer any more.
+  // Requires that the agent has no tasks, no offers and no peer.
   void RemoveAgent(Agent& agent);
   void SetTotal(Agent& agent, Resources total);
   void SetAddress(Agent& agent, const io::Endpoint& address);
-  // `peer` is that of no other agent, and outlives being its peer. Null when
-  // the agent is disconnected.
+  // `peer` must not belong to another agent, and must stay alive while it is
+  // set. Null marks the agent as disconnected.
   void SetPeer(Agent& agent, AgentPeer* peer);
 
-  // Null: disconnected. Closing the former one is up to the caller.
+  // Null marks the framework as disconnected. The caller is responsible for
+  // closing the previous subscriber.
   void SetSubscriber(Framework& framework,
                      std::unique_ptr<Subscriber> subscriber);
 
   Framework& AddFramework(std::unique_ptr<Framework> framework);
-  // The framework has no tasks and no offers any more. At most
-  // `max_completed` are kept.
+  // Requires that the framework has no tasks and no offers. At most
+  // `max_completed` completed frameworks are kept.
   void CompleteFramework(Framework& framework, size_t max_completed);
-  // One that has ended under a leader before this one.
+  // Adds a framework that ended under an earlier leader.
   void AddCompleted(std::unique_ptr<Framework> framework, size_t max_completed);
 
-  // Its framework and its agent are here, and no task of that id.
+  // Requires that the task's framework and agent exist, and that its id is
+  // unused.
   Task& AddTask(Task task);
   void SetTaskState(Task& task, mesos::v1::TaskState state);
-  // `max_completed` of the framework are kept; one of the same id is replaced.
+  // Keeps at most `max_completed` completed tasks for the framework, and
+  // replaces one with the same id.
   void CompleteTask(Framework& framework, Task& task, size_t max_completed);
   void MoveToUnreachable(Framework& framework, Task& task);
   void DropUnreachable(Framework& framework, const std::string& task_id);
-  // Those of an agent that the registry has forgotten.
+  // Drops the unreachable tasks of an agent that was pruned from the registry.
   void ForgetUnreachable(const std::string& agent_id);
   void CompleteUnreachable(Framework& framework, const std::string& task_id,
                            mesos::v1::TaskState state, size_t max_completed);
@@ -323,35 +332,36 @@ class Cluster {
   Offer& AddOffer(Offer offer);
   void RemoveOffer(const std::string& id);
 
-  // What can be offered now; nothing when the agent says that it runs more
-  // than it has.
+  // Returns the resources that can be offered now, or none if the agent reports
+  // that it uses more than it has.
   static Resources Available(const Agent& agent);
-  // Allocated to roles, of one framework.
+  // These return the resources of one framework, marked with their roles.
   Resources UsedBy(const Framework& framework) const;
   Resources OfferedTo(const Framework& framework) const;
-  // Allocated to roles, on one agent.
+  // These return the resources on one agent, marked with their roles.
   Resources UsedOn(const Agent& agent) const;
   Resources OfferedOn(const Agent& agent) const;
 
-  // Rises with each change of what agents have or of who holds it, and of which
-  // frameworks there are.
+  // Increases whenever the resources of an agent, their holders, or the set of
+  // frameworks change.
   uint64_t changes() const { return changes_; }
-  // The agents of which that, or whether they are connected, has changed since
-  // changes() was so; the latest last.
+  // Returns the agents whose resources, holders or connection have changed
+  // since changes() had the given value. The most recently changed one is last.
   std::vector<const Agent*> ChangedSince(uint64_t changes) const;
 
-  // Ends the process when the books do not agree with each other.
+  // Ends the process if the accounting is inconsistent.
   void CheckInvariants() const;
 
  private:
   void ForgetAddress(const Agent& agent);
-  // A task that is not terminal, or an executor, takes these from now on,
+  // Charges the resources of a non-terminal task or an executor to the agent.
   void Use(Agent& agent, const std::string& framework_id,
            const std::string& role, const Resources& resources);
-  // or has just given them back.
+  // Releases the resources of a task or executor that has just ended.
   void Free(Agent& agent, const std::string& framework_id,
             const std::string& role, const Resources& resources);
-  // Calls visit(framework_id, role, resources) for each of these.
+  // Calls visit(framework_id, role, resources) for each non-terminal task and
+  // each executor.
   template <typename Visit>
   void VisitUses(const Agent& agent, const Visit& visit) const;
   void CheckSums(const Agent& agent) const;

@@ -1,4 +1,4 @@
-// What all parts of the leading master share.
+// The state that all parts of the leading master share.
 
 #ifndef QUORATE_CORE_MASTER_STATE_CONTEXT_H_
 #define QUORATE_CORE_MASTER_STATE_CONTEXT_H_
@@ -33,14 +33,14 @@ class RegistryWriter {
   using OnApplied = std::function<void(const absl::Status&)>;
 
   virtual ~RegistryWriter() = default;
-  // `done` gets what is then durable: OK, or AlreadyExists or NotFound for an
-  // operation that changed nothing. Anything else says that it was not tried,
-  // and why (Registrar::Apply), from inside the call: it may be tried again.
-  // When the outcome cannot be known the process ends instead, or this master
-  // stops leading and `done` is not called.
+  // `done` gets the durable outcome: OK, or AlreadyExists or NotFound if the
+  // operation changed nothing. Any other status is passed from inside the call,
+  // and says why the operation was not attempted (see Registrar::Apply); it may
+  // be retried. If the outcome cannot be known, `done` is not called: the
+  // process ends, or this master stops leading.
   virtual void Apply(registry::Operation operation, OnApplied done) = 0;
-  // Calls back once a quorum has confirmed, after the call, that this master
-  // leads; otherwise not at all.
+  // Calls `done` once a quorum has confirmed, after this call, that this master
+  // still leads. Otherwise `done` is never called.
   virtual void Confirm(std::function<void()> done) = 0;
   virtual const registry::RegistryState& state() const = 0;
   // The addresses of the members that are known to run a release which exits
@@ -70,7 +70,7 @@ struct Context {
   mesos::v1::MasterInfo info;
   io::WallTime start_time;
   std::optional<io::WallTime> elected_time;
-  // Set when elected, together.
+  // Both are set by the time that this master leads.
   wire::LeaderTerm term;
   RegistryWriter* registry = nullptr;
 
@@ -79,8 +79,10 @@ struct Context {
   Operations* operations = nullptr;
   // Null allows everything.
   auth::Security* security = nullptr;
-  // Of the URLs of masters and agents: "http" or "https".
+  // The scheme of the URLs of masters and agents: "http" or "https".
   std::string url_scheme = "http";
+
+  wire::LeaderTerm& reign = term;
 };
 
 }  // namespace quorate::master

@@ -1,5 +1,5 @@
-// What the master tells frameworks. Nothing is sent to one that is
-// disconnected.
+// Builds and sends the events for frameworks. Nothing is sent to a framework
+// that is disconnected.
 
 #ifndef QUORATE_CORE_MASTER_STATE_EVENTS_H_
 #define QUORATE_CORE_MASTER_STATE_EVENTS_H_
@@ -13,8 +13,8 @@
 
 namespace quorate::master {
 
-// A status that the master itself makes: without a UUID, so that nobody
-// acknowledges it.
+// A task status that the master generates. It has no UUID, so the framework
+// does not acknowledge it.
 struct MasterStatus {
   std::string task_id;
   std::optional<std::string> agent_id;
@@ -26,13 +26,14 @@ struct MasterStatus {
 };
 mesos::v1::TaskStatus MakeStatus(Context& context, const MasterStatus& status);
 
-// Where the agent serves HTTP, for offers and inverse offers.
+// Fills in the URL at which the agent serves HTTP, for offers and inverse
+// offers.
 void FillUrl(const Context& context, const Agent& agent, mesos::v1::URL* url);
 
 mesos::v1::TimeInfo MakeTime(io::WallTime time);
 io::WallTime ToWallTime(const mesos::v1::TimeInfo& time);
 
-// `state` for frameworks that are PARTITION_AWARE, TASK_LOST for the others.
+// Returns `state` if the framework is PARTITION_AWARE, and TASK_LOST otherwise.
 mesos::v1::TaskState LostState(const Framework& framework,
                                mesos::v1::TaskState state);
 

@@ -16,7 +16,7 @@ using mesos::v1::scheduler::Event;
 
 namespace {
 
-// Of an UPDATE event in JSON.
+// The typical size of an UPDATE event in JSON.
 constexpr size_t kTypicalEventBytes = 300;
 
 static_assert(Event::Type_ARRAYSIZE <= Subscriber::Counts().events.size());
@@ -118,8 +118,8 @@ void Subscriber::Close(const std::string& error) {
   stream_->Close();
 }
 
-// The caller may be in the middle of something that a disconnection changes,
-// or inside a callback of the stream: told at the next turn of the loop.
+// `on_lost_` runs in the next turn of the event loop, because the caller may be
+// using state that a disconnection changes, or be a callback of the stream.
 void Subscriber::Lose() {
   if (std::exchange(lost_, true)) return;
   heartbeat_timer_.Cancel();

@@ -24,7 +24,7 @@ namespace quorate::master {
 
 class Subscriber {
  public:
-  // What was sent, for metrics.
+  // Counts the events that were sent, for metrics.
   struct Counts {
     std::array<uint64_t, 16> events{};  // By Event::Type.
     uint64_t offers = 0;
@@ -39,7 +39,7 @@ class Subscriber {
              std::unique_ptr<http::Stream> stream,
              std::function<void()> on_lost);
 
-  // What is sent after the loss is dropped.
+  // Drops the event if the subscriber has been lost.
   void Send(const mesos::v1::scheduler::Event& event);
   // Sends a long series of events in slices, as fast as the framework reads
   // them; a short one is sent at once. `step` sends at most one event, and
@@ -53,7 +53,7 @@ class Subscriber {
   void Close(const std::string& error);
 
   const std::string& stream_id() const { return stream_id_; }
-  // What it has yet to read; nothing after the loss.
+  // The bytes that the framework has yet to read, or 0 once it is lost.
   size_t queued_bytes() const {
     return lost_ ? 0 : stream_->queued_bytes() + expected_bytes_;
   }

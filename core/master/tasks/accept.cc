@@ -55,8 +55,8 @@ class Acceptance {
     }
     const absl::Status valid = ValidateOffers();
     if (!valid.ok()) return Reject(valid);
-    // The offers stand until the end, so that nothing of them is available to
-    // others in between.
+    // The offers are removed only at the end, so that their resources are not
+    // available to other frameworks in between.
     for (Operation& operation : *call_.mutable_operations()) Perform(operation);
     DeclineRest();
   }
@@ -163,7 +163,8 @@ class Acceptance {
 
   void Normalize(mesos::v1::ExecutorInfo& executor) const {
     MarkAllocation(executor.mutable_resources(), first_.role);
-    // Left out by many; with it, equal executors compare equal.
+    // Many frameworks omit the id. Filling it in makes equal executors compare
+    // equal.
     if (!executor.has_framework_id()) {
       executor.mutable_framework_id()->set_value(framework_.id);
     }
@@ -286,7 +287,7 @@ class Acceptance {
   Tasks& tasks_;
   Framework& framework_;
   Call::Accept& call_;
-  Offer first_;  // Whose role and agent all have.
+  Offer first_;  // All accepted offers have the role and the agent of this one.
   Agent* agent_ = nullptr;
   Resources remaining_;
   // What was left before the first operation that converts resources.

@@ -1,4 +1,4 @@
-// ACCEPT: a framework takes offers and says what to do with them.
+// Handles ACCEPT, with which a framework applies operations to offers.
 
 #ifndef QUORATE_CORE_MASTER_TASKS_ACCEPT_H_
 #define QUORATE_CORE_MASTER_TASKS_ACCEPT_H_
@@ -10,10 +10,10 @@
 
 namespace quorate::master {
 
-// Carries out the operations in order on what the offers hold, and declines
-// the rest with the call's filters. When an offer is invalid nothing is done:
-// the valid ones are discarded, and the framework is told of each task.
-// Completes what the tasks in `call` leave out.
+// Applies the operations in order to the offered resources, and declines the
+// rest with the call's filters. If an offer is invalid, no operation is
+// applied: the valid offers are discarded, and the framework receives an update
+// for each task. Fills in the fields that the tasks in `call` omit.
 void Accept(Context& context, Offers& offers, Tasks& tasks,
             Framework& framework, mesos::v1::scheduler::Call::Accept& call);
 

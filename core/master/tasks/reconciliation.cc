@@ -27,7 +27,7 @@ void SendKnown(Context& context, Framework& framework, const Task& task) {
                            .agent_id = task.agent_id(),
                            .state = KnownState(task),
                            .message = "Reconciliation: Latest task state"});
-  // What else the newest such status said.
+  // Copy the other fields from the newest status with that state.
   for (auto it = task.info.statuses().rbegin();
        it != task.info.statuses().rend(); ++it) {
     if (it->state() != status.state()) continue;
@@ -63,7 +63,7 @@ Whereabouts WhereaboutsOf(const Context& context, const std::string& agent_id) {
 
 struct Asked {
   std::string task_id;
-  std::string agent_id;  // empty: anywhere
+  std::string agent_id;  // Empty if the task may be on any agent.
 };
 
 void Answer(Context& context, Framework& framework, const Asked& asked) {

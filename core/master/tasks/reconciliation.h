@@ -10,14 +10,16 @@
 
 namespace quorate::master {
 
-// Without tasks: one update for each of the framework's that is not terminal.
-// Otherwise one for each that is asked for; none for a task whose agent may
-// still come back and tell. What the master does not know is answered when it
-// is sure to lead. Long answers are sent in slices, with back-pressure.
+// If the call names no tasks, sends one update for each non-terminal task of
+// the framework. Otherwise sends one for each named task, except where its
+// agent may still reregister and report it. Answers about unknown tasks wait
+// until the master has confirmed that it leads. Long answers are sent in
+// slices, with back-pressure.
 void Reconcile(Context& context, Framework& framework,
                const mesos::v1::scheduler::Call::Reconcile& call);
 
-// One task, wherever `agent_id` says it was; empty: anywhere.
+// Reconciles one task. `agent_id` is where the framework believes it to be, and
+// is empty if it could be on any agent.
 void ReconcileTask(Context& context, Framework& framework,
                    const std::string& task_id, const std::string& agent_id);
 

@@ -23,7 +23,6 @@ using mesos::v1::TaskStatus;
 using mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 
-constexpr size_t kUuidBytes = 16;
 // What executors give a task without a kill policy.
 constexpr io::Duration kDefaultGracePeriod = std::chrono::seconds(3);
 
@@ -57,7 +56,8 @@ Task NewTask(const std::string& framework_id, const TaskInfo& info,
   return task;
 }
 
-// To which role an agent says that these are allocated, if that can be one.
+// Returns the role to which an agent reports these resources as allocated, or a
+// role of the framework if it reports no valid one.
 std::string RoleOf(const Resources::Protos& resources,
                    const Framework& framework) {
   for (const mesos::v1::Resource& resource : resources) {
@@ -68,8 +68,8 @@ std::string RoleOf(const Resources::Protos& resources,
   return roles.empty() ? "*" : roles.front();
 }
 
-// Marked as allocated to `role`. What cannot be read counts as nothing: the
-// agent runs it whatever the master thinks.
+// Returns the resources, marked as allocated to `role`. Invalid resources count
+// as none, because the agent runs the task regardless.
 Resources ResourcesOf(const Resources::Protos& protos,
                       const std::string& role) {
   absl::StatusOr<Resources> resources = Resources::FromProto(protos);
@@ -83,9 +83,9 @@ Resources ResourcesOf(const Resources::Protos& protos,
   return *std::move(resources);
 }
 
-// Whether the framework has launched another task of that id since. `last` is
-// the one among its tasks; null: there is none. Agents and masters of earlier
-// releases do not say what would tell: then it counts as no.
+// True if the framework has since launched another task with this id. `last` is
+// its active task with that id, or null. Agents and masters of earlier releases
+// do not number launches, and then the result is false.
 bool IsSuperseded(const Framework& framework, const std::string& id,
                   const Task* last, const wire::Launch& launch) {
   if (launch.number() == 0) return false;
@@ -94,7 +94,8 @@ bool IsSuperseded(const Framework& framework, const std::string& id,
   return last != nullptr && wire::IsEarlier(launch, last->launch);
 }
 
-// Whether the framework means this one, and not that of another agent.
+// True if `listed` rather than `other`, a task with the same id on another
+// agent, is the framework's current task.
 bool IsMeant(const wire::AgentTask& listed, const Task& other) {
   if (listed.launch().number() > 0 && other.launch.number() > 0) {
     return wire::IsEarlier(other.launch, listed.launch());
@@ -147,7 +148,7 @@ void RecordStatus(mesos::v1::Task& task, TaskStatus status) {
   if (statuses.size() >= kMaxStatusesPerTask) {
     statuses.DeleteSubrange(0, statuses.size() - kMaxStatusesPerTask + 1);
   }
-  // Of any size, and of no use to operators.
+  // The data may have any size, and is of no use to operators.
   status.clear_data();
   *statuses.Add() = std::move(status);
 }
@@ -177,7 +178,7 @@ void Tasks::Run(Framework& framework, Agent& agent, const TaskInfo& task,
                 const wire::Launch& place) {
   api::LocalMessage<wire::AgentMessage> message;
   wire::RunTask& run = *message->mutable_run_task();
-  run.unsafe_arena_set_allocated_reign(api::Borrow(context_.term));
+  run.unsafe_arena_set_allocated_term(api::Borrow(context_.term));
   run.unsafe_arena_set_allocated_framework_info(api::Borrow(framework.info));
   run.unsafe_arena_set_allocated_task(api::Borrow(task));
   wire::Launch& launch = *run.mutable_launch() = place;
@@ -279,7 +280,7 @@ void Tasks::SendKill(Agent& agent, const std::string& framework_id,
 void Tasks::Acknowledge(Framework& framework, const Call::Acknowledge& call) {
   Agent* agent = context_.cluster.FindAgent(call.agent_id().value());
   if (agent == nullptr || !agent->connected()) {
-    // It sends the update again when it is back.
+    // The agent resends the update when it has reregistered.
     ++context_.metrics.AddCounter(
         "master/invalid_status_update_acknowledgements");
     return;
@@ -302,7 +303,7 @@ void Tasks::SendAcknowledgement(Agent& agent, const std::string& framework_id,
                                 const std::string& uuid) {
   api::LocalMessage<wire::AgentMessage> message;
   auto& acknowledgement = *message->mutable_status_update_acknowledgement();
-  acknowledgement.unsafe_arena_set_allocated_reign(api::Borrow(context_.term));
+  acknowledgement.unsafe_arena_set_allocated_term(api::Borrow(context_.term));
   acknowledgement.mutable_framework_id()->set_value(framework_id);
   acknowledgement.unsafe_arena_set_allocated_task_id(api::Borrow(task_id));
   acknowledgement.set_uuid(uuid);
@@ -314,7 +315,7 @@ void Tasks::OnStatusUpdate(Agent& agent, wire::StatusUpdate update) {
   TaskStatus& status = *event.mutable_update()->mutable_status();
   Framework* framework =
       context_.cluster.FindFramework(update.framework_id().value());
-  if (framework == nullptr || status.uuid().size() != kUuidBytes) {
+  if (framework == nullptr || status.uuid().size() != kUpdateUuidBytes) {
     ++context_.metrics.AddCounter("master/invalid_status_updates");
     LOG(WARNING) << "ignoring an update of task " << status.task_id().value()
                  << " of framework " << update.framework_id().value()
@@ -329,9 +330,11 @@ void Tasks::OnStatusUpdate(Agent& agent, wire::StatusUpdate update) {
   const bool is_here = known != nullptr && known->agent_id() == agent.id;
   if ((known != nullptr && !is_here) ||
       IsSuperseded(*framework, id, known, update.launch())) {
-    // The framework would take its end for that of the task that it means.
+    // Do not forward the update: the framework would attribute it to its
+    // current task with this id.
     SendAcknowledgement(agent, framework->id, status.task_id(), status.uuid());
-    // Before that end the agent has taken no other one.
+    // The agent accepts no launch with this id until the earlier task has
+    // ended, so it may not have the later one.
     if (is_here && IsTerminal(status.state())) {
       AskAbout(agent, *framework, {id});
     }
@@ -340,8 +343,8 @@ void Tasks::OnStatusUpdate(Agent& agent, wire::StatusUpdate update) {
   status.mutable_agent_id()->set_value(agent.id);
   Send(*framework, event);
   if (known == nullptr) {
-    // Of a task that the agent has dropped, for instance; the framework's
-    // acknowledgement stops it.
+    // For example, the agent has dropped the task. The framework's
+    // acknowledgement stops the retries.
     framework->agents_with_others.insert(agent.id);
     return;
   }
@@ -417,7 +420,7 @@ void Tasks::EndAll(Framework& framework) {
 }
 
 void Tasks::LoseTask(Framework& framework, Task& task, const Loss& loss) {
-  // Nobody is left who would send its last update again.
+  // No agent is left to resend the terminal update.
   if (IsTerminal(task.info.state())) return Complete(framework, task);
   const TaskState state = LostState(framework, loss.state);
   TaskStatus status =
@@ -472,13 +475,13 @@ void Tasks::OnReregistered(Agent& agent, const wire::ReregisterAgent& message) {
   for (const wire::AgentTask& task : message.tasks()) {
     Framework* framework =
         context_.cluster.FindFramework(task.framework_id().value());
-    // Completed: the agent is told to shut it down.
+    // The framework is completed, and the agent is ordered to shut it down.
     if (framework == nullptr) continue;
     listed.insert({framework->id, task.task_info().task_id().value()});
     Readmit(agent, *framework, task);
   }
   ReadmitExecutors(agent, message);
-  // The agent is back without those that it does not list.
+  // The unreachable tasks that the agent did not report are gone.
   GiveUpUnreachable(agent.id, {.reason = TaskStatus::REASON_AGENT_REREGISTERED,
                                .message = "Agent registered again without it",
                                .state = mesos::v1::TASK_GONE});
@@ -554,7 +557,7 @@ void Tasks::Dismiss(Agent& agent, Framework& framework,
 
 void Tasks::Displace(Framework& framework, Task& earlier) {
   Agent& agent = *CHECK_NOTNULL(context_.cluster.FindAgent(earlier.agent_id()));
-  // If it is away, it is told when it lists the task again.
+  // A disconnected agent gets the kill when it next reports the task.
   if (!IsTerminal(earlier.info.state()) && agent.connected()) {
     SendKill(agent, framework.id, earlier.id(), {});
   }
@@ -618,7 +621,8 @@ void Tasks::GiveUpUnreachable(const std::string& agent_id, const Loss& loss) {
       context_.cluster.CompleteUnreachable(
           *framework, id, state,
           context_.options.max_completed_tasks_per_framework);
-      // The others were told TASK_LOST.
+      // Frameworks that are not partition-aware have already received
+      // TASK_LOST.
       if (state != loss.state) continue;
       TaskStatus status = MakeStatus(context_, {.task_id = id,
                                                 .agent_id = agent_id,

@@ -1,5 +1,5 @@
-// The life of tasks: launched, updated, acknowledged, killed, lost with their
-// agent and found again.
+// The lifecycle of tasks: launches, updates, acknowledgements and kills, the
+// loss of tasks with their agent, and their return when it reregisters.
 
 #ifndef QUORATE_CORE_MASTER_TASKS_TASKS_H_
 #define QUORATE_CORE_MASTER_TASKS_TASKS_H_
@@ -23,7 +23,8 @@ class Tasks {
 
   // Calls of a framework.
 
-  // `task` was validated, with this demand, and has its allocation marks.
+  // Requires that `task` has its allocation marks, and that its validation
+  // returned `demand`.
   void Launch(Framework& framework, Agent& agent,
               const mesos::v1::TaskInfo& task, TaskDemand demand,
               const std::string& role);
@@ -38,34 +39,35 @@ class Tasks {
   // Messages of a registered agent.
 
   void OnStatusUpdate(Agent& agent, wire::StatusUpdate update);
-  // The agent has registered again: takes over what it says about its tasks
-  // and executors, asks it about those that it does not list, and repeats what
-  // it has missed. The frameworks of its tasks are here, or completed.
+  // Takes over the tasks and executors that a reregistered agent reports, asks
+  // it about the tasks that it omits, and resends the kills that it has missed.
+  // The frameworks of its tasks must be known or completed.
   void OnReregistered(Agent& agent, const wire::ReregisterAgent& message);
 
-  // What becomes of an agent's tasks when it is not there any more.
+  // Describes what happens to the tasks of an agent that is lost.
   struct Loss {
     mesos::v1::TaskStatus::Reason reason =
         mesos::v1::TaskStatus::REASON_AGENT_REMOVED;
     std::string message;
-    // Told to PARTITION_AWARE frameworks; the others get TASK_LOST. Tasks that
-    // are TASK_UNREACHABLE may come back.
+    // The state that PARTITION_AWARE frameworks receive; the others get
+    // TASK_LOST. Tasks that are TASK_UNREACHABLE may come back.
     mesos::v1::TaskState state = mesos::v1::TASK_UNREACHABLE;
     std::optional<mesos::v1::TimeInfo> unreachable_time;
   };
-  // All its tasks and executors.
+  // Loses all tasks and executors of the agent.
   void Lose(Agent& agent, const Loss& loss);
-  // Those of frameworks that do not checkpoint: they do not survive a restart
-  // of the agent, which is the usual cause of a lost connection.
+  // Loses the tasks and executors of frameworks that do not checkpoint. They do
+  // not survive a restart of the agent, which is the usual cause of a lost
+  // connection.
   void LoseUncheckpointed(Agent& agent);
-  // Those that are unreachable, and were on that agent, will not come back.
+  // Completes the unreachable tasks of the agent, which will not come back.
   void GiveUpUnreachable(const std::string& agent_id, const Loss& loss);
 
   // These two drain a connected agent that cannot drain itself.
   void KillAllOn(Agent& agent, const mesos::v1::DrainConfig& config);
   void ShutDownIdleExecutorsOn(Agent& agent);
 
-  // The framework is removed: its tasks count as killed, without updates.
+  // Marks all tasks of a removed framework as killed, without sending updates.
   void EndAll(Framework& framework);
 
  private:
@@ -78,16 +80,17 @@ class Tasks {
   void LoseTask(Framework& framework, Task& task, const Loss& loss);
   void LoseTasksOf(Agent& agent, Framework& framework, const Loss& loss);
   void Complete(Framework& framework, Task& task);
-  // The same, and without an update. If it has not ended, it counts as killed.
+  // Completes the task without sending an update. If it is not terminal, it
+  // counts as killed.
   void End(Framework& framework, Task& task,
            mesos::v1::TaskStatus::Reason reason, const std::string& message);
   void CountTerminal(const Framework& framework, mesos::v1::TaskState state,
                      const mesos::v1::TaskStatus& status);
-  // Nobody has to hear that update any more.
+  // Makes the agent stop resending that update.
   void SendAcknowledgement(Agent& agent, const std::string& framework_id,
                            const mesos::v1::TaskID& task_id,
                            const std::string& uuid);
-  // The agent says which of them it does not have.
+  // Asks the agent to report which of these tasks it does not have.
   void AskAbout(Agent& agent, const Framework& framework,
                 const std::vector<std::string>& task_ids);
   void SendKill(Agent& agent, const std::string& framework_id,
@@ -96,7 +99,7 @@ class Tasks {
 
   // Parts of OnReregistered.
   void Readmit(Agent& agent, Framework& framework, const wire::AgentTask& task);
-  // The framework has used the id of that task again, and means the other one.
+  // Kills a reported task whose id the framework has reused for a later task.
   void Dismiss(Agent& agent, Framework& framework,
                const wire::AgentTask& listed);
   void Displace(Framework& framework, Task& earlier);
@@ -108,8 +111,8 @@ class Tasks {
   uint64_t launches_ = 0;
 };
 
-// Appends `status` to those that operators see; one of the same state as the
-// last replaces it.
+// Appends `status` to the statuses that operators see. It replaces the last one
+// if both have the same state.
 void RecordStatus(mesos::v1::Task& task, mesos::v1::TaskStatus status);
 
 }  // namespace quorate::master

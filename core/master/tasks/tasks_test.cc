@@ -274,7 +274,7 @@ TEST_F(TasksTest, AMessageToAnExecutorThatIsTooLargeCostsNoAgent) {
   EXPECT_TRUE(agent_.Next(AgentMessage::kFrameworkMessage));
 }
 
-TEST_F(TasksTest, WhatIsNotSupportedIsRefusedAloud) {
+TEST_F(TasksTest, UnsupportedOperationsAreRejectedWithAnError) {
   Call call;
   call.set_type(Call::ACCEPT);
   *call.mutable_accept()->add_offer_ids() = offers_[0].id();
@@ -439,8 +439,8 @@ TEST_F(TasksTest, TeardownKillsEverything) {
   EXPECT_TRUE(master_.context().cluster.FindAgent(agent_.id())->used.empty());
 }
 
-// An agent that was not told of the end, as it had nothing of the framework but
-// this, would repeat it for ever.
+// An agent that had only this update left was not notified of the framework's
+// end, and would resend the update forever.
 TEST_F(TasksTest, AnUpdateOfAnEndedFrameworkIsAnsweredWithItsEnd) {
   Call teardown;
   teardown.set_type(Call::TEARDOWN);

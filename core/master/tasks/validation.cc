@@ -25,7 +25,6 @@ using SchedulerCall = mesos::v1::scheduler::Call;
 using MasterCall = mesos::v1::master::Call;
 
 constexpr io::Duration kMaxFailoverTimeout = std::chrono::hours(24 * 36500);
-constexpr size_t kUuidBytes = 16;
 constexpr int kMaxTasksPerGroup = 256;
 // What the executor of a task group needs at least.
 constexpr double kMinExecutorCpus = 0.01;
@@ -49,7 +48,7 @@ absl::Status Expect(bool present, absl::string_view field) {
 }
 
 absl::Status ValidateUuid(absl::string_view uuid) {
-  if (uuid.size() == kUuidBytes) return absl::OkStatus();
+  if (uuid.size() == kUpdateUuidBytes) return absl::OkStatus();
   return Invalid(
       absl::StrCat("Expecting 'uuid' to hold 16 bytes, not ", uuid.size()));
 }
@@ -77,7 +76,7 @@ absl::Status ValidateBody(const SchedulerCall& call) {
   switch (call.type()) {
     case SchedulerCall::UNKNOWN:
     case SchedulerCall::TEARDOWN:
-    // Both mean all roles without a body.
+    // Without a body, both calls apply to all roles.
     case SchedulerCall::REVIVE:
     case SchedulerCall::SUPPRESS:
       return absl::OkStatus();
@@ -268,8 +267,7 @@ absl::Status ValidateExecutor(const mesos::v1::ExecutorInfo& executor,
 absl::Status ValidateTaskInfo(const TaskInfo& task, const Framework& framework,
                               const Agent& agent) {
   const std::string& id = task.task_id().value();
-  absl::Status valid = ValidateId("Task", id);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateId("Task", id));
   if (task.ByteSizeLong() > kMaxTaskBytes) {
     return Invalid(absl::StrCat("The description of task '", id,
                                 "' is larger than 8 MiB"));
@@ -289,9 +287,8 @@ absl::Status ValidateTaskInfo(const TaskInfo& task, const Framework& framework,
   if (task.max_completion_time().nanoseconds() < 0) {
     return Invalid("'max_completion_time' must not be negative");
   }
-  valid = ValidateVolumeMounts(task.resources());
-  if (valid.ok()) valid = ValidateVolumeMounts(task.executor().resources());
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateVolumeMounts(task.resources()));
+  RETURN_IF_ERROR(ValidateVolumeMounts(task.executor().resources()));
   return api::ValidateEnvironmentAndChecks(task);
 }
 
@@ -525,9 +522,8 @@ absl::StatusOr<TaskDemand> ValidateTask(const TaskInfo& task,
                                         const Agent& agent,
                                         const Resources& remaining,
                                         bool root_submissions) {
-  absl::Status valid = ValidateSingleTask(task, framework, agent);
-  if (valid.ok() && !root_submissions) valid = RefuseRoot(task, framework);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateSingleTask(task, framework, agent));
+  if (!root_submissions) RETURN_IF_ERROR(RefuseRoot(task, framework));
   return DemandOf(task, framework, agent, remaining, /*counts_executor=*/true);
 }
 
@@ -535,15 +531,13 @@ absl::StatusOr<std::vector<TaskDemand>> ValidateTaskGroup(
     const mesos::v1::TaskGroupInfo& group,
     const mesos::v1::ExecutorInfo& executor, const Framework& framework,
     const Agent& agent, Resources remaining, bool root_submissions) {
-  absl::Status valid = ValidateGroupExecutor(executor, framework, agent);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(ValidateGroupExecutor(executor, framework, agent));
   std::set<std::string> ids;
   std::vector<TaskDemand> demands;
   for (const TaskInfo& task : group.tasks()) {
-    valid = ValidateTaskInfo(task, framework, agent);
-    if (valid.ok()) valid = ValidateGroupTask(task, executor);
-    if (valid.ok() && !root_submissions) valid = RefuseRoot(task, framework);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(ValidateTaskInfo(task, framework, agent));
+    RETURN_IF_ERROR(ValidateGroupTask(task, executor));
+    if (!root_submissions) RETURN_IF_ERROR(RefuseRoot(task, framework));
     if (!ids.insert(task.task_id().value()).second) {
       return Invalid(absl::StrCat("Task '", task.task_id().value(),
                                   "' is in the group twice"));

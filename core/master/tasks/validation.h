@@ -1,5 +1,5 @@
-// What frameworks and agents may say. Pure; the messages are for whoever sent
-// it.
+// Validates the messages of frameworks, agents and operators. All functions are
+// pure, and their error messages are meant for the sender.
 
 #ifndef QUORATE_CORE_MASTER_TASKS_VALIDATION_H_
 #define QUORATE_CORE_MASTER_TASKS_VALIDATION_H_
@@ -23,30 +23,34 @@ namespace quorate::master {
 
 // All errors are InvalidArgument.
 
-// Ids of tasks, executors, frameworks and the like end up in paths.
+// Ids of tasks, executors, frameworks and the like must be safe to use in
+// paths.
 absl::Status ValidateId(absl::string_view what, absl::string_view id);
 
-// "Expecting 'type' to be present": what each type of call must carry. With
-// "Failed to validate scheduler::Call: " before it, the text of a 400 answer.
+// Checks that a call has the fields that its type requires. An error such as
+// "Expecting 'type' to be present" becomes the body of a 400 response, after
+// "Failed to validate scheduler::Call: ".
 absl::Status ValidateCall(const mesos::v1::scheduler::Call& call);
 absl::Status ValidateCall(const mesos::v1::master::Call& call);
 
-// What a SUBSCRIBE or UPDATE_FRAMEWORK may hold; the text of an ERROR event.
+// Validates the FrameworkInfo of a SUBSCRIBE or UPDATE_FRAMEWORK call. An error
+// becomes the text of an ERROR event.
 absl::Status ValidateFrameworkInfo(
     const mesos::v1::FrameworkInfo& info,
     const std::vector<std::string>& suppressed_roles, bool root_submissions);
 
-// 0 for what no duration can hold; never more than a hundred years.
+// Returns the framework's failover timeout, capped at a hundred years, or 0 if
+// the value cannot be represented as a duration.
 io::Duration FailoverTimeout(const mesos::v1::FrameworkInfo& info);
 
-// The resources of an agent that wants to register.
+// Validates the AgentInfo of a registering agent and returns its resources.
 absl::StatusOr<Resources> ValidateAgentInfo(const mesos::v1::AgentInfo& info);
 
-// What a task to launch would take from `remaining`, the rest of the offers
-// that were accepted. `task` has its allocation marks.
+// The resources that a launch takes from `remaining`, the rest of the accepted
+// offers. `task` has its allocation marks.
 struct TaskDemand {
   Resources task;
-  // Of the executor that the task brings, unless it is there already.
+  // The resources of the task's executor, unless that is already running.
   Resources executor;
   bool is_new_executor = false;
 };

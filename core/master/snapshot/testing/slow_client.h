@@ -1,4 +1,4 @@
-// The client's end of one response, which reads only when it is told to.
+// The client's end of one response, which reads only on request.
 
 #ifndef QUORATE_CORE_MASTER_SNAPSHOT_TESTING_SLOW_CLIENT_H_
 #define QUORATE_CORE_MASTER_SNAPSHOT_TESTING_SLOW_CLIENT_H_
