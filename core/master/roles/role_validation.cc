@@ -18,7 +18,7 @@ namespace quorate::master {
 namespace {
 
 using registry::Registry;
-using Quantities = google::protobuf::RepeatedPtrField<Registry::Quantity>;
+using StoredQuantities = google::protobuf::RepeatedPtrField<Registry::Quantity>;
 using Scalars = google::protobuf::Map<std::string, mesos::v1::Value::Scalar>;
 
 absl::Status Invalid(absl::string_view message) {
@@ -54,7 +54,7 @@ absl::Status CheckQuotaRole(const std::string& role) {
 }
 
 absl::Status Add(const std::string& role, const std::string& resource,
-                 double value, Quantities* quantities) {
+                 double value, StoredQuantities* quantities) {
   const std::string what = absl::StrCat("The quota of role '", role, "' ");
   if (resource.empty() || resource.size() > kMaxQuotaResourceBytes) {
     return Invalid(absl::StrCat(what, "names a resource of ", resource.size(),
@@ -79,7 +79,7 @@ absl::Status Add(const std::string& role, const std::string& resource,
 // Adds the quantities in the order of their names, which is not that of the
 // map.
 absl::Status AddAll(const std::string& role, const Scalars& scalars,
-                    Quantities* quantities) {
+                    StoredQuantities* quantities) {
   std::map<std::string, double> sorted;
   // tidy-allow(iteration-order): it is sorted by this
   for (const auto& [name, scalar] : scalars) sorted[name] = scalar.value();
@@ -90,7 +90,7 @@ absl::Status AddAll(const std::string& role, const Scalars& scalars,
 }
 
 // A guarantee of 0 has no effect. A limit of 0 does, and is kept.
-void DropZeros(Quantities* guarantees) {
+void DropZeros(StoredQuantities* guarantees) {
   for (int i = guarantees->size() - 1; i >= 0; --i) {
     if (guarantees->Get(i).thousandths() == 0) guarantees->DeleteSubrange(i, 1);
   }
