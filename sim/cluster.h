@@ -184,16 +184,16 @@ class Cluster {
 
  private:
   std::vector<Host*> MakeZooKeepers(int count);
-  // As a program knows it that has heard of so many masters.
+  // Returns the --master of a program that knows the first `masters` masters.
   election::MasterLocation LocationOf(int masters) const;
   void MakeMaster(int quorum);
   void AddAgents();
   void AddFrameworks();
   void Adopt(std::unique_ptr<Node> node);
   void Begin(Node& node);
-  // What operators did wrong has an effect when the log goes on meanwhile.
+  // Counts operator mistakes, which take effect if the log advances meanwhile.
   void CountMistakes();
-  // What it lacks is asked for when the time is over.
+  // Calls `what` for the failure message only if the time runs out.
   void Await(const std::function<bool()>& condition, io::Duration at_most,
              const std::function<std::string()>& what);
   void Await(const std::function<bool()>& condition, io::Duration at_most,
@@ -223,17 +223,18 @@ class Cluster {
   std::vector<std::unique_ptr<Host>> zookeepers_;
   Ensemble ensemble_;
   Console console_;
-  std::vector<std::unique_ptr<Node>> nodes_;  // the frameworks' as well
+  std::vector<std::unique_ptr<Node>> nodes_;  // Includes the frameworks.
   std::vector<MasterNode*> master_list_;
-  // The life of each in which it was last looked at for mistakes.
+  // For each master, the process that CountMistakes last examined.
   std::vector<const Process*> looked_at_;
   std::vector<AgentNode*> agent_list_;
   std::vector<FrameworkNode*> framework_list_;
   std::vector<Node*> added_list_;
-  AgentNode* missing_ = nullptr;  // When Registered last looked, or null.
+  // The agent that Registered last found missing, or null.
+  AgentNode* missing_ = nullptr;
   int probes_ = 0;
   std::optional<io::Instant> master_missed_until_;
-  World::Witness witness_;
+  World::DiagnosticsHandle diagnostics_;
 };
 
 }  // namespace quorate::sim

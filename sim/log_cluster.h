@@ -1,5 +1,5 @@
-// The replicated log alone: replicas on hosts of their own, and a client that
-// appends through whichever leads.
+// The replicated log alone: replicas on their own hosts, and a client that
+// appends through the current leader.
 
 #ifndef QUORATE_SIM_LOG_CLUSTER_H_
 #define QUORATE_SIM_LOG_CLUSTER_H_
@@ -27,19 +27,19 @@ namespace quorate::sim {
 class LogReplica;
 
 struct LogClusterOptions {
-  // Those that form the log. Others come with Add.
+  // The number of initial members. Add creates further replicas.
   int replicas = 3;
-  // They stand for leadership by themselves; otherwise Elect asks one to.
+  // Whether replicas campaign by themselves. Otherwise Elect asks one to.
   bool builtin_election = false;
   // Options of every replica beyond address, directory, quorum and observer.
   log::LogOptions log = SmallLog();
 
-  // Small journals start over often.
+  // Uses small journals, which roll over often.
   static log::LogOptions SmallLog();
 };
 
-// One member more, one less, or one in place of another, who is none; somebody
-// is left.
+// Draws a change that adds one of `others`, removes a member, or replaces a
+// member with one of `others`. At least one member remains.
 log::MemberChange DrawChange(const std::vector<std::string>& members,
                              const std::vector<std::string>& others,
                              io::Random& random);
@@ -53,31 +53,30 @@ class LogCluster {
 
   int size() const { return static_cast<int>(machines_.size()); }
   Host& host(int i) { return *machines_[i].host; }
-  // Where the others look for it.
+  // The replica's advertised address.
   io::Endpoint address(int i) const;
   // The process of that replica; it may have ended.
   Process& process(int i) { return *machines_[i].process; }
-  // Null while it is down.
+  // Returns null while the replica is down.
   log::LogNode* node(int i);
   log::LogStatus status(int i);
-  // For what is asked after each event.
+  // A cheap subset of status(), for conditions that run after each event.
   log::LogProgress progress(int i);
-  // Of its latest life; empty before it had one.
+  // The member id of the replica's latest incarnation, or "" before it had one.
   const std::string& id(int i) { return machines_[i].id; }
   Network& network() { return network_; }
   LogAgreement& agreement() { return agreement_; }
   LogDisks& disks() { return disks_; }
   Durability& durability() { return durability_; }
 
-  // One more host, which runs an empty replica with that --quorum; all others
-  // learn its address at their next start, and from it at once.
+  // Adds a host that runs an empty replica with this --quorum. The others learn
+  // its address from it at once, and from their options at their next start.
   int Add(int quorum);
-  // The same for a replica that comes to form, or has formed, another log: the
-  // checker does not watch it, and whether others have converged does not
-  // depend on it.
+  // Like Add, for a replica that forms or belongs to another log. The checker
+  // does not watch it, and Converged ignores it.
   int AddForeign(int quorum);
   bool foreign(int i) const { return machines_[i].foreign; }
-  // From its next start on.
+  // These take effect at the replica's next start.
   void SetForeign(int i) { machines_[i].foreign = true; }
   void SetQuorum(int i, int quorum) { machines_[i].quorum = quorum; }
   void SetJoinToken(int i, std::string token) {
@@ -86,28 +85,29 @@ class LogCluster {
   void SetAutoInitialize(int i, bool value) {
     machines_[i].auto_initialize = value;
   }
-  // Both from its next start on: in addition to what the cluster's options say,
-  // and the versions that its release speaks.
+  // Both take effect at the next start. `change` applies on top of the
+  // cluster's options, and `protocol` gives the versions that the replica
+  // speaks.
   void ChangeOptions(int i,
                      const std::function<void(log::LogOptions&)>& change);
   void SetProtocol(int i, const wire::Versions& protocol) {
     machines_[i].options.protocol = protocol;
   }
   void Start(int i);
-  // One more replica on the directory of that one, at another port.
+  // Starts a second replica on the directory of replica `i`, at another port.
   Process& StartSecond(int i);
   void Kill(int i) { machines_[i].process->Kill(); }
   void LosePower(int i) { machines_[i].host->LosePower(); }
-  // No replica, -1, is not up.
+  // Returns false for -1, which stands for no replica.
   bool up(int i) const;
-  // It does not come back by HealAll.
+  // HealAll does not restart a retired replica.
   void Retire(int i);
   bool retired(int i) const { return machines_[i].retired; }
-  // Whether it has fallen out: it does not vote any more, and nobody talks to
-  // it.
+  // Whether the replica is quarantined: it no longer votes, and its peers do
+  // not talk to it.
   bool Quarantined(int i);
 
-  // Of replicas that are down, as disks().
+  // These forward to disks(). The replica must be down.
   void Wipe(int i) { disks_.Wipe(i); }
   FileSystem::NodePtr Backup(int i) { return disks_.Backup(i); }
   void Restore(int i, const FileSystem::NodePtr& backup) {
@@ -115,71 +115,72 @@ class LogCluster {
   }
   void Clone(int from, int to) { disks_.Clone(from, to); }
   absl::StatusOr<uint32_t> Force(int i);
-  // Nothing is left of its files but the superblock, which tells who it is and
-  // what it has promised: other bytes are in their place, or zeros.
+  // Overwrites the replica's files with garbage or zeros, except for the
+  // superblock, which holds its identity and its promise.
   void LoseContents(int i, bool zeros);
-  // A bit is flipped in one sector of so many, but not in the superblock.
+  // Flips a bit in one of every `of` sectors, but not in the superblock.
   void DamageSectors(int i, uint64_t of, io::Random& random);
-  // Tells the oracle what others have done to its disk.
+  // Informs the oracle of damage that the caller has done to the disk.
   void SetDiskState(int i, DiskState state) { disks_.SetState(i, state); }
-  // Every file under its directory, by path; to be changed at will.
+  // Returns the files in the replica's directory, by path. They may be
+  // modified.
   std::map<std::string, FileSystem::NodePtr> Files(int i);
 
-  // Nothing goes from one to the other, in either direction.
+  // Blocks the traffic between two replicas in both directions.
   void Cut(int i, int j);
   void CutOneWay(int from, int to);
-  // Ends all disturbances: links are whole, every replica runs that was not
-  // retired.
+  // Heals all links and starts every replica that is not retired.
   void HealAll();
 
   // Asks a replica to lead, unless it does or tries already.
   void Elect(int i);
-  // Has it ask another one to lead at once.
+  // Makes replica `i` hand its leadership to another replica at once.
   void TransferLeadership(int i);
-  // Which replicas lead, by their own word.
+  // Returns the replicas that believe that they lead.
   std::vector<int> Leaders();
-  // Appends at that replica if it leads, so many bytes and a few; the outcome
-  // goes to the checker.
+  // If replica `i` leads, appends an entry of slightly more than `bytes`. The
+  // checker receives the outcome.
   void Append(int i, size_t bytes = 0);
   void Truncate(int i, uint64_t to);
-  // As DrawChange.
+  // Requests a change from DrawChange at replica `at`.
   void ChangeAnyMembers(int at, io::Random& random);
-  // Asks for a change of the members, by the numbers of their machines.
+  // Requests a membership change at replica `at`. Members are given by index.
   void ChangeMembers(int at, const std::vector<int>& add,
                      const std::vector<int>& remove, bool bulk = false);
-  // The same, for a member that has lost its disk, by its old id.
+  // Replaces the member `old_id`, which has lost its disk, with replica
+  // `fresh`.
   void ReplaceId(int at, const std::string& old_id, int fresh);
-  // The latest answer to either.
+  // The outcome of the latest membership change.
   std::optional<absl::Status> change_outcome;
-  // A linearizable read at that replica: fails the run if it is answered
-  // without everything that was acknowledged when it was asked.
+  // Starts a linearizable read at replica `i`. Fails the run if the answer
+  // lacks an append that was acknowledged before the read began.
   void Read(int i);
   uint64_t reads_answered() const { return reads_answered_; }
 
-  // Reads everything at that replica, from its base to what it has learned, as
-  // a user would; fails the run if that is not what was acknowledged there.
-  // Every new leader is read like this, up to its epoch.
+  // Reads the replica's log from its base to its last learned entry, as a user
+  // would, and fails the run if that differs from the acknowledged appends.
+  // Every new leader is read this way up to its epoch.
   using OnReadBack = std::function<void(const absl::Status&)>;
   void ReadBack(int i, OnReadBack done);
   uint64_t read_back() const { return read_back_; }
 
-  // For the oracle: every replica that is not retired runs from now on, and
-  // reaches the others; faults go on to hit the `disturbed` ones.
+  // Describes the replicas to the oracle. All that are not retired run and
+  // reach each other from now on, and faults continue on the `disturbed` ones.
   std::vector<KnownReplica> KnownReplicas(const std::vector<int>& disturbed);
-  // Every change of the members that was asked for is decided or given up.
+  // Declares that every requested membership change is decided or abandoned.
   void NoteMembersSettled() { members_changed_ = false; }
   Prognosis Foresee(const std::vector<int>& disturbed = {});
-  // Whether its disk may be restored from a backup without more harm than the
-  // log has promised to withstand, while nobody runs.
+  // Whether the replica's disk may be restored from a backup, while no replica
+  // runs, without exceeding the faults that the log tolerates.
   bool MayForget(int i);
-  // Those that lost what they held have it again, and are known to hold no vote
-  // that they do not know of: their disks are whole from now on.
+  // Marks as whole the disks of replicas that have recovered their lost data
+  // and are known to have no forgotten vote.
   void NoteRepairs();
 
   uint64_t acknowledged() const { return durability_.acknowledged(); }
-  // Every running replica has learned what any has.
+  // Whether every running replica has learned all that any replica has.
   bool Converged();
-  // The machines whose replicas vote, as that one knows it.
+  // Returns the indexes of the voting replicas, as replica `i` knows them.
   std::vector<int> Members(int i);
 
  private:
@@ -188,25 +189,27 @@ class LogCluster {
     Process* process = nullptr;
     int quorum = 0;
     bool auto_initialize = true;
-    std::optional<std::string> join_token;  // if not that of the log's options
+    // Overrides that of the log's options.
+    std::optional<std::string> join_token;
     log::LogOptions options;
     bool other_options = false;
     std::optional<wire::Versions> last_protocol;  // of its latest start
     bool retired = false;
     bool foreign = false;
     std::string id;
-    // When its disk lost what it held: its promise by then.
+    // The replica's promise at the time when its disk lost its contents.
     LogAgreement::BallotKey promised;
   };
 
   int AddMachine(int quorum);
-  // Of its next start, without what depends on the process.
+  // Returns the options for the next start, without those that depend on the
+  // process.
   log::LogOptions OptionsOf(int i) const;
   std::vector<io::Endpoint> Addresses() const;
   void CountRestart(Machine& machine);
   // See World::demand_recovery.
   void Recover();
-  // What every replica says of itself.
+  // Returns the status of every replica.
   std::string StatusReport();
   void Change(int at, const log::MemberChange& change);
   void OnLeads(int i, uint64_t epoch);
@@ -225,7 +228,7 @@ class LogCluster {
   uint64_t reads_answered_ = 0;
   uint64_t read_back_ = 0;
   bool members_changed_ = false;
-  World::Witness witness_;
+  World::DiagnosticsHandle diagnostics_;
   std::vector<Machine> machines_;
 };
 

@@ -1,5 +1,5 @@
-// What becomes of the disks of agents: emptied, restored from a backup, copied
-// from another machine. Each of an agent that is down; the checkers are told.
+// Faults of an agent's whole disk: it is wiped, restored from a backup, or
+// copied from another host. The agent must be down. The checkers are notified.
 
 #ifndef QUORATE_SIM_CLUSTER_AGENT_DISKS_H_
 #define QUORATE_SIM_CLUSTER_AGENT_DISKS_H_
@@ -11,10 +11,10 @@
 namespace quorate::sim {
 
 void WipeDisk(Cluster& cluster, AgentNode& agent);
-// `backup` stays as it is.
+// Leaves `backup` unchanged.
 void RestoreDisk(Cluster& cluster, AgentNode& agent,
                  const FileSystem::NodePtr& backup);
-// `from` may go on.
+// `from` may keep running.
 void CloneDisk(Cluster& cluster, AgentNode& from, AgentNode& to);
 
 }  // namespace quorate::sim

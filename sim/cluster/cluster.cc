@@ -22,7 +22,7 @@ constexpr io::Duration kLongestRegistryWait = std::chrono::seconds(90);
 // An agent that is paused while it recovers must not take that for the end of
 // its executors.
 constexpr io::Duration kExecutorPatience = std::chrono::minutes(1);
-// With half of the disk free sandboxes go after less than half a minute.
+// With half of the disk free, sandboxes are removed within half a minute.
 constexpr io::Duration kSandboxDelay = std::chrono::minutes(1);
 constexpr io::Duration kDiskWatchInterval = std::chrono::seconds(10);
 constexpr int kAddedNodesNet = 20;
@@ -80,7 +80,7 @@ Cluster::Cluster(World& world, ClusterOptions options)
   AddFrameworks();
   for (const auto& node : nodes_) Begin(*node);
   world_.AfterEachEvent([this] { checks_.AfterEvent(); });
-  witness_ = world_.AddDiagnostics([this] { return StatusReport(); });
+  diagnostics_ = world_.AddDiagnostics([this] { return StatusReport(); });
   world_.demand_recovery = [this] { Recover(); };
 }
 
@@ -274,7 +274,7 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
     checks_.Ended(node, ended);
   }
   if (intended) return;
-  // As an operator wants it.
+  // The operator asked for this exit.
   auto* agent = dynamic_cast<AgentNode*>(&node);
   if (agent != nullptr && checks_.IsGone(*agent) &&
       absl::StrContains(ended.message, master::kMarkedGone)) {
@@ -287,16 +287,16 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
                            ended.message));
 }
 
-// A program ends by itself only where the guides say that it does: a master
-// that does not lead any more, for which something has to have gone wrong
-// (when, and what, SteadyLeader asks); and one that did not reach the others,
-// or of which the others were down, or waited for a disk, after its
-// --registry_fetch_timeout or --registry_store_timeout. Whoever was stopped for
-// long wakes when that is over.
+// A program may exit by itself only where the guides say so. A master exits
+// when it loses leadership, which needs a fault (SteadyLeader checks which and
+// when). It also exits after --registry_fetch_timeout or
+// --registry_store_timeout if the other masters were unreachable, down or
+// waiting for a disk. A master that was paused for long resumes after these
+// timeouts have expired.
 bool Cluster::TermExplains(const Node& node,
-                            const Process::Ended& ended) const {
+                           const Process::Ended& ended) const {
   if (ended.code == io::kExitLostLeadership) {
-    // Who removed it has yet to hear that it is done.
+    // The operator that removed the master has not received the answer yet.
     return world_.faults().total() > 0 ||
            absl::StrContains(ended.message,
                              "was removed from the log's members");
@@ -358,7 +358,7 @@ bool Cluster::Registered(MasterNode& master) {
     return known == nullptr || !known->connected() ||
            !agent->role()->registered();
   };
-  // This is asked after each event: who was missing is, most often, still.
+  // This runs after each event, and the missing agent is usually still missing.
   if (missing_ != nullptr && missing(missing_)) return false;
   const auto one =
       std::find_if(agent_list_.begin(), agent_list_.end(), missing);
@@ -541,7 +541,7 @@ void Cluster::Recover() {
   world_.Tolerate("launches after recovery were not checked: quotas are set");
 }
 
-// What each node says of itself, when nothing gets on.
+// Returns each node's status, for the report of a stuck run.
 std::string Cluster::StatusReport() {
   std::string said;
   for (MasterNode* node : master_list_) {

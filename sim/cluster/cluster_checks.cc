@@ -15,8 +15,8 @@
 namespace quorate::sim {
 namespace {
 
-// The default --recovery_timeout, less a storm before in which an agent may run
-// and serve nobody.
+// The default --recovery_timeout, minus a preceding fault phase in which an
+// agent may run without serving its executors.
 constexpr io::Duration kAbandonedAfter = std::chrono::minutes(11);
 
 // Changes with everything that takes or frees resources.
@@ -104,8 +104,8 @@ void ClusterChecks::WatchAdded(Node& node) {
 void ClusterChecks::OnWord(FrameworkNode& framework,
                            const FrameworkNode::Word& word) {
   if (!word.uuid.empty()) {
-    return update_delivery_.Heard(agent_names_[word.agent_id], framework.id(),
-                                  word.task_id, word.uuid);
+    return update_delivery_.Delivered(agent_names_[word.agent_id],
+                                      framework.id(), word.task_id, word.uuid);
   }
   if (word.state == "TASK_UNREACHABLE" && !word.agent_id.empty()) {
     admission_.Unreachable(framework.name(), word.agent_id);
@@ -161,7 +161,7 @@ void ClusterChecks::AfterEvent() {
 void ClusterChecks::NoteAbsentAgents() {
   for (WatchedAgent& agent : agents_) {
     const AgentNode& node = *agent.node;
-    // With their machine executors sleep as well.
+    // Executors are suspended together with their host.
     if (node.asleep() || (node.running() && !node.paused())) {
       agent.there = world_.now();
     } else if (world_.now() - agent.there > kAbandonedAfter) {
@@ -200,7 +200,7 @@ void ClusterChecks::Check(WatchedMaster& watched) {
   framework_ends_.Committed(master.registry());
   NoteRemovedFrameworks();
   Seen& seen = watched.seen;
-  // One that has stood by begins anew, with offer number 0.
+  // A former standby starts again at offer number 0.
   if (seen.role != &master || seen.epoch != master.epoch()) {
     seen = {.role = &master, .epoch = master.epoch()};
   }
@@ -220,14 +220,13 @@ void ClusterChecks::CheckAccounts(WatchedMaster& watched) {
     }
   }
   seen.changes = cluster.changes();
-  // One whose reign is over, and which has yet to find out, may hold what has
-  // ended since.
+  // A deposed leader that does not know it yet may hold tasks that have ended.
   newest_epoch_ = std::max(newest_epoch_, master.epoch());
   if (master.epoch() == newest_epoch_) {
     framework_ends_.Check(node.name(), cluster, master.registry());
     admission_.Check(node.name(), master.epoch(), cluster, master.registry());
   }
-  // It ends the process: what a checker has seen is told first.
+  // A failed invariant aborts the process, so a checker's finding comes first.
   if (!world_.failure()) master.CheckInvariants();
 }
 
@@ -282,7 +281,7 @@ bool ClusterChecks::IsGone(const AgentNode& agent) const {
   });
 }
 
-// What the agent runs there ends, and its updates with it.
+// The tasks of a gone agent end, and their updates need not be delivered.
 void ClusterChecks::NoteGoneAgents() {
   if (noted_gone_.size() == admission_.gone().size()) return;
   for (const std::string& id : admission_.gone()) {
@@ -323,8 +322,9 @@ void ClusterChecks::CheckWorkload(WatchedAgent& watched) {
   const uint64_t signature = Signature(agent.workload());
   if (watched.seen.changes != signature) {
     watched.seen.changes = signature;
-    resource_accounting_.Check(watched.node->name(),
-                          AccountsOf(watched.id, agent.total(), agent.workload()));
+    resource_accounting_.Check(
+        watched.node->name(),
+        AccountsOf(watched.id, agent.total(), agent.workload()));
   }
   if (!world_.failure()) agent.CheckInvariants();
 }
@@ -346,7 +346,7 @@ void ClusterChecks::TornDown(const std::string& framework_id) {
     const master::Master* role = master.node->role();
     if (role != nullptr) framework_ends_.Committed(role->registry());
   }
-  framework_ends_.ToldEnded("the operator", framework_id);
+  framework_ends_.EndReported("the operator", framework_id);
 }
 
 void ClusterChecks::SampleQueues() {
@@ -370,7 +370,7 @@ void ClusterChecks::SampleQueues() {
 std::string ClusterChecks::Unsettled(MasterNode& leader) {
   std::string unsettled =
       absl::StrCat(task_truth_.Unsettled(),
-                   update_delivery_.Unheard([this](const std::string& id) {
+                   update_delivery_.Undelivered([this](const std::string& id) {
                      return task_truth_.Judges(id);
                    }));
   const master::Cluster& cluster = leader.role()->cluster();
@@ -386,7 +386,7 @@ std::string ClusterChecks::Unsettled(MasterNode& leader) {
     absl::StrAppend(&unsettled, ResourceAccounting::Differences(
                                     AccountsOf(cluster, *known),
                                     AccountsOf(agent->id(), agent->total(),
-                                            agent->workload())));
+                                               agent->workload())));
     absl::StrAppend(&unsettled, ContainerLeaks(*node, agent->workload()));
   }
   for (Node* node : added_) {

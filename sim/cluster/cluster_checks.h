@@ -1,6 +1,5 @@
-// All that is checked of a whole cluster beyond its log, in one place: feeds
-// each checker with what it has to see, after every event and each second. What
-// did not run has not changed, and is not looked at.
+// Feeds all cluster checkers, other than those of the log, after every event
+// and once per second. A node that did not run has not changed and is skipped.
 
 #ifndef QUORATE_SIM_CLUSTER_CLUSTER_CHECKS_H_
 #define QUORATE_SIM_CLUSTER_CLUSTER_CHECKS_H_
@@ -14,9 +13,9 @@
 
 #include "sim/checkers/cluster/admission.h"
 #include "sim/checkers/cluster/chosen_epochs.h"
+#include "sim/checkers/cluster/epoch_fencing.h"
 #include "sim/checkers/cluster/fair_shares.h"
 #include "sim/checkers/cluster/framework_ends.h"
-#include "sim/checkers/cluster/epoch_fencing.h"
 #include "sim/checkers/cluster/one_leader.h"
 #include "sim/checkers/cluster/queue_bounds.h"
 #include "sim/checkers/cluster/quota.h"
@@ -32,17 +31,18 @@ namespace quorate::sim {
 
 class ClusterChecks {
  public:
-  // Between two looks at the queues; up to ten times as long in large clusters.
+  // The interval at which queues are sampled; up to ten times as long in large
+  // clusters.
   static constexpr io::Duration kSampleInterval = std::chrono::seconds(1);
-  // With more agents what goes through everything that a master or an agent
-  // has is done as often, and not after each of its turns.
+  // With more agents than this, checks of a master's or an agent's whole state
+  // run once per sample interval and not after each of its turns.
   static constexpr size_t kSmallCluster = 16;
 
-  // All outlive the checks; the last two watch the masters' log.
+  // All arguments outlive this object. The last two watch the masters' log.
   ClusterChecks(World& world, const LogAgreement& agreement,
                 SteadyLeader& steady_leader);
 
-  // Nodes that outlive the checks; before they run.
+  // Call before the node runs. The node outlives this object.
   void Watch(MasterNode& master);
   void Watch(AgentNode& agent);
   void Watch(FrameworkNode& framework);
@@ -50,40 +50,46 @@ class ClusterChecks {
   void WatchAdded(Node& node);
 
   void AfterEvent();
-  // A master's program is over.
+  // Call when a master's process has ended.
   void Ended(const Node& master, const Process::Ended& ended);
 
-  // An operator was told that this is done.
+  // Call when an operator's request has been confirmed.
   void MarkedGone(const std::string& agent_id);
   void TornDown(const std::string& framework_id);
-  // A master has applied that. It may tell agents and end in the same event.
+  // A master has applied the framework's end. It may notify agents and exit in
+  // the same event.
   void FrameworkEnded(const std::string& framework_id);
 
-  // What is not as it will be when all has been quiet for long enough, in
-  // words; empty when all is well. `leader` leads.
+  // Describes how the cluster differs from a quiescent one, or returns "".
+  // `leader` is the leading master.
   std::string Unsettled(MasterNode& leader);
 
-  // Whether the agent was ever marked gone by the id that it had last: an
-  // earlier one, perhaps, that its restored disk holds.
+  // Returns whether the agent's latest id was ever marked gone. That may be an
+  // earlier id, from a restored disk.
   bool IsGone(const AgentNode& agent) const;
 
   TaskTruth& task_truth() { return task_truth_; }
   OneLeader& one_leader() { return one_leader_; }
   UpdateDelivery& update_delivery() { return update_delivery_; }
   ResourceAccounting& resource_accounting() { return resource_accounting_; }
+  [[deprecated]] ResourceAccounting& resource_books() {
+    return resource_accounting();
+  }
   QueueBounds& queue_bounds() { return queue_bounds_; }
   QuotaKept& quota() { return quota_; }
   FairShares& fair_shares() { return fair_shares_; }
 
  private:
-  // What was last seen of a master or an agent.
+  // The state of a master or an agent at the previous check.
   struct Seen {
-    const void* role = nullptr;  // Of which life; never followed.
+    // Identifies the incarnation; never dereferenced.
+    const void* role = nullptr;
     uint64_t changes = 0;
-    uint64_t epoch = 0;      // In which a master leads, that an agent obeys.
-    io::Instant next_check;  // As a whole, in a large cluster.
-    // How many offers a master had made, and when it was last looked at whose
-    // turn they were.
+    // The epoch that a master leads or an agent has accepted.
+    uint64_t epoch = 0;
+    io::Instant next_check;  // Of the whole state, in a large cluster.
+    // The number of offers that a master has made, now and at the last fairness
+    // check.
     uint64_t offers = 0;
     uint64_t shared_offers = 0;
     io::Instant next_sample;
@@ -100,14 +106,14 @@ class ClusterChecks {
     io::Instant there;  // When its executors could last reach it.
   };
 
-  // Checks those of them that have run since the last event.
+  // Checks the nodes that have run since the last event.
   template <typename Watched>
   void CheckMoved(std::vector<Watched>& watched, std::vector<size_t>* moved);
   void Check(WatchedMaster& master);
   void GaveUp(MasterNode& master, absl::string_view reason);
-  // When something has changed in it.
+  // Runs when the master's state has changed.
   void CheckAccounts(WatchedMaster& master);
-  // After offers, and each second.
+  // Runs after offers were made, and once per second.
   void CheckSharing(WatchedMaster& master);
   void Check(WatchedAgent& agent);
   void CheckWorkload(WatchedAgent& agent);
@@ -115,7 +121,7 @@ class ClusterChecks {
   void NoteGoneAgents();
   bool IsSmall() const { return agents_.size() <= kSmallCluster; }
   io::Duration SampleInterval() const;
-  // Whether what was last seen so may be looked at as a whole now.
+  // Returns whether a check of the node's whole state is due.
   bool Due(Seen* seen) const;
   void CountSlowReaders(const master::Cluster& cluster);
   void SampleQueues();
@@ -135,11 +141,11 @@ class ClusterChecks {
   QueueBounds queue_bounds_;
   QuotaKept quota_;
   FairShares fair_shares_;
-  uint64_t newest_epoch_ = 0;  // Of a master that led.
+  uint64_t newest_epoch_ = 0;  // The newest epoch in which a master led.
 
   std::vector<WatchedMaster> masters_;
   std::vector<WatchedAgent> agents_;
-  // Which of them have run since the last event.
+  // The indexes of the nodes that have run since the last event.
   std::vector<size_t> moved_masters_;
   std::vector<size_t> moved_agents_;
   std::vector<FrameworkNode*> frameworks_;

@@ -28,7 +28,7 @@ std::string After(const std::function<void(Cluster&)>& mishap) {
   return world.failure().value_or("");
 }
 
-TEST(ClusterTest, WhatIsRight) {
+TEST(ClusterTest, AcceptsCorrectBehavior) {
   EXPECT_EQ(After([](Cluster&) {}), "");
 }
 

@@ -73,7 +73,7 @@ class LogReplica final : public Program, public log::LogNode::Listener {
   log::LogNode& node() { return node_; }
   bool electing = false;
   uint64_t committed = 0;
-  // What is below was truncated while this process had yet to hear of it.
+  // Entries below this were truncated before this process received them.
   uint64_t base = 0;
 
  private:
@@ -103,7 +103,7 @@ LogCluster::LogCluster(World& world, LogClusterOptions options)
   for (int i = 0; i < options_.replicas; ++i) {
     AddMachine(options_.replicas / 2 + 1);
   }
-  witness_ = world.AddDiagnostics([this] { return StatusReport(); });
+  diagnostics_ = world.AddDiagnostics([this] { return StatusReport(); });
   world.demand_recovery = [this] { Recover(); };
   for (int i = 0; i < options_.replicas; ++i) Start(i);
 }
@@ -122,7 +122,7 @@ void LogCluster::Recover() {
     SetProtocol(i, {});
     if (up(i)) Kill(i);
   }
-  // The oracle hears of a forced generation from its replica.
+  // The oracle learns of a forced generation from its replica.
   if (world_.faults().of(Fault::kForced) > 0) HealAll();
   world_.RunFor(ready - world_.elapsed());
   AwaitRecovery(world_, *this);
@@ -488,7 +488,7 @@ void LogCluster::Change(int at, const log::MemberChange& change) {
 
 void LogCluster::Read(int i) {
   if (!up(i) || process(i).paused()) return;
-  // What was truncated is not delivered to a process that began since.
+  // Truncated entries are not delivered to a process that started afterwards.
   const uint64_t base = status(i).base;
   process(i).Run([this, i, base, before = durability_.highest()] {
     node(i)->Barrier([this, i, base, before](const absl::Status& outcome) {
@@ -508,11 +508,12 @@ void LogCluster::Read(int i) {
 void LogCluster::OnLeads(int i, uint64_t epoch) {
   const uint64_t base = status(i).base;
   durability_.BeginsAt(host(i).name(), base);
-  // What is damaged there is being fetched; it must not read wrong.
+  // A damaged entry may fail to read while it is fetched, but must not be
+  // wrong.
   if (base < epoch) ReadOn(i, base, epoch, [](const absl::Status&) {});
 }
 
-// Where they do not elect by themselves anybody may be asked to stand.
+// Without built-in election, any replica may be asked to campaign.
 void LogCluster::OnDeposed(int i, const absl::Status& reason) {
   if (!options_.builtin_election || foreign(i)) return;
   disks_.steady_leader().GaveUp(host(i), reason.message());

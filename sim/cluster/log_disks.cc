@@ -9,7 +9,7 @@
 
 namespace quorate::sim {
 
-// Tells each checker what it has to know.
+// Forwards a replica's actions to each checker.
 class LogDisks::Observer final : public log::LogObserver {
  public:
   Observer(LogDisks& disks, int i)
@@ -72,7 +72,7 @@ log::LogObserver* LogDisks::Observe(int i) {
   return observers_.back().get();
 }
 
-// An error is no excuse for what was forgotten.
+// An I/O error does not justify a quarantine for forgotten state.
 void LogDisks::Quarantined(int i, const std::string& reason) {
   Host& host = *disks_[i].host;
   disks_[i].was_quarantined = true;

@@ -1,6 +1,6 @@
-// The disks under a replicated log, and what became of them: emptied, restored
-// from a backup, copied. Each of a replica that is down; the checkers are told,
-// and the oracle of checkers/recoverability.h knows of it.
+// The disks of a replicated log and their faults: a disk is wiped, restored
+// from a backup, or copied while its replica is down. Each fault is reported to
+// the checkers and to the oracle of recoverability.h.
 //
 //   LogDisks disks(world, agreement);
 //   disks.Add(host);
@@ -32,49 +32,50 @@ class LogDisks {
   LogDisks(World& world, LogAgreement& agreement);
   ~LogDisks();
 
-  // That of a replica's machine, which outlives this too; they are numbered
-  // from 0 on.
+  // Adds the disk of `host`, which outlives this object. Disks are numbered
+  // from 0.
   void Add(Host& host) { disks_.push_back({.host = &host, .copy_of = ""}); }
   size_t size() const { return disks_.size(); }
 
-  // As the checker calls it: one that was wiped is another disk.
+  // Returns the disk's name for LogAgreement. A wiped disk gets a new name.
   std::string NameOf(int i) const;
-  // For one life of its replica, which all checkers of the log watch. It may
-  // lose its vote only for what has become of its disk.
+  // Returns an observer that feeds all log checkers for one incarnation of the
+  // replica. The replica may lose its vote only because of a fault of its disk.
   log::LogObserver* Observe(int i);
   SteadyLeader& steady_leader() { return steady_leader_; }
-  // Whether its replica was, since the disk was last wiped.
+  // Whether the replica was quarantined since the disk was last wiped.
   bool WasQuarantined(int i) const { return disks_[i].was_quarantined; }
-  // Who lives on it; empty before it had a replica.
+  // Returns the member on the disk, or "" before it had a replica.
   std::string MemberOn(int i) const { return agreement_.MemberOn(NameOf(i)); }
-  // Whether that is a member, as far as anybody has learned.
+  // Whether that member is in the newest membership that any replica has
+  // learned.
   bool Votes(int i) const;
-  // Whether it has held everything that is chosen by now.
+  // Whether the disk has held every entry that is chosen so far.
   bool HasAll(int i) const;
 
-  // A wiped one comes back empty; a backup is a copy of how the disk is now,
-  // restored over whatever is there; a clone puts one replica's disk into
-  // another machine.
+  // Wipe empties a disk. Backup copies its current state, and Restore replaces
+  // the contents with such a copy. Clone copies one replica's disk to another
+  // host.
   void Wipe(int i);
   FileSystem::NodePtr Backup(int i);
   void Restore(int i, const FileSystem::NodePtr& backup);
   void Clone(int from, int to);
-  // `mesos-log force` on the log in that directory: the new generation.
-  // DataLoss if it ends before what was chosen does; it must not run then, as
-  // the checkers know of one history only.
+  // Runs `mesos-log force` on the log in `directory` and returns the new
+  // generation. Returns DataLoss if that log lacks chosen entries. The replica
+  // must not run then, because the checkers know only one history.
   absl::StatusOr<uint32_t> Force(int i, const std::string& directory);
-  // Of a sector at rest, as FileSystem::Damage; the replica may run.
+  // Damages a sector at rest; see FileSystem::Damage. The replica may be
+  // running.
   void Damage(int i, Fault kind);
 
-  // For the oracle.
+  // The disk's condition, as the oracle sees it.
   DiskState state(int i) const { return disks_[i].state; }
   void SetState(int i, DiskState state) { disks_[i].state = state; }
-  // A replica that runs, and that nothing disturbs.
+  // Describes replica `i` to the oracle as running and undisturbed.
   KnownReplica Known(int i) const;
 
-  // Counts what operators have done wrong with a replica that takes part in the
-  // log: started with another --quorum than its members want, or without being
-  // one of them.
+  // Counts operator mistakes for a replica that takes part in the log: its
+  // --quorum differs from that of the members, or it is not a member.
   void CountMistakes(int i, int declared_quorum);
 
  private:
@@ -96,7 +97,7 @@ class LogDisks {
   SteadyLeader steady_leader_;
   std::vector<std::unique_ptr<Observer>> observers_;
   std::vector<Disk> disks_;
-  // Whose disk was copied and when, by the copy.
+  // The source and time of each backup, by the copy's address.
   // tidy-allow(pointer-order): looked up only, and never walked
   std::map<const void*, LogAgreement::Backup> backups_;
 };

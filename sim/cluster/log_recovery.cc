@@ -18,11 +18,11 @@ namespace {
 using std::chrono_literals::operator""s;
 using State = log::LogStatus::State;
 
-// The protocol's bounds for a leader, an append, and everybody's convergence.
+// The protocol's bounds for an election, an append, and convergence.
 constexpr io::Duration kLeader = 10s;
 constexpr io::Duration kAppend = 5s;
 constexpr io::Duration kConvergence = 5s;
-// One that waits for an answer may have gone to a leader that cannot give it.
+// An unanswered append may have gone to a leader that cannot commit it.
 constexpr io::Duration kAppendAgain = std::chrono::milliseconds(100);
 constexpr io::Duration kReadAgain = std::chrono::milliseconds(100);
 // Damage is found and fetched entry by entry.
@@ -129,12 +129,12 @@ void Demand::Halts() {
   world_.Tolerate("the log halted: a majority or a chosen entry is lost");
 }
 
-// What it waits for nobody can foresee, but it has to be something.
+// The oracle cannot predict what the log waits for, but the log must name it.
 void Demand::GoesOnOrSaysWhy() {
   const uint64_t before = log_.acknowledged();
   bool said = false;
   Tries([&] {
-    // What somebody waited for at first may be there since.
+    // What a replica waited for at first may have arrived since.
     said = SaysAnything();
     return log_.acknowledged() > before;
   });
@@ -146,13 +146,13 @@ void Demand::GoesOnOrSaysWhy() {
 
 // That a spare has no vote explains nothing. True, too, if only spares run.
 bool Demand::SaysAnything() {
-  bool anybody = false;
+  bool any_replica = false;
   for (int i = 0; i < log_.size(); ++i) {
     if (!log_.up(i) || log_.progress(i).state == State::kJoining) continue;
     if (!log_.status(i).explanation.empty()) return true;
-    anybody = true;
+    any_replica = true;
   }
-  return !anybody;
+  return !any_replica;
 }
 
 // The members that are gone or quarantined, if the others are no majority.
@@ -170,9 +170,9 @@ std::vector<std::string> Demand::MissingForMajority() {
 bool Demand::Named(const std::string& explanation) {
   std::vector<std::string> members = prognosis_.missing_members;
   if (prognosis_.missing_position) {
-    // It may stop earlier, at an entry that is left but of which nobody knows
-    // any more that it was chosen. A quarantined replica serves no entries, so
-    // the others never reach what only it has learned.
+    // The log may stop earlier, at an entry that survives but that no replica
+    // knows to be chosen. A quarantined replica serves no entries, so the
+    // others never reach what only it has learned.
     uint64_t end = 0;
     for (int i = 0; i < log_.size(); ++i) {
       if (log_.Quarantined(i)) continue;
@@ -183,7 +183,7 @@ bool Demand::Named(const std::string& explanation) {
                           absl::StrCat("position ", missing, " "))) {
       return true;
     }
-    // Without a majority nobody gets as far as to miss it.
+    // Without a majority, no replica gets far enough to miss the entry.
     members = MissingForMajority();
   }
   for (const std::string& member : members) {
@@ -196,17 +196,17 @@ bool Demand::Named(const std::string& explanation) {
 
 // True, too, if no member is there that could; one that opens its disk will.
 bool Demand::SaysWhy() {
-  bool anybody = false;
+  bool any_replica = false;
   for (int i = 0; i < log_.size(); ++i) {
     if (!log_.up(i)) continue;
     const log::LogStatus view = log_.status(i);
     if (view.state == State::kOpening || view.state == State::kFollowing ||
         view.state == State::kElecting || view.state == State::kLeading) {
-      anybody = true;
+      any_replica = true;
       if (Named(view.explanation)) return true;
     }
   }
-  return !anybody;
+  return !any_replica;
 }
 
 }  // namespace

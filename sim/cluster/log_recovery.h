@@ -1,12 +1,12 @@
-// What has to come of a log when its faults are over, by the word of the
-// recoverability oracle.
+// Checks that a log does what the recoverability oracle demands once its faults
+// have ended.
 //
 //   const Recovery recovery = AwaitRecovery(world, log);
 //
-// Must it go on: within the bounds of the protocol there is a leader, an append
-// is acknowledged, all that run have everything, and everything that was ever
-// acknowledged can be read from each of them. Must it halt: it acknowledges
-// nothing, and says which position or which members it lacks.
+// If the log must continue, then within the protocol's bounds a leader is
+// elected, an append is acknowledged, all running replicas catch up, and each
+// can read every acknowledged entry. If it must halt, it acknowledges nothing
+// and reports the position or the members that it lacks.
 
 #ifndef QUORATE_SIM_CLUSTER_LOG_RECOVERY_H_
 #define QUORATE_SIM_CLUSTER_LOG_RECOVERY_H_
@@ -19,18 +19,18 @@
 
 namespace quorate::sim {
 
-// Ends all disturbances, asks the oracle, and holds the log to what it says;
-// notes that in the trace as "oracle". A log that may do either is watched for
-// as long as one that must halt.
+// Heals all faults, asks the oracle, and checks the log against the answer,
+// which is noted in the trace as "oracle". A log that may either continue or
+// halt is watched for as long as one that must halt.
 Recovery AwaitRecovery(World& world, LogCluster& log);
 
-// Whoever stands in a log whose replicas do not stand by themselves is asked
-// to; the one that leads, -1 while it is not exactly one.
+// Asks a replica to campaign if the replicas do not elect by themselves.
+// Returns the leader, or -1 unless exactly one replica leads.
 int AskForLeader(LogCluster& log);
 
-// For World::RunUntil: whether that replica has read back everything. Until
-// then it is asked again: what its disk has lost is fetched from another one
-// when it is missed.
+// Returns a condition for World::RunUntil that holds once replica `i` has read
+// back everything. It retries the read, because a replica fetches a lost entry
+// from a peer when a read misses it.
 std::function<bool()> HasReadAll(World& world, LogCluster& log, int i);
 
 }  // namespace quorate::sim

@@ -12,10 +12,10 @@ namespace {
 
 using std::chrono_literals::operator""s;
 
-// What becomes of a log of three, with some entries, that `strike` hits while
-// nobody runs; what the oracle is told of it is up to that.
-std::string After(const std::function<void(LogCluster&)>& strike,
-                  Recovery expected) {
+// Returns the outcome for a log of three replicas with some entries, which
+// `inject` damages while all are down. `inject` also informs the oracle.
+std::string OutcomeAfter(const std::function<void(LogCluster&)>& inject,
+                         Recovery expected) {
   World world(1);
   LogCluster log(world, {.replicas = 3, .builtin_election = true});
   world.RunUntil([&] { return log.Leaders().size() == 1; }, 30s);
@@ -25,24 +25,24 @@ std::string After(const std::function<void(LogCluster&)>& strike,
   }
   EXPECT_EQ(log.acknowledged(), 5u);
   for (int i = 0; i < 3; ++i) log.Kill(i);
-  strike(log);
+  inject(log);
   EXPECT_EQ(AwaitRecovery(world, log), expected);
   return world.failure().value_or("");
 }
 
-TEST(LogRecoveryTest, WhatIsRight) {
-  EXPECT_EQ(After([](LogCluster&) {}, Recovery::kMust), "");
-  EXPECT_EQ(After([](LogCluster& log) { log.LoseContents(1, false); },
-                  Recovery::kMust),
+TEST(LogRecoveryTest, AcceptsCorrectBehavior) {
+  EXPECT_EQ(OutcomeAfter([](LogCluster&) {}, Recovery::kMust), "");
+  EXPECT_EQ(OutcomeAfter([](LogCluster& log) { log.LoseContents(1, false); },
+                         Recovery::kMust),
             "");
-  EXPECT_EQ(After(
+  EXPECT_EQ(OutcomeAfter(
                 [](LogCluster& log) {
                   log.Retire(0);
                   log.Retire(1);
                 },
                 Recovery::kMustNot),
             "");
-  EXPECT_EQ(After(
+  EXPECT_EQ(OutcomeAfter(
                 [](LogCluster& log) {
                   for (int i = 0; i < 3; ++i) log.LoseContents(i, true);
                 },
@@ -50,10 +50,10 @@ TEST(LogRecoveryTest, WhatIsRight) {
             "");
 }
 
-// At first nobody can say anything: the disks have yet to be opened.
+// At first no replica can report anything, because the disks are not open yet.
 TEST(LogRecoveryTest, ALogThatHaltsInSilence) {
   EnableMutation(Bug::kHaltUnexplained);
-  const std::string said = After(
+  const std::string said = OutcomeAfter(
       [](LogCluster& log) {
         log.Retire(0);
         log.Retire(1);
@@ -64,7 +64,7 @@ TEST(LogRecoveryTest, ALogThatHaltsInSilence) {
 }
 
 TEST(LogRecoveryTest, ALogThatHaltsAndMustGoOn) {
-  const std::string said = After(
+  const std::string said = OutcomeAfter(
       [](LogCluster& log) {
         for (int i = 0; i < 3; ++i) {
           log.LoseContents(i, false);
@@ -76,7 +76,7 @@ TEST(LogRecoveryTest, ALogThatHaltsAndMustGoOn) {
 }
 
 TEST(LogRecoveryTest, ALogThatGoesOnAndMustHalt) {
-  const std::string said = After(
+  const std::string said = OutcomeAfter(
       [](LogCluster& log) {
         for (int i = 0; i < 3; ++i) log.SetDiskState(i, DiskState::kLost);
       },
@@ -84,8 +84,8 @@ TEST(LogRecoveryTest, ALogThatGoesOnAndMustHalt) {
   EXPECT_TRUE(absl::StrContains(said, "the log goes on although")) << said;
 }
 
-// Two of three go on. They remember more of the third one than its disk does,
-// which nobody has touched, as far as one knows.
+// Two of three continue. They remember more of the third than its disk does,
+// although the oracle knows of no fault of that disk.
 TEST(LogRecoveryTest, AMemberThatHasForgottenSomething) {
   const auto recover = [](DiskState known) {
     World world(1);
@@ -110,7 +110,7 @@ TEST(LogRecoveryTest, AMemberThatHasForgottenSomething) {
       << said;
 }
 
-// Nobody is there who could remind it.
+// No other replica exists that could remind it.
 TEST(LogRecoveryTest, AForgottenPromiseIsSeenWhenTheDiskIsOpened) {
   World world(1);
   LogCluster log(world, 3);
@@ -140,7 +140,7 @@ TEST(LogRecoveryTest, AForgottenPromiseIsSeenWhenTheDiskIsOpened) {
   EXPECT_TRUE(absl::StrContains(said, "replica0/disk0 promised round")) << said;
 }
 
-// It is asked again and again, and has errors to tell.
+// The read is retried, and keeps returning errors.
 TEST(LogRecoveryTest, WhatIsLostEverywhereIsNotRead) {
   World world(1);
   LogCluster log(world, 3);

@@ -52,7 +52,7 @@ Node::Node(World& world, Network& network, Ensemble& ensemble, std::string name,
 }
 
 Node::~Node() {
-  // What runs here refers to this object.
+  // The processes on this host refer to this object.
   on_ended = nullptr;
   restart_after_.reset();
   TurnOff();
@@ -61,7 +61,7 @@ Node::~Node() {
 void Node::Restart() {
   if (running()) return;
   if (second_runs()) second_->Kill();
-  // From its sleep it comes back as the same boot.
+  // A suspended host wakes with the same boot id.
   Wake();
   if (!up()) {
     ++boots_;

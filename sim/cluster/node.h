@@ -1,11 +1,11 @@
-// A machine of a simulated cluster, and the program that matters on it: a
-// master, an agent, or a framework.
+// A host of a simulated cluster and its main program: a master, an agent or a
+// framework.
 //
 //   MasterNode& master = cluster.AwaitLeader(30s);
 //   master.Kill();
 //   master.Restart();
 //
-// Between the lives of the program the machine's disk stays.
+// The host's disk persists across restarts of the program.
 
 #ifndef QUORATE_SIM_CLUSTER_NODE_H_
 #define QUORATE_SIM_CLUSTER_NODE_H_
@@ -38,38 +38,38 @@ class Node : public Host {
   // Starts the program, again if it has ended, as a supervisor would; boots a
   // machine that has no power. Nothing happens while the program runs.
   void Restart();
-  // From now on the program is started again so long after each of its ends.
+  // From now on, restarts the program this long after each of its exits.
   void Supervise(io::Duration after) { restart_after_ = after; }
 
-  // No effect when the program does not run.
+  // These have no effect while the program is not running.
   void Kill();
   void Pause();
   void PauseFor(io::Duration time);
   void Resume();
-  // The program dies at its n-th disk call from now; its machine with it when
-  // `power`.
+  // The program dies at its n-th disk call from now. With `power`, its host
+  // loses power too.
   void DieAtDiskCall(uint64_t n, bool power);
-  // As Process::SetSlowLoop; only of this life.
+  // See Process::SetSlowLoop. Affects only the current process.
   void SetSlowLoop(io::Duration at_most);
 
-  // That of the program's latest life; null before the first.
+  // The program's latest process, or null before the first start.
   Process* process() { return process_; }
   bool running() const { return process_ != nullptr && process_->alive(); }
   bool paused() const { return running() && process_->paused(); }
-  // How the program last ended; nothing while it runs.
+  // Returns how the program last ended, or nullopt while it runs.
   std::optional<Process::Ended> ended() const;
-  // Whether it has ended by itself, with that code.
+  // Whether the program has exited by itself with `code`.
   bool Exited(int code) const;
 
-  // Whether the program has run since this was last asked, and still does.
+  // Whether the program is alive and has run since the previous call.
   bool HasMoved();
 
-  // From the next start on: the versions that its release speaks.
+  // Sets the protocol versions that the program speaks from its next start.
   void SetProtocol(const wire::Versions& protocol) { protocol_ = protocol; }
   const wire::Versions& protocol() const { return protocol_; }
 
-  // One that was started beside the program runs, and has its directory if the
-  // program died just then. Whoever restarts the program stops it.
+  // True while a second process runs beside the program. It holds the work
+  // directory if the program died just then. A restart stops it.
   bool second_runs() const { return second_ != nullptr && second_->alive(); }
 
   // The cluster's hooks for kinds of nodes that it does not know.
@@ -86,17 +86,17 @@ class Node : public Host {
   // One line about the running program, for the report of a stuck run.
   virtual std::string Describe() { return "runs"; }
 
-  // Told of each end of the program.
+  // Called each time the program ends.
   std::function<void(Node& node, const Process::Ended& ended)> on_ended;
 
  protected:
   virtual ProgramFactory MakeFactory() = 0;
   Process& StartBeside(ProgramFactory factory);
-  // The next start is one with other flags.
+  // Records that the next start uses different flags.
   void NoteOtherFlags() { other_flags_ = true; }
-  // Null when it does not run.
+  // Returns null while the program is not running.
   Program* program();
-  // Of the machine's current boot, unique.
+  // Returns a unique id of the host's current boot.
   std::string BootId() const;
 
  private:
@@ -117,24 +117,24 @@ class MasterNode final : public Node {
   MasterNode(World& world, Network& network, Ensemble& ensemble,
              std::string name, std::string ip, master::MasterOptions options);
 
-  // Where the others look for it.
+  // The master's advertised address.
   const io::Endpoint& address() const { return options_.advertise; }
-  // As its flags say.
+  // The value of --quorum.
   int quorum() const { return options_.quorum; }
-  // Whether ZooKeeper says who leads, by the flags of its latest start.
+  // Whether the flags of the latest start select ZooKeeper election.
   bool zookeeper_elects() const { return zookeeper_elects_; }
-  // Asked at each start: who watches what its log does on the disk that it has
-  // then. Not set: nobody does.
+  // If set, called at each start for the observer of the log on the master's
+  // current disk.
   std::function<log::LogObserver*()> observe_log;
-  // From the next start on.
+  // Takes effect at the next start.
   void ChangeFlags(const std::function<void(master::MasterOptions&)>& change);
-  // One more master on the work_dir of this one, at another port: an operator
-  // has started it twice.
+  // Starts a second master on the same work_dir at another port, as an operator
+  // might by mistake.
   Process& StartSecond();
 
-  // Null when it does not run.
+  // Returns null while the master is not running.
   master::Master* role();
-  // It may act as leader, as far as it knows.
+  // Whether the master believes that it may act as leader.
   bool leads();
   uint64_t epoch();
 
@@ -151,19 +151,19 @@ class AgentNode final : public Node {
   AgentNode(World& world, Network& network, Ensemble& ensemble,
             std::string name, std::string ip, agent::AgentOptions options);
 
-  // Where the others look for it.
+  // The agent's advertised address.
   const io::Endpoint& address() const { return options_.advertise; }
-  // From the next start on.
+  // Takes effect at the next start.
   void ChangeFlags(const std::function<void(agent::AgentOptions&)>& change);
-  // As MasterNode's.
+  // See MasterNode::StartSecond.
   Process& StartSecond();
 
-  // Null when it does not run.
+  // Returns null while the agent is not running.
   agent::Agent* role();
-  // Of the executors that start from now on.
+  // Applies to executors that start from now on.
   ExecutorFaults executor_faults;
 
-  // Of its latest registration, in this or an earlier life; empty before.
+  // Returns the id of the latest registration of any incarnation, or "".
   const std::string& id();
 
  private:

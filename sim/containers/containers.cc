@@ -44,7 +44,8 @@ struct HostContainers::Container {
   // One of the two.
   std::unique_ptr<Script> script;
   Process* process = nullptr;
-  // Who waits for it, and who launched it: only its child's status is told.
+  // The processes that launched it and that wait for it. Only the launcher
+  // receives its exit status.
   Process* launcher = nullptr;
   Process* waiter = nullptr;
   io::Containers::OnExited on_exited;
@@ -92,7 +93,7 @@ class HostContainers::View final : public io::Containers {
   absl::Status Signal(const std::string& id, int signal) override {
     auto found = owner_.running_.find(id);
     if (found == owner_.running_.end()) return NotRunning(id);
-    // Not from inside the caller: it may be what the signal ends.
+    // Deliver from a separate event, because the signal may end the caller.
     owner_.host_.world().After(
         io::Duration::zero(), "signal",
         [&owner = owner_, id, signal] { owner.Take(id, signal); });
@@ -158,7 +159,7 @@ class HostContainers::View final : public io::Containers {
     return stdio_.get();
   }
 
-  // A child of this process that nobody waited for yet.
+  // Keeps the status of a child of this process that was not waited for yet.
   void KeepStatus(const std::string& id, std::optional<int> status) {
     ended_[id] = status;
   }
@@ -411,7 +412,7 @@ void HostContainers::OnEnded(const std::string& id, int wait_status) {
   host_.world().Note(host_.name(), "container ends",
                      static_cast<uint64_t>(wait_status));
   kept_exits_.erase(id);
-  // What is nested in it ends with it.
+  // Nested containers end with their parent.
   std::vector<std::string> nested;
   for (const auto& [other, candidate] : running_) {
     if (candidate->parent == id) nested.push_back(other);
@@ -436,22 +437,23 @@ void HostContainers::Remove(const std::string& id) {
   std::unique_ptr<Container> container = std::move(found->second);
   running_.erase(found);
   free_pids_.push_back(container->info.pid);
-  Tell(*container);
+  ReportExit(*container);
   // A script that ends itself is still on the stack.
   host_.world().After(
       io::Duration::zero(), "reap",
       [dead = std::shared_ptr<Container>(std::move(container))] {});
 }
 
-void HostContainers::Tell(Container& container) {
+void HostContainers::ReportExit(Container& container) {
   io::ContainerExit exit{container.wait_status,
                          container.out_of_memory.has_value(),
                          container.out_of_memory.value_or(0)};
   const std::string& parent = container.info.parent;
   Process* const waiter = container.waiter;
   const bool waits = waiter != nullptr && waiter->alive();
-  const bool stranger = waits && waiter != container.launcher && parent.empty();
-  if (stranger || Draw(faults.status_lost)) {
+  const bool not_parent =
+      waits && waiter != container.launcher && parent.empty();
+  if (not_parent || Draw(faults.status_lost)) {
     host_.world().Took(Fault::kExitStatusLost, host_.name());
     exit.wait_status.reset();
   }

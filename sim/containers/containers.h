@@ -23,27 +23,27 @@
 
 namespace quorate::sim {
 
-// Off by default; what is off draws no random number.
+// All faults are off by default, and draw no random numbers while off.
 struct ContainerFaults {
-  // How likely a launch fails for want of processes.
+  // The probability that a launch fails because fork does.
   double fork_fails = 0;
-  // How likely the end of a container is told without its status.
+  // The probability that a container's exit is reported without its status.
   double status_lost = 0;
-  // How likely a container that is signalled is stuck in the kernel, for up to
-  // so long: what it is sent has its effect only then.
+  // The probability that a signalled container is stuck in the kernel for up to
+  // `max_stuck`. Signals take effect only afterwards.
   double stuck = 0;
   io::Duration max_stuck = std::chrono::minutes(1);
-  // How likely a container cannot be removed after its end, for up to so long:
-  // it is listed, and nobody is told of its end.
+  // The probability that an ended container cannot be removed for up to
+  // `max_remove_busy`. Meanwhile it is listed and its exit is not reported.
   double remove_busy = 0;
   io::Duration max_remove_busy = std::chrono::seconds(10);
-  // How likely a container gets the pid of an earlier one.
+  // The probability that a container gets the pid of an earlier one.
   double pid_reused = 0;
 };
 
-// What the process of a container is called, and under which name the world
-// counts its faults. What is nested in it, and its threads, have ids that begin
-// with its own, and so the same name.
+// Returns the name of a container's process, under which the world counts its
+// faults. The ids of its nested containers and threads begin with its own id,
+// so they have the same name.
 std::string ContainerName(absl::string_view host, absl::string_view id);
 
 class HostContainers {
@@ -62,17 +62,16 @@ class HostContainers {
   std::unique_ptr<io::Containers> For(Process& process);
 
   void LosePower();
-  // After the host has slept: what waited there goes on waiting.
+  // Re-arms the waiting scripts after the host was suspended.
   void Wake();
 
   ContainerFaults faults;
-  // The kernel kills one of the running containers, for want of memory, or
-  // somebody sends it that signal. False when there is none.
+  // Sends `signal` to a random running container, as the OOM killer or a user
+  // might. Returns false if none is running.
   bool KillAny(int signal);
 
-  // For checkers: each launch of a shell command, or of a thread in its place
-  // (thread_executor.h), and its end; without a status when the host lost its
-  // power.
+  // Checker hooks for the start and the end of each shell command or executor
+  // thread (thread_executor.h). `wait_status` is empty if the host lost power.
   std::function<void(const io::ContainerSpec& spec)> on_command;
   std::function<void(const std::string& id, std::optional<int> wait_status)>
       on_command_ended;
@@ -109,9 +108,9 @@ class HostContainers {
   void Signal(Container& container, int signal);
   void OnEnded(const std::string& id, int wait_status);
   void Remove(const std::string& id);
-  void Tell(Container& container);
+  void ReportExit(Container& container);
   Container* FindRunning(const std::string& id) const;
-  // Of the container and all that is inside it.
+  // Includes the usage of nested containers.
   io::ContainerUsage UsageOf(const Container& container) const;
   void Allocate(const std::string& id, uint64_t bytes);
   std::string IdOf(const Process& process) const;

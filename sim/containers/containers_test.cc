@@ -95,7 +95,7 @@ TEST_F(ContainerFaultsTest, AStatusGetsLost) {
   ASSERT_EQ(ends.size(), 1u);
   EXPECT_EQ(ends[0].wait_status, std::nullopt);
   EXPECT_EQ(count(Fault::kExitStatusLost), 1u);
-  // Also that of one that has ended before anybody asked.
+  // This includes a container that ended before the wait began.
   ASSERT_TRUE(Launch("d", "exit 3").ok());
   Wait("d");
   world.RunFor(1s);

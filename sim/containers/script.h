@@ -54,9 +54,10 @@ class Script {
   Script(Host& host, const io::ContainerSpec& spec, Callbacks callbacks);
   ~Script() { Stop(); }
 
-  // Nothing more of it runs. It is reaped later, perhaps after its host.
+  // Stops the script. It is destroyed later, perhaps after its host.
   void Stop();
-  // Goes on waiting, by the clock of the host: not while that sleeps.
+  // Resumes waiting by the host's clock, which stops while the host is
+  // suspended.
   void Arm();
 
   bool ignores(int signal) const { return ignored_.count(signal) != 0; }
@@ -64,7 +65,7 @@ class Script {
  private:
   void Wait(io::Duration time);
   void Fire();
-  // Runs until it has to wait, or is over.
+  // Runs until the script has to wait or has ended.
   void Next();
   // False when the script waits or has ended.
   bool Run(absl::string_view words);

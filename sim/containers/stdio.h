@@ -39,14 +39,14 @@ class StdioChannel : public std::enable_shared_from_this<StdioChannel> {
   std::string input_;
   std::string output_;
   bool input_ended_ = false;
-  bool output_ended_ = false;  // And the listener was told.
+  bool output_ended_ = false;  // Set once the listener was notified.
   bool paused_ = false;
   bool drain_due_ = false;  // The owner waits for the input to be taken.
 };
 
 class HostStdio {
  public:
-  // It must not outlive this object.
+  // The result must not outlive this object.
   std::unique_ptr<io::StdioProvider> For(Process& process);
 
   // Null if `descriptor` is not that of an open io::Stdio.

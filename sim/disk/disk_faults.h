@@ -1,4 +1,4 @@
-// What may be wrong with a simulated disk, beyond what a loss of power does.
+// The faults of a simulated disk, other than the effects of a power loss.
 //
 //   DiskFaults faults;
 //   faults.under = "/var/lib/mesos/replicated_log";
@@ -7,16 +7,16 @@
 //   ...
 //   host.files().Damage(Fault::kBitFlipped);  // now and then
 //
-// Everything is off by default, and what is off draws no random number. All
-// numbers come from a stream of the disk's own.
+// All faults are off by default, and draw no random numbers while off. Each
+// disk has its own random stream.
 //
-// A replicated log survives what is wrong on a minority of its replicas. Faults
-// of the medium (lost and misdirected writes, Damage) are faults of one host's
-// disk, and no two replicas share a disk. So whoever gives them, over a whole
-// run, to f of 2f+1 replicas only knows that no record is damaged on more than
-// f of them, and that the log has to survive it all; a disk that was repaired
-// still counts, as nothing tells when all that was damaged has been read. The
-// other faults harm nothing that was acknowledged: every disk may have them.
+// A replicated log survives faults on a minority of its replicas. Media faults
+// (lost and misdirected writes, Damage) affect one host's disk, and no two
+// replicas share a disk. A run that injects them on only f of 2f+1 replicas
+// therefore damages no record on more than f, and the log must survive it. A
+// repaired disk still counts towards f, because it is unknown when all its
+// damage has been read. The other faults harm no acknowledged data, so every
+// disk may have them.
 
 #ifndef QUORATE_SIM_DISK_DISK_FAULTS_H_
 #define QUORATE_SIM_DISK_DISK_FAULTS_H_
@@ -28,35 +28,34 @@
 namespace quorate::sim {
 
 struct DiskFaults {
-  // Only files below this directory, and calls that concern them; empty: all.
+  // Restricts the faults to files below this directory. Empty means all files.
   std::string under;
 
-  // The medium: how likely a write is not to be there though its sync
-  // succeeds, and to be elsewhere instead: in another place of the same file
-  // or in another file. Half of these show at once, the others when the page
-  // cache is gone, after a loss of power.
+  // Media faults: the probability that a write is lost although its sync
+  // succeeds, or lands elsewhere in the same or another file. Half of them are
+  // visible at once, the others when a power loss drops the page cache.
   double write_lost = 0;
   double write_misdirected = 0;
 
-  // How likely a call is to fail with an input or output error. Of a write
-  // that fails some first bytes may have been written; what a failed sync
-  // should have kept is as uncertain as before, for ever.
+  // The probability that a call fails with an I/O error. A failed write may
+  // have written a prefix. Data that a failed sync should have made durable
+  // stays uncertain forever.
   double read_fails = 0;
   double write_fails = 0;
   double sync_fails = 0;
-  // How likely such a failure is to last: a read's until the sectors are
-  // written anew, another's for all later writes and syncs of the disk.
+  // The probability that such an error persists: a read error until the sectors
+  // are rewritten, any other for all later writes and syncs of the disk.
   double lasting = 0;
-  // How likely a write that needs space is to find none.
+  // The probability that a write that needs space finds none.
   double no_space = 0;
 
-  // How likely a call is to take long: between these, short times being more
-  // frequent. Concerns the whole disk.
+  // The probability that a call stalls for between `min_stall` and `max_stall`,
+  // with short stalls more frequent. Applies to the whole disk.
   double stall = 0;
   io::Duration min_stall = std::chrono::milliseconds(10);
   io::Duration max_stall = std::chrono::seconds(30);
 
-  // Whether what was synced may get lost.
+  // Whether synced data may be lost.
   bool media() const { return write_lost > 0 || write_misdirected > 0; }
 };
 

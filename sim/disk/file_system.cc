@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
+#include "sim/disk/errors.h"
 
 namespace quorate::sim {
 namespace {
@@ -103,10 +104,6 @@ absl::string_view TakePart(absl::string_view* path) {
   const absl::string_view part = path->substr(0, path->find('/'));
   path->remove_prefix(part.size());
   return part;
-}
-
-absl::Status Missing(absl::string_view path) {
-  return absl::NotFoundError(absl::StrCat(path, " does not exist"));
 }
 
 // tidy-allow(pointer-order): asked for membership only, and never walked
@@ -220,7 +217,7 @@ absl::StatusOr<FileSystem::NodePtr> FileSystem::Find(absl::string_view path,
                                                      bool follow_last) const {
   Way way;
   RETURN_IF_ERROR(Walk(path, follow_last, &way));
-  if (!way.missing.empty()) return Missing(path);
+  if (!way.missing.empty()) return NoSuchPathError(path);
   return EndOf(way);
 }
 
@@ -251,15 +248,14 @@ absl::StatusOr<FileSystem::Place> FileSystem::Locate(absl::string_view path,
 absl::StatusOr<std::string> FileSystem::RealPath(absl::string_view path) const {
   Way way;
   RETURN_IF_ERROR(Walk(path, true, &way));
-  if (!way.missing.empty()) return Missing(path);
+  if (!way.missing.empty()) return NoSuchPathError(path);
   return way.ToString();
 }
 
 absl::Status FileSystem::MakeDirectories(absl::string_view path,
                                          io::WallTime now) {
   Way way;
-  absl::Status status = Walk(path, true, &way);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(Walk(path, true, &way));
   NodePtr at = EndOf(way);
   if (at->type != io::FileInfo::Type::kDirectory) {
     return absl::FailedPreconditionError(
@@ -269,8 +265,8 @@ absl::Status FileSystem::MakeDirectories(absl::string_view path,
   absl::string_view missing = way.missing;
   for (absl::string_view name = TakePart(&missing); !name.empty();
        name = TakePart(&missing)) {
-    if (name == "." || name == "..") return Missing(path);
-    if (status = BeginChange(*at); !status.ok()) return status;
+    if (name == "." || name == "..") return NoSuchPathError(path);
+    RETURN_IF_ERROR(BeginChange(*at));
     auto directory = std::make_shared<Node>();
     directory->type = io::FileInfo::Type::kDirectory;
     directory->modified = now;

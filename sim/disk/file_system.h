@@ -1,12 +1,12 @@
-// The disk of a simulated host: files and directories with what is durable
-// kept apart from what is not yet.
+// The disk of a simulated host. It tracks which contents of its files and
+// directories are durable.
 //
-// The death of a process loses nothing. At a power loss each write since the
-// file's last sync is kept, lost, or torn at a sector; and of the changes to a
-// directory since its last sync some first ones are kept. AfterPowerLoss gives
-// each of these outcomes that one asks for.
+// The death of a process loses nothing. At a power loss, each write since the
+// file's last sync is kept, lost, or torn at a sector boundary, and a prefix of
+// each directory's unsynced changes is kept. AfterPowerLoss produces any chosen
+// one of these outcomes.
 //
-// What else may go wrong is off until asked for: see disk_faults.h.
+// All other faults are off by default; see disk_faults.h.
 
 #ifndef QUORATE_SIM_DISK_FILE_SYSTEM_H_
 #define QUORATE_SIM_DISK_FILE_SYSTEM_H_
@@ -35,12 +35,12 @@ namespace quorate::sim {
 class FileSystem {
  public:
   static constexpr size_t kSectorBytes = 512;
-  // As many as there are calls.
+  // A count of failing calls that never runs out.
   static constexpr int kEver = INT_MAX;
 
   struct Node {
     io::FileInfo::Type type = io::FileInfo::Type::kFile;
-    // Of a file.
+    // Fields of a file.
     std::string content;
     std::string durable;
     struct Change {
@@ -50,16 +50,16 @@ class FileSystem {
     };
     std::vector<Change> unsynced;
     bool locked = false;
-    // Faults of the medium: sectors that cannot be read until they are written,
-    // or ever; and what was in each before it was last written.
+    // Media faults: the sectors that cannot be read, until they are rewritten
+    // or forever, and each sector's contents before its last write.
     absl::btree_set<uint64_t> unreadable;
     absl::btree_map<uint64_t, std::string> stale;
-    // Of a symlink.
+    // The target of a symlink.
     std::string target;
-    // Of a directory.
+    // Fields of a directory.
     using Children = std::map<std::string, std::shared_ptr<Node>, std::less<>>;
     Children children;
-    // What a loss of power may undo, the last ones first; each is atomic.
+    // An atomic change that a power loss may undo, the latest first.
     struct Naming {
       std::string name;
       std::shared_ptr<Node> before;  // null: nothing had the name
@@ -69,82 +69,82 @@ class FileSystem {
     io::WallTime modified;
     // Whether it is under DiskFaults::under.
     bool exposed = true;
-    // In how many directories it is: 0 once it is removed.
+    // The link count, which is 0 once the node is removed.
     int names = 0;
   };
   using NodePtr = std::shared_ptr<Node>;
 
-  // Nobody's, without faults but losses of power.
+  // Creates a disk without a host. Its only fault is power loss.
   FileSystem();
-  // The disk of that host, which counts its faults and draws them.
+  // Creates the disk of the host `owner`, which draws and counts faults.
   FileSystem(World& world, std::string owner);
 
   // Errors as in io/disk.h. Follows symlinks, in the last component only if
   // asked to.
   absl::StatusOr<NodePtr> Find(absl::string_view path, bool follow_last) const;
-  // The last component of a path, which outlives it.
+  // Locates the last component of a path. The path outlives the Place.
   struct Place {
-    absl::string_view parent;  // what is before it in that path
-    NodePtr directory;         // that holds it, or would
+    absl::string_view parent;  // The path before the last component.
+    NodePtr directory;         // The directory that holds it, or would.
     std::string name;
     NodePtr node;  // null if nothing is there
   };
-  // `near` was found just before: what is next to it needs no other search.
+  // `near` is the previous result. A sibling of it needs no new search.
   absl::StatusOr<Place> Locate(absl::string_view path,
                                const Place& near = {}) const;
   absl::StatusOr<std::string> RealPath(absl::string_view path) const;
-  // With those above it; what is there already stays.
+  // Also creates missing parents. Existing directories are kept.
   absl::Status MakeDirectories(absl::string_view path, io::WallTime now);
 
   // A null node removes the name.
   void Link(Node& directory, std::string name, NodePtr node);
-  // Within a directory, atomically.
+  // Renames atomically within one directory.
   void Rename(Node& directory, const std::string& from, const std::string& to);
   // Unavailable when the disk fails, as for Write.
   absl::Status Read(Node& file, uint64_t offset, uint64_t size,
                     std::string* out);
   absl::Status Truncate(Node& file, uint64_t size);
-  // ResourceExhausted when the disk is full. What fits before is written.
+  // Writes as much as fits, and returns ResourceExhausted if the disk is full.
   absl::Status Write(Node& file, uint64_t offset, absl::string_view bytes);
-  // Asked before names in `directory` change.
+  // Call before changing the names in `directory`.
   absl::Status BeginChange(const Node& directory);
-  // Unavailable when a sync has to fail. Of what it should have made durable
-  // the medium has taken a part, or nothing if the disk is nobody's, and no
-  // later sync makes the rest durable: the page cache has it as clean.
+  // Returns Unavailable for an injected failure. The medium has then stored a
+  // part of the data (none on a disk without a host), and no later sync stores
+  // the rest, because the page cache considers it clean.
   absl::Status Sync(Node& file);
   absl::Status SyncDirectory(Node& directory);
 
-  // From now on. Not for a disk that is nobody's.
+  // Enables `faults` from now on. The disk must have a host.
   void SetFaults(DiskFaults faults);
-  // The disk works again; what is damaged stays so.
+  // Ends all faults. Existing damage remains.
   void EndFaults();
-  // Damages a sector that the faults may concern: kBitFlipped, kSectorZeroed,
-  // kSectorStale (what it held before, if the disk `remembers`) or kReadFailed
-  // (it cannot be read until it is written). False when that changes nothing.
+  // Damages a sector under DiskFaults::under with kBitFlipped, kSectorZeroed,
+  // kSectorStale (its previous contents, if the disk `remembers`) or
+  // kReadFailed (unreadable until rewritten). Returns false if nothing changed.
   bool Damage(Fault kind);
-  // Tells a file or directory that `path` is where it is.
+  // Updates Node::exposed for a node that is at `path`.
   void Expose(const std::string& path, Node& node) const;
-  // Of the next call.
+  // Draws the stall of the next call.
   io::Duration DrawStall();
 
   // This many of the next calls fail.
   int failing_reads = 0;
   int failing_writes = 0;
   int failing_syncs = 0;
-  // No file can grow, until it has space again.
+  // While the disk is full, no file can grow.
   void SetFull(bool full);
   bool full() const { return full_; }
   // When a write last found no space; by World::elapsed().
   std::optional<io::Duration> last_full() const { return last_full_; }
-  // Bytes that all files may have together; 0: no limit.
+  // The limit on the total size of all files, in bytes. Zero means no limit.
   uint64_t capacity = 0;
-  // What they have.
+  // The total size of all files.
   uint64_t used() const { return used_; }
 
-  // Keep what was in a sector before (Node::stale).
+  // Whether to keep each sector's previous contents in Node::stale.
   bool remembers = false;
 
-  // Everything that was not synced is up to `random` now.
+  // Decides with `random` what becomes of each unsynced change.
   void LosePower(io::Random& random);
 
   // Something that is not durable: a write or truncation of a file, or a change
@@ -154,24 +154,24 @@ class FileSystem {
     uint64_t bytes = 0;  // of a write; otherwise 1
   };
   std::vector<AtRisk> ListAtRisk() const;
-  // A copy, as it would be after a loss of power that keeps of the i-th of
-  // ListAtRisk() the first kept[i] bytes: all or nothing if it is no write. Of
-  // a directory those changes are kept before which none is lost.
+  // Returns a copy of the disk after a power loss that keeps the first kept[i]
+  // bytes of item i of ListAtRisk(). An item that is not a write is kept whole
+  // or not at all. A directory change is kept only if all earlier ones are.
   std::unique_ptr<FileSystem> AfterPowerLoss(
       const std::vector<uint64_t>& kept) const;
-  // A copy with everything in it.
+  // Returns a complete copy.
   std::unique_ptr<FileSystem> Copy() const;
   // Unavailable if one of these bytes cannot be read.
   static absl::Status CheckReadable(const Node& file, uint64_t offset,
                                     uint64_t size);
-  // Counts whatever changes what a loss of power would leave.
+  // Counts the changes to the state that a power loss would leave.
   uint64_t changes() const { return changes_; }
   void CountChange() { ++changes_; }
 
   const NodePtr& root() const { return root_; }
 
-  // A copy of all that is there, as a backup or a cloned disk has it; and what
-  // there is instead from now on. Nobody has a file open.
+  // Copy makes a deep copy for a backup or a clone. Replace installs such a
+  // copy, and requires that no file is open.
   static NodePtr Copy(const Node& node);
   void Replace(NodePtr root);
 
@@ -179,7 +179,7 @@ class FileSystem {
   // A write that the medium did not take though its sync succeeds.
   struct Astray {
     uint64_t offset = 0;  // of a sector
-    std::string before;   // in those sectors
+    std::string before;   // The sectors' previous contents.
     bool elsewhere = false;
   };
 
@@ -197,11 +197,11 @@ class FileSystem {
   void CountNames(Node& node, int by);
   void Recount();
   void LosePowerBelow(Node& node, io::Random& random);
-  // Where a path leads.
+  // A resolved path.
   struct Way {
     std::string ToString() const;
 
-    // From the root to the last that is there.
+    // The components from the root to the last one that exists.
     absl::InlinedVector<const Node::Children::value_type*, 16> steps;
     std::string missing;  // The rest of the path.
   };

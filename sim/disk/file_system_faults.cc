@@ -21,14 +21,14 @@ uint64_t SectorsOf(const std::string& content) {
   return (content.size() + kSector - 1) / kSector;
 }
 
-// What of `bytes` lies within the content.
+// Writes the part of `bytes` that lies within `content`.
 void Overwrite(std::string& content, uint64_t offset, absl::string_view bytes) {
   if (offset >= content.size()) return;
   const absl::string_view fits = bytes.substr(0, content.size() - offset);
   content.replace(offset, fits.size(), fits.data(), fits.size());
 }
 
-// Those sectors, filled up with zeros.
+// Returns the given sectors, padded with zeros.
 std::string SectorsAt(const std::string& content, uint64_t offset,
                       uint64_t size) {
   std::string sectors =
@@ -63,7 +63,7 @@ void FileSystem::Expose(const std::string& path, Node& node) const {
 }
 
 void FileSystem::SetFaults(DiskFaults faults) {
-  CHECK(world_ != nullptr) << "a disk that is nobody's has no faults";
+  CHECK(world_ != nullptr) << "a disk without a host cannot have faults";
   faults_ = std::move(faults);
   ExposeAll();
 }

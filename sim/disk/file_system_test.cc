@@ -231,7 +231,7 @@ TEST(MediumTest, ASectorCannotBeReadUntilItIsWritten) {
 
 // ---- Calls that fail ----
 
-TEST(DiskCallTest, FailOnceOrForEver) {
+TEST(DiskCallTest, FailOnceOrPermanently) {
   Computer computer(1);
   computer.PutAll("/f", Sectors("a"));
   computer.files.failing_reads = 1;
@@ -382,7 +382,7 @@ TEST(DiskStallTest, CallsTakeLongNowAndThen) {
   auto work_queue = process.NewWorkQueue("test");
   bool done = false;
   work_queue->Run([&] { (void)process.disk().MakeDirectories("/d"); },
-            [&] { done = true; });
+                  [&] { done = true; });
   computer.world.RunFor(9ms);
   EXPECT_FALSE(done);
   computer.world.RunFor(31s);

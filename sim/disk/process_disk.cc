@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "io/status_macros.h"
+#include "sim/disk/errors.h"
 
 namespace quorate::sim {
 namespace {
@@ -19,10 +20,6 @@ constexpr uint64_t kTotalBytes = uint64_t{100} << 30;
 
 absl::Status WrongKind(absl::string_view path, absl::string_view wanted) {
   return absl::FailedPreconditionError(absl::StrCat(path, " is not ", wanted));
-}
-
-absl::Status Missing(absl::string_view path) {
-  return absl::NotFoundError(absl::StrCat(path, " does not exist"));
 }
 
 }  // namespace
@@ -156,7 +153,7 @@ absl::Status ProcessDisk::Rename(const std::string& from,
   RETURN_IF_ERROR(calls_->Begin(kCallCost));
   auto source = files_.Locate(from);
   if (!source.ok()) return source.status();
-  if (source->node == nullptr) return Missing(from);
+  if (source->node == nullptr) return NoSuchPathError(from);
   auto target = files_.Locate(to, *source);
   if (!target.ok()) return target.status();
   if (target->node != nullptr) {
@@ -194,7 +191,7 @@ absl::Status ProcessDisk::RemoveName(const std::string& path,
                                      bool directories) {
   auto place = files_.Locate(path);
   if (!place.ok()) return place.status();
-  if (place->node == nullptr) return Missing(path);
+  if (place->node == nullptr) return NoSuchPathError(path);
   if (place->node->type == Type::kDirectory && !directories) {
     return WrongKind(path, "a file");
   }

@@ -15,7 +15,7 @@ namespace quorate::sim {
 
 class ProcessDisk : public io::Disk {
  public:
-  // Asked before each call, with what it costs; an error is the call's result.
+  // Called before each disk call with its cost. An error fails the call.
   using OnCall = std::function<absl::Status(io::Duration cost)>;
 
   ProcessDisk(FileSystem& files, OnCall on_call,
@@ -57,7 +57,7 @@ class ProcessDisk : public io::Disk {
   };
 
   absl::StatusOr<FileSystem::NodePtr> FindOrCreate(const std::string& path);
-  // Not when a symlink leads there.
+  // Fails if the path goes through a symlink.
   absl::Status CheckReal(const std::string& path) const;
   absl::Status RemoveName(const std::string& path, bool directories);
 

@@ -1,4 +1,4 @@
-// A user of a framework's HTTP API, on a simulated host that no fault strikes.
+// A user of a framework's HTTP API, on a simulated host without faults.
 //
 //   ApiClient client(world, cluster.network());
 //   EXPECT_NOW(client.Call(node.address(), "POST", "/v2/apps", app).status ==

@@ -8,8 +8,8 @@
 namespace quorate::sim {
 namespace {
 
-framework_host::FrameworkHostOptions FrameworkHostOptionsFor(const Cluster& cluster,
-                                    const FrameworkHostGroupOptions& group) {
+framework_host::FrameworkHostOptions FrameworkHostOptionsFor(
+    const Cluster& cluster, const FrameworkHostGroupOptions& group) {
   const std::string program = absl::AsciiStrToLower(group.name);
   framework_host::FrameworkHostOptions options;
   options.name = group.name;
@@ -39,11 +39,12 @@ StoreKind AnyStore(World& world) {
   return world.seed() % 2 == 0 ? StoreKind::kLog : StoreKind::kZooKeeper;
 }
 
-FrameworkHostGroup::FrameworkHostGroup(World& world, Cluster& cluster,
-                       const FrameworkHostGroupOptions& options,
-                       const framework_host::FrameworkFactory& factory)
+FrameworkHostGroup::FrameworkHostGroup(
+    World& world, Cluster& cluster, const FrameworkHostGroupOptions& options,
+    const framework_host::FrameworkFactory& factory)
     : world_(world), name_(options.name) {
-  const framework_host::FrameworkHostOptions flags = FrameworkHostOptionsFor(cluster, options);
+  const framework_host::FrameworkHostOptions flags =
+      FrameworkHostOptionsFor(cluster, options);
   for (int i = 0; i < options.instances; ++i) {
     instances_.push_back(&cluster.Add<FrameworkHostNode>(
         absl::StrCat(absl::AsciiStrToLower(name_), i), flags, factory));
@@ -68,7 +69,8 @@ FrameworkHostNode* FrameworkHostGroup::Leader() const {
   return leader;
 }
 
-FrameworkHostNode& FrameworkHostGroup::Other(const FrameworkHostNode& node) const {
+FrameworkHostNode& FrameworkHostGroup::Other(
+    const FrameworkHostNode& node) const {
   CHECK_GT(instances_.size(), 1u);
   return *instances_[instances_.front() == &node ? 1 : 0];
 }
@@ -77,12 +79,13 @@ FrameworkHostNode& FrameworkHostGroup::AwaitLeader(io::Duration at_most) {
   return Await(nullptr, at_most);
 }
 
-FrameworkHostNode& FrameworkHostGroup::AwaitLeaderOtherThan(const FrameworkHostNode& old,
-                                            io::Duration at_most) {
+FrameworkHostNode& FrameworkHostGroup::AwaitLeaderOtherThan(
+    const FrameworkHostNode& old, io::Duration at_most) {
   return Await(&old, at_most);
 }
 
-FrameworkHostNode& FrameworkHostGroup::Await(const FrameworkHostNode* old, io::Duration at_most) {
+FrameworkHostNode& FrameworkHostGroup::Await(const FrameworkHostNode* old,
+                                             io::Duration at_most) {
   const auto elected = [&] { return Leader() != nullptr && Leader() != old; };
   if (world_.RunUntil(elected, at_most)) return *Leader();
   world_.FailStuck(absl::StrCat(

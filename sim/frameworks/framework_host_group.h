@@ -1,7 +1,8 @@
 // The instances of one highly available framework in a simulated cluster.
 //
 //   Cluster c(world, {.frameworks = 0});
-//   FrameworkHostGroup cron(world, c, {.name = "Cron", .store = StoreKind::kLog},
+//   FrameworkHostGroup cron(world, c, {.name = "Cron", .store =
+//   StoreKind::kLog},
 //                   NewCron);
 //   FrameworkHostNode& old = cron.AwaitLeader(60s);
 //   old.Kill();
@@ -27,8 +28,8 @@ enum class StoreKind { kLog, kZooKeeper };
 StoreKind AnyStore(World& world);
 
 struct FrameworkHostGroupOptions {
-  // FrameworkHostOptions::name. The hosts of "Cron" are cron0, cron1, ..., and its
-  // ZooKeeper path is /cron.
+  // FrameworkHostOptions::name. The hosts of "Cron" are cron0, cron1, ..., and
+  // its ZooKeeper path is /cron.
   std::string name;
   StoreKind store = StoreKind::kLog;
   int instances = 3;
@@ -38,8 +39,10 @@ struct FrameworkHostGroupOptions {
   size_t max_record_bytes = 8 << 10;
   size_t snapshot_slack_bytes = 32 << 10;
   // Adjusts the options of each instance before its first start.
-  std::function<void(framework_host::FrameworkHostOptions&)> configure = nullptr;
+  std::function<void(framework_host::FrameworkHostOptions&)> configure =
+      nullptr;
 };
+using ShellGroupOptions [[deprecated]] = FrameworkHostGroupOptions;
 
 class FrameworkHostGroup {
  public:
@@ -48,12 +51,15 @@ class FrameworkHostGroup {
 
   // Starts the instances. The cluster owns them and outlives the group. What
   // `factory` refers to must outlive the cluster.
-  FrameworkHostGroup(World& world, Cluster& cluster, const FrameworkHostGroupOptions& options,
-             const framework_host::FrameworkFactory& factory);
+  FrameworkHostGroup(World& world, Cluster& cluster,
+                     const FrameworkHostGroupOptions& options,
+                     const framework_host::FrameworkFactory& factory);
   // Clears the hooks of the instances.
   ~FrameworkHostGroup();
 
-  const std::vector<FrameworkHostNode*>& instances() const { return instances_; }
+  const std::vector<FrameworkHostNode*>& instances() const {
+    return instances_;
+  }
   FrameworkHostNode& Any(io::Random& random) const {
     return *instances_[random.Below(instances_.size())];
   }
@@ -65,7 +71,7 @@ class FrameworkHostGroup {
   // The result is arbitrary if the run has failed.
   FrameworkHostNode& AwaitLeader(io::Duration at_most = kLeaderBound);
   FrameworkHostNode& AwaitLeaderOtherThan(const FrameworkHostNode& old,
-                                  io::Duration at_most = kLeaderBound);
+                                          io::Duration at_most = kLeaderBound);
 
  private:
   FrameworkHostNode& Await(const FrameworkHostNode* old, io::Duration at_most);
@@ -74,6 +80,7 @@ class FrameworkHostGroup {
   const std::string name_;
   std::vector<FrameworkHostNode*> instances_;
 };
+using ShellGroup [[deprecated]] = FrameworkHostGroup;
 
 }  // namespace quorate::sim
 

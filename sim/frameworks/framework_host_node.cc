@@ -10,23 +10,24 @@ namespace {
 
 class FrameworkHostProgram final : public Program {
  public:
-  FrameworkHostProgram(io::Environment& environment, const framework_host::FrameworkHostOptions& options,
-               const framework_host::FrameworkFactory& factory)
-      : shell(environment, options) {
-    if (absl::Status started = shell.Start(factory); !started.ok()) {
+  FrameworkHostProgram(io::Environment& environment,
+                       const framework_host::FrameworkHostOptions& options,
+                       const framework_host::FrameworkFactory& factory)
+      : host(environment, options) {
+    if (absl::Status started = host.Start(factory); !started.ok()) {
       environment.Exit(io::kExitFailure, started.message());
     }
   }
 
-  framework_host::FrameworkHost shell;
+  framework_host::FrameworkHost host;
 };
 
 }  // namespace
 
-FrameworkHostNode::FrameworkHostNode(World& world, Network& network, Ensemble& ensemble,
-                     std::string name, std::string ip,
-                     framework_host::FrameworkHostOptions options,
-                     framework_host::FrameworkFactory factory)
+FrameworkHostNode::FrameworkHostNode(
+    World& world, Network& network, Ensemble& ensemble, std::string name,
+    std::string ip, framework_host::FrameworkHostOptions options,
+    framework_host::FrameworkFactory factory)
     : Node(world, network, ensemble, std::move(name), std::move(ip)),
       options_(std::move(options)),
       factory_(std::move(factory)) {
@@ -50,7 +51,7 @@ ProgramFactory FrameworkHostNode::MakeFactory() {
 framework_host::FrameworkHost* FrameworkHostNode::shell() {
   Program* const running = program();
   if (running == nullptr) return nullptr;
-  return &static_cast<FrameworkHostProgram*>(running)->shell;
+  return &static_cast<FrameworkHostProgram*>(running)->host;
 }
 
 framework_host::Leader* FrameworkHostNode::leader() {
@@ -65,7 +66,9 @@ void FrameworkHostNode::Check() {
   if (on_check) on_check();
 }
 
-std::string FrameworkHostNode::Unsettled() { return unsettled ? unsettled() : ""; }
+std::string FrameworkHostNode::Unsettled() {
+  return unsettled ? unsettled() : "";
+}
 
 bool FrameworkHostNode::MayExit(const Process::Ended& ended) {
   return may_exit && may_exit(ended);

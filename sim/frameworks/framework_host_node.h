@@ -1,4 +1,4 @@
-// A simulated machine that runs one instance of a framework in a shell::Shell.
+// A simulated machine that runs one instance of a framework in a FrameworkHost.
 
 #ifndef QUORATE_SIM_FRAMEWORKS_FRAMEWORK_HOST_NODE_H_
 #define QUORATE_SIM_FRAMEWORKS_FRAMEWORK_HOST_NODE_H_
@@ -17,13 +17,17 @@ class FrameworkHostNode final : public Node {
   // Fills in the IP addresses and the host name of `options`; the port is that
   // of `options.bind`.
   FrameworkHostNode(World& world, Network& network, Ensemble& ensemble,
-            std::string name, std::string ip, framework_host::FrameworkHostOptions options,
-            framework_host::FrameworkFactory factory);
+                    std::string name, std::string ip,
+                    framework_host::FrameworkHostOptions options,
+                    framework_host::FrameworkFactory factory);
 
   const io::Endpoint& address() const { return options_.advertise; }
-  const framework_host::FrameworkHostOptions& options() const { return options_; }
+  const framework_host::FrameworkHostOptions& options() const {
+    return options_;
+  }
   // Takes effect at the next start.
-  void ChangeFlags(const std::function<void(framework_host::FrameworkHostOptions&)>& change);
+  void ChangeFlags(
+      const std::function<void(framework_host::FrameworkHostOptions&)>& change);
 
   // Null while the program does not run.
   framework_host::FrameworkHost* shell();
@@ -49,6 +53,7 @@ class FrameworkHostNode final : public Node {
   framework_host::FrameworkHostOptions options_;
   const framework_host::FrameworkFactory factory_;
 };
+using ShellNode [[deprecated]] = FrameworkHostNode;
 
 }  // namespace quorate::sim
 

@@ -12,7 +12,7 @@ namespace {
 using std::chrono::milliseconds;
 using Kind = Plan::Kind;
 
-// With the agents' longest back-off.
+// Allows for the agents' longest back-off.
 constexpr io::Duration kFirstRegistration = std::chrono::seconds(120);
 
 ClusterOptions ClusterOptionsOf(const Plan& plan) {
@@ -26,7 +26,8 @@ ClusterOptions ClusterOptionsOf(const Plan& plan) {
   return options;
 }
 
-FrameworkHostGroupOptions GroupOptionsOf(const Plan& plan, const std::string& name) {
+FrameworkHostGroupOptions GroupOptionsOf(const Plan& plan,
+                                         const std::string& name) {
   return {.name = name,
           .store = plan.at("zookeeper-store") != 0 ? StoreKind::kZooKeeper
                                                    : StoreKind::kLog,
@@ -58,7 +59,8 @@ Plan DrawFrameworkHostPlan(io::Random& random, uint64_t max_agents) {
   one_of("instance-quorum", Kind::kSize, {1, 2, 2, 2, 3});
   one_of("small-records", Kind::kOption, {0, 2, 4, 6});
   one_of("many-snapshots", Kind::kOption, {0, 3, 6});
-  plan.Add({"storm-ms", Kind::kTime, 10000 + random.Below(110000), 0, 3600000});
+  plan.Add({"fault-phase-ms", Kind::kTime, 10000 + random.Below(110000), 0,
+            3600000});
   FaultInjector::Draw(random, plan);
   FaultInjector::DrawRestarts(random, plan);
   sometimes("leader-kill", Kind::kFault, 100);
@@ -73,8 +75,9 @@ Plan DrawFrameworkHostPlan(io::Random& random, uint64_t max_agents) {
   return plan;
 }
 
-FrameworkHostSwarm::FrameworkHostSwarm(World& world, const Plan& plan, const std::string& name,
-                       const framework_host::FrameworkFactory& factory)
+FrameworkHostSwarm::FrameworkHostSwarm(
+    World& world, const Plan& plan, const std::string& name,
+    const framework_host::FrameworkFactory& factory)
     : world_(world),
       plan_(plan),
       cluster_(world, ClusterOptionsOf(plan)),
@@ -156,7 +159,7 @@ void FrameworkHostSwarm::SetChronicFaults(bool on) {
 }
 
 void FrameworkHostSwarm::Recur(const char* knob,
-                       std::function<void(io::Random&)> work) {
+                               std::function<void(io::Random&)> work) {
   sim::Recur(world_, plan_.at(knob),
              world_.NewRandom(absl::StrCat("work ", knob)), working_,
              [this, work = std::move(work)](io::Random& random) {
@@ -167,7 +170,7 @@ void FrameworkHostSwarm::Recur(const char* knob,
 void FrameworkHostSwarm::InjectFaults() {
   SetChronicFaults(true);
   faults_.Begin();
-  world_.RunFor(milliseconds(plan_.at("storm-ms")));
+  world_.RunFor(milliseconds(plan_.at("fault-phase-ms")));
   const io::Duration absence = std::chrono::seconds(plan_.at("absence-s"));
   faults_.BeginAbsence(absence);
   if (absence > io::Duration::zero()) cluster_.MissMasterFor(absence);

@@ -17,22 +17,26 @@
 #include "sim/cluster.h"
 #include "sim/frameworks/api_client.h"
 #include "sim/frameworks/framework_host_group.h"
-#include "sim/swarm/plan.h"
 #include "sim/swarm/fault_injector.h"
+#include "sim/swarm/plan.h"
 
 namespace quorate::sim {
 
 // Draws the knobs that FrameworkHostSwarm reads. A framework adds those of its
-// workload. With `max_agents` 0 the faults strike only the framework and its
+// workload. With `max_agents` 0, faults affect only the framework and its
 // store.
 Plan DrawFrameworkHostPlan(io::Random& random, uint64_t max_agents);
+[[deprecated]] inline Plan DrawShellPlan(io::Random& random,
+                                         uint64_t max_agents) {
+  return DrawFrameworkHostPlan(random, max_agents);
+}
 
 class FrameworkHostSwarm {
  public:
   // Starts everything, and waits for the agents and for a first leader. `plan`
   // and what `factory` refers to outlive the swarm.
   FrameworkHostSwarm(World& world, const Plan& plan, const std::string& name,
-             const framework_host::FrameworkFactory& factory);
+                     const framework_host::FrameworkFactory& factory);
   ~FrameworkHostSwarm();
 
   Cluster& cluster() { return cluster_; }
@@ -60,6 +64,7 @@ class FrameworkHostSwarm {
   FaultInjector faults_;
   const std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
 };
+using ShellSwarm [[deprecated]] = FrameworkHostSwarm;
 
 }  // namespace quorate::sim
 

@@ -13,7 +13,7 @@
 namespace quorate::sim {
 namespace {
 
-// With its headers.
+// The size of a segment's TCP and IP headers.
 constexpr size_t kHeaderBytes = 40;
 constexpr io::Duration kShortestFlap = std::chrono::milliseconds(50);
 constexpr io::Duration kLongestFlap = std::chrono::seconds(10);
@@ -61,7 +61,7 @@ void Link::ShowOptions() {
   Show("slow link to ", options_.bytes_per_second > 0);
 }
 
-// Of the host with that address, or the address.
+// Returns the name of the host with this address, or else the address.
 std::string Link::NameOf(const std::string& ip) const {
   const Host* host =
       world_.network == nullptr ? nullptr : world_.network->Find(ip);

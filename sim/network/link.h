@@ -1,5 +1,4 @@
-// One direction of the way between two hosts: whether it is cut, and what else
-// is wrong with it.
+// One direction of the path between two hosts, with its cuts and other faults.
 
 #ifndef QUORATE_SIM_NETWORK_LINK_H_
 #define QUORATE_SIM_NETWORK_LINK_H_
@@ -20,12 +19,12 @@ namespace quorate::sim {
 
 // What a link adds to the options of the whole network.
 struct LinkOptions {
-  // To the latency of each segment: this, and an exponentially distributed
-  // part with that mean.
+  // Each segment is delayed by `latency` plus an exponentially distributed time
+  // with the mean `jitter`.
   io::Duration latency{};
   io::Duration jitter{};
-  // How likely one sending of a segment is to be lost, up to 0.5. TCP repeats
-  // it after a time that doubles, and everything behind it waits.
+  // The probability, at most 0.5, that one transmission of a segment is lost.
+  // TCP retransmits with exponential back-off, and later segments wait.
   double loss = 0;
   // Shared by all connections; segments queue for it. 0: no limit.
   uint64_t bytes_per_second = 0;
@@ -33,7 +32,7 @@ struct LinkOptions {
   friend bool operator==(const LinkOptions&, const LinkOptions&) = default;
 };
 
-// When TCP sends again what nobody has answered: after a time that doubles.
+// TCP's retransmission timeout, which doubles with each attempt.
 class Repeats {
  public:
   explicit Repeats(io::Duration first) : next_(first) {}
@@ -48,50 +47,51 @@ class Repeats {
 
 class Link {
  public:
-  // How soon TCP repeats what is lost, at first.
+  // TCP's initial retransmission timeouts.
   static constexpr io::Duration kRepeatSegment = std::chrono::milliseconds(200);
   static constexpr io::Duration kRepeatSyn = std::chrono::seconds(1);
 
-  // Of addresses. `world` and `cuts`, which counts the links that are cut,
-  // outlive the link.
+  // `from` and `to` are IP addresses. `world` and `cuts`, which counts the
+  // links that are cut, outlive the link.
   Link(World& world, int& cuts, std::string from, std::string to);
 
   const std::string& from() const { return from_; }
   const std::string& to() const { return to_; }
-  // Within one host; nothing ever goes wrong there.
+  // True for the link from a host to itself, which never has faults.
   bool loopback() const { return loopback_; }
   bool cut() const { return cut_; }
 
-  // Each ends flapping.
+  // Both also end flapping.
   void Cut();
   void ClearFaults();
-  // As Mend, without a note; whether it was cut.
+  [[deprecated]] void Mend() { ClearFaults(); }
+  // Like ClearFaults, without a note. Returns whether the link was cut.
   bool Heal();
-  // Is cut and mended again and again, each for 50 ms to 10 s.
+  // Cuts and heals the link repeatedly, each time for 50 ms to 10 s.
   void Flap();
 
-  // Whether what waits for a slow link need not wait any longer.
+  // Returns true if segments that wait for a slow link may now arrive sooner.
   bool SetOptions(const LinkOptions& options);
-  // What is sent from now on does not arrive before that time is over.
+  // Holds back segments that are sent from now on until `time` has passed.
   void Clog(io::Duration time);
-  // No options, no clog. Whether there were any.
+  // Removes the options and the clog. Returns whether there were any.
   bool Clear();
 
-  // The next connection over it loses what is first sent on it.
+  // Makes the next connection over this link lose its first bytes.
   void LoseFirstBytes() { loses_first_bytes_ = !loopback_; }
   bool TakeLosesFirstBytes();
 
-  // Something has just waited here, or a connection has broken by a fault; or
-  // what was sent is late until then.
+  // Records that a fault has delayed a segment until `until`, or has just
+  // stalled or broken a connection.
   void NoteTrouble(io::Instant until) {
     last_trouble_ = std::max(last_trouble_, until);
   }
-  // The end of that, or of the latest cut; the beginning of time for none.
+  // Returns the end of the latest trouble or cut, or the beginning of time.
   io::Instant LastTrouble() const {
     return cut_ ? world_.now() : last_trouble_;
   }
 
-  // How much later than over a link without options what is sent now arrives.
+  // Returns the delay that the link's faults add to a segment that is sent now.
   io::Duration Delay(size_t bytes, io::Duration repeat) {
     return plain_ ? io::Duration::zero() : DrawDelay(bytes, repeat);
   }
@@ -99,7 +99,7 @@ class Link {
  private:
   void SetCut(bool cut);
   void Assign(bool cut);
-  // To the spectator, that this begins or ends.
+  // Reports the beginning or the end of a span to the world's observer.
   void Show(const char* what, bool begins);
   void ShowOptions();
   std::string NameOf(const std::string& ip) const;
@@ -120,12 +120,12 @@ class Link {
   bool slowness_counted_ = false;
   bool lateness_counted_ = false;
   bool clog_counted_ = false;
-  uint64_t flapping_ = 0;  // Counts what began or ended it.
+  uint64_t flapping_ = 0;  // Incremented when flapping begins or ends.
   LinkOptions options_;
   io::Instant busy_until_;
   io::Instant clogged_until_;
   io::Instant last_trouble_;
-  std::unique_ptr<io::Random> random_;  // Null before it is needed.
+  std::unique_ptr<io::Random> random_;  // Created on first use.
 };
 
 // An exponentially distributed time.

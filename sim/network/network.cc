@@ -111,13 +111,13 @@ class ProcessNetwork::Attempt final : public io::Connector {
     });
     SendSynAfter(io::Duration::zero());
   }
-  ~Attempt() override { *life_ = false; }
+  ~Attempt() override { *alive_ = false; }
 
  private:
   void SendSynAfter(io::Duration delay) {
     network_.world().After(delay + SynLatency(forth_), "syn",
-                           [this, life = life_] {
-                             if (*life) OnSyn();
+                           [this, alive = alive_] {
+                             if (*alive) OnSyn();
                            });
   }
 
@@ -136,8 +136,8 @@ class ProcessNetwork::Attempt final : public io::Connector {
     if (!Connected()) return SendSynAfter(repeats_.Next());
     sim::Network::Listening* listening = network_.FindListening(to_);
     if (listening == nullptr) {
-      process_.Later(SynLatency(back_), "refusal", [this, life = life_] {
-        if (!*life) return;
+      process_.Later(SynLatency(back_), "refusal", [this, alive = alive_] {
+        if (!*alive) return;
         Finish(absl::UnavailableError(
             absl::StrCat("connecting to ", to_.ToString(), ": refused")));
       });
@@ -179,14 +179,15 @@ class ProcessNetwork::Attempt final : public io::Connector {
     });
   }
 
-  // Also for a client that has given up, whose server hears of it then.
+  // This also runs for a client that has given up, so that the server finds
+  // out.
   void AwaitSynAck(const std::shared_ptr<Stream>& stream) {
     const io::Duration latency = SynLatency(back_);
     stream->SetSynAck(network_.world().now() + latency);
     network_.world().After(
-        latency, "syn ack", [this, life = life_, stream, &client = process_] {
-          client.Run([this, life, stream, held = Hold(stream->MakeEnd(0))] {
-            if (!*life) return;
+        latency, "syn ack", [this, alive = alive_, stream, &client = process_] {
+          client.Run([this, alive, stream, held = Hold(stream->MakeEnd(0))] {
+            if (!*alive) return;
             stream->NoteOwned(0);
             Finish(std::move(*held));
           });
@@ -195,7 +196,7 @@ class ProcessNetwork::Attempt final : public io::Connector {
 
   // The callback may destroy this.
   void Finish(absl::StatusOr<std::unique_ptr<io::Connection>> result) {
-    *life_ = false;
+    *alive_ = false;
     timeout_.Cancel();
     OnConnected done = std::move(on_connected_);
     done(std::move(result));
@@ -209,7 +210,7 @@ class ProcessNetwork::Attempt final : public io::Connector {
   OnConnected on_connected_;
   Repeats repeats_{Link::kRepeatSyn};
   io::Timer timeout_;
-  std::shared_ptr<bool> life_ = std::make_shared<bool>(true);
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 std::unique_ptr<io::Connector> ProcessNetwork::Connect(

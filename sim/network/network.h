@@ -9,14 +9,13 @@
 //   network.ClearAllFaults();
 //   network.ClearLinks();
 //
-// Addresses are ips, and all but connections have a direction. While a link is
-// cut in either direction, what is sent over it waits, as TCP would repeat it;
-// when the cut lasts longer than a time drawn for each connection, the
-// connection breaks on both sides, each when it notices. A link that heals
-// earlier delivers what waited when that is sent again: TCP does so ever more
-// rarely, and may stay silent for as long again as the cut has lasted. A clog
-// breaks nothing, however long it is, but what is urgent: that breaks after 3 s
-// of silence (io::Connection::Prioritize).
+// Addresses are IPs, and all faults except those of connections have a
+// direction. While a link is cut in either direction, data waits as if TCP were
+// retransmitting it. If the cut outlasts a timeout that is drawn for each
+// connection, the connection breaks, and each side notices separately. If the
+// link heals earlier, the data arrives with the next retransmission, which may
+// take as long again as the cut lasted. A clog of any length breaks only urgent
+// connections, which give up after 3 s of silence (io::Connection::Prioritize).
 
 #ifndef QUORATE_SIM_NETWORK_NETWORK_H_
 #define QUORATE_SIM_NETWORK_NETWORK_H_
@@ -43,16 +42,16 @@ class Process;
 class Stream;
 
 struct NetworkOptions {
-  // Of one segment, one way, between hosts: the base plus an exponentially
-  // distributed part.
+  // The one-way latency of a segment between hosts is `latency` plus an
+  // exponentially distributed part.
   io::Duration latency = std::chrono::microseconds(100);
   io::Duration jitter = std::chrono::microseconds(100);
-  // How likely a segment is to be late by up to `spike`.
+  // The probability that a segment is late by up to `spike`.
   double spike_probability = 0;
   io::Duration spike = std::chrono::milliseconds(500);
-  // How likely a segment is to arrive in two pieces.
+  // The probability that a segment arrives in two pieces.
   double split_probability = 0.05;
-  // How long a connection bears a cut before it breaks: between these.
+  // A connection breaks after a cut whose length is drawn from this range.
   io::Duration min_stall = std::chrono::seconds(5);
   io::Duration max_stall = std::chrono::seconds(30);
 };
@@ -76,45 +75,49 @@ class Network {
     names_[name] = ip;
   }
 
-  // Nothing goes from `from` to `to`.
+  // Blocks the traffic from `from` to `to`.
   void Cut(const std::string& from, const std::string& to);
-  // The same again and again, each for 50 ms to 10 s.
+  // Cuts and heals the link repeatedly, each time for 50 ms to 10 s.
   void Flap(const std::string& from, const std::string& to);
-  // Both end so.
+  // These end cuts and flapping, of one link or of all.
   void ClearFaults(const std::string& from, const std::string& to);
+  [[deprecated]] void Mend(const std::string& from, const std::string& to) {
+    ClearFaults(from, to);
+  }
   void ClearAllFaults();
+  [[deprecated]] void MendAll() { ClearAllFaults(); }
   bool Reaches(const std::string& from, const std::string& to) const;
 
-  // Replaces what was set for that link.
+  // Replaces the link's options.
   void SetLink(const std::string& from, const std::string& to,
                const LinkOptions& options);
-  // What is sent within that time arrives after it.
+  // Holds back the data that is sent within `time` until that has passed.
   void Clog(const std::string& from, const std::string& to, io::Duration time);
-  // The next connection that `from` makes to `to` loses what is first sent on
-  // it, and is reset then.
+  // The next connection from `from` to `to` loses its first bytes and is then
+  // reset.
   void LoseFirstBytes(const std::string& from, const std::string& to);
-  // All links are as the network's options say, and what is late because one
-  // was not comes soon.
+  // Removes the options and clogs of all links. Data that they delayed arrives
+  // soon.
   void ClearLinks();
 
-  // Every connection between the two is reset at both ends, and what is on its
-  // way is lost. How many there were.
+  // Resets every connection between the two hosts at both ends, losing the data
+  // in flight. Returns the number of connections.
   int ResetConnections(const std::string& a, const std::string& b);
-  // The host `forgets` closes its ends of them. The other ends are told when
-  // they send something, or by TCP's keep-alive.
+  // Closes the ends on the host `forgets` silently. The other ends notice when
+  // they send, or through TCP keep-alive.
   int HalfOpenConnections(const std::string& forgets, const std::string& other);
 
-  // Of the connection end that has the most written and not sent.
+  // Returns the largest number of unsent bytes at any connection end.
   size_t LongestQueue() const;
 
-  // When something last waited, to or from that host, for a cut link or for a
-  // host without power; nothing before.
+  // Returns when traffic to or from this host last waited for a cut link or for
+  // a host without power, or nullopt if it never did.
   std::optional<io::Instant> LastStall(const std::string& ip) const;
 
-  // As Link::LastTrouble, of both directions.
+  // Returns the later Link::LastTrouble of the two directions.
   io::Instant LastTrouble(const std::string& a, const std::string& b);
 
-  // Of one segment, one way, drawn anew.
+  // Draws the one-way latency of a segment.
   io::Duration DrawLatency(const std::string& from, const std::string& to) {
     return DrawLatency(link(from, to), 0, Link::kRepeatSegment);
   }
@@ -122,7 +125,7 @@ class Network {
   // The network as a process sees it.
   std::unique_ptr<io::Network> For(Process* process);
 
-  // What an address is bound to; the simulated sockets use it.
+  // A listening socket.
   struct Listening {
     Process* process = nullptr;
     io::Network::OnAccepted on_accepted;
@@ -141,13 +144,13 @@ class Network {
     }
   };
 
-  // Stays where it is.
+  // The link's address is stable.
   Link& link(const std::string& from, const std::string& to);
   io::Duration DrawLatency(Link& link, size_t bytes, io::Duration repeat);
   uint16_t NextPort();
   void NoteStall(const std::string& one, const std::string& other);
   void Remember(const std::shared_ptr<Stream>& stream);
-  // In the order in which they were made.
+  // Returns the streams in order of creation.
   std::vector<std::shared_ptr<Stream>> LiveStreams();
 
   World& world_;
@@ -157,10 +160,10 @@ class Network {
   std::map<std::string, std::string> names_;  // Host name to ip.
   int cuts_ = 0;                              // Links that are cut.
   std::deque<Link> links_;
-  // By where they lead from and to, in their own words.
+  // The keys refer to the strings in the links.
   std::unordered_map<Ends, Link*, HashOfEnds> links_by_ends_;
   std::map<io::Endpoint, Listening> listening_;
-  // By whom a chosen port was first bound.
+  // The program that first bound each explicitly chosen port.
   std::map<io::Endpoint, std::string> owners_;
   std::vector<std::weak_ptr<Stream>> streams_;
   size_t streams_to_sweep_ = 100;

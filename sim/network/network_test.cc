@@ -47,7 +47,8 @@ TEST(NetworkTest, AfterALongCutItStaysSilentAboutAsLong) {
     talk.client_end->Write("hello");
     talk.world.RunFor(13s);
     talk.network.ClearAllFaults();
-    // No news for the kernel, which waits for an answer to the first.
+    // This changes nothing: the kernel still waits for the first
+    // acknowledgement.
     talk.client_end->Write(" again");
     talk.world.RunFor(5s);
     EXPECT_EQ(talk.server_sink.received, "");
@@ -63,8 +64,8 @@ TEST(NetworkTest, AfterALongCutItStaysSilentAboutAsLong) {
   }
 }
 
-// Its host is what has to answer: a process may be stopped, while there is room
-// for what it is told.
+// Only the peer's host has to answer. Its process may be paused as long as the
+// window has room.
 TEST(NetworkTest, AnUrgentConnectionBreaksSoonerWithASilentHost) {
   for (const bool back : {false, true}) {
     Talk talk(1, Patient());
@@ -105,8 +106,8 @@ TEST(NetworkTest, AnUrgentConnectionWaitsNoLongerForRoomOrForAClog) {
   }
 }
 
-// What the other end sends tells as well that it has got something.
-TEST(NetworkTest, AnythingThatIsHeardAfterACutIsAnAnswer) {
+// Data from the other end also acknowledges what that end has received.
+TEST(NetworkTest, AnySegmentAfterACutAcknowledges) {
   NetworkOptions hasty = Patient();
   hasty.min_stall = hasty.max_stall = 3s;
   Talk talk(1, hasty);
@@ -161,20 +162,20 @@ TEST(NetworkTest, ConnectingOutlastsAShortCut) {
   EXPECT_TRUE(status.ok()) << status;
 }
 
-// What is sent arrives, also in answer to nothing; who sends does not know,
-// and gives up in the end.
+// Data arrives although no acknowledgement returns. The sender cannot know
+// that, and eventually gives up.
 TEST(NetworkTest, OneDirectionMayBeDead) {
   Talk talk(1);
   talk.network.Cut("10.0.0.2", "10.0.0.1");
   talk.client_end->Write("hello");
-  talk.server_end->Write("not heard");
+  talk.server_end->Write("lost");
   talk.world.RunFor(1s);
   EXPECT_EQ(talk.server_sink.received, "hello");
   EXPECT_EQ(talk.client_sink.received, "");
   EXPECT_EQ(talk.Count(Fault::kOneWayCut), 2);
-  talk.client_end->Write(", anybody?");
+  talk.client_end->Write(", ping");
   talk.world.RunFor(1s);
-  EXPECT_EQ(talk.server_sink.received, "hello, anybody?");
+  EXPECT_EQ(talk.server_sink.received, "hello, ping");
   EXPECT_TRUE(talk.world.RunUntil(
       [&] { return talk.client_sink.closed.has_value(); }, 31s));
   EXPECT_GE(talk.world.elapsed(), talk.network.options().min_stall);
@@ -213,7 +214,7 @@ TEST(NetworkTest, AFullWindowIsNotCutIntoEverSmallerSegments) {
   EXPECT_LT(talk.world.events() - events, much.size() / 200);
 }
 
-// A cut that nobody meets, as nothing is sent, breaks nothing.
+// A cut breaks nothing while no data is sent.
 TEST(NetworkTest, AnIdleConnectionSurvivesADeadDirection) {
   Talk talk(1);
   talk.network.Cut("10.0.0.2", "10.0.0.1");
@@ -287,7 +288,7 @@ TEST(NetworkTest, AMachineThatHasBootedResetsWhatItDoesNotKnow) {
   talk.acceptor.reset();
   talk.b.Boot();
   talk.network.Cut("10.0.0.2", "10.0.0.1");
-  talk.client_end->Write("who are you?");
+  talk.client_end->Write("still there?");
   talk.world.RunFor(1s);
   EXPECT_FALSE(talk.client_sink.closed);
   talk.network.ClearAllFaults();
@@ -432,7 +433,7 @@ TEST(LinkTest, OptionsThatAreOffLeaveTheTraceAsItIs) {
   EXPECT_EQ(trace(false), trace(true));
 }
 
-TEST(LinkTest, AFlappingLinkDelaysAndEndsWhenMended) {
+TEST(LinkTest, AFlappingLinkDelaysDataUntilItIsHealed) {
   Talk talk(1, Steady());
   talk.network.Flap(kA, kB);
   std::string all;
@@ -454,7 +455,7 @@ TEST(LinkTest, AFlappingLinkDelaysAndEndsWhenMended) {
 
 // ---- Connections ----
 
-TEST(ConnectionTest, AResetLosesWhatWasOnItsWayAndTellsBothEnds) {
+TEST(ConnectionTest, AResetLosesDataInFlightAndNotifiesBothEnds) {
   Talk talk(1, Steady());
   talk.client_end->Write("lost");
   EXPECT_EQ(talk.network.ResetConnections(kB, kA), 1);
@@ -480,7 +481,7 @@ TEST(ConnectionTest, AnEndThatIsGoneIsNoticedBySending) {
   talk.world.RunFor(1s);
   EXPECT_TRUE(talk.server_sink.closed);
   EXPECT_FALSE(talk.client_sink.closed);
-  talk.client_end->Write("anybody?");
+  talk.client_end->Write("ping");
   talk.world.RunFor(20ms);
   EXPECT_TRUE(absl::IsUnavailable(*talk.client_sink.closed));
   EXPECT_EQ(talk.server_sink.received, "");
@@ -538,7 +539,7 @@ struct Call {
   std::unique_ptr<io::Connector> connector;
 };
 
-TEST(ConnectionTest, AStoppedServerHearsLaterWhatItIsToldMeanwhile) {
+TEST(ConnectionTest, APausedServerReceivesDataWhenItResumes) {
   Talk talk(1, Steady());
   talk.server.Pause();
   Call call(talk);
@@ -555,7 +556,7 @@ TEST(ConnectionTest, AStoppedServerHearsLaterWhatItIsToldMeanwhile) {
 }
 
 // Its word that it ends does not overtake the one that it has accepted.
-TEST(ConnectionTest, AServerThatClosesAtOnceIsHeard) {
+TEST(ConnectionTest, AnImmediateCloseReachesTheClient) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     Talk talk(seed);
     const auto acceptor =
@@ -572,7 +573,7 @@ TEST(ConnectionTest, AServerThatClosesAtOnceIsHeard) {
   }
 }
 
-TEST(ConnectionTest, ASlowServerLosesNobody) {
+TEST(ConnectionTest, ASlowServerLosesNoConnection) {
   Talk talk(1, Steady());
   talk.server.SetSlowLoop(500ms);
   Call call(talk);
@@ -585,7 +586,7 @@ TEST(ConnectionTest, ASlowServerLosesNobody) {
   EXPECT_FALSE(call.client_sink.closed);
 }
 
-TEST(ConnectionTest, WhoWaitsToBeAcceptedHearsThatTheServerHasDied) {
+TEST(ConnectionTest, AnUnacceptedClientNoticesTheServersDeath) {
   Talk talk(1, Steady());
   talk.server.Pause();
   Call call(talk);
@@ -596,7 +597,7 @@ TEST(ConnectionTest, WhoWaitsToBeAcceptedHearsThatTheServerHasDied) {
   EXPECT_TRUE(absl::IsUnavailable(*call.client_sink.closed));
 }
 
-TEST(ConnectionTest, AServerHearsOfAClientThatDidNotWait) {
+TEST(ConnectionTest, AServerNoticesAClientThatGaveUp) {
   for (const bool dies : {false, true}) {
     Talk talk(1, Steady());
     Call call(talk);
@@ -642,12 +643,12 @@ TEST(ConnectionTest, ADeadPeerHasSaidEverything) {
   EXPECT_EQ(talk.client_sink.received, "last words");
   EXPECT_TRUE(talk.client_sink.ended);
   EXPECT_FALSE(talk.client_sink.closed);
-  talk.client_end->Write("anybody?");
+  talk.client_end->Write("ping");
   talk.world.RunFor(1s);
   EXPECT_TRUE(absl::IsUnavailable(*talk.client_sink.closed));
 }
 
-TEST(ConnectionTest, WhoAnswersTheEndOfADeadPeerWithItsOwnIsDone) {
+TEST(ConnectionTest, AnsweringADeadPeersFinWithAFinCloses) {
   Talk talk(1, Steady());
   talk.server_end.reset();
   talk.world.RunFor(1s);
@@ -656,9 +657,9 @@ TEST(ConnectionTest, WhoAnswersTheEndOfADeadPeerWithItsOwnIsDone) {
   EXPECT_TRUE(talk.client_sink.closed->ok()) << *talk.client_sink.closed;
 }
 
-// The end that it was told of meanwhile is repeated ever more rarely; who says
-// something is answered at once.
-TEST(ConnectionTest, WhoWasAsleepHearsThatItsPeerHasDied) {
+// The FIN that it missed is retransmitted ever more rarely, but its own data is
+// answered at once.
+TEST(ConnectionTest, AWokenHostNoticesThatItsPeerHasDied) {
   Talk talk(1, {.min_stall = 1000s, .max_stall = 1000s});
   talk.a.Suspend();
   talk.world.RunFor(1s);
@@ -681,8 +682,8 @@ TEST(ConnectionTest, APeerThatDiesWithoutReadingEverythingResets) {
   EXPECT_TRUE(absl::IsUnavailable(*talk.client_sink.closed));
 }
 
-// An error is all that is told to who does not want to read.
-TEST(ConnectionTest, WhoDoesNotReadLosesTheLastWords) {
+// An end that does not read receives only an error.
+TEST(ConnectionTest, AnEndThatDoesNotReadLosesTheLastBytes) {
   Talk talk(1, Steady());
   talk.client_end->PauseReading();
   talk.server_end->Write("last words");
@@ -695,8 +696,8 @@ TEST(ConnectionTest, WhoDoesNotReadLosesTheLastWords) {
   EXPECT_EQ(talk.client_sink.received, "");
 }
 
-// A connection may end before anybody listens to it.
-TEST(ConnectionTest, WhoStartsLateIsToldThatItIsClosed) {
+// A connection may end before it has a listener.
+TEST(ConnectionTest, ALateListenerIsNotifiedOfTheClose) {
   Talk talk(1, Steady());
   Talk::Pair pair = talk.Connect(false);
   talk.network.ResetConnections(kA, kB);

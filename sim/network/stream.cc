@@ -6,16 +6,16 @@
 namespace quorate::sim {
 namespace {
 
-// As prod/network/tcp_connection.cc has it.
+// The same limit as in prod/network/tcp_connection.cc.
 constexpr io::Duration kUrgentSilence = std::chrono::seconds(3);
-// Segments are read one by one, which tries parsers most; but who is further
-// behind than this gets many with one read, as from a kernel.
+// Segments are delivered one by one, which stresses parsers most. A reader that
+// is further behind than this gets many in one read, as from a kernel.
 constexpr size_t kBacklogSegments = 32;
 constexpr size_t kReadBytes = 64 << 10;
 
 }  // namespace
 
-// What a process holds of a stream.
+// A process's end of a stream.
 class SimConnection final : public io::Connection {
  public:
   SimConnection(std::shared_ptr<Stream> stream, int end)
@@ -144,8 +144,8 @@ void Stream::Pump(int from) {
   if (end.broken) return;
   while (!end.queue.empty()) {
     const size_t room = kWindowBytes - end.on_the_way;
-    // As TCP does: room for less is not worth a segment, and would be cut into
-    // ever smaller ones.
+    // Avoid the silly window syndrome, as TCP does: wait for room for a whole
+    // segment.
     if (room < std::min(end.queue.size(), kSegmentBytes)) break;
     size_t size = std::min(end.queue.size(), room);
     io::Random& random = *network_.random_;
@@ -158,7 +158,7 @@ void Stream::Pump(int from) {
   if (end.queue.empty() && end.write_closed && !end.fin_sent) {
     end.fin_sent = true;
     Send(from, Packet::kFin, "");
-    if (end.end_told) return Break(from, absl::OkStatus());
+    if (end.end_notified) return Break(from, absl::OkStatus());
   }
   if (end.blocked && end.queue.size() < io::Connection::kLowWaterBytes) {
     end.blocked = false;
@@ -190,13 +190,13 @@ bool Stream::Reaches(int from) const {
   return other(from).process->host().up() && !LinkFrom(from).cut();
 }
 
-// Whether that end hears of what arrives.
+// Whether acknowledgements reach this end.
 bool Stream::Answered(int from) const {
   return Reaches(from) && !LinkFrom(1 - from).cut();
 }
 
-// Lets arrive, in order, what is due. Over a cut link everything waits, also
-// for a while after it is mended: until it is sent again.
+// Delivers the segments that are due, in order. Over a cut link they all wait,
+// and after it heals they wait for the next retransmission.
 void Stream::Land(int from) {
   World& world = network_.world_;
   End& end = ends_[from];
@@ -228,7 +228,7 @@ void Stream::NoteStall() {
 
 void Stream::NoteTrouble() { forth_.NoteTrouble(network_.world_.now()); }
 
-// What is due is sent again until it gets through, or for too long.
+// Retransmits the due segments until they get through or the stream times out.
 void Stream::Stall(int from) {
   World& world = network_.world_;
   End& end = ends_[from];
@@ -253,15 +253,15 @@ void Stream::Stall(int from) {
         });
 }
 
-// Whether the sender's machine was without power since. That it does not know
-// the connection it says each time that it hears of it.
+// Whether the sender's host has lost power since the stream was created. It
+// then answers every segment with a reset.
 bool Stream::IsForgotten(int from) const {
   const End& end = ends_[from];
   return end.in_flight.front().packet != Packet::kReset &&
          end.process->host().outages() != end.outages;
 }
 
-// Nobody is left who would send it again.
+// The sender is gone, so nothing is retransmitted.
 void Stream::Drop(int from) {
   ends_[from].in_flight.clear();
   BreakWhenNoticed(1 - from);
@@ -287,10 +287,10 @@ bool Stream::Waits(int from) const {
 void Stream::WatchSilence(int from) {
   End& end = ends_[from];
   if (!Waits(from)) end.silent_since = network_.world_.now();
-  if (!std::exchange(end.watched, true)) AwaitAnnouncement(from);
+  if (!std::exchange(end.watched, true)) AwaitPeerActivity(from);
 }
 
-void Stream::AwaitAnnouncement(int from) {
+void Stream::AwaitPeerActivity(int from) {
   World& world = network_.world_;
   After(ends_[from].silent_since + kUrgentSilence - world.now(), "silence",
         [this, from, &world] {
@@ -301,7 +301,7 @@ void Stream::AwaitAnnouncement(int from) {
             return GiveUp(from);
           }
           end.watched = true;
-          AwaitAnnouncement(from);
+          AwaitPeerActivity(from);
         });
 }
 
@@ -310,21 +310,21 @@ void Stream::Acknowledge(int from, io::Instant sent) {
   End& end = ends_[from];
   if (end.broken) return;
   if (Answered(from)) return OnAnswer(from);
-  end.untold_since = network_.world_.now();
+  end.unreported_since = network_.world_.now();
   if (end.unacknowledged) return;
   end.unacknowledged = sent;
   network_.world_.Took(Fault::kOneWayCut, end.process->name());
   AwaitAnswer(from);
 }
 
-// It tells all that has arrived and was taken by then.
+// An acknowledgement covers all that had arrived and was consumed by then.
 void Stream::OnAnswer(int from) {
   End& end = ends_[from];
   end.silent_since = network_.world_.now();
   end.unacknowledged.reset();
   end.probes = Repeats(Link::kRepeatSegment);
-  if (end.unheard == 0) return;
-  end.on_the_way -= std::exchange(end.unheard, 0);
+  if (end.unreported == 0) return;
+  end.on_the_way -= std::exchange(end.unreported, 0);
   Pump(from);
 }
 
@@ -348,7 +348,7 @@ void Stream::AwaitAnswer(int from) {
   });
 }
 
-// Whoever is still there is told at once.
+// Notifies the remaining ends at once.
 void Stream::TearDown() {
   NoteTrouble();
   for (int end : {0, 1}) {
@@ -391,18 +391,18 @@ void Stream::Arrive(int to, InFlight& packet, bool first) {
   const std::string& sender = other(to).process->name();
   if (world.observer != nullptr) {
     world.observer->OnPacket(sender, end.process->name(), packet.sent,
-                              world.now(), packet.bytes.size());
+                             world.now(), packet.bytes.size());
   }
   world.Note(end.process->name(), NameOf(packet.packet), packet.bytes, sender);
   if (packet.packet == Packet::kReset) {
     return Break(to, absl::UnavailableError("connection reset by peer"));
   }
-  // Each segment tells what its sender has got.
-  if ((end.unacknowledged || end.unheard > 0) &&
-      packet.sent >= end.untold_since) {
+  // Every segment acknowledges what its sender has received.
+  if ((end.unacknowledged || end.unreported > 0) &&
+      packet.sent >= end.unreported_since) {
     OnAnswer(to);
   }
-  // Nobody is there any more: who has more to say than that it ends is told.
+  // This end is gone. Anything but a FIN is answered with a reset.
   if (end.connection == nullptr || end.broken) {
     if (packet.packet == Packet::kData) Refuse(to);
     return;
@@ -414,7 +414,7 @@ void Stream::Arrive(int to, InFlight& packet, bool first) {
   }
   // One callback an event, so that checkers see what each does.
   if (!first) return Deliver(to);
-  if (!HasAnnouncement(to)) return;
+  if (!HasPendingEvent(to)) return;
   end.delivering = true;
   end.process->Run([self = shared_from_this(), to] { self->DeliverNow(to); });
 }
@@ -427,10 +427,10 @@ void Stream::Refuse(int from) {
   Send(from, Packet::kReset, "");
 }
 
-// For its listener, who is not to be told of it already.
-bool Stream::HasAnnouncement(int to) const {
+// Whether the listener has an event for which no delivery is scheduled yet.
+bool Stream::HasPendingEvent(int to) const {
   const End& end = ends_[to];
-  if (end.delivering || end.close_told || end.connection == nullptr) {
+  if (end.delivering || end.close_notified || end.connection == nullptr) {
     return false;
   }
   return end.broken || (end.reads() && end.has_input());
@@ -438,7 +438,7 @@ bool Stream::HasAnnouncement(int to) const {
 
 void Stream::Deliver(int to) {
   End& end = ends_[to];
-  if (!HasAnnouncement(to)) return;
+  if (!HasPendingEvent(to)) return;
   end.delivering = true;
   end.process->Later(io::Duration::zero(), "data",
                      [self = shared_from_this(), to] { self->DeliverNow(to); });
@@ -462,25 +462,25 @@ void Stream::DeliverNow(int to) {
     if (!end.broken) NoteTaken(to, bytes.size());
     end.listener->OnData(bytes);
   } else if (end.reads() && end.has_input()) {
-    end.end_told = true;
+    end.end_notified = true;
     end.listener->OnEnd();
     if (end.connection != nullptr && end.fin_sent) {
       Break(to, absl::OkStatus());
     }
   } else if (end.broken) {
-    return TellClosed(to);
+    return NotifyClosed(to);
   }
   Deliver(to);
 }
 
-// The other end may send as much more, once it hears of it.
+// The other end may send this much more once the window update reaches it.
 void Stream::NoteTaken(int to, size_t bytes) {
   const int from = 1 - to;
-  ends_[from].unheard += bytes;
+  ends_[from].unreported += bytes;
   if (Answered(from)) {
     OnAnswer(from);
   } else {
-    ends_[from].untold_since = network_.world_.now();
+    ends_[from].unreported_since = network_.world_.now();
     AwaitAnswer(from);
   }
 }
@@ -494,21 +494,19 @@ void Stream::Break(int which, const absl::Status& reason) {
   Deliver(which);
 }
 
-// What it did not want to read by now is lost. Without a listener, the next one
-// is told.
-void Stream::TellClosed(int which) {
+// Unread data is lost. If there is no listener, the next one is notified.
+void Stream::NotifyClosed(int which) {
   End& end = ends_[which];
   end.received.clear();
   end.fin_received = false;
   if (end.listener == nullptr) return;
-  end.close_told = true;
+  end.close_notified = true;
   end.listener->OnClosed(end.reason);
 }
 
-// What is on the way still arrives; what is queued does not. Then comes the
-// end, or a reset if something was not read or no process ever had this end. A
-// host without power says nothing: the peer finds out when it has waited long
-// enough.
+// Segments in flight still arrive, but queued data does not. A FIN follows, or
+// a reset if data was left unread or no process ever owned this end. A host
+// without power sends nothing, so its peer has to time out.
 void Stream::OnDestroyed(int which) {
   End& end = ends_[which];
   end.connection = nullptr;

@@ -1,4 +1,4 @@
-// One simulated TCP connection: two ends, and what is on its way between them.
+// One simulated TCP connection: its two ends and the segments in flight.
 
 #ifndef QUORATE_SIM_NETWORK_STREAM_H_
 #define QUORATE_SIM_NETWORK_STREAM_H_
@@ -22,11 +22,11 @@ namespace quorate::sim {
 
 class SimConnection;
 
-// Shared by its two ends and by the events that are under way.
+// A stream is shared by its two ends and by its pending events.
 //
-// What arrives is acknowledged, as TCP does. Where only the way back is cut,
-// data goes on to arrive until the window is full, and the sender, which hears
-// of none of it, gives up after the same time as if nothing had.
+// Segments are acknowledged as in TCP. If only the return path is cut, data
+// keeps arriving until the window is full. The sender receives no
+// acknowledgement, and gives up after the same time as if nothing had arrived.
 class Stream final : public Runner,
                      public std::enable_shared_from_this<Stream> {
  public:
@@ -34,17 +34,16 @@ class Stream final : public Runner,
   static constexpr size_t kWindowBytes = 256 << 10;
   static constexpr size_t kSegmentBytes = 1460;
 
-  // Ends 0 (who connected) and 1 (who accepted); the links from 0 to 1 and
-  // back.
+  // End 0 is the client and end 1 the server. `forth` leads from 0 to 1.
   Stream(Network& network, Process* client, Process* server,
          io::Endpoint client_address, io::Endpoint server_address, Link& forth,
          Link& back);
 
   std::unique_ptr<io::Connection> MakeEnd(int end);
   void SetSynAck(io::Instant arrives) { syn_ack_ = arrives; }
-  // Its process has that end from now on.
+  // Records that the process has taken this end over from the kernel.
   void NoteOwned(int end) { ends_[end].owned = true; }
-  // Of what its ends have written and not sent.
+  // Returns the larger number of unsent bytes of the two ends.
   size_t LongestQueue() const {
     return std::max(ends_[0].queue.size(), ends_[1].queue.size());
   }
@@ -52,10 +51,11 @@ class Stream final : public Runner,
   // The end on host `a`, if the other is on `b`; otherwise -1.
   int EndAt(const std::string& a, const std::string& b) const;
 
-  // Faults. The first two say whether the stream was alive.
+  // These inject faults, and return whether the stream was alive.
   bool Reset();
   bool Forget(int end);
-  // What that end has sent comes as soon as a segment that is sent now.
+  // Makes the segments in flight from this end arrive as soon as a new one
+  // would.
   void Hurry(int from);
 
  private:
@@ -69,7 +69,7 @@ class Stream final : public Runner,
     io::Instant arrives;
   };
 
-  // Taking from its front costs no more than what is taken.
+  // A byte queue whose Take costs amortized time proportional to the result.
   class Queue {
    public:
     size_t size() const { return bytes_.size() - begin_; }
@@ -112,43 +112,45 @@ class Stream final : public Runner,
     // Arrived, not delivered.
     std::list<std::string> received;
     bool fin_received = false;
-    bool end_told = false;
+    bool end_notified = false;
     bool paused = false;
-    bool blocked = false;  // Its Write said false.
+    bool blocked = false;  // Its last Write returned false.
     bool broken = false;
-    absl::Status reason;  // why, for its listener
-    bool close_told = false;
+    absl::Status reason;  // The error for its listener.
+    bool close_notified = false;
     bool gone = false;     // Its connection was destroyed.
-    bool stalled = false;  // What it sent waits for a cut link.
+    bool stalled = false;  // Its segments wait for a cut link.
     bool delivering = false;
-    // Bytes of `on_the_way` that the other end has taken, of which it has not
-    // heard.
-    size_t unheard = 0;
-    // When the first was sent that has arrived, and whose acknowledgement has
-    // not.
+    // The bytes of `on_the_way` that the other end has consumed, but whose
+    // window update has not arrived here.
+    size_t unreported = 0;
+    // When the oldest segment was sent that has arrived but is not
+    // acknowledged.
     std::optional<io::Instant> unacknowledged;
     bool answer_pending = false;
-    // What it has sent and the other end has not got, in order: one as a rule,
-    // thousands behind a cut.
+    // The segments that have not arrived, in order: usually one, but thousands
+    // behind a cut.
     std::list<InFlight> in_flight;
     bool resend_pending = false;
-    uint64_t outages = 0;  // Of its machine, before there was this stream.
-    Repeats resends{Link::kRepeatSegment};  // of what does not get through
-    Repeats probes{Link::kRepeatSegment};   // of what is not answered
-    // Since when the other end has news of which this one has not heard.
-    io::Instant untold_since;
+    // The host's outage count when the stream was created.
+    uint64_t outages = 0;
+    Repeats resends{Link::kRepeatSegment};  // For lost segments.
+    Repeats probes{Link::kRepeatSegment};   // For lost acknowledgements.
+    // Since when the other end has owed this end an acknowledgement or a window
+    // update.
+    io::Instant unreported_since;
     bool urgent = false;
     bool watched = false;      // for silence
     io::Instant silent_since;  // while something waits
 
     bool reads() const { return listener != nullptr && !paused; }
     bool has_input() const {
-      return !received.empty() || (fin_received && !end_told);
+      return !received.empty() || (fin_received && !end_notified);
     }
   };
 
   static const char* NameOf(Packet packet);
-  // The stream lives until then.
+  // The event keeps the stream alive.
   void After(io::Duration delay, const char* kind,
              std::function<void()>&& callback);
   void Run(std::function<void()>&& callback) override { callback(); }
@@ -167,32 +169,32 @@ class Stream final : public Runner,
   void Stall(int from);
   bool IsForgotten(int from) const;
   void Drop(int from);
-  // What was sent then and has no answer.
+  // Whether a segment that was sent at `sent` has been unanswered for too long.
   bool IsOver(io::Instant sent) const;
   io::Duration UntilRepeat(io::Instant sent, Repeats* repeats) const;
-  // Something that `from` has written.
+  // Whether data that `from` has written is still waiting.
   bool Waits(int from) const;
   void WatchSilence(int from);
-  void AwaitAnnouncement(int from);
+  void AwaitPeerActivity(int from);
   void Acknowledge(int from, io::Instant sent);
   void OnAnswer(int from);
   void AwaitAnswer(int from);
   void GiveUp(int from);
   void TearDown();
-  // Takes the bytes. `first` of those that arrive with one event.
+  // Consumes the packet's bytes. `first` marks the first packet of an event.
   void Arrive(int to, InFlight& packet, bool first);
-  bool HasAnnouncement(int to) const;
+  bool HasPendingEvent(int to) const;
   void Deliver(int to);
   void DeliverNow(int to);
   void NoteTaken(int to, size_t bytes);
   void Break(int end, const absl::Status& reason);
-  void TellClosed(int end);
+  void NotifyClosed(int end);
   void BreakWhenNoticed(int end);
   void OnDestroyed(int end);
 
   Network& network_;
   const uint64_t id_;
-  const io::Duration patience_;  // With a cut link.
+  const io::Duration patience_;  // How long the stream survives a cut.
   io::Instant syn_ack_;          // Arrives before anything that end 1 sends.
   Link& forth_;                  // From end 0 to end 1.
   Link& back_;

@@ -12,15 +12,6 @@ namespace {
 constexpr size_t kNotes = 50;
 constexpr size_t kNameBytes = 40;
 
-// No pointers but to literals, which are where they were before the fork.
-struct Entry {
-  io::Instant when;
-  const char* what;
-  uint64_t number;
-  char who[kNameBytes];
-  char whom[kNameBytes];
-};
-
 void Keep(absl::string_view name, char* kept) {
   const size_t size = std::min(name.size(), kNameBytes - 1);
   std::memcpy(kept, name.data(), size);
@@ -30,6 +21,15 @@ void Keep(absl::string_view name, char* kept) {
 }  // namespace
 
 struct BlackBox::Shared {
+  // Points only to literals, whose addresses are the same after the fork.
+  struct Entry {
+    io::Instant when;
+    const char* what;
+    uint64_t number;
+    char who[kNameBytes];
+    char whom[kNameBytes];
+  };
+
   size_t count;
   Entry entries[kNotes];
 };
@@ -46,7 +46,7 @@ BlackBox::~BlackBox() { munmap(shared_, sizeof(Shared)); }
 void BlackBox::Clear() { shared_->count = 0; }
 
 void BlackBox::OnNote(const Note& note) {
-  Entry& entry = shared_->entries[shared_->count % kNotes];
+  Shared::Entry& entry = shared_->entries[shared_->count % kNotes];
   entry.when = note.when;
   entry.what = note.what;
   entry.number = note.number;
@@ -59,7 +59,7 @@ std::vector<std::string> BlackBox::LastNotes() const {
   std::vector<std::string> lines;
   const size_t end = shared_->count;
   for (size_t i = end - std::min(end, kNotes); i < end; ++i) {
-    const Entry& entry = shared_->entries[i % kNotes];
+    const Shared::Entry& entry = shared_->entries[i % kNotes];
     lines.push_back(ToString(
         {entry.when, entry.who, entry.what, entry.whom, entry.number}));
   }

@@ -1,8 +1,8 @@
-// The last notes of a run, in memory that a process shares with its parent:
-// they are there when the process is not any more, however it died.
+// Keeps the last notes of a run in memory that a process shares with its
+// parent, so that they survive any crash of the process.
 //
 //   BlackBox box;  // before the fork
-//   ...            // in the child: world.spectator = &box
+//   ...            // in the child: world.observer = &box
 //   box.LastNotes();
 
 #ifndef QUORATE_SIM_REPORT_BLACK_BOX_H_
@@ -23,11 +23,11 @@ class BlackBox final : public WorldObserver {
   BlackBox(const BlackBox&) = delete;
   BlackBox& operator=(const BlackBox&) = delete;
 
-  // A run begins.
+  // Call when a run begins.
   void Clear();
   void OnNote(const Note& note) override;
 
-  // As World::LastNotes has them; long names are cut.
+  // Returns the notes as World::LastNotes does, with long names truncated.
   std::vector<std::string> LastNotes() const;
 
  private:

@@ -32,7 +32,7 @@ class TraceWriter {
     int process = 0;
   };
 
-  // The place of `who`, which is named when it is met first.
+  // Returns the track of `who`, and names it on first use.
   Place PlaceOf(Recording::Name who) {
     auto [known, is_new] = places_.emplace(who, Place{});
     if (!is_new) return known->second;
@@ -66,8 +66,8 @@ class TraceWriter {
     json_.Key("name").String(name).Key("cat").String(category).EndObject();
   }
 
-  // The life of a process nests everything else of it. Other spans may overlap
-  // in any way: each is asynchronous, with a number of its own.
+  // The span of a process's run encloses all its other events. Other spans may
+  // overlap in any way, so each is asynchronous and has its own id.
   void Add(const Recording::Stretch& span) {
     const Place place = PlaceOf(span.who);
     const std::string& name = recording_.Text(span.name);

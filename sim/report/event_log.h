@@ -1,11 +1,11 @@
-// Every event of a run as a line, so that two runs that should be the same can
-// be compared: the first line that differs is where they part.
+// Writes every event of a run as a line, so that two runs that should be equal
+// can be compared. The first differing line shows where they diverge.
 //
 //   EventLog log([&](absl::string_view lines) { file << lines; });
 //   world.observer = &log;
 //
-// An event is "E", its time in nanoseconds, the trace's hash, and its kind;
-// what was noted follows as "N", the time, who, what, whom and the number.
+// An event line has "E", the time in nanoseconds, the trace hash and the kind.
+// Its notes follow as "N", the time and the fields of WorldObserver::Note.
 // Columns are separated by tabs.
 
 #ifndef QUORATE_SIM_REPORT_EVENT_LOG_H_
@@ -25,7 +25,7 @@ class EventLog final : public WorldObserver {
  public:
   using Write = std::function<void(absl::string_view lines)>;
 
-  // `write` gets whole lines, many at a time; the last ones by Flush.
+  // `write` receives batches of whole lines. Flush writes the last batch.
   explicit EventLog(Write write);
   ~EventLog() override;
 
@@ -38,8 +38,8 @@ class EventLog final : public WorldObserver {
   std::string lines_;
 };
 
-// Where two runs part, with the lines before and after in both; nullopt: they
-// do not. Each is what an EventLog wrote.
+// Compares the output of two EventLogs. Returns the first difference with the
+// surrounding lines of both, or nullopt if they are equal.
 std::optional<std::string> FirstDifference(absl::string_view one,
                                            absl::string_view other);
 

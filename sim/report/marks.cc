@@ -9,7 +9,7 @@
 namespace quorate::sim {
 namespace {
 
-// Of an executor "agent1/5f3a..." only its kind is left.
+// Reduces an executor's name, such as "agent1/5f3a...", to its kind.
 std::string KindOf(absl::string_view who) {
   const size_t slash = who.find('/');
   std::string kind(who.substr(0, slash));
@@ -23,7 +23,7 @@ uint64_t Mix(uint64_t hash, uint64_t value) {
   return hash ^ (hash >> 32);
 }
 
-// A literal is told by its address.
+// A literal is identified by its address.
 uint64_t AddressOf(const char* literal) {
   return reinterpret_cast<uintptr_t>(literal);
 }
@@ -56,7 +56,7 @@ void Marks::Add(std::string mark) {
 }
 
 std::set<std::string> Marks::TakeNew() {
-  // Executors have other names in each run: it would grow for ever.
+  // Executors have new names in each run, so the set would grow forever.
   seen_.clear();
   return std::exchange(new_, {});
 }

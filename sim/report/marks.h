@@ -1,11 +1,10 @@
-// Which kinds of things have happened at all, in one run or in many: a crude
-// measure of what the seeds have reached.
+// Collects the kinds of things that happened in one run or in many, as a crude
+// measure of what the seeds have covered.
 //
-// A mark is what was noted, with who did it and to whom, all without digits:
-// "replica receives data from replica", "agent launches"; or the kind of an
-// event: "event: keep-alive"; or a span: "master leads in epoch". A seed that
-// reaches no new mark may still be the first to reach two of them in a new
-// order.
+// A mark is a note with its subject and object, without digits ("replica
+// receives data from replica", "agent launches"), an event kind ("event:
+// keep-alive"), or a span ("master leads in epoch"). A seed without a new mark
+// may still be the first to reach two marks in a new order.
 
 #ifndef QUORATE_SIM_REPORT_MARKS_H_
 #define QUORATE_SIM_REPORT_MARKS_H_
@@ -28,13 +27,14 @@ class Marks final : public WorldObserver {
               bool begins) override;
 
   const std::set<std::string>& all() const { return all_; }
-  // Those since this was last called.
+  // Returns the marks that were added since the previous call.
   std::set<std::string> TakeNew();
 
  private:
   void Add(std::string mark);
 
-  // What has been looked at, so that only what is new costs more than a hash.
+  // The hashes of all inputs so far, so that a repeated one costs only a
+  // lookup.
   absl::flat_hash_set<uint64_t> seen_;
   std::set<std::string> all_;
   std::set<std::string> new_;

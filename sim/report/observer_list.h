@@ -1,4 +1,4 @@
-// Several spectators of one run.
+// Forwards the events of one run to several observers.
 
 #ifndef QUORATE_SIM_REPORT_OBSERVER_LIST_H_
 #define QUORATE_SIM_REPORT_OBSERVER_LIST_H_
@@ -12,7 +12,7 @@ namespace quorate::sim {
 
 class ObserverList final : public WorldObserver {
  public:
-  // `spectator` outlives the use of this.
+  // `observer` must stay valid while this list is in use.
   void Add(WorldObserver* observer) { observers_.push_back(observer); }
 
   void OnEvent(io::Instant when, const char* kind, uint64_t hash) override {
@@ -35,6 +35,7 @@ class ObserverList final : public WorldObserver {
  private:
   std::vector<WorldObserver*> observers_;
 };
+using Audience [[deprecated]] = ObserverList;
 
 }  // namespace quorate::sim
 

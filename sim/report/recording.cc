@@ -5,7 +5,7 @@
 namespace quorate::sim {
 namespace {
 
-// Names of faults are told by their address: there is one of each.
+// Each fault name exists once, so its address identifies it.
 bool IsFault(const char* what) {
   static const auto& names = *new std::vector<const char*>([] {
     std::vector<const char*> all;

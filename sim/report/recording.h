@@ -1,8 +1,8 @@
-// What happened in a run, kept for the pages that show it.
+// Records a run for the timeline page and the Chrome trace.
 //
 //   Recording recording;
 //   world.observer = &recording;
-//   ...                             // the story, and the end of its cluster
+//   ...                             // the scenario and its teardown
 //   recording.Close(world.now());
 //   std::string trace = ChromeTrace(recording);
 
@@ -24,11 +24,11 @@ namespace quorate::sim {
 
 class Recording final : public WorldObserver {
  public:
-  // Of a longer run the latest are kept: those before its failure.
+  // A longer run keeps only the latest items, which lead up to its failure.
   static constexpr size_t kMaxNotes = 400'000;
   static constexpr size_t kMaxPackets = 200'000;
 
-  // Names stand in a table; 0 is the empty one.
+  // An index into the table of names. 0 is the empty name.
   using Name = uint32_t;
   struct Noted {
     io::Instant when;
@@ -62,20 +62,20 @@ class Recording final : public WorldObserver {
   void OnPacket(absl::string_view from, absl::string_view to, io::Instant sent,
                 io::Instant arrived, uint64_t bytes) override;
 
-  // The run is over, and so are spans that are open.
+  // Ends the recording and closes all open spans.
   void Close(io::Instant now);
 
-  // By time; packets by their arrival, spans by their end. The note of a
-  // packet is with the packet only.
+  // Notes are ordered by time, packets by arrival and spans by their end. The
+  // note of a packet is stored only with the packet.
   const std::deque<Noted>& notes() const { return notes_; }
   const std::deque<Packet>& packets() const { return packets_; }
   const std::vector<Stretch>& spans() const { return spans_; }
   const std::string& Text(Name name) const { return *texts_[name]; }
-  // All names, by number.
+  // The size of the table of names.
   size_t names() const { return texts_.size(); }
   uint64_t events() const { return events_; }
   io::Instant end() const { return end_; }
-  // Of the beginning of the run, for want of space.
+  // The number of items that were dropped from the beginning of the run.
   uint64_t notes_dropped() const { return notes_dropped_; }
   uint64_t packets_dropped() const { return packets_dropped_; }
 
@@ -87,7 +87,7 @@ class Recording final : public WorldObserver {
   std::deque<Noted> notes_;
   std::deque<Packet> packets_;
   std::vector<Stretch> spans_;
-  std::map<std::pair<Name, Name>, io::Instant> open_;  // by who and name
+  std::map<std::pair<Name, Name>, io::Instant> open_;  // By owner and name.
   bool packet_expects_note_ = false;
   uint64_t events_ = 0;
   uint64_t notes_dropped_ = 0;
@@ -95,7 +95,7 @@ class Recording final : public WorldObserver {
   io::Instant end_{};
 };
 
-// The host of a process: "agent1" of "agent1/5f3a".
+// Returns the host of a process: "agent1" for "agent1/5f3a".
 absl::string_view HostOf(absl::string_view who);
 
 }  // namespace quorate::sim

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "sim/report/observer_list.h"
 #include "sim/report/chrome_trace.h"
 #include "sim/report/event_log.h"
 #include "sim/report/marks.h"
+#include "sim/report/observer_list.h"
 #include "sim/report/recording.h"
 #include "sim/report/timeline_page.h"
 #include "sim/testing/talk.h"
@@ -33,7 +33,7 @@ struct Play {
     world.After(2ms, "packet", [this] {
       if (world.observer != nullptr) {
         world.observer->OnPacket("node1", "node2", io::Instant(1ms),
-                                  world.now(), 3);
+                                 world.now(), 3);
       }
       world.Note("node2", "receives data from", "abc", "node1");
     });
@@ -121,7 +121,7 @@ TEST(RecordingTest, KeepsTheLatest) {
   EXPECT_EQ(recording.notes_dropped(), 5);
 }
 
-TEST(WorldTest, ClearingUpIsNoPartOfTheStory) {
+TEST(WorldTest, TeardownIsNotPartOfTheScenario) {
   Recording recording;
   Play play(&recording);
   const uint64_t hash = play.world.trace_hash();
@@ -133,7 +133,7 @@ TEST(WorldTest, ClearingUpIsNoPartOfTheStory) {
   EXPECT_EQ(recording.notes().size(), 2);
 }
 
-TEST(ChromeTraceTest, HasHostsLivesArrowsAndFaults) {
+TEST(ChromeTraceTest, HasHostsProcessesArrowsAndFaults) {
   Recording recording;
   Play play(&recording);
   recording.Close(play.world.now());
@@ -160,7 +160,7 @@ TEST(TimelinePageTest, HoldsNoMarkupOfTheRun) {
   EXPECT_TRUE(absl::StrContains(page, "\\u003c/script>\\u003cb>"));
 }
 
-TEST(MarksTest, AreKindsAndToldOnce) {
+TEST(MarksTest, AreKindsAndReportedOnce) {
   Marks marks;
   Play play(&marks);
   EXPECT_EQ(marks.all(), (std::set<std::string>{
@@ -189,7 +189,7 @@ std::string LogOf(uint64_t number) {
   return text;
 }
 
-TEST(EventLogTest, TellsWhereRunsPart) {
+TEST(EventLogTest, ShowsWhereRunsDiverge) {
   EXPECT_EQ(FirstDifference(LogOf(1), LogOf(1)), std::nullopt);
   const auto difference = FirstDifference(LogOf(1), LogOf(2));
   ASSERT_TRUE(difference.has_value());

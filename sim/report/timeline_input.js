@@ -133,7 +133,7 @@ function choose(item) {
 function emptyDetails() {
   $("details").replaceChildren(element("p", "Click on anything for its " +
     "details. Wheel: zoom. Drag or Shift+wheel: pan. Arrow keys go from " +
-    "event to event, N to the next of the story.", "dim"));
+    "event to event, N to the next highlight.", "dim"));
 }
 
 // --- Keys and mouse ----------------------------------------------------------
@@ -161,12 +161,12 @@ function stepLane(by) {
   reveal(item);
 }
 
-function stepStory() {
-  if (story.length === 0) return;
-  const next = story.find(({t, item}) =>
+function stepHighlight() {
+  if (highlights.length === 0) return;
+  const next = highlights.find(({t, item}) =>
     !chosen || t > chosen.t || (t === chosen.t && item !== chosen &&
-      story.findIndex((s) => s.item === item) >
-      story.findIndex((s) => s.item === chosen))) || story[0];
+      highlights.findIndex((s) => s.item === item) >
+      highlights.findIndex((s) => s.item === chosen))) || highlights[0];
   choose(next.item);
   reveal(next.item);
 }
@@ -183,7 +183,7 @@ function onKey(event) {
   const pans = event.shiftKey;
   const action = {
     "+": ACTIONS.in, "=": ACTIONS.in, "-": ACTIONS.out, "0": ACTIONS.fit,
-    "End": ACTIONS.end, "n": stepStory,
+    "End": ACTIONS.end, "n": stepHighlight,
     "ArrowLeft": () => pans ? pan(-0.2) : stepNote(-1),
     "ArrowRight": () => pans ? pan(0.2) : stepNote(1),
     "ArrowUp": () => stepLane(-1), "ArrowDown": () => stepLane(1),
@@ -343,15 +343,16 @@ function buildLabels() {
   $("labels").style.height = $("inner").style.height = total + AXIS + "px";
 }
 
-function buildStoryList() {
-  const items = story.slice(-STORY_LIMIT).map(
+function buildHighlightList() {
+  const items = highlights.slice(-HIGHLIGHT_LIMIT).map(
     ({item, class: kind, words}) => rowFor(item, kind, words));
   if (run.failed) {
     items.push(element("li", `${timeText(END, 4)}  ${run.verdict}`, "fail"));
   }
-  $("story").replaceChildren(...items);
-  $("story-count").textContent = story.length > STORY_LIMIT ?
-    `the last ${STORY_LIMIT} of ${story.length}` : `${story.length}`;
+  $("highlights").replaceChildren(...items);
+  $("highlights-count").textContent = highlights.length > HIGHLIGHT_LIMIT ?
+    `the last ${HIGHLIGHT_LIMIT} of ${highlights.length}` :
+    `${highlights.length}`;
 }
 
 function buildHeader() {
@@ -385,7 +386,7 @@ function start() {
   buildHeader();
   buildLegend();
   buildLabels();
-  buildStoryList();
+  buildHighlightList();
   emptyDetails();
   for (const button of document.querySelectorAll("[data-do]")) {
     button.addEventListener("click", ACTIONS[button.dataset.do]);

@@ -54,7 +54,7 @@ for (const span of spans) {
 // Epochs in their order: neighbours differ in colour.
 const epochs = [...new Set(spans.filter((span) => span.epoch !== undefined)
   .map((span) => span.epoch))].sort((a, b) => a - b);
-for (const span of spans) span.reign = epochs.indexOf(span.epoch);
+for (const span of spans) span.term = epochs.indexOf(span.epoch);
 
 // Lanes: one for each host, those that matter most first.
 const RANKS = ["master", "replica", "agent", "framework", "marathon",
@@ -172,7 +172,7 @@ function lowerBound(items, t) {
 }
 
 // What a reader wants to know first, by time.
-const STORY_LIMIT = 1500;
+const HIGHLIGHT_LIMIT = 1500;
 
 // Links that are cut at one instant are one cut: of the host that is on all of
 // them, if there is one.
@@ -188,7 +188,7 @@ function wordsOfCuts(cuts) {
     : `${all} cut off from ${others.size - 1} hosts`;
 }
 
-function storyOfCuts() {
+function cutHighlights() {
   const byTime = new Map();
   for (const span of spans) {
     if (span.class !== "cut") continue;
@@ -199,25 +199,25 @@ function storyOfCuts() {
     {t: cuts[0].t, item: cuts[0], class: "cut", words: wordsOfCuts(cuts)}));
 }
 
-// What is told again and again is told once, with how often.
-function withoutRepeats(story) {
-  const told = [];
-  for (const entry of story) {
-    const last = told[told.length - 1];
+// Merges consecutive equal entries into one with a count.
+function withoutRepeats(highlights) {
+  const merged = [];
+  for (const entry of highlights) {
+    const last = merged[merged.length - 1];
     if (last && last.words === entry.words) {
       ++last.times;
     } else {
-      told.push({...entry, times: 1});
+      merged.push({...entry, times: 1});
     }
   }
-  for (const entry of told) {
+  for (const entry of merged) {
     if (entry.times > 1) entry.words += ` (${entry.times} times)`;
   }
-  return told;
+  return merged;
 }
 
-function buildStory() {
-  const story = storyOfCuts();
+function buildHighlights() {
+  const highlights = cutHighlights();
   const powerless = new Set();
   for (const span of spans) {
     if (span.class === "power") powerless.add(span.who + " " + span.t);
@@ -225,21 +225,21 @@ function buildStory() {
       reign: ["reign", span.name], paused: ["fault", "is " + span.name],
       power: ["crash", "loses power"]}[span.class] || [];
     if (!kind) continue;
-    story.push({t: span.t, item: span, class: kind,
+    highlights.push({t: span.t, item: span, class: kind,
                 words: `${names[span.who]} ${what}`});
   }
   for (const note of notes) {
     // That a host has no power is said once.
     if (powerless.has(note.who + " " + note.t)) continue;
     if (note.style === "crash" || note.fault) {
-      story.push({t: note.t, item: note, class: note.style});
+      highlights.push({t: note.t, item: note, class: note.style});
     }
   }
-  for (const entry of story) {
+  for (const entry of highlights) {
     entry.words = entry.words ||
       `${names[entry.item.who]} ${wordsOf(entry.item)}`;
   }
-  return withoutRepeats(story.sort((a, b) => a.t - b.t));
+  return withoutRepeats(highlights.sort((a, b) => a.t - b.t));
 }
 
-const story = buildStory();
+const highlights = buildHighlights();

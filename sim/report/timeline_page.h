@@ -1,8 +1,8 @@
-// A run as one self-contained page with a timeline: a lane for each host, with
-// reigns, cuts, pauses, crashes, faults, acknowledged entries and packets, and
-// details on a click.
+// Renders a run as one self-contained page with a timeline. Each host has a row
+// with its leader terms, cuts, pauses, crashes, faults, acknowledged entries
+// and packets. A click shows details.
 //
-//   std::string html = TimelinePage(recording, {.title = "Log.Storm", ...});
+//   std::string html = TimelinePage(recording, {.title = "Swarm.Log", ...});
 
 #ifndef QUORATE_SIM_REPORT_TIMELINE_PAGE_H_
 #define QUORATE_SIM_REPORT_TIMELINE_PAGE_H_
@@ -24,8 +24,7 @@ struct PageHead {
   std::string replay;   // a command
 };
 
-// Nothing of it is fetched from elsewhere, and no text of the run can be taken
-// for markup.
+// The page fetches nothing, and all text of the run is escaped.
 std::string TimelinePage(const Recording& recording, const PageHead& head);
 
 }  // namespace quorate::sim

@@ -14,7 +14,7 @@ const shown = {packets: true, ack: true, fault: true, crash: true, note: false,
 let chosen = null;
 let chosenLane = lanes[0];
 let colors = {};
-let reigns = [];
+let termColors = [];
 
 function readColors() {
   const style = getComputedStyle(document.documentElement);
@@ -26,7 +26,7 @@ function readColors() {
     colors[name] = get(name);
   }
   const dark = matchMedia("(prefers-color-scheme: dark)").matches;
-  reigns = [212, 152, 28, 330, 258, 186, 62, 0].map((hue) => ({
+  termColors = [212, 152, 28, 330, 258, 186, 62, 0].map((hue) => ({
     fill: `hsl(${hue} ${dark ? "45% 34%" : "62% 74%"})`,
     edge: `hsl(${hue} ${dark ? "65% 62%" : "60% 38%"})`}));
 }
@@ -158,8 +158,8 @@ function hatch(pen, left, top, width, height, color) {
   pen.restore();
 }
 
-function drawReign(pen, span, left, width, top) {
-  const color = reigns[span.reign % reigns.length];
+function drawTerm(pen, span, left, width, top) {
+  const color = termColors[span.term % termColors.length];
   pen.fillStyle = color.fill;
   pen.fillRect(left, top + 9, width, 22);
   pen.fillStyle = color.edge;
@@ -198,7 +198,7 @@ function drawSpan(pen, lane, span, top) {
   if (left > stage.clientWidth || left + width < 0) return;
   const [offset, height] = placeOf(lane, span);
   if (span.class === "reign") {
-    drawReign(pen, span, left, width, top);
+    drawTerm(pen, span, left, width, top);
   } else if (span.class === "paused") {
     pen.fillStyle = colors.panel;
     pen.fillRect(left, top + offset, width, height);
@@ -399,11 +399,11 @@ function drawOverview() {
   for (const span of spans) {
     const left = at(span.t), long = Math.max(at(span.ends) - left, 1);
     if (span.class === "reign") {
-      pen.fillStyle = reigns[span.reign % reigns.length].edge;
+      pen.fillStyle = termColors[span.term % termColors.length].edge;
       pen.fillRect(left, height - 7, long, 5);
     }
   }
-  for (const {t, class: kind} of story) {
+  for (const {t, class: kind} of highlights) {
     if (kind !== "crash" && kind !== "fault") continue;
     pen.fillStyle = colors[kind];
     pen.fillRect(at(t) - 0.5, kind === "crash" ? 4 : 14, 1.5, 10);

@@ -1,4 +1,4 @@
-// An operator who drains agents and reserves their resources.
+// An operator that drains agents and reserves their resources.
 
 #ifndef QUORATE_SIM_STORAGE_OPERATOR_CLIENT_H_
 #define QUORATE_SIM_STORAGE_OPERATOR_CLIENT_H_

@@ -41,7 +41,7 @@ class StorageSwarm {
         storage_(world, OptionsOf(plan)),
         events_(world, storage_.cluster().network(),
                 [this] { return LeaderAddress(); }),
-        weather_(world, storage_.cluster().network(), plan) {}
+        injector_(world, storage_.cluster().network(), plan) {}
   ~StorageSwarm() { *working_ = false; }
 
   void Run() {
@@ -50,12 +50,12 @@ class StorageSwarm {
     AddVolumeWork();
     AddOperatorWork();
     cluster.network().SetOptions(FaultInjector::NetworkOf(plan_));
-    weather_.Begin();
-    world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
+    injector_.Begin();
+    world_.RunFor(std::chrono::milliseconds(plan_.at("fault-phase-ms")));
     *working_ = false;
     cluster.network().SetOptions({});
-    weather_.End();
-    weather_.AwaitDisks();
+    injector_.End();
+    injector_.AwaitDisks();
     cluster.EndDisturbances();
     cluster.AwaitService();
     ReactivateAgents();
@@ -78,15 +78,15 @@ class StorageSwarm {
   void AddVictims() {
     Cluster& cluster = storage_.cluster();
     const auto add = [this](Node* node) {
-      weather_.Add({.host = node,
-                    .process = [node] { return node->process(); },
-                    .start = [node] { node->Restart(); }});
+      injector_.Add({.host = node,
+                     .process = [node] { return node->process(); },
+                     .start = [node] { node->Restart(); }});
     };
     std::ranges::for_each(cluster.masters(), add);
     std::ranges::for_each(cluster.agents(), add);
     std::ranges::for_each(storage_.frameworks(), add);
     for (Host* server : cluster.zookeepers()) {
-      weather_.Add({.host = server, .start = [server] { server->Boot(); }});
+      injector_.Add({.host = server, .start = [server] { server->Boot(); }});
     }
   }
 
@@ -193,7 +193,7 @@ class StorageSwarm {
   const Plan& plan_;
   StorageCluster storage_;
   EventWatcher events_;
-  FaultInjector weather_;
+  FaultInjector injector_;
   int created_ = 0;
   const std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
 };
@@ -206,8 +206,8 @@ Plan DrawStoragePlan(uint64_t seed) {
   Plan plan;
   plan.Add({"quorum", Kind::kSize, 1 + random->Below(2), 1, 3});
   plan.Add({"agents", Kind::kSize, 1 + random->Below(3), 1, 100});
-  plan.Add(
-      {"storm-ms", Kind::kTime, 20000 + random->Below(160000), 0, 3600000});
+  plan.Add({"fault-phase-ms", Kind::kTime, 20000 + random->Below(160000), 0,
+            3600000});
   plan.Add({"builtin-election", Kind::kOption, random->Below(2), 0, 1});
   plan.Add({"standby", Kind::kOption, random->Below(2), 0, 1});
   plan.Add({"create-volume", Kind::kWork, 50 + random->Below(500), 0, 10000});

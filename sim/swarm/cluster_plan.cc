@@ -45,8 +45,8 @@ Plan DrawClusterPlan(uint64_t seed) {
   plan.Add({"agents", Kind::kSize, 1 + random->Below(6), 1, 1000});
   plan.Add({"zookeepers", Kind::kSize, kServers[random->Below(5)], 1, 7});
   plan.Add({"frameworks", Kind::kSize, 1 + random->Below(3), 1, 100});
-  plan.Add(
-      {"storm-ms", Kind::kTime, 10000 + random->Below(170000), 0, 36000000});
+  plan.Add({"fault-phase-ms", Kind::kTime, 10000 + random->Below(170000), 0,
+            36000000});
   plan.Add({"heal-core", Kind::kOption, random->Below(2), 0, 1});
   plan.Add({"launch", Kind::kWork, random->Below(1000), 0, 100000});
   plan.Add({"kill-task", Kind::kWork, random->Below(300), 0, 100000});

@@ -16,9 +16,9 @@
 #include "sim/cluster/agent_disks.h"
 #include "sim/containers/containers.h"
 #include "sim/log_cluster.h"
+#include "sim/swarm/fault_injector.h"
 #include "sim/swarm/member_faults.h"
 #include "sim/swarm/protocol_probes.h"
-#include "sim/swarm/fault_injector.h"
 #include "sim/workloads/service_framework.h"
 
 namespace quorate::sim {
@@ -28,10 +28,10 @@ using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 using std::chrono_literals::operator""min;
 
-// Those of the frameworks, in turn, when there are weights and quotas.
+// The roles that frameworks get in turn when there are weights and quotas.
 constexpr const char* kRoles[] = {"eng", "ops", "eng/ci"};
 
-// With the longest back-off.
+// Allows for the agents' longest back-off.
 constexpr io::Duration kFirstRegistration = 120s;
 
 int MastersOf(const Plan& plan) {
@@ -69,8 +69,8 @@ class ClusterSwarm {
       : world_(world),
         plan_(plan),
         cluster_(world, OptionsOf(plan)),
-        weather_(world, cluster_.network(), plan),
-        members_(weather_, MastersLog()) {}
+        injector_(world, cluster_.network(), plan),
+        members_(injector_, MastersLog()) {}
   ~ClusterSwarm() { *working_ = false; }
 
   void Run() {
@@ -94,13 +94,13 @@ class ClusterSwarm {
     probes_.emplace(world_, cluster_, plan_);
     Misbehave();
     cluster_.network().SetOptions(FaultInjector::NetworkOf(plan_));
-    weather_.Begin();
-    world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
+    injector_.Begin();
+    world_.RunFor(std::chrono::milliseconds(plan_.at("fault-phase-ms")));
     const io::Duration absence = members_.BeginAbsence(plan_, MastersForget());
     if (members_.AnyWasAbsent()) cluster_.MissMasterFor(absence);
-    weather_.AwaitAbsence();
+    injector_.AwaitAbsence();
     cluster_.network().SetOptions({});
-    storming_ = false;
+    in_fault_phase_ = false;
     EndMisbehaviour();
     probes_->Stop();
     if (plan_.at("heal-core") != 0) {
@@ -117,7 +117,7 @@ class ClusterSwarm {
                plan_.at("master-clone") + plan_.at("master-damage") !=
            0;
   }
-  // As in the swarm of the log it is one or the other.
+  // As in the log swarm, a run either changes members or loses disk data.
   bool MembersChange() const {
     return (plan_.at("change-members") != 0 || members_.may_be_replaced()) &&
            !MastersForget();
@@ -136,7 +136,7 @@ class ClusterSwarm {
   void AddAgentDiskKinds();
   void AddAgentDiskKind(
       const char* knob,
-      std::function<void(AgentNode& agent, io::Random& random)> strike);
+      std::function<void(AgentNode& agent, io::Random& random)> inject);
   void AddFrameworkKinds();
   void Misbehave();
   void EndMisbehaviour();
@@ -151,7 +151,7 @@ class ClusterSwarm {
   void Recurring(const char* knob, std::function<void(io::Random&)> event) {
     Recur(world_, plan_.at(knob), world_.NewRandom(absl::StrCat("work ", knob)),
           working_, [this, event = std::move(event)](io::Random& random) {
-            if (!weather_.lull()) event(random);
+            if (!injector_.lull()) event(random);
           });
   }
   void HealAll();
@@ -166,19 +166,19 @@ class ClusterSwarm {
   Cluster cluster_;
   int tasks_ = 0;
   std::optional<Ensemble::Backup> backup_;
-  // Of the agents' disks, by name.
+  // Backups of the agents' disks, by host name.
   std::map<std::string, FileSystem::NodePtr> disk_backups_;
-  bool storming_ = true;
+  bool in_fault_phase_ = true;
   std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
   std::optional<ServiceFramework> services_;
   std::optional<ProtocolProbes> probes_;
-  FaultInjector weather_;
+  FaultInjector injector_;
   MemberFaults members_;
 };
 
 namespace {
 
-// As hostile as flags may be, and bounds reckon with.
+// Draws timeouts that are as hostile as the liveness bounds allow.
 void DrawTimeouts(io::Random& random, master::MasterOptions& flags) {
   flags.agent_ping_timeout = random.Between(1s, 15s);
   flags.max_agent_ping_timeouts = 1 + static_cast<int>(random.Below(5));
@@ -192,7 +192,7 @@ void DrawTimeouts(io::Random& random, agent::AgentOptions& flags) {
   flags.executor_shutdown_grace_period = random.Between(100ms, 30s);
 }
 
-// As DrawChange, of what an operator sees.
+// Like DrawChange, but based on the status that an operator sees.
 void ChangeAnyMembers(const log::LogStatusProto& seen, io::Random& random,
                       log::ChangeMembers* change) {
   std::vector<std::string> members;
@@ -208,8 +208,8 @@ void ChangeAnyMembers(const log::LogStatusProto& seen, io::Random& random,
   for (const std::string& id : drawn.remove) change->add_remove(id);
 }
 
-// As an operator should when a disk was lost: who answers where a member was
-// takes its place.
+// Repairs a lost disk as an operator should: the replica that now answers at a
+// member's address replaces that member.
 void ReplaceLost(const log::LogStatusProto& seen, log::ChangeMembers* change) {
   for (const log::PeerStatus& lost : seen.peers()) {
     if (!lost.member() || lost.state() != "silent") continue;
@@ -258,7 +258,7 @@ void ClusterSwarm::SetFlags() {
     if (!hostile && !alike) break;
     BeginWith(*agent, [&](auto& flags) {
       if (hostile) DrawTimeouts(*random, flags);
-      // As copies of a machine are.
+      // Cloned machines share their host name.
       if (alike) flags.hostname = "machine";
     });
   }
@@ -272,7 +272,7 @@ void ClusterSwarm::SetFlags(MasterNode& master, io::Random& random) {
   if (!hostile && !forgetful) return;
   BeginWith(master, [&](auto& flags) {
     if (hostile) DrawTimeouts(random, flags);
-    // Of most ids nobody may be left who has them.
+    // Most registered agent ids may belong to disks that no longer exist.
     if (forgetful) flags.recovery_agent_removal_limit = 100;
   });
 }
@@ -293,9 +293,9 @@ void ClusterSwarm::AddVictims() {
     AddServer(*master, master->address());
   }
   for (Host* server : cluster_.zookeepers()) {
-    weather_.Add({.host = server, .process = nullptr, .start = [server] {
-                    server->Boot();
-                  }});
+    injector_.Add({.host = server, .process = nullptr, .start = [server] {
+                     server->Boot();
+                   }});
   }
   for (AgentNode* agent : cluster_.agents()) {
     AddServer(*agent, agent->address());
@@ -305,7 +305,7 @@ void ClusterSwarm::AddVictims() {
 
 namespace {
 
-// Of those that an operator may change from one start to the next.
+// Draws the flags that an operator may change between two starts.
 void DrawFlags(io::Random& random, master::MasterOptions& flags) {
   flags.allocation_interval = random.Between(100ms, 2s);
   flags.log_segment_bytes = (64 + random.Below(448)) << 10;
@@ -322,34 +322,35 @@ void DrawFlags(io::Random& random, agent::AgentOptions& flags) {
 
 template <typename NodeType>
 void ClusterSwarm::AddServer(NodeType& node, const io::Endpoint& address) {
-  weather_.Add({.host = &node,
-                .process = [&node] { return node.process(); },
-                .start = [&node] { node.Restart(); },
-                .other_flags =
-                    [&node](io::Random& random) {
-                      node.ChangeFlags(
-                          [&random](auto& flags) { DrawFlags(random, flags); });
-                    },
-                .set_protocol =
-                    [&node](const wire::Versions& versions) {
-                      node.SetProtocol(versions);
-                    },
-                .address = address});
+  injector_.Add({.host = &node,
+                 .process = [&node] { return node.process(); },
+                 .start = [&node] { node.Restart(); },
+                 .other_flags =
+                     [&node](io::Random& random) {
+                       node.ChangeFlags([&random](auto& flags) {
+                         DrawFlags(random, flags);
+                       });
+                     },
+                 .set_protocol =
+                     [&node](const wire::Versions& versions) {
+                       node.SetProtocol(versions);
+                     },
+                 .address = address});
 }
 
 void ClusterSwarm::AddVictim(Node& node) {
-  weather_.Add({.host = &node,
-                .process = [&node] { return node.process(); },
-                .start = [&node] { node.Restart(); }});
+  injector_.Add({.host = &node,
+                 .process = [&node] { return node.process(); },
+                 .start = [&node] { node.Restart(); }});
 }
 
 // An operator starts a program where one runs already.
 void ClusterSwarm::AddSecondProcess() {
   const auto start = [this](auto& node, size_t victim) {
     const bool once = node.up() && node.running() && !node.second_runs();
-    if (once && !weather_.Spared(victim)) node.StartSecond();
+    if (once && !injector_.Spared(victim)) node.StartSecond();
   };
-  weather_.AddKind("second-process", [this, start](io::Random& random) {
+  injector_.AddKind("second-process", [this, start](io::Random& random) {
     const size_t masters = cluster_.masters().size();
     const size_t i = random.Below(masters + cluster_.agents().size());
     if (i < masters) return start(*cluster_.masters()[i], i);
@@ -358,39 +359,40 @@ void ClusterSwarm::AddSecondProcess() {
 }
 
 void ClusterSwarm::AddZooKeeperKinds() {
-  weather_.AddKind("session-move", [this](io::Random& random) {
+  injector_.AddKind("session-move", [this](io::Random& random) {
     const size_t i = random.Below(cluster_.masters().size());
-    if (weather_.Spared(i)) return;
+    if (injector_.Spared(i)) return;
     cluster_.zookeeper().BreakConnectionsOf(*cluster_.masters()[i]);
   });
-  weather_.AddKind("session-expiry", [this](io::Random& random) {
+  injector_.AddKind("session-expiry", [this](io::Random& random) {
     const size_t i = random.Below(cluster_.masters().size());
-    if (weather_.Spared(i)) return;
+    if (injector_.Spared(i)) return;
     cluster_.zookeeper().ExpireSessionsOf(*cluster_.masters()[i]);
   });
 }
 
-// What is wrong with what ZooKeeper holds concerns everybody: it is over when
-// anybody is to be well.
+// Faults of ZooKeeper's data affect every node, so they end as soon as any node
+// is spared.
 void ClusterSwarm::AddZooKeeperDataKinds() {
   Ensemble& zookeeper = cluster_.zookeeper();
   const std::string path = cluster_.zookeeper_path();
-  weather_.AddKind("access-denied", [this, &zookeeper, path](auto& random) {
-    const io::Duration time = DrawSpell(random);
-    if (weather_.SparesAny()) return;
+  injector_.AddKind("access-denied", [this, &zookeeper, path](auto& random) {
+    const io::Duration time = DrawFaultDuration(random);
+    if (injector_.SparesAny()) return;
     zookeeper.Restrict(path, "somebody:else");
-    weather_.For(time, {},
-                 [&zookeeper, path] { zookeeper.Restrict(path, ""); });
+    injector_.For(time, {},
+                  [&zookeeper, path] { zookeeper.Restrict(path, ""); });
   });
-  weather_.AddKind("sequence-overflow", [this, &zookeeper, path](auto& random) {
-    const auto left = static_cast<int32_t>(random.Below(3));
-    if (weather_.SparesAny()) return;
-    zookeeper.SetSequence(path, std::numeric_limits<int32_t>::max() - left);
-  });
-  // A copy is made, and next time restored. If nobody was allowed to write when
-  // it was made, whoever restores it mends that.
-  weather_.AddKind("zookeeper-rollback", [this, &zookeeper, path](auto&) {
-    if (weather_.SparesAny()) return;
+  injector_.AddKind(
+      "sequence-overflow", [this, &zookeeper, path](auto& random) {
+        const auto left = static_cast<int32_t>(random.Below(3));
+        if (injector_.SparesAny()) return;
+        zookeeper.SetSequence(path, std::numeric_limits<int32_t>::max() - left);
+      });
+  // Alternately takes a backup and restores it. If writes were denied when the
+  // backup was taken, the restore allows them again.
+  injector_.AddKind("zookeeper-rollback", [this, &zookeeper, path](auto&) {
+    if (injector_.SparesAny()) return;
     if (backup_) {
       zookeeper.RollBack(*backup_);
       zookeeper.Restrict(path, "");
@@ -402,25 +404,25 @@ void ClusterSwarm::AddZooKeeperDataKinds() {
 }
 
 void ClusterSwarm::AddContainerKinds() {
-  weather_.AddKind("container-kill", [this](io::Random& random) {
+  injector_.AddKind("container-kill", [this](io::Random& random) {
     const std::vector<AgentNode*>& agents = cluster_.agents();
     const size_t i = random.Below(agents.size());
     const size_t first =
         cluster_.masters().size() + cluster_.zookeepers().size();
-    if (!weather_.Spared(first + i)) agents[i]->containers().KillAny(SIGKILL);
+    if (!injector_.Spared(first + i)) agents[i]->containers().KillAny(SIGKILL);
   });
 }
 
 // On an agent whose program, or machine, is down by then.
 void ClusterSwarm::AddAgentDiskKind(
     const char* knob,
-    std::function<void(AgentNode& agent, io::Random& random)> strike) {
-  weather_.AddKind(knob, [this, strike](io::Random& random) {
+    std::function<void(AgentNode& agent, io::Random& random)> inject) {
+  injector_.AddKind(knob, [this, inject](io::Random& random) {
     const std::vector<AgentNode*>& agents = cluster_.agents();
     const size_t i = random.Below(agents.size());
     const size_t first =
         cluster_.masters().size() + cluster_.zookeepers().size();
-    if (!weather_.Spared(first + i)) strike(*agents[i], random);
+    if (!injector_.Spared(first + i)) inject(*agents[i], random);
   });
 }
 
@@ -445,7 +447,7 @@ void ClusterSwarm::AddAgentDiskKinds() {
     stop(agent, random);
     RestoreDisk(cluster_, agent, std::exchange(backup, nullptr));
   });
-  // Of another machine, which goes on.
+  // Clones the disk of another host, which keeps running.
   AddAgentDiskKind("agent-clone", [this](auto& agent, auto& random) {
     AgentNode& from =
         *cluster_.agents()[random.Below(cluster_.agents().size())];
@@ -456,22 +458,22 @@ void ClusterSwarm::AddAgentDiskKinds() {
 }
 
 void ClusterSwarm::AddFrameworkKinds() {
-  weather_.AddKind("call-flood", [this](io::Random& random) {
+  injector_.AddKind("call-flood", [this](io::Random& random) {
     const int calls = 1 + static_cast<int>(random.Below(3000));
     FrameworkNode& framework = cluster_.AnyFramework(random);
-    if (!weather_.SparesAny()) framework.Flood(calls);
+    if (!injector_.SparesAny()) framework.Flood(calls);
   });
   // All at once, again and again.
-  weather_.AddKind("reconnect-storm", [this](io::Random& random) {
+  injector_.AddKind("reconnect-storm", [this](io::Random& random) {
     const int times = 2 + static_cast<int>(random.Below(50));
-    if (weather_.SparesAny()) return;
+    if (injector_.SparesAny()) return;
     for (FrameworkNode* framework : cluster_.frameworks()) {
       framework->Reconnect(times);
     }
   });
 }
 
-// What is wrong at every turn, as long as the storm lasts.
+// Enables the faults that apply continuously during the fault phase.
 void ClusterSwarm::Misbehave() {
   const auto chance = [this](const char* knob) {
     return static_cast<double>(plan_.at(knob)) / 1000;
@@ -539,7 +541,7 @@ void ClusterSwarm::AddEnds() {
   Recurring("teardown", [this](io::Random& random) {
     FrameworkNode& framework = cluster_.AnyFramework(random);
     const bool by_operator = random.Below(2) == 0;
-    if (!storming_ || framework.id().empty()) return;
+    if (!in_fault_phase_ || framework.id().empty()) return;
     if (by_operator) {
       cluster_.console().TearDown(framework.id());
     } else {
@@ -549,21 +551,22 @@ void ClusterSwarm::AddEnds() {
   Recurring("mark-gone", [this](io::Random& random) {
     const std::vector<AgentNode*>& agents = cluster_.agents();
     AgentNode& agent = *agents[random.Below(agents.size())];
-    if (!storming_ || agent.id().empty()) return;
+    if (!in_fault_phase_ || agent.id().empty()) return;
     cluster_.console().MarkGone(agent.id());
   });
 }
 
-// An operator changes who votes in the masters' log, and mistakes --quorum.
+// An operator changes the members of the masters' log, and sets a wrong
+// --quorum.
 void ClusterSwarm::AddMemberWork() {
   Recurring("change-members", [this](io::Random& random) {
     std::vector<io::Endpoint> masters = cluster_.master_endpoints();
-    // One that has lost its disk is no good to ask.
+    // A master that has lost its disk cannot answer.
     const auto first =
         static_cast<std::ptrdiff_t>(random.Below(masters.size()));
     std::rotate(masters.begin(), masters.begin() + first, masters.end());
     io::SeededRandom own(random.Next());
-    if (!storming_) return;
+    if (!in_fault_phase_) return;
     cluster_.console().ChangeMembers(
         masters, [this, own](const auto& seen, auto* change) mutable {
           if (MembersChange()) return ChangeAnyMembers(seen, own, change);
@@ -589,7 +592,7 @@ std::vector<int> ClusterSwarm::Quarantined(const log::LogStatusProto& seen) {
   return quarantined;
 }
 
-// As an operator should who is told that a disk is not what it was.
+// Does what an operator should do after a report that a disk has lost state.
 void ClusterSwarm::BeginAnew(const log::LogStatusProto& seen) {
   for (const int i : Quarantined(seen)) {
     if (members_.MayForget(i)) members_.Wipe(i);
@@ -617,7 +620,7 @@ void ClusterSwarm::AddRoleSettings() {
     const bool weight = random.Below(3) == 0;
     const auto amount = static_cast<double>(random.Below(4));
     const std::string role = kRoles[first ? 0 : 1];
-    if (!storming_) return;
+    if (!in_fault_phase_) return;
     if (weight) {
       cluster_.console().SetWeight(role, 1 + amount);
     } else if (amount == 0) {
@@ -639,12 +642,13 @@ void ClusterSwarm::AddServices() {
 
 // After the last session timeout, back-off and health check.
 constexpr io::Duration kRegistered = 180s;
-// Until as many instances as are wanted run at once, though most agents suffer.
+// The time until the wanted instances all run, although most agents have
+// faults.
 constexpr io::Duration kServing = 1200s;
 
 void ClusterSwarm::HealAll() {
-  weather_.End();
-  weather_.AwaitDisks();
+  injector_.End();
+  injector_.AwaitDisks();
   cluster_.EndDisturbances();
   // With quotas a new leader waits that long for an id that an agent had, and
   // lost again when its disk was restored.
@@ -660,7 +664,7 @@ void ClusterSwarm::HealAll() {
   KeepLeader();
 }
 
-// Nobody is elected without need.
+// Checks that no needless election takes place.
 void ClusterSwarm::KeepLeader() {
   // Whose disk has lied may have to leave yet, and so may a removed member.
   if (MastersForget() || MembersChange() || world_.failure()) {
@@ -684,8 +688,8 @@ void ClusterSwarm::KeepLeader() {
   }
 }
 
-// A majority of those that vote: any one, or that of the disks which forget
-// nothing; all, where it is not known who votes.
+// Returns a majority of the voters: any majority, or that of the disks that
+// lose no data. Returns all masters if the voters are unknown.
 std::vector<size_t> ClusterSwarm::CoreOfMasters(io::Random& random) {
   const auto founders = static_cast<size_t>(members_.founders());
   const size_t drawn = random.Below(founders);
@@ -720,8 +724,8 @@ void ClusterSwarm::HealCore() {
   for (size_t i = 0; i < cluster_.frameworks().size(); ++i) {
     core.push_back(masters + servers + agents + i);
   }
-  weather_.Spare(core);
-  weather_.AwaitDisks();
+  injector_.Spare(core);
+  injector_.AwaitDisks();
   AgentNode& well = *cluster_.agents()[agent];
   const auto registered = [&] {
     MasterNode* leader = cluster_.Leader();
@@ -733,18 +737,18 @@ void ClusterSwarm::HealCore() {
         absl::StrCat(well.name(), " is not registered with a leader although ",
                      "a majority of each service is healthy"));
   }
-  // With quotas others may have a right to what it has.
+  // With quotas, other roles may be entitled to the agent's resources.
   if (plan_.at("role-settings") == 0) {
     cluster_.framework().LaunchOnlyOn(well.ip());
   }
   AwaitAnyTask("probe");
-  // Those that go to the other agents may be lost again: of a job that is late
-  // nothing is promised.
+  // Tasks on the other agents may be lost again, so jobs may be late.
   if (services_) services_->AwaitInstances(kServing);
-  // Whatever becomes of the others, for ever.
+  // The core must keep serving whatever happens to the other nodes.
   if (MembersChange()) FailMinorityPermanently(*random);
   for (size_t i = 0; i < masters + servers + agents; ++i) {
-    if (!weather_.Spared(i) && random->Below(4) > 0) weather_.FailPermanently(i, *random);
+    if (!injector_.Spared(i) && random->Below(4) > 0)
+      injector_.FailPermanently(i, *random);
   }
   for (int i = 0; i < 3 && !world_.failure(); ++i) {
     world_.RunFor(random->Between(5s, 40s));
@@ -752,7 +756,7 @@ void ClusterSwarm::HealCore() {
   }
 }
 
-// Of the masters that vote in the end.
+// Picks the minority among the masters that vote in the end.
 void ClusterSwarm::FailMinorityPermanently(io::Random& random) {
   world_.RunFor(kLongestChange);
   std::vector<size_t> voters;
@@ -760,9 +764,9 @@ void ClusterSwarm::FailMinorityPermanently(io::Random& random) {
     if (cluster_.master_disks().Votes(static_cast<int>(i))) voters.push_back(i);
   }
   for (const size_t quorum = voters.size() / 2 + 1; voters.size() > quorum;) {
-    const size_t doomed = voters[random.Below(voters.size())];
-    std::erase(voters, doomed);
-    weather_.FailPermanently(doomed, random);
+    const size_t victim = voters[random.Below(voters.size())];
+    std::erase(voters, victim);
+    injector_.FailPermanently(victim, random);
   }
 }
 

@@ -1,8 +1,8 @@
-// A run of the swarm over a whole cluster: masters, agents, frameworks and
-// ZooKeeper; tasks are launched, killed and end, under faults of every kind;
-// then all of them heal, or a majority of the masters and of ZooKeeper does
-// with one agent and the framework, and the cluster has to serve again in
-// bounded time.
+// A swarm run over a whole cluster of masters, agents, frameworks and
+// ZooKeeper. Tasks are launched, killed and end under faults of every kind.
+// Then either all nodes heal, or only a majority of the masters and of
+// ZooKeeper with one agent and the framework. The cluster must serve again
+// within a bounded time.
 
 #ifndef QUORATE_SIM_SWARM_CLUSTER_SWARM_H_
 #define QUORATE_SIM_SWARM_CLUSTER_SWARM_H_

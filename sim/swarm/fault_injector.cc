@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/swarm/stream_names.h"
 #include "sim/workloads/squatter.h"
 
 namespace quorate::sim {
@@ -43,7 +44,7 @@ uint64_t DrawRate(io::Random& random, uint64_t most, uint64_t one_in) {
 
 }  // namespace
 
-io::Duration DrawSpell(io::Random& random) {
+io::Duration DrawFaultDuration(io::Random& random) {
   switch (random.Below(3)) {
     case 0:
       return random.Between(10ms, 300ms);
@@ -55,17 +56,17 @@ io::Duration DrawSpell(io::Random& random) {
 }
 
 void Recur(World& world, uint64_t per_1000_s,
-           std::shared_ptr<io::Random> random, std::shared_ptr<bool> life,
+           std::shared_ptr<io::Random> random, std::shared_ptr<bool> alive,
            std::function<void(io::Random&)> event) {
   if (per_1000_s == 0) return;
   const io::Duration mean = io::Duration(1000s) / per_1000_s;
   const io::Duration wait = random->Between(io::Duration(0), 2 * mean);
   world.After(wait, "recurs",
               [&world, per_1000_s, random = std::move(random),
-               life = std::move(life), event = std::move(event)]() mutable {
-                if (!*life) return;
+               alive = std::move(alive), event = std::move(event)]() mutable {
+                if (!*alive) return;
                 event(*random);
-                Recur(world, per_1000_s, std::move(random), std::move(life),
+                Recur(world, per_1000_s, std::move(random), std::move(alive),
                       std::move(event));
               });
 }
@@ -90,13 +91,14 @@ constexpr FaultKnob kFaultKnobs[] = {
     {"clock-drift", 100}, {"clock-freeze", 50},
 };
 
-// What strikes all hosts at once.
+// Faults that affect all hosts at once.
 constexpr FaultKnob kCommonFaultKnobs[] = {
     {"all-disks-full", 50},
     {"all-clocks-wrong", 100},
 };
 
-// What few plans have; from a stream of its own, as it came later.
+// Draws rare faults. They use a separate stream, so that they do not shift the
+// other knobs.
 void DrawExtremes(io::Random& random, Plan& plan) {
   constexpr uint64_t kOneIn = 8;
   for (const FaultKnob& knob : kCommonFaultKnobs) {
@@ -130,7 +132,7 @@ void FaultInjector::Draw(io::Random& random, Plan& plan) {
               DrawRate(random, knob.most, one_in), 0, 100 * knob.most});
   }
   plan.Add({"jitter-us", Plan::Kind::kStrength,
-            Milliseconds(DrawSpell(random)) % 5000, 100, 500000});
+            Milliseconds(DrawFaultDuration(random)) % 5000, 100, 500000});
   plan.Add({"spike-permille", Plan::Kind::kStrength,
             random.Below(3) == 0 ? random.Below(20) : 0, 0, 1000});
   const uint64_t longest_spike = random.Below(8) == 0 ? 30000 : 2000;
@@ -173,14 +175,14 @@ NetworkOptions FaultInjector::NetworkOf(const Plan& plan) {
 
 struct FaultInjector::Kind {
   const char* knob;
-  std::function<void(io::Random&)> strike;
+  std::function<void(io::Random&)> inject;
 };
 
 FaultInjector::FaultInjector(World& world, Network& network, const Plan& plan)
     : world_(world),
       network_(network),
       plan_(plan),
-      supervisor_(world.NewRandom("weather supervisor")) {
+      supervisor_(world.NewRandom(kSupervisorStream)) {
   AddProcessKinds();
   AddRestartKinds();
   AddNetworkKinds();
@@ -190,11 +192,11 @@ FaultInjector::FaultInjector(World& world, Network& network, const Plan& plan)
   AddCommonKinds();
 }
 
-FaultInjector::~FaultInjector() { *life_ = false; }
+FaultInjector::~FaultInjector() { *alive_ = false; }
 
 void FaultInjector::AddKind(const char* knob,
-                      std::function<void(io::Random&)> strike) {
-  kinds_.push_back(std::make_unique<Kind>(Kind{knob, std::move(strike)}));
+                            std::function<void(io::Random&)> inject) {
+  kinds_.push_back(std::make_unique<Kind>(Kind{knob, std::move(inject)}));
 }
 
 void FaultInjector::Begin() {
@@ -204,9 +206,9 @@ void FaultInjector::Begin() {
   }
   for (const auto& kind : kinds_) {
     Recur(world_, plan_.at(kind->knob),
-          world_.NewRandom(absl::StrCat("weather ", kind->knob)), life_,
-          [this, &kind = *kind](io::Random& random) {
-            if (!over_) kind.strike(random);
+          world_.NewRandom(absl::StrCat(kFaultStreamPrefix, kind->knob)),
+          alive_, [this, &kind = *kind](io::Random& random) {
+            if (!over_) kind.inject(random);
           });
   }
   Tend();
@@ -223,13 +225,13 @@ void FaultInjector::AddProcessKinds() {
   });
   AddKind("rack-power-loss", [this](io::Random& random) {
     const uint64_t rack = random.Below(3);
-    int struck = 0;
+    int affected = 0;
     for (size_t i = 0; i < victims_.size(); ++i) {
       if (i % 3 != rack || Spared(i) || Down(i)) continue;
-      ++struck;
+      ++affected;
       TakeDown(i, true);
     }
-    if (struck > 1)
+    if (affected > 1)
       world_.Took(Fault::kRackPowerLoss, absl::StrCat("rack", rack));
   });
   AddKind("disk-death", [this](io::Random& random) {
@@ -242,7 +244,7 @@ void FaultInjector::AddProcessKinds() {
   });
   AddKind("pause", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     if (!victim || Down(*victim)) return;
     if (!victims_[*victim].process) return;
     Process* const process = victims_[*victim].process();
@@ -251,7 +253,7 @@ void FaultInjector::AddProcessKinds() {
   });
   AddKind("suspend", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     if (!victim || Down(*victim)) return;
     Host& host = *victims_[*victim].host;
     host.Suspend();
@@ -260,7 +262,7 @@ void FaultInjector::AddProcessKinds() {
   AddKind("slow-loop", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
     const io::Duration late = random.Between(1ms, 200ms);
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     if (!victim || Down(*victim) || !victims_[*victim].process) return;
     Process* const process = victims_[*victim].process();
     process->SetSlowLoop(late);
@@ -312,7 +314,7 @@ void FaultInjector::Upgrade(size_t victim, io::Random& random) {
 
 // Another program has its address for a while; it cannot start meanwhile.
 void FaultInjector::Displace(size_t victim, io::Random& random) {
-  const io::Duration time = DrawSpell(random);
+  const io::Duration time = DrawFaultDuration(random);
   Host& host = *victims_[victim].host;
   if (!host.up() || IsSquatted(host)) return;
   TakeDown(victim, false);
@@ -331,14 +333,14 @@ void FaultInjector::AddNetworkKinds() {
   });
 }
 
-// Of one direction between two hosts, or of both.
+// Adds a fault of one or both directions between two hosts.
 void FaultInjector::AddLinkKind(
     const char* knob,
     std::function<io::Duration(const std::string& from, const std::string& to,
                                io::Random& random)>
-        strike,
+        inject,
     std::function<void(const std::string& from, const std::string& to)> undo) {
-  AddKind(knob, [this, strike = std::move(strike),
+  AddKind(knob, [this, inject = std::move(inject),
                  undo = std::move(undo)](io::Random& random) {
     const std::optional<size_t> a = Any(random);
     const size_t b = random.Below(victims_.size());
@@ -348,7 +350,7 @@ void FaultInjector::AddLinkKind(
     const size_t to = back ? *a : b;
     const std::string source = victims_[from].host->ip();
     const std::string target = victims_[to].host->ip();
-    const io::Duration time = strike(source, target, random);
+    const io::Duration time = inject(source, target, random);
     if (undo) For(time, {from, to}, [=] { undo(source, target); });
   });
 }
@@ -381,14 +383,14 @@ void FaultInjector::AddLinkKinds() {
       [this](const auto& from, const auto& to, io::Random& random) {
         const uint64_t rate = 1000 + random.Below(100000);
         network_.SetLink(from, to, {.bytes_per_second = rate});
-        return DrawSpell(random);
+        return DrawFaultDuration(random);
       },
       restore);
   AddLinkKind(
       "late-link",
       [this](const auto& from, const auto& to, io::Random& random) {
         network_.SetLink(from, to, DrawLateness(random));
-        return DrawSpell(random);
+        return DrawFaultDuration(random);
       },
       restore);
   AddLinkKind(
@@ -396,7 +398,7 @@ void FaultInjector::AddLinkKinds() {
       [this](const auto& from, const auto& to, io::Random& random) {
         const double loss = static_cast<double>(random.Below(300)) / 1000;
         network_.SetLink(from, to, {.loss = loss});
-        return DrawSpell(random);
+        return DrawFaultDuration(random);
       },
       restore);
 }
@@ -404,7 +406,7 @@ void FaultInjector::AddLinkKinds() {
 void FaultInjector::AddDiskKinds() {
   AddKind("disk-stall", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     const io::Duration stall = random.Between(
         1ms, std::chrono::milliseconds(plan_.at("disk-stall-ms")));
     if (!victim) return;
@@ -414,7 +416,7 @@ void FaultInjector::AddDiskKinds() {
   });
   AddKind("disk-full", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
     Host& host = *victims_[*victim].host;
     host.files().SetFull(true);
@@ -429,7 +431,7 @@ void FaultInjector::AddDiskKinds() {
 void FaultInjector::AddDiskError(const char* knob, int FileSystem::* failing) {
   AddKind(knob, [this, failing](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
     FileSystem& files = victims_[*victim].host->files();
     const bool lasts = time >= 5s;
@@ -453,7 +455,7 @@ void FaultInjector::AddClockKinds() {
   AddKind("clock-drift", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
     const int ppm = static_cast<int>(random.Below(100000)) - 50000;
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
     HostClock& clock = victims_[*victim].host->clock();
     clock.SetDrift(ppm);
@@ -461,7 +463,7 @@ void FaultInjector::AddClockKinds() {
   });
   AddKind("clock-freeze", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
     HostClock& clock = victims_[*victim].host->clock();
     clock.FreezeWall(true);
@@ -472,14 +474,14 @@ void FaultInjector::AddClockKinds() {
 // On every host for the same time. It counts as `common` when a second one has
 // felt it.
 void FaultInjector::InjectAll(io::Duration time, Fault each, Fault common,
-                        const std::function<void(Host&)>& strike,
-                        const std::function<void(Host&)>& undo) {
+                              const std::function<void(Host&)>& inject,
+                              const std::function<void(Host&)>& undo) {
   auto felt = std::make_shared<int>(0);
   for (size_t i = 0; i < victims_.size(); ++i) {
     if (Spared(i)) continue;
     Host& host = *victims_[i].host;
     const uint64_t before = world_.faults_of(host.name()).of(each);
-    strike(host);
+    inject(host);
     For(time, {i}, [=, this, &host] {
       undo(host);
       const bool more = world_.faults_of(host.name()).of(each) > before;
@@ -491,12 +493,12 @@ void FaultInjector::InjectAll(io::Duration time, Fault each, Fault common,
 void FaultInjector::AddCommonKinds() {
   AddKind("all-disks-full", [this](io::Random& random) {
     InjectAll(
-        DrawSpell(random), Fault::kDiskFull, Fault::kAllDisksFull,
+        DrawFaultDuration(random), Fault::kDiskFull, Fault::kAllDisksFull,
         [](Host& host) { host.files().SetFull(true); },
         [](Host& host) { host.files().SetFull(false); });
   });
   AddKind("all-clocks-wrong", [this](io::Random& random) {
-    const io::Duration time = DrawSpell(random);
+    const io::Duration time = DrawFaultDuration(random);
     const io::Duration offset = random.Between(-24h, 24h);
     InjectAll(
         time, Fault::kClockOffset, Fault::kAllClocksWrong,
@@ -530,48 +532,50 @@ void FaultInjector::TakeDown(size_t victim, bool power) {
   }
 }
 
-// Whatever is down, for whatever reason, is started again some time; for ever,
-// as a supervisor would.
+// Keeps restarting every victim that is down, for any reason, as a supervisor
+// would.
 void FaultInjector::Tend() {
   for (size_t i = 0; i < victims_.size(); ++i) {
     if (!Down(i) || dead_.count(i) != 0) continue;
     if (!starting_.insert(i).second) continue;
     const bool at_once = Spared(i) || supervisor_->Below(4) == 0;
-    const io::Duration wait = at_once ? kTendEvery : DrawSpell(*supervisor_);
-    world_.After(wait, "supervisor", [this, i, life = life_] {
-      if (!*life) return;
+    const io::Duration wait =
+        at_once ? kTendEvery : DrawFaultDuration(*supervisor_);
+    world_.After(wait, "supervisor", [this, i, alive = alive_] {
+      if (!*alive) return;
       starting_.erase(i);
       if (Down(i) && dead_.count(i) == 0) victims_[i].start();
     });
   }
-  world_.After(kTendEvery, "supervisor looks", [this, life = life_] {
-    if (*life) Tend();
+  world_.After(kTendEvery, "supervisor looks", [this, alive = alive_] {
+    if (*alive) Tend();
   });
 }
 
 void FaultInjector::For(io::Duration time, std::vector<size_t> victims,
-                  std::function<void()> undo) {
-  const uint64_t spell = next_spell_++;
-  spells_[spell] = {std::move(victims), std::move(undo)};
-  world_.After(time, "weather changes", [this, spell, life = life_] {
-    if (*life) Undo(spell);
+                        std::function<void()> undo) {
+  const uint64_t fault_id = next_fault_id_++;
+  active_faults_[fault_id] = {std::move(victims), std::move(undo)};
+  world_.After(time, "weather changes", [this, fault_id, alive = alive_] {
+    if (*alive) Undo(fault_id);
   });
 }
 
-void FaultInjector::Undo(uint64_t spell) {
-  auto found = spells_.find(spell);
-  if (found == spells_.end()) return;
+void FaultInjector::Undo(uint64_t fault_id) {
+  auto found = active_faults_.find(fault_id);
+  if (found == active_faults_.end()) return;
   const std::function<void()> undo = std::move(found->second.undo);
-  spells_.erase(found);
+  active_faults_.erase(found);
   undo();
 }
 
-void FaultInjector::UndoAll(const std::function<bool(const Spell&)>& which) {
+void FaultInjector::UndoAll(
+    const std::function<bool(const ActiveFault&)>& which) {
   std::vector<uint64_t> over;
-  for (const auto& [id, spell] : spells_) {
-    if (which(spell)) over.push_back(id);
+  for (const auto& [id, fault_id] : active_faults_) {
+    if (which(fault_id)) over.push_back(id);
   }
-  for (const uint64_t spell : over) Undo(spell);
+  for (const uint64_t fault_id : over) Undo(fault_id);
 }
 
 bool FaultInjector::Settled(size_t from, size_t to) const {
@@ -597,7 +601,7 @@ void FaultInjector::Partition(io::Random& random) {
   const uint64_t shape = random.Below(4);
   const bool one_way = random.Below(3) == 0;
   const size_t alone = random.Below(n);
-  const io::Duration time = DrawSpell(random);
+  const io::Duration time = DrawFaultDuration(random);
   std::vector<uint64_t> side(n);
   for (uint64_t& drawn : side) drawn = random.Below(4);
   const auto apart = [&](size_t a, size_t b) {
@@ -630,8 +634,8 @@ void FaultInjector::Partition(io::Random& random) {
 void FaultInjector::Flap(size_t a, size_t b, int times, io::Duration period) {
   if (times == 0 || over_) return;
   Cut({{a, b}, {b, a}}, period / 2);
-  world_.After(period, "flaps", [this, a, b, times, period, life = life_] {
-    if (*life) Flap(a, b, times - 1, period);
+  world_.After(period, "flaps", [this, a, b, times, period, alive = alive_] {
+    if (*alive) Flap(a, b, times - 1, period);
   });
 }
 
@@ -640,8 +644,8 @@ void FaultInjector::BeginAbsence(io::Duration time) {
   if (time == io::Duration::zero()) return;
   // The end of an earlier spell would bring them back.
   over_ = true;
-  UndoAll([](const Spell&) { return true; });
-  auto random = world_.NewRandom("weather absence");
+  UndoAll([](const ActiveFault&) { return true; });
+  auto random = world_.NewRandom(kAbsenceStream);
   const size_t one = random->Below(victims_.size());
   for (size_t i = 0; i < victims_.size(); ++i) {
     if (random->Below(4) == 0 || i == one) KeepAway(i, time, *random);
@@ -657,7 +661,8 @@ void FaultInjector::AwaitAbsence() {
   lull_ = over_ = false;
 }
 
-void FaultInjector::KeepAway(size_t victim, io::Duration time, io::Random& random) {
+void FaultInjector::KeepAway(size_t victim, io::Duration time,
+                             io::Random& random) {
   Host& host = *victims_[victim].host;
   world_.Note(host.name(),
               "is absent for seconds:", static_cast<uint64_t>(time / 1s));
@@ -684,11 +689,11 @@ void FaultInjector::KeepAway(size_t victim, io::Duration time, io::Random& rando
 
 void FaultInjector::Spare(const std::vector<size_t>& victims) {
   spared_.insert(victims.begin(), victims.end());
-  UndoAll([this](const Spell& spell) {
-    return std::all_of(spell.victims.begin(), spell.victims.end(),
+  UndoAll([this](const ActiveFault& fault_id) {
+    return std::all_of(fault_id.victims.begin(), fault_id.victims.end(),
                        [this](size_t i) { return Spared(i); });
   });
-  // What others suffer from they will again.
+  // This also clears the links of other victims, which will get new faults.
   network_.ClearLinks();
   // But for this: a leader that some of the core do not understand would stay.
   for (const size_t i : std::exchange(too_new_, {})) {
@@ -715,15 +720,17 @@ void FaultInjector::AwaitDisks() {
 
 void FaultInjector::FailPermanently(size_t victim, io::Random& random) {
   Host& host = *victims_[victim].host;
-  const auto each_link = [&](const auto& strike) {
+  const auto each_link = [&](const auto& inject) {
     for (size_t i = 0; i < victims_.size(); ++i) {
-      if (permanently_failed_.count(i) == 0) strike(host.ip(), victims_[i].host->ip());
+      if (permanently_failed_.count(i) == 0)
+        inject(host.ip(), victims_[i].host->ip());
     }
   };
   spared_.insert(victim);
   permanently_failed_.insert(victim);
-  UndoAll([victim](const Spell& spell) {
-    return std::count(spell.victims.begin(), spell.victims.end(), victim) > 0;
+  UndoAll([victim](const ActiveFault& fault_id) {
+    return std::count(fault_id.victims.begin(), fault_id.victims.end(),
+                      victim) > 0;
   });
   const auto note = [&](const char* what) {
     world_.Note(host.name(), what, uint64_t{0});

@@ -1,15 +1,14 @@
-// Faults that strike at random: each kind as often as the plan says, on victims
-// and for times that it draws from a stream of its own.
+// Injects random faults. Each kind occurs as often as the plan says, and draws
+// its victims and durations from its own random stream.
 //
-//   FaultInjector weather(world, network, plan);
-//   weather.Add({.host = &host, .process = ..., .start = ...});
-//   weather.Begin();
-//   world.RunFor(storm);
-//   weather.Spare({0, 1});  // the core; the others go on to suffer
-//   weather.End();
+//   FaultInjector injector(world, network, plan);
+//   injector.Add({.host = &host, .process = ..., .start = ...});
+//   injector.Begin();
+//   world.RunFor(fault_phase);
+//   injector.Spare({0, 1});  // the core; faults continue on the rest
+//   injector.End();
 //
-// What is struck down is started again after a time that is drawn as well, as a
-// supervisor would.
+// A victim that goes down is restarted after a random time, as by a supervisor.
 
 #ifndef QUORATE_SIM_SWARM_FAULT_INJECTOR_H_
 #define QUORATE_SIM_SWARM_FAULT_INJECTOR_H_
@@ -35,78 +34,85 @@ namespace quorate::sim {
 
 class FaultInjector {
  public:
-  // A host and what matters on it. All of it outlives the weather.
+  // A host and its main program. Both outlive the injector.
   struct Victim {
     Host* host = nullptr;
-    // Null while it does not run; not set for a host that only has to be up.
+    // Returns null while the program is down. Unset for a host without a
+    // program.
     std::function<Process*()> process;
-    // Boots the host and starts the program; nothing happens if both are there.
+    // Boots the host and starts the program, unless both are already up.
     std::function<void()> start;
-    // What its next start is to be like; not set where that makes no sense.
+    // These change the next start. They are unset where they do not apply.
     std::function<void(io::Random&)> other_flags;
     std::function<void(const wire::Versions&)> set_protocol;
-    // Where clients look for it; port 0: nowhere.
+    // The address that clients use. Port 0 means none.
     io::Endpoint address;
   };
 
-  // The knobs of every fault that strikes, as a seed draws them; and of those
-  // after which something else runs than before.
+  // Draw adds the knobs of the general faults to `plan`. DrawRestarts adds
+  // those of the faults that change what runs after a restart.
   static void Draw(io::Random& random, Plan& plan);
   static void DrawRestarts(io::Random& random, Plan& plan);
-  // The network of a plan: its latency, and how soon it gives up connections.
+  // Returns the plan's network options: latency and connection timeouts.
   static NetworkOptions NetworkOf(const Plan& plan);
 
-  // All outlive the weather. `plan` has the knobs of both.
+  // All arguments outlive the injector. `plan` has the knobs of Draw and of
+  // DrawRestarts.
   FaultInjector(World& world, Network& network, const Plan& plan);
   ~FaultInjector();
 
-  // Victims are numbered from 0 on, as they come.
+  // Victims are numbered from 0 in the order in which they are added.
   void Add(Victim victim) { victims_.push_back(std::move(victim)); }
 
-  // A fault of its own kind, as often as the knob of that name says.
-  void AddKind(const char* knob, std::function<void(io::Random&)> strike);
+  // Adds a kind of fault, which is injected as often as `knob` says.
+  void AddKind(const char* knob, std::function<void(io::Random&)> inject);
   bool Injects(const char* knob) const { return plan_.at(knob) != 0; }
-  // Upgrades skip no release from now on: all victims understand each other.
+  [[deprecated]] bool Strikes(const char* knob) const { return Injects(knob); }
+  // From now on upgrades skip no release, so all victims stay compatible.
   void KeepCompatible() { compatible_ = true; }
 
   void Begin();
-  // Some victims are paused, asleep, dead or cut off for that long: past
-  // timeouts that no other fault outlasts. The kinds of weather rest meanwhile.
+  // Pauses, suspends, kills or partitions some victims for `time`, to exceed
+  // timeouts that no other fault outlasts. Other faults are suspended
+  // meanwhile.
   void BeginAbsence(io::Duration time);
-  // Until it is over; the dead are started as always from then on.
+  // Runs until the absence is over. Dead victims are then restarted as usual.
   void AwaitAbsence();
-  // The victims that it has struck.
+  // The victims of the absence.
   const std::set<size_t>& absentees() const { return absentees_; }
-  // Whether work is to rest, as it does after the first minute of an absence:
-  // an hour of it would take long to simulate, and to catch up with.
+  // Whether the workload should pause, as it does after the first minute of an
+  // absence. An hour of work would take long to simulate and to catch up with.
   bool lull() const { return lull_; }
-  // From now on these victims, and the links among them, are left alone; what
-  // was done to them is undone, and they run.
+  // Heals and starts these victims, and injects no more faults on them or on
+  // the links among them.
   void Spare(const std::vector<size_t>& victims);
-  // The same for all.
+  // Spares all victims.
   void End();
-  // Until the disks of those who are spared have done what they were asked for
-  // when they were slow. It may take a minute, and no bound reckons with it.
+  // Runs until the disks of spared victims have finished their stalled calls.
+  // That may take a minute, which no liveness bound includes.
   void AwaitDisks();
-  // Something is wrong with that victim for ever: it is dead, slow, deaf, mute,
-  // or there only now and then. Of other weather only what befalls the disks of
-  // members strikes it yet.
+  // Makes the victim permanently dead, slow, partitioned in one direction, or
+  // intermittent. Of the other faults, only those of member disks still affect
+  // it.
   void FailPermanently(size_t victim, io::Random& random);
+  [[deprecated]] void Doom(size_t victim, io::Random& random) {
+    FailPermanently(victim, random);
+  }
 
-  // For kinds that are added. Whether that victim is to be left alone, and
-  // whether any is.
+  // For added kinds of faults: whether this victim is spared, and whether any
+  // is.
   bool Spared(size_t victim) const { return spared_.count(victim) != 0; }
   bool SparesAny() const { return !spared_.empty(); }
-  // Undoes something after that time, or when all these victims are spared: of
-  // none, when any is.
+  // Calls `undo` after `time`, or once all `victims` are spared. If `victims`
+  // is empty, sparing any victim triggers it.
   void For(io::Duration time, std::vector<size_t> victims,
            std::function<void()> undo);
 
  private:
   struct Kind;
   using Links = std::vector<std::pair<size_t, size_t>>;  // from, to
-  // Something that was done for a while.
-  struct Spell {
+  // A temporary fault that is in effect.
+  struct ActiveFault {
     std::vector<size_t> victims;
     std::function<void()> undo;
   };
@@ -117,12 +123,12 @@ class FaultInjector {
   void Displace(size_t victim, io::Random& random);
   void AddNetworkKinds();
   void AddLinkKinds();
-  // `strike` says for how long; without `undo` it is over by itself.
+  // `inject` returns the fault's duration. Without `undo` it ends by itself.
   void AddLinkKind(
       const char* knob,
       std::function<io::Duration(const std::string& from, const std::string& to,
                                  io::Random& random)>
-          strike,
+          inject,
       std::function<void(const std::string& from, const std::string& to)> undo =
           nullptr);
   void AddDiskKinds();
@@ -130,20 +136,20 @@ class FaultInjector {
   void AddClockKinds();
   void AddCommonKinds();
   void InjectAll(io::Duration time, Fault each, Fault common,
-                 const std::function<void(Host&)>& strike,
+                 const std::function<void(Host&)>& inject,
                  const std::function<void(Host&)>& undo);
   void Tend();
   void KeepAway(size_t victim, io::Duration time, io::Random& random);
 
-  // Any one, unless that is spared.
+  // Draws a victim, and returns nullopt if that one is spared.
   std::optional<size_t> Any(io::Random& random);
   bool Down(size_t victim) const;
   void TakeDown(size_t victim, bool power);
-  void Undo(uint64_t spell);
-  void UndoAll(const std::function<bool(const Spell&)>& which);
-  // Whether that link is as it is to stay.
+  void Undo(uint64_t fault_id);
+  void UndoAll(const std::function<bool(const ActiveFault&)>& which);
+  // Whether this link must be left in its current state.
   bool Settled(size_t from, size_t to) const;
-  // No link from one of these to another, unless that is settled.
+  // Cuts those of `links` that are not settled, for `time`.
   void Cut(const Links& links, io::Duration time);
   void Partition(io::Random& random);
   void Flap(size_t a, size_t b, int times, io::Duration period);
@@ -154,29 +160,33 @@ class FaultInjector {
   std::vector<Victim> victims_;
   std::vector<std::unique_ptr<Kind>> kinds_;
   std::set<size_t> spared_;
-  std::map<uint64_t, Spell> spells_;
-  uint64_t next_spell_ = 0;
+  std::map<uint64_t, ActiveFault> active_faults_;
+  uint64_t next_fault_id_ = 0;
   std::set<size_t> permanently_failed_;
-  std::set<size_t> dead_;      // are not started again
-  std::set<size_t> starting_;  // will be started
-  std::set<size_t> too_new_;   // skipped a release
-  bool compatible_ = false;    // None ever does.
+  std::set<size_t> dead_;      // Victims that are never restarted.
+  std::set<size_t> starting_;  // Victims whose restart is scheduled.
+  std::set<size_t> too_new_;   // Victims that skipped a release.
+  bool compatible_ = false;    // See KeepCompatible.
   std::unique_ptr<io::Random> supervisor_;
   bool over_ = true;
   io::Duration absence_{};
   std::set<size_t> absentees_;
   bool lull_ = false;
-  // False once this is destroyed; for events that come too late.
-  std::shared_ptr<bool> life_ = std::make_shared<bool>(true);
+  // False once the injector is destroyed. Pending events check it.
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
+using Weather [[deprecated]] = FaultInjector;
 
-// 10 ms to 60 s: short, middling or long, each as likely.
-io::Duration DrawSpell(io::Random& random);
+// Draws a duration of 10 ms to 60 s. Short, medium and long are equally likely.
+io::Duration DrawFaultDuration(io::Random& random);
+[[deprecated]] inline io::Duration DrawSpell(io::Random& random) {
+  return DrawFaultDuration(random);
+}
 
-// An event that comes so often in 1,000 s, for ever, while `life` is true.
-// The first comes after a while, too.
+// Runs `event` at random times, `per_1000_s` times in 1,000 s on average, while
+// `*alive` is true. The first run is delayed too.
 void Recur(World& world, uint64_t per_1000_s,
-           std::shared_ptr<io::Random> random, std::shared_ptr<bool> life,
+           std::shared_ptr<io::Random> random, std::shared_ptr<bool> alive,
            std::function<void(io::Random&)> event);
 
 }  // namespace quorate::sim

@@ -9,8 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "sim/cluster/log_recovery.h"
 #include "sim/log_cluster.h"
-#include "sim/swarm/member_faults.h"
 #include "sim/swarm/fault_injector.h"
+#include "sim/swarm/member_faults.h"
+#include "sim/swarm/stream_names.h"
 
 namespace quorate::sim {
 namespace {
@@ -21,9 +22,10 @@ using std::chrono_literals::operator""s;
 using Kind = Plan::Kind;
 
 // Faults of disks that forget what they have acknowledged.
-constexpr const char* kLies[] = {"wipe", "rollback", "clone", "damage"};
-constexpr const char* kMediumLies[] = {"lost-write-permille",
-                                       "misdirected-permille", "stale-sector"};
+constexpr const char* kDataLossKnobs[] = {"wipe", "rollback", "clone",
+                                          "damage"};
+constexpr const char* kMediaFaultKnobs[] = {
+    "lost-write-permille", "misdirected-permille", "stale-sector"};
 
 constexpr char kElectionsUnchecked[] =
     "elections after healing were not checked: rivals, data loss or membership "
@@ -71,7 +73,7 @@ void DrawWork(io::Random& random, Plan& plan) {
             random.Below(4) == 0 ? random.Below(30 << 10) : 0, 0, 1 << 20});
 }
 
-log::LogOptions OptionsOf(const Plan& plan) {
+log::LogOptions LogOptionsOf(const Plan& plan) {
   const auto ms = [&](const char* name) {
     return std::chrono::milliseconds(plan.at(name));
   };
@@ -86,9 +88,9 @@ log::LogOptions OptionsOf(const Plan& plan) {
   return options;
 }
 
-// Of those that an operator may change from one start to the next.
+// A bound for the options that an operator may change between two starts.
 constexpr io::Duration kLongestOtherElection = 1500ms;
-void DrawFlags(io::Random& random, log::LogOptions& options) {
+void DrawLogFlags(io::Random& random, log::LogOptions& options) {
   options.heartbeat_interval = random.Between(20ms, 300ms);
   options.check_quorum_timeout = random.Between(800ms, 5s);
   options.min_election_timeout = random.Between(450ms, 1s);
@@ -100,11 +102,11 @@ void DrawFlags(io::Random& random, log::LogOptions& options) {
   options.reserve_bytes = (8 + random.Below(24)) << 10;
 }
 
-LogClusterOptions ClusterOptionsOf(const Plan& plan) {
+LogClusterOptions LogClusterOptionsOf(const Plan& plan) {
   LogClusterOptions options;
   options.replicas = FoundersOf(plan);
   options.builtin_election = plan.at("rivals") == 0;
-  options.log = OptionsOf(plan);
+  options.log = LogOptionsOf(plan);
   return options;
 }
 
@@ -116,26 +118,26 @@ class LogSwarm {
       : world_(world),
         plan_(plan),
         founders_(FoundersOf(plan)),
-        log_(world, ClusterOptionsOf(plan)),
-        weather_(world, log_.network(), plan),
-        members_(weather_, {.founders = founders_,
-                            .disks = &log_.disks(),
-                            .stop = [this](int i) { Stop(i); },
-                            .may_restore = nullptr,
-                            .declare =
-                                [this](int i, int quorum) {
-                                  log_.SetQuorum(i, quorum);
-                                  if (log_.up(i)) log_.Kill(i);
-                                }}) {}
+        log_(world, LogClusterOptionsOf(plan)),
+        injector_(world, log_.network(), plan),
+        members_(injector_, {.founders = founders_,
+                             .disks = &log_.disks(),
+                             .stop = [this](int i) { Stop(i); },
+                             .may_restore = nullptr,
+                             .declare =
+                                 [this](int i, int quorum) {
+                                   log_.SetQuorum(i, quorum);
+                                   if (log_.up(i)) log_.Kill(i);
+                                 }}) {}
   ~LogSwarm() { *working_ = false; }
 
   void Run() {
     WarmUp();
-    weather_.Begin();
-    world_.RunFor(std::chrono::milliseconds(plan_.at("storm-ms")));
-    storming_ = false;
+    injector_.Begin();
+    world_.RunFor(std::chrono::milliseconds(plan_.at("fault-phase-ms")));
+    in_fault_phase_ = false;
     members_.BeginAbsence(plan_, DisksLie());
-    weather_.AwaitAbsence();
+    injector_.AwaitAbsence();
     log_.network().SetOptions({});
     if (plan_.at("heal-core") == 0) {
       HealAll();
@@ -150,8 +152,8 @@ class LogSwarm {
   bool Rivals() const { return plan_.at("rivals") != 0; }
   bool DisksLie() const {
     uint64_t all = 0;
-    for (const char* lie : kLies) all += plan_.at(lie);
-    for (const char* lie : kMediumLies) all += plan_.at(lie);
+    for (const char* knob_name : kDataLossKnobs) all += plan_.at(knob_name);
+    for (const char* knob_name : kMediaFaultKnobs) all += plan_.at(knob_name);
     return all != 0;
   }
   // Members that are removed leave a smaller majority, in which disks that lie
@@ -174,8 +176,8 @@ class LogSwarm {
   void ReplaceWiped(int leader);
   void HealAll();
   void AskOracle();
-  void Ruin();
-  // Who is well, and serves.
+  void InjectDataLoss();
+  // Returns the replicas that were healed and must serve.
   std::vector<int> HealCore();
   void SufferOn(const std::vector<int>& core);
   io::Duration Elections() const;
@@ -192,11 +194,11 @@ class LogSwarm {
   const Plan& plan_;
   const int founders_;
   bool settled_ = false;  // No rivals any more, and no other members.
-  bool storming_ = true;
+  bool in_fault_phase_ = true;
   LogCluster log_;
   std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
   std::vector<Process*> second_processes_;
-  FaultInjector weather_;
+  FaultInjector injector_;
   MemberFaults members_;
 };
 
@@ -216,7 +218,7 @@ void LogSwarm::WarmUp() {
 }
 
 void LogSwarm::AddVictim(int i) {
-  weather_.Add({
+  injector_.Add({
       .host = &log_.host(i),
       .process = [this, i] { return &log_.process(i); },
       .start =
@@ -226,7 +228,7 @@ void LogSwarm::AddVictim(int i) {
       .other_flags =
           [this, i](io::Random& random) {
             log_.ChangeOptions(i, [&random](log::LogOptions& options) {
-              DrawFlags(random, options);
+              DrawLogFlags(random, options);
             });
           },
       .set_protocol =
@@ -251,22 +253,22 @@ void LogSwarm::AddDamage() {
     faults.write_misdirected = chance("misdirected-permille");
     if (faults.media()) files.SetFaults(faults);
   }
-  weather_.AddKind("stale-sector", [this](io::Random& random) {
+  injector_.AddKind("stale-sector", [this](io::Random& random) {
     const int i = static_cast<int>(random.Below(founders_));
     if (MayLie(i)) log_.host(i).files().Damage(Fault::kSectorStale);
   });
 }
 
 void LogSwarm::AddSecondProcess() {
-  weather_.AddKind("second-process", [this](io::Random& random) {
+  injector_.AddKind("second-process", [this](io::Random& random) {
     const int i = static_cast<int>(random.Below(log_.size()));
-    const bool spared = weather_.Spared(static_cast<size_t>(i));
+    const bool spared = injector_.Spared(static_cast<size_t>(i));
     if (spared || !log_.up(i) || !log_.host(i).up()) return;
     second_processes_.push_back(&log_.StartSecond(i));
   });
 }
 
-// Nobody there has the disk open any more.
+// Afterwards no process on the host has the disk open.
 void LogSwarm::Stop(int i) {
   for (Process* second : second_processes_) {
     if (&second->host() == &log_.host(i)) second->Kill();
@@ -278,7 +280,7 @@ void LogSwarm::Recurring(const char* knob,
                          std::function<void(io::Random&)> event) {
   Recur(world_, plan_.at(knob), world_.NewRandom(absl::StrCat("work ", knob)),
         working_, [this, event = std::move(event)](io::Random& random) {
-          if (!weather_.lull()) event(random);
+          if (!injector_.lull()) event(random);
         });
 }
 
@@ -320,13 +322,13 @@ void LogSwarm::AddWork() {
   });
 }
 
-// One candidate hears nothing for a while and keeps starting new ballots, while
-// others campaign and append over links that stall. Several ballots then leave
-// different values at one position, and the candidate receives the replies to
-// its earlier ballots during a later one.
+// One candidate receives nothing for a while and keeps starting new ballots,
+// while others campaign and append over links that stall. Several ballots then
+// leave different values at one position, and the candidate receives the
+// replies to its earlier ballots during a later one.
 void LogSwarm::Duel(io::Random& random) {
   constexpr int kMoves = 12;
-  if (!Rivals() || !storming_) return;
+  if (!Rivals() || !in_fault_phase_) return;
   const auto any = [&] { return static_cast<int>(random.Below(founders_)); };
   const int deaf = any();
   for (int i = 0; i < founders_; ++i) {
@@ -338,7 +340,7 @@ void LogSwarm::Duel(io::Random& random) {
     const int cut_off = any();
     const io::Duration stall = random.Between(1ms, 100ms);
     world_.After(at, "duel", [=, this, working = working_] {
-      if (!*working || !storming_) return;
+      if (!*working || !in_fault_phase_) return;
       for (const int leader : log_.Leaders()) log_.Append(leader);
       Stall(candidate, cut_off, stall);
       if (candidate == deaf) log_.TransferLeadership(deaf);
@@ -353,7 +355,7 @@ void LogSwarm::Stall(int from, int to, io::Duration time) {
   log_.network().Clog(log_.host(from).ip(), log_.host(to).ip(), time);
 }
 
-// As an operator should when a disk was lost.
+// Replaces members whose disks were wiped, as an operator should.
 void LogSwarm::ReplaceWiped(int leader) {
   const std::vector<std::string> members = log_.status(leader).members;
   for (const auto& [i, old_id] : members_.lost()) {
@@ -373,7 +375,7 @@ void LogSwarm::Await(const std::function<bool()>& condition,
 }
 
 void LogSwarm::HealAll() {
-  weather_.End();
+  injector_.End();
   for (int i = 0; i < founders_; ++i) log_.host(i).files().SetFaults({});
   std::vector<int> sound;
   for (int i = 0; i < log_.size(); ++i) {
@@ -384,7 +386,7 @@ void LogSwarm::HealAll() {
   KeepLeader();
 }
 
-// Nobody is elected without need.
+// Checks that no needless election takes place.
 void LogSwarm::KeepLeader() {
   // Each of these is a need.
   if (Rivals() || DisksLie() || MembersChange() || world_.failure()) {
@@ -404,25 +406,25 @@ void LogSwarm::KeepLeader() {
   }
 }
 
-// On disks as the storm has left them, of which any number is lost now: the log
-// goes on if it can, and otherwise halts and says why.
+// The data-loss phase destroys any number of the disks that the fault phase has
+// left. The log must continue if it can, and otherwise halt and report why.
 void LogSwarm::AskOracle() {
-  if (plan_.at("ruin") == 0 || world_.failure()) return;
+  if (plan_.at("data-loss") == 0 || world_.failure()) return;
   *working_ = false;
   world_.RunFor(plan_.at("change-members") != 0 ? kLongestChange : 10s);
   log_.NoteMembersSettled();
-  Ruin();
+  InjectDataLoss();
   AwaitRecovery(world_, log_);
 }
 
 // None is wiped: enough empty disks would form a new log.
-void LogSwarm::Ruin() {
-  auto random = world_.NewRandom("ruin");
+void LogSwarm::InjectDataLoss() {
+  auto random = world_.NewRandom(kDataLossStream);
   std::vector<int> members;
   for (int i = 0; i < log_.size(); ++i) {
     if (log_.disks().Votes(i)) members.push_back(i);
   }
-  for (uint64_t n = 0; n < plan_.at("ruin") && !members.empty(); ++n) {
+  for (uint64_t n = 0; n < plan_.at("data-loss") && !members.empty(); ++n) {
     const int i = members[random->Below(members.size())];
     std::erase(members, i);
     log_.LosePower(i);
@@ -459,7 +461,7 @@ std::vector<int> LogSwarm::HealCore() {
                static_cast<std::ptrdiff_t>(random->Below(core.size())));
   }
   if (MembersChange()) return core;
-  weather_.Spare(std::vector<size_t>(core.begin(), core.end()));
+  injector_.Spare(std::vector<size_t>(core.begin(), core.end()));
   AwaitService(core);
   return core;
 }
@@ -469,9 +471,10 @@ void LogSwarm::SufferOn(const std::vector<int>& core) {
   auto random = world_.NewRandom("suffer on");
   for (int i = 0; i < log_.size(); ++i) {
     if (std::count(core.begin(), core.end(), i) > 0) continue;
-    if (random->Below(4) > 0) weather_.FailPermanently(static_cast<size_t>(i), *random);
+    if (random->Below(4) > 0)
+      injector_.FailPermanently(static_cast<size_t>(i), *random);
   }
-  // The leader may be one of them, who has to notice first.
+  // The leader may be one of them, and has to notice that first.
   const io::Duration longest =
       std::chrono::milliseconds(plan_.at("check-quorum-ms")) + 15s +
       2 * Elections();
@@ -493,7 +496,7 @@ bool LogSwarm::CoreLeads(const std::vector<int>& core) {
   for (const int i : core) {
     if (log_.progress(i).state == State::kLeading) return true;
   }
-  // Nobody stands by himself.
+  // No replica campaigns by itself.
   for (const int i : core) {
     if (log_.progress(i).state == State::kFollowing) log_.Elect(i);
   }
@@ -508,16 +511,16 @@ io::Duration LogSwarm::Elections() const {
                   : std::max(longest, kLongestOtherElection));
 }
 
-// The bound of the protocol (the first 7 s are for round trips and disks): a
-// leader, then an append, then everybody of the core has everything.
+// Checks the protocol's bounds for an election, an append, and the convergence
+// of the core. The first 7 s allow for round trips and disks.
 void LogSwarm::AwaitService(const std::vector<int>& core) {
   // One may have got a directory whose own replica had ended: an operator has
   // to stop it.
   for (Process* process : second_processes_) {
     if (process->alive()) process->Kill();
   }
-  weather_.AwaitDisks();
-  // What a slow disk was asked before, it does first.
+  injector_.AwaitDisks();
+  // A slow disk first finishes its earlier calls.
   Await(
       [&] {
         return std::none_of(core.begin(), core.end(), [&](int i) {
@@ -587,28 +590,29 @@ Plan DrawLogPlan(uint64_t seed) {
   Plan plan;
   plan.Add({"quorum", Kind::kSize, DrawQuorum(*random), 1, 4});
   plan.Add({"spares", Kind::kSize, random->Below(3), 0, 5});
-  plan.Add({"storm-ms", Kind::kTime, 2000 + random->Below(58000), 0, 3600000});
+  plan.Add(
+      {"fault-phase-ms", Kind::kTime, 2000 + random->Below(58000), 0, 3600000});
   plan.Add({"heal-core", Kind::kOption, random->Below(2), 0, 1});
   DrawOptions(*random, plan);
   DrawWork(*random, plan);
   FaultInjector::Draw(*random, plan);
   plan.Add({"second-process", Kind::kFault,
             random->Below(5) == 0 ? 1 + random->Below(50) : 0, 0, 10000});
-  for (const char* lie : kLies) {
+  for (const char* knob_name : kDataLossKnobs) {
     const uint64_t drawn = random->Below(100);
     const bool on = random->Below(5) == 0;
-    plan.Add({lie, Kind::kFault, on ? drawn : 0, 0, 10000});
+    plan.Add({knob_name, Kind::kFault, on ? drawn : 0, 0, 10000});
   }
   FaultInjector::DrawRestarts(*random, plan);
-  for (const char* lie : kMediumLies) {
+  for (const char* knob_name : kMediaFaultKnobs) {
     const uint64_t drawn = 1 + random->Below(30);
     const bool on = random->Below(8) == 0;
-    const bool strikes = absl::string_view(lie) == "stale-sector";
-    plan.Add({lie, strikes ? Kind::kFault : Kind::kStrength, on ? drawn : 0, 0,
-              1000});
+    const bool is_event = absl::string_view(knob_name) == "stale-sector";
+    plan.Add({knob_name, is_event ? Kind::kFault : Kind::kStrength,
+              on ? drawn : 0, 0, 1000});
   }
-  const uint64_t ruined = 1 + random->Below(FoundersOf(plan));
-  plan.Add({"ruin", Kind::kStrength, ruined, 0, 9});
+  const uint64_t losses = 1 + random->Below(FoundersOf(plan));
+  plan.Add({"data-loss", Kind::kStrength, losses, 0, 9});
   const uint64_t duels = 100 + random->Below(900);
   plan.Add(
       {"duels", Kind::kWork, plan.at("rivals") != 0 ? duels : 0, 0, 10000});

@@ -1,7 +1,7 @@
-// A run of the swarm over the replicated log alone: replicas and spare
-// machines, appends, reads, truncations and changes of the members, faults of
-// every kind; then all of them heal, or a majority does while the others go on
-// to suffer, and the log has to serve again in bounded time.
+// A swarm run over the replicated log alone: replicas and spare hosts handle
+// appends, reads, truncations and membership changes under faults of every
+// kind. Then either all replicas heal, or only a majority while faults continue
+// on the rest. The log must serve again within a bounded time.
 
 #ifndef QUORATE_SIM_SWARM_LOG_SWARM_H_
 #define QUORATE_SIM_SWARM_LOG_SWARM_H_

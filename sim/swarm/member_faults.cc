@@ -7,18 +7,18 @@
 namespace quorate::sim {
 
 void MemberFaults::AddDiskKinds(const DiskKnobs& knobs) {
-  // Two copies of a member are found out by who hears of both. Releases that do
-  // not understand each other can divide the log into two majorities, each with
-  // a copy: nobody could know.
-  if (weather_.Injects(knobs.clone)) weather_.KeepCompatible();
+  // A clone is detected by a replica that receives messages from both copies.
+  // Incompatible releases could split the log into two majorities with one copy
+  // each, where no replica could detect it.
+  if (injector_.Injects(knobs.clone)) injector_.KeepCompatible();
   const auto any = [this](io::Random& random) {
     return static_cast<int>(random.Below(log_.founders));
   };
-  weather_.AddKind(knobs.wipe, [this, any](io::Random& random) {
+  injector_.AddKind(knobs.wipe, [this, any](io::Random& random) {
     if (const int i = any(random); MayForget(i)) Wipe(i);
   });
   // A copy is made, and next time restored.
-  weather_.AddKind(knobs.rollback, [this, any](io::Random& random) {
+  injector_.AddKind(knobs.rollback, [this, any](io::Random& random) {
     const int i = any(random);
     if (!MayForget(i)) return;
     FileSystem::NodePtr& backup = backups_[i];
@@ -29,7 +29,7 @@ void MemberFaults::AddDiskKinds(const DiskKnobs& knobs) {
       log_.disks->Restore(i, std::exchange(backup, nullptr));
     }
   });
-  weather_.AddKind(knobs.clone, [this, any](io::Random& random) {
+  injector_.AddKind(knobs.clone, [this, any](io::Random& random) {
     const int from = any(random);
     const int to = static_cast<int>(random.Below(log_.disks->size()));
     if (from == to || !MayForget(from)) return;
@@ -38,7 +38,7 @@ void MemberFaults::AddDiskKinds(const DiskKnobs& knobs) {
     log_.stop(to);
     log_.disks->Clone(from, to);
   });
-  weather_.AddKind(knobs.damage, [this, any](io::Random& random) {
+  injector_.AddKind(knobs.damage, [this, any](io::Random& random) {
     constexpr Fault kKinds[] = {Fault::kBitFlipped, Fault::kSectorZeroed,
                                 Fault::kReadFailed};
     const int i = any(random);
@@ -55,7 +55,7 @@ void MemberFaults::Wipe(int i) {
 }
 
 void MemberFaults::MistakeQuorum(int i, int quorum) {
-  if (weather_.Spared(static_cast<size_t>(i))) return;
+  if (injector_.Spared(static_cast<size_t>(i))) return;
   const int right = right_quorum();
   if (mistaken_.erase(i) != 0) return log_.declare(i, right);
   if (mistaken_.size() + 1 == static_cast<size_t>(log_.founders)) return;
@@ -64,18 +64,19 @@ void MemberFaults::MistakeQuorum(int i, int quorum) {
 }
 
 io::Duration MemberFaults::BeginAbsence(const Plan& plan, bool disks_forget) {
-  // With the longest storm before it, less than LogOptions::member_gone_after.
+  // Together with the longest fault phase, less than
+  // LogOptions::member_gone_after.
   constexpr io::Duration kBrief = std::chrono::minutes(5);
   const bool replaceable = plan.at("spares") + plan.at("wrong-quorum") != 0;
   io::Duration time = std::chrono::seconds(plan.at("absence-s"));
   if (replaceable && disks_forget) time = std::min(time, kBrief);
-  weather_.BeginAbsence(time);
+  injector_.BeginAbsence(time);
   may_be_replaced_ = replaceable && time > kBrief && AnyWasAbsent();
   return time;
 }
 
 bool MemberFaults::AnyWasAbsent() const {
-  const std::set<size_t>& absent = weather_.absentees();
+  const std::set<size_t>& absent = injector_.absentees();
   return !absent.empty() && *absent.begin() < log_.disks->size();
 }
 

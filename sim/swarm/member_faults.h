@@ -1,12 +1,12 @@
-// What strikes the members of a replicated log in particular, in the swarm of
-// the log and in that of whole clusters: disks that forget what they have
-// acknowledged, and an operator who is wrong about --quorum.
+// Faults that are specific to the members of a replicated log, for the log
+// swarm and the cluster swarm: disks that lose acknowledged data, and an
+// operator that sets a wrong --quorum.
 //
-//   MemberFaults members(weather, {.founders = 3, .disks = &disks, ...});
+//   MemberFaults members(injector, {.founders = 3, .disks = &disks, ...});
 //   members.AddDiskKinds({"wipe", "rollback", "clone", "damage"});
 //
-// The disks that may forget are always those of the same minority of the
-// founders: the others keep what they have promised, so that the log goes on.
+// Only the disks of a fixed minority of the founding members lose data. The
+// others keep their promises, so the log can continue.
 
 #ifndef QUORATE_SIM_SWARM_MEMBER_FAULTS_H_
 #define QUORATE_SIM_SWARM_MEMBER_FAULTS_H_
@@ -23,20 +23,20 @@
 
 namespace quorate::sim {
 
-// Until a change of the members that was asked for is decided, or given up.
+// The longest time until a requested membership change is decided or abandoned.
 inline constexpr io::Duration kLongestChange = std::chrono::seconds(120);
 
 class MemberFaults {
  public:
-  // The founders are the first of the disks, and of the weather's victims.
+  // The founders are the first disks and the injector's first victims.
   struct Log {
     int founders = 0;
     LogDisks* disks = nullptr;
-    // Until it is started again its disk may be changed.
+    // Stops replica `i`. Its disk may be changed until it restarts.
     std::function<void(int i)> stop;
-    // Whether its disk may be restored by now. Not set: always.
+    // Whether the replica's disk may be restored now. If unset, it always may.
     std::function<bool(int i)> may_restore;
-    // It is started again, with that --quorum.
+    // Restarts the replica with this --quorum.
     std::function<void(int i, int quorum)> declare;
   };
   struct DiskKnobs {
@@ -46,41 +46,43 @@ class MemberFaults {
     const char* damage;
   };
 
-  // The weather outlives this.
-  MemberFaults(FaultInjector& weather, Log log)
-      : weather_(weather), log_(std::move(log)) {}
+  // `injector` outlives this object.
+  MemberFaults(FaultInjector& injector, Log log)
+      : injector_(injector), log_(std::move(log)) {}
 
   void AddDiskKinds(const DiskKnobs& knobs);
 
   int founders() const { return log_.founders; }
   int right_quorum() const { return log_.founders / 2 + 1; }
-  // How many disks may forget: the first ones.
+  // The number of disks that may lose data. They are the first ones.
   int forgetful() const { return (log_.founders - 1) / 2; }
   bool MayForget(int i) const { return i < forgetful(); }
 
   void Wipe(int i);
-  // Who lived on the disks that were wiped, the latest of each.
+  // For each wiped disk, the member that it last held.
   const std::map<int, std::string>& lost() const { return lost_; }
 
-  // An operator's mistake; the next time it is corrected. All that declare
-  // another quorum together, be it a single one, would mean it: one is right.
+  // Gives replica `i` a wrong --quorum, or corrects it if it has one. One
+  // founder always keeps the right value, because a quorum that all declare
+  // counts as intended, even if there is only one founder.
   void MistakeQuorum(int i, int quorum);
 
-  // Begins the plan's absence, and returns how long it is. After ten minutes
-  // the log gives absent members up, for spares or for the quorum that all
-  // others declare. Disks that forget could be a majority then: with them it is
-  // cut to five minutes.
+  // Begins the plan's absence and returns its length. After ten minutes the log
+  // replaces absent members with spares, or adopts the quorum that all others
+  // declare. Disks that lose data could then form a majority, so with
+  // `disks_forget` the absence is limited to five minutes.
   io::Duration BeginAbsence(const Plan& plan, bool disks_forget);
-  // Whether it has struck a replica; and whether others may vote since.
+  // Whether the absence included a replica, and whether it may have changed the
+  // membership.
   bool AnyWasAbsent() const;
   bool may_be_replaced() const { return may_be_replaced_; }
 
  private:
-  FaultInjector& weather_;
+  FaultInjector& injector_;
   const Log log_;
   std::map<int, FileSystem::NodePtr> backups_;
   std::map<int, std::string> lost_;
-  std::set<int> mistaken_;  // who declares a wrong quorum
+  std::set<int> mistaken_;  // Replicas that declare a wrong quorum.
   bool may_be_replaced_ = false;
 };
 

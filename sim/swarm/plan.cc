@@ -13,11 +13,31 @@
 namespace quorate::sim {
 namespace {
 
+struct KnobAlias {
+  absl::string_view alias;
+  absl::string_view name;
+};
+
+// Further names that command lines, kept seeds and programs may use for knobs.
+constexpr KnobAlias kKnobAliases[] = {
+    {"storm-ms", "fault-phase-ms"},
+    {"ruin", "data-loss"},
+};
+
+absl::string_view CanonicalName(absl::string_view name) {
+  for (const KnobAlias& entry : kKnobAliases) {
+    if (entry.alias == name) return entry.name;
+  }
+  return name;
+}
+
 template <typename Knobs>
 auto Find(Knobs& knobs, absl::string_view name) {
-  return std::find_if(
-      knobs.begin(), knobs.end(),
-      [name](const Plan::Knob& knob) { return knob.name == name; });
+  name = CanonicalName(name);
+  return std::find_if(knobs.begin(), knobs.end(),
+                      [name](const Plan::Knob& knob) {
+                        return CanonicalName(knob.name) == name;
+                      });
 }
 
 std::string Assignment(const Plan::Knob& knob) {
@@ -83,7 +103,7 @@ absl::StatusOr<std::vector<Setting>> ParseSettings(absl::string_view text) {
     Setting setting{sides.first, 0};
     if (!absl::SimpleAtoi(sides.second, &setting.value)) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "'", part, "' is not NAME=NUMBER, as in kill=0,storm-ms=500"));
+          "'", part, "' is not NAME=NUMBER, as in kill=0,fault-phase-ms=500"));
     }
     settings.push_back(std::move(setting));
   }

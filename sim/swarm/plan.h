@@ -1,14 +1,16 @@
-// What a run of the swarm does: how large the cluster is, how it is set up,
-// what is asked of it, and which faults there are and how strong. A plan is
-// drawn from a seed, printed with every failure, and can be changed by name:
+// The parameters of a swarm run: the cluster's size and configuration, its
+// workload, and the kinds and rates of faults. A plan is drawn from a seed,
+// printed with every failure, and can be changed by knob name:
 //
 //   Plan plan = DrawLogPlan(7);
 //   plan.Set("kill", 0);
-//   plan.ToString();  // "quorum=2 storm-ms=41000 append=2000 pause=3 ..."
+//   plan.ToString();  // "quorum=2 fault-phase-ms=41000 append=2000 ..."
 //
-// Each fault draws from a stream of its own, so that a run without one of them
-// has the others as before; and a run whose storm ends earlier is the same up
-// to there. That is what makes plans shrink.
+// Each fault has its own random stream, so removing one fault leaves the others
+// unchanged, and a run with a shorter fault phase is identical up to that
+// point. This is what makes shrinking work.
+//
+// Wherever a knob is named, its aliases in plan.cc are accepted too.
 
 #ifndef QUORATE_SIM_SWARM_PLAN_H_
 #define QUORATE_SIM_SWARM_PLAN_H_
@@ -38,22 +40,24 @@ class Plan {
     const char* name;
     Kind kind;
     uint64_t value = 0;
-    // The tamest value: no such fault, the default option, the least size.
+    // The mildest value: no such fault, the default option, or the smallest
+    // size.
     uint64_t tame = 0;
-    uint64_t most = 0;  // larger ones are refused
+    uint64_t most = 0;  // Set rejects larger values.
   };
 
-  // The name is a literal, and new.
+  // The knob's name must be a literal, and new to this plan.
   void Add(const Knob& knob);
-  // The knob of that name is there.
+  // Returns the value of a knob, which must exist.
   uint64_t at(absl::string_view name) const;
-  // NotFound, or OutOfRange, in words for who typed it.
+  // Returns NotFound or OutOfRange with a message for the user.
   absl::Status Set(absl::string_view name, uint64_t value);
 
   const std::vector<Knob>& knobs() const { return knobs_; }
-  // Those that are not tame, "name=value" with spaces between.
+  // Lists the sizes and the knobs that are not tame, as "name=value" separated
+  // by spaces.
   std::string ToString() const;
-  // How this plan is told from `drawn`, as --set understands it: "kill=0,...".
+  // Returns the --set value that turns `drawn` into this plan: "kill=0,...".
   std::string Difference(const Plan& drawn) const;
 
  private:
@@ -64,12 +68,12 @@ struct Setting {
   std::string name;
   uint64_t value = 0;
 };
-// "kill=0,storm-ms=500".
+// Parses a list such as "kill=0,fault-phase-ms=500".
 absl::StatusOr<std::vector<Setting>> ParseSettings(absl::string_view text);
 
-// The smallest plan that was found to fail as well: faults are left out, the
-// cluster is made smaller, the storm ends earlier, until nothing helps or
-// `may_go_on` says no. `fails` runs a plan; `failing` is known to fail.
+// Returns the smallest plan found that still fails. It removes faults, shrinks
+// the cluster and shortens the fault phase until nothing helps or `may_go_on`
+// returns false. `fails` runs a plan; `failing` is known to fail.
 Plan Shrink(Plan failing, const std::function<bool(const Plan&)>& fails,
             const std::function<bool()>& may_go_on);
 

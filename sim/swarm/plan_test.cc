@@ -8,7 +8,7 @@ namespace {
 Plan Sample() {
   Plan plan;
   plan.Add({"replicas", Plan::Kind::kSize, 5, 1, 7});
-  plan.Add({"storm", Plan::Kind::kTime, 60000, 0, 600000});
+  plan.Add({"time", Plan::Kind::kTime, 60000, 0, 600000});
   plan.Add({"kill", Plan::Kind::kFault, 40, 0, 1000});
   plan.Add({"pause", Plan::Kind::kFault, 10, 0, 1000});
   plan.Add({"window", Plan::Kind::kOption, 1, 16, 64});
@@ -18,14 +18,14 @@ Plan Sample() {
 TEST(PlanTest, SaysWhatIsNotTame) {
   Plan plan = Sample();
   ASSERT_TRUE(plan.Set("pause", 0).ok());
-  EXPECT_EQ(plan.ToString(), "replicas=5 storm=60000 kill=40 window=1");
+  EXPECT_EQ(plan.ToString(), "replicas=5 time=60000 kill=40 window=1");
   EXPECT_EQ(plan.Difference(Sample()), "pause=0");
 }
 
 TEST(PlanTest, RefusesWhatItDoesNotKnow) {
   Plan plan = Sample();
   EXPECT_EQ(plan.Set("kil", 0).message(),
-            "this plan has no 'kil'; it has: replicas, storm, kill, pause, "
+            "this plan has no 'kil'; it has: replicas, time, kill, pause, "
             "window");
   EXPECT_EQ(plan.Set("replicas", 0).message(),
             "'replicas' has to be between 1 and 7");
@@ -34,28 +34,47 @@ TEST(PlanTest, RefusesWhatItDoesNotKnow) {
 }
 
 TEST(PlanTest, ReadsSettings) {
-  auto settings = ParseSettings("kill=0,storm=500");
+  auto settings = ParseSettings("kill=0,time=500");
   ASSERT_TRUE(settings.ok());
   ASSERT_EQ(settings->size(), 2u);
-  EXPECT_EQ((*settings)[1].name, "storm");
+  EXPECT_EQ((*settings)[1].name, "time");
   EXPECT_EQ((*settings)[1].value, 500u);
   EXPECT_TRUE(ParseSettings("")->empty());
   EXPECT_FALSE(ParseSettings("kill").ok());
   EXPECT_FALSE(ParseSettings("kill=-1").ok());
 }
 
-// A bug that needs kills, three replicas and a storm of nine seconds.
+TEST(PlanTest, AcceptsAliasesAndPrintsCanonicalNames) {
+  Plan plan;
+  plan.Add({"fault-phase-ms", Plan::Kind::kTime, 0, 0, 1000});
+  plan.Add({"data-loss", Plan::Kind::kStrength, 0, 0, 9});
+  const auto settings = ParseSettings("storm-ms=500,ruin=2");
+  ASSERT_TRUE(settings.ok());
+  for (const Setting& setting : *settings) {
+    ASSERT_TRUE(plan.Set(setting.name, setting.value).ok()) << setting.name;
+  }
+  EXPECT_EQ(plan.ToString(), "fault-phase-ms=500 data-loss=2");
+  EXPECT_EQ(plan.at("storm-ms"), 500u);
+}
+
+TEST(PlanTest, FindsAKnobThatWasAddedUnderAnAlias) {
+  Plan plan;
+  plan.Add({"storm-ms", Plan::Kind::kTime, 500, 0, 1000});
+  EXPECT_EQ(plan.at("fault-phase-ms"), 500u);
+}
+
+// A bug that needs kills, three replicas and a fault phase of nine seconds.
 TEST(ShrinkTest, FindsWhatMatters) {
   const auto fails = [](const Plan& plan) {
     return plan.at("kill") >= 5 && plan.at("replicas") >= 3 &&
-           plan.at("storm") >= 9000;
+           plan.at("time") >= 9000;
   };
   const Plan shrunk = Shrink(Sample(), fails, [] { return true; });
   EXPECT_EQ(shrunk.at("replicas"), 3u);
   EXPECT_EQ(shrunk.at("kill"), 5u);
   EXPECT_EQ(shrunk.at("pause"), 0u);
   EXPECT_EQ(shrunk.at("window"), 16u);
-  EXPECT_LT(shrunk.at("storm"), 10500u);
+  EXPECT_LT(shrunk.at("time"), 10500u);
   EXPECT_TRUE(fails(shrunk));
 }
 

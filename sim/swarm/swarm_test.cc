@@ -42,7 +42,7 @@ class SwarmTest : public ::testing::Test {
       EXPECT_TRUE(plan.Set(knob.name, knob.tame).ok());
     }
     EXPECT_TRUE(plan.Set("quorum", 2).ok());
-    EXPECT_TRUE(plan.Set("storm-ms", 40000).ok());
+    EXPECT_TRUE(plan.Set("fault-phase-ms", 40000).ok());
     return plan;
   }
 
@@ -207,7 +207,7 @@ TEST_F(SwarmTest, FindsAMasterThatAnswersTooEarly) {
                                 "before that is durable"));
 }
 
-// Keeps what was noted of anybody.
+// Collects the notes of all nodes.
 class Notebook final : public WorldObserver {
  public:
   void OnNote(const Note& note) override { noted.insert(note.what); }
@@ -215,7 +215,7 @@ class Notebook final : public WorldObserver {
 };
 
 // There is one agent and one ZooKeeper, so the dead can only be masters.
-TEST_F(SwarmTest, MastersSufferThoughTheMembersChange) {
+TEST_F(SwarmTest, MastersFailDuringMembershipChanges) {
   Plan calm = Calm(kCluster, 1);
   for (const char* knob :
        {"agents", "zookeepers", "heal-core", "change-members"}) {
@@ -233,7 +233,7 @@ TEST_F(SwarmTest, MastersSufferThoughTheMembersChange) {
 }
 
 // A majority serves whatever has become of the others.
-TEST_F(SwarmTest, SomeSufferForEver) {
+TEST_F(SwarmTest, SomeNodesFailPermanently) {
   for (const Swarm& swarm : {kLog, kCluster}) {
     Plan calm = Calm(swarm, 1);
     ASSERT_TRUE(calm.Set("heal-core", 1).ok());
@@ -252,12 +252,12 @@ TEST_F(SwarmTest, SomeSufferForEver) {
   }
 }
 
-TEST_F(SwarmTest, HoldsTheLogToEachWordOfTheOracle) {
+TEST_F(SwarmTest, ReachesEveryVerdictOfTheOracle) {
   Plan calm = Calm(kLog, 1);
   ASSERT_TRUE(calm.Set("append", 1000).ok());
   Notebook notebook;
   for (uint64_t seed = 1; seed <= 30; ++seed) {
-    ASSERT_TRUE(calm.Set("ruin", 1 + seed % 3).ok());
+    ASSERT_TRUE(calm.Set("data-loss", 1 + seed % 3).ok());
     World world(seed);
     world.observer = &notebook;
     RunLogSwarm(world, calm);
@@ -288,12 +288,15 @@ TEST_F(SwarmTest, FindsAgentsThatStayWithTheirFirstLeader) {
   EXPECT_TRUE(absl::StrContains(found[1], "no task ends")) << found[1];
 }
 
-// Notes whether a framework has heard that.
+// Records whether a framework has received a given update.
 class Listener final : public WorldObserver {
  public:
-  explicit Listener(absl::string_view announcement) : announcement_(announcement) {}
-  void OnNote(const Note& note) override { heard |= note.whom == announcement_; }
-  bool heard = false;
+  explicit Listener(absl::string_view announcement)
+      : announcement_(announcement) {}
+  void OnNote(const Note& note) override {
+    received |= note.whom == announcement_;
+  }
+  bool received = false;
 
  private:
   const absl::string_view announcement_;
@@ -305,13 +308,13 @@ TEST_F(SwarmTest, AnAbsenceOutlastsTheTimeouts) {
   ASSERT_TRUE(calm.Set("services", 2).ok());
   ASSERT_TRUE(calm.Set("absence-s", 120).ok());
   Listener listener("instance1 is TASK_UNREACHABLE");
-  for (uint64_t seed = 1; seed <= 40 && !listener.heard; ++seed) {
+  for (uint64_t seed = 1; seed <= 40 && !listener.received; ++seed) {
     World world(seed);
     world.observer = &listener;
     RunClusterSwarm(world, calm);
     ASSERT_FALSE(world.failure()) << *world.failure();
   }
-  EXPECT_TRUE(listener.heard);
+  EXPECT_TRUE(listener.received);
 }
 
 // No fault, but work of its own.
@@ -324,7 +327,7 @@ TEST_F(SwarmTest, OfServices) {
   world.observer = &listener;
   RunClusterSwarm(world, calm);
   EXPECT_FALSE(world.failure()) << *world.failure();
-  EXPECT_TRUE(listener.heard);
+  EXPECT_TRUE(listener.received);
 }
 
 }  // namespace

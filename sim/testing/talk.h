@@ -1,4 +1,4 @@
-// Two simulated hosts that talk, for tests.
+// A test fixture with two simulated hosts and a connection between them.
 
 #ifndef QUORATE_SIM_TESTING_TALK_H_
 #define QUORATE_SIM_TESTING_TALK_H_
@@ -67,7 +67,7 @@ class Talk {
     acceptor.reset();
   }
 
-  // One more connection; nobody listens to its server end unless `starts`.
+  // A further connection. Its server end has a listener only if `starts`.
   struct Pair {
     std::unique_ptr<Sink> client_sink = std::make_unique<Sink>();
     std::unique_ptr<Sink> server_sink = std::make_unique<Sink>();

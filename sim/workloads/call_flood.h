@@ -1,5 +1,5 @@
-// Many calls of a framework at once: written one after the other on a
-// connection of their own, without waiting for answers.
+// Pipelines many calls of a framework on a dedicated connection, without
+// waiting for the answers.
 
 #ifndef QUORATE_SIM_WORKLOADS_CALL_FLOOD_H_
 #define QUORATE_SIM_WORKLOADS_CALL_FLOOD_H_
@@ -21,11 +21,11 @@ class CallFlood final : private io::Connection::Listener {
     std::string framework_id;
     std::string stream_id;
     int calls = 0;
-    int tasks = 1;  // Of each call.
+    int tasks = 1;  // The number of tasks in each call.
   };
 
-  // Asks to reconcile tasks that nobody knows with each call. `on_answer`
-  // is told the status of each; it may not destroy the flood.
+  // Each call reconciles unknown tasks. `on_answer` receives each HTTP status,
+  // and must not destroy the flood.
   CallFlood(io::Environment& environment, Options options,
             std::function<void(int status)> on_answer);
 

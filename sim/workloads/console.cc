@@ -13,9 +13,9 @@
 namespace quorate::sim {
 namespace {
 
-constexpr io::Duration kPatience = std::chrono::seconds(5);
+constexpr io::Duration kRequestTimeout = std::chrono::seconds(5);
 
-// What a leader knows, and not that there is none, or that it is busy.
+// True for a leader's definitive answer, false if it is absent or busy.
 bool Counts(int status) {
   return status == 200 || status == 400 || status == 404;
 }
@@ -36,14 +36,14 @@ class Console::Asking final : public Program {
 
  private:
   void Ask() {
-    again_ = environment_.clock().RunAfter(kPatience, [this] { Ask(); });
+    again_ = environment_.clock().RunAfter(kRequestTimeout, [this] { Ask(); });
     const Host* leader = leader_();
     if (leader == nullptr) return;
     connection_ = std::make_unique<http::ClientConnection>(
         environment_.clock(), environment_.network(),
         io::Endpoint{leader->ip(), kMasterPort},
-        http::ClientOptions{.connect_timeout = kPatience,
-                            .response_timeout = kPatience});
+        http::ClientOptions{.connect_timeout = kRequestTimeout,
+                            .response_timeout = kRequestTimeout});
     http::Request request;
     request.method = "POST";
     request.target = "/api/v1";

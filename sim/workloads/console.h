@@ -1,5 +1,5 @@
-// An operator at a console: calls of the operator API, to whoever leads, until
-// one has answered; and what 'mesos-log members' does.
+// A simulated operator. It repeats calls of the operator API until a leader
+// answers, and changes the log's members as `mesos-log members` does.
 //
 //   Console console(world, network, [&] { return cluster.Leader(); });
 //   auto call = console.MarkGone(agent_id);
@@ -29,21 +29,23 @@ class Console {
  public:
   struct Call {
     std::string body;
-    // Of the answer; 0 as long as there is none that counts.
+    // The HTTP status, or 0 until there is a definitive answer.
     int status = 0;
   };
 
-  // On a machine of its own. Both outlive the console; `leader` may say null.
+  // Creates the console's own host. `world` and `network` outlive the console.
+  // `leader` may return null.
   Console(World& world, Network& network, std::function<Host*()> leader);
 
-  // A master has answered 200: it is so.
+  // Called when a master has confirmed the call with 200.
   std::function<void(const std::string& agent_id)> on_gone;
   std::function<void(const std::string& framework_id)> on_torn_down;
 
   std::shared_ptr<const Call> MarkGone(const std::string& agent_id);
   std::shared_ptr<const Call> TearDown(const std::string& framework_id);
   std::shared_ptr<const Call> SetWeight(const std::string& role, double weight);
-  // Whatever the role has and the cluster holds.
+  // A quota, which is set regardless of the role's usage and the cluster's
+  // capacity.
   struct Cpus {
     double guarantee = 0;
     double limit = 0;
@@ -52,11 +54,11 @@ class Console {
                                        const Cpus& cpus);
   std::shared_ptr<const Call> RemoveQuota(const std::string& role);
 
-  // Says what to change of a log that looks like this: nothing, if it leaves
-  // the change empty.
+  // Fills in a membership change for a log with the status `seen`. An empty
+  // change requests nothing.
   using MemberChoice = std::function<void(const log::LogStatusProto& seen,
                                           log::ChangeMembers* change)>;
-  // Looks at the log of these masters, and asks for the change, once.
+  // Reads the status of these masters' log and requests the chosen change once.
   void ChangeMembers(std::vector<io::Endpoint> masters, MemberChoice choose);
 
  private:

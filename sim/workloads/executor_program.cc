@@ -27,11 +27,11 @@ constexpr io::Duration kRepeatedWithin = seconds(2);
 // How long the answer to a repeated or senseless request is waited for.
 constexpr io::Duration kPatience = seconds(5);
 
-// Writes some bytes over a connection of its own, and hears nothing.
-class Utterance final : private io::Connection::Listener {
+// Writes some bytes on a new connection and ignores the response.
+class RawRequest final : private io::Connection::Listener {
  public:
-  Utterance(io::Environment& environment, const io::Endpoint& to,
-            std::string bytes, std::function<void()> on_written)
+  RawRequest(io::Environment& environment, const io::Endpoint& to,
+             std::string bytes, std::function<void()> on_written)
       : bytes_(std::move(bytes)), on_written_(std::move(on_written)) {
     connector_ =
         environment.network().Connect(to, kPatience, [this](auto connected) {
@@ -57,13 +57,13 @@ class Utterance final : private io::Connection::Listener {
   io::Timer end_;
 };
 
-// Connections whose requests are told to somebody as well.
-class OverheardNetwork final : public io::Network {
+// A network that also passes each request to a callback.
+class TappedNetwork final : public io::Network {
  public:
   using OnRequest =
       std::function<void(const io::Endpoint& to, absl::string_view bytes)>;
 
-  OverheardNetwork(io::Network& network, OnRequest on_request)
+  TappedNetwork(io::Network& network, OnRequest on_request)
       : network_(network), on_request_(std::move(on_request)) {}
 
   absl::StatusOr<std::unique_ptr<io::Acceptor>> Listen(
@@ -78,15 +78,16 @@ class OverheardNetwork final : public io::Network {
         to, timeout,
         [this, on_connected = std::move(on_connected)](auto connected) {
           if (!connected.ok()) return on_connected(connected.status());
-          on_connected(
-              std::make_unique<Overheard>(*std::move(connected), on_request_));
+          on_connected(std::make_unique<TappedConnection>(*std::move(connected),
+                                                          on_request_));
         });
   }
 
  private:
-  class Overheard final : public io::Connection {
+  class TappedConnection final : public io::Connection {
    public:
-    Overheard(std::unique_ptr<io::Connection> real, const OnRequest& on_request)
+    TappedConnection(std::unique_ptr<io::Connection> real,
+                     const OnRequest& on_request)
         : real_(std::move(real)), on_request_(on_request) {}
 
     void Start(Listener* listener) override { real_->Start(listener); }
@@ -113,7 +114,7 @@ class OverheardNetwork final : public io::Network {
 // An environment with another network.
 class Surroundings final : public io::Environment {
  public:
-  Surroundings(io::Environment& real, OverheardNetwork::OnRequest on_request)
+  Surroundings(io::Environment& real, TappedNetwork::OnRequest on_request)
       : real_(real), network_(real.network(), std::move(on_request)) {}
 
   io::Clock& clock() override { return real_.clock(); }
@@ -131,7 +132,7 @@ class Surroundings final : public io::Environment {
 
  private:
   io::Environment& real_;
-  OverheardNetwork network_;
+  TappedNetwork network_;
 };
 
 // A request that no agent can make sense of, of several kinds.
@@ -199,7 +200,7 @@ class ExecutorProgram final : public Program {
             absl::StrCat("executor ", process_.name()))),
         surroundings_(environment,
                       [this](const io::Endpoint& to, absl::string_view bytes) {
-                        Overhear(to, bytes);
+                        OnRequestSent(to, bytes);
                       }) {
     auto options = executor::OptionsFromEnvironment(std::move(variables));
     if (!options.ok()) {
@@ -259,7 +260,7 @@ class ExecutorProgram final : public Program {
         });
   }
 
-  void Overhear(const io::Endpoint& to, absl::string_view bytes) {
+  void OnRequestSent(const io::Endpoint& to, absl::string_view bytes) {
     if (!absl::StartsWith(bytes, "POST ") || !Draw(faults_.repeats)) return;
     const uint64_t number = next_repetition_++;
     repetitions_[number] = process_.clock().RunAfter(
@@ -271,8 +272,9 @@ class ExecutorProgram final : public Program {
   }
 
   void Say(const io::Endpoint& to, const std::string& bytes, Fault fault) {
-    std::erase_if(said_, [](const auto& utterance) { return utterance->over; });
-    said_.push_back(std::make_unique<Utterance>(
+    std::erase_if(raw_requests_,
+                  [](const auto& utterance) { return utterance->over; });
+    raw_requests_.push_back(std::make_unique<RawRequest>(
         process_, to, bytes, [this, fault] { Took(fault); }));
   }
 
@@ -284,7 +286,7 @@ class ExecutorProgram final : public Program {
   io::Timer begin_, pause_, garbage_;
   uint64_t next_repetition_ = 0;
   std::map<uint64_t, io::Timer> repetitions_;
-  std::vector<std::unique_ptr<Utterance>> said_;
+  std::vector<std::unique_ptr<RawRequest>> raw_requests_;
   // One of the two.
   std::optional<executor::CommandExecutor> command_executor_;
   std::optional<ThreadExecutor> thread_executor_;

@@ -1,12 +1,12 @@
-// The command executor, or one that a framework has brought along, as the
-// program of a simulated container, well or not.
+// Runs the command executor or a custom executor in a simulated container,
+// optionally with faults.
 //
 //   host.containers().Register("mesos-executor", [&](const auto& spec) {
 //     return NewExecutorProgram(spec, {.repeats = 0.1});
 //   });
 //
-// It never lies: what it says about its tasks is true, however late or often it
-// says it, and what is garbage is garbage to everybody.
+// The executor never lies. Its reports about its tasks are true even if they
+// are late or repeated, and its garbage is invalid to every receiver.
 
 #ifndef QUORATE_SIM_WORKLOADS_EXECUTOR_PROGRAM_H_
 #define QUORATE_SIM_WORKLOADS_EXECUTOR_PROGRAM_H_
@@ -16,19 +16,20 @@
 
 namespace quorate::sim {
 
-// Off by default; what is off draws no random number.
+// All faults are off by default, and draw no random numbers while off.
 struct ExecutorFaults {
-  // How likely an executor is slow: it subscribes late, perhaps too late, and
-  // stands still now and then.
+  // The probability that an executor is slow: it subscribes late, perhaps too
+  // late, and pauses now and then.
   double slow = 0;
-  // How likely a request is said once more, a moment later, over another
+  // The probability that a request is repeated a moment later on another
   // connection.
   double repeats = 0;
-  // How likely an executor says, every few seconds, what makes no sense.
+  // The probability that an executor sends an invalid request every few
+  // seconds.
   double garbage = 0;
 };
 
-// `spec` is that of the agent's launch; its program says which executor.
+// `spec` comes from the agent's launch. Its program selects the executor.
 ProgramFactory NewExecutorProgram(const io::ContainerSpec& spec,
                                   const ExecutorFaults& faults);
 

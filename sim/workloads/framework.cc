@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/task_state.h"
 #include "core/resources/attributes.h"
 #include "core/resources/resources.h"
 #include "core/scheduler/scheduler.h"
@@ -60,15 +61,13 @@ Resources ResourcesOfTask(const FrameworkOptions& options) {
   return resources;
 }
 
-bool IsTerminal(TaskState state) {
-  return state != mesos::v1::TASK_STAGING &&
-         state != mesos::v1::TASK_STARTING &&
-         state != mesos::v1::TASK_RUNNING && state != mesos::v1::TASK_KILLING &&
-         state != mesos::v1::TASK_UNREACHABLE;
+// The framework also gives up on a task that the master does not know.
+bool IsTerminalOrUnknown(TaskState state) {
+  return api::IsTerminal(state) || state == mesos::v1::TASK_UNKNOWN;
 }
 
-// Of an id that was just used again: a late answer to a question about the task
-// that had it before.
+// For an id that was just reused: whether `status` is a late reconciliation
+// answer about the former task.
 bool IsOfFormer(const TaskStatus& status) {
   return !status.has_uuid() && (status.state() == mesos::v1::TASK_FINISHED ||
                                 status.state() == mesos::v1::TASK_FAILED);
@@ -99,7 +98,7 @@ class FrameworkNode::Twin final : public scheduler::Scheduler {
   scheduler::Driver driver_;
 };
 
-// One life of the framework's process.
+// One incarnation of the framework's process.
 class FrameworkNode::Running final : public Program,
                                      public scheduler::Scheduler {
  public:
@@ -134,18 +133,18 @@ class FrameworkNode::Running final : public Program,
 
  private:
   void Begin();
-  // What is lost with a connection comes again after the next subscription.
+  // A call that is lost with its connection is repeated after resubscribing.
   void Send(Call call) {
     if (driver_ != nullptr) driver_->Send(std::move(call)).IgnoreError();
   }
   void Reconcile();
   void Repeat();
   void OnUpdate(const TaskStatus& status);
-  // Whether it is the answer to a launch that had to be refused.
+  // Whether `status` answers a launch that had to be rejected.
   bool IsRefusal(Task& task, const TaskStatus& status);
   void CountReuse(Task& task, const TaskStatus& status);
   void OnOffers(const Event::Offers& offers);
-  // Whether it has launched something on it.
+  // Returns whether it has launched a task on the offer.
   bool Use(const mesos::v1::Offer& offer);
   void AddLaunch(const std::string& task_id, Task& task,
                  const std::string& agent_id, Call::Accept* accept);
@@ -243,7 +242,7 @@ void FrameworkNode::Running::Repeat() {
 void FrameworkNode::Running::OnUpdate(const TaskStatus& status) {
   driver_->Acknowledge(status);
   auto known = node_.tasks_.find(status.task_id().value());
-  // Of a flood.
+  // The update answers a call of a flood.
   if (known == node_.tasks_.end()) return;
   Task& task = known->second;
   if (status.has_uuid() && !task.seen.insert(status.uuid()).second) return;
@@ -254,11 +253,11 @@ void FrameworkNode::Running::OnUpdate(const TaskStatus& status) {
   world().Note(node_.name(), "hears that", "",
                absl::StrCat(known->first, " is ", state));
   CountReuse(task, status);
-  if (IsTerminal(status.state())) {
+  if (IsTerminalOrUnknown(status.state())) {
     node_.open_.erase(known->first);
     task.ended_by_agent = status.has_uuid();
   }
-  node_.truth_.Told(node_.id_, known->first, state);
+  node_.truth_.Reported(node_.id_, known->first, state);
   if (node_.on_word) {
     node_.on_word(
         {status.agent_id().value(), known->first, state, status.uuid()});
@@ -312,7 +311,7 @@ void FrameworkNode::Running::AddLaunch(const std::string& task_id, Task& task,
   *operation.mutable_launch()->add_task_infos() = info;
 }
 
-// What it does not use it declines, with one call.
+// Declines all unused offers with one call.
 void FrameworkNode::Running::OnOffers(const Event::Offers& offers) {
   Call call;
   call.set_type(Call::DECLINE);
@@ -525,7 +524,7 @@ void FrameworkNode::TearDown() {
   Do([](Running& running) { running.TearDown(); });
 }
 
-// What it ran ends, and it is not told how.
+// The framework's tasks end, and it receives no updates for them.
 void FrameworkNode::OnRemoved() {
   std::erase_if(open_, [this](const std::string& id) {
     return !tasks_.at(id).agent_id.empty();

@@ -4,9 +4,9 @@
 //   world.RunUntil([&] { return framework.Reached("t", "TASK_RUNNING"); },
 //   30s);
 //
-// It launches what it is asked to on the first offer that suffices,
-// acknowledges every update, and reconciles when it has subscribed and now and
-// then. What it knows outlives its process, as if it kept it in a database.
+// The framework launches each requested task on the first sufficient offer,
+// acknowledges every update, and reconciles after subscribing and periodically.
+// Its state survives its process, as if it were in a database.
 //
 //   framework.Misbehave({.reconnect = 0.1});   // and {} to stop
 
@@ -31,27 +31,27 @@ namespace quorate::sim {
 
 struct FrameworkOptions {
   std::string role = "*";
-  std::string task = "cpus:0.1;mem:32";  // What each of its tasks takes.
-  // It launches only on agents whose --attributes are these; empty: on any.
+  std::string task = "cpus:0.1;mem:32";  // The resources of each task.
+  // If not empty, tasks run only on agents with these --attributes.
   std::string attributes;
-  // How long a master waits for it to come back.
+  // How long a master waits for the framework to reconnect.
   io::Duration failover_timeout = std::chrono::hours(1);
-  // For how long it does not want what it has no use for. Short, so that much
-  // happens; frameworks that say nothing get 5 s.
+  // The filter for declined offers. It is shorter than the default of 5 s, so
+  // that more happens in a run.
   double refuse_seconds = 1;
-  // Wants no offers at all while it has nothing to launch.
+  // Whether to suppress offers while there is nothing to launch.
   bool suppresses = false;
-  // Its tasks run in an executor of its own (thread_executor.h), one on each
-  // agent, instead of in command executors.
+  // Whether tasks run in one custom executor per agent (thread_executor.h)
+  // instead of in command executors.
   bool has_executor = false;
   api::MediaType media = api::MediaType::kProtobuf;
   // As in scheduler::DriverOptions.
   std::function<std::string()> authorization = nullptr;
 };
 
-// What a framework may do to a cluster: chances, for each second. Each counts
-// as its Fault when the cluster has answered it; a stream that is left, and an
-// acknowledgement, to which there is no answer, when they are on their way.
+// The probabilities per second of a framework's misbehaviour. Each counts as
+// its Fault when the cluster has answered it. Reconnections and
+// acknowledgements have no answer, and count when they are sent.
 struct FrameworkFaults {
   // Leaves its stream and subscribes again, up to ten times in a row.
   double reconnect = 0;
@@ -59,15 +59,15 @@ struct FrameworkFaults {
   double subscribe_twice = 0;
   // Launches on an offer that it has used, declined or lost before.
   double stale_accept = 0;
-  // Acknowledges an update that nobody sent.
+  // Acknowledges an update that was never sent.
   double unknown_acknowledge = 0;
-  // Sends so many calls at once, on a connection of their own.
+  // Sends `flood_calls` calls at once on a separate connection.
   double flood = 0;
   int flood_calls = 10'000;
-  // Reads nothing for up to so long.
+  // Stops reading its stream for up to `slow_for`.
   double slow = 0;
   io::Duration slow_for = std::chrono::seconds(20);
-  // Launches a task id that has ended once more; or one twice at once.
+  // Reuses the id of a task that has ended, or launches one id twice at once.
   double reuse_id = 0;
 
   bool any() const {
@@ -85,66 +85,68 @@ class FrameworkNode final : public Node {
                 TaskTruth& truth);
   ~FrameworkNode() override;
 
-  // At any time; a task id once only.
+  // May be called at any time, but only once for each task id.
   void Launch(const std::string& task_id, const std::string& command);
-  // To which agent, by its address, from now on; "": to any.
+  // Restricts later launches to the agent with this IP. "" allows any agent.
   void LaunchOnlyOn(std::string ip) { only_on_ = std::move(ip); }
   void KillTask(const std::string& task_id);
-  // Tears itself down, and begins anew as another framework.
+  // Tears the framework down and subscribes as a new framework.
   void TearDown();
-  // Whether it was asked to launch that.
+  // Whether Launch was called for this task.
   bool Knows(const std::string& task_id) const {
     return tasks_.count(task_id) != 0;
   }
 
-  // Where it looks for the leader, from its next life on.
+  // Sets where the framework looks for the leader from its next start.
   void LookFor(election::MasterLocation masters) {
     masters_ = std::move(masters);
   }
 
-  // From now on, in every life.
+  // Enables `faults` from now on, across restarts.
   void Misbehave(const FrameworkFaults& faults);
-  // Each misdeed once, now; nothing happens while it is not subscribed.
+  // Each of these injects one fault now, if the framework is subscribed.
   void Reconnect(int times);
   void SubscribeTwice();
   void AcceptStale();
   void AcknowledgeUnknown();
-  // Of calls that ask for so many events each.
+  // Sends `calls` calls, each of which asks for `events` events.
   void Flood(int calls, int events = 1);
   void ReadNothingFor(io::Duration time);
-  // False when no task has ended yet whose id could be used again.
+  // Returns false if no task has ended yet, so that no id can be reused.
   bool ReuseId();
-  // Of the next launch: the same task twice.
+  // Makes the next launch contain the same task twice.
   void LaunchNextTwice() { launch_twice_ = true; }
 
   bool subscribed();
   // Empty before the first subscription, and after its removal.
   const std::string& id() const { return id_; }
   int subscriptions() const { return subscriptions_; }
-  // What masters refused for good.
+  // The permanent errors that masters have sent.
   const std::vector<std::string>& errors() const { return errors_; }
-  // Of its floods: answered, and accepted.
+  // The numbers of flood calls that were answered and accepted.
   int flood_answers() const { return flood_answers_; }
   int flood_accepted() const { return flood_accepted_; }
   bool reads_nothing();
 
-  // The states of a task as it was told of them; an update that was sent again
-  // counts once.
+  // Returns the states that were received for a task, without duplicate
+  // updates.
   const std::vector<std::string>& States(const std::string& task_id) const;
   bool Reached(const std::string& task_id, const std::string& state) const;
-  // Whether it has been asked to launch such a task.
+  // Whether Launch was called for this task.
   bool Has(const std::string& task_id) const {
     return tasks_.count(task_id) > 0;
   }
-  // Whether it was told that the task runs no more, or never will.
+  // Whether the framework was notified that the task has ended or will never
+  // run.
   bool Ended(const std::string& task_id) const;
-  // Tasks that wait for an offer.
+  // Returns the number of tasks that wait for an offer.
   int Waiting() const;
-  // The agent it was launched on, "" before.
+  // Returns the agent on which the task was launched, or "" before its launch.
   std::string AgentOf(const std::string& task_id) const;
 
-  // What it is told, in words; without a uuid by a master. Each once, and good
-  // during the call.
+  // A received status update. `uuid` is empty if a master generated it.
+  // `on_word` gets each update once, and the references are valid only during
+  // the call.
   struct Word {
     const std::string& agent_id;
     const std::string& task_id;
@@ -162,15 +164,15 @@ class FrameworkNode final : public Node {
     std::string agent_id;
     bool kill_wanted = false;
     bool ended_by_agent = false;
-    bool reused = false;  // and has not run since.
+    bool reused = false;  // The id was reused, and the task has not run since.
     bool stale = false;   // Launched on an offer that was gone.
-    int duplicates = 0;   // Launches that are to be refused.
+    int duplicates = 0;   // Launches that must be rejected.
     std::vector<std::string> states;
     std::set<std::string> seen;  // uuids of updates
   };
 
   ProgramFactory MakeFactory() override;
-  // In the process, if it runs.
+  // Runs the callback in the framework's process, if that is running.
   void Do(std::function<void(Running&)> deed);
   void OnRemoved();
 
@@ -183,10 +185,10 @@ class FrameworkNode final : public Node {
   int subscriptions_ = 0;
   std::vector<std::string> errors_;
   std::map<std::string, Task> tasks_;
-  std::set<std::string> open_;     // Of these, those that have not ended.
-  std::set<std::string> waiting_;  // To be launched, and perhaps others.
+  std::set<std::string> open_;     // The tasks that have not ended.
+  std::set<std::string> waiting_;  // A superset of the tasks to launch.
   bool suppressed_ = false;        // Since its latest subscription.
-  // Offers that it has answered, the newest last: id and agent.
+  // The id and agent of each answered offer, the newest last.
   std::deque<std::pair<std::string, std::string>> old_offers_;
   int stale_ = 0;
   bool launch_twice_ = false;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/api/task_state.h"
 #include "core/master/state/cluster.h"
 
 namespace quorate::sim {
@@ -98,7 +99,7 @@ void KillProbe::Follow() {
     return Lapse("the leader changed");
   }
   const master::Task* task = FindTask(master, framework_id(), kill_->task_id);
-  if (task == nullptr || master::IsTerminal(task->info.state())) {
+  if (task == nullptr || api::IsTerminal(task->info.state())) {
     if (kill_->phase != Kill::Phase::kDue) return Lapse("the task was lost");
     ++kills_delivered_;
     world().Note(name(), "sees its kill take effect", uint64_t{0});

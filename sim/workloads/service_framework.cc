@@ -31,23 +31,23 @@ ServiceFramework::ServiceFramework(World& world, Cluster& cluster,
   ArmTurn();
 }
 
-// Beside whoever watches the commands there already.
+// Chains to the hooks that already watch the agent's commands.
 void ServiceFramework::Watch(AgentNode& agent) {
   HostContainers& containers = agent.containers();
-  containers.on_command = [this, life = life_,
+  containers.on_command = [this, alive = alive_,
                            other = std::move(containers.on_command)](
                               const io::ContainerSpec& spec) {
     if (other) other(spec);
     const auto task = spec.environment.find("MESOS_EXECUTOR_ID");
-    if (*life && task != spec.environment.end()) {
+    if (*alive && task != spec.environment.end()) {
       OnStarted(spec.id, task->second);
     }
   };
   containers.on_command_ended =
-      [this, life = life_, other = std::move(containers.on_command_ended)](
+      [this, alive = alive_, other = std::move(containers.on_command_ended)](
           const std::string& id, std::optional<int> wait_status) {
         if (other) other(id, wait_status);
-        if (*life) OnEnded(id, wait_status);
+        if (*alive) OnEnded(id, wait_status);
       };
 }
 
@@ -77,8 +77,8 @@ void ServiceFramework::OnEnded(const std::string& container_id,
 // -----------------------------------------------------------------------------
 
 void ServiceFramework::ArmTurn() {
-  world_.After(kTurn, "services", [this, life = life_] {
-    if (!*life) return;
+  world_.After(kTurn, "services", [this, alive = alive_] {
+    if (!*alive) return;
     if (framework_.running() && !framework_.paused()) {
       KeepInstances();
       StartJobs();

@@ -1,6 +1,6 @@
-// What frameworks such as Marathon and Chronos ask of a cluster, on top of the
-// simulated one: so many instances of a service that always run, and a job that
-// is started at every interval. Its checkers see whether the cluster keeps up.
+// Adds the demands of frameworks such as Marathon and Chronos to the simulated
+// framework: a service with a fixed number of instances, and a periodic job.
+// Its checkers verify that the cluster keeps up.
 //
 //   ServiceFramework services(world, c, {.instances = 4});
 //   services.AwaitInstances(60s);
@@ -8,9 +8,9 @@
 //   c.AwaitLeader(60s).Kill();
 //   services.AwaitJobs(5);
 //
-// An instance that has ended, or is out of reach, is replaced; of too many the
-// youngest is killed. A job whose run is lost is started again, as long as it
-// is not too late for it.
+// An instance that has ended or is unreachable is replaced, and the youngest of
+// a surplus is killed. A lost run of the job is restarted while its window is
+// open.
 
 #ifndef QUORATE_SIM_WORKLOADS_SERVICE_FRAMEWORK_H_
 #define QUORATE_SIM_WORKLOADS_SERVICE_FRAMEWORK_H_
@@ -31,37 +31,37 @@ namespace quorate::sim {
 
 struct ServiceOptions {
   size_t instances = 3;
-  io::Duration interval = std::chrono::seconds(20);  // Of the job.
-  // How late a job may begin: as long as a cluster needs for a launch when it
-  // has just healed.
+  io::Duration interval = std::chrono::seconds(20);  // The job's period.
+  // How late a job may begin: the time that a cluster needs for a launch just
+  // after healing.
   io::Duration epsilon = Cluster::kLaunchBound;
 };
 
 class ServiceFramework {
  public:
-  // Launches with the first framework of `cluster`, from now on. Both outlive
-  // it.
+  // Starts launching through the first framework of `cluster`. `world` and
+  // `cluster` outlive this object.
   ServiceFramework(World& world, Cluster& cluster,
                    const ServiceOptions& options);
-  ~ServiceFramework() { *life_ = false; }
+  ~ServiceFramework() { *alive_ = false; }
 
   const Instances& instances() const { return instances_; }
 
-  // For both checkers, see there.
+  // Calls Instances::Insist and Jobs::Insist.
   void Insist();
-  // Until as many instances serve as are wanted.
+  // Waits until the wanted number of instances serves.
   void AwaitInstances(io::Duration at_most);
-  // Until the job has run so many times since Insist, each in its time.
+  // Waits until the job has run on time `times` times since Insist.
   void AwaitJobs(int times);
-  // All of it, in a cluster that has healed and come to rest: the count gets
-  // right and stays so, and jobs run.
+  // In a healed and quiescent cluster, checks that the instance count converges
+  // and stays right, and that jobs run.
   void AwaitOrder();
 
  private:
   // A time for which the job has yet to run.
   struct DueJob {
     io::Instant due;
-    std::string run;  // The latest, empty before.
+    std::string run;  // The latest run, or empty.
   };
 
   void Watch(AgentNode& agent);
@@ -70,9 +70,9 @@ class ServiceFramework {
   void ArmTurn();
   void KeepInstances();
   void StartJobs();
-  // Whether there is nothing left to do for it.
+  // Returns true if this due time needs no further action.
   bool Settle(DueJob& job);
-  // For good, or as far as the framework knows.
+  // Whether the task is lost, permanently or as far as the framework knows.
   bool IsLost(const std::string& task_id) const;
   void Await(const std::function<bool()>& condition, io::Duration at_most);
 
@@ -82,11 +82,11 @@ class ServiceFramework {
   Instances instances_;
   Jobs jobs_;
   int launched_ = 0;
-  std::vector<std::string> wanted_;  // Instances that it has not killed.
+  std::vector<std::string> wanted_;  // Instances that were not killed.
   io::Instant next_due_;
   std::vector<DueJob> due_jobs_;
   std::map<std::string, std::string> running_;  // Tasks, by container.
-  std::shared_ptr<bool> life_ = std::make_shared<bool>(true);
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace quorate::sim

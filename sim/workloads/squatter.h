@@ -1,9 +1,9 @@
-// Another program at an address that clients know as somebody else's: silent,
-// talkative, or of another cluster.
+// An unrelated program at an address where clients expect a Quorate process. It
+// is silent, sends foreign bytes, or belongs to another cluster.
 //
 //   host.Start("squatter", SquatterAt({host.ip(), 5050}, "SSH-2.0\r\n"));
 //
-// It ends when the address is in use.
+// The program exits if the address is in use.
 
 #ifndef QUORATE_SIM_WORKLOADS_SQUATTER_H_
 #define QUORATE_SIM_WORKLOADS_SQUATTER_H_
@@ -19,18 +19,18 @@
 
 namespace quorate::sim {
 
-// Answers whoever connects with some bytes, or with none.
+// Sends `answer`, which may be empty, to every client that connects.
 ProgramFactory SquatterAt(const io::Endpoint& at, const std::string& answer);
 
-// What a squatter may answer.
+// Returns the answers that a squatter may send.
 const std::vector<std::string>& SquatterAnswers();
 
-// A program that speaks our protocol, of another cluster.
+// A program that speaks Quorate's protocol but belongs to another cluster.
 class Stranger final : public Program {
  public:
   Stranger(io::Environment& environment, const io::Endpoint& at);
 
-  // Whether any link came about.
+  // Whether any peer has established a link with it.
   bool fooled() const { return !links_.empty(); }
 
  private:
@@ -38,9 +38,9 @@ class Stranger final : public Program {
   std::unique_ptr<wire::Port> port_;
 };
 
-// One of all these, under a name of its own.
+// Starts a random kind of squatter under its own process name.
 Process& StartSquatter(Host& host, const io::Endpoint& at, io::Random& random);
-// Whether such a one runs there.
+// Whether a process from StartSquatter runs on `host`.
 bool IsSquatted(const Host& host);
 
 }  // namespace quorate::sim

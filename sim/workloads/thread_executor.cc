@@ -11,7 +11,7 @@
 namespace quorate::sim {
 namespace {
 
-// Of a thread that does not end as soon as it is told.
+// How long a thread that ignores SIGTERM takes to end.
 constexpr io::Duration kStubbornness = std::chrono::seconds(2);
 
 struct Work {
@@ -74,8 +74,8 @@ void ThreadExecutor::OnEvent(const Event& event) {
 void ThreadExecutor::Launch(const mesos::v1::TaskInfo& task) {
   const std::string& task_id = task.task_id().value();
   if (shutdown_) return;
-  // Told twice, the second takes the place of the first. Whoever watches knows
-  // whether that was asked for.
+  // A second launch of a task replaces the first. The checker knows whether the
+  // framework requested it.
   if (threads_.count(task_id) > 0) ShowEnd(threads_[task_id], SIGTERM);
   client_.AddTask(task);
   const Work work = Parse(task.data());
@@ -90,7 +90,7 @@ void ThreadExecutor::Launch(const mesos::v1::TaskInfo& task) {
   Send(task_id, mesos::v1::TASK_RUNNING);
 }
 
-// As if it were the command of an executor of its own.
+// Reports the thread to checkers as if it were a command.
 void ThreadExecutor::ShowBegin(const Thread& thread,
                                const std::string& task_id) {
   if (!host_.containers().on_command) return;

@@ -1,9 +1,9 @@
-// An executor as frameworks bring one along: it runs any number of tasks, each
-// a thread of its process, and stays until it is told to shut down.
+// A custom executor. It runs any number of tasks, each as a thread of its
+// process, until it receives SHUTDOWN.
 //
-// The data of a task says what it does, in the words of
-// sim/containers/containers.h, of which "sleep SECONDS", "exit N" and "trap ''
-// TERM" are understood: the last takes its time when it is killed.
+// A task's data is a script in the language of sim/containers/script.h, of
+// which "sleep SECONDS", "exit N" and "trap '' TERM" are supported. The last
+// makes the task slow to end when it is killed.
 
 #ifndef QUORATE_SIM_WORKLOADS_THREAD_EXECUTOR_H_
 #define QUORATE_SIM_WORKLOADS_THREAD_EXECUTOR_H_
@@ -18,7 +18,7 @@
 
 namespace quorate::sim {
 
-// What the command of its ExecutorInfo is called.
+// The command in the executor's ExecutorInfo.
 inline constexpr char kThreadExecutor[] = "thread-executor";
 
 class ThreadExecutor final : private executor::AgentClient::Listener {
@@ -27,14 +27,14 @@ class ThreadExecutor final : private executor::AgentClient::Listener {
   // the executor.
   ThreadExecutor(io::Environment& environment, Host& host,
                  executor::ExecutorOptions options);
-  // Its threads end with it.
+  // Ends all threads.
   ~ThreadExecutor() override;
 
  private:
   using Event = mesos::v1::executor::Event;
 
   struct Thread {
-    std::string id;  // For those who watch what runs on the host: containers.h.
+    std::string id;  // The id for HostContainers::on_command.
     int exit_code = 0;
     bool stubborn = false;
     io::Timer end;

@@ -105,7 +105,8 @@ INSTANTIATE_TEST_SUITE_P(Sim, CoordinationContract,
                          Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, DiskContract, Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, EnsembleContract, Values(&sim::NewContractWorld));
-INSTANTIATE_TEST_SUITE_P(Sim, WorkQueueContract, Values(&sim::NewContractWorld));
+INSTANTIATE_TEST_SUITE_P(Sim, WorkQueueContract,
+                         Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, NetworkContract, Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, RandomContract, Values(&sim::NewContractWorld));
 

@@ -69,7 +69,7 @@ void EventQueue::Spread(Bucket& bucket) {
   }
 }
 
-// What it holds may cancel further events.
+// Destroying the callback's captures may cancel further events.
 void EventQueue::Drop(Event& event) {
   event.callback = nullptr;
   event.runner = nullptr;

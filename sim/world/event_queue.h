@@ -1,11 +1,12 @@
-// What is going to happen in a simulated world, in order of time and, at the
-// same instant, of its being added.
+// The pending events of a simulated world, ordered by time and then by
+// insertion.
 //
-// A monotone radix heap: as time never goes back, events that are far away need
-// no order yet. Bucket n has those whose time differs from the present in the
-// n-th bit and in none above it. When the turn of the nearest bucket comes, its
-// first time becomes the present, and its events spread over the buckets below.
-// Most timers are cancelled long before, and were compared with no other event.
+// The queue is a monotone radix heap: time never goes back, so distant events
+// need no order yet. Bucket n holds the events whose time differs from the
+// present in bit n and in no higher bit. When the nearest bucket is reached,
+// its earliest time becomes the present and its events are spread over the
+// lower buckets. Most timers are cancelled long before that, without ever being
+// compared with another event.
 
 #ifndef QUORATE_SIM_WORLD_EVENT_QUEUE_H_
 #define QUORATE_SIM_WORLD_EVENT_QUEUE_H_
@@ -32,7 +33,7 @@ class EventQueue {
     io::Instant when;
     const char* kind = nullptr;
     std::function<void()> callback;
-    std::shared_ptr<Runner> runner;  // Null: the event is nobody's.
+    std::shared_ptr<Runner> runner;  // If null, the callback runs directly.
   };
 
   EventQueue() = default;
@@ -40,14 +41,15 @@ class EventQueue {
   EventQueue(const EventQueue&) = delete;
   EventQueue& operator=(const EventQueue&) = delete;
 
-  // Not before the event that ran last. The result is its id.
+  // Adds an event and returns its id. `when` must not precede the event that
+  // ran last.
   uint64_t Add(io::Instant when, const char* kind,
                std::function<void()>&& callback,
                std::shared_ptr<Runner>&& runner);
-  // Nothing happens if it has run or was cancelled.
+  // Does nothing if the event has already run or been cancelled.
   void Cancel(uint64_t id);
 
-  // Gives the next event to `run`, if it is due by then.
+  // Passes the next event to `run`. Returns false if none is due by `until`.
   template <typename Run>
   bool RunNext(io::Instant until, const Run& run) {
     Event* event = TakeNext(until);
@@ -63,10 +65,10 @@ class EventQueue {
                              boost::intrusive::constant_time_size<false>>;
 
   void Place(Event& event);
-  // Null if none is due by then. The time of the next event becomes the
-  // present.
+  // Removes the next event and makes its time the present. Returns null if none
+  // is due by `until`.
   Event* TakeNext(io::Instant until);
-  // Over the buckets below, from the present on.
+  // Redistributes the events over the lower buckets, relative to the present.
   void Spread(Bucket& bucket);
   void Drop(Event& event);
 

@@ -1,7 +1,7 @@
-// Every fault that the simulated world can have. Each is counted when it takes
-// effect, not when it is asked for: a partition when it holds up a segment, a
-// torn write when a loss of power tears one. A run whose counter is zero has
-// not had the fault.
+// All faults of the simulated world. A fault is counted when it takes effect,
+// not when it is requested: a partition when it delays a segment, a torn write
+// when a power loss tears one. A counter of zero means that the run did not
+// have the fault.
 
 #ifndef QUORATE_SIM_WORLD_FAULTS_H_
 #define QUORATE_SIM_WORLD_FAULTS_H_
@@ -16,9 +16,9 @@ namespace quorate::sim {
 enum class Fault {
   // Network.
   kSegmentStalled,      // by a cut link or by loss, until it was repeated
-  kConnectionReset,     // while both ends were well
+  kConnectionReset,     // while both ends were healthy
   kConnectionHalfOpen,  // one end is gone, the other does not know
-  kConnectionBroken,    // stalled for longer than TCP bears
+  kConnectionBroken,    // stalled for longer than TCP tolerates
   kFirstBytesLost,      // of a new connection, with the connection
   kLatencySpike,
   kSlowLink,     // a segment waited for the link's bandwidth
@@ -28,11 +28,11 @@ enum class Fault {
   kLinkFlapped,  // a cut that was too short to break a connection
   kAddressReused,  // by another program than a client meant
   // Clocks.
-  kClockOffset,  // a wall clock was read that is off
+  kClockOffset,  // a program read a wrong wall clock
   kClockJump,
   kClockDrift,
-  kClockFrozen,     // a wall clock was read that stands still
-  kAllClocksWrong,  // those of several hosts, by the same time
+  kClockFrozen,     // a program read a stopped wall clock
+  kAllClocksWrong,  // several hosts were off by the same amount
   kSuspend,         // a host slept, and its monotonic clock stood still
   // Processes.
   kKill,
@@ -59,7 +59,7 @@ enum class Fault {
   kWriteFailed,
   kSyncFailed,
   kDiskFull,
-  kAllDisksFull,  // those of several hosts at the same time
+  kAllDisksFull,  // on several hosts at the same time
   kDiskStall,
   kDiskWiped,
   kDiskRolledBack,  // of a replica of the log
@@ -70,7 +70,7 @@ enum class Fault {
   kSessionExpired,
   kSessionMoved,     // to another server
   kReplyLost,        // of an operation that was carried out
-  kWatchLate,        // told after the next connection
+  kWatchLate,        // delivered after the next connection
   kStaleRead,        // from a server that lags
   kEnsembleHalted,   // no majority of servers
   kEphemeralLinger,  // a node outlived its process
@@ -78,7 +78,7 @@ enum class Fault {
   kEnsembleRolledBack,
   kSequenceOverflow,  // the number of a new node is negative
   // Agents and containers.
-  kContainerKilled,  // for want of memory, or by a signal from outside
+  kContainerKilled,  // out of memory, or by an external signal
   kExitStatusLost,   // how a container ended is not known
   kContainerStuck,   // signals have no effect for a while
   kContainerRemoveBusy,
@@ -109,7 +109,8 @@ enum class Fault {
 
 constexpr size_t kFaults = static_cast<size_t>(Fault::kCount);
 
-// "power-loss"; the same for ever, as replay commands name faults so.
+// Returns a name such as "power-loss". Names never change, because replay
+// commands contain them.
 const char* NameOf(Fault fault);
 
 class FaultCounts {
@@ -120,7 +121,7 @@ class FaultCounts {
   void Add(const FaultCounts& other);
   uint64_t of(Fault fault) const { return counts_[static_cast<size_t>(fault)]; }
   uint64_t total() const;
-  // "kill 3, power-loss 1": those that took effect.
+  // Lists the faults that took effect: "kill 3, power-loss 1".
   std::string ToString() const;
 
  private:

@@ -10,7 +10,7 @@ namespace {
 
 constexpr int64_t kMillion = 1'000'000;
 
-// Of a time without overflow: time * ppm / 10^6.
+// Returns time * ppm / 10^6 without overflow.
 io::Duration Share(io::Duration time, int64_t ppm) {
   const int64_t ns = time.count();
   return io::Duration(ns / kMillion * ppm + ns % kMillion * ppm / kMillion);
@@ -110,7 +110,7 @@ void HostClock::Wake() {
   asleep_ = false;
 }
 
-// Who reads a clock that stands still does not see how far it is off.
+// A frozen clock hides its offset from the reader.
 void HostClock::CountWallErrors() {
   if (std::exchange(freeze_unseen_, false)) {
     world_.Took(Fault::kClockFrozen, host_);

@@ -1,5 +1,5 @@
-// The clocks of a simulated host. They follow the world's time, unless they are
-// told to be wrong:
+// The clocks of a simulated host. They follow the world's time unless a fault
+// is injected:
 //
 //   host.clock().SetDrift(50'000);   // both run 5 % fast from now on
 //   host.clock().SetWallOffset(24h);
@@ -32,26 +32,28 @@ class HostClock {
   }
   io::WallTime WallNow() const;
 
-  // When Now will be `local` if nothing changes; while the host sleeps: if it
-  // woke at once. The same `local` gives the same time, whenever it is asked.
+  // Returns the world's time at which Now() will be `local` if nothing changes.
+  // A sleeping host is assumed to wake at once. The result for one `local` does
+  // not depend on when it is computed.
   io::Instant WhenItIs(io::Instant local) const;
 
-  // How far the wall clock is off, now; replaces every earlier error of it.
+  // Sets the wall clock's current error, replacing all earlier errors.
   void SetWallOffset(io::Duration offset);
   void JumpWall(io::Duration by);
-  // It stands still, or is as wrong again as it would have become.
+  // Stops the wall clock, or resumes it with the error that it would have
+  // accumulated meanwhile.
   void FreezeWall(bool frozen);
-  // How much faster both clocks run than the world, in millionths.
+  // Makes both clocks run faster than the world by `ppm` millionths.
   void SetDrift(int ppm);
-  // The wall clock is right and nothing drifts. What the monotonic clock has
-  // gained or lost stays.
+  // Corrects the wall clock and ends the drift. The monotonic clock keeps the
+  // time that it has gained or lost.
   void Correct();
 
   void Sleep();
   void Wake();
 
-  // A program has read the wall clock, or a timer of it has run: what is wrong
-  // with the clock has taken effect.
+  // Called when a program reads the wall clock or one of its timers fires,
+  // which is when a clock fault takes effect.
   void OnWallRead() {
     if (wall_error_unseen_) CountWallErrors();
   }
@@ -60,7 +62,7 @@ class HostClock {
   }
 
  private:
-  // Since the last change of the rate, in drifted time.
+  // Returns the drifting time, extrapolated from the last change of the rate.
   io::Instant Running() const;
   void Rebase();
   void CountWallErrors();
@@ -76,7 +78,7 @@ class HostClock {
   bool asleep_ = false;
   io::Instant fell_asleep_;  // by the monotonic clock
   io::Duration slept_{};
-  io::Duration wall_offset_{};  // beyond what drift did to it
+  io::Duration wall_offset_{};  // in addition to the drift
   bool wall_frozen_ = false;
   io::WallTime frozen_at_;
   bool wall_error_unseen_ = false;  // one of the next three

@@ -48,7 +48,7 @@ void Host::TurnOff() {
   clock_.Wake();
   // Its processes are among those here.
   containers_->LosePower();
-  // By index: an end that is told may start another process elsewhere.
+  // Iterate by index, because an `on_ended` callback may start another process.
   for (size_t i = 0; i < processes_.size(); ++i) processes_[i]->Vanish();
 }
 
@@ -111,15 +111,15 @@ void Host::Wake() {
   world_.Span(name_, "asleep", false);
   clock_.Wake();
   containers_->Wake();
-  // By index: what runs may start further processes.
+  // Iterate by index, because a callback may start further processes.
   for (size_t i = 0; i < processes_.size(); ++i) {
     if (!processes_[i]->paused()) processes_[i]->Continue();
   }
 }
 
-class Process::Life final : public Runner {
+class Process::EventRunner final : public Runner {
  public:
-  explicit Life(Process& process) : process_(&process) {}
+  explicit EventRunner(Process& process) : process_(&process) {}
 
   void Run(std::function<void()>&& callback) override {
     if (process_ != nullptr) process_->Run(std::move(callback));
@@ -142,7 +142,7 @@ class Process::VirtualClock final : public io::Clock {
     if (process_.running_) host_clock().OnWallRead();
     return host_clock().WallNow();
   }
-  // Of those that are due by now, in their order.
+  // Returns the timers that are due by now, in order.
   std::vector<uint64_t> Overdue() const {
     const auto due = [this](uint64_t id) { return timers_.Find(id)->due; };
     std::vector<uint64_t> ids = timers_.ids();
@@ -161,7 +161,7 @@ class Process::VirtualClock final : public io::Clock {
     const std::function<void()> callback = Take(*timer);
     callback();
   }
-  // What they hold may cancel others.
+  // Destroying the callbacks' captures may cancel other timers.
   void Clear() {
     for (const uint64_t id : timers_.ids()) {
       if (Pending* timer = timers_.Find(id)) Take(*timer);
@@ -201,7 +201,7 @@ class Process::VirtualClock final : public io::Clock {
                                  [this, id = timer.id] { Fire(id); });
   }
 
-  // What the callback holds may cancel further timers when it is destroyed.
+  // Destroying the callback's captures may cancel further timers.
   std::function<void()> Take(Pending& timer) {
     std::function<void()> callback = std::move(timer.callback);
     timers_.PutBack(timer);
@@ -236,12 +236,12 @@ class Process::VirtualDisk final : public ProcessDisk {
   Process& process_;
 };
 
-// Work runs inline at one instant; its result is told when its disk calls
-// would have been over.
+// Work runs inline at one instant. Its result is delivered when its disk calls
+// would have finished.
 class Process::VirtualWorkQueue final : public io::WorkQueue {
  public:
   explicit VirtualWorkQueue(Process& process) : process_(process) {}
-  ~VirtualWorkQueue() override { *life_ = false; }
+  ~VirtualWorkQueue() override { *runner_ = false; }
 
   void Run(std::function<void()> work, std::function<void()> done) override {
     queue_.push_back({std::move(work), std::move(done)});
@@ -257,8 +257,8 @@ class Process::VirtualWorkQueue final : public io::WorkQueue {
   void Next() {
     busy_ = true;
     process_.Later(std::chrono::microseconds(process_.fate().Below(20)),
-                   "lane begins", [this, life = life_] {
-                     if (*life) Work();
+                   "lane begins", [this, runner = runner_] {
+                     if (*runner) Work();
                    });
   }
 
@@ -268,16 +268,16 @@ class Process::VirtualWorkQueue final : public io::WorkQueue {
     process_.disk_cost_ = io::Duration::zero();
     item.work();
     process_.Later(process_.disk_cost_, "lane ends",
-                   [this, life = life_, done = std::move(item.done)] {
-                     if (!*life) return;
+                   [this, runner = runner_, done = std::move(item.done)] {
+                     if (!*runner) return;
                      busy_ = false;
                      if (!queue_.empty()) GoOn();
                      if (!process_.ending_) done();
                    });
   }
 
-  // A thread does not wait for the loop: some work has begun before the loop
-  // hears that the one before is done.
+  // A thread does not wait for the event loop, so the next work may begin
+  // before the loop learns that the previous work is done.
   void GoOn() {
     if (process_.fate().Below(2) == 0) return Next();
     busy_ = true;
@@ -287,7 +287,7 @@ class Process::VirtualWorkQueue final : public io::WorkQueue {
   Process& process_;
   bool busy_ = false;
   std::deque<Item> queue_;
-  std::shared_ptr<bool> life_ = std::make_shared<bool>(true);
+  std::shared_ptr<bool> runner_ = std::make_shared<bool>(true);
 };
 
 Process::Process(Host& host, std::string name, uint64_t number)
@@ -302,7 +302,7 @@ Process::Process(Host& host, std::string name, uint64_t number)
       network_(host.network().For(this)),
       coordination_(NewProcessCoordination(*this)),
       containers_(host.containers().For(*this)),
-      life_(std::make_shared<Life>(*this)) {}
+      runner_(std::make_shared<EventRunner>(*this)) {}
 
 Process::~Process() = default;
 
@@ -350,9 +350,9 @@ void Process::RunLate(std::function<void()> callback) {
   last_late_ = std::max(last_late_, world().now() + late);
   if (last_late_ - world().now() > kLate) host_.NoteTrouble(last_late_);
   late_.push_back(std::move(callback));
-  world().After(last_late_ - world().now(), "late", [this, life = life_] {
+  world().After(last_late_ - world().now(), "late", [this, runner = runner_] {
     // They may have run when the loop became fast again.
-    if (!life->over() && !late_.empty()) RunFirstLate();
+    if (!runner->over() && !late_.empty()) RunFirstLate();
   });
 }
 
@@ -377,7 +377,7 @@ void Process::EndTurn() {
 
 uint64_t Process::Later(io::Duration delay, const char* kind,
                         std::function<void()>&& callback) {
-  return world().After(delay, kind, std::move(callback), life_);
+  return world().After(delay, kind, std::move(callback), runner_);
 }
 
 void Process::Pause() {
@@ -408,7 +408,7 @@ void Process::Continue() {
   }
 }
 
-// Those that are made meanwhile wait for the next turn of the loop.
+// Timers that are created meanwhile wait for the next turn of the loop.
 void Process::RunOverdue() {
   for (const uint64_t id : clock_->Overdue()) {
     if (!alive_ || paused()) return;
@@ -451,14 +451,14 @@ void Process::End(Ended ended) {
   alive_ = false;
   paused_ = false;
   // The kernel closes what the process had open.
-  life_->End();
+  runner_->End();
   program_.reset();
   deferred_.clear();
   late_.clear();
   clock_->Clear();
   if (on_ended) {
-    auto told = std::move(on_ended);
-    told(*ended_);
+    auto callback = std::move(on_ended);
+    callback(*ended_);
   }
 }
 
@@ -477,7 +477,7 @@ absl::Status Process::OnDiskCall(io::Duration cost) {
   disk_cost_ += cost;
   if (disk_cost_ > kLate) host_.NoteTrouble(world().now() + disk_cost_);
   if (cost >= kSlowCall) {
-    // Another lane may be busy for longer.
+    // Another work queue may be busy for longer.
     last_slow_call_ = std::max(last_slow_call_.value_or(io::Duration::zero()),
                                world().elapsed() + disk_cost_);
   }

@@ -1,10 +1,10 @@
 // Hosts and the processes on them.
 //
-// A host has an address and a disk that survives. A process is a program in
-// an environment of its own. It ends by its own Exit, by Kill (its memory is
-// lost, the disk keeps everything), or with its host by a power loss (what was
-// not synced is uncertain). However it ends, the program object is destroyed
-// between two events, and nothing of it runs afterwards.
+// A host has an address and a persistent disk. A process is a program with its
+// own environment. It ends by calling Exit, by Kill (its memory is lost, the
+// disk keeps everything), or by a power loss of its host (unsynced data is
+// uncertain). In every case the program object is destroyed between two events,
+// and none of its callbacks runs afterwards.
 //
 //   host.clock().JumpWall(-1h);      // faults, besides those of its disk
 //   host.Suspend();                  // and Wake
@@ -35,8 +35,8 @@ class HostContainers;
 class Network;
 class Process;
 
-// Anything that runs in a process: its constructor begins, its destructor is
-// the end.
+// The code that runs in a process. It starts in its constructor and ends in its
+// destructor.
 class Program {
  public:
   virtual ~Program() = default;
@@ -57,51 +57,53 @@ class Host {
   FileSystem& files() { return files_; }
   HostContainers& containers() { return *containers_; }
   HostClock& clock() { return clock_; }
-  // It has power and does not sleep.
+  // True if the host has power and is not suspended.
   bool up() const { return up_ && !asleep_; }
   bool has_power() const { return up_; }
   bool asleep() const { return asleep_; }
-  // How often it was turned off.
+  // The number of times that the host was turned off.
   uint64_t outages() const { return outages_; }
-  // All that ever ran here, oldest first.
+  // All processes that ever ran on the host, oldest first.
   const std::vector<std::unique_ptr<Process>>& processes() const {
     return processes_;
   }
 
   // The host's coordination service; null until set.
   Ensemble* ensemble = nullptr;
-  // Called when something begins to run here.
+  // Called when a callback begins to run on the host.
   std::function<void()> on_turn;
 
-  // Added to the time of every disk call here that begins before `until`, by
-  // World::elapsed(): a lane works its calls off one after the other. With zero
-  // the disk is well.
+  // Adds `each_call` to every disk call that begins before `until`, measured by
+  // World::elapsed(). A work queue makes its calls one after the other, so the
+  // delays add up. Zero ends the stall.
   void SetDiskStall(io::Duration each_call,
                     io::Duration until = io::Duration::max());
   io::Duration disk_stall() const { return disk_stall_; }
-  // When the last slow disk call of a process that is alive ends, or has ended,
-  // by World::elapsed().
+  // Returns when the last slow disk call of a live process ends or ended,
+  // measured by World::elapsed().
   std::optional<io::Duration> LastSlowCall() const;
 
-  // When something here last began, was resumed, ran late or waited long for
-  // the disk; or when it will have. Whether anything runs is not asked.
+  // The latest time at which a process here started, was resumed, ran late or
+  // waited long for the disk. It may lie in the future, and does not depend on
+  // whether a process is running now.
   io::Instant last_trouble() const { return last_trouble_; }
 
   // Starts a program under a name that is unique among the running processes
   // of this host. The host keeps the process, also after its end.
   Process& Start(const std::string& name, ProgramFactory factory);
 
-  // Every process and container is gone at once, without a word to anybody,
-  // and unsynced data is up to the seed. The host stays down until Boot.
+  // Ends every process and container at once, without notifying their peers.
+  // The seed decides what becomes of unsynced data. The host stays down until
+  // Boot.
   void LosePower();
-  // Also wakes it.
+  // Powers the host on, and wakes it if it is suspended.
   void Boot();
-  // Everything here ends at once, for good: the end of the world, no fault.
+  // Ends everything on the host at the end of a run. This is not a fault.
   void TurnOff();
 
-  // Nothing runs here and nothing is answered, until Wake; then everything
-  // goes on with the memory that it had, as after Process::Pause, but for the
-  // monotonic clock, which has stood still. No effect without power.
+  // Stops all processes and network replies until Wake. Processes then continue
+  // as after Process::Pause, except that the monotonic clock has not advanced.
+  // Has no effect on a host without power.
   void Suspend();
   void Wake();
 
@@ -147,26 +149,26 @@ class Process final : public io::Environment {
   Program* program() { return program_.get(); }
   bool alive() const { return alive_; }
   const std::optional<Ended>& ended() const { return ended_; }
-  // Told once, when the process has ended.
+  // Called once, when the process has ended.
   std::function<void(const Ended&)> on_ended;
 
   // SIGKILL. The kernel ends its connections. From inside the process itself it
   // takes effect when the running callback returns.
   void Kill();
-  // The same by whoever started it, which is no fault.
+  // Like Kill, but requested by the process's owner and not counted as a fault.
   void Terminate();
-  // With its host, which has no power any more: nobody hears of it.
+  // Ends the process because its host lost power. Its peers are not notified.
   void Vanish();
   // A paused process runs nothing. When it is resumed, its event loop runs the
   // timers that are overdue first, and then the rest in its order.
   void Pause();
   void Resume();
-  // By Pause, or with its host.
+  // True after Pause, and while the host is suspended.
   bool paused() const { return paused_ || host_.asleep(); }
-  // Each callback runs late by up to that much, all in their order. With zero
-  // those that are waiting run at once.
+  // Delays each callback by up to `at_most`, keeping their order. Zero runs the
+  // waiting callbacks at once.
   void SetSlowLoop(io::Duration at_most);
-  // How many callbacks of it have run.
+  // The number of callbacks that the process has run.
   uint64_t turns() const { return turns_; }
 
   // The process dies at its n-th disk call from now, counted from 1, and that
@@ -180,11 +182,11 @@ class Process final : public io::Environment {
     if (!RunsAtOnce()) return Postpone(std::forward<Callback>(callback));
     RunNow(std::forward<Callback>(callback));
   }
-  // The same, that much later. The result is for World::Cancel.
+  // Like Run, after `delay`. Returns an id for World::Cancel.
   uint64_t Later(io::Duration delay, const char* kind,
                  std::function<void()>&& callback);
 
-  // The random stream of the process' surroundings, not of its program.
+  // The random stream for the process's environment. The program has its own.
   io::Random& fate() { return *fate_; }
 
   io::Clock& clock() override;
@@ -198,7 +200,7 @@ class Process final : public io::Environment {
 
  private:
   friend class Host;
-  class Life;
+  class EventRunner;
   class VirtualClock;
   class VirtualDisk;
   class VirtualWorkQueue;
@@ -206,7 +208,7 @@ class Process final : public io::Environment {
   bool RunsAtOnce() const {
     return alive_ && slow_loop_ == io::Duration::zero() && !paused();
   }
-  // What the callback holds goes with it, within the same turn.
+  // Runs `callback` and destroys its captures within the same turn.
   template <typename Callback>
   void RunNow(Callback&& callback) {
     BeginTurn();
@@ -219,7 +221,7 @@ class Process final : public io::Environment {
   void BeginTurn();
   void EndTurn();
   void Postpone(std::function<void()> callback);
-  // What a pause holds up, and its end.
+  // Defer queues a callback during a pause; Continue ends the pause.
   void Defer(std::function<void()> callback);
   void Stop() { stopped_at_ = world().now(); }
   void Continue();
@@ -242,12 +244,12 @@ class Process final : public io::Environment {
   std::list<std::function<void()>> deferred_;
   io::Duration slow_loop_{};
   bool slowness_counted_ = false;
-  std::unique_ptr<io::Random> slow_random_;  // Null before it is needed.
+  std::unique_ptr<io::Random> slow_random_;  // Created on first use.
   std::list<std::function<void()>> late_;
-  io::Instant last_late_;  // When the last one of them is due.
+  io::Instant last_late_;  // When the last callback in `late_` is due.
   uint64_t dies_at_disk_call_ = 0;
   bool dies_with_host_ = false;
-  io::Duration disk_cost_{};  // Of the work that a lane runs.
+  io::Duration disk_cost_{};  // The disk time of a work queue's current work.
   std::optional<io::Duration> last_slow_call_;
 
   std::unique_ptr<io::Random> random_;
@@ -258,11 +260,12 @@ class Process final : public io::Environment {
   std::unique_ptr<io::Coordination> coordination_;
   std::unique_ptr<io::Containers> containers_;
   std::unique_ptr<Program> program_;
-  // For callbacks that may come after its end.
-  const std::shared_ptr<Life> life_;
+  // Lets callbacks detect that the process has ended.
+  const std::shared_ptr<EventRunner> runner_;
 };
 
-// The process whose callback runs now, null between events: for log lines.
+// Returns the process whose callback is running, or null between events. Log
+// lines use it.
 const Process* RunningProcess();
 
 }  // namespace quorate::sim

@@ -38,18 +38,18 @@ TEST(ProcessTest, APausedProcessDoesLateWhatWasDueAndKeepsItsConnections) {
 }
 
 // Writes what becomes of it into `events`.
-class Witness final : public Program {
+class Recorder final : public Program {
  public:
-  Witness(io::Environment& environment, std::string* events)
+  Recorder(io::Environment& environment, std::string* events)
       : events_(*events) {
     timer_ = environment.clock().RunAfter(1s, [this, &environment] {
       environment.Exit(3, "enough");
-      environment.Exit(4, "not heard");
+      environment.Exit(4, "ignored");
       events_ += "exit ";
       later_ = environment.clock().RunAfter(0ms, [this] { events_ += "! "; });
     });
   }
-  ~Witness() override { events_ += "destroyed"; }
+  ~Recorder() override { events_ += "destroyed"; }
 
  private:
   std::string& events_;
@@ -61,8 +61,8 @@ TEST(ProcessTest, ExitTakesEffectAfterTheCallback) {
   Network network(world, {});
   Host host(world, network, "a", "10.0.0.1");
   std::string events;
-  Process& process = host.Start("witness", [&](io::Environment& environment) {
-    return std::make_unique<Witness>(environment, &events);
+  Process& process = host.Start("recorder", [&](io::Environment& environment) {
+    return std::make_unique<Recorder>(environment, &events);
   });
   world.RunFor(10s);
   EXPECT_EQ(events, "exit destroyed");
@@ -77,8 +77,8 @@ TEST(ProcessTest, AKilledProcessRunsNothingMore) {
   Network network(world, {});
   Host host(world, network, "a", "10.0.0.1");
   std::string events;
-  Process& process = host.Start("witness", [&](io::Environment& environment) {
-    return std::make_unique<Witness>(environment, &events);
+  Process& process = host.Start("recorder", [&](io::Environment& environment) {
+    return std::make_unique<Recorder>(environment, &events);
   });
   process.Kill();
   world.RunFor(10s);
@@ -126,7 +126,7 @@ TEST_F(MachineTest, AWallClockIsOffAndCountedOnceItIsRead) {
   EXPECT_EQ(Count(Fault::kClockOffset), 1);
 }
 
-TEST_F(MachineTest, AFreezeThatNobodySawIsNotCounted) {
+TEST_F(MachineTest, AnUnobservedFreezeIsNotCounted) {
   host_.clock().FreezeWall(true);
   world_.RunFor(10s);
   host_.clock().FreezeWall(false);

@@ -1,5 +1,5 @@
-// Objects that stay where they are and are used again and again, each time
-// under a new id. `T` has a uint64_t id, which belongs to the pool.
+// A pool of objects that have stable addresses and are reused, each time under
+// a new id. `T` has a uint64_t member `id`, which the pool manages.
 
 #ifndef QUORATE_SIM_WORLD_POOL_H_
 #define QUORATE_SIM_WORLD_POOL_H_
@@ -16,7 +16,8 @@ namespace quorate::sim {
 template <typename T>
 class Pool {
  public:
-  // As somebody has put it back, but for its id: these are positive and rise.
+  // Returns an object in the state in which it was put back, except for its id.
+  // Ids are positive and increase.
   T& Take() {
     const uint64_t index = free_;
     if (index == objects_.size()) AddFree();
@@ -33,14 +34,14 @@ class Pool {
     free_ = index;
   }
 
-  // Null when it was put back.
+  // Returns null if the object was put back.
   T* Find(uint64_t id) const {
     const uint64_t index = id % kObjects;
     if (id == 0 || objects_[index]->id != id) return nullptr;
     return objects_[index].get();
   }
 
-  // Of those that are in use, rising.
+  // Returns the ids of the objects in use, in ascending order.
   std::vector<uint64_t> ids() const {
     std::vector<uint64_t> ids;
     for (const auto& object : objects_) {
@@ -51,10 +52,11 @@ class Pool {
   }
 
  private:
-  // At most, so that the lower bits of an id say where its object is.
+  // The maximum number of objects. The low bits of an id are the object's
+  // index.
   static constexpr uint64_t kObjects = uint64_t{1} << 24;
 
-  // The others have the index of the next free one as their id.
+  // The id of a free object is the index of the next free one.
   static bool IsTaken(const T& object) { return object.id >= kObjects; }
 
   void AddFree() {
@@ -64,7 +66,8 @@ class Pool {
   }
 
   uint64_t taken_ = 0;
-  uint64_t free_ = 0;  // The index of the first, or of the next to be made.
+  // The index of the first free object, or of the next to be created.
+  uint64_t free_ = 0;
   std::vector<std::unique_ptr<T>> objects_;
 };
 

@@ -257,8 +257,8 @@ TEST(DiskTest, AProcessMayDieAtAnyDiskCall) {
   }
 }
 
-// The loop may hear late that a piece of work is done.
-TEST(WorkQueueTest, TheNextPieceMayBeginBeforeTheLoopHearsOfTheLast) {
+// The loop may learn late that a piece of work is done.
+TEST(WorkQueueTest, NextWorkMayBeginBeforeTheLastResultIsDelivered) {
   std::set<std::string> orders;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     World world(seed);
@@ -268,7 +268,7 @@ TEST(WorkQueueTest, TheNextPieceMayBeginBeforeTheLoopHearsOfTheLast) {
     std::string order;
     for (const char* piece : {"a", "b"}) {
       work_queue->Run([&order, piece] { order += piece; },
-                [&order] { order += "!"; });
+                      [&order] { order += "!"; });
     }
     world.RunFor(1s);
     orders.insert(order);
@@ -372,7 +372,7 @@ TEST_F(ZooKeeperTest, ASessionMovesToAServerThatCanBeReached) {
   EXPECT_TRUE(b_client_->Exists("/e"));
 }
 
-TEST_F(ZooKeeperTest, AMinorityOfServersServesNobodyAndExpiresNothing) {
+TEST_F(ZooKeeperTest, AMinorityOfServersNeitherServesNorExpires) {
   Connect();
   a_client_->Create("/e", true);
   z1_.LosePower();
@@ -397,7 +397,7 @@ TEST_F(ZooKeeperTest, AKilledClientLeavesItsNodesForItsTimeout) {
   EXPECT_FALSE(b_client_->Exists("/e"));
 }
 
-TEST_F(ZooKeeperTest, AReplyMayGetLostAfterTheDeed) {
+TEST_F(ZooKeeperTest, AReplyMayGetLostAfterTheWrite) {
   // On some seed the request arrives and the reply does not.
   int done_though_unavailable = 0;
   Connect();

@@ -90,7 +90,7 @@ bool World::RunNext(io::Instant until) {
     for (const auto& check : checks_) check();
   }
   in_event_ = false;
-  TellOfMiss();
+  ReportMiss();
   if (!any) return false;
   if (++events_run_ > max_events) {
     defer_until_ = 0;
@@ -133,7 +133,7 @@ void World::Fold(uint64_t value) {
 
 void World::Record(absl::string_view who, const char* what,
                    absl::string_view whom, uint64_t number) {
-  // What happens after a failure is only its clearing up.
+  // After a failure, only teardown follows.
   if (failure_ || scenario_over_) return;
   Fold(StableHash(who));
   Fold(HashOf(what));
@@ -206,8 +206,8 @@ void World::FailExpectation(std::string cause) {
 void World::FailStuck(std::string cause) {
   if (failure_ || miss_) return;
   for (const auto& called : diagnostics_) {
-    if (const Witness witness = called.lock()) {
-      absl::StrAppend(&cause, "\n", (*witness)());
+    if (const DiagnosticsHandle handle = called.lock()) {
+      absl::StrAppend(&cause, "\n", (*handle)());
     }
   }
   Disappoint(FailureKind::kStuck, std::move(cause));
@@ -234,13 +234,13 @@ void World::Disappoint(FailureKind kind, std::string cause) {
     if (!deferred_miss_) deferred_miss_ = {kind, std::move(cause)};
     return Tolerate("extra fault: the scenario continued past an expectation");
   }
-  // Who watches a story from within expects nothing of what comes after it.
+  // A callback that observes a scenario expects nothing once that has ended.
   if (failure_ || miss_ || (in_event_ && disappointed_)) return;
   miss_ = {kind, std::move(cause)};
-  if (!in_event_) TellOfMiss();
+  if (!in_event_) ReportMiss();
 }
 
-void World::TellOfMiss() {
+void World::ReportMiss() {
   if (!miss_) return;
   const Miss miss = *std::exchange(miss_, std::nullopt);
   if (!std::exchange(disappointed_, true) && on_disappointment && !failure_) {

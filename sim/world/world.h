@@ -4,11 +4,11 @@
 //   world.After(10ms, "hello", [] {...});
 //   world.RunUntil([&] { return done; }, 10s);
 //
-// Everything that happens is an event; events run one at a time, in order of
-// time and, at the same instant, of creation. All randomness comes from the
-// seed, in streams with names, so that drawing more in one place shifts no
-// other. Each event folds into a rolling hash: two runs of a seed that differ
-// anywhere differ there.
+// Everything that happens is an event. Events run one at a time, ordered by
+// time and then by creation. All randomness comes from the seed in named
+// streams, so drawing more numbers from one stream does not shift another. Each
+// event is folded into a rolling hash, which differs between any two runs that
+// differ.
 
 #ifndef QUORATE_SIM_WORLD_WORLD_H_
 #define QUORATE_SIM_WORLD_WORLD_H_
@@ -33,17 +33,19 @@ namespace quorate::sim {
 class EventQueue;
 class Network;
 
-// A message, a callback or a disk that is later than this is in trouble.
+// A message, callback or disk call that is delayed by more than this counts as
+// trouble.
 inline constexpr io::Duration kLate = std::chrono::milliseconds(10);
 
-// What a run failed by.
+// Why a run failed.
 enum class FailureKind {
-  kViolation,    // a checker saw a property broken
-  kExpectation,  // what a story expects does not hold
-  kStuck,        // what should happen does not, or events never end
+  kViolation,    // A checker found a property violated.
+  kExpectation,  // An expectation of the scenario does not hold.
+  kStuck,        // The run makes no progress, or its events never end.
 };
 
-// Looks on and changes nothing, so that runs are the same with it and without.
+// Observes a run without changing it: a run is the same with and without an
+// observer.
 class WorldObserver {
  public:
   struct Note {
@@ -51,30 +53,32 @@ class WorldObserver {
     absl::string_view who;
     const char* what = "";
     absl::string_view whom;  // the other side, or empty
-    uint64_t number = 0;     // of bytes, if bytes were noted
+    uint64_t number = 0;     // the size, if bytes were noted
   };
 
   virtual ~WorldObserver() = default;
-  // An event begins; `kind` lives for ever. `hash` is that of the trace so far.
+  // Called when an event begins. `kind` has static lifetime. `hash` is the hash
+  // of the trace so far.
   virtual void OnEvent(io::Instant, const char* /*kind*/, uint64_t /*hash*/) {}
   virtual void OnNote(const Note&) {}
-  // Part of a story begins or ends: "runs", "leads in epoch 3", "cut off from
-  // replica1". The same name for both; spans of one name and owner do not
-  // overlap. A process is called after its host, perhaps with a slash and
-  // more.
+  // Called when a span begins or ends: "runs", "leads in epoch 3", "cut off
+  // from replica1". Both calls pass the same name, and spans with the same name
+  // and owner do not overlap. A process is named after its host, optionally
+  // followed by a slash and a suffix.
   virtual void OnSpan(io::Instant, absl::string_view /*who*/,
                       absl::string_view /*name*/, bool /*begins*/) {}
-  // A packet has arrived; `bytes` are its payload's size. Its note follows.
+  // Called when a packet with a payload of `bytes` arrives. Its note follows.
   virtual void OnPacket(absl::string_view /*from*/, absl::string_view /*to*/,
                         io::Instant /*sent*/, io::Instant /*arrived*/,
                         uint64_t /*bytes*/) {}
 };
+using Spectator [[deprecated]] = WorldObserver;
 
-// A line of a report.
+// Formats a note as a line of a report.
 std::string ToString(const WorldObserver::Note& note);
 
-// Somebody of whom events are, and who decides when their callbacks run: at
-// once, later, or never.
+// The owner of events. It decides when their callbacks run: at once, later, or
+// never.
 class Runner {
  public:
   virtual ~Runner() = default;
@@ -90,42 +94,44 @@ class World {
   World(const World&) = delete;
   World& operator=(const World&) = delete;
 
-  // More events than this in one run mean that something spins.
+  // A run with more events than this is considered a livelock.
   uint64_t max_events = kMaxEvents;
-  // The network of this world; null before there is one.
+  // The network of this world, or null until one is created.
   Network* network = nullptr;
-  // Null: nobody looks on. Outlives its use.
+  // May be null. The observer must outlive its use.
   WorldObserver* observer = nullptr;
-  // Called when the story begins to wait, with how often it has by then: the
-  // steps of a story.
+  WorldObserver*& spectator = observer;  // Deprecated: use `observer`.
+  // Called whenever the scenario begins to wait, with the number of waits so
+  // far. Each wait is one step of the scenario.
   std::function<void(uint64_t step)> on_step;
-  // Called once, before the run fails for what its story expects or waits for.
-  // It may go on with the run, and let it fail for another cause.
+  // Called once, before the run fails for a missed expectation or a timed-out
+  // wait. The callback may continue the run and fail it for another cause.
   std::function<void()> on_disappointment;
-  // Of the cluster that lives in this world, if there is one: undoes all that
-  // is wrong, and fails the run unless the cluster then does what it can.
+  // Set by the cluster in this world, if there is one. Heals all faults, and
+  // fails the run unless the cluster then recovers as far as it can.
   std::function<void()> demand_recovery;
 
   uint64_t seed() const { return seed_; }
   io::Instant now() const { return now_; }
   // Time since the run began.
   io::Duration elapsed() const { return now_.time_since_epoch(); }
-  // At the run's beginning, the same for every run: 2026-01-01.
+  // The wall clock time. Every run begins at 2026-01-01.
   io::WallTime wall_now() const;
 
-  // A stream of randomness of its own; the same name gives the same stream.
+  // Returns an independent random stream. The same name gives the same stream,
+  // so changing a name changes the run of every seed.
   std::unique_ptr<io::Random> NewRandom(absl::string_view name) const;
 
-  // Runs `callback` that much later. `kind` is a literal, for the trace. Null:
-  // the event is nobody's.
+  // Runs `callback` after `delay`, through `runner` unless that is null. `kind`
+  // is a string literal for the trace.
   uint64_t After(io::Duration delay, const char* kind,
                  std::function<void()>&& callback,
                  std::shared_ptr<Runner> runner = nullptr);
   // Nothing happens if the event has run or was cancelled.
   void Cancel(uint64_t event);
 
-  // False when `condition` does not come true within that time, or the run
-  // has failed. The condition is asked after each event.
+  // Evaluates `condition` after each event. Returns false if it does not become
+  // true within `at_most`, or if the run has failed.
   bool RunUntil(const std::function<bool()>& condition, io::Duration at_most);
   void RunFor(io::Duration time);
 
@@ -136,28 +142,30 @@ class World {
   void Note(absl::string_view who, const char* what, absl::string_view bytes,
             absl::string_view whom = "");
 
-  // A fault has taken effect on `who`.
+  // Records that `fault` has taken effect on the host or process `who`.
   void Took(Fault fault, absl::string_view who);
   const FaultCounts& faults() const { return faults_; }
-  // Those that took effect on that one.
+  // The faults that took effect on `who`.
   const FaultCounts& faults_of(absl::string_view who) const;
 
-  // For the spectator; see there.
+  // Forwards to WorldObserver::OnSpan.
   void Span(absl::string_view who, absl::string_view name, bool begins);
 
-  // After every event, in order of registration.
+  // Registers a check. Checks run after every event, in order of registration.
   void AfterEachEvent(std::function<void()> check) {
     checks_.push_back(std::move(check));
   }
-  // What follows is only the clearing up of a cluster: it is not checked, not
-  // noted, counts no faults, and has no spectator.
+  // Marks the rest of the run as teardown, which is not checked, noted or
+  // observed, and in which no faults are counted.
   void EndScenario();
+  [[deprecated]] void EndStory() { EndScenario(); }
 
-  // Ends the run as failed: a property was violated. The first cause counts.
+  // Fails the run because a property was violated. Only the first cause is
+  // kept.
   void Fail(std::string cause);
-  // The same for what a story expects, which a fault more may excuse.
+  // Fails the run for a missed expectation, which an extra fault may waive.
   void FailExpectation(std::string cause);
-  // The same for a run that does not get on: what should happen does not.
+  // Fails the run because it makes no progress.
   void FailStuck(std::string cause);
   // Counts a failure that a checker accepts because of a fault. The runner
   // prints the counts by `reason`, so it must not contain names or numbers.
@@ -173,22 +181,29 @@ class World {
   // Called by EXPECT_SAFE when its condition holds.
   void CountSafetyCheck();
   uint64_t safety_checks() const { return safety_checks_; }
-  // Asked what it has to say when a run does not get on, while it lives.
-  using Witness = std::shared_ptr<const std::function<std::string()>>;
-  [[nodiscard]] Witness AddDiagnostics(std::function<std::string()> say) {
-    auto witness =
-        std::make_shared<const std::function<std::string()>>(std::move(say));
-    diagnostics_.push_back(witness);
-    return witness;
+  // Registers a callback whose text is added to the report of a stuck run. It
+  // stays registered for as long as the returned handle exists.
+  using DiagnosticsHandle = std::shared_ptr<const std::function<std::string()>>;
+  using Witness [[deprecated]] = DiagnosticsHandle;
+  [[nodiscard]] DiagnosticsHandle AddDiagnostics(
+      std::function<std::string()> describe) {
+    auto handle = std::make_shared<const std::function<std::string()>>(
+        std::move(describe));
+    diagnostics_.push_back(handle);
+    return handle;
+  }
+  [[deprecated, nodiscard]] DiagnosticsHandle CallAsWitness(
+      std::function<std::string()> describe) {
+    return AddDiagnostics(std::move(describe));
   }
   const std::optional<std::string>& failure() const { return failure_; }
-  // Of a run that has failed.
+  // Meaningful only if the run has failed.
   FailureKind failure_kind() const { return failure_kind_; }
 
   uint64_t trace_hash() const { return hash_; }
   uint64_t events() const { return events_run_; }
-  // The last things noted, oldest first, a line each; of a failed run, up to
-  // its failure.
+  // Returns the latest notes, one line each, oldest first. In a failed run they
+  // end at the failure.
   std::vector<std::string> LastNotes() const;
 
  private:
@@ -199,7 +214,7 @@ class World {
     std::string whom;
     uint64_t number = 0;
   };
-  // What a story misses.
+  // A missed expectation or a timed-out wait.
   struct Miss {
     FailureKind kind;
     std::string cause;
@@ -209,7 +224,7 @@ class World {
   // False when no event is due by then, or the run has failed.
   bool RunNext(io::Instant until);
   void Disappoint(FailureKind kind, std::string cause);
-  void TellOfMiss();
+  void ReportMiss();
   void Fold(uint64_t value);
   uint64_t HashOf(const char* kind);
   void Record(absl::string_view who, const char* what, absl::string_view whom,
@@ -219,7 +234,7 @@ class World {
   io::SeededRandom random_;
   io::Instant now_;
   const std::unique_ptr<EventQueue> queue_;
-  // Of literals that were hashed lately, by address.
+  // Caches the hashes of recent event kinds, by the literal's address.
   std::array<std::pair<const char*, uint64_t>, 256> kind_hashes_{};
   uint64_t events_run_ = 0;
   uint64_t hash_ = 0xcbf29ce484222325;
@@ -242,7 +257,7 @@ class World {
   bool scenario_over_ = false;
 };
 
-// A span of which one is open at a time, and which ends with this object:
+// Holds at most one open span, and ends it on destruction:
 //
 //   OpenSpan leads(world, "master0");
 //   leads.Begin("leads in epoch 3");
@@ -255,7 +270,7 @@ class OpenSpan {
   OpenSpan(const OpenSpan&) = delete;
   OpenSpan& operator=(const OpenSpan&) = delete;
 
-  // Another one that is open ends.
+  // Ends the open span, if any, and begins a new one.
   void Begin(std::string name);
   void End();
   bool open() const { return !name_.empty(); }
@@ -266,7 +281,7 @@ class OpenSpan {
   std::string name_;  // Empty: none is open.
 };
 
-// A 64-bit hash that is the same everywhere.
+// A 64-bit hash that is the same on every platform.
 uint64_t StableHash(absl::string_view bytes);
 
 }  // namespace quorate::sim

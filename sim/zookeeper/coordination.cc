@@ -13,7 +13,6 @@ namespace quorate::sim {
 namespace {
 
 using Change = ZnodeTree::Change;
-using Node = ZnodeTree::Node;
 
 constexpr io::Duration kCheckInterval = std::chrono::milliseconds(100);
 constexpr char kName[] = "zookeeper";
@@ -26,14 +25,14 @@ absl::Status NoNode(const std::string& path) {
 
 absl::StatusOr<io::Znode> GetFrom(const ZnodeTree& tree,
                                   const std::string& path) {
-  const Node* node = tree.Find(path);
+  const ZnodeTree::Node* node = tree.Find(path);
   if (node == nullptr) return NoNode(path);
   return io::Znode{node->data, node->version, node->owner};
 }
 
 absl::StatusOr<std::vector<std::string>> ChildrenFrom(const ZnodeTree& tree,
                                                       const std::string& path) {
-  const Node* node = tree.Find(path);
+  const ZnodeTree::Node* node = tree.Find(path);
   if (node == nullptr) return NoNode(path);
   std::vector<std::string> names;
   for (const auto& [name, child] : node->children) names.push_back(name);
@@ -76,10 +75,10 @@ bool Ensemble::Serves(const Host& server) const {
   return leader_ != nullptr && CanLead(*leader_) && Reach(server, *leader_);
 }
 
-// Of those that could, the last of the list: real ones prefer it as well when
-// all know the same.
+// Elects the last eligible server, as ZooKeeper does when all have the same
+// data.
 void Ensemble::Elect() {
-  // Who has lost the leader sends its clients away.
+  // A server that has lost its leader disconnects its clients.
   for (const auto& [id, client] : clients_) client->OnLeaderLost();
   const auto next =
       std::find_if(servers_.rbegin(), servers_.rend(),
@@ -92,7 +91,7 @@ void Ensemble::Elect() {
   }
   if (leader_ == nullptr) return;
   // It gives every session its full time again.
-  for (auto& [id, session] : sessions_) session.heard = world_.now();
+  for (auto& [id, session] : sessions_) session.last_contact = world_.now();
   Commit({.kind = Change::Kind::kNewLeader, .path = ""});
 }
 
@@ -108,7 +107,7 @@ void Ensemble::ExpireSessions() {
   std::vector<int64_t> expired;
   next_expiry_ = io::Instant::max();
   for (const auto& [id, session] : sessions_) {
-    const io::Instant over = session.heard + session.timeout;
+    const io::Instant over = session.last_contact + session.timeout;
     if (world_.now() > over) {
       expired.push_back(id);
     } else {
@@ -183,9 +182,9 @@ int64_t Ensemble::OpenSession(ProcessSession* client, io::Duration timeout,
   return id;
 }
 
-void Ensemble::Heard(int64_t session) {
+void Ensemble::RenewSession(int64_t session) {
   auto found = sessions_.find(session);
-  if (found != sessions_.end()) found->second.heard = world_.now();
+  if (found != sessions_.end()) found->second.last_contact = world_.now();
 }
 
 // ---- Changes, in the order on which the servers agree ----
@@ -245,7 +244,7 @@ void Ensemble::WhenApplied(size_t server, int64_t zxid,
 
 bool Ensemble::HasChanged(size_t server, const std::string& path,
                           ZnodeTree::Watched what, int64_t zxid) const {
-  const Node* node = state_[server].tree.Find(path);
+  const ZnodeTree::Node* node = state_[server].tree.Find(path);
   if (node == nullptr) return true;
   return zxid < (what == ZnodeTree::Watched::kData ? node->data_zxid
                                                    : node->children_zxid);
@@ -266,7 +265,7 @@ void Ensemble::RollBack(const Backup& backup) {
   for (Server& server : state_) server = Server{backup.tree_, {}, {}};
   std::map<int64_t, Session> sessions = backup.sessions_;
   for (auto& [id, session] : sessions) {
-    session.heard = world_.now();
+    session.last_contact = world_.now();
     auto still = sessions_.find(id);
     session.client = still == sessions_.end() ? nullptr : still->second.client;
   }
@@ -278,7 +277,7 @@ void Ensemble::RollBack(const Backup& backup) {
 
 // ---- Operations ----
 
-bool Ensemble::MayWrite(int64_t session, const Node& node) const {
+bool Ensemble::MayWrite(int64_t session, const ZnodeTree::Node& node) const {
   auto found = sessions_.find(session);
   return node.writer.empty() ||
          (found != sessions_.end() && found->second.credentials == node.writer);
@@ -300,7 +299,7 @@ void Ensemble::SetSequence(const std::string& path, int32_t next) {
 absl::StatusOr<std::string> Ensemble::Create(
     int64_t session, const std::string& path, const std::string& data,
     io::CoordinationSession::CreateOptions options) {
-  const Node* parent = committed_.Find(ZnodeTree::DirectoryOf(path));
+  const ZnodeTree::Node* parent = committed_.Find(ZnodeTree::DirectoryOf(path));
   if (parent == nullptr) return NoNode(path);
   if (!MayWrite(session, *parent)) return Denied(path);
   std::string created = path;
@@ -329,7 +328,7 @@ absl::StatusOr<std::string> Ensemble::Create(
 
 absl::Status Ensemble::Set(int64_t session, const std::string& path,
                            const std::string& data, int32_t version) {
-  const Node* node = committed_.Find(path);
+  const ZnodeTree::Node* node = committed_.Find(path);
   if (node == nullptr) return NoNode(path);
   if (!MayWrite(session, *node)) return Denied(path);
   if (version != -1 && version != node->version) {
@@ -341,10 +340,10 @@ absl::Status Ensemble::Set(int64_t session, const std::string& path,
 
 absl::Status Ensemble::Delete(int64_t session, const std::string& path,
                               int32_t version) {
-  const Node* parent = committed_.Find(ZnodeTree::DirectoryOf(path));
+  const ZnodeTree::Node* parent = committed_.Find(ZnodeTree::DirectoryOf(path));
   if (parent == nullptr) return NoNode(path);
   if (!MayWrite(session, *parent)) return Denied(path);
-  const Node* node = committed_.Find(path);
+  const ZnodeTree::Node* node = committed_.Find(path);
   if (node == nullptr) return NoNode(path);
   if (version != -1 && version != node->version) {
     return absl::FailedPreconditionError("another version");

@@ -6,16 +6,15 @@
 //   ensemble.ExpireSessionsOf(host);
 //
 // The servers agree on a sequence of changes, and each applies them to its own
-// tree, perhaps late. One that reaches a majority leads, and a server serves
-// while it reaches the leader: when that is gone, the clients of all servers
-// lose their connections until there is another one. A client talks to one of
-// the servers that it was told of over the simulated links, and sees what
-// the C client would: replies that get lost, sessions that live on over
-// another server or expire, reads that are behind, watches that wait for the
-// next connection. What holds for ZooKeeper holds here: requests of a session
-// are carried out in order, a write is answered when the client's server has
-// applied it, and a client never connects to a server that has seen less than
-// it has.
+// tree, possibly late. A server that reaches a majority leads, and a server
+// serves while it reaches the leader. When the leader is lost, all clients lose
+// their connections until there is a new one. A client talks to one of its
+// configured servers over the simulated links and sees what the C client would:
+// lost replies, sessions that move to another server or expire, stale reads,
+// and watches that wait for the next connection. ZooKeeper's guarantees hold: a
+// session's requests execute in order, a write is answered once the client's
+// server has applied it, and a client never connects to a server that is behind
+// it.
 
 #ifndef QUORATE_SIM_ZOOKEEPER_COORDINATION_H_
 #define QUORATE_SIM_ZOOKEEPER_COORDINATION_H_
@@ -39,10 +38,11 @@ namespace quorate::sim {
 class ProcessSession;
 
 struct EnsembleFaults {
-  // How late a server may apply what was agreed on; drawn for each change.
+  // The longest delay before a server applies a committed change. The delay is
+  // drawn for each change.
   io::Duration max_lag{};
-  // How likely the reply to a write that was carried out is lost, and the
-  // connection with it.
+  // The probability that the reply to an executed write is lost, together with
+  // the connection.
   double reply_lost = 0;
 };
 
@@ -51,7 +51,7 @@ class Ensemble {
   struct Session {
     io::Duration timeout;
     std::string credentials;
-    io::Instant heard;
+    io::Instant last_contact;
     ProcessSession* client = nullptr;  // Null when its process is gone.
   };
 
@@ -61,37 +61,38 @@ class Ensemble {
   ~Ensemble();
 
   const std::vector<Host*>& servers() const { return servers_; }
-  // Whether that server can serve: it leads, or follows who does.
+  // Whether the server leads or follows the leader, and can therefore serve.
   bool Serves(const Host& server) const;
 
   EnsembleFaults faults;
 
   // Ends a session as its timeout would.
   void Expire(int64_t session);
-  // All sessions of the processes of that host. How many there were.
+  // Expires the sessions of all processes on `host`, and returns their number.
   int ExpireSessionsOf(const Host& host);
   uint64_t expired_sessions() const { return expired_; }
   // The connections of that host's processes break; the clients go on with
   // the next server.
   void BreakConnectionsOf(const Host& host);
-  // From now on only who has these credentials may write to that node.
+  // From now on only a session with the credentials `writer` may write to
+  // `path`.
   void Restrict(const std::string& path, const std::string& writer);
-  // The number that the next sequential node below `path` gets.
+  // Sets the number of the next sequential node below `path`.
   void SetSequence(const std::string& path, int32_t next);
 
-  // When a session of that host last had no connection, or expired; or when the
-  // servers last lost data, or ran out of sequence numbers.
+  // Returns when a session of `host` last was disconnected or expired, or when
+  // the servers last lost data or ran out of sequence numbers.
   io::Instant LastTrouble(const Host& host) const;
 
-  // All servers' data as it is now; and all servers begin anew with such data,
-  // that of earlier times. Sessions that had ended by then are over; those
-  // that ended since live again, with their nodes, until they time out.
+  // A copy of the servers' data. RollBack restarts all servers from it.
+  // Sessions that had ended before the backup stay ended. Those that ended
+  // since come back with their nodes, until they time out.
   class Backup {
    private:
     friend class Ensemble;
     ZnodeTree tree_;
     std::map<int64_t, Session> sessions_;
-    io::Instant next_expiry_;  // None of them is over before.
+    io::Instant next_expiry_;  // No session expires before this time.
   };
   Backup BackUp() const;
   void RollBack(const Backup& backup);
@@ -102,11 +103,11 @@ class Ensemble {
   struct Server {
     ZnodeTree tree;
     std::deque<std::pair<io::Instant, ZnodeTree::Change>> late;
-    // What waits for a change, by its number.
+    // Callbacks that wait for a change, by zxid.
     std::multimap<int64_t, std::function<void()>> waiting;
   };
 
-  // Operations, as a majority of the servers carries them out.
+  // These operations execute on a majority of the servers.
   absl::StatusOr<std::string> Create(
       int64_t session, const std::string& path, const std::string& data,
       io::CoordinationSession::CreateOptions options);
@@ -117,28 +118,28 @@ class Ensemble {
   absl::Status Multi(
       int64_t session,
       const std::vector<io::CoordinationSession::Operation>& operations);
-  // As that server knows it.
+  // These read the possibly stale tree of one server.
   absl::StatusOr<io::Znode> Get(size_t server, const std::string& path);
   absl::StatusOr<std::vector<std::string>> GetChildren(size_t server,
                                                        const std::string& path);
 
-  // What the servers have agreed on, up to this number.
+  // The zxid of the last committed change.
   int64_t committed() const { return committed_.zxid(); }
   int64_t applied(size_t server) const { return state_[server].tree.zxid(); }
-  // Runs it when that server has applied the change of that number.
+  // Runs `then` once the server has applied the change `zxid`.
   void WhenApplied(size_t server, int64_t zxid, std::function<void()> then);
-  // Whether what a watch set at `zxid` is on has changed since, as that server
-  // knows it.
+  // Whether the target of a watch has changed after `zxid` in this server's
+  // tree.
   bool HasChanged(size_t server, const std::string& path,
                   ZnodeTree::Watched what, int64_t zxid) const;
 
-  // Every object that is a session's client; the result is for Leave.
+  // Registers a session's client object. Pass the result to Leave.
   uint64_t Join(ProcessSession* client);
   void Leave(uint64_t client, int64_t session);
   int64_t OpenSession(ProcessSession* client, io::Duration timeout,
                       const std::string& credentials);
   bool Valid(int64_t session) const { return sessions_.count(session) != 0; }
-  void Heard(int64_t session);
+  void RenewSession(int64_t session);
   void Close(int64_t session);
   void NoteTrouble(const Host& host);
   void CheckSessions();
@@ -161,13 +162,13 @@ class Ensemble {
   uint64_t incarnation_ = 0;   // counts the roll-backs
   int64_t next_session_ = 1;
   std::map<int64_t, Session> sessions_;
-  io::Instant next_expiry_;  // None of them is over before.
+  io::Instant next_expiry_;  // No session expires before this time.
   uint64_t next_client_ = 1;
   std::map<uint64_t, ProcessSession*> clients_;
   Host* leader_ = nullptr;
   bool halted_ = false;  // No server can lead.
   uint64_t expired_ = 0;
-  io::Instant last_trouble_;                          // for everybody
+  io::Instant last_trouble_;                          // Affects all hosts.
   std::map<std::string, io::Instant> last_troubles_;  // by host
 };
 

@@ -157,7 +157,7 @@ TEST(LaggingServerTest, AnswersFromThePastButNotFromBeforeWhatIsKnown) {
   EXPECT_GE(stale, behind);
 }
 
-TEST(LaggingServerTest, TellsOfChangesInTheirOrderAndBeforeTheirEffects) {
+TEST(LaggingServerTest, FiresWatchesInOrderAndBeforeReadsSeeTheChange) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     Service service(seed);
     Client writer(service.a);
@@ -177,7 +177,7 @@ TEST(LaggingServerTest, TellsOfChangesInTheirOrderAndBeforeTheirEffects) {
   }
 }
 
-TEST(LaggingServerTest, OpensSessionsWhenItHasHeardOfThem) {
+TEST(LaggingServerTest, OpensASessionOnceItHasAppliedIt) {
   Service service;
   service.ensemble.faults.max_lag = 3s;
   Client first(service.a);
@@ -204,7 +204,7 @@ TEST(ConnectionTest, ASessionMoves) {
   EXPECT_TRUE(client.Exists("/e"));
 }
 
-TEST(ConnectionTest, AReplyGetsLostAfterTheDeed) {
+TEST(ConnectionTest, AReplyGetsLostAfterTheWrite) {
   Service service;
   Client client(service.a);
   Client other(service.b);
@@ -218,7 +218,7 @@ TEST(ConnectionTest, AReplyGetsLostAfterTheDeed) {
   EXPECT_EQ(service.count(Fault::kReplyLost), 1u);
 }
 
-TEST(ConnectionTest, WatchesAreToldAfterTheNextConnection) {
+TEST(ConnectionTest, WatchesFireAfterTheNextConnection) {
   Service service;
   Client client(service.a);
   Client other(service.b);
@@ -283,7 +283,7 @@ TEST(SessionTest, EndsWithAProcessThatExits) {
   EXPECT_EQ(service.count(Fault::kEphemeralLinger), 0u);
 }
 
-TEST(SessionTest, NoMajorityServesNobody) {
+TEST(SessionTest, NoClientIsServedWithoutAMajority) {
   Service service;
   Client client(service.a);
   service.z1.LosePower();
@@ -301,7 +301,7 @@ TEST(SessionTest, NoMajorityServesNobody) {
 
 // ---- Data ----
 
-TEST(DataTest, WhoMayNotWriteIsToldSo) {
+TEST(DataTest, AnUnauthorizedWriteIsRejected) {
   Service service;
   Client client(service.a, "user:secret");
   ASSERT_TRUE(client.Create("/n").ok());
@@ -354,7 +354,7 @@ TEST(DataTest, OlderDataComesBack) {
   EXPECT_FALSE(stays.Exists("/e"));
 }
 
-// Who knows more than all servers is let in by none, and not told why.
+// Every server rejects a client that is ahead of it, without giving a reason.
 TEST(DataTest, OlderServersRefuseClientsThatKnowMore) {
   Service service;
   const Ensemble::Backup backup = service.ensemble.BackUp();

@@ -107,7 +107,7 @@ ProcessSession::ProcessSession(Process& process, Ensemble& ensemble,
 }
 
 ProcessSession::~ProcessSession() {
-  *life_ = false;
+  *alive_ = false;
   ensemble_.Leave(number_, session_);
   if (!ensemble_.Valid(session_)) return;
   // A process that is killed says nothing: its session lives until its timeout.
@@ -115,7 +115,7 @@ ProcessSession::~ProcessSession() {
   if (killed && ensemble_.committed_.HasEphemeralsOf(session_)) {
     process_.world().Took(Fault::kEphemeralLinger, process_.name());
   }
-  if (killed || !connected_ || !Heard()) return;
+  if (killed || !connected_ || !ReachesServer()) return;
   ensemble_.world_.After(
       NextArrival(&last_there_), "zk closes",
       [&ensemble = ensemble_, session = session_] { ensemble.Close(session); });
@@ -123,18 +123,18 @@ ProcessSession::~ProcessSession() {
 
 void ProcessSession::Later(io::Duration delay, const char* kind,
                            std::function<void()> callback) {
-  process_.Later(delay, kind, [life = life_, callback = std::move(callback)] {
-    if (*life) callback();
+  process_.Later(delay, kind, [alive = alive_, callback = std::move(callback)] {
+    if (*alive) callback();
   });
 }
 
-bool ProcessSession::Heard() const {
+bool ProcessSession::ReachesServer() const {
   const Host& server = *ensemble_.servers()[server_];
   return ensemble_.Serves(server) &&
          process_.host().network().Reaches(process_.host().ip(), server.ip());
 }
 
-bool ProcessSession::Hears() const {
+bool ProcessSession::ReachesClient() const {
   const Host& server = *ensemble_.servers()[server_];
   return ensemble_.Serves(server) &&
          process_.host().network().Reaches(server.ip(), process_.host().ip());
@@ -191,16 +191,16 @@ void ProcessSession::AwaitOpened(int64_t zxid) {
 }
 
 void ProcessSession::OnOpened() {
-  ensemble_.Heard(session_);
+  ensemble_.RenewSession(session_);
   connected_ = true;
-  heard_ = process_.world().now();
+  last_contact_ = process_.world().now();
   if (served_by_ && *served_by_ != server_) {
     process_.world().Took(Fault::kSessionMoved, process_.name());
   }
   served_by_ = server_;
   written_ = 0;
   Later(options_.session_timeout / 3, "zk ping", [this] { Ping(); });
-  // The client tells what it watches and what it has seen of it.
+  // The client sends its watches and the last change that it has seen.
   for (auto& [id, watch] : watches_) {
     if (!ensemble_.HasChanged(server_, watch.path, watch.what, seen_)) continue;
     process_.world().Took(Fault::kWatchLate, process_.name());
@@ -216,11 +216,12 @@ void ProcessSession::Ping() {
   if (!connected_ || dead_) return;
   const io::Instant now = process_.world().now();
   const bool valid = ensemble_.Valid(session_);
-  const bool heard = valid && Heard();
-  if (heard) ensemble_.Heard(session_);
-  if (heard && Hears()) {
-    heard_ = now;
-  } else if (!valid || now - heard_ >= options_.session_timeout * 2 / 3) {
+  const bool reaches_server = valid && ReachesServer();
+  if (reaches_server) ensemble_.RenewSession(session_);
+  if (reaches_server && ReachesClient()) {
+    last_contact_ = now;
+  } else if (!valid ||
+             now - last_contact_ >= options_.session_timeout * 2 / 3) {
     return Disconnect();
   }
   Later(options_.session_timeout / 3, "zk ping", [this] { Ping(); });
@@ -247,7 +248,7 @@ void ProcessSession::BreakSoon() {
 }
 
 void ProcessSession::OnLeaderLost() {
-  // What has no power closes nothing: that has to be found out.
+  // A server without power closes no connection, so the client has to time out.
   const Host& server = *ensemble_.servers()[server_];
   if (server.up() &&
       process_.host().network().Reaches(server.ip(), process_.host().ip())) {
@@ -256,11 +257,10 @@ void ProcessSession::OnLeaderLost() {
 }
 
 void ProcessSession::OnExpiredAtServer() {
-  // The server closes the connection; the client hears why when it connects
-  // again.
+  // The server closes the connection. The client learns why when it reconnects.
   if (!connected_) return;
   Later(NextArrival(&last_back_), "zk closed", [this] {
-    if (connected_ && Hears()) Disconnect();
+    if (connected_ && ReachesClient()) Disconnect();
   });
 }
 
@@ -277,10 +277,10 @@ void ProcessSession::Call(bool writes, std::function<Result()> at_server,
   // At the server nothing depends on this process any more.
   ensemble_.world_.After(
       NextArrival(&last_there_), "zk request",
-      [this, life = life_, call, writes, connection = connection_,
+      [this, alive = alive_, call, writes, connection = connection_,
        at_server = std::move(at_server), reply = std::move(reply)] {
-        if (!*life || connection != connection_) return;
-        if (!Heard() || !ensemble_.Valid(session_)) return BreakSoon();
+        if (!*alive || connection != connection_) return;
+        if (!ReachesServer() || !ensemble_.Valid(session_)) return BreakSoon();
         if (!writes) {
           return AtServer(connection, [this, call, at_server, reply] {
             Reply<Result>(call, false, at_server(), reply);
@@ -297,8 +297,8 @@ void ProcessSession::Call(bool writes, std::function<Result()> at_server,
 void ProcessSession::AtServer(uint64_t connection, std::function<void()> then) {
   ensemble_.WhenApplied(
       server_, written_,
-      [this, life = life_, connection, then = std::move(then)] {
-        if (*life && connection == connection_) then();
+      [this, alive = alive_, connection, then = std::move(then)] {
+        if (*alive && connection == connection_) then();
       });
 }
 
@@ -313,7 +313,7 @@ void ProcessSession::Reply(uint64_t call, bool writes, Result result,
         [this, call, loses, carried_out, zxid = ensemble_.applied(server_),
          reply = std::move(reply), result = std::move(result)] {
           if (pending_.count(call) == 0) return;
-          if (loses || !Hears()) {
+          if (loses || !ReachesClient()) {
             if (carried_out) {
               process_.world().Took(Fault::kReplyLost, process_.name());
             }
@@ -347,7 +347,7 @@ void ProcessSession::SendFired(uint64_t id) {
   Later(NextArrival(&last_back_), "zk watch", [this, id, connection] {
     auto watch = watches_.find(id);
     if (watch == watches_.end() || connection != connection_) return;
-    if (!Hears()) return BreakSoon();
+    if (!ReachesClient()) return BreakSoon();
     OnChange callback = std::move(watch->second.callback);
     watches_.erase(watch);
     callback();

@@ -1,9 +1,9 @@
 // The client side of a simulated coordination session.
 //
-// ZooKeeper is not ours, and its protocol is not spoken here: requests, replies
-// and watches are calls, each after the latency and under the faults that a
-// packet over the same link would have. All else that processes tell each other
-// crosses the network as the bytes of our own protocols.
+// The model does not speak ZooKeeper's wire protocol. Requests, replies and
+// watches are function calls, with the latency and the faults of a packet on
+// the same link. All other traffic between processes crosses the simulated
+// network as the bytes of Quorate's own protocols.
 
 #ifndef QUORATE_SIM_ZOOKEEPER_PROCESS_SESSION_H_
 #define QUORATE_SIM_ZOOKEEPER_PROCESS_SESSION_H_
@@ -61,13 +61,13 @@ class ProcessSession final : public io::CoordinationSession {
     bool fired = false;  // On its way over this connection.
   };
 
-  // Runs `at_server` when the request has arrived there and `reply`, with what
-  // it returned, when the answer arrives here; or with that it was lost.
+  // Runs `at_server` when the request arrives at the server. Runs `reply` with
+  // its result when the answer arrives here, or with an error if it was lost.
   template <typename Result>
   void Call(bool writes, std::function<Result()> at_server,
             std::function<void(Result)> reply);
-  // What comes over the connection of that number, when it still stands and
-  // the server has applied what this session wrote before.
+  // Runs `then` at the server if `connection` is still current, once the server
+  // has applied this session's earlier writes.
   void AtServer(uint64_t connection, std::function<void()> then);
   template <typename Result>
   void Reply(uint64_t call, bool writes, Result result,
@@ -81,11 +81,10 @@ class ProcessSession final : public io::CoordinationSession {
   bool EndIfExpired();
   void Ping();
   void Disconnect();
-  // Whether the server gets what is sent, the client what is answered, and
-  // both.
-  bool Heard() const;
-  bool Hears() const;
-  bool LinkUp() const { return Heard() && Hears(); }
+  // Whether packets get through to the server, to the client, and both ways.
+  bool ReachesServer() const;
+  bool ReachesClient() const;
+  bool LinkUp() const { return ReachesServer() && ReachesClient(); }
   io::Duration NextArrival(io::Instant* last);
   void AddWatch(const std::string& path, ZnodeTree::Watched what,
                 OnChange callback);
@@ -99,24 +98,25 @@ class ProcessSession final : public io::CoordinationSession {
   Listener* const listener_;
 
   const uint64_t number_;            // Among the ensemble's clients.
-  const std::vector<size_t> known_;  // The servers that it was told of.
-  size_t next_;                      // Of these, the one to talk to.
-  size_t server_;                    // The same among all.
+  const std::vector<size_t> known_;  // The servers in the connection string.
+  size_t next_;    // The index in `known_` of the server to use.
+  size_t server_;  // That server's index in the ensemble.
   std::optional<size_t> served_by_;  // When last connected.
   bool connected_ = false;
   bool dead_ = false;  // Expired or refused.
   int64_t session_ = 0;
-  uint64_t connection_ = 0;  // Counted up when one is lost.
-  io::Instant heard_;
+  uint64_t connection_ = 0;  // Incremented when a connection is lost.
+  io::Instant last_contact_;
   int64_t seen_ = 0;        // The latest change that a reply has shown.
   int64_t written_ = 0;     // The latest that a server must have applied.
   io::Instant last_there_;  // Requests and replies keep their order.
   io::Instant last_back_;
   uint64_t next_call_ = 1;
-  std::map<uint64_t, std::function<void()>> pending_;  // How each is lost.
+  // Callbacks that fail each call.
+  std::map<uint64_t, std::function<void()>> pending_;
   uint64_t next_watch_ = 1;
   std::map<uint64_t, Watch> watches_;
-  std::shared_ptr<bool> life_ = std::make_shared<bool>(true);
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace quorate::sim

@@ -81,7 +81,7 @@ void ZnodeTree::Create(const Change& change, const OnChanged& on_changed) {
   const std::string directory = DirectoryOf(change.path);
   Node* parent = FindMutable(directory);
   if (parent == nullptr) return;
-  // As ZooKeeper's, it overflows.
+  // The counter overflows as ZooKeeper's does.
   parent->creations =
       static_cast<int32_t>(static_cast<uint32_t>(parent->creations) + 1);
   parent->children_zxid = zxid_;

@@ -20,12 +20,12 @@ class ZnodeTree {
     std::string data;
     int32_t version = 0;
     int64_t owner = 0;   // Session, 0 for a persistent node.
-    std::string writer;  // Credentials of who may write; empty: everyone.
-    // Children that were ever created: the next sequence number. After 2^31-1
-    // it stays, as in ZooKeeper 3.8, whose counter wraps and whose tree then
-    // takes it for an old one: the next sequential name is that of the last.
+    std::string writer;  // The credentials needed to write, if any.
+    // The number of children ever created, which is the next sequence number.
+    // It stops at 2^31-1, as in ZooKeeper 3.8, whose tree ignores the wrapped
+    // counter as outdated. The next sequential name then equals the last one.
     int32_t creations = 0;
-    // Of the last change of the data, and of the children.
+    // The zxids of the last changes to the data and to the children.
     int64_t data_zxid = 0;
     int64_t children_zxid = 0;
     std::map<std::string, Node> children;
@@ -39,7 +39,7 @@ class ZnodeTree {
       kRestrict,      // from now on only `writer` may write
       kSequence,      // `session` is the next sequence number of the children
       kOpenSession,   // changes no node
-      kNewLeader,     // of the servers; the same
+      kNewLeader,     // changes no node either
       kCloseSession,  // the session's ephemeral nodes go
       kMulti,         // all of `parts`, under one number
     };
@@ -57,18 +57,19 @@ class ZnodeTree {
   enum class Watched { kData, kChildren };
   using OnChanged = std::function<void(const std::string& path, Watched)>;
 
-  // With the nodes that a server makes for itself.
+  // Creates the nodes that a new server has.
   ZnodeTree();
 
-  // Null for none.
+  // Returns null if the node does not exist.
   const Node* Find(absl::string_view path) const;
-  // Applies what is possible: it was checked by who proposed it.
+  // Applies a change that its proposer has validated, skipping impossible
+  // parts.
   void Apply(const Change& change, const OnChanged& on_changed);
-  // Of the last change.
+  // The zxid of the last change.
   int64_t zxid() const { return zxid_; }
   bool HasEphemeralsOf(int64_t session) const;
 
-  // "/a" and "b" of "/a/b"; the root is "".
+  // These return "/a" and "b" for "/a/b". The root is "".
   static std::string DirectoryOf(const std::string& path) {
     return path.substr(0, path.rfind('/'));
   }

@@ -1,14 +1,13 @@
-// C10: who belongs to the cluster is what the registry says, and nobody acts on
-// what is not committed there.
+// C10: the registry decides which agents belong to the cluster, and masters act
+// only on what is committed there.
 //
-// * Every agent that a leader counts as registered is admitted in the
-//   registry; one that was ever gone is never registered again, with whoever
-//   leads.
+// * Every agent that a leader counts as registered is admitted in the registry.
+//   An agent that was ever gone never registers again with any leader.
 // * No leader drops an agent that is admitted in its registry.
-// * A task is unreachable, for its master and for its framework, only when the
-//   registry has had its agent as unreachable.
-// * A framework is told that a task is gone by an operator only when the
-//   registry has its agent as gone.
+// * A master or a framework sees a task as unreachable only if the registry has
+//   had its agent as unreachable.
+// * A framework receives TASK_GONE_BY_OPERATOR only if the registry has the
+//   task's agent as gone.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_ADMISSION_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_ADMISSION_H_
@@ -36,28 +35,27 @@ class Admission {
   // `world` outlives the checker; a violation fails its run.
   explicit Admission(World& world) : world_(world) {}
 
-  // What a master has folded of the registry, which is committed; leading or
-  // not.
+  // Records the committed registry state of any master, leading or not.
   void Committed(const registry::RegistryState& registry);
-  // A leader has this agent registered; `registry` is its own.
+  // The leader `who`, whose registry is `registry`, has this agent registered.
   void Registered(absl::string_view who, const std::string& agent_id,
                   const registry::RegistryState& registry);
-  // Somebody holds a task of that agent for unreachable.
+  // `who` considers a task of this agent unreachable.
   void Unreachable(absl::string_view who, const std::string& agent_id);
 
-  // Somebody was told that tasks of that agent are gone by an operator.
+  // `who` was notified that an operator has marked this agent gone.
   void GoneByOperator(absl::string_view who, const std::string& agent_id);
 
   // Agents that were ever gone.
   const std::set<std::string>& gone() const { return gone_; }
 
-  // All of the above, for one that leads in that epoch.
+  // Runs all of the above for the master that leads in `epoch`.
   void Check(const std::string& who, uint64_t epoch,
              const master::Cluster& cluster,
              const registry::RegistryState& registry);
 
  private:
-  // Which agents a leader had at the last look.
+  // The agents that a leader had at the previous check.
   struct LeaderTerm {
     uint64_t epoch = 0;
     std::vector<std::string> agents;
@@ -68,8 +66,8 @@ class Admission {
                     const registry::RegistryState& registry);
 
   World& world_;
-  std::map<std::string, LeaderTerm> terms_;  // the latest of each
-  std::set<std::string> unreachable_;    // At some time.
+  std::map<std::string, LeaderTerm> terms_;  // The latest, by master.
+  std::set<std::string> unreachable_;  // Agents that were ever unreachable.
   std::set<std::string> gone_;
 };
 

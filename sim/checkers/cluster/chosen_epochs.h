@@ -1,4 +1,4 @@
-// C4, the second half: no agent obeys a master before the log has chosen that
+// C4, second half: no agent accepts a master before the log has chosen that
 // master's LEADER entry. An epoch is the position of that entry, so a command
 // whose epoch names no such entry has no effect anywhere.
 
@@ -19,14 +19,17 @@ class ChosenEpochs {
   ChosenEpochs(World& world, const LogAgreement& agreement)
       : world_(world), agreement_(agreement) {}
 
-  // The agent of this work directory obeys a master of that epoch; may be
-  // told again.
+  // The agent with this work directory has accepted a master of `epoch`.
+  // Repeated calls are allowed.
   void Accepts(const std::string& agent, uint64_t epoch);
+  [[deprecated]] void Obeys(const std::string& agent, uint64_t epoch) {
+    Accepts(agent, epoch);
+  }
 
  private:
   World& world_;
   const LogAgreement& agreement_;
-  uint64_t known_ = 0;  // the last that was found chosen
+  uint64_t known_ = 0;  // The last epoch that was found to be chosen.
 };
 
 }  // namespace quorate::sim

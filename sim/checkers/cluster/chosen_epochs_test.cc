@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 
 TEST(ChosenEpochsTest, NoCommandOfAnEpochThatWasNotChosen) {
-  const auto obeys = [](uint64_t epoch) {
+  const auto accepts = [](uint64_t epoch) {
     World world(1);
     LogAgreement agreement(world);
     Choose(agreement, 1, LeaderOf(1, "a"));
@@ -19,10 +19,10 @@ TEST(ChosenEpochsTest, NoCommandOfAnEpochThatWasNotChosen) {
     checker.Accepts("agent", epoch);
     return world.failure().value_or("");
   };
-  EXPECT_EQ(obeys(1), "");
-  EXPECT_NE(obeys(2), "");  // an append
-  EXPECT_NE(obeys(3), "");  // proposed, and not chosen
-  EXPECT_NE(obeys(7), "");
+  EXPECT_EQ(accepts(1), "");
+  EXPECT_NE(accepts(2), "");  // an append
+  EXPECT_NE(accepts(3), "");  // proposed, and not chosen
+  EXPECT_NE(accepts(7), "");
 }
 
 }  // namespace

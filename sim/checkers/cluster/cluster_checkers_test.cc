@@ -18,6 +18,7 @@
 #include "sim/checkers/cluster/resource_accounting.h"
 #include "sim/checkers/cluster/task_truth.h"
 #include "sim/checkers/cluster/update_delivery.h"
+#include "sim/checkers/testing/verdict.h"
 #include "sim/containers/containers.h"
 #include "sim/world/world.h"
 
@@ -26,33 +27,24 @@ namespace {
 
 using std::chrono::seconds;
 
-// What the checker says of `story`, "" for nothing.
-template <typename Checker>
-std::string Verdict(const std::function<void(Checker&)>& story) {
-  World world(1);
-  Checker checker(world);
-  story(checker);
-  return world.failure().value_or("");
-}
-
 constexpr int kFailed = 1 << 8;  // exit 1, as wait(2) has it
 constexpr int kKilled = 9;
 
 TEST(TaskTruthTest, ATaskThatIsLeftAlone) {
   EXPECT_EQ(Verdict<TaskTruth>([](TaskTruth& c) {
               c.Asked("f", "t");
-              c.Told("f", "t", "TASK_STARTING");
+              c.Reported("f", "t", "TASK_STARTING");
               c.Started("c1", "f", "t");
-              c.Told("f", "t", "TASK_RUNNING");
-              c.Told("f", "t", "TASK_UNREACHABLE");
-              c.Told("f", "t", "TASK_RUNNING");
+              c.Reported("f", "t", "TASK_RUNNING");
+              c.Reported("f", "t", "TASK_UNREACHABLE");
+              c.Reported("f", "t", "TASK_RUNNING");
               c.Ended("c1", 0);
-              c.Told("f", "t", "TASK_FINISHED");
+              c.Reported("f", "t", "TASK_FINISHED");
               // Another framework's task of the same name.
               c.Asked("g", "t");
               c.Started("c2", "g", "t");
               c.Ended("c2", kFailed);
-              c.Told("g", "t", "TASK_FAILED");
+              c.Reported("g", "t", "TASK_FAILED");
             }),
             "");
 }
@@ -63,7 +55,7 @@ TEST(TaskTruthTest, StartedAsOftenAsItWasAskedFor) {
       c.Asked("f", "t");
       c.Started("c1", "f", "t");
       c.Ended("c1", 0);
-      c.Told("f", "t", "TASK_FINISHED");
+      c.Reported("f", "t", "TASK_FINISHED");
       if (asked_twice) c.Asked("f", "t");
       c.Started("c2", "f", "t");
     });
@@ -74,12 +66,12 @@ TEST(TaskTruthTest, StartedAsOftenAsItWasAskedFor) {
             "");
 }
 
-TEST(TaskTruthTest, WhatIsOverDoesNotStart) {
+TEST(TaskTruthTest, AnEndedTaskMustNotStart) {
   for (const char* state : {"TASK_LOST", "TASK_DROPPED", "TASK_KILLED"}) {
     const auto started_late = [state](bool asked_again) {
       return Verdict<TaskTruth>([&](TaskTruth& c) {
         c.Asked("f", "t");
-        c.Told("f", "t", state);
+        c.Reported("f", "t", state);
         if (asked_again) c.Asked("f", "t");
         c.Started("c1", "f", "t");
       });
@@ -89,20 +81,20 @@ TEST(TaskTruthTest, WhatIsOverDoesNotStart) {
   }
 }
 
-TEST(TaskTruthTest, SomethingIsToldOfEachLaunch) {
+TEST(TaskTruthTest, EveryLaunchGetsAnUpdate) {
   World world(1);
   TaskTruth c(world);
   c.Asked("f", "t");
   EXPECT_EQ(c.Unsettled(), "no outcome was reported for t; ");
-  c.Told("f", "t", "TASK_STAGING");
+  c.Reported("f", "t", "TASK_STAGING");
   EXPECT_EQ(c.Unsettled(), "no outcome was reported for t but TASK_STAGING; ");
-  c.Told("f", "t", "TASK_LOST");
+  c.Reported("f", "t", "TASK_LOST");
   EXPECT_EQ(c.Unsettled(), "");
   c.Asked("f", "t");
   EXPECT_NE(c.Unsettled(), "");
   c.FrameworkRemoved("f");
   EXPECT_EQ(c.Unsettled(), "");
-  // Its framework had yet to hear that it was removed.
+  // Its framework does not know yet that it was removed.
   c.Asked("f", "v");
   EXPECT_EQ(c.Unsettled(), "");
   // What was only wanted to end was never asked for.
@@ -117,7 +109,7 @@ TEST(TaskTruthTest, TasksOfAnAgentThatIsGoneAreKilled) {
       c.Asked("f", "u");
       c.Started("c1", "f", "t", "agent0");
       c.AgentGone(gone);
-      c.Told("f", "t", "TASK_GONE_BY_OPERATOR");
+      c.Reported("f", "t", "TASK_GONE_BY_OPERATOR");
       // It was on its way.
       c.Started("c2", "f", "u", "agent0");
       c.Ended("c1", kKilled);
@@ -141,7 +133,7 @@ TEST(TaskTruthTest, ALaunchMayReachAnAgentThatIsGone) {
     return Verdict<TaskTruth>([gone](TaskTruth& c) {
       c.Asked("f", "t");
       c.AgentGone(gone);
-      c.Told("f", "t", "TASK_GONE_BY_OPERATOR");
+      c.Reported("f", "t", "TASK_GONE_BY_OPERATOR");
       c.Started("c1", "f", "t", "agent0");
     });
   };
@@ -150,25 +142,25 @@ TEST(TaskTruthTest, ALaunchMayReachAnAgentThatIsGone) {
 }
 
 TEST(TaskTruthTest, AnAgentThatIsShutDownMayBeGoneBeforeItsTasks) {
-  const auto told = [](const char* shut_down) {
+  const auto reported = [](const char* shut_down) {
     return Verdict<TaskTruth>([shut_down](TaskTruth& c) {
       c.Asked("f", "t");
       c.Started("c1", "f", "t", "agent0");
       c.AgentGone(shut_down);
-      c.Told("f", "t", "TASK_GONE");
+      c.Reported("f", "t", "TASK_GONE");
     });
   };
-  EXPECT_EQ(told("agent0"), "");
-  EXPECT_NE(told("agent1"), "");
+  EXPECT_EQ(reported("agent0"), "");
+  EXPECT_NE(reported("agent1"), "");
 }
 
-TEST(TaskTruthTest, WhatIsToBeOverEnds) {
+TEST(TaskTruthTest, TasksOfRemovedFrameworksAndGoneAgentsMustEnd) {
   World world(1);
   TaskTruth c(world);
   for (const char* framework : {"f", "g"}) {
     c.Asked(framework, "t");
     c.Started(framework, framework, "t", "agent0");
-    c.Told(framework, "t", "TASK_RUNNING");
+    c.Reported(framework, "t", "TASK_RUNNING");
   }
   EXPECT_EQ(c.Unsettled(), "");
   c.FrameworkRemoved("f");
@@ -176,7 +168,7 @@ TEST(TaskTruthTest, WhatIsToBeOverEnds) {
   c.Ended("f", kKilled);
   EXPECT_EQ(c.Unsettled(), "");
   c.AgentGone("agent0");
-  c.Told("g", "t", "TASK_GONE_BY_OPERATOR");
+  c.Reported("g", "t", "TASK_GONE_BY_OPERATOR");
   c.AgentBegins("agent0");
   EXPECT_NE(c.Unsettled(), "");
   c.Ended("g", kKilled);
@@ -184,16 +176,16 @@ TEST(TaskTruthTest, WhatIsToBeOverEnds) {
   EXPECT_EQ(world.failure(), std::nullopt);
 }
 
-TEST(TaskTruthTest, WhatIsToldToRunRunsOrWillBeTold) {
+TEST(TaskTruthTest, TheEndOfARunningTaskMustBeReported) {
   World world(1);
   TaskTruth c(world);
   c.Asked("f", "t");
   c.Started("c1", "f", "t");
-  c.Told("f", "t", "TASK_RUNNING");
+  c.Reported("f", "t", "TASK_RUNNING");
   EXPECT_EQ(c.Unsettled(), "");
   c.Ended("c1", std::nullopt);
   EXPECT_NE(c.Unsettled(), "");
-  c.Told("f", "t", "TASK_FAILED");
+  c.Reported("f", "t", "TASK_FAILED");
   EXPECT_EQ(c.Unsettled(), "");
 }
 
@@ -202,17 +194,17 @@ TEST(TaskTruthTest, ARemovedFrameworkMayLoseItsTasks) {
   TaskTruth c(world);
   c.Asked("f", "t");
   c.Started("c1", "f", "t");
-  c.Told("f", "t", "TASK_RUNNING");
+  c.Reported("f", "t", "TASK_RUNNING");
   c.FrameworkRemoved("f");
   c.Ended("c1", kKilled);
   EXPECT_EQ(world.failure(), std::nullopt);
   EXPECT_EQ(c.Unsettled(), "");
   // What was sent before that, and arrives after.
-  c.Told("f", "t", "TASK_RUNNING");
+  c.Reported("f", "t", "TASK_RUNNING");
   EXPECT_EQ(c.Unsettled(), "");
 }
 
-TEST(TaskTruthTest, KilledByNobodysWish) {
+TEST(TaskTruthTest, AnUnrequestedKillIsAViolation) {
   const auto killed = [](bool wanted) {
     return Verdict<TaskTruth>([wanted](TaskTruth& c) {
       c.Asked("f", "t");
@@ -228,12 +220,12 @@ TEST(TaskTruthTest, KilledByNobodysWish) {
               c.Asked("f", "t");
               c.Started("c1", "f", "t");
               c.Ended("c1", std::nullopt);
-              c.Told("f", "t", "TASK_LOST");
+              c.Reported("f", "t", "TASK_LOST");
             }),
             "");
 }
 
-TEST(TaskTruthTest, AFaultExcusesTheEndOfWhatItHasStruck) {
+TEST(TaskTruthTest, ToleratesTheEndOfATaskThatHadAFault) {
   const auto killed = [](const char* host, const char* container) {
     World world(1);
     TaskTruth c(world);
@@ -248,7 +240,7 @@ TEST(TaskTruthTest, AFaultExcusesTheEndOfWhatItHasStruck) {
   EXPECT_NE(killed("agent1", "c1"), "");
 }
 
-TEST(TaskTruthTest, ALostDiskExcusesTheEndOfOlderTasks) {
+TEST(TaskTruthTest, ToleratesTheEndOfOlderTasksAfterADiskLoss) {
   const auto killed = [](const char* before, const char* after) {
     World world(1);
     TaskTruth c(world);
@@ -264,8 +256,8 @@ TEST(TaskTruthTest, ALostDiskExcusesTheEndOfOlderTasks) {
   EXPECT_NE(killed("agent0", "agent1"), "");
 }
 
-TEST(TaskTruthTest, OnlyADiskThatKnewAnIdMayTellOfItsFormerTask) {
-  const auto told = [](bool replaced_later) {
+TEST(TaskTruthTest, OnlyADiskThatKnewAnIdMayReportItsFormerTask) {
+  const auto reported = [](bool replaced_later) {
     World world(1);
     TaskTruth c(world);
     c.DiskReplaced("agent0");
@@ -274,34 +266,34 @@ TEST(TaskTruthTest, OnlyADiskThatKnewAnIdMayTellOfItsFormerTask) {
     if (replaced_later) c.DiskReplaced("agent0");
     c.Asked("f", "t");
     c.Started("c1", "f", "t", "agent1");
-    c.Told("f", "t", "TASK_FAILED");
+    c.Reported("f", "t", "TASK_FAILED");
     return world.failure().value_or("");
   };
-  EXPECT_EQ(told(true), "");
-  EXPECT_NE(told(false), "");
+  EXPECT_EQ(reported(true), "");
+  EXPECT_NE(reported(false), "");
 }
 
-TEST(TaskTruthTest, ToldWhatIsNotSo) {
-  const auto told = [](const std::string& state) {
+TEST(TaskTruthTest, AFalseUpdateIsAViolation) {
+  const auto reported = [](const std::string& state) {
     return Verdict<TaskTruth>([&state](TaskTruth& c) {
       c.Asked("f", "t");
       c.Started("c1", "f", "t");
-      c.Told("f", "t", state);
+      c.Reported("f", "t", state);
     });
   };
-  EXPECT_EQ(told("TASK_RUNNING"), "");
+  EXPECT_EQ(reported("TASK_RUNNING"), "");
   for (const char* state : {"TASK_FINISHED", "TASK_FAILED", "TASK_LOST",
                             "TASK_UNKNOWN", "TASK_GONE"}) {
-    EXPECT_NE(told(state), "") << state;
+    EXPECT_NE(reported(state), "") << state;
   }
   EXPECT_NE(Verdict<TaskTruth>(
-                [](TaskTruth& c) { c.Told("f", "t", "TASK_RUNNING"); }),
+                [](TaskTruth& c) { c.Reported("f", "t", "TASK_RUNNING"); }),
             "");
   EXPECT_NE(Verdict<TaskTruth>([](TaskTruth& c) {
               c.Asked("f", "t");
               c.Started("c1", "f", "t");
               c.Ended("c1", kFailed);
-              c.Told("f", "t", "TASK_FINISHED");
+              c.Reported("f", "t", "TASK_FINISHED");
             }),
             "");
 }
@@ -364,7 +356,9 @@ TEST(ResourceAccountingTest, OfAFrameworkThatWasRemoved) {
   executor->state = agent::Executor::State::kRunning;
   Parse("cpus:5").ToProto(executor->tasks["t"].info.mutable_resources());
   framework.executors["e"] = std::move(executor);
-  const auto accounts = [&] { return AccountsOf("a", Parse("cpus:4"), workload); };
+  const auto accounts = [&] {
+    return AccountsOf("a", Parse("cpus:4"), workload);
+  };
   EXPECT_NE(AccountsVerdict(accounts()), "");
   framework.terminating = true;
   EXPECT_EQ(AccountsVerdict(accounts()), "");
@@ -396,31 +390,32 @@ TEST(UpdateDeliveryTest, InOrderAndAtLeastOnce) {
   Delivery c(world);
   c.Taken("a", "f", "t", "1", true);
   c.Taken("a", "f", "t", "2", true);
-  EXPECT_NE(c.Unheard(), "");
-  c.Heard("a", "f", "t", "1");
+  EXPECT_NE(c.Undelivered(), "");
+  c.Delivered("a", "f", "t", "1");
   // A restarted agent takes again what it finds, and repeats.
   c.Taken("a", "f", "t", "1", true);
-  c.Heard("a", "f", "t", "1");
-  c.Heard("a", "f", "t", "2");
-  c.Heard("a", "f", "t", "1");
-  EXPECT_EQ(c.Unheard(), "");
+  c.Delivered("a", "f", "t", "1");
+  c.Delivered("a", "f", "t", "2");
+  c.Delivered("a", "f", "t", "1");
+  EXPECT_EQ(c.Undelivered(), "");
   EXPECT_EQ(world.failure(), std::nullopt);
-  EXPECT_EQ(c.heard(), 2u);
+  EXPECT_EQ(c.delivered(), 2u);
 }
 
 TEST(UpdateDeliveryTest, NothingIsLeftOutNorMadeUp) {
   EXPECT_NE(Verdict<Delivery>([](Delivery& c) {
               c.Taken("a", "f", "t", "1", true);
               c.Taken("a", "f", "t", "2", true);
-              c.Heard("a", "f", "t", "2");
+              c.Delivered("a", "f", "t", "2");
             }),
             "");
-  EXPECT_NE(Verdict<Delivery>([](Delivery& c) { c.Heard("a", "f", "t", "1"); }),
-            "");
+  EXPECT_NE(
+      Verdict<Delivery>([](Delivery& c) { c.Delivered("a", "f", "t", "1"); }),
+      "");
   // Another task's.
   EXPECT_NE(Verdict<Delivery>([](Delivery& c) {
               c.Taken("a", "f", "t", "1", true);
-              c.Heard("a", "f", "u", "1");
+              c.Delivered("a", "f", "u", "1");
             }),
             "");
 }
@@ -429,7 +424,7 @@ TEST(UpdateDeliveryTest, WhatIsNotDurableMayBeSkipped) {
   EXPECT_EQ(Verdict<Delivery>([](Delivery& c) {
               c.Taken("a", "f", "t", "1", false);
               c.Taken("a", "f", "t", "2", false);
-              c.Heard("a", "f", "t", "2");
+              c.Delivered("a", "f", "t", "2");
             }),
             "");
 }
@@ -440,15 +435,15 @@ TEST(UpdateDeliveryTest, WhatMayBeLost) {
   c.Taken("a", "f", "t", "1", false);
   c.Taken("b", "f", "u", "2", true);
   c.Taken("b", "g", "v", "3", true);
-  EXPECT_NE(c.Unheard(), "");
+  EXPECT_NE(c.Undelivered(), "");
   c.Forgotten("b");
-  EXPECT_EQ(c.Unheard(), "");
+  EXPECT_EQ(c.Undelivered(), "");
   c.Taken("a", "g", "w", "4", true);
-  EXPECT_NE(c.Unheard(), "");
+  EXPECT_NE(c.Undelivered(), "");
   c.FrameworkRemoved("g");
-  EXPECT_EQ(c.Unheard(), "");
+  EXPECT_EQ(c.Undelivered(), "");
   c.Taken("a", "g", "x", "5", true);
-  EXPECT_EQ(c.Unheard(), "");
+  EXPECT_EQ(c.Undelivered(), "");
 }
 
 registry::RegistryState StateWith(const char* field, const std::string& id) {
@@ -496,7 +491,7 @@ TEST(AdmissionTest, UnreachableByACommittedEntryOnly) {
   EXPECT_EQ(Verdict<Admission>([](Admission& c) {
               c.Committed(StateWith("unreachable", "a"));
               c.Committed(StateWith("admitted", "a"));
-              // Told late.
+              // The notification arrives late.
               c.Unreachable("f", "a");
             }),
             "");
@@ -518,7 +513,7 @@ TEST(AdmissionTest, AnAgentIsDroppedByACommittedEntryOnly) {
   };
   EXPECT_EQ(dropped("unreachable", 1), "");
   EXPECT_NE(dropped("admitted", 1), "");
-  // It leads anew, and has yet to hear of its agents.
+  // It leads in a new term, and its agents have not reregistered yet.
   EXPECT_EQ(dropped("admitted", 2), "");
 }
 
@@ -539,16 +534,16 @@ TEST(FrameworkEndsTest, TheSubscribedAreInTheRegistry) {
   };
   EXPECT_EQ(known(true, true), "");
   EXPECT_EQ(known(false, true), "");
-  // Only its agents have told of it.
+  // Only its agents have reported it.
   EXPECT_EQ(known(false, false), "");
   EXPECT_NE(known(true, false), "");
 }
 
-TEST(FrameworkEndsTest, AnEndThatIsToldIsInTheRegistry) {
+TEST(FrameworkEndsTest, AReportedEndIsInTheRegistry) {
   for (bool ended : {false, true}) {
     const std::string verdict = Verdict<FrameworkEnds>([=](FrameworkEnds& c) {
       if (ended) c.Ended("f");
-      c.ToldEnded("the operator", "f");
+      c.EndReported("the operator", "f");
     });
     EXPECT_EQ(verdict.empty(), ended);
   }

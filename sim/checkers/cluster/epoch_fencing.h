@@ -1,5 +1,5 @@
-// C4: an agent that has obeyed a master obeys none of an older epoch, whatever
-// restarts and power losses lie between.
+// C4: an agent that has accepted a master never accepts one of an older epoch,
+// even across restarts and power losses.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_EPOCH_FENCING_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_EPOCH_FENCING_H_
@@ -17,14 +17,18 @@ class EpochFencing {
   // `world` outlives the checker; a violation fails its run.
   explicit EpochFencing(World& world) : world_(world) {}
 
-  // The agent of this work directory obeys a master of that epoch; may be
-  // told again.
+  // The agent with this work directory has accepted a master of `epoch`.
+  // Repeated calls are allowed.
   void Accepts(const std::string& agent, uint64_t epoch);
+  [[deprecated]] void Obeys(const std::string& agent, uint64_t epoch) {
+    Accepts(agent, epoch);
+  }
 
  private:
   World& world_;
   std::map<std::string, uint64_t> epochs_;
 };
+using Obedience [[deprecated]] = EpochFencing;
 
 }  // namespace quorate::sim
 

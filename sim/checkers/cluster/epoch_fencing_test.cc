@@ -6,7 +6,7 @@
 namespace quorate::sim {
 namespace {
 
-TEST(EpochFencingTest, AnAgentObeysNoOlderEpoch) {
+TEST(EpochFencingTest, AnAgentAcceptsNoOlderEpoch) {
   EXPECT_EQ(Verdict<EpochFencing>([](EpochFencing& c) {
               c.Accepts("x", 5);
               c.Accepts("y", 3);

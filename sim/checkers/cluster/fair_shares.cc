@@ -67,7 +67,8 @@ class Shares {
 
 }  // namespace
 
-// What is gone since the last time may have been refused a moment ago.
+// An offer that has disappeared since the last check may just have been
+// declined.
 void FairShares::Memory::NoteOffers(io::Instant now, const Sharing& sharing) {
   for (const auto& [offered, amounts] : outstanding_) {
     past_[offered][amounts] = now;

@@ -1,10 +1,10 @@
-// C8, fairness: offers go to whoever is due by hierarchical dominant resource
-// fairness. Of two that could both have an agent's resources the one that comes
-// first has no greater share, by weight, where their roles part.
+// C8, fairness: offers follow hierarchical dominant resource fairness. If two
+// frameworks could both receive an agent's resources, the one that is served
+// first has no greater weighted share at the level where their roles diverge.
 //
-// Who may have refused as much of the agent lately is not compared with; nor is
-// who has a quota, which has a say as well, or anybody as long as there are
-// reservations, or just after the master was paused.
+// The comparison skips a framework that may have declined as much of the agent
+// recently, and a role with a quota, which also affects the order. Nothing is
+// compared while there are reservations, or just after the master was paused.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_FAIR_SHARES_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_FAIR_SHARES_H_
@@ -22,37 +22,38 @@ namespace quorate::sim {
 
 class FairShares {
  public:
-  // After which the resources of an agent are offered again, whatever simulated
-  // frameworks say.
+  // Simulated frameworks set no longer offer filter than this.
   static constexpr io::Duration kLongestFilter = std::chrono::seconds(6);
+  [[deprecated]] static constexpr io::Duration kLongestRefusal = kLongestFilter;
 
   // `world` outlives the checker; a violation fails its run.
   explicit FairShares(World& world) : world_(world) {}
 
-  // Offers have just been made. `now` is the master's time: refusals last as
-  // long by its clock, which stands still while it sleeps.
+  // Call after offers were made. `now` is the master's time, because filters
+  // expire by its clock, which stops while its host is suspended.
   void Check(absl::string_view who, io::Instant now, const Sharing& sharing);
 
-  // How many times it was said who of two is due.
+  // The number of pairs of frameworks that were compared.
   uint64_t compared() const { return compared_; }
 
  private:
-  using Offered = std::pair<Sharing::Taker, std::string>;  // And the agent.
+  // A framework and an agent.
+  using Offered = std::pair<Sharing::Taker, std::string>;
 
-  // Of one master: two may take themselves for the leader for a moment, and
-  // neither hears what is refused to the other.
+  // The past offers of one master. Two masters may briefly both act as leader,
+  // and neither sees the other's filters.
   class Memory {
    public:
     void NoteOffers(io::Instant now, const Sharing& sharing);
     bool MayHaveRefused(const Offered& offered,
                         const Sharing::Scalars& amounts) const;
-    // Whether the number of its pauses has risen lately.
+    // Returns true if `pauses` has increased recently.
     bool CatchesUp(io::Instant now, uint64_t pauses);
 
    private:
     uint64_t pauses_ = 0;
     io::Instant resumed_;
-    // What was on offer when it was last asked, and until when it was before.
+    // The offers outstanding at the last check, and when earlier offers ended.
     std::set<std::pair<Offered, Sharing::Scalars>> outstanding_;
     std::map<Offered, std::map<Sharing::Scalars, io::Instant>> past_;
   };

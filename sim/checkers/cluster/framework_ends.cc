@@ -19,10 +19,10 @@ void FrameworkEnds::Known(absl::string_view who,
   }
 }
 
-void FrameworkEnds::ToldEnded(absl::string_view who,
-                              const std::string& framework_id) {
+void FrameworkEnds::EndReported(absl::string_view who,
+                                const std::string& framework_id) {
   if (ended_.count(framework_id) > 0) return;
-  world_.Fail(absl::StrCat(who, " is told that framework ", framework_id,
+  world_.Fail(absl::StrCat(who, " is notified that framework ", framework_id,
                            " has ended, and no committed entry of the registry "
                            "has ever said so"));
 }

@@ -1,10 +1,10 @@
-// Frameworks are what the registry says, whoever leads.
+// The registry decides which frameworks exist, under every leader.
 //
-// * One that is subscribed with a leader is in the registry: the next leader
-//   knows it.
-// * One that has ended stays so: no leader has it among its frameworks again,
-//   not even because an agent still runs something of it.
-// * An operator is told of an end only when the registry has it.
+// * A framework that is subscribed with a leader is in the registry, so the
+//   next leader knows it.
+// * A framework that has ended stays ended: no leader lists it again, even if
+//   an agent still runs its tasks.
+// * A teardown is confirmed to an operator only once the registry has it.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_FRAMEWORK_ENDS_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_FRAMEWORK_ENDS_H_
@@ -29,18 +29,22 @@ class FrameworkEnds {
   // `world` outlives the checker; a violation fails its run.
   explicit FrameworkEnds(World& world) : world_(world) {}
 
-  // A master has folded that end, which is committed.
+  // A master has applied the committed end of this framework.
   void Ended(const std::string& framework_id) { ended_.insert(framework_id); }
-  // A leader has this framework in its books, and its registry as well or not.
+  // The leader `who` has this framework in its state.
   void Known(absl::string_view who, const std::string& framework_id,
              bool subscribed, bool in_registry);
 
-  // Somebody was told that this framework has ended.
-  void ToldEnded(absl::string_view who, const std::string& framework_id);
+  // `who` was notified that this framework has ended.
+  void EndReported(absl::string_view who, const std::string& framework_id);
+  [[deprecated]] void ToldEnded(absl::string_view who,
+                                const std::string& framework_id) {
+    EndReported(who, framework_id);
+  }
 
-  // What a master has folded of the registry, leading or not.
+  // Records the committed registry state of any master, leading or not.
   void Committed(const registry::RegistryState& registry);
-  // All of the above, for one that leads.
+  // Runs all of the above for a leader.
   void Check(absl::string_view who, const master::Cluster& cluster,
              const registry::RegistryState& registry);
 

@@ -1,10 +1,11 @@
-// C11: of a service as many instances run as its framework wants, and those
-// that are well are left alone.
+// C11: a service runs as many instances as its framework wants, and healthy
+// instances are left alone.
 //
-// * Never more than that run, but for those on which the framework does not
-//   count any more: it was told that they are lost, or has one too many killed.
-// * When nothing is wrong any more, as many run as are wanted, soon, and no
-//   instance ends, or is given up, unless there are too many.
+// * No more than that number run, apart from instances that the framework no
+//   longer counts on because they were reported lost or it is killing a
+//   surplus.
+// * Once all faults have healed, the wanted number soon runs, and no instance
+//   ends or is given up unless there are too many.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_INSTANCES_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_INSTANCES_H_
@@ -21,19 +22,18 @@ class Instances {
   // `world` outlives the checker; a violation fails its run.
   Instances(World& world, size_t wanted) : world_(world), wanted_(wanted) {}
 
-  // What happens on the machines.
+  // Report what really happens on the hosts.
   void Started(const std::string& id);
   void Ended(const std::string& id);
-  // The framework takes these for its instances, as far as it was told: those
-  // that run, and those that are about to.
+  // Sets the instances that the framework believes to be running or starting.
   void CountOn(std::set<std::string> ids);
 
-  // Nothing is wrong from now on, and everybody knows what runs.
+  // Declares that all faults have healed and that all views are up to date.
   void Insist() { insists_ = true; }
 
-  // Those that run and on which the framework counts.
+  // The number of running instances that the framework counts on.
   size_t serving() const;
-  // They are as many as are wanted, and no other runs.
+  // True if the wanted number of instances serves and no other runs.
   bool converged() const {
     return serving() == wanted_ && running_.size() == wanted_;
   }

@@ -42,7 +42,7 @@ void Jobs::Check() {
   io::Instant due = first_due_;
   for (const io::Instant run : began) {
     if (run > due + schedule_.epsilon) break;
-    // From before, or one too many.
+    // This run belongs to an earlier due time, or is surplus.
     if (run < due) continue;
     due += schedule_.interval;
     ++kept_;

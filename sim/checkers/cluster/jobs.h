@@ -1,10 +1,9 @@
-// C11: a job that is due at every interval is not skipped. For each time at
-// which it is due there is a run of its own, which begins within a window and
-// does not fail.
+// C11: a periodic job is never skipped. Each due time has its own run, which
+// begins within a window and does not fail.
 //
-// What counts is what happens on the machines, whoever was told what. Which run
-// is for which time nobody says, so that runs are matched to windows: a
-// framework that had to wait may start several at once.
+// The checker looks at what happens on the hosts, not at status updates. Runs
+// do not name their due time, so they are matched to windows: a framework that
+// had to wait may start several at once.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_JOBS_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_JOBS_H_
@@ -28,16 +27,15 @@ class Jobs {
   Jobs(World& world, const Schedule& schedule)
       : world_(world), schedule_(schedule) {}
 
-  // A run, named by its container.
+  // Report the start and the end of a run, which is named by its container.
   void Began(const std::string& run) { runs_[run] = {world_.now(), false}; }
   void Ended(const std::string& run, bool well);
 
-  // Nothing is wrong from now on: who is due later has to run. Before that
-  // nothing is asked for.
+  // Declares that all faults have healed. Only later due times need a run.
   void Insist();
-  // Now and then: fails when the latest time for a run has passed.
+  // Call periodically. Fails if the window of a due time passed without a run.
   void Check();
-  // For how many times since Insist there was a run.
+  // The number of due times since Insist that had a run.
   int kept() const { return kept_; }
 
  private:
@@ -50,7 +48,7 @@ class Jobs {
   const Schedule schedule_;
   std::map<std::string, Run> runs_;
   bool insists_ = false;
-  io::Instant first_due_;  // Since it insists.
+  io::Instant first_due_;  // The first due time after Insist.
   int kept_ = 0;
 };
 

@@ -17,11 +17,13 @@ class OneLeader {
   // `world` outlives the checker; a violation fails its run.
   explicit OneLeader(World& world) : world_(world) {}
 
-  // The master process with this id acts in that epoch; may be told again.
+  // The master process with this id acts in `epoch`. Repeated calls are
+  // allowed.
   void Acts(const std::string& master_id, uint64_t epoch);
 
   // How many masters have led so far.
   size_t terms() const { return leaders_.size(); }
+  [[deprecated]] size_t reigns() const { return terms(); }
 
  private:
   World& world_;

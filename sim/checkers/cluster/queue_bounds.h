@@ -1,10 +1,9 @@
 // C12: no queue grows without a limit.
 //
-// * Each queue and buffer stays within the limit that it names, whenever it is
-//   looked at.
-// * Under a constant load none only grows: its lowest size in a minute is not
-//   above that of the minute before for ten minutes in a row. Those that fill
-//   up by design, as histories do, are exempt.
+// * Each queue and buffer is within its declared limit at every sample.
+// * Under a constant load no queue keeps growing: its minimum size per minute
+//   does not rise for ten minutes in a row. Queues that fill up by design, such
+//   as histories, are exempt.
 //
 //   bounds.Sample("master0", master.queues());      // each simulated second
 
@@ -32,17 +31,17 @@ class QueueBounds {
 
   void Sample(const std::string& who, const std::vector<QueueSize>& queues);
 
-  // The largest that a queue of that name has been, of anybody.
+  // Returns the largest size of any node's queue with this name.
   size_t Peak(const std::string& name) const;
-  // The name of each queue with its peak and the least of its limits.
+  // Lists each queue's name, its peak and the lowest of its limits.
   std::string Peaks() const;
 
  private:
   struct History {
     io::Instant window_ends;
-    size_t lowest = 0;  // In this window.
-    size_t former = 0;  // The lowest in the one before.
-    int rising = 0;     // Windows in a row.
+    size_t lowest = 0;  // The minimum in this window.
+    size_t former = 0;  // The minimum in the previous window.
+    int rising = 0;     // Consecutive windows with a rising minimum.
   };
   struct Extent {
     size_t peak = 0;
@@ -53,7 +52,7 @@ class QueueBounds {
                    History* history);
 
   World& world_;
-  // By whose they are and name; names are literals.
+  // By owner and queue name. Queue names are literals.
   std::map<std::string, std::map<absl::string_view, History>> histories_;
   std::map<absl::string_view, Extent> extents_;
 };

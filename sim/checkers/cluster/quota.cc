@@ -14,7 +14,7 @@ std::string ToText(int64_t millis) {
   return ScalarToText(static_cast<double>(millis) / 1000);
 }
 
-// What is new, by top-level role and name.
+// Returns the top-level roles and resource names of the new offers.
 std::set<std::pair<std::string, std::string>> NewlyOffered(
     const Sharing& sharing) {
   std::set<std::pair<std::string, std::string>> offered;

@@ -1,11 +1,11 @@
 // C8, quota:
 //
-// * No offer takes a role above a limit. It may be there for other reasons: the
-//   limit was lowered, or agents came back with tasks of the role.
-// * Nobody who has what it is guaranteed is offered what others lack of their
-//   guarantees.
-// * Guarantees are met within a few allocation cycles when they can be: a role
-//   that lacks something that is free, and wants offers, gets one.
+// * No offer takes a role above a limit. A role may exceed it for other
+//   reasons: the limit was lowered, or agents came back with its tasks.
+// * A role whose guarantee is met is not offered resources that other roles
+//   need for their guarantees.
+// * Guarantees are met within a few allocation cycles if possible: a role that
+//   lacks a free resource and wants offers gets an offer.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_QUOTA_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_QUOTA_H_
@@ -22,16 +22,16 @@ namespace quorate::sim {
 
 class QuotaKept {
  public:
-  // Seconds in which a leader runs: five cycles of the longest interval, after
-  // the end of whatever the role's frameworks may have refused.
+  // How long a guarantee may stay unmet, in seconds during which a leader runs:
+  // five of the longest allocation intervals after the role's filters expire.
   static constexpr int kPatience = 16;
 
   // `world` outlives the checker; a violation fails its run.
   explicit QuotaKept(World& world) : world_(world) {}
 
-  // Offers have just been made.
+  // Call after offers were made.
   void Offered(absl::string_view who, const Sharing& sharing);
-  // Each second in which this leader runs, and makes offers at all.
+  // Call once per second while this leader runs and makes offers.
   void Sample(absl::string_view who, const Sharing& sharing);
 
   // How many new offers have been checked against a quota.

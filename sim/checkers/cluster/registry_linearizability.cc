@@ -333,33 +333,35 @@ uint64_t RegistryModel::DigestOf(const registry::RegistryState& state) {
 
 // -----------------------------------------------------------------------------
 
-class RegistryLinearizability::Observer final : public registry::RegistryObserver {
+class RegistryLinearizability::Observer final
+    : public registry::RegistryObserver {
  public:
-  Observer(RegistryLinearizability& witness, std::string master)
-      : witness_(witness), master_(std::move(master)) {}
+  Observer(RegistryLinearizability& checker, std::string master)
+      : checker_(checker), master_(std::move(master)) {}
 
   uint64_t OnAsked(const Operation& operation) override {
-    return witness_.OnAsked(operation);
+    return checker_.OnAsked(operation);
   }
   void OnAnswered(uint64_t ticket, const absl::Status& outcome,
                   uint64_t position, size_t index) override {
-    witness_.OnAnswered(master_, ticket, outcome, {position, index});
+    checker_.OnAnswered(master_, ticket, outcome, {position, index});
   }
   void OnApplied(uint64_t position,
                  const std::vector<absl::Status>& outcomes) override {
-    witness_.OnApplied(master_, position, outcomes);
+    checker_.OnApplied(master_, position, outcomes);
   }
   void OnState(uint64_t position,
                const registry::RegistryState& state) override {
-    witness_.OnState(master_, position, state);
+    checker_.OnState(master_, position, state);
   }
 
  private:
-  RegistryLinearizability& witness_;
+  RegistryLinearizability& checker_;
   const std::string master_;
 };
 
-RegistryLinearizability::RegistryLinearizability(World& world) : world_(world) {}
+RegistryLinearizability::RegistryLinearizability(World& world)
+    : world_(world) {}
 RegistryLinearizability::~RegistryLinearizability() = default;
 
 registry::RegistryObserver* RegistryLinearizability::Observe(
@@ -371,7 +373,8 @@ registry::RegistryObserver* RegistryLinearizability::Observe(
   return observer.get();
 }
 
-void RegistryLinearizability::Entry(uint64_t position, const log::EntryProto& entry) {
+void RegistryLinearizability::Entry(uint64_t position,
+                                    const log::EntryProto& entry) {
   if (entry.type() != log::APPEND) return;
   for (const std::string& payload : entry.payload()) {
     registry::Batch batch;
@@ -390,7 +393,8 @@ void RegistryLinearizability::Entry(uint64_t position, const log::EntryProto& en
   digests_[position] = model_.digest();
 }
 
-void RegistryLinearizability::Write(const Place& place, const Operation& operation) {
+void RegistryLinearizability::Write(const Place& place,
+                                    const Operation& operation) {
   const std::string bytes = operation.SerializeAsString();
   Written written = {bytes, model_.Apply(operation)};
   if (written.outcome == absl::StatusCode::kOk) {
@@ -422,9 +426,10 @@ void RegistryLinearizability::Close(const Asked& asked) {
   equal.open.erase(equal.open.find(asked.after));
 }
 
-void RegistryLinearizability::OnAnswered(const std::string& master, uint64_t ticket,
-                                 const absl::Status& outcome,
-                                 const Place& place) {
+void RegistryLinearizability::OnAnswered(const std::string& master,
+                                         uint64_t ticket,
+                                         const absl::Status& outcome,
+                                         const Place& place) {
   auto found = asked_.find(ticket);
   if (found == asked_.end()) {
     return world_.Fail(absl::StrCat(master, " answered an operation twice"));
@@ -442,8 +447,10 @@ void RegistryLinearizability::OnAnswered(const std::string& master, uint64_t tic
   }
 }
 
-void RegistryLinearizability::Claim(const std::string& master, const Asked& asked,
-                            const absl::Status& outcome, const Place& place) {
+void RegistryLinearizability::Claim(const std::string& master,
+                                    const Asked& asked,
+                                    const absl::Status& outcome,
+                                    const Place& place) {
   auto at = written_.find(place.first);
   if (at == written_.end() || place.second >= at->second.size() ||
       at->second[place.second].operation != asked.operation) {
@@ -474,8 +481,9 @@ void RegistryLinearizability::Claim(const std::string& master, const Asked& aske
   ++answered_;
 }
 
-void RegistryLinearizability::OnApplied(const std::string& master, uint64_t position,
-                                const std::vector<absl::Status>& outcomes) {
+void RegistryLinearizability::OnApplied(
+    const std::string& master, uint64_t position,
+    const std::vector<absl::Status>& outcomes) {
   auto at = written_.find(position);
   const bool same =
       at != written_.end() &&
@@ -497,8 +505,9 @@ void RegistryLinearizability::OnApplied(const std::string& master, uint64_t posi
   }
 }
 
-void RegistryLinearizability::OnState(const std::string& master, uint64_t position,
-                              const registry::RegistryState& state) {
+void RegistryLinearizability::OnState(const std::string& master,
+                                      uint64_t position,
+                                      const registry::RegistryState& state) {
   auto after = digests_.upper_bound(position);
   const uint64_t digest =
       after == digests_.begin() ? 0 : std::prev(after)->second;

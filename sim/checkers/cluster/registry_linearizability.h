@@ -1,21 +1,21 @@
-// C5: the registry is linearizable, and the log is the witness: it tells in
-// which order the operations took effect.
+// C5: the registry is linearizable. The log gives the order in which its
+// operations took effect.
 //
-//   RegistryLinearizability witness(world);
+//   RegistryLinearizability checker(world);
 //   agreement.on_entry = [&](uint64_t position, const log::EntryProto& entry) {
-//     witness.Entry(position, entry);
+//     checker.Entry(position, entry);
 //   };
-//   options.observer = witness.Observe("master0");
+//   options.observer = checker.Observe("master0");
 //
 // A sequential model, which is not the registry's own code, replays the log.
 //
-// * Each answer is the model's, at the place in the log that the registrar
-//   names; and that place holds the operation that was asked for.
-// * An operation that was answered before another was asked for lies before it.
-// * What was answered is in the log once; what was not, or with an unknown
-//   outcome, at most once; nothing else is.
-// * Every replica finds the same outcomes; whoever takes a snapshot over, and
-//   whoever begins to lead, has the model's state.
+// * Each answer equals the model's at the log position that the registrar
+//   names, and that position holds the requested operation.
+// * An operation that was answered before another was requested precedes it.
+// * An answered operation is in the log once. An operation without an answer,
+//   or with an unknown outcome, is there at most once. Nothing else is.
+// * Every replica computes the same outcomes. A master that installs a snapshot
+//   or begins to lead has the model's state.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_REGISTRY_LINEARIZABILITY_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_REGISTRY_LINEARIZABILITY_H_
@@ -40,12 +40,12 @@ class EntryProto;
 
 namespace quorate::sim {
 
-// What the registry's operations mean, one after the other. Infos and times are
-// opaque bytes.
+// The sequential specification of the registry's operations. Infos and times
+// are opaque bytes.
 class RegistryModel {
  public:
   absl::StatusCode Apply(const registry::Operation& operation);
-  // Of all that it holds; equal states have equal ones.
+  // A hash of the whole state. Equal states have equal digests.
   uint64_t digest() const { return digest_; }
   static uint64_t DigestOf(const registry::RegistryState& state);
 
@@ -90,8 +90,8 @@ class RegistryModel {
   registry::Registry::Deactivation DeactivationOf(const std::string& id) const;
   absl::StatusCode ApplyToAgent(const registry::Operation& operation);
 
-  // By agent id; the master's is empty. By framework id and by role, with a
-  // prefix.
+  // Keyed by agent id, by prefixed framework id or by prefixed role. The
+  // master's key is empty.
   std::map<std::string, Known> known_;
   std::map<std::string, std::string> registered_;  // By framework id.
   std::deque<std::string> ended_;  // Oldest first, with the prefix.
@@ -104,15 +104,15 @@ class RegistryLinearizability {
   explicit RegistryLinearizability(World& world);
   ~RegistryLinearizability();
 
-  // To be given to that master in every life it has.
+  // Returns the observer for every incarnation of this master.
   registry::RegistryObserver* Observe(const std::string& master);
-  // The next entry of the log, before any registrar has it.
+  // Supplies the next entry of the log, before any registrar applies it.
   void Entry(uint64_t position, const log::EntryProto& entry);
 
-  // A master has applied the end of that framework.
+  // Called when a master has applied the end of a framework.
   std::function<void(const std::string& framework_id)> on_framework_ended;
 
-  // Operations that were answered with what is a durable fact.
+  // The number of operations that were answered with a durable outcome.
   uint64_t answered() const { return answered_; }
 
  private:
@@ -126,11 +126,11 @@ class RegistryLinearizability {
   };
   struct Asked {
     std::string operation;
-    Place after;  // all that was answered before lies at or below
+    Place after;  // Every earlier answer lies at or below this place.
     bool open = true;
   };
-  // Of equal operations: those asked for that may be in the log, by what lies
-  // before them; and how many in the log nobody has an answer to.
+  // Tracks identical operations: the open requests that may be in the log, by
+  // their `after`, and the number of log entries that no answer has claimed.
   struct Equal {
     std::multiset<Place> open;
     uint64_t unclaimed = 0;
@@ -159,6 +159,7 @@ class RegistryLinearizability {
   uint64_t next_ticket_ = 1;
   uint64_t answered_ = 0;
 };
+using RegistryWitness [[deprecated]] = RegistryLinearizability;
 
 }  // namespace quorate::sim
 

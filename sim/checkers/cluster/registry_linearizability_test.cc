@@ -121,23 +121,23 @@ const absl::Status& Known() {
 class RegistryLinearizabilityTest : public testing::Test {
  protected:
   RegistryLinearizabilityTest()
-      : world_(1), witness_(world_), master_(*witness_.Observe("master")) {}
+      : world_(1), checker_(world_), master_(*checker_.Observe("master")) {}
 
   void Write(uint64_t position, const std::vector<Operation>& operations) {
     registry::Batch batch;
     for (const Operation& operation : operations) {
       *batch.add_operations() = operation;
     }
-    witness_.Entry(position, AppendOf(batch.SerializeAsString()));
+    checker_.Entry(position, AppendOf(batch.SerializeAsString()));
   }
   std::string Said() const { return world_.failure().value_or(""); }
 
   World world_;
-  RegistryLinearizability witness_;
+  RegistryLinearizability checker_;
   registry::RegistryObserver& master_;
 };
 
-TEST_F(RegistryLinearizabilityTest, WhatIsRight) {
+TEST_F(RegistryLinearizabilityTest, AcceptsCorrectBehavior) {
   const uint64_t a = master_.OnAsked(Admit("a"));
   const uint64_t again = master_.OnAsked(Admit("a"));
   const uint64_t gone = master_.OnAsked(Remove("b"));
@@ -155,7 +155,7 @@ TEST_F(RegistryLinearizabilityTest, WhatIsRight) {
   registry::RegistryState state;
   for (const char* id : {"a", "b"}) ASSERT_TRUE(state.Apply(Admit(id)).ok());
   master_.OnState(9, state);
-  EXPECT_EQ(witness_.answered(), 3u);
+  EXPECT_EQ(checker_.answered(), 3u);
   EXPECT_EQ(Said(), "");
 }
 
@@ -228,16 +228,16 @@ TEST_F(RegistryLinearizabilityTest, ARefusedOneThatIsThere) {
 TEST_F(RegistryLinearizabilityTest, AReplicaThatFindsSomethingElse) {
   master_.OnAsked(Admit("a"));
   Write(5, {Admit("a")});
-  witness_.Observe("standby")->OnApplied(5, {Known()});
+  checker_.Observe("standby")->OnApplied(5, {Known()});
   EXPECT_NE(Said(), "");
 }
 
 TEST_F(RegistryLinearizabilityTest, ANewLeaderThatHasMissedSomething) {
   master_.OnAsked(Admit("a"));
   Write(5, {Admit("a")});
-  witness_.Observe("next")->OnState(4, registry::RegistryState());
+  checker_.Observe("next")->OnState(4, registry::RegistryState());
   EXPECT_EQ(Said(), "");
-  witness_.Observe("next")->OnState(5, registry::RegistryState());
+  checker_.Observe("next")->OnState(5, registry::RegistryState());
   EXPECT_NE(Said(), "");
 }
 

@@ -15,7 +15,7 @@ Resources WithoutMarks(Resources resources) {
   return resources;
 }
 
-// What an agent holds was validated before it came there.
+// Resources on an agent were validated before they got there.
 void Hold(const std::string& holder, const Resources::Protos& protos,
           std::map<std::string, Resources>* held, Accounts* accounts) {
   absl::StatusOr<Resources> resources = Resources::FromProto(protos);
@@ -44,7 +44,8 @@ void AddExecutor(const agent::Executor& executor,
 
 }  // namespace
 
-Accounts AccountsOf(const master::Cluster& cluster, const master::Agent& agent) {
+Accounts AccountsOf(const master::Cluster& cluster,
+                    const master::Agent& agent) {
   Accounts accounts{.agent = agent.id, .total = agent.total};
   for (const auto& [framework_id, tasks] : agent.tasks) {
     const master::Framework* framework = cluster.FindFramework(framework_id);
@@ -77,7 +78,7 @@ Accounts AccountsOf(const master::Cluster& cluster, const master::Agent& agent) 
 }
 
 Accounts AccountsOf(const std::string& agent, const Resources& total,
-              const agent::Workload& workload) {
+                    const agent::Workload& workload) {
   Accounts accounts{.agent = agent, .total = total};
   for (const auto& [id, framework] : workload.frameworks()) {
     auto* held = framework->terminating ? &accounts.ending : &accounts.held;
@@ -88,10 +89,11 @@ Accounts AccountsOf(const std::string& agent, const Resources& total,
   return accounts;
 }
 
-void ResourceAccounting::Check(absl::string_view who, const Accounts& accounts) {
+void ResourceAccounting::Check(absl::string_view who,
+                               const Accounts& accounts) {
   ++checked_;
   if (!accounts.wrong.empty()) {
-    return world_.Fail(absl::StrCat(who, " has wrong books of agent ",
+    return world_.Fail(absl::StrCat(who, " has wrong accounts of agent ",
                                     accounts.agent, ": ", accounts.wrong));
   }
   Resources left = accounts.total;
@@ -108,7 +110,7 @@ void ResourceAccounting::Check(absl::string_view who, const Accounts& accounts) 
 }
 
 std::string ResourceAccounting::Differences(const Accounts& master,
-                                       const Accounts& agent) {
+                                            const Accounts& agent) {
   std::string differences;
   const auto compare = [&](const Accounts& one, const Accounts& other,
                            const char* side) {

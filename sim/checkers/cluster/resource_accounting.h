@@ -1,14 +1,14 @@
-// C7: nothing is given away twice.
+// C7: no resource is allocated twice.
 //
-// * On each agent, what its master counts as used by tasks and executors and
-//   as held in offers fits into what the agent has, after every event; no two
-//   of these hold the same (a port, an item of a set).
-// * Who holds something is known, and what.
-// * What an agent runs fits into what it has. The command executors' own share
-//   is the agent's, and is not counted; nor is what it is ending because the
-//   framework was removed, which the master gives to others at once.
-// * Conservation: when all is quiet, master and agent know of the same things
-//   with the same resources.
+// * After every event, the resources that a master counts for an agent's tasks,
+//   executors and offers fit into the agent's total, and no two holders share a
+//   port or an item of a set.
+// * Every holder and its resources are known.
+// * What an agent runs fits into its total. This excludes the command
+//   executors' own share, and tasks of a removed framework that the agent is
+//   ending, whose resources the master reallocates at once.
+// * Conservation: in a quiescent cluster, master and agent have the same
+//   holders with the same resources.
 //
 //   accounts.Check("master0", AccountsOf(cluster, agent));
 
@@ -33,44 +33,55 @@ class Workload;
 
 namespace quorate::sim {
 
-// Who holds what of one agent; without allocation marks.
+// The holders of one agent's resources, without allocation info.
 struct Accounts {
   std::string agent;
   Resources total;
-  // By "task <framework> <id>", "executor ..." or "offer <id>".
+  // Keyed by "task <framework> <id>", "executor ..." or "offer <id>".
   std::map<std::string, Resources> held;
-  // The same, of frameworks that were removed.
+  // Like `held`, for frameworks that were removed.
   std::map<std::string, Resources> ending;
-  // What is to be held and is not there, or cannot be read; empty: nothing.
+  // Describes a holder that is missing or unreadable. Empty if there is none.
   std::string wrong;
 };
+using Books [[deprecated]] = Accounts;
 
-// What a master thinks of one of its agents, by the tasks, executors and
-// offers themselves and not by its own sums.
+// Returns a master's view of an agent, computed from the tasks, executors and
+// offers and not from the master's own sums.
 Accounts AccountsOf(const master::Cluster& cluster, const master::Agent& agent);
-// What an agent knows of itself.
+[[deprecated]] inline Accounts BooksOf(const master::Cluster& cluster,
+                                       const master::Agent& agent) {
+  return AccountsOf(cluster, agent);
+}
+// Returns an agent's view of itself.
 Accounts AccountsOf(const std::string& agent, const Resources& total,
-              const agent::Workload& workload);
+                    const agent::Workload& workload);
+[[deprecated]] inline Accounts BooksOf(const std::string& agent,
+                                       const Resources& total,
+                                       const agent::Workload& workload) {
+  return AccountsOf(agent, total, workload);
+}
 
 class ResourceAccounting {
  public:
   // `world` outlives the checker; a violation fails its run.
   explicit ResourceAccounting(World& world) : world_(world) {}
 
-  // Of any side, at any time.
+  // Checks a master's or an agent's view. May be called at any time.
   void Check(absl::string_view who, const Accounts& accounts);
 
-  // What the two sides disagree on, in words; empty when all is conserved. To
-  // be asked when all is quiet: what is on its way makes a difference.
+  // Describes how the two views differ, or returns "" if they agree. Call it
+  // only in a quiescent cluster, because messages in flight cause differences.
   static std::string Differences(const Accounts& master, const Accounts& agent);
 
-  // How many books have been checked.
+  // The number of views that were checked.
   uint64_t checked() const { return checked_; }
 
  private:
   World& world_;
   uint64_t checked_ = 0;
 };
+using ResourceBooks [[deprecated]] = ResourceAccounting;
 
 }  // namespace quorate::sim
 

@@ -141,7 +141,7 @@ TEST_F(InstancesTest, ThereAreNeverTooMany) {
             "run");
 }
 
-TEST_F(InstancesTest, WhoIsWellIsNotEnded) {
+TEST_F(InstancesTest, AHealthyInstanceMustNotEnd) {
   instances_.Ended("a");
   EXPECT_EQ(Said(), "");
   instances_.CountOn({"b", "c"});
@@ -153,7 +153,7 @@ TEST_F(InstancesTest, WhoIsWellIsNotEnded) {
             "run");
 }
 
-TEST_F(InstancesTest, WhoIsWellIsNotGivenUp) {
+TEST_F(InstancesTest, AHealthyInstanceMustNotBeGivenUp) {
   instances_.Insist();
   instances_.CountOn({"b", "c"});
   EXPECT_EQ(

@@ -1,6 +1,6 @@
-// Who has what of a cluster, and who wants more: what a leading master knows at
-// a moment at which it has made offers. Taken from its tasks, executors and
-// offers themselves, and not from what its allocator thinks.
+// A leader's allocations and demands just after it has made offers. They are
+// computed from its tasks, executors and offers, not from its allocator's
+// state.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_SHARING_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_SHARING_H_
@@ -37,19 +37,20 @@ struct Sharing {
     std::string agent;
     Scalars all;
     Scalars unreserved;
-    uint64_t offer = 0;  // Its number, from 1; 0: a task or an executor.
+    // The offer's number, from 1; 0 for a task or an executor.
+    uint64_t offer = 0;
   };
 
   Scalars total;
-  // Unreserved, on agents that are connected; and of that, what is on agents
-  // with enough for an offer.
+  // `free` is unreserved and on connected agents. `offerable` is the part of it
+  // on agents that have enough for an offer.
   Scalars free;
   Scalars offerable;
   std::map<std::string, Scalars> reserved;  // By top-level role.
-  // In this order: what was there before, and the new offers as they were made.
+  // The earlier holdings, followed by the new offers in the order of creation.
   std::vector<Holding> holdings;
   uint64_t first_new_offer = 0;
-  std::set<Taker> line;  // Who wants offers.
+  std::set<Taker> line;  // The frameworks that want offers.
   std::map<std::string, double> weights;
   std::map<std::string, allocator::Quota> quotas;
 
@@ -58,13 +59,13 @@ struct Sharing {
   }
   // Whether some framework of a top-level role, or below it, wants offers.
   bool Wants(const std::string& role) const;
-  // What counts against the quota of a top-level role.
+  // Returns the amount that counts against the quota of a top-level role.
   int64_t Consumption(const std::string& role, const std::string& name) const;
-  // What it lacks of a guarantee.
+  // Returns the amount by which the role falls short of its guarantee.
   int64_t Lacks(const std::string& role, const std::string& name) const;
 };
 
-// "eng" of "eng/ci".
+// Returns "eng" for "eng/ci".
 std::string TopLevelOf(const std::string& role);
 
 // "…-O41" is the 42nd offer of its master.

@@ -67,7 +67,7 @@ TEST_F(QuotaKeptTest, WhatIsThereForOtherReasonsMayBeAboveTheLimit) {
   EXPECT_EQ(Said(), "");
 }
 
-TEST_F(QuotaKeptTest, NobodyIsOfferedWhatOthersLack) {
+TEST_F(QuotaKeptTest, OffersLeaveHeadroomForGuarantees) {
   sharing_.quotas["a"] = {.guarantees = {{"cpus", 4 * kCpu}}};
   QuotaKept quota(world_);
   Hold({"b", "g"}, "1", 6, 5);
@@ -94,7 +94,7 @@ TEST_F(QuotaKeptTest, AGuaranteeThatCanBeMetIs) {
   quota.Offered("m", sharing_);
   wait(quota);
   EXPECT_EQ(Said(), "");
-  // Nobody wants it.
+  // No framework wants it.
   const auto line = sharing_.line;
   sharing_.line.clear();
   wait(quota);
@@ -111,7 +111,7 @@ TEST_F(QuotaKeptTest, AGuaranteeThatCanBeMetIs) {
   EXPECT_NE(Said(), "");
 }
 
-TEST_F(FairSharesTest, WhoHasLessComesFirst) {
+TEST_F(FairSharesTest, TheLowerShareComesFirst) {
   Hold({"a", "f"}, "1", 2);
   Hold({"b", "g"}, "2", 1, 5);
   Hold({"b", "g"}, "3", 1, 6);
@@ -157,7 +157,7 @@ TEST_F(FairSharesTest, RolesAreComparedWhereTheyPart) {
   EXPECT_NE(Said(), "");
 }
 
-TEST_F(FairSharesTest, WhoHasRefusedAsMuchIsPassedOver) {
+TEST_F(FairSharesTest, AFrameworkWithAFilterIsSkipped) {
   FairShares shares(world_);
   Hold({"a", "f"}, "1", 2, 5);
   shares.Check("m", world_.now(), sharing_);
@@ -179,7 +179,7 @@ TEST(OfferNumberTest, IsTheLastPartOfTheId) {
   EXPECT_EQ(OfferNumber(""), 0);
 }
 
-TEST_F(FairSharesTest, APauseIsNoExcuseForEver) {
+TEST_F(FairSharesTest, APauseIsToleratedOnlyBriefly) {
   FairShares shares(world_);
   Hold({"a", "f"}, "1", 2);
   Hold({"a", "f"}, "2", 2, 5);

@@ -13,7 +13,7 @@ namespace {
 constexpr char kRunning[] = "TASK_RUNNING";
 constexpr char kGoneByOperator[] = "TASK_GONE_BY_OPERATOR";
 
-// A task of which one of these is told does not run, nor will it.
+// True for the states of a task that does not run and never will.
 bool IsEnd(const std::string& state) {
   static const auto& ends = *new std::set<std::string>{
       "TASK_FINISHED", "TASK_FAILED",  "TASK_KILLED",
@@ -29,13 +29,13 @@ bool KnowsEnd(const std::string& state) {
          state == "TASK_KILLED" || state == "TASK_ERROR";
 }
 
-// As nobody knows of it.
+// True for the states that mean that the task is not known.
 bool IsUnknown(const std::string& state) {
   return state == "TASK_DROPPED" || state == "TASK_GONE" ||
          state == "TASK_UNKNOWN";
 }
 
-// Whether it came to run, or not, is still to be told.
+// True while it has not been reported whether the task started.
 bool IsNoAnswer(const std::string& state) {
   return state.empty() || state == "TASK_STAGING" || state == "TASK_STARTING";
 }
@@ -47,8 +47,8 @@ bool Suffers(const FaultCounts& faults) {
          0;
 }
 
-std::string ValueOf(const std::map<std::string, std::string>& variables,
-                    const std::string& name) {
+std::string VariableOf(const std::map<std::string, std::string>& variables,
+                       const std::string& name) {
   auto variable = variables.find(name);
   return variable == variables.end() ? "" : variable->second;
 }
@@ -59,8 +59,8 @@ void TaskTruth::Watch(Host& host) {
   // A command inherits its executor's variables, and a command executor is
   // called as its task. So are threads (thread_executor.h).
   host.containers().on_command = [this, name = host.name()](const auto& spec) {
-    Started(spec.id, ValueOf(spec.environment, "MESOS_FRAMEWORK_ID"),
-            ValueOf(spec.environment, "MESOS_EXECUTOR_ID"), name);
+    Started(spec.id, VariableOf(spec.environment, "MESOS_FRAMEWORK_ID"),
+            VariableOf(spec.environment, "MESOS_EXECUTOR_ID"), name);
   };
   host.containers().on_command_ended = [this](const std::string& id,
                                               std::optional<int> wait_status) {
@@ -82,9 +82,10 @@ void TaskTruth::Started(const std::string& container_id,
                              " times, and asked for ", task.asked, " times"));
   }
   // The word that its agent is gone may be behind the launch, on the same way.
-  if (IsEnd(task.told) && !(task.gone && task.told == kGoneByOperator)) {
+  if (IsEnd(task.reported) &&
+      !(task.gone && task.reported == kGoneByOperator)) {
     world_.Fail(absl::StrCat(task_id, " is started after it was reported as ",
-                             task.told));
+                             task.reported));
   }
   task.runs = true;
   task.ended_well = false;
@@ -117,7 +118,7 @@ void TaskTruth::Asked(const std::string& framework_id,
   reporting_.insert(framework_id);
   Task& task = tasks_[framework_id][task_id];
   if (task.asked++ == 0) task.first_asked = world_.now();
-  task.told.clear();
+  task.reported.clear();
   // It may have yet to read that it was removed.
   task.given_up = removed_frameworks_.count(framework_id) > 0;
 }
@@ -158,17 +159,18 @@ std::string TaskTruth::Unsettled() const {
   std::string unsettled;
   for (const auto& [framework_id, tasks] : tasks_) {
     for (const auto& [id, task] : tasks) {
-      if (task.told == kRunning && !task.runs && !task.given_up) {
+      if (task.reported == kRunning && !task.runs && !task.given_up) {
         absl::StrAppend(&unsettled, id,
-                        " does not run, and its framework was not told; ");
+                        " does not run, and its framework was not notified; ");
       }
       if (task.runs && (task.given_up || task.gone)) {
         absl::StrAppend(&unsettled, id, " runs on ", task.host,
                         ", and is to be over; ");
       }
-      if (task.asked > 0 && !task.given_up && IsNoAnswer(task.told)) {
+      if (task.asked > 0 && !task.given_up && IsNoAnswer(task.reported)) {
         absl::StrAppend(&unsettled, "no outcome was reported for ", id,
-                        task.told.empty() ? "" : " but ", task.told, "; ");
+                        task.reported.empty() ? "" : " but ", task.reported,
+                        "; ");
       }
     }
   }
@@ -180,12 +182,12 @@ void TaskTruth::KillWanted(const std::string& framework_id,
   tasks_[framework_id][task_id].kill_wanted = true;
 }
 
-void TaskTruth::Told(const std::string& framework_id,
-                     const std::string& task_id, const std::string& state) {
+void TaskTruth::Reported(const std::string& framework_id,
+                         const std::string& task_id, const std::string& state) {
   Task& task = tasks_[framework_id][task_id];
   // A master may have answered how it ended before the updates come; and if
   // their agent is lost, not all of them do.
-  if (!KnowsEnd(task.told) || IsEnd(state)) task.told = state;
+  if (!KnowsEnd(task.reported) || IsEnd(state)) task.reported = state;
   if (state == kRunning && task.started == 0) {
     world_.Fail(
         absl::StrCat(task_id, " is reported as running but was not started"));
@@ -194,15 +196,15 @@ void TaskTruth::Told(const std::string& framework_id,
     world_.Fail(
         absl::StrCat(task_id, " is reported as finished but did not finish"));
   }
-  // A container that cannot be killed outlives the agent that knew of it:
-  // nobody does any more. An agent whose disk was restored may take a task for
-  // lost that its executor has had since, and ends both.
+  // A container that cannot be killed outlives the agent that knew of it, and
+  // is unknown from then on. An agent whose disk was restored may consider a
+  // task lost that its executor has received since, and ends both.
   const FaultCounts& faults = world_.faults_of(task.host);
   const bool outlives = IsUnknown(state) && IsForgotten(task) &&
                         faults.of(Fault::kContainerStuck) +
                                 faults.of(Fault::kAgentDiskRolledBack) >
                             0;
-  // Of an id that is used again, what an agent has lost may be told late.
+  // If the id was reused, the loss of its former task may be reported late.
   const bool is_former = task.asked > 1 && task.first_asked <= last_replaced_;
   if (!IsEnd(state) || !task.runs) return;
   if (state == kGoneByOperator || task.gone) {

@@ -1,18 +1,19 @@
-// C6: what frameworks are told of their tasks is what happens on the machines,
-// and what runs there is left alone.
+// C6: the task states that frameworks receive match what happens on the hosts,
+// and running tasks are left alone.
 //
-// * A task's command starts once for each time that its framework has asked for
-//   it, whatever restarts in between: agents, executors, masters.
-// * It ends by itself, unless its framework wanted otherwise, its agent was
-//   marked gone, shut down or away for too long, its machine lost power or its
-//   disk meanwhile, or a fault has struck its own container or executor.
-// * A framework hears TASK_RUNNING only of what was started, TASK_FINISHED
-//   only of what ended well, and no end at all of what still runs. (That an
-//   agent is out of reach is no end.)
-//   For TASK_GONE_BY_OPERATOR the operator answers.
-// * What it was told to be over does not start any more, unless it asks anew.
-// * What became of all that it has asked for is told, and what it believes to
-//   run does run, or it will be told: when all is quiet, Unsettled is empty.
+// * A task's command starts once for each launch that its framework requested,
+//   across restarts of agents, executors and masters.
+// * A task ends by itself, unless its framework killed it, its agent was marked
+//   gone, shut down or absent for too long, its host lost power or its disk, or
+//   its own container or executor had a fault.
+// * A framework receives TASK_RUNNING only for a task that started,
+//   TASK_FINISHED only for one that succeeded, and no terminal state for one
+//   that still runs. TASK_UNREACHABLE is not terminal, and the operator is
+//   responsible for TASK_GONE_BY_OPERATOR.
+// * A task that was reported as ended does not start unless it is launched
+//   again.
+// * The outcome of every launch is reported, and so is the end of every task
+//   that was reported as running: in a quiescent cluster, Unsettled is empty.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_TASK_TRUTH_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_TASK_TRUTH_H_
@@ -36,39 +37,43 @@ class TaskTruth {
   // outlives.
   void Watch(Host& host);
 
-  // The framework asks for the task, for the first time or, when it has ended,
-  // once more.
+  // The framework launches the task, for the first time or again after its end.
   void Asked(const std::string& framework_id, const std::string& task_id);
-  // The framework was told this of the task: "TASK_RUNNING".
-  void Told(const std::string& framework_id, const std::string& task_id,
-            const std::string& state);
+  // The framework has received this state of the task, such as "TASK_RUNNING".
+  void Reported(const std::string& framework_id, const std::string& task_id,
+                const std::string& state);
+  [[deprecated]] void Told(const std::string& framework_id,
+                           const std::string& task_id,
+                           const std::string& state) {
+    Reported(framework_id, task_id, state);
+  }
   // The framework wants the task to end.
   void KillWanted(const std::string& framework_id, const std::string& task_id);
-  // A master has removed the framework: all its tasks are to end, and nobody is
-  // told.
+  // A master has removed the framework. All its tasks must end, and no updates
+  // are delivered for them.
   void FrameworkRemoved(const std::string& framework_id);
-  // The agent on that host was marked gone, or shut down: what it runs is to
-  // end. Until another one begins there.
+  // The agent on this host was marked gone or shut down, so its tasks must end.
+  // This lasts until another agent begins there.
   void AgentGone(const std::string& host);
   void AgentBegins(const std::string& host) { gone_hosts_.erase(host); }
-  // Its disk was emptied, restored or copied over: the agent may know nothing
-  // of what was asked for by now, and end it.
+  // The host's disk was wiped, restored or overwritten. Its agent may not know
+  // the tasks that were launched so far, and may end them.
   void DiskReplaced(const std::string& host);
-  // It has been away so long that executors may give up what runs there now.
+  // The agent has been absent so long that executors may kill their tasks.
   void Abandoned(const std::string& host);
 
-  // Of what Watch sees.
+  // Watch calls this when a command starts.
   void Started(const std::string& container_id, const std::string& framework_id,
                const std::string& task_id, const std::string& host = "");
-  // Without a status: with the power of its machine.
+  // `wait_status` is empty if the host lost power.
   void Ended(const std::string& container_id, std::optional<int> wait_status);
 
-  // Tasks that were started, and those of them that run now.
+  // The number of tasks that were started, and of those that run now.
   int started() const { return started_; }
   int running() const { return static_cast<int>(running_.size()); }
-  // Tasks that were last told to be TASK_RUNNING and are not, those of which
-  // nothing was told, and those that run although their framework was removed
-  // or their agent is gone, in words; empty for none.
+  // Describes the tasks that were last reported as TASK_RUNNING but do not run,
+  // that have had no update, or that run although their framework was removed
+  // or their agent is gone. Returns "" if there are none.
   std::string Unsettled() const;
 
   // From now on a framework that has never called Asked is not judged: it is
@@ -88,9 +93,9 @@ class TaskTruth {
     bool given_up = false;  // with its framework
     bool gone = false;      // with its agent
     io::Instant first_asked;
-    std::string name;  // Since it was started.
-    std::string host;  // Where it was last started.
-    std::string told;  // Last.
+    std::string name;      // Set when the task starts.
+    std::string host;      // Where it was last started.
+    std::string reported;  // The last state that the framework received.
   };
 
   bool IsForgotten(const Task& task) const;
@@ -103,8 +108,9 @@ class TaskTruth {
   std::map<std::string, Task*> running_;  // by container
   std::set<std::string> removed_frameworks_;
   std::set<std::string> gone_hosts_;
-  std::map<std::string, io::Instant> replaced_;  // The disk of that host.
-  std::optional<io::Instant> last_replaced_;     // That of any.
+  // When each host's disk was replaced.
+  std::map<std::string, io::Instant> replaced_;
+  std::optional<io::Instant> last_replaced_;  // The latest of those times.
   int started_ = 0;
 };
 

@@ -41,18 +41,18 @@ void UpdateDelivery::Taken(const std::string& agent,
     return;  // Again, by a restarted agent or an executor that repeats.
   }
   // A launch was on its way when its framework was removed.
-  if (removed_frameworks_.count(framework_id) > 0) stream.excused = true;
+  if (removed_frameworks_.count(framework_id) > 0) stream.exempt = true;
   stream.uuids.push_back(uuid);
   stream.durable.push_back(durable);
   ++taken_;
 }
 
-void UpdateDelivery::Heard(const std::string& agent,
-                           const std::string& framework_id,
-                           const std::string& task_id,
-                           const std::string& uuid) {
+void UpdateDelivery::Delivered(const std::string& agent,
+                               const std::string& framework_id,
+                               const std::string& task_id,
+                               const std::string& uuid) {
   Stream& stream = streams_[agent][framework_id][task_id];
-  if (stream.excused) {
+  if (stream.exempt) {
     return world_.Tolerate(
         "a status update was not checked: its agent or framework was removed");
   }
@@ -63,51 +63,52 @@ void UpdateDelivery::Heard(const std::string& agent,
         " has not taken, or has not made durable before sending it"));
   }
   const size_t index = found - stream.uuids.begin();
-  if (index < stream.heard) return;
+  if (index < stream.delivered) return;
   // A restart may have lost what was not durable.
-  const auto skipped = std::find(stream.durable.begin() + stream.heard,
+  const auto skipped = std::find(stream.durable.begin() + stream.delivered,
                                  stream.durable.begin() + index, true);
   if (skipped != stream.durable.begin() + index) {
-    return world_.Fail(absl::StrCat(
-        "update ", index + 1, " of ", task_id, " is received after ",
-        stream.heard, " of them: ", agent, " has left out what is between"));
+    return world_.Fail(absl::StrCat("update ", index + 1, " of ", task_id,
+                                    " is received after ", stream.delivered,
+                                    " of them: ", agent,
+                                    " has left out what is between"));
   }
-  stream.heard = index + 1;
-  ++heard_;
+  stream.delivered = index + 1;
+  ++delivered_;
 }
 
-void UpdateDelivery::Excuse(Streams* streams) {
-  for (auto& [task_id, stream] : *streams) stream.excused = true;
+void UpdateDelivery::Exempt(Streams* streams) {
+  for (auto& [task_id, stream] : *streams) stream.exempt = true;
 }
 
 void UpdateDelivery::Forgotten(const std::string& agent) {
-  for (auto& [framework_id, streams] : streams_[agent]) Excuse(&streams);
+  for (auto& [framework_id, streams] : streams_[agent]) Exempt(&streams);
 }
 
 void UpdateDelivery::FrameworkRemoved(const std::string& framework_id) {
   removed_frameworks_.insert(framework_id);
-  for (auto& [agent, frameworks] : streams_) Excuse(&frameworks[framework_id]);
+  for (auto& [agent, frameworks] : streams_) Exempt(&frameworks[framework_id]);
 }
 
-std::string UpdateDelivery::Unheard(
+std::string UpdateDelivery::Undelivered(
     const std::function<bool(const std::string&)>& judged) const {
-  std::string unheard;
+  std::string undelivered;
   for (const auto& [agent, frameworks] : streams_) {
     for (const auto& [framework_id, streams] : frameworks) {
       if (judged && !judged(framework_id)) continue;
       for (const auto& [task_id, stream] : streams) {
-        if (stream.excused) continue;
-        // What is not durable may have been lost with everything after it.
+        if (stream.exempt) continue;
+        // An update that is not durable may be lost, with all that follow it.
         const size_t due =
             std::find(stream.durable.begin(), stream.durable.end(), false) -
             stream.durable.begin();
-        if (stream.heard >= due) continue;
-        absl::StrAppend(&unheard, due - stream.heard, " updates of ", task_id,
-                        " on ", agent, "; ");
+        if (stream.delivered >= due) continue;
+        absl::StrAppend(&undelivered, due - stream.delivered, " updates of ",
+                        task_id, " on ", agent, "; ");
       }
     }
   }
-  return unheard;
+  return undelivered;
 }
 
 }  // namespace quorate::sim

@@ -1,14 +1,14 @@
-// C9: what agents have taken of their tasks' states, frameworks hear.
+// C9: frameworks receive the status updates that agents have accepted.
 //
-// * In order: what a framework hears of a task for the first time is what the
-//   agent has taken next, with nothing left out but what a crash may lose.
-//   What is repeated may come at any time.
-// * Nothing made up: it hears only of updates that an agent has taken, and of
-//   one that is checkpointed only when no crash can lose it any more.
-// * At least once: what is durable is heard in the end, whoever was killed or
-//   lost power in between: when all is quiet, Unheard is empty.
+// * In order: each new update that a framework receives for a task is the next
+//   one that the agent accepted, skipping only updates that a crash may lose.
+//   Duplicates may arrive at any time.
+// * No invention: a framework receives only updates that an agent has accepted,
+//   and a checkpointed update only once it is durable.
+// * At least once: a durable update is eventually delivered, across kills and
+//   power losses: in a quiescent cluster, Undelivered is empty.
 //
-// Only updates with a uuid count; masters make others, which may get lost.
+// Only updates with a uuid count. The others come from masters and may be lost.
 
 #ifndef QUORATE_SIM_CHECKERS_CLUSTER_UPDATE_DELIVERY_H_
 #define QUORATE_SIM_CHECKERS_CLUSTER_UPDATE_DELIVERY_H_
@@ -31,41 +31,52 @@ class UpdateDelivery {
   explicit UpdateDelivery(World& world);
   ~UpdateDelivery();
 
-  // To be given to that agent in every life; "agent0".
+  // Returns the observer for every incarnation of this agent, such as "agent0".
   agent::UpdateObserver* Observe(const std::string& agent);
 
-  // As UpdateObserver::OnTaken.
+  // See UpdateObserver::OnTaken.
   void Taken(const std::string& agent, const std::string& framework_id,
              const std::string& task_id, const std::string& uuid, bool durable);
-  // The framework was told so by that agent.
-  void Heard(const std::string& agent, const std::string& framework_id,
-             const std::string& task_id, const std::string& uuid);
+  // The framework has received this update from `agent`.
+  void Delivered(const std::string& agent, const std::string& framework_id,
+                 const std::string& task_id, const std::string& uuid);
+  [[deprecated]] void Heard(const std::string& agent,
+                            const std::string& framework_id,
+                            const std::string& task_id,
+                            const std::string& uuid) {
+    Delivered(agent, framework_id, task_id, uuid);
+  }
 
-  // The agent's memory is gone, or not what it wrote: it may have forgotten
-  // what it has taken so far.
+  // The agent's checkpoints were lost or replaced, so it may have forgotten the
+  // updates that it has accepted so far.
   void Forgotten(const std::string& agent);
-  // Nobody is told what becomes of the tasks of that framework, from now on.
+  // From now on, the updates of this framework's tasks need not be delivered.
   void FrameworkRemoved(const std::string& framework_id);
 
-  // What was durable and has not been heard, in words; empty for nothing.
-  // With `judged`, only the frameworks for whose id it returns true count.
-  std::string Unheard(
+  // Describes the durable updates that were not delivered, or returns "". With
+  // `judged`, only the frameworks for whose id it returns true count.
+  std::string Undelivered(
       const std::function<bool(const std::string&)>& judged = nullptr) const;
+  [[deprecated]] std::string Unheard(
+      const std::function<bool(const std::string&)>& judged = nullptr) const {
+    return Undelivered(judged);
+  }
   uint64_t taken() const { return taken_; }
-  uint64_t heard() const { return heard_; }
+  uint64_t delivered() const { return delivered_; }
+  [[deprecated]] uint64_t heard() const { return delivered(); }
 
  private:
   class Observer;
   struct Stream {
     std::vector<std::string> uuids;
     std::vector<bool> durable;
-    size_t heard = 0;  // Of them, from the first on.
-    bool excused = false;
+    size_t delivered = 0;  // The length of the delivered prefix.
+    bool exempt = false;
   };
   using Streams = std::map<std::string, Stream>;
 
-  // Nothing is asked of them any more.
-  static void Excuse(Streams* streams);
+  // Exempts these streams from all further checks.
+  static void Exempt(Streams* streams);
 
   World& world_;
   std::map<std::string, std::unique_ptr<Observer>> observers_;
@@ -73,7 +84,7 @@ class UpdateDelivery {
   std::map<std::string, std::map<std::string, Streams>> streams_;
   std::set<std::string> removed_frameworks_;
   uint64_t taken_ = 0;
-  uint64_t heard_ = 0;
+  uint64_t delivered_ = 0;
 };
 
 }  // namespace quorate::sim

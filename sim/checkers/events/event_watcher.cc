@@ -159,7 +159,7 @@ class Session {
   std::optional<EventFold> fold_;
   int64_t heartbeats_ = 0;
 
-  // Of the GET_STATE under way.
+  // The state of the GET_STATE request in progress.
   bool asking_ = false;
   std::set<EventFold::Facts> seen_;  // The folds since it was sent.
   std::optional<EventFold::Facts> expected_;

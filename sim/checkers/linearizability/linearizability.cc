@@ -46,15 +46,15 @@ class Bits {
   std::vector<uint64_t> words_;
 };
 
-// What the search has come to: the calls taken, those with an answer apart from
-// those without, and the state.
+// A node of the search: the answered and the unanswered calls that were taken,
+// and the resulting state.
 struct Reached {
   Bits answered;
   Bits open;
   std::string state;
 };
 
-// What was come to before.
+// The nodes that the search has already visited.
 class Tried {
  public:
   // False if it was there, or the same with less of the open calls used: those
@@ -87,8 +87,8 @@ class Search {
          const LinearizabilityOptions& options);
 
   Kind Run();
-  // Of a violation: the call whose end could not be passed when most calls had
-  // been taken.
+  // After a violation: the call whose end could not be passed when the most
+  // calls had been taken.
   const Call& stuck_at() const { return *calls_[stuck_at_]; }
   size_t most_taken() const { return most_taken_; }
 
@@ -101,7 +101,7 @@ class Search {
     size_t previous = kNone;
     size_t next = kNone;
   };
-  // What to try next: the entry; when that is an end, the open call.
+  // The entry to try next or, if that is an end, the open call to try next.
   struct Cursor {
     size_t entry = kNone;
     size_t open = 0;
@@ -212,7 +212,7 @@ bool Search::TakeAnswered(size_t call) {
 bool Search::TakeOpen(size_t call) {
   if (reached_.open.Has(call)) return false;
   std::string next;
-  // One that changes nothing leads nowhere.
+  // Taking a call that changes nothing makes no progress.
   if (!model_.step(reached_.state, *calls_[call], &next) ||
       next == reached_.state) {
     return false;

@@ -1,8 +1,8 @@
-// C5 for histories from real processes, where no log tells the order: is there
-// any order of the calls that agrees with real time and with a sequential
-// model? The search of Wing and Gong in Lowe's form, as Porcupine has it: calls
-// are taken in any order that real time allows; what was tried before, as the
-// set of calls taken and the state reached, is not tried again.
+// C5 for histories of real processes, where no log gives the order: searches
+// for an order of the calls that agrees with real time and with a sequential
+// model. This is Wing and Gong's search in Lowe's form, as in Porcupine. It
+// takes calls in any order that real time allows, and memoizes each pair of
+// taken calls and resulting state.
 //
 //   const Verdict verdict = CheckLinearizable(RegisterModel(), calls, {});
 //
@@ -31,20 +31,20 @@ struct Call {
   std::string kind;                   // "read", "write"
   std::string argument;               // "" for none
   std::optional<std::string> result;  // nullopt: unknown
-  // Any clock that all clients share.
+  // Times on any clock that all clients share.
   int64_t begin = 0;
   std::optional<int64_t> end;  // nullopt: not answered
 };
 
-// What one call does, alone.
+// The sequential specification of an object.
 struct SequentialModel {
   std::string initial;  // the state of every key
-  // Whether the call may be answered as it was in that state, and the state
-  // after it. Without a result any answer goes.
+  // Returns whether the call's result is possible in `state`, and sets the next
+  // state. A call without a result matches any answer.
   std::function<bool(const std::string& state, const Call& call,
                      std::string* next)>
       step;
-  // What is wrong with a call that the model does not know; "" for nothing.
+  // Returns why the model does not understand a call, or "" if it does.
   std::function<std::string(const Call& call)> refuse;
 };
 
@@ -55,8 +55,9 @@ SequentialModel KeyValueModel();
 // An agent in the registry: admit, reachable, unreachable, remove -> ok, known
 // or unknown; read -> none, admitted or unreachable.
 SequentialModel AgentModel();
-// The end of a log: append -> the position, above all that were told before it
-// was asked for: appends may share one; end -> the highest position.
+// The end of a log: append -> a position above all that were returned before
+// the call began (concurrent appends may share one); end -> the highest
+// position.
 SequentialModel SequenceModel();
 // "register", "kv", "agent", "sequence"; null for another name.
 std::optional<SequentialModel> ModelNamed(absl::string_view name);
@@ -64,13 +65,13 @@ std::optional<SequentialModel> ModelNamed(absl::string_view name);
 struct LinearizabilityVerdict {
   enum class Kind { kLinearizable, kViolation, kUnknown };
   Kind kind = Kind::kLinearizable;
-  // Of a violation: the key, and the call that fits nowhere behind as many
-  // others as could be put in order. Of kUnknown: the key.
+  // For a violation, names the key and the call that fits nowhere after the
+  // longest valid order. For kUnknown, names the key.
   std::string finding;
 };
 
 struct LinearizabilityOptions {
-  // Asked now and then; true ends the search with kUnknown.
+  // Polled during the search. Returning true ends it with kUnknown.
   std::function<bool()> give_up;
 };
 
@@ -86,7 +87,7 @@ LinearizabilityVerdict CheckLinearizable(const SequentialModel& model,
 // Empty lines and those that begin with # are skipped. InvalidArgument, with
 // the number of the line, for anything else.
 absl::StatusOr<std::vector<Call>> ParseHistory(absl::string_view text);
-// As words.
+// Formats a call in the plain form that ParseHistory reads.
 std::string ToString(const Call& call);
 
 }  // namespace quorate::sim

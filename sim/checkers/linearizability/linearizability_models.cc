@@ -64,7 +64,8 @@ bool AppendTo(const std::string&, const Call& call, std::string* next) {
   return Answers(call, "ok");
 }
 
-// From `from` to `to`, answered "ok"; otherwise `otherwise`.
+// Moves from state `from` to `to` with the answer "ok". In any other state the
+// answer is `otherwise`.
 Step Move(const std::string& from, const std::string& to,
           const std::string& otherwise) {
   return [=](const std::string& state, const Call& call, std::string* next) {
@@ -87,19 +88,19 @@ bool MarkReachable(const std::string& state, const Call& call,
   return Answers(call, "ok");
 }
 
-// The last position that was told, and when the first answer did.
+// The last position that was returned, and when it was first returned.
 struct Last {
   uint64_t position = 0;
-  int64_t told = std::numeric_limits<int64_t>::max();
+  int64_t returned_at = std::numeric_limits<int64_t>::max();
 };
 
 std::string StateOf(const Last& last) {
-  return absl::StrCat(last.position, " ", last.told);
+  return absl::StrCat(last.position, " ", last.returned_at);
 }
 
-// An unknown outcome moves nobody's position that somebody knows. An append
-// that shares a position has begun before anybody was told of it.
-Step TellPosition(bool appends) {
+// A call with an unknown outcome moves no known position. An append that shares
+// a position began before that position was first returned.
+Step ReturnPosition(bool appends) {
   return
       [appends](const std::string& state, const Call& call, std::string* next) {
         if (!call.result) return true;
@@ -108,14 +109,14 @@ Step TellPosition(bool appends) {
         Last last;
         uint64_t position = 0;
         if (!absl::SimpleAtoi(words.first, &last.position) ||
-            !absl::SimpleAtoi(words.second, &last.told) ||
+            !absl::SimpleAtoi(words.second, &last.returned_at) ||
             !absl::SimpleAtoi(*call.result, &position) ||
             position < last.position) {
           return false;
         }
         if (position > last.position) last = {.position = position};
-        if (appends && call.begin > last.told) return false;
-        if (call.end) last.told = std::min(last.told, *call.end);
+        if (appends && call.begin > last.returned_at) return false;
+        if (call.end) last.returned_at = std::min(last.returned_at, *call.end);
         *next = StateOf(last);
         return true;
       };
@@ -186,8 +187,8 @@ SequentialModel AgentModel() {
 }
 
 SequentialModel SequenceModel() {
-  return ModelOf(StateOf({}), {{"append", TellPosition(true)},
-                               {"end", TellPosition(false)}});
+  return ModelOf(StateOf({}), {{"append", ReturnPosition(true)},
+                               {"end", ReturnPosition(false)}});
 }
 
 std::optional<SequentialModel> ModelNamed(absl::string_view name) {

@@ -142,7 +142,7 @@ TEST(LinearizabilityTest, Lines) {
   EXPECT_EQ(RegisterModel().refuse((*calls)[0]), "");
 }
 
-// Where no read tells the order of many appends the search may be too long.
+// If no read reveals the order of many appends, the search may take too long.
 TEST(LinearizabilityTest, WhatACorrectStoreCouldSayIsAccepted) {
   io::SeededRandom random(1);
   int unknown = 0;
@@ -223,7 +223,7 @@ TEST(LinearizabilityTest, AgreesWithTryingEveryOrder) {
 }
 
 // Appends that all overlap, and a value that none of their orders gives.
-TEST(LinearizabilityTest, GivesUpWhenItIsTold) {
+TEST(LinearizabilityTest, GivesUpOnRequest) {
   std::vector<Call> calls;
   for (int i = 0; i < 24; ++i) {
     calls.push_back({static_cast<uint64_t>(i), "x", "append",

@@ -1,6 +1,6 @@
-// C2: each acknowledged append is readable for ever, unchanged and where it
-// was acknowledged, from the disk of every later leader; until a truncation
-// that was asked for gives it up.
+// C2: each acknowledged append stays readable from the disk of every later
+// leader, unchanged and at its position, until a requested truncation removes
+// it.
 //
 //   Durability durability(world, agreement);
 //   durability.Acknowledged(position, payload);
@@ -26,19 +26,18 @@ class Durability {
   Durability(World& world, const LogAgreement& agreement)
       : world_(world), agreement_(agreement) {}
 
-  // A client was told that its entry is chosen at that position. Each append
-  // has a payload of its own.
+  // A client's append was acknowledged at `position`. Payloads are unique.
   void Acknowledged(uint64_t position, const std::string& payload);
-  // Somebody has asked for a truncation to there, whatever comes of it.
+  // A truncation to `to` was requested, whatever its outcome.
   void MayTruncate(uint64_t to);
 
-  // Of what was read, in order of positions: nobody may begin above what may
-  // have been truncated.
+  // Checks that the replica's first position is not above the highest requested
+  // truncation.
   void BeginsAt(const std::string& who, uint64_t base);
-  // These are all the client entries of [from, to) there.
+  // Checks that `entries` are all the client entries in [from, to).
   void Read(const std::string& who, uint64_t from, uint64_t to,
             const std::vector<log::LogNode::Committed>& entries);
-  // Everything that was acknowledged by now lies below `end`.
+  // Checks that every append acknowledged so far lies below `end`.
   void EndsAt(const std::string& who, uint64_t end);
 
   uint64_t acknowledged() const { return positions_.size(); }
@@ -46,7 +45,7 @@ class Durability {
   uint64_t highest() const {
     return payloads_.empty() ? 0 : payloads_.rbegin()->first;
   }
-  // Below, entries may have been given up.
+  // Entries below this position may have been truncated.
   uint64_t may_be_truncated() const { return may_be_truncated_; }
 
  private:

@@ -7,18 +7,18 @@
 namespace quorate::sim {
 namespace {
 
-// What is said of `story` about a log that holds "x" at 1 and "y" at 2.
-std::string Keeps(const std::function<void(Durability&)>& story) {
+// Returns the verdict on `scenario` for a log with "x" at 1 and "y" at 2.
+std::string Keeps(const std::function<void(Durability&)>& scenario) {
   World world(1);
   LogAgreement agreement(world);
   Choose(agreement, 1, AppendOf("x"));
   Choose(agreement, 2, AppendOf("y"));
   Durability checker(world, agreement);
-  story(checker);
+  scenario(checker);
   return world.failure().value_or("");
 }
 
-TEST(DurabilityTest, WhatIsRight) {
+TEST(DurabilityTest, AcceptsCorrectBehavior) {
   EXPECT_EQ(Keeps([](Durability& c) {
               c.Acknowledged(1, "x");
               c.BeginsAt("a", 0);
@@ -52,7 +52,7 @@ TEST(DurabilityTest, WhatIsReadIsWhatWasAcknowledged) {
   EXPECT_NE(reads(0, 3, {{2, "y"}}), "");
   EXPECT_NE(reads(0, 3, {{1, "w"}, {2, "y"}}), "");
   EXPECT_NE(reads(0, 3, {{1, "y"}, {2, "x"}}), "");
-  // Not acknowledged, but nobody has appended it.
+  // Not acknowledged, and never appended either.
   EXPECT_NE(reads(2, 3, {{2, "z"}}), "");
 }
 

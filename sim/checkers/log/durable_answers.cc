@@ -13,7 +13,7 @@ std::pair<uint64_t, std::string> KeyOf(const log::BallotProto& ballot) {
   return {ballot.round(), ballot.member()};
 }
 
-// The promise that an answer tells of; null for what is none.
+// Returns the promise that an answer reports, or null for other messages.
 const log::BallotProto* PromiseIn(const log::LogMessage& message) {
   if (message.has_promise_reply()) return &message.promise_reply().promised();
   if (message.has_slot_reply()) return &message.slot_reply().promised();
@@ -42,7 +42,7 @@ class DurableAnswers::Observer final : public log::LogObserver {
     vote = std::max(vote, {round, member});
   }
   void OnSent(const log::LogMessage& message) override {
-    checker_.Heard(*member_, message);
+    checker_.Record(*member_, message);
   }
 
  private:
@@ -58,16 +58,16 @@ log::LogObserver* DurableAnswers::Observe() {
   return observers_.back().get();
 }
 
-void DurableAnswers::Heard(Member& member, const log::LogMessage& message) {
-  Life& life = member.lives[message.boot_nonce()];
-  if (message.has_hello() && !std::exchange(life.known, true)) {
-    life.shown = KeyOf(message.hello().promised());
-    life.end = message.hello().end();
+void DurableAnswers::Record(Member& member, const log::LogMessage& message) {
+  Incarnation& incarnation = member.incarnations[message.boot_nonce()];
+  if (message.has_hello() && !std::exchange(incarnation.known, true)) {
+    incarnation.shown = KeyOf(message.hello().promised());
+    incarnation.end = message.hello().end();
   }
-  if (life.known) Check(member, life, message);
+  if (incarnation.known) Check(member, incarnation, message);
 }
 
-void DurableAnswers::Check(const Member& member, const Life& life,
+void DurableAnswers::Check(const Member& member, const Incarnation& incarnation,
                            const log::LogMessage& message) {
   const auto fail = [&](const std::string& deed) {
     world_.Fail(absl::StrCat("member ", log::ShortId(message.from()),
@@ -76,7 +76,7 @@ void DurableAnswers::Check(const Member& member, const Life& life,
   };
   if (const log::BallotProto* promised = PromiseIn(message)) {
     const BallotKey ballot = KeyOf(*promised);
-    if (ballot > life.shown && ballot > member.promised) {
+    if (ballot > incarnation.shown && ballot > member.promised) {
       fail(absl::StrCat("promised round ", ballot.first));
     }
   }
@@ -85,7 +85,8 @@ void DurableAnswers::Check(const Member& member, const Life& life,
   const BallotKey ballot = KeyOf(reply.ballot());
   auto vote = member.votes.find(reply.position());
   const bool durable = vote != member.votes.end() && ballot <= vote->second;
-  const bool shown = ballot <= life.shown && reply.position() < life.end;
+  const bool shown =
+      ballot <= incarnation.shown && reply.position() < incarnation.end;
   if (!shown && !durable) {
     fail(absl::StrCat("voted at position ", reply.position()));
   }

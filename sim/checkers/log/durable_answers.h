@@ -1,5 +1,5 @@
-// V6 of the log's protocol: what an answer says, of a promise or a vote, is
-// durable at its replica before anybody hears it.
+// V6 of the log's protocol: a replica makes a promise or a vote durable before
+// it sends an answer that reports it.
 //
 //   DurableAnswers answers(world);
 //   options.observer = answers.Observe();
@@ -25,28 +25,28 @@ class DurableAnswers {
   explicit DurableAnswers(World& world);
   ~DurableAnswers();
 
-  // For one life of a replica.
+  // Returns an observer for one incarnation of a replica.
   log::LogObserver* Observe();
 
  private:
   class Observer;
   using BallotKey = std::pair<uint64_t, std::string>;
-  // Of a process. It says hello before it may promise anything, with what its
-  // disk shows: who died before it could tell of a promise or a vote may repeat
-  // it.
-  struct Life {
-    bool known = false;  // Its hello was heard.
+  // One process of a replica. Before it promises anything, it sends a hello
+  // with the state on its disk. It may repeat a promise or a vote that an
+  // earlier process made durable but did not report.
+  struct Incarnation {
+    bool known = false;  // Its hello was seen.
     BallotKey shown;
     uint64_t end = 0;  // one past the highest vote shown
   };
   struct Member {
     BallotKey promised;
-    std::map<uint64_t, BallotKey> votes;  // by position
-    std::map<uint64_t, Life> lives;       // by boot nonce
+    std::map<uint64_t, BallotKey> votes;           // by position
+    std::map<uint64_t, Incarnation> incarnations;  // by boot nonce
   };
 
-  void Heard(Member& member, const log::LogMessage& message);
-  void Check(const Member& member, const Life& life,
+  void Record(Member& member, const log::LogMessage& message);
+  void Check(const Member& member, const Incarnation& incarnation,
              const log::LogMessage& message);
 
   World& world_;

@@ -23,21 +23,21 @@ log::BallotProto Ballot(uint64_t round) {
   return ballot;
 }
 
-log::LogMessage From(uint64_t life) {
+log::LogMessage From(uint64_t incarnation) {
   log::LogMessage message;
   message.set_cluster_id("");
   message.set_generation(0);
   message.set_from(Me());
   message.set_to("");
   message.set_incarnation(1);
-  message.set_boot_nonce(life);
+  message.set_boot_nonce(incarnation);
   message.set_learned_upto(0);
   message.set_config_position(0);
   return message;
 }
 
-log::LogMessage Hello(uint64_t life, uint64_t shown, uint64_t end = 0) {
-  log::LogMessage message = From(life);
+log::LogMessage Hello(uint64_t incarnation, uint64_t shown, uint64_t end = 0) {
+  log::LogMessage message = From(incarnation);
   message.mutable_hello()->set_status(log::FORMATTED);
   message.mutable_hello()->set_declared_quorum(2);
   *message.mutable_hello()->mutable_promised() = Ballot(shown);
@@ -46,8 +46,8 @@ log::LogMessage Hello(uint64_t life, uint64_t shown, uint64_t end = 0) {
 }
 
 // It refuses, because of what it has promised.
-log::LogMessage Promised(uint64_t life, uint64_t round) {
-  log::LogMessage message = From(life);
+log::LogMessage Promised(uint64_t incarnation, uint64_t round) {
+  log::LogMessage message = From(incarnation);
   log::PromiseReply& reply = *message.mutable_promise_reply();
   *reply.mutable_ballot() = Ballot(1);
   *reply.mutable_promised() = Ballot(round);
@@ -55,8 +55,8 @@ log::LogMessage Promised(uint64_t life, uint64_t round) {
   return message;
 }
 
-log::LogMessage Voted(uint64_t life, uint64_t position, uint64_t round) {
-  log::LogMessage message = From(life);
+log::LogMessage Voted(uint64_t incarnation, uint64_t position, uint64_t round) {
+  log::LogMessage message = From(incarnation);
   log::WriteReply& reply = *message.mutable_write_reply();
   *reply.mutable_ballot() = Ballot(round);
   *reply.mutable_promised() = Ballot(1);
@@ -66,18 +66,18 @@ log::LogMessage Voted(uint64_t life, uint64_t position, uint64_t round) {
 }
 
 // A replica runs for the first time, and says hello.
-using Story = std::function<void(log::LogObserver& replica)>;
-std::string Hears(const Story& story) {
+using Scenario = std::function<void(log::LogObserver& replica)>;
+std::string VerdictOn(const Scenario& scenario) {
   return Verdict<DurableAnswers>([&](DurableAnswers& answers) {
     log::LogObserver& replica = *answers.Observe();
     replica.OnOpened(Me());
     replica.OnSent(Hello(1, 1));
-    story(replica);
+    scenario(replica);
   });
 }
 
-TEST(DurableAnswersTest, WhatIsDurableMayBeTold) {
-  EXPECT_EQ(Hears([](log::LogObserver& replica) {
+TEST(DurableAnswersTest, DurableStateMayBeReported) {
+  EXPECT_EQ(VerdictOn([](log::LogObserver& replica) {
               replica.OnPromised(5, Candidate());
               replica.OnVoted(7, 5, Candidate(), "");
               replica.OnSent(Promised(1, 5));
@@ -87,7 +87,7 @@ TEST(DurableAnswersTest, WhatIsDurableMayBeTold) {
 }
 
 TEST(DurableAnswersTest, APromiseThatIsNotDurableIsFound) {
-  EXPECT_NE(Hears([](log::LogObserver& replica) {
+  EXPECT_NE(VerdictOn([](log::LogObserver& replica) {
               replica.OnPromised(4, Candidate());
               replica.OnSent(Promised(1, 5));
             }),
@@ -95,7 +95,7 @@ TEST(DurableAnswersTest, APromiseThatIsNotDurableIsFound) {
 }
 
 TEST(DurableAnswersTest, AVoteThatIsNotDurableIsFound) {
-  EXPECT_NE(Hears([](log::LogObserver& replica) {
+  EXPECT_NE(VerdictOn([](log::LogObserver& replica) {
               replica.OnPromised(5, Candidate());
               replica.OnVoted(6, 5, Candidate(), "");
               replica.OnVoted(7, 4, Candidate(), "");
@@ -104,12 +104,13 @@ TEST(DurableAnswersTest, AVoteThatIsNotDurableIsFound) {
             "");
 }
 
-// It died when both were durable, and before it could tell.
-TEST(DurableAnswersTest, WhatTheNextLifeFindsMayBeTold) {
+// The replica died after both were durable and before it reported them.
+TEST(DurableAnswersTest, RecoveredStateMayBeReported) {
   const auto next = [](uint64_t promised) {
-    return Hears([=](log::LogObserver& replica) {
+    return VerdictOn([=](log::LogObserver& replica) {
       replica.OnOpened(Me());
-      replica.OnSent(Promised(2, 5));  // Nobody knows yet what the disk shows.
+      // The state on the disk is not known yet.
+      replica.OnSent(Promised(2, 5));
       replica.OnSent(Hello(2, 5, 8));
       replica.OnSent(Hello(2, 9, 10));
       replica.OnSent(Voted(2, 7, 5));
@@ -121,9 +122,9 @@ TEST(DurableAnswersTest, WhatTheNextLifeFindsMayBeTold) {
 }
 
 // Its leader is the same as before.
-TEST(DurableAnswersTest, AVoteOfTheNextLifeHasToBeDurable) {
+TEST(DurableAnswersTest, AVoteAfterARestartMustBeDurable) {
   const auto next = [](bool durable) {
-    return Hears([=](log::LogObserver& replica) {
+    return VerdictOn([=](log::LogObserver& replica) {
       replica.OnOpened(Me());
       replica.OnSent(Hello(2, 5, 8));
       if (durable) replica.OnVoted(8, 5, Candidate(), "");

@@ -178,7 +178,7 @@ void LogAgreement::Learned(const std::string& disk, uint64_t position,
   }
   Position& at = positions_[position];
   if (at.forced && at.chosen.empty()) at.chosen = log::EntryHash(parsed);
-  // The genesis is nobody's vote.
+  // The genesis entry is not chosen by votes.
   if (position > 0 && at.chosen != log::EntryHash(parsed)) {
     world_.Fail(absl::StrCat("at position ", position, " ", disk,
                              " learned what no quorum has voted for"));

@@ -3,15 +3,14 @@
 //   LogAgreement agreement(world);
 //   options.observer = agreement.Observe("replica0/disk0");
 //
-// * Agreement: at each position every replica that ever learned an entry
-//   learned the same one, which a quorum has voted for; and who votes from a
-//   position on is the same for all.
-// * Promises and votes: what a replica has made durable never decreases, over
-//   crashes too.
-// * Proposals: one ballot proposes one entry at a position; once a quorum of
-//   the position's members has voted for an entry in one ballot, every higher
+// * Agreement: all replicas learn the same entry at a position, a quorum has
+//   voted for that entry, and all agree on the voters at each position.
+// * Promises and votes: a replica's durable promises and votes never decrease,
+//   even across crashes.
+// * Proposals: a ballot proposes one entry at a position. Once a quorum of the
+//   position's members has voted for an entry in one ballot, every higher
 //   ballot proposes that entry.
-// * Each client entry is in the log once, where clients append nothing twice.
+// * Each client entry is in the log once, if clients append nothing twice.
 // * Identity: a member whose disk was lost never votes again.
 
 #ifndef QUORATE_SIM_CHECKERS_LOG_LOG_AGREEMENT_H_
@@ -37,8 +36,8 @@ namespace quorate::sim {
 
 class LogAgreement {
  public:
-  // Ends the cause of the one violation that no protocol rules out: an entry
-  // was chosen only with votes that a restored disk does not have any more.
+  // The suffix of the cause of the one violation that no protocol can prevent:
+  // an entry was chosen only with votes that a restored disk no longer has.
   static constexpr char kVoteForgotten[] =
       ", with a vote that a restored disk has forgotten";
 
@@ -46,49 +45,50 @@ class LogAgreement {
   explicit LogAgreement(World& world);
   ~LogAgreement();
 
-  // To be given to the replica with that disk in every life it has. A disk
-  // that was wiped is another one.
+  // Returns the observer for every incarnation of the replica on this disk. A
+  // wiped disk counts as a new disk.
   log::LogObserver* Observe(const std::string& disk);
 
   // Whether no client appends the same bytes twice.
   bool appends_differ = true;
-  // Told of each entry when somebody first learns it, in order of positions.
+  // Called for each entry when the first replica learns it, in position order.
   std::function<void(uint64_t position, const log::EntryProto& entry)> on_entry;
 
-  // That disk is gone: whoever had it must not vote any more. One that was
-  // rolled back or copied may vote until it is found out: the promises and
-  // votes that it has given by now are not held against it, later ones are.
+  // The member on a lost disk must never vote again. The member on a disk that
+  // was rolled back or copied may vote until that is detected; only its later
+  // promises and votes are checked.
   void DiskLost(const std::string& disk);
   void DiskRolledBack(const std::string& disk);
-  // A backup is put back, of a disk that may have been lost since.
+  // Identifies a backup, which may be restored even after its disk was lost.
   struct Backup {
     std::string member;
-    uint64_t votes = 0;  // that all replicas had given by then
+    // The number of votes that all replicas had cast by then.
+    uint64_t votes = 0;
   };
   Backup DiskBackedUp(const std::string& disk) const;
   void DiskRestored(const std::string& disk, const Backup& backup);
-  // Whoever runs from the copy is the same member, once it runs.
+  // A replica that starts from the copy is the same member as the original.
   void DiskCopied(const std::string& from, const std::string& to);
-  // An operator has decided the positions of [from, to), and no quorum.
+  // An operator, and not a quorum, has decided the positions in [from, to).
   void Forced(uint64_t from, uint64_t to);
 
-  // Positions that anybody has learned.
+  // The number of positions that any replica has learned.
   size_t learned() const { return learned_.size(); }
-  // Of what was learned there: whether it holds that client entry; whether it
-  // is the first entry of a leader.
+  // Whether the entry learned at `position` holds this client payload, and
+  // whether it is the first entry of a leader.
   bool Holds(uint64_t position, const std::string& payload) const;
   bool IsEpoch(uint64_t position) const;
-  // The members that decide what comes next, as far as anybody has learned;
-  // empty before there are any.
+  // The newest membership that any replica has learned. Empty before the first.
   const std::vector<std::string>& members() const;
-  // Who has, or had, that disk; empty before it was opened.
+  // Returns the member that is or was on this disk, or "" before it was opened.
   std::string MemberOn(const std::string& disk) const;
-  // The positions at which an entry was chosen, learned by anybody or not.
+  // Returns the positions at which an entry was chosen, even if not yet
+  // learned.
   std::set<uint64_t> Chosen() const;
   // Whether that disk has ever held a vote for what is chosen at the position,
   // or the entry itself as learned.
   bool HasHeld(const std::string& disk, uint64_t position) const;
-  // The vote alone.
+  // Like HasHeld, but only a vote counts.
   bool HasVoted(const std::string& disk, uint64_t position) const;
   // The highest promise that was ever durable on that disk.
   using BallotKey = std::pair<uint64_t, std::string>;
@@ -102,12 +102,13 @@ class LogAgreement {
   struct Proposal {
     std::string hash;
     std::vector<std::string> members;
-    std::map<std::string, uint64_t> votes;  // of members: `votes_` before each
-    std::set<std::string> forgotten;        // of these members
+    // By member: the value of `votes_` before its vote.
+    std::map<std::string, uint64_t> votes;
+    std::set<std::string> forgotten;  // Members whose vote was forgotten.
   };
   struct Position {
     std::map<BallotKey, Proposal> proposals;
-    // Of the lowest ballot that was chosen; empty: none yet.
+    // The lowest ballot that was chosen, or empty if none was.
     BallotKey chosen_at;
     std::string chosen;
     bool forced = false;

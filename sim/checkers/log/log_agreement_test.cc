@@ -7,11 +7,11 @@
 namespace quorate::sim {
 namespace {
 
-std::string Agrees(const std::function<void(LogAgreement&)>& story) {
-  return Verdict<LogAgreement>(story);
+std::string Agrees(const std::function<void(LogAgreement&)>& scenario) {
+  return Verdict<LogAgreement>(scenario);
 }
 
-TEST(LogAgreementTest, WhatIsRight) {
+TEST(LogAgreementTest, AcceptsCorrectBehavior) {
   EXPECT_EQ(Agrees([](LogAgreement& c) {
               Choose(c, 1, AppendOf("x"));
               Learn(c, 1, AppendOf("x"), "b");
@@ -61,7 +61,7 @@ TEST(LogAgreementTest, PromisesAndVotesNeverDecrease) {
               c.Observe("a")->OnPromised(3, "m");
             }),
             "");
-  // Once, and not for ever.
+  // Once, and not forever.
   EXPECT_NE(Agrees([](LogAgreement& c) {
               c.Observe("a")->OnPromised(3, "n");
               c.DiskRolledBack("a");
@@ -79,7 +79,7 @@ TEST(LogAgreementTest, ALostDiskVotesNoMore) {
               c.Observe("a2")->OnPromised(3, "m");
             }),
             "");
-  // It has a backup, whoever has run from that disk before.
+  // The disk holds a backup, regardless of which member ran from it before.
   EXPECT_EQ(Agrees([](LogAgreement& c) {
               Choose(c, 1, AppendOf("x"));
               const auto backup = c.DiskBackedUp("a");

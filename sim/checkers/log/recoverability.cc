@@ -42,7 +42,7 @@ std::optional<uint64_t> MissingPosition(
     const LogAgreement& agreement, const std::vector<KnownReplica>& replicas,
     uint64_t truncated) {
   for (const uint64_t position : agreement.Chosen()) {
-    // The genesis is part of everybody's identity.
+    // The genesis entry is part of every replica's identity.
     if (position == 0 || position < truncated) continue;
     const bool held = std::any_of(
         replicas.begin(), replicas.end(), [&](const KnownReplica& replica) {

@@ -81,7 +81,7 @@ TEST_F(RecoverabilityTest, BetweenTheTwoItMay) {
   KnownReplica disturbed = Whole("b");
   disturbed.disturbed = true;
   EXPECT_EQ(Of({Whole("a"), disturbed, Dead("c")}).recovery, Recovery::kMay);
-  // Before there is a log nobody owes anything.
+  // Before the log is formed, nothing is required.
   LogAgreement none(world_);
   EXPECT_EQ(Foresee(none, {Wiped()}, 0, true).recovery, Recovery::kMay);
 }
@@ -106,9 +106,9 @@ TEST_F(RecoverabilityTest, ACopyHoldsWhatItsOriginalHeld) {
   EXPECT_EQ(Of({Dead("a"), copy, Whole("c")}).recovery, Recovery::kMay);
 }
 
-TEST_F(RecoverabilityTest, WhoMayForget) {
+TEST_F(RecoverabilityTest, WhichDisksMayLoseData) {
   const Replicas all = {Whole("a"), Whole("b"), Whole("c")};
-  // Then a and c, of whom neither has the vote, would be a majority.
+  // Then a and c, neither of which has the vote, would be a majority.
   EXPECT_FALSE(MayForget(agreement_, all, 0, 0));
   EXPECT_TRUE(MayForget(agreement_, all, 2, 0));
   EXPECT_TRUE(MayForget(agreement_, all, 0, 2));

@@ -11,7 +11,7 @@
 namespace quorate::sim {
 namespace {
 
-// Who has not backed a reign for so long begins anew.
+// After a gap of this length, a replica's backing of a term starts anew.
 constexpr io::Duration kGap = std::chrono::seconds(1);
 
 bool Runs(const Host& host) {
@@ -55,7 +55,7 @@ void SteadyLeader::Sent(Host& host, const log::LogMessage& message) {
     replica.grants[{message.pre_vote_reply().round(), message.to()}] =
         world_.now();
   } else if (message.has_promise()) {
-    Stands(replica, Order(message.promise().ballot()));
+    OnCampaign(replica, Order(message.promise().ballot()));
   } else if (message.has_heartbeat()) {
     Backs(replica, message.heartbeat().ballot(), message.from());
   } else if (message.has_heartbeat_reply()) {
@@ -67,8 +67,8 @@ void SteadyLeader::Sent(Host& host, const log::LogMessage& message) {
   }
 }
 
-void SteadyLeader::Stands(Replica& replica, const BallotKey& ballot) {
-  if (std::exchange(replica.stood, ballot) == ballot) return;
+void SteadyLeader::OnCampaign(Replica& replica, const BallotKey& ballot) {
+  if (std::exchange(replica.campaign_ballot, ballot) == ballot) return;
   replica.challenged = world_.now();
   const BallotKey question = {std::exchange(replica.asked, 0), ballot.second};
   for (const Replica& other : replicas_) {
@@ -124,11 +124,11 @@ bool SteadyLeader::IsMisled(const Replica& replica,
   return world_.now() - trouble <= kZooKeeperPatience;
 }
 
-// Of members that have backed it since then, and have had no reason not to.
+// Counts the members that have backed the leader since `since` without trouble.
 bool SteadyLeader::HasMajority(const Replica& leader, io::Instant since) const {
   std::set<std::string> backers;
   for (const Replica& replica : replicas_) {
-    const Backing* backing = replica.Find(leader.stood);
+    const Backing* backing = replica.Find(leader.campaign_ballot);
     const io::Instant trouble = std::max(
         replica.LastTrouble(),
         world_.network->LastTrouble(replica.host->ip(), leader.host->ip()));
@@ -153,7 +153,7 @@ void SteadyLeader::GaveUp(Host& host, absl::string_view reason,
   if (IsMisled(leader, elector)) return world_.Tolerate(kMisled);
   io::Instant challenged = world_.now();
   for (const Replica& rival : replicas_) {
-    if (rival.stood <= leader.stood) continue;
+    if (rival.campaign_ballot <= leader.campaign_ballot) continue;
     if (IsMisled(rival, elector)) return world_.Tolerate(kMisled);
     challenged = std::min(challenged, rival.challenged);
   }

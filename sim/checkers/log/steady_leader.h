@@ -1,15 +1,16 @@
-// C11, of elections: a leader stays as long as it and a majority are well. One
-// that gives up has a reason of the last seconds: trouble on its machine, with
-// ZooKeeper if that elects, or with so many members or links to them that no
-// majority is left; or its reign, or the list of the members, is new. What
-// happens to a minority, and what is long over, is none. Once a rival has stood
-// with a higher ballot, what counts is the time at which it was encouraged to:
-// it may have been held up since, for any time.
+// C11, for elections: a leader keeps leading while it and a majority are
+// healthy. A leader that steps down needs a cause in the last few seconds:
+// trouble on its host, with ZooKeeper if that elects, or with so many members
+// or links that no majority is left; or a new term or membership. Trouble of a
+// minority, or trouble that ended long ago, is no cause. If a rival has
+// campaigned with a higher ballot, the relevant time is when its pre-vote was
+// granted, because it may have been delayed for any time since.
 //
-// Trouble is what the world has done (Host::last_trouble, Link::LastTrouble,
-// Ensemble::LastTrouble), not what a program believes. A member counts from
-// when it backs the reign, by answering a heartbeat with its vote, until its
-// next trouble: one that falls silent by a bug counts all the same.
+// Trouble is what the world has injected (Host::last_trouble,
+// Link::LastTrouble, Ensemble::LastTrouble), not what a program believes. A
+// member counts from when it backs the term, by answering a heartbeat with its
+// vote, until its next trouble. A member that falls silent because of a bug
+// still counts.
 
 #ifndef QUORATE_SIM_CHECKERS_LOG_STEADY_LEADER_H_
 #define QUORATE_SIM_CHECKERS_LOG_STEADY_LEADER_H_
@@ -34,28 +35,27 @@ namespace quorate::sim {
 
 class SteadyLeader {
  public:
-  // How long after trouble a leader may give up for it: it checks its quorum
-  // for 2 s, and a link is given up after 3 s.
+  // How long after trouble a leader may still step down: its quorum check takes
+  // 2 s, and a silent link is closed after 3 s.
   static constexpr io::Duration kPatience = std::chrono::seconds(5);
-  // The same for ZooKeeper, whose sessions last 10 s.
+  // The corresponding time for ZooKeeper, whose sessions last 10 s.
   static constexpr io::Duration kZooKeeperPatience = std::chrono::seconds(15);
 
   // `world` and all hosts outlive the checker; a violation fails the run.
   explicit SteadyLeader(World& world) : world_(world) {}
 
-  // What the replicas of the log do; see log::LogObserver.
+  // These report the actions of the log's replicas; see log::LogObserver.
   void Sent(Host& host, const log::LogMessage& message);
   void Configured(uint64_t position, const std::vector<std::string>& members);
   void Quarantined(Host& host);
 
-  // The one on that host has led until now, and ends its reign by itself.
-  // `elector` is null where the members elect.
+  // The leader on `host` steps down. `elector` is null with built-in election.
   void GaveUp(Host& host, absl::string_view reason,
               const Ensemble* elector = nullptr);
 
  private:
   using BallotKey = std::pair<uint64_t, std::string>;
-  // Of a reign, by its leader or a member: since when without a gap, and until.
+  // An unbroken interval in which a leader or a member has backed a term.
   struct Backing {
     BallotKey term;
     std::string member;
@@ -66,10 +66,11 @@ class SteadyLeader {
     Host* host = nullptr;
     uint32_t generation = 0;
     uint64_t asked = 0;  // the round of its latest pre-vote
-    BallotKey stood;     // with which it last asked for promises
-    // When it stood; or when the first of those said yes whom it had asked.
+    BallotKey
+        campaign_ballot;  // The ballot of its latest request for promises.
+    // When it campaigned, or when the first replica granted its pre-vote.
     io::Instant challenged;
-    // When it last said yes, by round and candidate.
+    // When it last granted a pre-vote, by round and candidate.
     std::map<BallotKey, io::Instant> grants;
     std::vector<Backing> backings;
     io::Instant quarantined;
@@ -79,7 +80,7 @@ class SteadyLeader {
   };
 
   Replica& On(Host& host);
-  void Stands(Replica& replica, const BallotKey& ballot);
+  void OnCampaign(Replica& replica, const BallotKey& ballot);
   void Backs(Replica& replica, const log::BallotProto& term,
              const std::string& member);
   bool IsMisled(const Replica& replica, const Ensemble* elector) const;

@@ -20,9 +20,9 @@ using std::chrono_literals::operator""s;
 
 // "m0" leads three members in round 1, and has been backed by both others for
 // half a minute.
-class LeaderTerm {
+class ScriptedTerm {
  public:
-  LeaderTerm() {
+  ScriptedTerm() {
     for (int i = 0; i < 3; ++i) {
       hosts_.emplace_back(world, network, Id(i),
                           absl::StrCat("10.0.0.", i + 1));
@@ -94,34 +94,34 @@ class LeaderTerm {
   std::deque<Host> hosts_;
 };
 
-bool Excuses(const std::function<void(LeaderTerm&)>& story) {
-  LeaderTerm term;
-  story(term);
+bool Tolerates(const std::function<void(ScriptedTerm&)>& scenario) {
+  ScriptedTerm term;
+  scenario(term);
   return term.MayGiveUp();
 }
 
-TEST(SteadyLeaderTest, WhoIsWellStays) {
-  EXPECT_FALSE(Excuses([](LeaderTerm&) {}));
+TEST(SteadyLeaderTest, AHealthyLeaderMustNotStepDown) {
+  EXPECT_FALSE(Tolerates([](ScriptedTerm&) {}));
   // However quiet the others have become.
-  EXPECT_FALSE(Excuses([](LeaderTerm& r) { r.Beat(10s, {}); }));
+  EXPECT_FALSE(Tolerates([](ScriptedTerm& r) { r.Beat(10s, {}); }));
 }
 
 TEST(SteadyLeaderTest, OnlyTheTroubleOfAMajorityIsAReason) {
-  const std::function<void(LeaderTerm&, int)> troubles[] = {
-      [](LeaderTerm& r, int i) { r.process(i).Kill(); },
-      [](LeaderTerm& r, int i) { r.process(i).Pause(); },
-      [](LeaderTerm& r, int i) { r.host(i).Suspend(); },
-      [](LeaderTerm& r, int i) { r.Cut(i); },
-      [](LeaderTerm& r, int i) {
+  const std::function<void(ScriptedTerm&, int)> troubles[] = {
+      [](ScriptedTerm& r, int i) { r.process(i).Kill(); },
+      [](ScriptedTerm& r, int i) { r.process(i).Pause(); },
+      [](ScriptedTerm& r, int i) { r.host(i).Suspend(); },
+      [](ScriptedTerm& r, int i) { r.Cut(i); },
+      [](ScriptedTerm& r, int i) {
         FileSystem::Node file;
         r.host(i).files().SetFull(true);
         EXPECT_FALSE(r.host(i).files().Write(file, 0, "vote").ok());
       },
-      [](LeaderTerm& r, int i) { r.checker.Quarantined(r.host(i)); },
+      [](ScriptedTerm& r, int i) { r.checker.Quarantined(r.host(i)); },
   };
   for (const auto& trouble : troubles) {
-    EXPECT_FALSE(Excuses([&](LeaderTerm& r) { trouble(r, 1); }));
-    EXPECT_TRUE(Excuses([&](LeaderTerm& r) {
+    EXPECT_FALSE(Tolerates([&](ScriptedTerm& r) { trouble(r, 1); }));
+    EXPECT_TRUE(Tolerates([&](ScriptedTerm& r) {
       trouble(r, 1);
       trouble(r, 2);
     }));
@@ -130,7 +130,7 @@ TEST(SteadyLeaderTest, OnlyTheTroubleOfAMajorityIsAReason) {
 
 TEST(SteadyLeaderTest, WhatIsLongOverIsNoReason) {
   const auto paused = [](io::Duration ago) {
-    return Excuses([ago](LeaderTerm& r) {
+    return Tolerates([ago](ScriptedTerm& r) {
       r.process(0).Pause();
       r.process(0).Resume();
       r.Beat(ago, {1, 2});
@@ -140,9 +140,9 @@ TEST(SteadyLeaderTest, WhatIsLongOverIsNoReason) {
   EXPECT_FALSE(paused(6s));
 }
 
-TEST(SteadyLeaderTest, WhoHasNotVotedSinceItsTroubleDoesNotCount) {
+TEST(SteadyLeaderTest, AMemberCountsOnlyOnceItVotesAfterTrouble) {
   const auto restarted = [](bool silent) {
-    return Excuses([silent](LeaderTerm& r) {
+    return Tolerates([silent](ScriptedTerm& r) {
       r.process(1).Kill();
       r.Start(1);
       r.Beat(10s, {1}, silent);
@@ -155,7 +155,7 @@ TEST(SteadyLeaderTest, WhoHasNotVotedSinceItsTroubleDoesNotCount) {
 
 TEST(SteadyLeaderTest, ARivalNeedsAReasonWhenItIsEncouraged) {
   const auto challenged = [](bool in_trouble) {
-    return Excuses([=](LeaderTerm& r) {
+    return Tolerates([=](ScriptedTerm& r) {
       r.Cut(1);
       r.Cut(2);
       r.Beat(1s, {});
@@ -172,7 +172,7 @@ TEST(SteadyLeaderTest, ARivalNeedsAReasonWhenItIsEncouraged) {
 
 TEST(SteadyLeaderTest, AChangeOfTheMembersIsAReason) {
   const auto changed = [](const char* third, io::Duration ago) {
-    return Excuses([=](LeaderTerm& r) {
+    return Tolerates([=](ScriptedTerm& r) {
       r.checker.Configured(2, {"m1", "m2", third});
       r.Beat(ago, {1, 2});
     });
@@ -184,7 +184,7 @@ TEST(SteadyLeaderTest, AChangeOfTheMembersIsAReason) {
 
 TEST(SteadyLeaderTest, SoIsTroubleWithZooKeeperIfThatElects) {
   const auto restored = [](bool elects, io::Duration ago) {
-    LeaderTerm r;
+    ScriptedTerm r;
     Ensemble zookeeper(r.world, {&r.host(2)});
     zookeeper.RollBack(zookeeper.BackUp());
     r.Beat(ago, {1, 2});

@@ -21,8 +21,9 @@ class VolumeSafety {
  public:
   explicit VolumeSafety(World& world) : world_(world) {}
 
-  // A framework was told that `volume` exists. Writes a durable file into it.
-  // `*wanted` outlives the checker, and is false before any DESTROY is sent.
+  // A framework was notified that `volume` exists. Writes a durable file into
+  // it. `*wanted` outlives the checker, and is false before any DESTROY is
+  // sent.
   void OnCreated(AgentNode& agent, const mesos::v1::Resource& volume,
                  const bool* wanted);
   void OnOffer(const std::string& role, const mesos::v1::Offer& offer);

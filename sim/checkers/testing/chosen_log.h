@@ -1,5 +1,5 @@
-// A log as LogAgreement sees it, written by hand: entries that votes choose and
-// replicas learn.
+// Helpers with which tests feed a log to LogAgreement: votes choose entries,
+// and replicas learn them.
 
 #ifndef QUORATE_SIM_CHECKERS_TESTING_CHOSEN_LOG_H_
 #define QUORATE_SIM_CHECKERS_TESTING_CHOSEN_LOG_H_
@@ -34,7 +34,8 @@ inline log::EntryProto LeaderOf(uint64_t round, const std::string& member) {
   return EntryOf(log::LEADER, {member, ballot.SerializeAsString()});
 }
 
-// These disks, each of the member of its name, vote for it; all are members.
+// Makes `disks` vote for `entry`. Each disk belongs to the member of the same
+// name.
 inline void Vote(LogAgreement& c, uint64_t position,
                  const log::EntryProto& entry,
                  const std::vector<std::string>& disks,
@@ -52,7 +53,7 @@ inline void Learn(LogAgreement& c, uint64_t position,
   c.Observe(disk)->OnLearned(position, entry.SerializeAsString());
 }
 
-// Chosen by the only member, and learned by it.
+// Makes the only member choose and learn `entry`.
 inline void Choose(LogAgreement& c, uint64_t position,
                    const log::EntryProto& entry) {
   Vote(c, position, entry, {"a"}, {"a"});

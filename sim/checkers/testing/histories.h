@@ -1,4 +1,4 @@
-// Histories to be checked: what clients of a correct store could have seen.
+// Generates histories that the clients of a correct store could have seen.
 
 #ifndef QUORATE_SIM_CHECKERS_TESTING_HISTORIES_H_
 #define QUORATE_SIM_CHECKERS_TESTING_HISTORIES_H_
@@ -19,10 +19,10 @@ struct HistoryShape {
   size_t calls = 20;
   size_t clients = 3;
   size_t keys = 1;
-  // One call of so many has an unknown outcome; 0: none.
+  // One in this many calls has an unknown outcome. Zero means none.
   uint64_t unknown = 0;
-  // Calls overlap the more, the longer they take; a pause between two calls of
-  // a client is as long as one of them at most.
+  // Longer calls overlap more. The pause between two calls of a client is also
+  // at most this long.
   uint64_t longest = 20;
   // "write" and "read" of a register, or "append" and "get" of a key/value
   // store whose values grow.
@@ -80,8 +80,8 @@ inline std::vector<Call> DrawHistory(io::Random& random,
   return calls;
 }
 
-// Has one read of a register answer what was overwritten, for certain, before
-// it began. False if there is no such read.
+// Changes one read of a register to return a value that was certainly
+// overwritten before the read began. Returns false if no read qualifies.
 inline bool InsertStaleRead(io::Random& random, std::vector<Call>& calls) {
   const size_t first = random.Below(calls.size());
   for (size_t i = 0; i < calls.size(); ++i) {
@@ -102,6 +102,10 @@ inline bool InsertStaleRead(io::Random& random, std::vector<Call>& calls) {
     }
   }
   return false;
+}
+[[deprecated]] inline bool PlantStaleRead(io::Random& random,
+                                          std::vector<Call>& calls) {
+  return InsertStaleRead(random, calls);
 }
 
 }  // namespace quorate::sim

@@ -1,5 +1,4 @@
-// For the checkers' tests: each sees what it is there for, and nothing in what
-// is right.
+// Runs a checker in a world of its own, for the checkers' tests.
 
 #ifndef QUORATE_SIM_CHECKERS_TESTING_VERDICT_H_
 #define QUORATE_SIM_CHECKERS_TESTING_VERDICT_H_
@@ -11,12 +10,12 @@
 
 namespace quorate::sim {
 
-// What the checker says of `story`, "" for nothing.
+// Returns the failure that the checker reports for `scenario`, or "".
 template <typename Checker>
-std::string Verdict(const std::function<void(Checker&)>& story) {
+std::string Verdict(const std::function<void(Checker&)>& scenario) {
   World world(1);
   Checker checker(world);
-  story(checker);
+  scenario(checker);
   return world.failure().value_or("");
 }
 
