@@ -25,7 +25,7 @@ bool IsEnd(const std::string& state) {
          state == "TASK_LOST";
 }
 
-// A task that the master was told of ends once, and nothing is told after it.
+// A task that the master knows ends once, and no update follows its end.
 void ExpectOneEnd(const States& states) {
   ASSERT_FALSE(states.empty());
   for (size_t i = 0; i < states.size(); ++i) {
@@ -38,7 +38,7 @@ uint64_t Count(const AgentWorld& w, Fault fault) {
   return w.world.faults().of(fault);
 }
 
-// The agent lives, knows of nothing that runs, and nothing does.
+// Expects that the agent runs, knows no running task, and that none runs.
 void ExpectQuiet(AgentWorld& w) {
   ASSERT_NE(w.agent(), nullptr) << w.agent_process->ended()->message;
   EXPECT_TRUE(w.agent()->view().tasks.empty());
@@ -129,8 +129,8 @@ TEST(AgentFaultsTest, WhatIsStuckIsKilledWhenItComesBack) {
   }
 }
 
-// A pid proves nothing: what the restarted agent finds is told by container.
-TEST(AgentFaultsTest, PidsThatComeBackConfuseNobody) {
+// A pid proves nothing: the restarted agent identifies processes by container.
+TEST(AgentFaultsTest, ReusedPidsAreNotMistakenForTasks) {
   AgentWorld w(1);
   w.agent_host.containers().faults.pid_reused = 1;
   w.Begin();
@@ -153,8 +153,9 @@ TEST(AgentFaultsTest, PidsThatComeBackConfuseNobody) {
 
 // ---- Executors ----
 
-// Some tasks of different lives under faults, and the agent killed in between.
-void LiveThrough(AgentWorld& w) {
+// Runs tasks of different durations under faults, and kills the agent
+// meanwhile.
+void RunUnderFaults(AgentWorld& w) {
   w.Begin();
   for (int i = 0; i < 8; ++i) {
     w.Launch(absl::StrCat("t", i), i % 3 == 0   ? "true"
@@ -191,7 +192,7 @@ void LiveThroughOnSeeds(const ExecutorFaults& faults, Fault fault) {
     AgentWorld w(seed);
     w.options.executor_reregistration_timeout = minutes(1);
     w.executor_faults = faults;
-    LiveThrough(w);
+    RunUnderFaults(w);
     if (::testing::Test::HasFatalFailure()) return;
     count += Count(w, fault);
   }
@@ -313,8 +314,8 @@ TEST(AgentDiskTest, ADiskThatFailsAtTheStartHasItsExitCode) {
   ExpectNoStart(w, kMeta);
 }
 
-// It does not take the machine for restarted because it cannot tell: that
-// would end all its tasks.
+// The agent must not assume a reboot when it cannot read the boot id, because
+// that would end all its tasks.
 TEST(AgentDiskTest, ABootIdThatCannotBeRead) {
   AgentWorld w(1);
   w.Begin();
@@ -330,8 +331,8 @@ TEST(AgentDiskTest, ABootIdThatCannotBeRead) {
   EXPECT_EQ(w.commands.size(), 1u);
 }
 
-// A machine that has restarted may be a copy of another, which only its former
-// address tells.
+// A rebooted machine may be a copy of another, which only its former address
+// reveals.
 TEST(AgentDiskTest, AnAddressThatIsMissingOrCannotBeRead) {
   AgentWorld w(1);
   w.Begin();

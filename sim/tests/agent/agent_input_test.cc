@@ -1,4 +1,4 @@
-// What agents do not take from frameworks and executors, or cannot tell on.
+// Input from frameworks and executors that an agent rejects or cannot forward.
 
 #include <gtest/gtest.h>
 
@@ -27,7 +27,7 @@ wire::AgentMessage MakeTask(const AgentWorld& w, const std::string& id) {
 }
 
 void Send(AgentWorld& w, wire::AgentMessage message) {
-  *message.mutable_run_task()->mutable_term() = w.master().LeaderTerm();
+  *message.mutable_run_task()->mutable_term() = w.master().Term();
   w.master().Send(std::move(message));
 }
 
@@ -39,8 +39,8 @@ void MuteExecutors(AgentWorld& w) {
   });
 }
 
-// All that they hold would not fit into one message.
-TEST(AgentInputTest, LargeTasksAreToldToTheNextMaster) {
+// The complete tasks would not fit into one message.
+TEST(AgentInputTest, LargeTasksAreReportedToTheNextMaster) {
   AgentWorld w(1);
   MuteExecutors(w);
   w.checkpoint = false;
@@ -64,7 +64,7 @@ TEST(AgentInputTest, LargeTasksAreToldToTheNextMaster) {
 }
 
 // It would run as the agent itself.
-TEST(AgentInputTest, ATaskOfNobodyIsNotRun) {
+TEST(AgentInputTest, ATaskWithoutAUserIsNotRun) {
   AgentWorld w(1);
   w.Begin();
   wire::AgentMessage message = MakeTask(w, "t");

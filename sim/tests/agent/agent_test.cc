@@ -78,8 +78,9 @@ TEST(AgentTest, RunsACommandToItsEnd) {
   EXPECT_EQ(output.body, R"({"data":"hello\n","offset":0})");
 }
 
-// The master frees a task's resources by its latest state, also if nobody
-// acknowledges: it must not lag behind the update that carries it.
+// The master frees a task's resources by its latest state, even without an
+// acknowledgement, so that state must not lag behind the update that carries
+// it.
 TEST(AgentTest, AnUpdateCarriesAStateThatIsNotOlder) {
   for (const bool checkpoint : {false, true}) {
     AgentWorld w(1);
@@ -99,7 +100,7 @@ TEST(AgentTest, AnUpdateCarriesAStateThatIsNotOlder) {
   }
 }
 
-TEST(AgentTest, TellsHowACommandFailed) {
+TEST(AgentTest, ReportsHowACommandFailed) {
   AgentWorld w(1);
   w.Begin();
   w.Launch("fails", "exit 7");
@@ -188,7 +189,7 @@ TEST(AgentTest, WhatItCannotRunFailsWithAReason) {
   w.Begin();
   wire::AgentMessage message;
   wire::RunTask& run = *message.mutable_run_task();
-  *run.mutable_term() = w.master().LeaderTerm();
+  *run.mutable_term() = w.master().Term();
   *run.mutable_framework_info() = w.Framework();
   run.mutable_task()->set_name("t");
   run.mutable_task()->mutable_task_id()->set_value("t");
@@ -266,8 +267,8 @@ TEST(AgentTest, WhatHappenedWhileTheAgentWasDownIsReported) {
   EXPECT_EQ(w.Last("dies").reason(), TaskStatus::REASON_EXECUTOR_TERMINATED);
 }
 
-// An executor that slept hears at once that its command has ended and that it
-// is time to subscribe: what it says then is older than the end.
+// A paused executor learns at the same time that its command has ended and that
+// it must subscribe. The state in its subscription is older than the end.
 TEST(AgentTest, WhatEndsWhileItsExecutorSubscribesIsReported) {
   AgentWorld w(1);
   w.Begin();
@@ -370,7 +371,7 @@ TEST(AgentTest, AfterARebootAnotherConfigurationIsANewAgent) {
   w.agent_host.Boot();
   w.options.boot_id = "boot-2";
   w.options.resources = "cpus:8";
-  // Started twice before a master hears of it.
+  // The agent starts twice before it reaches a master.
   w.master_process->Kill();
   w.StartAgent();
   w.world.RunFor(seconds(10));
@@ -433,7 +434,7 @@ TEST(AgentTest, CleanupEndsEverythingAndForgets) {
 // -----------------------------------------------------------------------------
 // Masters
 
-TEST(AgentTest, ObeysNoReignOlderThanTheNewest) {
+TEST(AgentTest, RejectsAStaleEpoch) {
   AgentWorld w(1);
   w.script.epoch = 7;
   w.Begin();
@@ -454,9 +455,9 @@ TEST(AgentTest, ObeysNoReignOlderThanTheNewest) {
   EXPECT_EQ(w.agent()->view().epoch, 8u);
 }
 
-// S32. A new generation was forced: masters of the one that was given up may
-// have higher epochs, and command nobody any more.
-TEST(AgentTest, ObeysNoGenerationOlderThanTheNewest) {
+// S32. A new generation was forced. Masters of the abandoned one may have
+// higher epochs, but agents no longer accept them.
+TEST(AgentTest, RejectsAStaleGeneration) {
   AgentWorld w(1);
   w.script.generation = 1;
   w.script.epoch = 7;
@@ -504,9 +505,9 @@ TEST(AgentTest, ReregistersWithAMasterThatCameBack) {
   ASSERT_TRUE(w.AwaitState("t", mesos::v1::TASK_FINISHED));
 }
 
-// It finds the one that was restarted at the same address by itself, and is
-// told of it later.
-TEST(AgentTest, StaysWithAMasterThatIsToldToLead) {
+// The agent reconnects to the master that was restarted at the same address,
+// and the detector reports that master only later.
+TEST(AgentTest, StaysWithAMasterThatIsDetectedLate) {
   AgentWorld w(1);
   w.options.master.masters.push_back({"10.0.0.3", 5050});
   w.StartMaster();
@@ -563,7 +564,7 @@ TEST(AgentTest, AFrameworkThatIsShutDownLeavesNothingRunning) {
   ASSERT_TRUE(w.AwaitState("b", mesos::v1::TASK_RUNNING));
   const size_t updates = w.script.updates.size();
   wire::AgentMessage message;
-  *message.mutable_shutdown_framework()->mutable_term() = w.master().LeaderTerm();
+  *message.mutable_shutdown_framework()->mutable_term() = w.master().Term();
   message.mutable_shutdown_framework()->mutable_framework_id()->set_value(
       "framework-1");
   w.master().Send(message);
@@ -604,7 +605,7 @@ TEST(AgentTest, ShutDownDuringARegistrationUnregisters) {
   wire::AgentMessage answer;
   auto& registered = *answer.mutable_agent_registered();
   registered.mutable_agent_id()->set_value("master-S0");
-  *registered.mutable_term() = w.master().LeaderTerm();
+  *registered.mutable_term() = w.master().Term();
   registered.set_ping_timeout_ns(io::Duration(minutes(1)).count());
   w.master().Send(answer);
   ASSERT_TRUE(w.RunUntil([&] { return !w.agent_process->alive(); }));
@@ -614,8 +615,8 @@ TEST(AgentTest, ShutDownDuringARegistrationUnregisters) {
 // -----------------------------------------------------------------------------
 // Faults
 
-// A task that the master was told of ends, and once: an end that was forwarded
-// was durable before.
+// A task that the master knows ends exactly once, because an end is durable
+// before it is forwarded.
 void ExpectOneEnd(const States& states) {
   for (size_t i = 0; i < states.size(); ++i) {
     const bool is_end = states[i] == "TASK_FINISHED" ||
@@ -625,16 +626,16 @@ void ExpectOneEnd(const States& states) {
   }
 }
 
-// Runs `life` for each point of death, until it survives because it makes
-// fewer disk calls; `life` tells whether it died.
+// Calls `run` for each crash point, until the agent survives because it makes
+// fewer disk calls. `run` returns whether the agent died.
 void AtEveryDiskCall(uint64_t at_least,
-                     const std::function<bool(AgentWorld&, uint64_t)>& life) {
+                     const std::function<bool(AgentWorld&, uint64_t)>& run) {
   for (uint64_t seed = 1; seed <= 3; ++seed) {
     uint64_t call = 1;
     for (bool died = true; died; ++call) {
       SCOPED_TRACE(absl::StrCat("seed ", seed, ", disk call ", call));
       AgentWorld w(1000 * seed + call);
-      died = life(w, call);
+      died = run(w, call);
       if (::testing::Test::HasFailure()) return;
     }
     EXPECT_GT(call, at_least);
@@ -642,8 +643,8 @@ void AtEveryDiskCall(uint64_t at_least,
 }
 
 // Whenever the machine loses its power, the restarted agent starts (its
-// checkpoints are never damaged), and every task that the master was told of
-// reaches a terminal state.
+// checkpoints are never damaged), and every task that the master knows reaches
+// a terminal state.
 TEST(AgentTest, LossOfPowerAtAnyDiskCall) {
   AtEveryDiskCall(50, [](AgentWorld& w, uint64_t call) {
     w.StartMaster();

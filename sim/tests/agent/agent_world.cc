@@ -64,7 +64,7 @@ ScriptedMaster::ScriptedMaster(io::Environment& environment,
   Ping();
 }
 
-wire::LeaderTerm ScriptedMaster::LeaderTerm() const {
+wire::LeaderTerm ScriptedMaster::Term() const {
   wire::LeaderTerm term;
   term.set_cluster_id(script_.cluster_id);
   term.set_generation(script_.generation);
@@ -103,14 +103,14 @@ void ScriptedMaster::OnMessage(absl::string_view payload) {
   if (message.has_register_agent()) {
     auto& registered = *answer.mutable_agent_registered();
     registered.mutable_agent_id()->set_value(script_.agent_id);
-    *registered.mutable_term() = LeaderTerm();
+    *registered.mutable_term() = Term();
     registered.set_ping_timeout_ns(kPingTimeout.count());
     Send(answer);
   } else if (message.has_reregister_agent()) {
     auto& reregistered = *answer.mutable_agent_reregistered();
     *reregistered.mutable_agent_id() =
         message.reregister_agent().agent_info().id();
-    *reregistered.mutable_term() = LeaderTerm();
+    *reregistered.mutable_term() = Term();
     reregistered.set_ping_timeout_ns(kPingTimeout.count());
     Send(answer);
   }
@@ -132,7 +132,7 @@ void ScriptedMaster::OnUpdate(const wire::StatusUpdate& update) {
   if (!script_.acknowledges) return;
   wire::AgentMessage message;
   auto& acknowledgement = *message.mutable_status_update_acknowledgement();
-  *acknowledgement.mutable_term() = LeaderTerm();
+  *acknowledgement.mutable_term() = Term();
   *acknowledgement.mutable_framework_id() = update.framework_id();
   *acknowledgement.mutable_task_id() = status.task_id();
   acknowledgement.set_uuid(status.uuid());
@@ -142,7 +142,7 @@ void ScriptedMaster::OnUpdate(const wire::StatusUpdate& update) {
 void ScriptedMaster::Ping() {
   ping_ = environment_.clock().RunAfter(kPingInterval, [this] {
     wire::AgentMessage message;
-    *message.mutable_ping()->mutable_term() = LeaderTerm();
+    *message.mutable_ping()->mutable_term() = Term();
     message.mutable_ping()->set_connected(true);
     if (script_.pings) Send(message);
     Ping();
@@ -227,7 +227,7 @@ void AgentWorld::Launch(const std::string& task_id,
                         const std::string& command) {
   wire::AgentMessage message;
   wire::RunTask& run = *message.mutable_run_task();
-  *run.mutable_term() = master().LeaderTerm();
+  *run.mutable_term() = master().Term();
   *run.mutable_framework_info() = Framework();
   run.mutable_launch()->set_number(++launches_);
   mesos::v1::TaskInfo& task = *run.mutable_task();
@@ -246,7 +246,7 @@ void AgentWorld::Launch(const std::string& task_id,
 void AgentWorld::Kill(const std::string& task_id) {
   wire::AgentMessage message;
   wire::KillTask& kill = *message.mutable_kill_task();
-  *kill.mutable_term() = master().LeaderTerm();
+  *kill.mutable_term() = master().Term();
   kill.mutable_framework_id()->set_value("framework-1");
   kill.mutable_task_id()->set_value(task_id);
   master().Send(message);

@@ -22,19 +22,20 @@
 
 namespace quorate::sim {
 
-// What the master says, and what it was told; outlives its processes.
+// The master's settings and the messages that it has received. The script
+// outlives the master's processes.
 struct MasterScript {
   std::string id = "master";
   uint64_t epoch = 1;
   uint32_t generation = 0;
   std::string cluster_id = std::string(16, 'c');
   std::string agent_id = "master-S0";
-  bool answers = true;       // to registrations
-  bool acknowledges = true;  // updates
+  bool answers = true;       // Whether it answers registrations.
+  bool acknowledges = true;  // Whether it acknowledges updates.
   bool pings = true;
 
   std::vector<wire::AgentMessage> received;
-  // Of updates, in order, without repetitions.
+  // The statuses of the received updates, in order and without repetitions.
   std::vector<mesos::v1::TaskStatus> updates;
   int repetitions = 0;
 };
@@ -43,12 +44,13 @@ class ScriptedMaster final : public Program, private wire::Link::Listener {
  public:
   ScriptedMaster(io::Environment& environment, MasterScript* script);
 
-  // Fills in the reign.
+  // Fills in the term.
   void Send(wire::AgentMessage message);
-  // Tells agents that look for a leader that it is one.
+  // Announces this master as the leader to the agents' detectors.
   void Announce();
   bool connected() const { return link_ != nullptr; }
-  wire::LeaderTerm LeaderTerm() const;
+  wire::LeaderTerm Term() const;
+  [[deprecated]] wire::LeaderTerm Reign() const { return Term(); }
   io::Environment& environment() { return environment_; }
 
  private:
@@ -72,12 +74,12 @@ class AgentWorld {
 
   void StartMaster();
   void StartAgent();
-  // Starts both and waits for the registration.
+  // Starts the master and the agent, and waits for the registration.
   void Begin();
   ScriptedMaster& master();
   agent::Agent* agent();
 
-  // A task that runs `script` of the simulated shell.
+  // Launches a task that runs `script` in the simulated shell.
   void Launch(const std::string& task_id, const std::string& script);
   void Kill(const std::string& task_id);
   mesos::v1::FrameworkInfo Framework() const;
@@ -87,7 +89,7 @@ class AgentWorld {
     return world.RunUntil(condition, at_most);
   }
   bool AwaitRegistered();
-  // Whether the master was told of this state, now or within the time.
+  // Whether the master has received this state, now or within the time limit.
   bool AwaitState(const std::string& task_id, mesos::v1::TaskState state,
                   io::Duration at_most = std::chrono::seconds(30));
   std::vector<std::string> States(const std::string& task_id) const;
@@ -102,9 +104,9 @@ class AgentWorld {
   Host agent_host;
   MasterScript script;
   agent::AgentOptions options;
-  bool checkpoint = true;             // of the framework
-  ExecutorFaults executor_faults;     // of those that start from now on
-  std::vector<std::string> commands;  // as they were started
+  bool checkpoint = true;             // The framework's setting.
+  ExecutorFaults executor_faults;     // For executors that start later.
+  std::vector<std::string> commands;  // In the order of their start.
   Process* master_process = nullptr;
   Process* agent_process = nullptr;
 

@@ -83,7 +83,7 @@ class CheckpointTest : public testing::Test {
     record.mutable_task()->set_data(std::string(2 << 20, 'x'));
     return record;
   }
-  // Of task "t", with the uuid "<state>".
+  // An update of task "t", with the uuid "<state>".
   static RunRecord Updated(mesos::v1::TaskState state) {
     RunRecord record;
     record.set_task_id("t");
@@ -158,7 +158,7 @@ TEST_F(CheckpointTest, FindsWhatWasWritten) {
   const RecoveredAgent& agent = **recovered;
   EXPECT_EQ(agent.boot_id, "boot");
   EXPECT_EQ(agent.record.cluster_id(), "cluster");
-  EXPECT_EQ(agent.term->epoch(), 7u);
+  EXPECT_EQ(agent.reign->epoch(), 7u);
   EXPECT_EQ(agent.frameworks.at(0).executors.at(0).container_id, "c");
   EXPECT_EQ(Updates(agent), (Uuids{"first", "second", "third"}));
 }
@@ -402,8 +402,8 @@ TEST_F(CheckpointTest, ARunHasAFramework) {
 
 // Both were durable before the link to them was made. Without the first one it
 // would begin as a new agent, and end the tasks; without the second one it
-// would obey a master that was deposed.
-TEST_F(CheckpointTest, AnAgentHasARecordAndAReign) {
+// would accept a master that was deposed.
+TEST_F(CheckpointTest, AnAgentNeedsItsRecordAndItsTerm) {
   for (const std::string name : {"slave.info", "reign"}) {
     WriteAll();
     const std::string path = absl::StrCat("/work/meta/slaves/S0/", name);
@@ -435,7 +435,7 @@ struct FailingDisk {
   sim::ProcessDisk disk;
 };
 
-// Whoever went on would take what it cannot see for what is not there.
+// A recovery that went on would mistake unreadable data for absent data.
 TEST_F(CheckpointTest, NoCallOfARecoveryMayFail) {
   WriteAll();
   const agent::Run over = {"S0", "over", "e", "over"};
@@ -473,7 +473,7 @@ TEST_F(CheckpointTest, NoCallMayFailThatGivesARunUp) {
   EXPECT_TRUE(Recover(true).ok());
 }
 
-// What is told to be written is there.
+// A write that reports success is on the disk.
 TEST_F(CheckpointTest, NoCallOfAWriteMayFail) {
   uint64_t call = 0;
   for (bool failed = true; failed;) {
@@ -545,7 +545,7 @@ TEST_F(CheckpointTest, AFullDiskLeavesALogLong) {
 }
 
 // There may be no space for the name of the short one either.
-TEST_F(CheckpointTest, WhatIsToldToBeWrittenIsThereThoughNothingElseFits) {
+TEST_F(CheckpointTest, AcknowledgedWritesAreDurableOnAFullDisk) {
   int long_ones = 0;
   uint64_t call = 0;
   for (bool failed = true; failed;) {
@@ -622,7 +622,7 @@ TEST_F(CheckpointTest, RemembersSomeLargeFrameworks) {
   EXPECT_TRUE(writes(0)) << "all of them are still in memory";
 }
 
-// Directories whose entries only somebody else may make durable.
+// Directories whose entries only another user may make durable.
 class GuardedDisk final : public sim::ProcessDisk {
  public:
   GuardedDisk(sim::FileSystem& files, std::string guarded)

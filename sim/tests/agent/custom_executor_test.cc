@@ -39,11 +39,11 @@ class CustomExecutor final : public Program {
 
   CustomExecutor(io::Environment& environment,
                  std::map<std::string, std::string> variables,
-                 std::vector<std::string>* told)
+                 std::vector<std::string>* received)
       : environment_(environment),
         variables_(std::move(variables)),
         agent_(*io::ParseEndpoint(variables_.at("MESOS_AGENT_ENDPOINT"))),
-        told_(*told),
+        received_(*received),
         calls_(environment.clock(), environment.network(), agent_, {}) {
     Subscribe({});
   }
@@ -79,7 +79,7 @@ class CustomExecutor final : public Program {
   void RepeatLastUpdate() { Send(last_update_); }
 
   bool silent = false;
-  int repetitions = 0;  // of each update
+  int repetitions = 0;  // How often each update is repeated.
 
  private:
   static constexpr api::MediaType kMedia = api::MediaType::kJson;
@@ -128,14 +128,14 @@ class CustomExecutor final : public Program {
     switch (event.type()) {
       case Event::LAUNCH: {
         const mesos::v1::TaskID& id = event.launch().task().task_id();
-        told_.push_back("LAUNCH " + id.value());
+        received_.push_back("LAUNCH " + id.value());
         return Update(id, mesos::v1::TASK_RUNNING);
       }
       case Event::KILL:
-        told_.push_back("KILL " + event.kill().task_id().value());
+        received_.push_back("KILL " + event.kill().task_id().value());
         return Update(event.kill().task_id(), mesos::v1::TASK_KILLED);
       case Event::MESSAGE: {
-        told_.push_back("MESSAGE " + event.message().data());
+        received_.push_back("MESSAGE " + event.message().data());
         Call call = MakeCall(Call::MESSAGE);
         call.mutable_message()->set_data(event.message().data());
         return Send(call);
@@ -143,14 +143,14 @@ class CustomExecutor final : public Program {
       case Event::ACKNOWLEDGED:
         return;
       default:
-        told_.push_back(type);
+        received_.push_back(type);
     }
   }
 
   io::Environment& environment_;
   const std::map<std::string, std::string> variables_;
   const io::Endpoint agent_;
-  std::vector<std::string>& told_;
+  std::vector<std::string>& received_;
   http::ClientConnection calls_;
   std::unique_ptr<scheduler::Subscription> stream_;
   Call last_update_;
@@ -165,8 +165,8 @@ class CustomExecutorTest : public Test {
           ++launches;
           return [this,
                   variables = spec.environment](io::Environment& environment) {
-            auto executor =
-                std::make_unique<CustomExecutor>(environment, variables, &told);
+            auto executor = std::make_unique<CustomExecutor>(
+                environment, variables, &received);
             process = executor.get();
             return executor;
           };
@@ -178,7 +178,7 @@ class CustomExecutorTest : public Test {
               const std::function<void(wire::RunTask&)>& change = {}) {
     wire::AgentMessage message;
     wire::RunTask& run = *message.mutable_run_task();
-    *run.mutable_term() = w.master().LeaderTerm();
+    *run.mutable_term() = w.master().Term();
     *run.mutable_framework_info() = w.Framework();
     mesos::v1::TaskInfo& task = *run.mutable_task();
     task.set_name(task_id);
@@ -194,20 +194,21 @@ class CustomExecutorTest : public Test {
   }
   // For all that the master knows, the executor runs.
   static void Join(wire::RunTask& run) { run.set_launch_executor(false); }
-  // Within a second: how many executors the master has been told to have ended.
+  // Returns the number of executor exits that reach the master within a second.
   int Exits() {
     w.world.RunFor(seconds(1));
     return Count(w, wire::AgentMessage::kExecutorExited);
   }
-  bool AwaitTold(const std::string& what) {
+  bool AwaitReceived(const std::string& what) {
     return w.RunUntil([&] {
-      return std::find(told.begin(), told.end(), what) != told.end();
+      return std::find(received.begin(), received.end(), what) !=
+             received.end();
     });
   }
 
   AgentWorld w;
   int launches = 0;
-  std::vector<std::string> told;
+  std::vector<std::string> received;
   CustomExecutor* process = nullptr;
 };
 
@@ -219,10 +220,11 @@ TEST_F(CustomExecutorTest, OneExecutorRunsSeveralTasks) {
   Launch("c", Join);
   ASSERT_TRUE(w.AwaitState("c", mesos::v1::TASK_RUNNING));
   EXPECT_EQ(launches, 1);
-  EXPECT_EQ(told, (States{"SUBSCRIBED", "LAUNCH a", "LAUNCH b", "LAUNCH c"}));
+  EXPECT_EQ(received,
+            (States{"SUBSCRIBED", "LAUNCH a", "LAUNCH b", "LAUNCH c"}));
   w.Kill("b");
   ASSERT_TRUE(w.AwaitState("b", mesos::v1::TASK_KILLED));
-  // It stays without tasks, until it is told to end.
+  // The executor keeps running without tasks until it is shut down.
   w.Kill("a");
   w.Kill("c");
   ASSERT_TRUE(w.AwaitState("c", mesos::v1::TASK_KILLED));
@@ -299,28 +301,28 @@ TEST_F(CustomExecutorTest, MessagesGoBothWays) {
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
   wire::AgentMessage message;
   wire::FrameworkMessage& sent = *message.mutable_framework_message();
-  *sent.mutable_term() = w.master().LeaderTerm();
+  *sent.mutable_term() = w.master().Term();
   sent.mutable_framework_id()->set_value("framework-1");
   sent.mutable_executor_id()->set_value("custom-1");
   sent.set_data("ping");
   w.master().Send(message);
-  ASSERT_TRUE(AwaitTold("MESSAGE ping"));
+  ASSERT_TRUE(AwaitReceived("MESSAGE ping"));
   ASSERT_TRUE(w.RunUntil(
       [&] { return Count(w, wire::AgentMessage::kExecutorMessage) == 1; }));
   EXPECT_EQ(w.script.received.back().executor_message().data(), "ping");
 }
 
-TEST_F(CustomExecutorTest, ShutDownIsToldAndThenEnforced) {
+TEST_F(CustomExecutorTest, ShutDownIsRequestedAndThenEnforced) {
   Launch("a");
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
   wire::AgentMessage message;
-  *message.mutable_shutdown_executor()->mutable_term() = w.master().LeaderTerm();
+  *message.mutable_shutdown_executor()->mutable_term() = w.master().Term();
   message.mutable_shutdown_executor()->mutable_framework_id()->set_value(
       "framework-1");
   message.mutable_shutdown_executor()->mutable_executor_id()->set_value(
       "custom-1");
   w.master().Send(message);
-  ASSERT_TRUE(AwaitTold("SHUTDOWN"));
+  ASSERT_TRUE(AwaitReceived("SHUTDOWN"));
   // It does not care; what is launched meanwhile is dropped.
   Launch("late", Join);
   ASSERT_TRUE(w.AwaitState("late", mesos::v1::TASK_DROPPED));
@@ -340,7 +342,7 @@ TEST_F(CustomExecutorTest, ABrokenStreamLosesNoKill) {
   w.world.RunFor(seconds(1));
   w.Kill("a");
   w.world.RunFor(seconds(1));
-  EXPECT_EQ(told.back(), "LAUNCH a");
+  EXPECT_EQ(received.back(), "LAUNCH a");
   process->Subscribe({"a"});
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_KILLED));
 }
@@ -352,7 +354,7 @@ TEST_F(CustomExecutorTest, ATaskThatTheExecutorNeverGotIsDropped) {
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
   process->silent = true;  // It takes b, but says nothing of it.
   Launch("b");
-  ASSERT_TRUE(AwaitTold("LAUNCH b"));
+  ASSERT_TRUE(AwaitReceived("LAUNCH b"));
   process->Disconnect();
   w.world.RunFor(seconds(1));
   process->Subscribe({"a"});
@@ -368,7 +370,7 @@ TEST_F(CustomExecutorTest, ASubscriptionFromBeforeDropsNoTask) {
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
   process->silent = true;
   Launch("b");
-  ASSERT_TRUE(AwaitTold("LAUNCH b"));
+  ASSERT_TRUE(AwaitReceived("LAUNCH b"));
   process->Subscribe({"a"});
   w.world.RunFor(seconds(1));
   process->Subscribe({"a", "b"});
@@ -379,8 +381,8 @@ TEST_F(CustomExecutorTest, ASubscriptionFromBeforeDropsNoTask) {
   EXPECT_EQ(w.States("b"), States{"TASK_KILLED"});
 }
 
-// The agent does not know the task any more: it must not take it for one that
-// runs, for ever, when its end is told in the same breath.
+// The agent has forgotten the task. It must not consider the task running
+// forever when the same subscription also reports its end.
 TEST_F(CustomExecutorTest, ATaskThatIsForgottenMayHaveEnded) {
   Launch("a");
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
@@ -406,12 +408,12 @@ TEST_F(CustomExecutorTest, ATaskThatAnotherOneHasIsKilled) {
   first->Disconnect();
   w.world.RunFor(seconds(1));
   first->Subscribe({"a", "b"});
-  ASSERT_TRUE(AwaitTold("KILL b"));
+  ASSERT_TRUE(AwaitReceived("KILL b"));
   w.world.RunFor(seconds(1));
   EXPECT_EQ(w.States("b"), States{"TASK_RUNNING"});
   w.Kill("b");
   ASSERT_TRUE(w.AwaitState("b", mesos::v1::TASK_KILLED));
-  EXPECT_EQ(std::count(told.begin(), told.end(), "KILL b"), 2);
+  EXPECT_EQ(std::count(received.begin(), received.end(), "KILL b"), 2);
 }
 
 // The master has given it resources.
@@ -461,7 +463,7 @@ TEST_F(CustomExecutorTest, OneThatHasEndedIsNotBegunByTheNextTask) {
   EXPECT_EQ(launches, 2);
 }
 
-TEST_F(CustomExecutorTest, AnEndDuringRegistrationIsTold) {
+TEST_F(CustomExecutorTest, AnEndDuringRegistrationIsReported) {
   Launch("a");
   ASSERT_TRUE(w.AwaitState("a", mesos::v1::TASK_RUNNING));
   w.master_process->Kill();
@@ -476,7 +478,7 @@ TEST_F(CustomExecutorTest, AnEndDuringRegistrationIsTold) {
   wire::AgentMessage answer;
   auto& reregistered = *answer.mutable_agent_reregistered();
   reregistered.mutable_agent_id()->set_value("master-S0");
-  *reregistered.mutable_term() = w.master().LeaderTerm();
+  *reregistered.mutable_term() = w.master().Term();
   reregistered.set_ping_timeout_ns(io::Duration(minutes(1)).count());
   w.master().Send(answer);
   EXPECT_EQ(Exits(), 1);

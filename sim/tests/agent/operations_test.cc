@@ -64,7 +64,7 @@ class OperationsTest : public testing::Test {
   OperationStatus Apply(const std::string& json) {
     wire::AgentMessage message;
     wire::ApplyOperation& apply = *message.mutable_apply_operation();
-    *apply.mutable_term() = w.master().LeaderTerm();
+    *apply.mutable_term() = w.master().Term();
     *apply.mutable_info() = Parse<mesos::v1::Offer::Operation>(json);
     apply.set_operation_uuid(std::string(16, ++last_uuid));
     w.master().Send(message);
@@ -100,7 +100,7 @@ class OperationsTest : public testing::Test {
               bool new_executor = true) {
     wire::AgentMessage message;
     wire::RunTask& run = *message.mutable_run_task();
-    *run.mutable_term() = w.master().LeaderTerm();
+    *run.mutable_term() = w.master().Term();
     *run.mutable_framework_info() = w.Framework();
     run.set_launch_executor(new_executor);
     *run.mutable_task() = Parse<mesos::v1::TaskInfo>(
@@ -116,7 +116,7 @@ class OperationsTest : public testing::Test {
 
   void Drain(const std::string& config) {
     wire::AgentMessage message;
-    *message.mutable_drain_agent()->mutable_term() = w.master().LeaderTerm();
+    *message.mutable_drain_agent()->mutable_term() = w.master().Term();
     *message.mutable_drain_agent()->mutable_config() =
         Parse<mesos::v1::DrainConfig>(config);
     w.master().Send(message);
@@ -161,7 +161,7 @@ TEST_F(OperationsTest, AStatusIsResentUntilItIsAcknowledged) {
 
   wire::AgentMessage message;
   auto& acknowledgement = *message.mutable_acknowledge_operation_status();
-  *acknowledgement.mutable_term() = w.master().LeaderTerm();
+  *acknowledgement.mutable_term() = w.master().Term();
   acknowledgement.set_operation_uuid(std::string(16, last_uuid));
   w.master().Send(message);
   w.world.RunFor(seconds(5));

@@ -31,7 +31,7 @@ class SandboxesTest : public ::testing::Test {
   bool Exists(const std::string& path) {
     return w.agent_host.files().Find(path, false).ok();
   }
-  // As somebody else on the agent's machine.
+  // Accesses the disk as another process on the agent's machine.
   void Do(const std::function<void(io::Disk&)>& what) {
     class Other final : public Program {};
     w.agent_host.Start("other", [&](io::Environment& environment) {
@@ -40,7 +40,7 @@ class SandboxesTest : public ::testing::Test {
     });
     w.world.RunFor(seconds(1));
   }
-  // Runs a command to its end, as far as anybody is concerned.
+  // Runs a command until its end is acknowledged.
   void Run(const std::string& task_id) {
     w.Launch(task_id, "true");
     ASSERT_TRUE(w.AwaitState(task_id, mesos::v1::TASK_FINISHED));
@@ -61,7 +61,7 @@ TEST_F(SandboxesTest, AreDeletedSomeTimeAfterTheRun) {
   EXPECT_FALSE(Exists(absl::StrCat(kFrameworks, "/framework-1")));
 }
 
-// Whoever made them.
+// It does not matter which agent process created the sandboxes.
 TEST_F(SandboxesTest, OfEarlierProcessesAreFound) {
   w.Begin();
   Run("t");
@@ -141,7 +141,7 @@ TEST_F(SandboxesTest, FrameworksThatAreForgottenLeaveNoRecords) {
   for (int i = 0; i < 60; ++i) {
     wire::AgentMessage message;
     wire::RunTask& run = *message.mutable_run_task();
-    *run.mutable_term() = w.master().LeaderTerm();
+    *run.mutable_term() = w.master().Term();
     *run.mutable_framework_info() = w.Framework();
     run.mutable_framework_info()->mutable_id()->set_value(absl::StrCat("f", i));
     run.mutable_task()->set_name("t");

@@ -16,7 +16,7 @@ using std::chrono::seconds;
 void Reconcile(AgentWorld& w, const std::string& task_id) {
   wire::AgentMessage message;
   wire::ReconcileTasks& reconcile = *message.mutable_reconcile_tasks();
-  *reconcile.mutable_term() = w.master().LeaderTerm();
+  *reconcile.mutable_term() = w.master().Term();
   *reconcile.mutable_framework_info() = w.Framework();
   reconcile.add_task_ids()->set_value(task_id);
   w.master().Send(message);
@@ -30,7 +30,7 @@ TEST(UnknownTasksTest, AnswersForTasksThatItDoesNotKnow) {
   EXPECT_EQ(w.Last("unknown").reason(), TaskStatus::REASON_RECONCILIATION);
 }
 
-// Nobody would ever acknowledge them.
+// These updates would never be acknowledged.
 TEST(UnknownTasksTest, UpdatesOfAFrameworkThatIsShutDownAreGivenUp) {
   AgentWorld w(1);
   w.script.acknowledges = false;
@@ -39,7 +39,7 @@ TEST(UnknownTasksTest, UpdatesOfAFrameworkThatIsShutDownAreGivenUp) {
   Reconcile(w, "unknown");
   ASSERT_TRUE(w.AwaitState("unknown", mesos::v1::TASK_DROPPED));
   wire::AgentMessage message;
-  *message.mutable_shutdown_framework()->mutable_term() = w.master().LeaderTerm();
+  *message.mutable_shutdown_framework()->mutable_term() = w.master().Term();
   message.mutable_shutdown_framework()->mutable_framework_id()->set_value(
       "framework-1");
   w.master().Send(message);
@@ -81,7 +81,7 @@ void AcknowledgeOnASlowDisk(AgentWorld& w) {
   ASSERT_EQ(w.agent()->view().tasks.size(), 1u);
 }
 
-// The next master would wait for an acknowledgement that nobody sends again.
+// The next master would wait for an acknowledgement that is never resent.
 TEST(UnknownTasksTest, ATaskWhoseEndIsAcknowledgedIsNotListed) {
   AgentWorld w(1);
   AcknowledgeOnASlowDisk(w);

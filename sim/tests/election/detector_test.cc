@@ -10,9 +10,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/api/mesos.pb.h"
+#include "core/election/announcement.pb.h"
 #include "core/election/announcer.h"
 #include "core/election/election.h"
-#include "core/election/announcement.pb.h"
 #include "core/wire/port.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
@@ -28,7 +28,8 @@ using std::chrono::seconds;
 constexpr uint16_t kPort = 5050;
 const std::string kCluster(16, 'c');
 
-election::LeaderAnnouncement News(const std::string& leader, uint64_t epoch) {
+election::LeaderAnnouncement Announcement(const std::string& leader,
+                                          uint64_t epoch) {
   election::LeaderAnnouncement announcement;
   if (leader.empty()) return announcement;
   announcement.mutable_leader()->set_id(leader);
@@ -39,11 +40,12 @@ election::LeaderAnnouncement News(const std::string& leader, uint64_t epoch) {
   return announcement;
 }
 
-// Tells who leads, and nothing else.
-class Teller final : public Program {
+// A master that only announces the leader.
+class AnnouncingMaster final : public Program {
  public:
-  Teller(io::Environment& environment, const std::string& ip,
-         const std::string& cluster_id, const election::LeaderAnnouncement& announcement)
+  AnnouncingMaster(io::Environment& environment, const std::string& ip,
+                   const std::string& cluster_id,
+                   const election::LeaderAnnouncement& announcement)
       : announcer(environment.clock()) {
     announcer.Announce(announcement);
     auto port = wire::OpenPort(
@@ -68,14 +70,16 @@ class Teller final : public Program {
   std::unique_ptr<wire::Port> port_;
 };
 
-class Asker final : public Program {
+class DetectingClient final : public Program {
  public:
-  Asker(io::Environment& environment, const election::MasterLocation& location,
-        const std::string& cluster_id, std::vector<std::string>* told)
+  DetectingClient(io::Environment& environment,
+                  const election::MasterLocation& location,
+                  const std::string& cluster_id,
+                  std::vector<std::string>* reported)
       : detector_(election::NewDetector(
             environment, location, cluster_id,
-            [told](const std::optional<MasterInfo>& leader) {
-              told->push_back(leader ? leader->id() : "none");
+            [reported](const std::optional<MasterInfo>& leader) {
+              reported->push_back(leader ? leader->id() : "none");
             })) {}
 
  private:
@@ -100,16 +104,18 @@ class DetectorTest : public testing::TestWithParam<uint64_t> {
                    const std::string& cluster_id = kCluster) {
     Host& host = *hosts_[i];
     host.Start("master", [&host, cluster_id, announcement](io::Environment& e) {
-      return std::make_unique<Teller>(e, host.ip(), cluster_id, announcement);
+      return std::make_unique<AnnouncingMaster>(e, host.ip(), cluster_id,
+                                                announcement);
     });
   }
   void Announce(int i, const election::LeaderAnnouncement& announcement) {
-    static_cast<Teller*>(hosts_[i]->processes().front()->program())
+    static_cast<AnnouncingMaster*>(hosts_[i]->processes().front()->program())
         ->announcer.Announce(announcement);
   }
   void StartAsker(const std::string& cluster_id = "") {
     asker_.Start("asker", [this, cluster_id](io::Environment& e) {
-      return std::make_unique<Asker>(e, location_, cluster_id, &told_);
+      return std::make_unique<DetectingClient>(e, location_, cluster_id,
+                                               &reported_);
     });
   }
   // The master that is asked, or -1.
@@ -117,13 +123,15 @@ class DetectorTest : public testing::TestWithParam<uint64_t> {
     for (int i = 0; i < 3; ++i) {
       const auto& processes = hosts_[i]->processes();
       if (processes.empty()) continue;
-      auto* teller = static_cast<Teller*>(processes.front()->program());
+      auto* teller =
+          static_cast<AnnouncingMaster*>(processes.front()->program());
       if (teller->announcer.listeners() == 1) return i;
     }
     return -1;
   }
-  bool AwaitTold(const std::vector<std::string>& told, io::Duration at_most) {
-    return world_.RunUntil([&] { return told_ == told; }, at_most);
+  bool AwaitReported(const std::vector<std::string>& reported,
+                     io::Duration at_most) {
+    return world_.RunUntil([&] { return reported_ == reported; }, at_most);
   }
 
   World world_;
@@ -131,121 +139,123 @@ class DetectorTest : public testing::TestWithParam<uint64_t> {
   std::vector<std::unique_ptr<Host>> hosts_;
   Host asker_;
   election::MasterLocation location_;
-  std::vector<std::string> told_;
+  std::vector<std::string> reported_;
 };
 
-TEST_P(DetectorTest, EveryChangeIsToldOnce) {
-  for (int i = 0; i < 3; ++i) StartMaster(i, News("a", 5));
+TEST_P(DetectorTest, EveryChangeIsReportedOnce) {
+  for (int i = 0; i < 3; ++i) StartMaster(i, Announcement("a", 5));
   StartAsker();
-  ASSERT_TRUE(AwaitTold({"a"}, milliseconds(100)));
+  ASSERT_TRUE(AwaitReported({"a"}, milliseconds(100)));
   world_.RunFor(seconds(60));
-  for (int i = 0; i < 3; ++i) Announce(i, News("b", 9));
-  ASSERT_TRUE(AwaitTold({"a", "b"}, milliseconds(100)));
+  for (int i = 0; i < 3; ++i) Announce(i, Announcement("b", 9));
+  ASSERT_TRUE(AwaitReported({"a", "b"}, milliseconds(100)));
   world_.RunFor(seconds(60));
-  EXPECT_EQ(told_.size(), 2);
+  EXPECT_EQ(reported_.size(), 2);
 }
 
 TEST_P(DetectorTest, OneLivingMasterIsEnough) {
-  StartMaster(GetParam() % 3, News("a", 5));
+  StartMaster(GetParam() % 3, Announcement("a", 5));
   StartAsker();
-  // Those that do not run refuse the connection, and that is news.
-  EXPECT_TRUE(AwaitTold({"a"}, milliseconds(300)));
+  // Stopped masters refuse the connection, so the detector moves on at once.
+  EXPECT_TRUE(AwaitReported({"a"}, milliseconds(300)));
 }
 
 TEST_P(DetectorTest, AMasterThatKnowsNoLeaderIsNotAskedForLong) {
-  StartMaster(0, News("", 0));
-  StartMaster(1, News("", 0));
-  StartMaster(2, News("a", 5));
+  StartMaster(0, Announcement("", 0));
+  StartMaster(1, Announcement("", 0));
+  StartMaster(2, Announcement("a", 5));
   StartAsker();
-  ASSERT_TRUE(AwaitTold({"a"}, milliseconds(2500)));
-  Announce(2, News("", 0));
-  Announce(0, News("b", 7));
-  EXPECT_TRUE(AwaitTold({"a", "b"}, milliseconds(2500)));
+  ASSERT_TRUE(AwaitReported({"a"}, milliseconds(2500)));
+  Announce(2, Announcement("", 0));
+  Announce(0, Announcement("b", 7));
+  EXPECT_TRUE(AwaitReported({"a", "b"}, milliseconds(2500)));
 }
 
-TEST_P(DetectorTest, AnOlderReignIsNotBelieved) {
-  StartMaster(0, News("new", 9));
+TEST_P(DetectorTest, AStaleTermIsIgnored) {
+  StartMaster(0, Announcement("new", 9));
   StartAsker();
-  ASSERT_TRUE(AwaitTold({"new"}, seconds(3)));
-  StartMaster(1, News("old", 5));
-  StartMaster(2, News("old", 5));
-  Announce(0, News("", 0));
+  ASSERT_TRUE(AwaitReported({"new"}, seconds(3)));
+  StartMaster(1, Announcement("old", 5));
+  StartMaster(2, Announcement("old", 5));
+  Announce(0, Announcement("", 0));
   world_.RunFor(seconds(20));
-  EXPECT_EQ(told_, (std::vector<std::string>{"new", "none"}));
-  Announce(0, News("newer", 11));
-  EXPECT_TRUE(AwaitTold({"new", "none", "newer"}, seconds(5)));
+  EXPECT_EQ(reported_, (std::vector<std::string>{"new", "none"}));
+  Announce(0, Announcement("newer", 11));
+  EXPECT_TRUE(AwaitReported({"new", "none", "newer"}, seconds(5)));
 }
 
 // Its host lost power: nothing ends the connection.
 TEST_P(DetectorTest, ASilentMasterIsLeftAfter15Seconds) {
-  for (int i = 0; i < 3; ++i) StartMaster(i, News("a", 5));
+  for (int i = 0; i < 3; ++i) StartMaster(i, Announcement("a", 5));
   StartAsker();
-  ASSERT_TRUE(AwaitTold({"a"}, milliseconds(100)));
+  ASSERT_TRUE(AwaitReported({"a"}, milliseconds(100)));
   const int silent = asked();
   ASSERT_GE(silent, 0);
   hosts_[silent]->LosePower();
   for (int i = 0; i < 3; ++i) {
-    if (i != silent) Announce(i, News("b", 9));
+    if (i != silent) Announce(i, Announcement("b", 9));
   }
-  EXPECT_TRUE(AwaitTold({"a", "b"}, seconds(17)));
+  EXPECT_TRUE(AwaitReported({"a", "b"}, seconds(17)));
 }
 
-election::LeaderAnnouncement AnnouncementOfFirst(const std::string& leader, uint64_t epoch) {
-  election::LeaderAnnouncement announcement = News(leader, epoch);
+election::LeaderAnnouncement AnnouncementOfFirst(const std::string& leader,
+                                                 uint64_t epoch) {
+  election::LeaderAnnouncement announcement = Announcement(leader, epoch);
   announcement.mutable_leader()->mutable_address()->set_ip("10.0.0.1");
   announcement.mutable_leader()->mutable_address()->set_port(kPort);
   return announcement;
 }
 
-// Nor does whoever was told by the leader itself at first.
+// This also holds for a detector whose first source was the leader itself.
 TEST_P(DetectorTest, ASilentLeaderIsLeftAtOnce) {
   for (int i = 0; i < 3; ++i) StartMaster(i, AnnouncementOfFirst("a", 5));
   StartAsker();
   world_.RunFor(seconds(35));
   EXPECT_NE(asked(), 0);
   hosts_[0]->LosePower();
-  for (int i = 1; i < 3; ++i) Announce(i, News("b", 9));
-  EXPECT_TRUE(AwaitTold({"a", "b"}, milliseconds(100)));
+  for (int i = 1; i < 3; ++i) Announce(i, Announcement("b", 9));
+  EXPECT_TRUE(AwaitReported({"a", "b"}, milliseconds(100)));
 }
 
-// It is left once, and never again if nobody else answers.
+// The detector leaves the leader once, and not again if no other master
+// answers.
 TEST_P(DetectorTest, ALeaderThatAloneAnswersIsBelieved) {
   StartMaster(0, AnnouncementOfFirst("a", 5));
   // That silent host is not refusing: asking it takes its time.
   hosts_[1]->LosePower();
   StartAsker();
-  ASSERT_TRUE(AwaitTold({"a"}, seconds(3)));
+  ASSERT_TRUE(AwaitReported({"a"}, seconds(3)));
   world_.RunFor(std::chrono::minutes(1));
   for (int i = 0; i < 600; ++i) {
     world_.RunFor(seconds(1));
     ASSERT_EQ(asked(), 0) << "after " << i << " s";
   }
-  EXPECT_EQ(told_.size(), 1);
+  EXPECT_EQ(reported_.size(), 1);
 }
 
-TEST_P(DetectorTest, WhoLeavesTheLeaderStaysInItsCluster) {
+TEST_P(DetectorTest, LeavingTheLeaderKeepsTheClusterId) {
   StartMaster(0, AnnouncementOfFirst("a", 5));
   StartAsker();
-  ASSERT_TRUE(AwaitTold({"a"}, seconds(3)));
-  StartMaster(1, News("foreign", 50), std::string(16, 'f'));
+  ASSERT_TRUE(AwaitReported({"a"}, seconds(3)));
+  StartMaster(1, Announcement("foreign", 50), std::string(16, 'f'));
   world_.RunFor(std::chrono::minutes(2));
-  EXPECT_EQ(told_.size(), 1);
+  EXPECT_EQ(reported_.size(), 1);
 }
 
 TEST_P(DetectorTest, MastersOfAnotherClusterAreNotAsked) {
-  StartMaster(0, News("foreign", 50), std::string(16, 'f'));
-  StartMaster(1, News("a", 5));
+  StartMaster(0, Announcement("foreign", 50), std::string(16, 'f'));
+  StartMaster(1, Announcement("a", 5));
   StartAsker(kCluster);
-  EXPECT_TRUE(AwaitTold({"a"}, seconds(3)));
+  EXPECT_TRUE(AwaitReported({"a"}, seconds(3)));
   world_.RunFor(seconds(60));
-  EXPECT_EQ(told_.size(), 1);
+  EXPECT_EQ(reported_.size(), 1);
 }
 
-TEST_P(DetectorTest, ItIsToldWhenNobodyKnows) {
+TEST_P(DetectorTest, ReportsThatNoLeaderIsKnown) {
   StartAsker();
-  EXPECT_TRUE(AwaitTold({"none"}, seconds(5)));
-  StartMaster(1, News("a", 5));
-  EXPECT_TRUE(AwaitTold({"none", "a"}, seconds(5)));
+  EXPECT_TRUE(AwaitReported({"none"}, seconds(5)));
+  StartMaster(1, Announcement("a", 5));
+  EXPECT_TRUE(AwaitReported({"none", "a"}, seconds(5)));
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, DetectorTest, testing::Range<uint64_t>(1, 20));

@@ -58,7 +58,8 @@ TEST(GroupTest, ANumberThatComesBackIsReadAgain) {
   start(first, "a");
   EXPECT_TRUE(world.RunUntil(
       [&] { return watching->members == Members{{0, "a"}}; }, seconds(10)));
-  // It hears of the end of the first one when the second has its number.
+  // The watcher learns of the first member's end after the second has its
+  // number.
   network.SetLink(watcher.ip(), zookeeper.ip(), {.latency = seconds(1)});
   ensemble.ExpireSessionsOf(first);
   ensemble.SetSequence("/group", 0);

@@ -39,7 +39,7 @@ class DiskJob final : public Program {
           const std::function<void(io::Disk&)>& work)
       : work_queue_(environment.NewWorkQueue("job")) {
     work_queue_->Run([&environment, work] { work(environment.disk()); },
-               [&environment] { environment.Exit(io::kExitOk, "done"); });
+                     [&environment] { environment.Exit(io::kExitOk, "done"); });
   }
 
  private:
@@ -77,7 +77,7 @@ TaskInfo MakeTask(const std::string& id, const std::string& script,
 wire::AgentMessage ExecutorWorld::RunMessage(const TaskInfo& task) {
   wire::AgentMessage message;
   wire::RunTask& run = *message.mutable_run_task();
-  *run.mutable_term() = master().LeaderTerm();
+  *run.mutable_term() = master().Term();
   *run.mutable_framework_info() = Framework();
   *run.mutable_task() = task;
   run.mutable_launch()->set_number(++number_);
@@ -104,7 +104,7 @@ void ExecutorWorld::RunGroup(const std::vector<TaskInfo>& tasks, size_t sent) {
 
 void ExecutorWorld::ShutDownFramework() {
   wire::AgentMessage message;
-  *message.mutable_shutdown_framework()->mutable_term() = master().LeaderTerm();
+  *message.mutable_shutdown_framework()->mutable_term() = master().Term();
   *message.mutable_shutdown_framework()->mutable_framework_id() =
       Framework().id();
   master().Send(message);

@@ -19,7 +19,8 @@ class ExecutorWorld : public AgentWorld {
   ExecutorWorld() : AgentWorld(1) {}
 
   void Run(const mesos::v1::TaskInfo& task);
-  // On the default executor "pod". Only the first `sent` tasks reach the agent.
+  // Runs the group on the default executor "pod". Only the first `sent` tasks
+  // reach the agent.
   void RunGroup(const std::vector<mesos::v1::TaskInfo>& tasks,
                 size_t sent = SIZE_MAX);
   void ShutDownFramework();
@@ -31,10 +32,10 @@ class ExecutorWorld : public AgentWorld {
   std::string AwaitHistory(const std::string& task_id,
                            const std::string& expected);
 
-  // A file on the agent's host; the directory is created.
+  // Writes a file on the agent's host and creates its directory.
   void WriteFile(const std::string& path, const std::string& content);
   void RemoveFile(const std::string& path);
-  // Of every file below `directory`, one after the other.
+  // Returns the concatenated contents of all files below `directory`.
   std::string ReadTree(const std::string& directory);
 
   // Answers HTTP on that port of the agent's host with `*status`, or not at all

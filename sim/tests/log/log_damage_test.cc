@@ -93,16 +93,16 @@ void Inflict(Damage damage, uint64_t sector, FileSystem::Node& file) {
   }
 }
 
-// A disk with a life behind it.
-struct Lived {
+// A disk on which the workload has run.
+struct UsedDisk {
   FileSystem files;
   Memory memory;
 
-  Lived() {
+  UsedDisk() {
     files.remembers = true;
     WatchedDisk disk(files);
-    const absl::Status lived = Live(disk.disk(), SmallOptions(), &memory);
-    EXPECT_TRUE(lived.ok()) << lived;
+    const absl::Status used = RunWorkload(disk.disk(), SmallOptions(), &memory);
+    EXPECT_TRUE(used.ok()) << used;
   }
 };
 
@@ -111,7 +111,7 @@ struct Outcome {
   absl::Status refused;
   bool quarantined = false;
   size_t lost = 0;  // positions of which something is missing
-  bool blind = false;
+  bool votes_lost = false;
   std::string wrong;
 };
 
@@ -140,7 +140,7 @@ Outcome Start(FileSystem& files, const Memory& memory) {
   for (const auto& [position, slot] : state.slots) {
     outcome.lost += slot.state == Slot::State::kFaulty ? 1 : 0;
   }
-  outcome.blind = state.blind_below > 0;
+  outcome.votes_lost = state.blind_below > 0;
   second->reset();
   auto third = Storage::Open(again.disk(), SmallOptions());
   const std::string later =
@@ -154,7 +154,7 @@ Outcome Start(FileSystem& files, const Memory& memory) {
 struct Tally {
   int harmless = 0;
   int lost = 0;
-  int blind = 0;
+  int votes_lost = 0;
   int refused = 0;
   int quarantined = 0;
   int wrong = 0;
@@ -166,8 +166,8 @@ struct Tally {
       ++refused;
     } else if (outcome.quarantined) {
       ++quarantined;
-    } else if (outcome.blind) {
-      ++blind;
+    } else if (outcome.votes_lost) {
+      ++votes_lost;
     } else if (outcome.lost > 0) {
       ++lost;
     } else {
@@ -176,26 +176,27 @@ struct Tally {
   }
   void Print(const char* what) const {
     printf(
-        "%s: %d harmless, %d with lost positions, %d blind, %d refused, %d "
+        "%s: %d harmless, %d with lost positions, %d with lost votes, %d "
+        "refused, %d "
         "quarantined, %d wrong\n",
-        what, harmless, lost, blind, refused, quarantined, wrong);
+        what, harmless, lost, votes_lost, refused, quarantined, wrong);
   }
 };
 
 // Every sector of every file, in each way; what is unreadable, twice in a row.
-Tally Sweep(const Lived& lived, Damage damage, bool explain) {
+Tally Sweep(const UsedDisk& used, Damage damage, bool explain) {
   Tally tally;
-  std::unique_ptr<FileSystem> original = lived.files.Copy();
+  std::unique_ptr<FileSystem> original = used.files.Copy();
   for (const std::string& path : ListFiles(*original)) {
     const uint64_t sectors =
         (FileAt(*original, path).content.size() + kSector - 1) / kSector;
     for (uint64_t sector = 0; sector < sectors; ++sector) {
-      std::unique_ptr<FileSystem> files = lived.files.Copy();
+      std::unique_ptr<FileSystem> files = used.files.Copy();
       Inflict(damage, sector, FileAt(*files, path));
-      Outcome outcome = Start(*files, lived.memory);
+      Outcome outcome = Start(*files, used.memory);
       if (damage == Damage::kUnreadable && !outcome.opened) {
         EXPECT_TRUE(absl::IsUnavailable(outcome.refused)) << outcome.refused;
-        outcome = Start(*files, lived.memory);
+        outcome = Start(*files, used.memory);
       }
       tally.Add(outcome);
       if (!explain) continue;
@@ -212,10 +213,10 @@ Tally Sweep(const Lived& lived, Damage damage, bool explain) {
   return tally;
 }
 
-TEST(LogDamage, OfAnySectorIsHarmlessOrTold) {
-  const Lived lived;
+TEST(LogDamage, OfAnySectorIsHarmlessOrReported) {
+  const UsedDisk used;
   for (Damage damage : kDamages) {
-    const Tally tally = Sweep(lived, damage, true);
+    const Tally tally = Sweep(used, damage, true);
     tally.Print(kDamageNames[static_cast<size_t>(damage)]);
     EXPECT_GT(tally.harmless, 100);
     EXPECT_GT(tally.lost + tally.quarantined, 0);
@@ -223,10 +224,10 @@ TEST(LogDamage, OfAnySectorIsHarmlessOrTold) {
 }
 
 // Both copies of each block of the journal at once, and all of both.
-TEST(LogDamage, OfBothCopiesIsTold) {
-  const Lived lived;
-  std::unique_ptr<FileSystem> original = lived.files.Copy();
-  Outcome settled = Start(*original, lived.memory);
+TEST(LogDamage, OfBothCopiesIsReported) {
+  const UsedDisk used;
+  std::unique_ptr<FileSystem> original = used.files.Copy();
+  Outcome settled = Start(*original, used.memory);
   ASSERT_EQ(settled.wrong, "");
   Tally tally;
   for (int which = 0; which < 2; ++which) {
@@ -241,7 +242,7 @@ TEST(LogDamage, OfBothCopiesIsTold) {
           Overwrite(file, offset,
                     std::string(all ? kBlockBytes : kSector, 'X'));
         }
-        const Outcome outcome = Start(*files, lived.memory);
+        const Outcome outcome = Start(*files, used.memory);
         tally.Add(outcome);
         EXPECT_TRUE(outcome.opened) << outcome.refused;
         EXPECT_EQ(outcome.wrong, "") << path << " at " << at;
@@ -250,11 +251,11 @@ TEST(LogDamage, OfBothCopiesIsTold) {
   }
   tally.Print("both copies");
   EXPECT_GT(tally.lost, 0);
-  EXPECT_GT(tally.blind, 0);
+  EXPECT_GT(tally.votes_lost, 0);
 }
 
 // A frame names its votes over several sectors: any two of them at once.
-TEST(LogDamage, OfAListOfManyVotesIsTold) {
+TEST(LogDamage, OfAListOfManyVotesIsReported) {
   FileSystem files;
   Memory memory;
   {
@@ -288,13 +289,13 @@ TEST(LogDamage, OfAListOfManyVotesIsTold) {
   tally.Print("a list of many votes");
   EXPECT_GT(tally.harmless, 0);
   EXPECT_GT(tally.lost, 0);
-  EXPECT_GT(tally.blind, 0);
+  EXPECT_GT(tally.votes_lost, 0);
 }
 
 // What has no checksum of its own, bit by bit: names of files, ends of tables.
-TEST(LogDamage, OfLevelDbsBareBytesIsTold) {
-  const Lived lived;
-  std::unique_ptr<FileSystem> original = lived.files.Copy();
+TEST(LogDamage, OfLevelDbsBareBytesIsReported) {
+  const UsedDisk used;
+  std::unique_ptr<FileSystem> original = used.files.Copy();
   Tally tally;
   for (const std::string& path : ListFiles(*original)) {
     if (!absl::StrContains(path, "/records/")) continue;
@@ -302,10 +303,10 @@ TEST(LogDamage, OfLevelDbsBareBytesIsTold) {
     constexpr size_t kEnd = 60;
     const size_t begin = content.size() - std::min(content.size(), kEnd);
     for (size_t bit = begin * 8; bit < content.size() * 8; ++bit) {
-      std::unique_ptr<FileSystem> files = lived.files.Copy();
+      std::unique_ptr<FileSystem> files = used.files.Copy();
       const char byte = content[bit / 8] ^ static_cast<char>(1 << bit % 8);
       Overwrite(FileAt(*files, path), bit / 8, std::string(1, byte));
-      const Outcome outcome = Start(*files, lived.memory);
+      const Outcome outcome = Start(*files, used.memory);
       tally.Add(outcome);
       EXPECT_TRUE(outcome.opened) << path << " " << outcome.refused;
       EXPECT_EQ(outcome.wrong, "") << path << " bit " << bit;
@@ -318,13 +319,13 @@ TEST(LogDamage, OfLevelDbsBareBytesIsTold) {
 // Several damages at once, anywhere. The replica may have lost its identity, or
 // even votes whose every trace was damaged; it never shows anything wrong.
 TEST(LogDamage, OfAnythingShowsNothingWrong) {
-  const Lived lived;
-  std::unique_ptr<FileSystem> original = lived.files.Copy();
+  const UsedDisk used;
+  std::unique_ptr<FileSystem> original = used.files.Copy();
   const std::vector<std::string> paths = ListFiles(*original);
   io::SeededRandom random(7);
   Tally tally;
   for (int round = 0; round < 1500; ++round) {
-    std::unique_ptr<FileSystem> files = lived.files.Copy();
+    std::unique_ptr<FileSystem> files = used.files.Copy();
     for (uint64_t damages = 1 + random.Below(8); damages > 0; --damages) {
       FileSystem::Node& file =
           FileAt(*files, paths[random.Below(paths.size())]);
@@ -336,7 +337,7 @@ TEST(LogDamage, OfAnythingShowsNothingWrong) {
       for (char& c : bytes) c = static_cast<char>(random.Next());
       Overwrite(file, at, bytes);
     }
-    const Outcome outcome = Start(*files, lived.memory);
+    const Outcome outcome = Start(*files, used.memory);
     tally.Add(outcome);
     EXPECT_TRUE(outcome.opened || absl::IsDataLoss(outcome.refused))
         << outcome.refused;
@@ -347,10 +348,10 @@ TEST(LogDamage, OfAnythingShowsNothingWrong) {
   tally.Print("anything");
 }
 
-TEST(LogDamage, OfWholeFilesIsTold) {
-  const Lived lived;
-  std::unique_ptr<FileSystem> original = lived.files.Copy();
-  ASSERT_EQ(Start(*original, lived.memory).wrong, "");
+TEST(LogDamage, OfWholeFilesIsReported) {
+  const UsedDisk used;
+  std::unique_ptr<FileSystem> original = used.files.Copy();
+  ASSERT_EQ(Start(*original, used.memory).wrong, "");
   Tally removed;
   Tally emptied;
   std::vector<std::string> paths = ListFiles(*original);
@@ -361,20 +362,20 @@ TEST(LogDamage, OfWholeFilesIsTold) {
       std::unique_ptr<FileSystem> files = original->Copy();
       WatchedDisk disk(*files);
       ASSERT_TRUE(disk.disk().RemoveTree(path).ok());
-      const Outcome outcome = Start(*files, lived.memory);
+      const Outcome outcome = Start(*files, used.memory);
       removed.Add(outcome);
       EXPECT_EQ(outcome.opened, !identity) << path << ": " << outcome.refused;
       EXPECT_EQ(outcome.wrong, "") << path;
       if (absl::StrContains(path, "journal.") ||
           absl::EndsWith(path, "/records")) {
-        EXPECT_TRUE(outcome.lost > 0 || outcome.blind) << path;
+        EXPECT_TRUE(outcome.lost > 0 || outcome.votes_lost) << path;
       }
     }
     if (absl::EndsWith(path, "/records")) continue;
     std::unique_ptr<FileSystem> files = original->Copy();
     Overwrite(FileAt(*files, path), 0,
               std::string(FileAt(*files, path).content.size(), '\0'));
-    const Outcome outcome = Start(*files, lived.memory);
+    const Outcome outcome = Start(*files, used.memory);
     emptied.Add(outcome);
     EXPECT_EQ(outcome.opened, !identity) << path << ": " << outcome.refused;
     EXPECT_EQ(outcome.wrong, "") << path;
@@ -384,8 +385,8 @@ TEST(LogDamage, OfWholeFilesIsTold) {
 }
 
 TEST(LogDamage, ALostSuperblockIsNotCreatedAnew) {
-  const Lived lived;
-  std::unique_ptr<FileSystem> files = lived.files.Copy();
+  const UsedDisk used;
+  std::unique_ptr<FileSystem> files = used.files.Copy();
   WatchedDisk disk(*files);
   ASSERT_TRUE(
       disk.disk().Remove(absl::StrCat(kLogDirectory, "/superblock")).ok());
@@ -428,13 +429,13 @@ TEST(LogDamage, AnOlderSuperblockQuarantines) {
 }
 
 // What a failed start left behind must not hinder the next one.
-TEST(LogDamage, AFailingDiskIsToldAndThenQuarantines) {
-  const Lived lived;
+TEST(LogDamage, AFailingDiskIsReportedAndThenQuarantines) {
+  const UsedDisk used;
   uint64_t calls = 0;
   int refused = 0;
   int quarantined = 0;
   for (uint64_t call = 1; calls == 0 || call <= calls; ++call) {
-    std::unique_ptr<FileSystem> files = lived.files.Copy();
+    std::unique_ptr<FileSystem> files = used.files.Copy();
     for (int start = 0; start < 3; ++start) {
       WatchedDisk disk(*files);
       // Once per start, and in the third start never.
@@ -455,7 +456,7 @@ TEST(LogDamage, AFailingDiskIsToldAndThenQuarantines) {
         ++quarantined;
         break;
       }
-      ASSERT_EQ(lived.memory.Missing(**storage, false), "")
+      ASSERT_EQ(used.memory.Missing(**storage, false), "")
           << "call " << call << " start " << start;
     }
   }
@@ -465,17 +466,17 @@ TEST(LogDamage, AFailingDiskIsToldAndThenQuarantines) {
   EXPECT_GT(quarantined, 20);
 }
 
-// How many calls a life makes.
+// Returns the number of disk calls that the workload makes.
 uint64_t CountCalls() {
   FileSystem files;
   Memory memory;
   WatchedDisk disk(files);
-  EXPECT_TRUE(Live(disk.disk(), SmallOptions(), &memory).ok());
+  EXPECT_TRUE(RunWorkload(disk.disk(), SmallOptions(), &memory).ok());
   return disk.calls();
 }
 
-// Any call of a life fails, once or from then on; the next life finds all that
-// was acknowledged, also when the power is lost after it.
+// Any call of the workload fails, once or from then on. The next incarnation
+// finds all that was acknowledged, also after a power loss.
 TEST(LogDamage, NoFailedCallTakesAnythingAway) {
   const uint64_t calls = CountCalls();
   int failed = 0;
@@ -490,8 +491,9 @@ TEST(LogDamage, NoFailedCallTakesAnythingAway) {
                      ? absl::UnavailableError("input/output error")
                      : absl::OkStatus();
         };
-        const absl::Status lived = Live(disk.disk(), SmallOptions(), &memory);
-        failed += lived.ok() ? 0 : 1;
+        const absl::Status used =
+            RunWorkload(disk.disk(), SmallOptions(), &memory);
+        failed += used.ok() ? 0 : 1;
       }
       for (int start = 0; start < 3; ++start) {
         WatchedDisk disk(files);
@@ -503,7 +505,7 @@ TEST(LogDamage, NoFailedCallTakesAnythingAway) {
       }
     }
   }
-  printf("%d of %d failed calls ended a life\n", failed,
+  printf("%d of %d failed calls ended a run\n", failed,
          static_cast<int>(2 * calls));
   EXPECT_GT(failed, 300);
 }
@@ -511,11 +513,11 @@ TEST(LogDamage, NoFailedCallTakesAnythingAway) {
 // LevelDB has lost track of its files, and any call while they are salvaged
 // fails: the next start salvages all of them, or finds them salvaged.
 TEST(LogDamage, NoFailedCallOfASalvageTakesAnythingAway) {
-  const Lived lived;
+  const UsedDisk used;
   int failed = 0;
   bool reached = true;
   for (uint64_t call = 1; reached; ++call) {
-    std::unique_ptr<FileSystem> files = lived.files.Copy();
+    std::unique_ptr<FileSystem> files = used.files.Copy();
     WatchedDisk failing(*files);
     ASSERT_TRUE(failing.disk()
                     .Remove(absl::StrCat(kLogDirectory, "/records/CURRENT"))
@@ -534,13 +536,13 @@ TEST(LogDamage, NoFailedCallOfASalvageTakesAnythingAway) {
     WatchedDisk well(*files);
     auto storage = Storage::Open(well.disk(), SmallOptions());
     ASSERT_TRUE(storage.ok()) << storage.status() << " call " << call;
-    EXPECT_EQ(lived.memory.Missing(**storage, false), "") << "call " << call;
+    EXPECT_EQ(used.memory.Missing(**storage, false), "") << "call " << call;
   }
   EXPECT_GT(failed, 50);
 }
 
-// A sync fails, and the page cache forgets what was to be written although it
-// still shows it: whoever tries again would be told that all is well.
+// A sync fails, and the page cache drops the dirty data although it still shows
+// it. A retry of the sync would falsely succeed.
 std::string SyncFails(uint64_t call) {
   FileSystem files;
   Memory memory;
@@ -549,8 +551,8 @@ std::string SyncFails(uint64_t call) {
     if (disk.calls() == call) files.failing_syncs = 1;
     return absl::OkStatus();
   };
-  const absl::Status lived = Live(disk.disk(), SmallOptions(), &memory);
-  EXPECT_TRUE(lived.ok() || absl::IsUnavailable(lived)) << lived;
+  const absl::Status used = RunWorkload(disk.disk(), SmallOptions(), &memory);
+  EXPECT_TRUE(used.ok() || absl::IsUnavailable(used)) << used;
   files.failing_syncs = 0;
   disk.on_call = nullptr;
   // The same page cache, and then another one.
@@ -590,9 +592,10 @@ TEST(LogDamage, AFullDiskTakesNothingAway) {
         files.SetFull(disk.calls() >= call);
         return absl::OkStatus();
       };
-      const absl::Status lived = Live(disk.disk(), SmallOptions(), &memory);
-      ASSERT_TRUE(lived.ok() || absl::IsResourceExhausted(lived)) << lived;
-      exhausted += lived.ok() ? 0 : 1;
+      const absl::Status used =
+          RunWorkload(disk.disk(), SmallOptions(), &memory);
+      ASSERT_TRUE(used.ok() || absl::IsResourceExhausted(used)) << used;
+      exhausted += used.ok() ? 0 : 1;
     }
     for (bool full : {true, false}) {
       files.SetFull(full);
@@ -603,7 +606,7 @@ TEST(LogDamage, AFullDiskTakesNothingAway) {
       ASSERT_EQ(memory.Missing(**storage, false), "") << "call " << call;
     }
   }
-  printf("%d of %d full disks stopped a life\n", exhausted,
+  printf("%d of %d full disks stopped a run\n", exhausted,
          static_cast<int>(calls));
   EXPECT_GT(exhausted, 100);
 }
@@ -659,8 +662,8 @@ TEST(LogDamage, AFullDiskStillTakesVotes) {
   EXPECT_EQ(memory.Missing(**storage, false), "");
 }
 
-// One replica's lives on one disk, each until the power is cut at a random
-// call.
+// The incarnations of one replica on one disk. Each runs until the power is cut
+// at a random call.
 struct Turns {
   explicit Turns(uint64_t seed) : random(seed) {}
 
@@ -726,7 +729,7 @@ TEST(LogDamage, TheJournalTakesItsTurns) {
   int votes = 0;
   for (uint64_t seed = 1; seed <= 12; ++seed) {
     Turns turns(seed);
-    for (int life = 0; life < 25; ++life) {
+    for (int run = 0; run < 25; ++run) {
       WatchedDisk disk(turns.files);
       const uint64_t last = 20 + turns.random.Below(1500);
       disk.on_call = [&]() -> absl::Status {
@@ -739,7 +742,7 @@ TEST(LogDamage, TheJournalTakesItsTurns) {
         const std::string missing =
             turns.memory.Missing(replica.storage(), false);
         ASSERT_TRUE(missing.empty() || disk.calls() >= last)
-            << missing << ", seed " << seed << " life " << life;
+            << missing << ", seed " << seed << " run " << run;
         status = turns.Rejoin(replica);
       }
       while (status.ok()) status = turns.Work(replica);
@@ -755,13 +758,13 @@ TEST(LogDamage, TheJournalTakesItsTurns) {
 }
 
 // Each mistake that the tests here are for is found by them.
-TEST(LogDamage, PlantedBugsAreFound) {
+TEST(LogDamage, MutationsAreDetected) {
   const auto sweep_finds = [](Bug bug) {
     EnableMutation(bug);
-    const Lived lived;
+    const UsedDisk used;
     int wrong = 0;
     for (Damage damage : {Damage::kFlip, Damage::kZero}) {
-      const Tally tally = Sweep(lived, damage, false);
+      const Tally tally = Sweep(used, damage, false);
       wrong += tally.wrong + tally.refused;
     }
     EnableMutation(Bug::kNone);

@@ -26,7 +26,7 @@ namespace {
 using sim::FileSystem;
 using std::chrono::seconds;
 
-// That of a process, with another disk.
+// The environment of a process, with another disk.
 class OnDisk final : public io::Environment {
  public:
   OnDisk(io::Environment& process, io::Disk& disk)
@@ -50,7 +50,7 @@ class OnDisk final : public io::Environment {
   io::Disk& disk_;
 };
 
-// Of all lives on one disk.
+// What all incarnations on one disk have acknowledged.
 struct Acknowledged {
   std::map<uint64_t, std::string> entries;
   uint64_t truncated = 0;
@@ -74,9 +74,9 @@ class Appender final : public sim::Program, public LogNode::Listener {
   static constexpr int kEntries = 24;
 
   Appender(io::Environment& process, io::Disk& disk, const LogOptions& options,
-           Acknowledged* told)
+           Acknowledged* acknowledged)
       : environment_(process, disk),
-        told_(*told),
+        acknowledged_(*acknowledged),
         node_(environment_, options, this) {
     node_.Start();
   }
@@ -90,7 +90,7 @@ class Appender final : public sim::Program, public LogNode::Listener {
   }
 
   void Truncate(uint64_t to) {
-    told_.truncated = std::max(told_.truncated, to);
+    acknowledged_.truncated = std::max(acknowledged_.truncated, to);
     node_.Truncate(to, [](const absl::StatusOr<uint64_t>&) {});
   }
 
@@ -106,31 +106,32 @@ class Appender final : public sim::Program, public LogNode::Listener {
         "entry ", appended, std::string(appended % 3 == 0 ? 40000 : 100, '.'));
     node_.Append(payload, [this, payload](absl::StatusOr<uint64_t> position) {
       if (!position.ok()) return;
-      told_.entries[*position] = payload;
+      acknowledged_.entries[*position] = payload;
       ++appended;
       Next();
     });
   }
 
   OnDisk environment_;
-  Acknowledged& told_;
+  Acknowledged& acknowledged_;
   io::Timer timer_;
   LogNode node_;
 };
 
-// One life of a replica on that disk.
-class Life {
+// One incarnation of a replica on that disk.
+class Incarnation {
  public:
-  Life(FileSystem& files, Acknowledged* told, LogOptions options = Alone())
+  Incarnation(FileSystem& files, Acknowledged* acknowledged,
+              LogOptions options = Alone())
       : disk(files),
-        told_(*told),
+        acknowledged_(*acknowledged),
         options_(std::move(options)),
         host_(world_, network_, "replica", "10.0.0.1") {}
 
   void Begin() {
     process_ = &host_.Start("replica", [this](io::Environment& environment) {
       return std::make_unique<Appender>(environment, disk.disk(), options_,
-                                        &told_);
+                                        &acknowledged_);
     });
   }
   bool alive() const { return process_->alive(); }
@@ -166,9 +167,9 @@ class Life {
   // What it has not delivered though it was acknowledged; empty: nothing.
   std::string Missing() {
     const LogStatus status = appender().node().status();
-    if (status.base > told_.truncated) return "too much was truncated";
-    for (const auto& [position, payload] : told_.entries) {
-      if (position < told_.truncated) continue;
+    if (status.base > acknowledged_.truncated) return "too much was truncated";
+    for (const auto& [position, payload] : acknowledged_.entries) {
+      if (position < acknowledged_.truncated) continue;
       auto found = appender().committed.find(position);
       if (found == appender().committed.end() || found->second != payload) {
         return absl::StrCat("the entry at ", position);
@@ -181,7 +182,7 @@ class Life {
   WatchedDisk disk;
 
  private:
-  Acknowledged& told_;
+  Acknowledged& acknowledged_;
   const LogOptions options_;
   sim::World world_{1};
   sim::Network network_{world_, sim::NetworkOptions{}};
@@ -194,28 +195,28 @@ TEST(LogNodeDisk, AnyFailedCallEndsTheProcessAndTakesNothingAway) {
   int ended = 0;
   for (uint64_t call = 0; call <= calls; ++call) {
     FileSystem files;
-    Acknowledged told;
+    Acknowledged acknowledged;
     {
-      Life life(files, &told);
-      life.disk.on_call = [&]() -> absl::Status {
-        return life.disk.calls() == call
+      Incarnation replica(files, &acknowledged);
+      replica.disk.on_call = [&]() -> absl::Status {
+        return replica.disk.calls() == call
                    ? absl::UnavailableError("input/output error")
                    : absl::OkStatus();
       };
-      life.Begin();
-      const bool finished = life.Finish();
+      replica.Begin();
+      const bool finished = replica.Finish();
       // None fails at first.
       if (call == 0) {
         ASSERT_TRUE(finished);
-        calls = life.disk.calls();
+        calls = replica.disk.calls();
       }
-      if (!life.alive()) {
-        EXPECT_EQ(life.ended()->code, io::kExitDiskFailure)
-            << life.ended()->message << ", call " << call;
+      if (!replica.alive()) {
+        EXPECT_EQ(replica.ended()->code, io::kExitDiskFailure)
+            << replica.ended()->message << ", call " << call;
         ++ended;
       }
     }
-    Life next(files, &told);
+    Incarnation next(files, &acknowledged);
     next.Begin();
     ASSERT_TRUE(next.Finish()) << "call " << call;
     ASSERT_EQ(next.Missing(), "") << "call " << call;
@@ -232,38 +233,39 @@ TEST(LogNodeDisk, AFailedCallOnAFullDiskTakesNothingAway) {
   int ended = 0;
   for (uint64_t call = 0; call <= calls; ++call) {
     FileSystem files;
-    Acknowledged told;
+    Acknowledged acknowledged;
     {
-      Life life(files, &told);
-      life.Begin();
-      ASSERT_TRUE(life.Finish());
-      const uint64_t begin = life.disk.calls();
-      life.disk.on_call = [&life, fails = begin + call]() -> absl::Status {
-        return life.disk.calls() == fails
+      Incarnation replica(files, &acknowledged);
+      replica.Begin();
+      ASSERT_TRUE(replica.Finish());
+      const uint64_t begin = replica.disk.calls();
+      replica.disk.on_call = [&replica,
+                              fails = begin + call]() -> absl::Status {
+        return replica.disk.calls() == fails
                    ? absl::UnavailableError("input/output error")
                    : absl::OkStatus();
       };
       files.capacity = files.used();
       // The first one finds that there is no space.
-      life.Truncate();
-      EXPECT_TRUE(!life.alive() || life.DiskFull()) << "call " << call;
-      life.Truncate();
+      replica.Truncate();
+      EXPECT_TRUE(!replica.alive() || replica.DiskFull()) << "call " << call;
+      replica.Truncate();
       files.capacity = 0;
       const bool goes_on =
-          life.RunUntil([&] { return !life.DiskFull(); }, seconds(10));
+          replica.RunUntil([&] { return !replica.DiskFull(); }, seconds(10));
       // None fails at first.
       if (call == 0) {
         ASSERT_TRUE(goes_on);
-        calls = life.disk.calls() - begin;
+        calls = replica.disk.calls() - begin;
       }
-      if (!life.alive()) {
-        EXPECT_EQ(life.ended()->code, io::kExitDiskFailure)
-            << life.ended()->message << ", call " << call;
+      if (!replica.alive()) {
+        EXPECT_EQ(replica.ended()->code, io::kExitDiskFailure)
+            << replica.ended()->message << ", call " << call;
         ++ended;
       }
     }
     files.capacity = 0;
-    Life next(files, &told);
+    Incarnation next(files, &acknowledged);
     next.Begin();
     ASSERT_TRUE(next.Finish()) << "call " << call;
     ASSERT_EQ(next.Missing(), "") << "call " << call;
@@ -307,7 +309,7 @@ class Hasty final : public sim::Program, public Persistence::Listener {
   Persistence persistence_;
 };
 
-// Otherwise the next life would take its directory for one that comes from a
+// Otherwise the next incarnation would mistake its directory for a restored
 // backup.
 TEST(LogNodeDisk, NoVoteIsStoredBeforeItsPromise) {
   uint64_t calls = 0;
@@ -428,24 +430,26 @@ TEST(LogNodeDisk, WithoutItsReserveItWaitsForSpace) {
   LogOptions options = Alone();
   options.reserve_bytes = 8 << 20;
   FileSystem files;
-  Acknowledged told;
+  Acknowledged acknowledged;
   {
-    Life life(files, &told, options);
-    life.Begin();
-    ASSERT_TRUE(life.Finish());
+    Incarnation replica(files, &acknowledged, options);
+    replica.Begin();
+    ASSERT_TRUE(replica.Finish());
   }
   WatchedDisk disk(files);
   ASSERT_TRUE(disk.disk().Remove(absl::StrCat(kLogDirectory, "/reserve")).ok());
   files.capacity = files.used() + (4 << 20);
-  Life life(files, &told, options);
-  life.Begin();
-  EXPECT_TRUE(life.RunUntil([&] { return life.DiskFull(); }, seconds(5)));
-  EXPECT_FALSE(life.RunUntil([&] { return !life.DiskFull(); }, seconds(20)));
-  EXPECT_TRUE(life.alive());
+  Incarnation replica(files, &acknowledged, options);
+  replica.Begin();
+  EXPECT_TRUE(replica.RunUntil([&] { return replica.DiskFull(); }, seconds(5)));
+  EXPECT_FALSE(
+      replica.RunUntil([&] { return !replica.DiskFull(); }, seconds(20)));
+  EXPECT_TRUE(replica.alive());
   files.capacity = 0;
-  EXPECT_TRUE(life.RunUntil([&] { return !life.DiskFull(); }, seconds(20)));
-  ASSERT_TRUE(life.Finish());
-  EXPECT_EQ(life.Missing(), "");
+  EXPECT_TRUE(
+      replica.RunUntil([&] { return !replica.DiskFull(); }, seconds(20)));
+  ASSERT_TRUE(replica.Finish());
+  EXPECT_EQ(replica.Missing(), "");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// What a replica of the log answers to whoever talks to it: tools, replicas of
-// other logs and generations, strangers that ask too much; and to its own role.
+// How a replica of the log answers its own role, tools, replicas of other logs
+// and generations, and non-members that ask too much.
 
 #include "core/log/log_node.h"
 
@@ -30,9 +30,9 @@ using std::chrono::seconds;
 using State = LogStatus::State;
 
 // Says what a test wants it to say to one replica.
-class Stranger final : public sim::Program, public wire::Dialer::Listener {
+class NonMember final : public sim::Program, public wire::Dialer::Listener {
  public:
-  Stranger(io::Environment& environment, const io::Endpoint& to)
+  NonMember(io::Environment& environment, const io::Endpoint& to)
       : dialer_(wire::NewDialer(
             environment.clock(), environment.network(), to,
             [] { return wire::Handshake{.purpose = wire::Purpose::kLog}; }, {},
@@ -40,13 +40,13 @@ class Stranger final : public sim::Program, public wire::Dialer::Listener {
 
   void OnUp(const wire::Handshake&) override {}
   void OnMessage(absl::string_view payload) override {
-    ASSERT_TRUE(ParseMessage(payload, &heard.emplace_back()));
+    ASSERT_TRUE(ParseMessage(payload, &received.emplace_back()));
   }
   void OnDown(const absl::Status&) override {}
 
   bool up() const { return dialer_->up(); }
   void Send(absl::string_view bytes) { EXPECT_TRUE(dialer_->Send(bytes)); }
-  std::vector<LogMessage> heard;
+  std::vector<LogMessage> received;
 
  private:
   std::unique_ptr<wire::Dialer> dialer_;
@@ -85,12 +85,14 @@ class LogNodeTest : public testing::Test {
     const io::Endpoint to = log_.address(i);
     process_ = &host_.Start(
         absl::StrCat("stranger", i), [to](io::Environment& environment) {
-          return std::make_unique<Stranger>(environment, to);
+          return std::make_unique<NonMember>(environment, to);
         });
-    ASSERT_TRUE(world_.RunUntil([&] { return stranger().up(); }, seconds(5)));
-    stranger().heard.clear();
+    ASSERT_TRUE(world_.RunUntil([&] { return non_member().up(); }, seconds(5)));
+    non_member().received.clear();
   }
-  Stranger& stranger() { return static_cast<Stranger&>(*process_->program()); }
+  NonMember& non_member() {
+    return static_cast<NonMember&>(*process_->program());
+  }
 
   // As another replica of this log would stamp it.
   LogMessage Stamped(char from = 's') {
@@ -112,18 +114,18 @@ class LogNodeTest : public testing::Test {
     return message;
   }
   // What is answered to all of them together.
-  std::vector<LogMessage> Tell(const std::vector<LogMessage>& messages) {
-    stranger().heard.clear();
+  std::vector<LogMessage> Exchange(const std::vector<LogMessage>& messages) {
+    non_member().received.clear();
     process_->Run([&] {
       for (const LogMessage& message : messages) {
-        stranger().Send(message.SerializeAsString());
+        non_member().Send(message.SerializeAsString());
       }
     });
     world_.RunFor(seconds(1));
     std::vector<LogMessage> answers;
-    for (const LogMessage& heard : stranger().heard) {
-      // The others are for everybody.
-      if (!heard.to().empty()) answers.push_back(heard);
+    for (const LogMessage& received : non_member().received) {
+      // Messages without a recipient are broadcasts.
+      if (!received.to().empty()) answers.push_back(received);
     }
     return answers;
   }
@@ -132,7 +134,7 @@ class LogNodeTest : public testing::Test {
     message.set_cluster_id("");
     message.mutable_admin_request()->set_id(7);
     what(*message.mutable_admin_request());
-    const std::vector<LogMessage> answers = Tell({message});
+    const std::vector<LogMessage> answers = Exchange({message});
     EXPECT_EQ(answers.size(), 1u);
     if (answers.empty()) return AdminReply();
     EXPECT_EQ(answers[0].admin_reply().id(), 7u);
@@ -165,10 +167,10 @@ void AskAppend(AdminRequest& request) { request.set_append("of a tool"); }
 
 TEST_F(ThreeLogNodesTest, ToolsAreAnsweredOrSentToTheLeader) {
   Connect(1);
-  const AdminReply nobody = Ask(AskAppend);
-  EXPECT_EQ(nobody.code(),
+  const AdminReply leaderless = Ask(AskAppend);
+  EXPECT_EQ(leaderless.code(),
             static_cast<int>(absl::StatusCode::kFailedPrecondition));
-  EXPECT_TRUE(absl::StrContains(nobody.message(), "knows no leader"));
+  EXPECT_TRUE(absl::StrContains(leaderless.message(), "knows no leader"));
   Lead();
   world_.RunFor(seconds(1));
   EXPECT_EQ(Ask(AskAppend).leader_address(), log_.address(0).ToString());
@@ -196,7 +198,7 @@ TEST_F(ThreeLogNodesTest, ToolsAreAnsweredOrSentToTheLeader) {
 }
 
 // Two others are missing.
-TEST_F(LogNodeTest, ToolsAreToldWhyThereIsNoLogYet) {
+TEST_F(LogNodeTest, ToolsLearnWhyThereIsNoLogYet) {
   const int alone = log_.AddForeign(2);
   log_.Cut(0, alone);
   ASSERT_TRUE(world_.RunUntil(
@@ -214,7 +216,7 @@ TEST_F(LogNodeTest, ToolsAreToldWhyThereIsNoLogYet) {
 TEST_F(LogNodeTest, WhatIsNotMeantForItIsDropped) {
   Lead();
   Connect(0);
-  EXPECT_EQ(Tell({Fetching(0)}).size(), 1u);
+  EXPECT_EQ(Exchange({Fetching(0)}).size(), 1u);
   LogMessage to_another = Fetching(0);
   to_another.set_to(std::string(kMemberIdBytes, 'x'));
   LogMessage of_another = Fetching(0);
@@ -222,7 +224,7 @@ TEST_F(LogNodeTest, WhatIsNotMeantForItIsDropped) {
   LogMessage unasked = Stamped();
   unasked.mutable_admin_reply()->set_id(1);
   unasked.mutable_admin_reply()->set_code(0);
-  // Nobody votes for whoever asks: somebody else elects the leaders here.
+  // A candidate gets no vote, because an external election picks the leader.
   LogMessage candidate = Stamped();
   candidate.mutable_pre_vote()->set_round(9);
   LogMessage voter = Stamped();
@@ -234,22 +236,22 @@ TEST_F(LogNodeTest, WhatIsNotMeantForItIsDropped) {
   *appointed.mutable_transfer()->mutable_ballot() =
       ToProto({9, std::string(kMemberIdBytes, 'x')});
   EXPECT_TRUE(
-      Tell({to_another, of_another, unasked, candidate, voter, appointed})
+      Exchange({to_another, of_another, unasked, candidate, voter, appointed})
           .empty());
   EXPECT_EQ(Metric("log/foreign_messages"), 1);
   LogMessage hello = of_another;
   hello.mutable_hello()->set_status(FORMATTED);
   hello.mutable_hello()->set_declared_quorum(1);
-  EXPECT_TRUE(Tell({hello}).empty());
+  EXPECT_TRUE(Exchange({hello}).empty());
   EXPECT_EQ(Metric("log/foreign_messages"), 2);
   // However often that log was forced to begin anew.
   of_another.set_generation(5);
   hello.set_generation(5);
-  EXPECT_TRUE(Tell({of_another, hello}).empty());
+  EXPECT_TRUE(Exchange({of_another, hello}).empty());
   EXPECT_EQ(Metric("log/foreign_messages"), 4);
   EXPECT_TRUE(log_.status(0).voting);
-  process_->Run([&] { stranger().Send("no message at all"); });
-  EXPECT_EQ(Tell({Fetching(0)}).size(), 1u);
+  process_->Run([&] { non_member().Send("no message at all"); });
+  EXPECT_EQ(Exchange({Fetching(0)}).size(), 1u);
   EXPECT_EQ(log_.status(0).state, State::kLeading);
 }
 
@@ -262,7 +264,7 @@ TEST_F(LogNodeTest, ALaterGenerationEndsItsVote) {
   later.mutable_hello()->set_status(ACTIVE);
   later.mutable_hello()->set_declared_quorum(1);
   later.mutable_hello()->mutable_members()->add_members()->set_id(later.from());
-  EXPECT_TRUE(Tell({later}).empty());
+  EXPECT_TRUE(Exchange({later}).empty());
   const LogStatus status = log_.status(0);
   EXPECT_FALSE(status.voting);
   EXPECT_NE(status.state, State::kLeading);
@@ -282,22 +284,23 @@ TEST_F(LogNodeTest, AnyMessageOfALaterGenerationEndsItsVote) {
   Connect(0);
   LogMessage later = Fetching(0);
   later.set_generation(2);
-  EXPECT_TRUE(Tell({later}).empty());
+  EXPECT_TRUE(Exchange({later}).empty());
   EXPECT_FALSE(log_.status(0).voting);
   EXPECT_TRUE(absl::StrContains(log_.status(0).explanation, "generation 2"));
 }
 
-TEST_F(LogNodeTest, WhoFetchesGetsWhatHeAskedForAndNotTooMuchAtOnce) {
+TEST_F(LogNodeTest, FetchRepliesAreExactAndBounded) {
   Lead();
   Append(10);
   Connect(0);
-  const auto some = Tell({Fetching(2, 5)});
+  const auto some = Exchange({Fetching(2, 5)});
   ASSERT_EQ(some.size(), 1u);
   EXPECT_EQ(some[0].fetch_reply().entries_size(), 3);
-  const size_t answers = Tell(std::vector<LogMessage>(200, Fetching(2))).size();
+  const size_t answers =
+      Exchange(std::vector<LogMessage>(200, Fetching(2))).size();
   EXPECT_GE(answers, 64u);
   EXPECT_LT(answers, 200u);
-  EXPECT_EQ(Tell({Fetching(2)}).size(), 1u);
+  EXPECT_EQ(Exchange({Fetching(2)}).size(), 1u);
 }
 
 // It knows only so many others, and answers the rest all the same.
@@ -311,7 +314,7 @@ TEST_F(LogNodeTest, ACrowdIsAnsweredAndNotRemembered) {
     id.resize(kMemberIdBytes, '.');
     crowd.back().set_from(id);
   }
-  EXPECT_EQ(Tell(crowd).size(), 250u);
+  EXPECT_EQ(Exchange(crowd).size(), 250u);
   EXPECT_EQ(log_.status(0).peers.size(), 200u);
 }
 
@@ -331,7 +334,7 @@ TEST_F(LogNodeTest, OperatorsSeeWhatOthersSayOfThemselves) {
   quarantined.mutable_hello()->set_declared_quorum(1);
   quarantined.mutable_hello()->mutable_members()->add_members()->set_id(
       quarantined.from());
-  Tell({repairing, quarantined});
+  Exchange({repairing, quarantined});
   std::map<char, std::string> states;
   for (const LogStatus::Peer& peer : log_.status(0).peers) {
     states[peer.id[0]] = peer.state;
@@ -340,8 +343,8 @@ TEST_F(LogNodeTest, OperatorsSeeWhatOthersSayOfThemselves) {
   EXPECT_EQ(states['q'], "quarantined");
 }
 
-LogMessage Told(LogMessage message, const std::string& payload,
-                const std::string& hashed) {
+LogMessage WithLearned(LogMessage message, const std::string& payload,
+                       const std::string& hashed) {
   const auto entry = [](const std::string& text) {
     EntryProto entry;
     entry.set_type(APPEND);
@@ -357,10 +360,10 @@ LogMessage Told(LogMessage message, const std::string& payload,
 // The protocol was broken somewhere: nothing that it does can be trusted.
 TEST_F(LogNodeTest, TwoValuesAtOnePositionEndTheProcess) {
   Connect(0);
-  Tell({Told(Stamped(), "x", "x"), Told(Stamped(), "y", "x"),
-        Told(Stamped(), "x", "x")});
+  Exchange({WithLearned(Stamped(), "x", "x"), WithLearned(Stamped(), "y", "x"),
+            WithLearned(Stamped(), "x", "x")});
   EXPECT_TRUE(log_.up(0));
-  Tell({Told(Stamped(), "y", "y")});
+  Exchange({WithLearned(Stamped(), "y", "y")});
   ASSERT_FALSE(log_.up(0));
   EXPECT_EQ(log_.process(0).ended()->code, io::kExitFailure);
   EXPECT_TRUE(absl::StrContains(log_.process(0).ended()->message,
@@ -377,8 +380,8 @@ class Interruption final : public LogObserver {
   std::function<void()> on_learned;
 };
 
-// Whoever has voted for this leader's own entry there must not take it for the
-// chosen one.
+// A replica that has voted for this leader's own entry at that position must
+// not mistake it for the chosen one.
 TEST_F(LogNodeTest, ALeaderDoesNotClaimWhatAnotherHasChosen) {
   Interruption interruption;
   const int leader = log_.AddForeign(1);
@@ -400,15 +403,15 @@ TEST_F(LogNodeTest, ALeaderDoesNotClaimWhatAnotherHasChosen) {
   interruption.on_learned = [&] {
     log_.node(leader)->Barrier([&](const absl::Status&) { ++reads; });
   };
-  LogMessage chosen = Told(Stamped(), "x", "x");
+  LogMessage chosen = WithLearned(Stamped(), "x", "x");
   chosen.set_cluster_id(log_.status(leader).cluster_id);
   chosen.mutable_learned()->set_position(end);
-  Tell({chosen});
+  Exchange({chosen});
   EXPECT_EQ(reads, 1);
   EXPECT_EQ(log_.status(leader).state, State::kFollowing);
-  EXPECT_FALSE(stranger().heard.empty());
-  for (const LogMessage& heard : stranger().heard) {
-    EXPECT_LE(heard.heartbeat().commit(), end);
+  EXPECT_FALSE(non_member().received.empty());
+  for (const LogMessage& received : non_member().received) {
+    EXPECT_LE(received.heartbeat().commit(), end);
   }
 }
 
@@ -456,8 +459,8 @@ TEST_F(LogNodeTest, ARecordOfAnotherClusterIsRefusedInWords) {
   }
 }
 
-// It gives leadership up, also when there is nobody to take it.
-TEST_F(LogNodeTest, LeadershipIsTransferredOnceAndToNobody) {
+// The leader resigns even if no replica can succeed it.
+TEST_F(LogNodeTest, LeadershipIsTransferredOnceEvenWithoutASuccessor) {
   Lead();
   for (int time = 0; time < 2; ++time) {
     log_.TransferLeadership(0);
@@ -530,11 +533,9 @@ TEST_F(LogNodeTest, ReadsNothingBeforeItsDiskIsOpen) {
   log_.host(0).SetDiskStall({});
 }
 
-// More reads than there are rounds of heartbeats: the first one waits for the
-// last round. Whoever is answered there first gives up leadership at once.
-// A member that was away when the leader was elected confirms it all the same,
-// also when nothing is written.
-TEST_F(ThreeLogNodesTest, ReadsNeedNobodyWhoHasElectedTheLeader) {
+// A member that was away when the leader was elected confirms reads all the
+// same, even when nothing is written.
+TEST_F(ThreeLogNodesTest, AMemberThatMissedTheElectionConfirmsReads) {
   log_.Kill(2);
   Lead();
   log_.Kill(1);
@@ -547,7 +548,9 @@ TEST_F(ThreeLogNodesTest, ReadsNeedNobodyWhoHasElectedTheLeader) {
   EXPECT_EQ(read, absl::OkStatus());
 }
 
-TEST_F(ThreeLogNodesTest, WhoIsAnsweredMayResign) {
+// There are more reads than rounds of heartbeats, so the first one waits for
+// the last round. The first callback of that round resigns at once.
+TEST_F(ThreeLogNodesTest, AReadCallbackMayResign) {
   Lead();
   constexpr size_t kReads = ReadIndex::kMaxRounds + 1;
   std::map<size_t, absl::Status> answers;
@@ -566,8 +569,8 @@ TEST_F(ThreeLogNodesTest, WhoIsAnsweredMayResign) {
   }
 }
 
-// It is asked for entries of its earlier life before it has read them itself,
-// and they are damaged.
+// The replica is asked for entries of its previous incarnation before it has
+// read them itself, and they are damaged.
 TEST_F(ThreeLogNodesTest, WhatAnotherFindsDamagedIsRepairedToo) {
   Lead();
   Append(100, 100000);
@@ -583,7 +586,7 @@ TEST_F(ThreeLogNodesTest, WhatAnotherFindsDamagedIsRepairedToo) {
   log_.host(1).SetDiskStall(std::chrono::milliseconds(20));
   Connect(1);
   ASSERT_LT(log_.status(1).learned_upto, end - 15);
-  Tell({Fetching(end - 15)});
+  Exchange({Fetching(end - 15)});
   log_.host(1).SetDiskStall({});
   EXPECT_TRUE(world_.RunUntil(
       [&] {
@@ -619,7 +622,7 @@ class SelfElectingTest : public LogNodeTest {
     }
     return "";
   }
-  // Somebody has met another replica that says it is the same.
+  // Reports that a peer has met another replica with the same member id.
   LogMessage Cloned() {
     LogMessage cloned = Stamped();
     cloned.mutable_hello_reply()->set_cloned(true);
@@ -627,7 +630,7 @@ class SelfElectingTest : public LogNodeTest {
         cloned.from());
     return cloned;
   }
-  // Sooner than the others would notice that nobody leads.
+  // The transfer must be faster than the others' election timeout.
   void ExpectTransferTo(int i) {
     log_.TransferLeadership(leader_);
     EXPECT_EQ(AwaitLeader(std::chrono::milliseconds(400)), i);
@@ -657,13 +660,13 @@ TEST_F(SelfElectingTest, LeadershipIsNotTransferredToTheDead) {
   ExpectTransferTo(well);
 }
 
-TEST_F(SelfElectingTest, WhoLedBeforeAppointsNobody) {
+TEST_F(SelfElectingTest, AFormerLeaderCannotAppointASuccessor) {
   const int follower = Followers().first;
   Connect(follower);
   LogMessage late = Stamped();
   *late.mutable_transfer()->mutable_ballot() =
       ToProto({0, std::string(kMemberIdBytes, 'x')});
-  EXPECT_TRUE(Tell({late}).empty());
+  EXPECT_TRUE(Exchange({late}).empty());
   EXPECT_EQ(log_.Leaders(), std::vector<int>{leader_});
 }
 
@@ -672,7 +675,7 @@ TEST_F(SelfElectingTest, WhoLedBeforeAppointsNobody) {
 class CopiedTest : public SelfElectingTest,
                    public testing::WithParamInterface<bool> {};
 
-TEST_P(CopiedTest, WhoIsBeingQuarantinedFollowsTheNextLeader) {
+TEST_P(CopiedTest, AReplicaEnteringQuarantineFollowsTheNextLeader) {
   const int copied = Followers().first;
   const bool before = GetParam();
   log_.SetDiskState(copied, sim::DiskState::kDoubtful);
@@ -682,7 +685,7 @@ TEST_P(CopiedTest, WhoIsBeingQuarantinedFollowsTheNextLeader) {
     log_.Kill(leader_);
     world_.RunFor(std::chrono::milliseconds(2));
   }
-  Tell({Cloned()});
+  Exchange({Cloned()});
   EXPECT_EQ(log_.status(copied).state, State::kFollowing);
   if (!before) log_.Kill(leader_);
   EXPECT_TRUE(world_.RunUntil(
@@ -705,7 +708,7 @@ TEST_P(CopiedTest, WhoIsBeingQuarantinedFollowsTheNextLeader) {
 INSTANTIATE_TEST_SUITE_P(LogNodes, CopiedTest, testing::Bool());
 
 // The time for what others remember of it ends while its disk writes that down.
-TEST_F(SelfElectingTest, WhoIsQuarantinedAtItsStartNeverVotesAgain) {
+TEST_F(SelfElectingTest, AReplicaQuarantinedAtItsStartNeverVotesAgain) {
   const int copied = Followers().first;
   const auto votes = [&] { return log_.status(copied).voting; };
   log_.Kill(copied);
@@ -713,8 +716,8 @@ TEST_F(SelfElectingTest, WhoIsQuarantinedAtItsStartNeverVotesAgain) {
   Connect(copied);
   ASSERT_TRUE(world_.RunUntil(votes, std::chrono::milliseconds(300)));
   log_.host(copied).SetDiskStall(seconds(1));
-  log_.SetDiskState(copied, sim::DiskState::kDoubtful);  // As it is told now.
-  process_->Run([&] { stranger().Send(Cloned().SerializeAsString()); });
+  log_.SetDiskState(copied, sim::DiskState::kDoubtful);  // As it now reports.
+  process_->Run([&] { non_member().Send(Cloned().SerializeAsString()); });
   ASSERT_TRUE(world_.RunUntil([&] { return !votes(); },
                               std::chrono::milliseconds(100)));
   EXPECT_FALSE(world_.RunUntil(votes, seconds(20)));
@@ -728,7 +731,7 @@ TEST(LogNodes, GoOnFormingAfterARestart) {
   const auto waits = [&] {
     return absl::StrContains(log.status(0).explanation, "have been chosen");
   };
-  // They are about to agree on who the members are.
+  // The replicas are about to agree on the membership.
   ASSERT_TRUE(world.RunUntil(
       [&] {
         for (int i = 0; i < 3; ++i) {

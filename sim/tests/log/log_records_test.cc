@@ -59,7 +59,7 @@ TEST(Records, OfADiskThatFailsAreServedAsFarAsItGoes) {
   FileSystem files;
   Memory memory;
   WatchedDisk disk(files);
-  ASSERT_TRUE(Live(disk.disk(), SmallOptions(), &memory).ok());
+  ASSERT_TRUE(RunWorkload(disk.disk(), SmallOptions(), &memory).ok());
   for (auto& [name, file] : (*files.Find(kRecords, true))->children) {
     for (uint64_t sector = 0;
          sector * FileSystem::kSectorBytes < file->content.size(); ++sector) {
@@ -113,7 +113,7 @@ TEST(Records, OfADiskThatCannotBeWrittenAreOpenedLater) {
   Memory memory;
   {
     WatchedDisk disk(lived);
-    ASSERT_TRUE(Live(disk.disk(), SmallOptions(), &memory).ok());
+    ASSERT_TRUE(RunWorkload(disk.disk(), SmallOptions(), &memory).ok());
   }
   for (const bool full : {false, true}) {
     bool reached = true;
@@ -144,12 +144,12 @@ TEST(Records, OfADiskThatCannotBeWrittenAreOpenedLater) {
   }
 }
 
-// They are damaged, and there is no space for a copy of what can be read.
+// The records are damaged, and there is no space to copy the readable ones.
 TEST(Records, AreSalvagedOnceThereIsSpace) {
   FileSystem files;
   Memory memory;
   WatchedDisk disk(files);
-  ASSERT_TRUE(Live(disk.disk(), SmallOptions(), &memory).ok());
+  ASSERT_TRUE(RunWorkload(disk.disk(), SmallOptions(), &memory).ok());
   auto storage = Storage::Open(disk.disk(), SmallOptions());
   ASSERT_TRUE(storage.ok()) << storage.status();
   ASSERT_TRUE(disk.disk().Remove(absl::StrCat(kRecords, "/CURRENT")).ok());
@@ -265,8 +265,8 @@ TEST(Records, ATruncationThatFailsLosesNothing) {
   EXPECT_GT(unreadable, 10);
 }
 
-// Of the tables in that directory, if there is one: all of it, or the
-// beginning.
+// Makes the tables in that directory, if it exists, unreadable: entirely, or
+// only at their beginning.
 void MakeUnreadable(FileSystem& files, const std::string& directory, bool all) {
   const auto found = files.Find(directory, true);
   if (!found.ok()) return;
@@ -278,7 +278,7 @@ void MakeUnreadable(FileSystem& files, const std::string& directory, bool all) {
   }
 }
 
-// Of a replica that runs, and has kEntries of them.
+// The records of a running replica with kEntries entries.
 class FilledRecords : public testing::Test {
  protected:
   void SetUp() override {
@@ -370,7 +370,7 @@ TEST(Records, ARewriteThatWasCutShortIsFinished) {
   FileSystem lived;
   Memory memory;
   WatchedDisk disk(lived);
-  ASSERT_TRUE(Live(disk.disk(), SmallOptions(), &memory).ok());
+  ASSERT_TRUE(RunWorkload(disk.disk(), SmallOptions(), &memory).ok());
   ASSERT_TRUE(
       disk.disk().Rename(kRecords, absl::StrCat(kRecords, ".old")).ok());
   uint64_t calls = 0;
@@ -395,7 +395,7 @@ TEST(Records, ARewriteThatWasCutShortIsFinished) {
   }
 }
 
-// Somebody has put another log's records there.
+// The directory contains the records of another log.
 TEST(Records, OfAnotherClusterDoNotCount) {
   for (const bool salvaged : {false, true}) {
     FileSystem files;
@@ -421,8 +421,8 @@ TEST(Records, OfAnotherClusterDoNotCount) {
   }
 }
 
-// The entry of a vote is damaged. That there was a vote is told for ever, also
-// when the journal has begun anew.
+// The entry of a vote is damaged. The storage keeps reporting that there was a
+// vote, even after the journal has started over.
 TEST(Records, AFaultyVoteOutlivesTheJournal) {
   FileSystem files;
   WatchedDisk disk(files);
@@ -493,7 +493,7 @@ TEST(Records, ACheckpointTakesNothingBackThatWasLearned) {
   EXPECT_EQ(read->entries.size(), 1u);
 }
 
-TEST(Records, WhoVotedLastIsRemembered) {
+TEST(Records, TheLastVoterIsRemembered) {
   FileSystem files;
   WatchedDisk disk(files);
   Memory memory;

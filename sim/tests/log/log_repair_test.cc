@@ -47,7 +47,8 @@ class LogRepairTest : public testing::Test {
   double Metric(const std::string& name) {
     return log_.status(1).metrics.at(name);
   }
-  // Of 1, which runs: a byte in each of its tables, that far into it.
+  // Damages one byte, at that relative offset, in each table of running replica
+  // 1.
   void DamageTables(double where) {
     for (auto& [path, file] : log_.Files(1)) {
       if (!absl::EndsWith(path, ".ldb") || file->content.empty()) continue;
@@ -65,7 +66,7 @@ class LogRepairTest : public testing::Test {
   sim::LogCluster log_;
 };
 
-// Nobody asks for these entries any more.
+// No reader asks for these entries any more.
 TEST_F(LogRepairTest, WhatAScrubFindsIsFetched) {
   Append(20, 5000);
   // Into tables.

@@ -151,7 +151,7 @@ TEST(Storage, AnyStateThatAPowerLossLeavesIsWhole) {
   Explorer explorer(files, memory);
   explorer.again_every = 4001;
   disk.on_call = [&explorer] { return explorer.OnCall(); };
-  const absl::Status lived = Live(disk.disk(), SmallOptions(), &memory);
+  const absl::Status lived = RunWorkload(disk.disk(), SmallOptions(), &memory);
   EXPECT_TRUE(lived.ok()) << lived;
   printf("%d states at %d points of %d calls\n",
          static_cast<int>(explorer.states()),
@@ -163,7 +163,7 @@ TEST(Storage, KeepsWhatItAcknowledged) {
   FileSystem files;
   WatchedDisk disk(files);
   Memory memory;
-  const absl::Status lived = Live(disk.disk(), SmallOptions(), &memory);
+  const absl::Status lived = RunWorkload(disk.disk(), SmallOptions(), &memory);
   ASSERT_TRUE(lived.ok()) << lived;
   Storage::Options options = SmallOptions();
   options.fresh_id = kOther;
@@ -180,7 +180,7 @@ TEST(Storage, AnEndOfAProcessTakesNothingAway) {
   FileSystem files;
   Memory memory;
   WatchedDisk counting(files);
-  ASSERT_TRUE(Live(counting.disk(), SmallOptions(), &memory).ok());
+  ASSERT_TRUE(RunWorkload(counting.disk(), SmallOptions(), &memory).ok());
   for (uint64_t call = 1; call <= counting.calls(); ++call) {
     FileSystem own;
     Memory own_memory;
@@ -189,7 +189,7 @@ TEST(Storage, AnEndOfAProcessTakesNothingAway) {
       return disk.calls() < call ? absl::OkStatus()
                                  : absl::UnavailableError("killed");
     };
-    EXPECT_FALSE(Live(disk.disk(), SmallOptions(), &own_memory).ok());
+    EXPECT_FALSE(RunWorkload(disk.disk(), SmallOptions(), &own_memory).ok());
     ASSERT_EQ(Restart(own, own_memory, true), "") << "call " << call;
   }
 }
@@ -297,7 +297,7 @@ TEST(Storage, InspectionCreatesNothing) {
   EXPECT_TRUE(absl::IsNotFound(Storage::Open(disk.disk(), options).status()));
   EXPECT_FALSE(disk.disk().Stat(kLogDirectory).ok());
   Memory memory;
-  ASSERT_TRUE(Live(disk.disk(), SmallOptions(), &memory).ok());
+  ASSERT_TRUE(RunWorkload(disk.disk(), SmallOptions(), &memory).ok());
   for (int time = 0; time < 2; ++time) {
     auto storage = Storage::Open(disk.disk(), options);
     ASSERT_TRUE(storage.ok()) << storage.status();
@@ -360,7 +360,7 @@ TEST(Storage, AVoteThatWasCutShortIsWipedSoonerOrLater) {
   FileSystem files;
   Memory memory;
   WatchedDisk disk(files);
-  ASSERT_TRUE(Live(disk.disk(), SmallOptions(), &memory).ok());
+  ASSERT_TRUE(RunWorkload(disk.disk(), SmallOptions(), &memory).ok());
   Memory after = memory;
   Replica replica(disk.disk(), SmallOptions(), &after);
   ASSERT_TRUE(replica.Open().ok());

@@ -85,8 +85,8 @@ void ExpectForced(io::Disk& disk, const Forced& forced, uint32_t times) {
   EXPECT_EQ(summary->learned, forced.end);
 }
 
-// After an interruption: the old generation as it was, or one in which nobody
-// votes, or the complete new one.
+// After an interruption the disk holds the unchanged old generation, one
+// without a voter, or the complete new one.
 void ExpectNoSecondLog(io::Disk& disk, bool* was_complete) {
   auto summary = Summarize(disk, kLogDirectory);
   ASSERT_TRUE(summary.ok()) << summary.status();
@@ -232,7 +232,7 @@ TEST(Force, TwoSurvivorsAreTwoGenerations) {
 }
 
 // Others would not notice that it is started again, or copied.
-TEST(Force, AQuarantinedReplicaCountsItsLivesAgain) {
+TEST(Force, AQuarantinedReplicaCountsIncarnationsAgain) {
   std::unique_ptr<FileSystem> files = Stopped();
   WatchedDisk disk(*files);
   const auto start = [&](bool quarantine) {

@@ -127,7 +127,7 @@ std::string Memory::Missing(Storage& storage, bool damaged) const {
   if (attempted < state.promised) return "the promise was never made";
   if (state.base < base) return "the base is lower";
   if (state.settled < settled) return "less is settled";
-  if (!damaged && state.blind_below > 0) return "it is blind";
+  if (!damaged && state.blind_below > 0) return "it has lost votes";
   if (!damaged && !state.holes.empty()) {
     return absl::StrCat("a hole at ", state.holes.begin()->first);
   }
@@ -217,8 +217,8 @@ absl::Status Replica::Truncate(uint64_t position) {
   return storage_->DeleteBelow(position);
 }
 
-absl::Status Live(io::Disk& disk, const Storage::Options& options,
-                  Memory* memory) {
+absl::Status RunWorkload(io::Disk& disk, const Storage::Options& options,
+                         Memory* memory) {
   Replica replica(disk, options, memory);
   absl::Status status = replica.Open();
   const auto run = [&status](absl::Status next) {

@@ -1,5 +1,5 @@
-// A replica's disk under test: a short life that it serves, and what it has to
-// show afterwards.
+// A short workload for a replica's storage, and a model of what the storage
+// must contain afterwards.
 
 #ifndef QUORATE_SIM_TESTS_LOG_LOG_WORKLOAD_H_
 #define QUORATE_SIM_TESTS_LOG_LOG_WORKLOAD_H_
@@ -25,14 +25,14 @@ Entry EntryOf(const std::string& payload, EntryType type = APPEND);
 Slot VoteOf(const Ballot& ballot, const Entry& entry);
 SuperblockProto ActiveIdentity(SuperblockProto identity);
 
-// A disk whose calls can be watched, and fail.
+// A disk whose calls can be observed and made to fail.
 class WatchedDisk {
  public:
   explicit WatchedDisk(sim::FileSystem& files);
 
   io::Disk& disk() { return disk_; }
   uint64_t calls() const { return calls_; }
-  // Before each call; an error is its result.
+  // Runs before each call. An error becomes the result of that call.
   std::function<absl::Status()> on_call;
 
  private:
@@ -42,19 +42,19 @@ class WatchedDisk {
 
 Storage::Options SmallOptions();
 
-// What the storage has said to be durable, and everything it was ever told.
+// What the storage has reported as durable, and everything ever written to it.
 struct Memory {
   bool formatted = false;
   Ballot promised;
-  Ballot attempted;  // the highest promise
+  Ballot attempted;  // The highest promise that was attempted.
   std::map<uint64_t, Slot> votes;
   std::map<std::pair<uint64_t, Ballot>, Entry> proposed;
   std::map<uint64_t, Entry> chosen;
   uint64_t settled = 0;
   uint64_t base = 0;
 
-  // Empty when `storage` shows all of it, and nothing else. After damage it may
-  // say of anything but the promise that it is lost.
+  // Returns "" if `storage` contains all of this and nothing else. After
+  // damage, the storage may report anything except the promise as lost.
   std::string Missing(Storage& storage, bool damaged) const;
   // What a replica in this state holds at and above `from`.
   std::map<uint64_t, Slot> Unsettled(uint64_t from) const;
@@ -65,7 +65,7 @@ struct Memory {
   std::string MissingVotes(const ReplicaState& state, bool damaged) const;
 };
 
-// Calls of Storage that keep the memory.
+// Calls Storage and keeps a Memory up to date.
 class Replica {
  public:
   Replica(io::Disk& disk, const Storage::Options& options, Memory* memory)
@@ -79,8 +79,8 @@ class Replica {
                        const std::string& payload);
   // Learns what was last proposed at [begin, end).
   absl::Status Learn(uint64_t begin, uint64_t end);
-  // Everything learned so far is settled. `meanwhile` runs before the journal
-  // hears of it.
+  // Settles everything learned so far. `meanwhile` runs before the journal
+  // records the checkpoint.
   absl::Status Checkpoint(
       const std::function<absl::Status()>& meanwhile = nullptr);
   absl::Status Truncate(uint64_t base);
@@ -98,10 +98,16 @@ class Replica {
   uint64_t number_ = 0;
 };
 
-// Promises, votes small and large, repeated at another ballot, learned; several
-// turns of the journal; a truncation; restarts.
-absl::Status Live(io::Disk& disk, const Storage::Options& options,
-                  Memory* memory);
+// Runs the workload: promises; small and large votes, which are repeated at
+// another ballot and learned; several turns of the journal; a truncation; and
+// restarts.
+absl::Status RunWorkload(io::Disk& disk, const Storage::Options& options,
+                         Memory* memory);
+[[deprecated]] inline absl::Status Live(io::Disk& disk,
+                                        const Storage::Options& options,
+                                        Memory* memory) {
+  return RunWorkload(disk, options, memory);
+}
 
 }  // namespace quorate::log
 

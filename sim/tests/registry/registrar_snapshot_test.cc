@@ -1,5 +1,5 @@
-// Snapshots of the registry, the truncations that follow them, and who misses
-// either.
+// Snapshots of the registry, the truncations that follow them, and replicas
+// that miss either.
 
 #include <gtest/gtest.h>
 
@@ -107,7 +107,7 @@ TEST_F(SnapshotTest, TheLogIsTruncatedToItAndReadFromThere) {
   EXPECT_EQ(Apply(1, {"50-1000", "d"}), "50-1000 ALREADY_EXISTS; d OK; ");
 }
 
-TEST_F(SnapshotTest, WhoWasAwayMeanwhileStartsOver) {
+TEST_F(SnapshotTest, AReplicaThatMissedItStartsOver) {
   ASSERT_TRUE(Recover(0).ok());
   Admit(0, "a", 30);
   ExpectAgreement();
@@ -179,7 +179,7 @@ TEST_F(SnapshotTest, WithoutAQuorumItTimesOutAndMayBeWrittenAgain) {
   EXPECT_EQ(history_.whole.size(), 1u);
 }
 
-// Once the snapshot is written nobody hears of its leader any more.
+// The leader is cut off as soon as the snapshot is written.
 TEST_F(SnapshotTest, TheNextOneTruncatesIfItCouldNot) {
   ASSERT_TRUE(Recover(0).ok());
   observers_[0]->on_part = [this](const Snapshot& part) {
@@ -250,7 +250,7 @@ TEST_F(SnapshotTest, OperationsWithoutOneBelowThemAreRefused) {
   Commit(0, 21, AdmitAgent("a"));
   ASSERT_TRUE(processes_[0]->ended());
   EXPECT_EQ(processes_[0]->ended()->code, io::kExitFailure);
-  // The same at a start: somebody else has truncated.
+  // The same happens at a start after another replica has truncated.
   ASSERT_TRUE(Recover(1).ok());
   Admit(1, "a", 3);
   RunOn(1, [](Registrar& registrar) {
@@ -306,7 +306,7 @@ TEST_F(SnapshotTest, EntriesOfANewerReleaseEndTheMaster) {
   ends(batch);
 }
 
-// What a client says in words of a later time is nobody's to keep.
+// Fields that only a later release knows must not be stored.
 TEST_F(SnapshotTest, WhatIsNotKnownHereIsNotWritten) {
   ASSERT_TRUE(Recover(0).ok());
   Operation operation = AdmitAgent("a");
@@ -348,15 +348,15 @@ TEST_F(SmallLogTest, TakesSmallParts) {
 
 // Masters that lead for a while and die, at times with a snapshot half
 // written, and standbys that are away.
-class Storm : public Registrars {
+class FaultRun : public Registrars {
  public:
-  explicit Storm(uint64_t seed)
+  explicit FaultRun(uint64_t seed)
       : Registrars(seed, Snapshots(500, 100), SmallLog()),
         random_(world_.NewRandom("storm")) {}
 
   void Run() {
     for (int round = 0; round < 12; ++round) {
-      LeaderTerm();
+      RunTerm();
       End();
     }
     for (int i = 0; i < kHosts; ++i) BringBack(i);
@@ -404,7 +404,7 @@ class Storm : public Registrars {
   }
 
   bool Lead(int i) {
-    // Whoever was deposed finds out, or is started anew.
+    // A deposed leader notices it, or is restarted.
     if (tried_[i]) {
       Restart(i);
       tried_[i] = false;
@@ -414,7 +414,7 @@ class Storm : public Registrars {
     return Recover(i).ok();
   }
 
-  void LeaderTerm() {
+  void RunTerm() {
     const int standby = static_cast<int>(random_->Below(kHosts));
     int next = static_cast<int>(random_->Below(kHosts));
     if (next == standby) next = (next + 1) % kHosts;
@@ -495,20 +495,20 @@ class Storm : public Registrars {
   bool interrupted_ = false;
 };
 
-TEST(SnapshotStormTest, LeadersDieWhileTheyWriteThem) {
+TEST(SnapshotFaultTest, LeadersDieWhileTheyWriteThem) {
   size_t whole = 0;
   int broken = 0;
   int bases = 0;
   int terms = 0;
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
-    Storm storm(seed);
-    storm.Run();
+    FaultRun run(seed);
+    run.Run();
     if (HasFailure()) return;
-    whole += storm.history().whole.size();
-    broken += storm.history().broken;
-    bases += storm.bases;
-    terms += storm.terms;
+    whole += run.history().whole.size();
+    broken += run.history().broken;
+    bases += run.bases;
+    terms += run.terms;
   }
   // What it is about has happened.
   EXPECT_GT(whole, 100u);

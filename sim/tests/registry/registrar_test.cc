@@ -68,7 +68,7 @@ TEST_F(RegistrarTest, WithoutAQuorumItTimesOutAndMayTryAgain) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(member(0).lost));
   const absl::Status late = Recover(0);
   EXPECT_TRUE(absl::IsDeadlineExceeded(late)) << late;
-  // Whom it takes.
+  // The message names the missing replicas.
   EXPECT_TRUE(absl::StrContains(late.message(), "; waiting for ")) << late;
   Start(1);
   ASSERT_TRUE(Recover(0).ok());
@@ -76,7 +76,7 @@ TEST_F(RegistrarTest, WithoutAQuorumItTimesOutAndMayTryAgain) {
   EXPECT_EQ(Apply(0, {"b"}), "b OK; ");
 }
 
-TEST_F(RegistrarTest, WhoCannotIntroduceItselfDoesNotAct) {
+TEST_F(RegistrarTest, ALeaderThatCannotIntroduceItselfDoesNotAct) {
   world_.AfterEachEvent([this] {
     if (!processes_[1]->alive() ||
         LogOf(0).state != log::LogStatus::State::kLeading) {
@@ -99,7 +99,7 @@ class SlowStoreTest : public testing::Test, public Registrars {
             1, {.fetch_timeout = seconds(2), .store_timeout = seconds(20)}) {}
 };
 
-TEST_F(SlowStoreTest, TheReasonIsToldThoughTheIntroductionIsUnderWay) {
+TEST_F(SlowStoreTest, TheReasonIsReportedDuringTheIntroduction) {
   bool led = false;
   world_.AfterEachEvent([this, &led] {
     if (led || LogOf(0).state != log::LogStatus::State::kLeading) return;
@@ -138,7 +138,7 @@ class SelfElectedTest : public testing::Test, public Registrars {
   }
 };
 
-TEST_F(SelfElectedTest, WhoAsksLateLeadsAllTheSame) {
+TEST_F(SelfElectedTest, ALateRecoveryStillLeads) {
   const int leader = Leader();
   ASSERT_GE(leader, 0);
   world_.RunFor(seconds(5));
@@ -148,7 +148,7 @@ TEST_F(SelfElectedTest, WhoAsksLateLeadsAllTheSame) {
   EXPECT_EQ(Apply(leader, {"a"}), "a OK; ");
 }
 
-TEST_F(SelfElectedTest, WhoAsksTooLateWaitsToBeElectedAgain) {
+TEST_F(SelfElectedTest, ATooLateRecoveryWaitsForTheNextElection) {
   const int leader = Leader();
   ASSERT_GE(leader, 0);
   for (int i = 0; i < kHosts; ++i) {
@@ -160,7 +160,7 @@ TEST_F(SelfElectedTest, WhoAsksTooLateWaitsToBeElectedAgain) {
   EXPECT_EQ(Apply(leader, {"a"}), "a FAILED_PRECONDITION; ");
 }
 
-TEST_F(RegistrarTest, WhoIsNoMemberCannotLead) {
+TEST_F(RegistrarTest, ANonMemberCannotLead) {
   ASSERT_TRUE(Recover(0).ok());
   std::optional<absl::Status> removed;
   RunOn(0, [&](Registrar& registrar) {
@@ -177,7 +177,7 @@ TEST_F(RegistrarTest, WhoIsNoMemberCannotLead) {
 }
 
 // Two that are asked for together, each of which would be the first.
-TEST_F(RegistrarTest, TheWitnessSeesAnswersOfAStaleState) {
+TEST_F(RegistrarTest, TheCheckerDetectsAnswersFromAStaleState) {
   ASSERT_TRUE(Recover(0).ok());
   EnableMutation(Bug::kRegistryStale);
   Submit(0, {"a", "b", "b"});
@@ -223,7 +223,7 @@ TEST_F(RegistrarTest, ToolsCannotAppendToTheRegistry) {
   EXPECT_EQ(Apply(0, {"a"}), "a OK; ");
 }
 
-TEST_F(RegistrarTest, AnOversizedOperationHarmsNobodyElse) {
+TEST_F(RegistrarTest, AnOversizedOperationFailsAlone) {
   ASSERT_TRUE(Recover(0).ok());
   EXPECT_EQ(Apply(0, {std::string(9 << 20, 'x')}).substr(9 << 20),
             " INVALID_ARGUMENT; ");

@@ -134,7 +134,7 @@ Registrars::Registrars(uint64_t seed, Registrar::Options options,
   agreement_.appends_differ = false;
   agreement_.on_entry = [this](uint64_t position,
                                const log::EntryProto& entry) {
-    witness_.Entry(position, entry);
+    linearizability_.Entry(position, entry);
   };
   for (int i = 0; i < kHosts; ++i) {
     observers_.push_back(std::make_unique<Observer>(
@@ -154,7 +154,7 @@ void Registrars::Start(int i) {
   log.observer = observers_[i].get();
   Registrar::Options options = options_;
   if (unwatched_.count(i) == 0) {
-    options.observer = witness_.Observe(absl::StrCat("master", i));
+    options.observer = linearizability_.Observe(absl::StrCat("master", i));
   }
   processes_[i] =
       &hosts_[i]->Start("master", [=](io::Environment& environment) {

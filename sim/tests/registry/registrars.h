@@ -32,14 +32,14 @@ Operation AdmitAgent(const std::string& id);
 class History {
  public:
   struct Written {
-    uint64_t position = 0;  // of the first part
+    uint64_t position = 0;  // The position of the first part.
     size_t bytes = 0;
-    size_t operation_bytes = 0;  // since the one before
+    size_t operation_bytes = 0;  // Since the previous snapshot.
   };
 
   void Add(uint64_t position, const std::string& entry);
-  // Goes through all of it. Whole snapshots are listed; those that something
-  // else came in between of are counted.
+  // Scans all entries. Lists the complete snapshots in `whole`, and counts
+  // those that another entry interrupted in `broken`.
   void Scan();
 
   std::vector<Written> whole;
@@ -54,10 +54,10 @@ class History {
   bool introduced_ = false;
 };
 
-// Sees what one host learns, in all of its lives.
+// Observes what one host learns, across all of its incarnations.
 class Observer final : public log::LogObserver {
  public:
-  // `next` is told of everything, too.
+  // Forwards every event to `next`.
   Observer(History* history, log::LogObserver* next)
       : history_(history), next_(next) {}
 
@@ -80,14 +80,14 @@ class Observer final : public log::LogObserver {
   }
   void OnLearned(uint64_t position, const std::string& bytes) override;
 
-  uint64_t first = 0;  // that was learned in this life
+  uint64_t first = 0;  // The first position learned in this incarnation.
   int bases_adopted = 0;
   std::function<void(const Snapshot&)> on_part;
 
  private:
   History* const history_;
   log::LogObserver* const next_;
-  std::optional<uint64_t> learned_;  // the last
+  std::optional<uint64_t> learned_;  // The last position learned.
 };
 
 class Member final : public sim::Program {
@@ -106,14 +106,14 @@ class Member final : public sim::Program {
 class Registrars {
  public:
   static Registrar::Options Quick();
-  // Quick to make.
+  // Returns options for a log that is quick to create.
   static log::LogOptions SmallLog() {
     return {.segment_bytes = 256 << 10, .reserve_bytes = 16 << 10};
   }
 
   explicit Registrars(uint64_t seed, Registrar::Options options = Quick(),
                       log::LogOptions log = SmallLog());
-  // Expects that no checker has seen anything, or that one has.
+  // Expects a checker failure if and only if expects_failure_ is set.
   ~Registrars();
 
  protected:
@@ -123,34 +123,35 @@ class Registrars {
     size_t missing = 0;
   };
 
-  // For a registrar that the test tells what is not in the log: restarts it
-  // without the witness.
+  // Restarts a registrar without the linearizability checker, for a test that
+  // feeds it entries that are not in the log.
   void Unwatch(int i);
   void Start(int i);
   void Restart(int i);
-  // It has to run.
+  // The member must be running.
   Member& member(int i);
   void RunOn(int i, const std::function<void(Registrar&)>& callback);
   log::LogStatus LogOf(int i);
   std::string StateOf(int i);
 
   absl::Status Recover(int i);
-  // Admits agents: does not wait for the outcomes, or does.
+  // Both admit agents. Apply() waits for the outcomes, and Submit() does not.
   std::shared_ptr<Outcomes> Submit(int i, const std::vector<std::string>& ids);
   std::string Apply(int i, const std::vector<std::string>& ids);
-  // `count` agents, one after the other, each in an entry of its own.
+  // Admits `count` agents one after the other, each in an entry of its own.
   void Admit(int i, const std::string& prefix, int count);
 
-  // Everybody runs, and has learned the same.
+  // Whether all members run and have learned the same entries.
   bool Converged();
-  // They do soon, and hold the same.
+  // Expects that the members converge soon and have the same state.
   void ExpectAgreement();
 
   History history_;
   std::vector<std::unique_ptr<Observer>> observers_;
   sim::World world_;
   sim::LogAgreement agreement_{world_};
-  sim::RegistryLinearizability witness_{world_};
+  sim::RegistryLinearizability linearizability_{world_};
+  sim::RegistryLinearizability& witness_ = linearizability_;  // Deprecated.
   std::set<int> unwatched_;
   bool expects_failure_ = false;
   sim::Network network_;

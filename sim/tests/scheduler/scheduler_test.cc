@@ -35,10 +35,10 @@ constexpr uint16_t kPort = 5050;
 // What a master answers, and what it was asked; outlives its process.
 struct MasterScript {
   int subscribe_status = 200;
-  std::string text;      // Of a refusal.
-  std::string location;  // Of a redirect.
+  std::string text;      // The body of a rejection.
+  std::string location;  // The target of a redirect.
   bool heartbeats = true;
-  bool answers_calls = true;  // Of those that are no SUBSCRIBE.
+  bool answers_calls = true;  // Calls other than SUBSCRIBE.
   std::string term;
   std::string framework_id = "framework-1";
 
@@ -171,36 +171,36 @@ class SchedulerMaster final : public Program {
   io::Timer heartbeat_;
 };
 
-// What a scheduler is told, in words.
-struct Told {
+// The scheduler's callbacks, as text.
+struct Callbacks {
   std::vector<std::string> log;
 };
 
 class Recorder final : public Program, public scheduler::Scheduler {
  public:
   Recorder(io::Environment& environment,
-           const scheduler::DriverOptions& options, Told* told)
-      : told_(*told), driver(environment, options, this) {
+           const scheduler::DriverOptions& options, Callbacks* callbacks)
+      : callbacks_(*callbacks), driver(environment, options, this) {
     driver.Start();
   }
 
   void OnEvent(const Event& event) override {
-    told_.log.push_back(Event::Type_Name(event.type()));
+    callbacks_.log.push_back(Event::Type_Name(event.type()));
     if (event.type() == Event::UPDATE) {
       driver.Acknowledge(event.update().status());
     }
   }
   void OnSubscribed(const mesos::v1::FrameworkID& id,
                     const mesos::v1::MasterInfo&) override {
-    told_.log.push_back("subscribed " + id.value());
+    callbacks_.log.push_back("subscribed " + id.value());
   }
-  void OnDisconnected() override { told_.log.push_back("disconnected"); }
+  void OnDisconnected() override { callbacks_.log.push_back("disconnected"); }
   void OnError(const std::string& message) override {
-    told_.log.push_back("error " + message);
+    callbacks_.log.push_back("error " + message);
   }
 
  private:
-  Told& told_;
+  Callbacks& callbacks_;
 
  public:
   scheduler::Driver driver;
@@ -231,16 +231,17 @@ class SchedulerTest : public testing::Test {
   Recorder& StartRecorder() {
     Process& process =
         host_.Start("client", [this](io::Environment& environment) {
-          return std::make_unique<Recorder>(environment, options_, &told_);
+          return std::make_unique<Recorder>(environment, options_, &callbacks_);
         });
     world_.RunFor(milliseconds(1));
     return *static_cast<Recorder*>(process.program());
   }
-  bool AwaitTold(const std::string& what, int times = 1,
-                 io::Duration at_most = seconds(30)) {
+  bool AwaitCallback(const std::string& what, int times = 1,
+                     io::Duration at_most = seconds(30)) {
     return world_.RunUntil(
         [&] {
-          return std::count(told_.log.begin(), told_.log.end(), what) >= times;
+          return std::count(callbacks_.log.begin(), callbacks_.log.end(),
+                            what) >= times;
         },
         at_most);
   }
@@ -251,7 +252,7 @@ class SchedulerTest : public testing::Test {
   Host second_;
   Host host_;
   MasterScript script_;
-  Told told_;
+  Callbacks callbacks_;
   scheduler::DriverOptions options_;
   Process* master_process_ = nullptr;
 };
@@ -260,9 +261,9 @@ TEST_F(SchedulerTest, SubscribesAndCallsInJson) {
   options_.media = api::MediaType::kJson;
   SchedulerMaster& master = StartMaster(first_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   master.SendUpdate(mesos::v1::TASK_RUNNING, "0123456789abcdef");
-  ASSERT_TRUE(AwaitTold("UPDATE"));
+  ASSERT_TRUE(AwaitCallback("UPDATE"));
   ASSERT_TRUE(
       world_.RunUntil([&] { return script_.calls.size() == 2; }, seconds(5)));
   const Call& acknowledge = script_.calls[1];
@@ -273,15 +274,15 @@ TEST_F(SchedulerTest, SubscribesAndCallsInJson) {
   EXPECT_EQ(script_.content_types, std::set<std::string>{"application/json"});
   // Without uuid there is nothing to acknowledge.
   master.SendUpdate(mesos::v1::TASK_RUNNING, "");
-  ASSERT_TRUE(AwaitTold("UPDATE", 2));
+  ASSERT_TRUE(AwaitCallback("UPDATE", 2));
   world_.RunFor(seconds(1));
   EXPECT_EQ(script_.calls.size(), 2u);
 }
 
-TEST_F(SchedulerTest, SpeaksProtobufUnlessToldOtherwise) {
+TEST_F(SchedulerTest, SpeaksProtobufByDefault) {
   StartMaster(first_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   EXPECT_EQ(script_.content_types,
             std::set<std::string>{"application/x-protobuf"});
 }
@@ -289,18 +290,18 @@ TEST_F(SchedulerTest, SpeaksProtobufUnlessToldOtherwise) {
 TEST_F(SchedulerTest, ComesBackWithItsIdWhenTheMasterDies) {
   StartMaster(first_, &script_);
   Recorder& recorder = StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   master_process_->Kill();
-  ASSERT_TRUE(AwaitTold("disconnected"));
+  ASSERT_TRUE(AwaitCallback("disconnected"));
   EXPECT_FALSE(recorder.driver.subscribed());
   EXPECT_TRUE(absl::IsUnavailable(recorder.driver.Send(Call())));
   world_.RunFor(seconds(20));
   StartMaster(first_, &script_);
-  ASSERT_TRUE(AwaitTold("subscribed framework-1", 2));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1", 2));
   const Call& again = script_.calls.back();
   EXPECT_EQ(again.framework_id().value(), "framework-1");
   EXPECT_EQ(again.subscribe().framework_info().id().value(), "framework-1");
-  EXPECT_EQ(told_.log,
+  EXPECT_EQ(callbacks_.log,
             (std::vector<std::string>{"subscribed framework-1", "disconnected",
                                       "subscribed framework-1"}));
 }
@@ -311,17 +312,17 @@ TEST_F(SchedulerTest, SubscribesAnewWhenACallIsNotAnswered) {
   script_.answers_calls = false;
   SchedulerMaster& master = StartMaster(first_, &script_);
   Recorder& recorder = StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   ASSERT_TRUE(recorder.driver.Send(Call()).ok());
-  ASSERT_TRUE(AwaitTold("disconnected", 1, seconds(60)));
-  // Nobody hears what the old stream says.
+  ASSERT_TRUE(AwaitCallback("disconnected", 1, seconds(60)));
+  // Events on the old stream are ignored.
   master.SendOffer("o", 1);
-  ASSERT_TRUE(AwaitTold("subscribed framework-1", 2));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1", 2));
   EXPECT_EQ(script_.streams_left, 0);
   EXPECT_EQ(script_.calls.back().framework_id().value(), "framework-1");
   master.SendOffer("p", 1);
-  ASSERT_TRUE(AwaitTold("OFFERS"));
-  EXPECT_EQ(told_.log,
+  ASSERT_TRUE(AwaitCallback("OFFERS"));
+  EXPECT_EQ(callbacks_.log,
             (std::vector<std::string>{"subscribed framework-1", "disconnected",
                                       "subscribed framework-1", "OFFERS"}));
 }
@@ -330,7 +331,7 @@ TEST_F(SchedulerTest, SoManyCallsMayWait) {
   script_.answers_calls = false;
   StartMaster(first_, &script_);
   Recorder& recorder = StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   for (int i = 0; i < 10000; ++i) {
     ASSERT_TRUE(recorder.driver.Send(Call()).ok());
   }
@@ -341,7 +342,7 @@ TEST_F(SchedulerTest, SoManyCallsMayWait) {
 TEST_F(SchedulerTest, AnsweredCallsDoNotCount) {
   StartMaster(first_, &script_);
   Recorder& recorder = StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   for (int turn = 0; turn < 3; ++turn) {
     for (int i = 0; i < 4000; ++i) {
       ASSERT_TRUE(recorder.driver.Send(Call()).ok()) << turn << " " << i;
@@ -358,26 +359,26 @@ TEST_F(SchedulerTest, FollowsARedirect) {
   StartMaster(first_, &standby);
   StartMaster(second_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   EXPECT_EQ(standby.calls.size(), 1u);
   EXPECT_EQ(script_.calls.size(), 1u);
 }
 
-TEST_F(SchedulerTest, AReignThatIsOverIsLeft) {
+TEST_F(SchedulerTest, LeavesAMasterWithAStaleTerm) {
   script_.term = "00ff/0/9";
   SchedulerMaster& master = StartMaster(first_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   script_.term = "00ff/0/8";
   master.EndStream();
-  EXPECT_FALSE(AwaitTold("subscribed framework-1", 2));
+  EXPECT_FALSE(AwaitCallback("subscribed framework-1", 2));
   EXPECT_GT(script_.calls.size(), 2u);
   script_.term = "00ff/1/3";
-  EXPECT_TRUE(AwaitTold("subscribed framework-1", 2));
+  EXPECT_TRUE(AwaitCallback("subscribed framework-1", 2));
   master.EndStream();
   // Another cluster counts anew.
   script_.term = "00aa/0/1";
-  EXPECT_TRUE(AwaitTold("subscribed framework-1", 3));
+  EXPECT_TRUE(AwaitCallback("subscribed framework-1", 3));
 }
 
 TEST_F(SchedulerTest, RedirectsInACircleEndInPatience) {
@@ -388,7 +389,7 @@ TEST_F(SchedulerTest, RedirectsInACircleEndInPatience) {
   world_.RunFor(seconds(60));
   EXPECT_LT(script_.calls.size(), 200u);
   script_.subscribe_status = 200;
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
 }
 
 TEST_F(SchedulerTest, WaitsForAMasterThatIsNotReady) {
@@ -397,11 +398,11 @@ TEST_F(SchedulerTest, WaitsForAMasterThatIsNotReady) {
   StartMaster(first_, &script_);
   StartRecorder();
   world_.RunFor(seconds(60));
-  EXPECT_TRUE(told_.log.empty());
+  EXPECT_TRUE(callbacks_.log.empty());
   EXPECT_GT(script_.calls.size(), 10u);
   EXPECT_LT(script_.calls.size(), 30u);
   script_.subscribe_status = 200;
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
 }
 
 TEST_F(SchedulerTest, ARefusalIsFinal) {
@@ -409,7 +410,7 @@ TEST_F(SchedulerTest, ARefusalIsFinal) {
   script_.text = "no user";
   StartMaster(first_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("error 400 no user"));
+  ASSERT_TRUE(AwaitCallback("error 400 no user"));
   world_.RunFor(seconds(60));
   EXPECT_EQ(script_.calls.size(), 1u);
 }
@@ -417,12 +418,12 @@ TEST_F(SchedulerTest, ARefusalIsFinal) {
 TEST_F(SchedulerTest, AnErrorEventIsFinal) {
   SchedulerMaster& master = StartMaster(first_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   Event event;
   event.set_type(Event::ERROR);
   event.mutable_error()->set_message("Framework failed over");
   master.Send(event);
-  ASSERT_TRUE(AwaitTold("error Framework failed over"));
+  ASSERT_TRUE(AwaitCallback("error Framework failed over"));
   world_.RunFor(seconds(60));
   EXPECT_EQ(script_.calls.size(), 1u);
 }
@@ -431,7 +432,7 @@ TEST_F(SchedulerTest, WithoutHeartbeatsItSubscribesAnew) {
   script_.heartbeats = false;
   StartMaster(first_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   world_.RunFor(seconds(74));
   EXPECT_EQ(script_.calls.size(), 1u);
   world_.RunFor(seconds(2));
@@ -441,12 +442,12 @@ TEST_F(SchedulerTest, WithoutHeartbeatsItSubscribesAnew) {
 TEST_F(SchedulerTest, WhatIsNotRecordIoBreaksTheStreamOnly) {
   SchedulerMaster& master = StartMaster(first_, &script_);
   StartRecorder();
-  ASSERT_TRUE(AwaitTold("subscribed framework-1"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   Event broken;  // Not an event: no type, and an unset required field.
   broken.mutable_rescind();
   master.Send(broken);
-  ASSERT_TRUE(AwaitTold("disconnected"));
-  ASSERT_TRUE(AwaitTold("subscribed framework-1", 2));
+  ASSERT_TRUE(AwaitCallback("disconnected"));
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1", 2));
 }
 
 // -----------------------------------------------------------------------------
@@ -590,7 +591,7 @@ TEST_F(ExecuteTest, ALostLaunchIsRepeated) {
   ASSERT_TRUE(AwaitCall(Call::SUBSCRIBE));
   master.SendOffer("first", 2);
   ASSERT_TRUE(AwaitCall(Call::ACCEPT));
-  ASSERT_TRUE(AwaitCall(Call::RECONCILE));  // Nothing was heard of it.
+  ASSERT_TRUE(AwaitCall(Call::RECONCILE));  // No update has arrived.
   script_.calls.clear();
   master.SendUpdate(mesos::v1::TASK_GONE, "",
                     mesos::v1::TaskStatus::REASON_RECONCILIATION);
