@@ -4,9 +4,9 @@
 //
 //   ./dev bench allocation_bench [--agents=10000] [--frameworks=200]
 //
-// "granted": every agent is free and goes to somebody. "refused": every
+// "granted": every agent is free and is offered. "refused": every
 // framework has refused every agent, so that each is looked at in vain. "set"
-// is the part in which the allocator is told what has changed.
+// is the part in which the allocator receives the changes.
 
 #include <algorithm>
 #include <cstdio>
@@ -34,7 +34,7 @@ struct Setting {
   uint64_t frameworks;
 };
 
-// Of the processor, in milliseconds.
+// Returns the CPU time of the work, in milliseconds.
 template <typename Work>
 double Time(const Work& work) {
   const std::clock_t begin = std::clock();
@@ -141,7 +141,7 @@ void Main(const Arguments& arguments) {
   std::printf("%-8s %8s %8s %8s %10s %10s\n", "", "set ms", "run ms", "x bare",
               "1 % ms", "full / 1 %");
   Cycles cycles(setting);
-  // The first run, which meets everybody, is not measured.
+  // The first run, which sees every agent for the first time, is not measured.
   cycles.Run(setting.agents, setting.agents);
   const Cost granted = cycles.Run(setting.agents, setting.agents);
   Line("granted", granted, cycles.Run(few, few), floor);

@@ -10,11 +10,11 @@
 //
 // The loads: "idle" has no tasks, and the framework wants no offers until it
 // has some; "threads" launches 10 tasks in a second, which run in an executor
-// that the framework has on each agent; "faults" is that while each kind of bad
-// weather (what befalls machines, processes, links, disks and clocks:
-// sim/swarm/fault_injector.h) strikes 3 times in 1,000 seconds; "light" launches as
-// many commands, each with an executor of its own; "storm" is that while each
-// kind strikes 20 times. The framework refuses what it does not use for as long
+// that the framework has on each agent; "faults" adds 3 faults of each kind in
+// 1,000 seconds (of machines, processes, links, disks and clocks; see
+// sim/swarm/fault_injector.h); "light" launches as many commands, each with an
+// executor of its own; "storm" is "light" with 20 faults of each kind.
+// The framework refuses what it does not use for as long
 // as frameworks that say nothing. The sizes after the first are simulated for
 // 60 seconds, unless --seconds says otherwise.
 
@@ -54,7 +54,7 @@ struct Load {
   const char* name;
   bool launches = true;
   bool has_executor = false;
-  uint64_t faults = 0;  // of each kind, in 1,000 seconds
+  uint64_t faults = 0;  // For each kind, in 1,000 seconds.
 };
 
 constexpr Load kLoads[] = {
@@ -78,7 +78,7 @@ struct Result {
   double events = 0;
   double faults = 0;  // that took effect
   double megabytes = 0;
-  double floor_s = 0;  // of a bare loop with as many events
+  double floor_s = 0;  // A bare loop with as many events.
 };
 
 double ProcessorSeconds() {
@@ -131,11 +131,12 @@ sim::Plan PlanOf(const Load& load) {
   return plan;
 }
 
-void AddVictims(sim::Cluster& cluster, sim::FaultInjector& weather) {
+void AddVictims(sim::Cluster& cluster, sim::FaultInjector& injector) {
   const auto victim = [](sim::Node& node) {
-    return sim::FaultInjector::Victim{.host = &node,
-                                .process = [&node] { return node.process(); },
-                                .start = [&node] { node.Restart(); }};
+    return sim::FaultInjector::Victim{
+        .host = &node,
+        .process = [&node] { return node.process(); },
+        .start = [&node] { node.Restart(); }};
   };
   const auto add_server = [&](auto& node) {
     sim::FaultInjector::Victim server = victim(node);
@@ -143,16 +144,16 @@ void AddVictims(sim::Cluster& cluster, sim::FaultInjector& weather) {
       node.SetProtocol(versions);
     };
     server.address = node.address();
-    weather.Add(std::move(server));
+    injector.Add(std::move(server));
   };
   for (sim::MasterNode* master : cluster.masters()) add_server(*master);
   for (sim::AgentNode* agent : cluster.agents()) add_server(*agent);
   for (sim::Host* server : cluster.zookeepers()) {
-    weather.Add({.host = server, .process = nullptr, .start = [server] {
-                   server->Boot();
-                 }});
+    injector.Add({.host = server, .process = nullptr, .start = [server] {
+                    server->Boot();
+                  }});
   }
-  weather.Add(victim(cluster.framework()));
+  injector.Add(victim(cluster.framework()));
 }
 
 void LaunchForEver(sim::World& world, sim::Cluster& cluster, int next) {
@@ -179,12 +180,12 @@ Result Simulate(const Load& load, int agents, const Setting& setting) {
                         .framework = {.refuse_seconds = setting.refuse_seconds,
                                       .suppresses = !load.launches,
                                       .has_executor = load.has_executor}});
-  sim::FaultInjector weather(world, cluster.network(), plan);
+  sim::FaultInjector injector(world, cluster.network(), plan);
   cluster.AwaitRegistered(600s);
   if (world.failure()) Die(*world.failure());
   if (load.faults > 0) {
-    AddVictims(cluster, weather);
-    weather.Begin();
+    AddVictims(cluster, injector);
+    injector.Begin();
   }
   if (load.launches) LaunchForEver(world, cluster, 0);
   const uint64_t events = world.events();

@@ -25,13 +25,13 @@
 namespace quorate::prod {
 
 struct EnvironmentOptions {
-  // Absolute; where the containers of this process are recorded. Only read
-  // and made when containers are asked for.
+  // The absolute path of the directory that records this process' containers.
+  // It is read and created only when containers are used.
   std::string container_folder;
-  // Without them, containers use the supervisor beside this program, if there
-  // is one, and no cgroups.
+  // If unset, containers use the supervisor beside this program, if there is
+  // one, and no cgroups.
   std::optional<ContainerOptions> containers;
-  // Without them, the LIBPROCESS_SSL_* variables count.
+  // If unset, the LIBPROCESS_SSL_* variables apply.
   std::optional<TlsOptions> tls;
 };
 
@@ -55,9 +55,9 @@ class Environment final : public io::Environment {
   // unless the operator wants it elsewhere.
   void Exit(int code, absl::string_view message) override;
 
-  // Runs the loop until Exit, then ends the process with that code, without
-  // any destructor: what nobody waited for is not done. Exit before Run counts
-  // as well.
+  // Runs the loop until Exit(), then ends the process with that code. No
+  // destructor runs, so unfinished work is abandoned. An Exit() before Run()
+  // counts as well.
   [[noreturn]] void Run();
 
  private:

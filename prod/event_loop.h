@@ -46,22 +46,23 @@ class EventLoop final : public io::Clock {
   io::Instant Now() const override;
   io::WallTime WallNow() const override;
 
-  // Runs until Stop, which makes Run return as soon as the running callback
-  // has; nothing else is called. A Stop before Run counts as well.
+  // Runs until Stop(), after which Run() returns as soon as the running
+  // callback has; no other callback is called. A Stop() before Run() counts as
+  // well.
   void Run();
   void Stop() { stopped_ = true; }
 
-  // One turn: waits until something is due and calls it back. `between` is
-  // asked after every callback; true ends the turn early.
+  // Runs one turn: waits until something is due and calls it back. `between` is
+  // called after every callback and ends the turn early by returning true.
   void RunOnce(const std::function<bool()>& between = nullptr);
 
-  // Runs `work` on the loop, in order of the calls. The only entry for other
-  // threads.
+  // Runs `work` on the loop, in the order of the calls. This is the only method
+  // that other threads may call.
   void Post(std::function<void()> work);
 
-  // Calls back, on the loop, for each of `signals` that arrives. They are
-  // blocked for all of the process from here on: call it before other threads
-  // begin. At most once.
+  // Calls back, on the loop, for each of `signals` that arrives. The signals
+  // stay blocked for the whole process, so call this before other threads
+  // start, and at most once.
   void HandleSignals(const std::vector<int>& signals,
                      std::function<void(int)> callback);
 
@@ -73,27 +74,27 @@ class EventLoop final : public io::Clock {
  private:
   friend class FdWatch;
   using FdCallback = std::function<void(uint32_t)>;
-  using TimerKey = std::pair<io::Instant, uint64_t>;  // When, then id.
+  using TimerKey = std::pair<io::Instant, uint64_t>;  // Deadline, then id.
 
   struct Watched {
     FdCallback callback;
-    int epoll;  // Where it is added.
+    int epoll;  // The epoll instance that watches the descriptor.
   };
 
-  // Events that are taken from the kernel at once.
+  // The number of events that one epoll_wait(2) returns at most.
   static constexpr int kMaxEvents = 256;
-  // How long the urgent ones, and the ordinary ones, may take in a turn; those
-  // that are left come in the next ones.
+  // The time that urgent watches, and then ordinary ones, may take in a turn.
+  // The remaining events are handled in the following turns.
   static constexpr io::Duration kMaxTurn = std::chrono::milliseconds(5);
 
   uint64_t AddFd(int fd, uint32_t events, FdCallback callback, bool urgent);
   void ModifyFd(uint64_t id, int fd, uint32_t events);
   void RemoveFd(uint64_t id, int fd);
 
-  // The next piece of posted work; there is one.
+  // Removes the oldest posted work, which must exist.
   std::function<void()> TakePosted();
   void WaitForEvents();
-  // Calls back, if that is still wanted. True when the turn is over early.
+  // Calls the watch, if it still exists. Returns true if the turn ends early.
   bool RunFd(const epoll_event& event, const std::function<bool()>& between);
   // Each returns true when the turn is over early.
   bool RunPosted(const std::function<bool()>& between);
@@ -105,13 +106,13 @@ class EventLoop final : public io::Clock {
   }
 
   UniqueFd epoll_;
-  UniqueFd urgent_epoll_;  // Which epoll_ watches, so that it wakes the loop.
+  UniqueFd urgent_epoll_;  // Watched by epoll_, so that it wakes the loop.
   UniqueFd timer_fd_;      // Wakes the loop for the first timer.
   UniqueFd wakeup_fd_;     // Wakes the loop for posted work.
   UniqueFd signal_fd_;
   bool stopped_ = false;
 
-  uint64_t next_id_ = 1;  // Of timers and watches; never reused.
+  uint64_t next_id_ = 1;  // For timers and watches; ids are never reused.
   std::map<TimerKey, std::function<void()>> timers_;
   std::map<uint64_t, io::Instant> timer_times_;
   io::Instant armed_for_ = io::Instant::max();
@@ -120,7 +121,7 @@ class EventLoop final : public io::Clock {
   std::map<uint64_t, std::shared_ptr<Watched>> fds_;
   std::unique_ptr<FdWatch> timer_watch_, wakeup_watch_, signal_watch_;
   std::unique_ptr<FdWatch> urgent_watch_;
-  // Of epoll_; not yet called back from next_ready_ on.
+  // The events of epoll_; those from next_ready_ on are not yet handled.
   std::vector<epoll_event> ready_;
   size_t next_ready_ = 0;
 
@@ -129,19 +130,19 @@ class EventLoop final : public io::Clock {
   std::deque<std::function<void()>> posted_;
 };
 
-// Interest in a file descriptor, as long as it lives. Level-triggered: called
-// back, at most once a turn, while the condition holds, and maybe a little
-// after: what is done then must not block. The descriptor must stay open as
-// long.
+// Watches a file descriptor until it is destroyed. The watch is
+// level-triggered: it calls back, at most once a turn, while the condition
+// holds and possibly a little longer, so the callback must not block. The
+// descriptor must stay open as long as the watch exists.
 class FdWatch {
  public:
   enum class Priority {
     kOrdinary,
-    kUrgent,  // Goes before them in each turn.
+    kUrgent,  // Runs before the ordinary watches in each turn.
   };
 
-  // `events` as in epoll_ctl(2); EPOLLERR and EPOLLHUP always count as asked
-  // for. `callback` gets those that hold.
+  // `events` is as in epoll_ctl(2); EPOLLERR and EPOLLHUP are always included.
+  // `callback` receives the events that have occurred.
   FdWatch(EventLoop* loop, int fd, uint32_t events,
           std::function<void(uint32_t)> callback,
           Priority priority = Priority::kOrdinary)

@@ -45,7 +45,7 @@ namespace {
 constexpr size_t kFileBytes = size_t{64} << 20;
 
 struct Options {
-  std::string folder;
+  std::string directory;
   uint64_t replicas = 0;
   size_t size = 0;
   size_t outstanding = 0;
@@ -66,8 +66,8 @@ class Disk {
 
 class FileDisk : public Disk {
  public:
-  explicit FileDisk(const std::string& folder) {
-    fd_ = open(absl::StrCat(folder, "/log").c_str(),
+  explicit FileDisk(const std::string& directory) {
+    fd_ = open(absl::StrCat(directory, "/log").c_str(),
                O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     Check(fd_ >= 0, "open");
     const std::string zeros(size_t{1} << 20, '\0');
@@ -97,11 +97,11 @@ class FileDisk : public Disk {
 
 class LevelDbDisk : public Disk {
  public:
-  LevelDbDisk(const std::string& folder, size_t record) : record_(record) {
+  LevelDbDisk(const std::string& directory, size_t record) : record_(record) {
     leveldb::Options options;
     options.create_if_missing = true;
     leveldb::DB* db = nullptr;
-    const auto status = leveldb::DB::Open(options, folder + "/db", &db);
+    const auto status = leveldb::DB::Open(options, directory + "/db", &db);
     if (!status.ok()) Die(status.ToString());
     db_.reset(db);
   }
@@ -127,12 +127,12 @@ class LevelDbDisk : public Disk {
 };
 
 std::unique_ptr<Disk> OpenDisk(const Options& options, uint64_t replica) {
-  const std::string folder = absl::StrCat(options.folder, "/", replica);
-  Check(mkdir(folder.c_str(), 0755) == 0, folder);
+  const std::string directory = absl::StrCat(options.directory, "/", replica);
+  Check(mkdir(directory.c_str(), 0755) == 0, directory);
   if (options.leveldb) {
-    return std::make_unique<LevelDbDisk>(folder, options.size);
+    return std::make_unique<LevelDbDisk>(directory, options.size);
   }
-  return std::make_unique<FileDisk>(folder);
+  return std::make_unique<FileDisk>(directory);
 }
 
 sockaddr_in Loopback() {
@@ -280,7 +280,7 @@ int main(int argc, char** argv) {
   using namespace quorate::bench;
   const Arguments arguments(argc, argv);
   Options options;
-  options.folder = arguments.Text("folder");
+  options.directory = arguments.Text("folder");
   options.replicas = arguments.Number("replicas", 1);
   options.size = arguments.Number("size", 128);
   options.outstanding = arguments.Number("outstanding", 1);

@@ -19,14 +19,14 @@ using Clock = std::chrono::steady_clock;
 // Ends the program with 1 and a message on standard error.
 [[noreturn]] void Die(absl::string_view message);
 
-// --name=value, and --name alone for "true". Ends the program for anything
-// else, and for a number that is none.
+// Parses --name=value, and --name alone as "true". Ends the program on any
+// other argument and on a malformed number.
 class Arguments {
  public:
   Arguments(int argc, char** argv);
 
   bool Has(absl::string_view name) const;
-  // Ends the program if it was not given.
+  // Ends the program if the argument is missing.
   std::string Text(absl::string_view name) const;
   uint64_t Number(absl::string_view name, uint64_t otherwise) const;
   Clock::duration Seconds(absl::string_view name, double otherwise) const;
@@ -38,7 +38,7 @@ class Arguments {
 // Latencies of acknowledged appends.
 class Samples {
  public:
-  // That many appends, acknowledged together.
+  // Records `count` appends that were acknowledged together.
   void Add(Clock::duration latency, uint64_t count = 1);
 
   uint64_t count() const { return micros_.size(); }

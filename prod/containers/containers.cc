@@ -17,6 +17,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/backoff.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/containers/cgroups/oom_watch.h"
@@ -78,7 +79,7 @@ Command CommandOf(const io::ContainerSpec& spec) {
           .isolation = spec.isolation};
 }
 
-// 0 if the process was killed before it could tell.
+// Returns 0 if the process was killed before it could report the pid.
 pid_t MainPid(const Command& command, const Child& child) {
   if (command.supervisor.empty()) return child.pid;
   std::string text;
@@ -121,10 +122,6 @@ absl::StatusOr<std::string> OwnerOfDirectory(const std::string& path) {
 }
 
 struct ProcessContainers::Container {
-  io::Duration NextKillPause() {
-    return std::exchange(kill_pause,
-                         std::min(2 * kill_pause, kMaxKillInterval));
-  }
   bool has_cgroup() const { return !record.cgroup.empty(); }
   Cgroup cgroup() const { return Cgroup(record.cgroup); }
   io::ContainerInfo info() const {
@@ -144,7 +141,7 @@ struct ProcessContainers::Container {
   std::unique_ptr<FdWatch> process_watch;
   std::unique_ptr<OomWatch> oom_watch;
   io::Timer kill_again;
-  io::Duration kill_pause = kKillInterval;
+  Backoff kill_backoff{kKillInterval, kMaxKillInterval};
   OnExited waiter;
   io::ContainerExit exit;
 
@@ -156,17 +153,17 @@ struct ProcessContainers::Container {
   absl::Status launch_error;
 };
 
-ProcessContainers::ProcessContainers(EventLoop* loop, std::string folder,
+ProcessContainers::ProcessContainers(EventLoop* loop, std::string directory,
                                      ContainerOptions options)
     : loop_(loop),
       options_(std::move(options)),
-      records_(folder, options_.owner),
+      records_(directory, options_.owner),
       boot_id_(BootId()) {
   if (!options_.cgroups.has_value()) return;
   CHECK(!options_.owner.empty());
   root_ = std::make_unique<CgroupRoot>(
       loop, *options_.cgroups, options_.owner,
-      std::move(folder) + "/" + options_.owner + ".cgroups");
+      std::move(directory) + "/" + options_.owner + ".cgroups");
 }
 
 ProcessContainers::~ProcessContainers() = default;
@@ -285,7 +282,8 @@ void ProcessContainers::OnReport(Container* container) {
   const ssize_t n = Retry(
       [&] { return read(container->child.report.get(), buffer, wanted); });
   if (n < 0 && errno == EAGAIN) return;
-  // The end: it is the program now, or was killed, which the watch will tell.
+  // End of file: the child has executed the program, or the watch will report
+  // that it was killed.
   if (n <= 0) return OnStarted(container);
   if (container->step == Step::kForked) return OnForked(container);
   LaunchFailure failure;
@@ -304,7 +302,7 @@ void ProcessContainers::OnReport(Container* container) {
 
 void ProcessContainers::OnForked(Container* container) {
   ContainerRecord& record = container->record;
-  // It waits for us, or is a zombie: its stat is there.
+  // The child is waiting for us or is a zombie, so its stat file exists.
   const auto stat = ReadProcessStat(record.pid);
   if (!stat.ok()) return OnLaunchFailed(container, stat.status());
   record.start_time = stat->start_time;
@@ -314,7 +312,7 @@ void ProcessContainers::OnForked(Container* container) {
   const absl::Status written = records_.Write(container->id, record);
   if (!written.ok()) return OnLaunchFailed(container, written);
   container->step = Step::kStarted;
-  // Fails when the child was killed, which the end of the report will tell.
+  // This fails if the child was killed; `report` then reaches its end.
   (void)!write(container->child.go.get(), "g", 1);
 }
 
@@ -360,7 +358,7 @@ void ProcessContainers::OnLeaderEnded(Container* container) {
   container->process_watch.reset();
   container->oom_watch.reset();
   container->kill_again.Cancel();
-  container->kill_pause = kKillInterval;
+  container->kill_backoff.Reset();
   container->step = Step::kEnding;
   CollectExit(container);
   KillRest(container);
@@ -400,7 +398,7 @@ void ProcessContainers::KillRest(Container* container) {
   // The cgroups of the children are inside, and still hold their OOM counters.
   if (done && RemoveCgroup(*container)) return OnEnded(container);
   if (container->has_cgroup()) container->cgroup().Kill();
-  again(container->NextKillPause());
+  again(container->kill_backoff.Next());
 }
 
 // True if no process is left, as far as can be known without the cgroup.
@@ -524,8 +522,8 @@ void ProcessContainers::Destroy(const std::string& id) {
   }
   if (container->has_cgroup()) container->cgroup().Kill();
   // Until the leader is found dead, it is all done again.
-  container->kill_again =
-      loop_->RunAfter(container->NextKillPause(), [this, id] { Destroy(id); });
+  container->kill_again = loop_->RunAfter(container->kill_backoff.Next(),
+                                          [this, id] { Destroy(id); });
 }
 
 // ---- Limits and usage ----

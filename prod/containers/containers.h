@@ -32,8 +32,8 @@ namespace quorate::prod {
 
 struct ContainerOptions {
   std::string supervisor;  // The path of mesos-containerizer; empty for none.
-  // Tells this user of the folder and of cgroups from others on the machine,
-  // and stays the same across its restarts. Letters and digits.
+  // Distinguishes this user of the directory and of cgroups from others on the
+  // machine, and stays the same across its restarts. Letters and digits only.
   std::string owner;
   // If set, containers get cgroups in all hierarchies that can be written.
   std::optional<CgroupOptions> cgroups;
@@ -48,9 +48,9 @@ absl::StatusOr<std::string> OwnerOfDirectory(const std::string& path);
 
 class ProcessContainers final : public io::Containers {
  public:
-  // `folder` is absolute; made when a container is first asked about. Only one
-  // process at a time may use it with the same owner.
-  ProcessContainers(EventLoop* loop, std::string folder,
+  // `directory` is absolute, and is created on first use. Only one process at a
+  // time may use it with the same owner.
+  ProcessContainers(EventLoop* loop, std::string directory,
                     ContainerOptions options = {});
   ~ProcessContainers() override;
 
@@ -75,7 +75,7 @@ class ProcessContainers final : public io::Containers {
  private:
   enum class Step {
     kForked,   // The child waits for its record to be written.
-    kStarted,  // It becomes the program.
+    kStarted,  // The child executes the program.
     kRunning,
     kEnding,  // The leader has ended; the rest is being killed.
     kEnded,   // A status waits for its waiter.

@@ -1,6 +1,6 @@
 // What the contract suite cannot see: real processes, and launchers that die.
 //
-// This program is also the launcher: with the arguments FOLDER ID SCRIPT
+// This program is also the launcher: with the arguments DIRECTORY ID SCRIPT
 // [nested] it launches one container, prints its pid and stays.
 
 #include "prod/containers/containers.h"
@@ -27,16 +27,16 @@
 namespace quorate::prod {
 namespace {
 
-io::ContainerSpec Spec(const std::string& folder, const std::string& id,
+io::ContainerSpec Spec(const std::string& directory, const std::string& id,
                        const std::string& script) {
   io::ContainerSpec spec;
   spec.id = id;
   spec.program = "/bin/sh";
   spec.arguments = {"sh", "-c", script};
   spec.environment = {{"PATH", "/usr/bin:/bin"}};
-  spec.directory = folder;
-  spec.stdout_path = absl::StrCat(folder, "/", id, ".out");
-  spec.stderr_path = absl::StrCat(folder, "/", id, ".err");
+  spec.directory = directory;
+  spec.stdout_path = absl::StrCat(directory, "/", id, ".out");
+  spec.stderr_path = absl::StrCat(directory, "/", id, ".err");
   return spec;
 }
 
@@ -62,23 +62,23 @@ class ProcessContainersTest : public testing::Test {
   ProcessContainersTest() {
     std::string name = testing::TempDir() + "/containersXXXXXX";
     EXPECT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = PosixDisk().RealPath(name).value();
+    directory_ = PosixDisk().RealPath(name).value();
     char self[PATH_MAX] = "";
     EXPECT_GT(readlink("/proc/self/exe", self, sizeof(self) - 1), 0);
     self_ = self;
     Restart();
   }
   ~ProcessContainersTest() override {
-    EXPECT_TRUE(PosixDisk().RemoveTree(folder_).ok());
+    EXPECT_TRUE(PosixDisk().RemoveTree(directory_).ok());
   }
 
   void Restart() {
     containers_.reset();
     containers_ =
-        std::make_unique<ProcessContainers>(&loop_, folder_ + "/records");
+        std::make_unique<ProcessContainers>(&loop_, directory_ + "/records");
   }
 
-  // Polls, as there is nothing else to be told of strangers by.
+  // Polls, because no event reports on processes that are not our children.
   bool Await(const std::function<bool()>& done) {
     bool late = false;
     const io::Timer timer =
@@ -116,7 +116,7 @@ class ProcessContainersTest : public testing::Test {
 
   std::string Output(const std::string& id) {
     return PosixDisk()
-        .ReadFile(absl::StrCat(folder_, "/", id, ".out"))
+        .ReadFile(absl::StrCat(directory_, "/", id, ".out"))
         .value_or("");
   }
   // The number that the container prints.
@@ -138,7 +138,7 @@ class ProcessContainersTest : public testing::Test {
     int ends[2];
     EXPECT_EQ(pipe(ends), 0);
     Launched result;
-    arguments.insert(arguments.begin(), {self_, folder_});
+    arguments.insert(arguments.begin(), {self_, directory_});
     std::vector<char*> argv;
     for (std::string& argument : arguments) argv.push_back(argument.data());
     argv.push_back(nullptr);
@@ -162,13 +162,13 @@ class ProcessContainersTest : public testing::Test {
   }
 
   void WriteRecord(const std::string& id, const std::string& text) {
-    const std::string path = folder_ + "/records/" + id + ".container";
-    ASSERT_TRUE(PosixDisk().MakeDirectories(folder_ + "/records").ok());
+    const std::string path = directory_ + "/records/" + id + ".container";
+    ASSERT_TRUE(PosixDisk().MakeDirectories(directory_ + "/records").ok());
     ASSERT_TRUE(PosixDisk().WriteFileDurably(path, text).ok());
   }
 
   EventLoop loop_;
-  std::string folder_;
+  std::string directory_;
   std::string self_;
   std::unique_ptr<ProcessContainers> containers_;
 };
@@ -179,7 +179,7 @@ TEST_F(ProcessContainersTest, AProgramGetsWhatTheSpecSaysAndNothingElse) {
   setenv("QUORATE_NOT_FOR_CONTAINERS", "1", 1);
   const UniqueFd open_here(dup(STDERR_FILENO));  // Without O_CLOEXEC.
   io::ContainerSpec spec =
-      Spec(folder_, "a",
+      Spec(directory_, "a",
            "/usr/bin/env; pwd; wc -c; cd /proc/self/fd && echo fds *; "
            "grep -E 'Sig(Blk|Ign)' /proc/self/status");
   spec.environment["NAME"] = "some value";
@@ -188,14 +188,14 @@ TEST_F(ProcessContainersTest, AProgramGetsWhatTheSpecSaysAndNothingElse) {
   const std::string output = Output("a");
   EXPECT_TRUE(absl::StrContains(output, "NAME=some value\n")) << output;
   EXPECT_FALSE(absl::StrContains(output, "QUORATE")) << output;
-  EXPECT_TRUE(absl::StrContains(output, "\n" + folder_ + "\n0\n")) << output;
+  EXPECT_TRUE(absl::StrContains(output, "\n" + directory_ + "\n0\n")) << output;
   EXPECT_TRUE(absl::StrContains(output, "\nfds 0 1 2\n") ||
               absl::StrContains(output, "\nfds 0 1 2 3\n"))
       << output;
   EXPECT_TRUE(absl::StrContains(output, "SigBlk:\t0000000000000000\n"))
       << output;
-  // But for 32 and 33: they are glibc's own, which lets nobody touch them, and
-  // whoever started this test may ignore them.
+  // Except for 32 and 33: glibc reserves them and does not let a program reset
+  // them, and the parent of this test may ignore them.
   uint64_t ignored = ~0;
   EXPECT_TRUE(absl::SimpleHexAtoi(
       output.substr(output.find("SigIgn:\t") + 8, 16), &ignored));
@@ -203,14 +203,14 @@ TEST_F(ProcessContainersTest, AProgramGetsWhatTheSpecSaysAndNothingElse) {
 }
 
 TEST_F(ProcessContainersTest, ProgramsAreLookedUpInThePathOfTheContainer) {
-  ASSERT_TRUE(PosixDisk().MakeDirectories(folder_ + "/bin").ok());
-  const std::string script = folder_ + "/bin/tool";
+  ASSERT_TRUE(PosixDisk().MakeDirectories(directory_ + "/bin").ok());
+  const std::string script = directory_ + "/bin/tool";
   ASSERT_TRUE(
       PosixDisk().WriteFileDurably(script, "#!/bin/sh\necho tool $1\n").ok());
-  io::ContainerSpec spec = Spec(folder_, "a", "");
+  io::ContainerSpec spec = Spec(directory_, "a", "");
   spec.program = "tool";
   spec.arguments = {"tool", "x"};
-  spec.environment["PATH"] = "/nowhere:" + folder_ + "/bin";
+  spec.environment["PATH"] = "/nowhere:" + directory_ + "/bin";
   EXPECT_TRUE(absl::IsPermissionDenied(Launch(spec).status()));
   ASSERT_EQ(chmod(script.c_str(), 0755), 0);
   ASSERT_TRUE(Launch(spec).ok());
@@ -219,7 +219,7 @@ TEST_F(ProcessContainersTest, ProgramsAreLookedUpInThePathOfTheContainer) {
 }
 
 TEST_F(ProcessContainersTest, Users) {
-  io::ContainerSpec spec = Spec(folder_, "a", "id -u; id -G");
+  io::ContainerSpec spec = Spec(directory_, "a", "id -u; id -G");
   spec.user = "no-such-user";
   EXPECT_TRUE(absl::IsPermissionDenied(Launch(spec).status()));
   spec.user = "nobody";
@@ -227,17 +227,17 @@ TEST_F(ProcessContainersTest, Users) {
     EXPECT_TRUE(absl::IsPermissionDenied(Launch(spec).status()));
     return;
   }
-  // Nobody may not write here, and must not be helped by our rights.
-  spec.directory = folder_ + "/work";
+  // The user nobody may not write here, and must not inherit our rights.
+  spec.directory = directory_ + "/work";
   ASSERT_TRUE(PosixDisk().MakeDirectories(spec.directory).ok());
   EXPECT_TRUE(absl::IsPermissionDenied(Launch(spec).status()));
   // But the working directory is its own.
-  ASSERT_EQ(chmod(folder_.c_str(), 0711), 0);
+  ASSERT_EQ(chmod(directory_.c_str(), 0711), 0);
   spec.stdout_path = spec.directory + "/out";
   spec.stderr_path = spec.directory + "/err";
   const auto launched = Launch(spec);
   if (absl::IsPermissionDenied(launched.status())) {
-    GTEST_SKIP() << "no way to the folder, or no such right, for nobody";
+    GTEST_SKIP() << "no way to the directory, or no such right, for nobody";
   }
   ASSERT_TRUE(launched.ok()) << launched.status();
   EXPECT_EQ(Wait("a"), 0);
@@ -247,7 +247,8 @@ TEST_F(ProcessContainersTest, Users) {
 // ---- The end of all processes ----
 
 TEST_F(ProcessContainersTest, WhatTheLeaderLeavesIsKilled) {
-  ASSERT_TRUE(Launch(Spec(folder_, "a", "sleep 1000 & echo $!; exit 7")).ok());
+  ASSERT_TRUE(
+      Launch(Spec(directory_, "a", "sleep 1000 & echo $!; exit 7")).ok());
   const auto status = Wait("a");
   ASSERT_TRUE(status.has_value() && WIFEXITED(*status));
   EXPECT_EQ(WEXITSTATUS(*status), 7);
@@ -255,17 +256,17 @@ TEST_F(ProcessContainersTest, WhatTheLeaderLeavesIsKilled) {
   EXPECT_EQ(Count(), 0);
 }
 
-// Without a free descriptor nobody can be looked for: that does not mean that
-// nobody is left.
-TEST_F(ProcessContainersTest, WithoutDescriptorsNobodyIsForgotten) {
-  ASSERT_TRUE(Launch(Spec(folder_, "a",
+// Without a free descriptor /proc cannot be scanned, which does not mean that
+// no process is left.
+TEST_F(ProcessContainersTest, WithoutDescriptorsNoProcessIsForgotten) {
+  ASSERT_TRUE(Launch(Spec(directory_, "a",
                           "sleep 1000 & echo $!; while [ ! -e end ]; do "
                           "sleep 0.01; done"))
                   .ok());
   const pid_t left = PrintedPid("a");
   bool ended = false;
   containers_->Wait("a", [&](const io::ContainerExit&) { ended = true; });
-  ASSERT_TRUE(PosixDisk().WriteFileDurably(folder_ + "/end", "").ok());
+  ASSERT_TRUE(PosixDisk().WriteFileDurably(directory_ + "/end", "").ok());
   rlimit limit;
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
   const rlimit exhausted = {0, limit.rlim_max};
@@ -276,7 +277,7 @@ TEST_F(ProcessContainersTest, WithoutDescriptorsNobodyIsForgotten) {
   EXPECT_TRUE(Await([&] { return over; }));
   EXPECT_FALSE(ended);
   std::optional<absl::Status> refused;
-  containers_->Launch(Spec(folder_, "b", "true"),
+  containers_->Launch(Spec(directory_, "b", "true"),
                       [&](auto launched) { refused = launched.status(); });
   EXPECT_TRUE(Await([&] { return refused.has_value(); }));
   EXPECT_TRUE(absl::IsResourceExhausted(*refused)) << *refused;
@@ -286,7 +287,7 @@ TEST_F(ProcessContainersTest, WithoutDescriptorsNobodyIsForgotten) {
 }
 
 TEST_F(ProcessContainersTest, DestroyReachesAllProcesses) {
-  ASSERT_TRUE(Launch(Spec(folder_, "a",
+  ASSERT_TRUE(Launch(Spec(directory_, "a",
                           "trap '' TERM; sh -c 'sleep 1000 & echo $!; wait'"))
                   .ok());
   const pid_t grandchild = PrintedPid("a");
@@ -300,7 +301,7 @@ TEST_F(ProcessContainersTest, DestroyReachesAllProcesses) {
 
 TEST_F(ProcessContainersTest, DestroyWhileLaunching) {
   bool launched = false;
-  containers_->Launch(Spec(folder_, "a", "sleep 1000"), [&](auto result) {
+  containers_->Launch(Spec(directory_, "a", "sleep 1000"), [&](auto result) {
     EXPECT_TRUE(result.ok()) << result.status();
     launched = true;
   });
@@ -316,7 +317,7 @@ TEST_F(ProcessContainersTest, ManyAtOnce) {
   int ended = 0;
   for (int i = 0; i < kContainers; ++i) {
     const std::string id = absl::StrCat("c", i);
-    io::ContainerSpec spec = Spec(folder_, id, "exit 9");
+    io::ContainerSpec spec = Spec(directory_, id, "exit 9");
     if (i % 5 == 0) spec.program = "/no/such/program";
     containers_->Launch(spec, [&, id, i](auto launched) {
       if (i % 5 == 0) {
@@ -332,7 +333,7 @@ TEST_F(ProcessContainersTest, ManyAtOnce) {
     });
   }
   EXPECT_TRUE(Await([&] { return ended == kContainers; }));
-  EXPECT_EQ(PosixDisk().List(folder_ + "/records")->size(), 0);
+  EXPECT_EQ(PosixDisk().List(directory_ + "/records")->size(), 0);
 }
 
 // ---- Nested ----
@@ -346,11 +347,11 @@ TEST_F(ProcessContainersTest, ANestedContainerDiesWithItsLauncher) {
 
 TEST_F(ProcessContainersTest, ANestedContainerIsPartOfTheOuterOne) {
   // The outer container is a launcher; its nested one has a child, too.
-  io::ContainerSpec spec = Spec(folder_, "outer", "");
+  io::ContainerSpec spec = Spec(directory_, "outer", "");
   spec.program = self_;
-  spec.arguments = {self_, folder_ + "/inner", "n",
+  spec.arguments = {self_, directory_ + "/inner", "n",
                     "trap '' TERM; sleep 1000 & echo $!; wait", "nested"};
-  ASSERT_TRUE(PosixDisk().MakeDirectories(folder_ + "/inner").ok());
+  ASSERT_TRUE(PosixDisk().MakeDirectories(directory_ + "/inner").ok());
   ASSERT_TRUE(Launch(spec).ok());
   const pid_t nested = PrintedPid("outer");
   const pid_t child = PrintedPid("inner/n");
@@ -395,7 +396,7 @@ TEST_F(ProcessContainersTest, OrphansOfADeadLeaderAreKilled) {
   EXPECT_EQ(Count(), 0);
 }
 
-TEST_F(ProcessContainersTest, StrangersAreLeftAlone) {
+TEST_F(ProcessContainersTest, UnrelatedProcessesAreLeftAlone) {
   // A session whose leader has ended, as daemons have it.
   int ends[2];
   ASSERT_EQ(pipe(ends), 0);
@@ -431,7 +432,7 @@ TEST_F(ProcessContainersTest, StrangersAreLeftAlone) {
     containers_->Destroy(id);
     EXPECT_FALSE(Wait(id).has_value()) << id;
   }
-  EXPECT_EQ(PosixDisk().List(folder_ + "/records")->size(), 0);
+  EXPECT_EQ(PosixDisk().List(directory_ + "/records")->size(), 0);
   EXPECT_TRUE(Runs(daemon));
   kill(daemon, SIGKILL);
   close(ends[0]);

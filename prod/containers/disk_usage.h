@@ -10,8 +10,9 @@
 
 namespace quorate::prod {
 
-// In bytes. Blocks, so call it on a lane. `path` is absolute. Stays on its file
-// system, follows no symlink, and counts a file with several links once.
+// Returns the size in bytes. Blocks, so call it on a work queue. `path` is
+// absolute. Stays on its file system, follows no symlink, and counts a file
+// with several links once.
 absl::StatusOr<uint64_t> DiskUsage(const std::string& path);
 
 }  // namespace quorate::prod

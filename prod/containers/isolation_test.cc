@@ -49,11 +49,11 @@ class IsolationTest : public testing::TestWithParam<Mode> {
     // Not below TEST_TMPDIR, which other users cannot reach.
     std::string name = "/tmp/isolationXXXXXX";
     ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    chmod(folder_.c_str(), 0755);
+    directory_ = name;
+    chmod(directory_.c_str(), 0755);
     options_.supervisor = FindSupervisor(PosixDisk().RealPath("prod").value());
     ASSERT_FALSE(options_.supervisor.empty());
-    options_.owner = OwnerOfDirectory(folder_).value();
+    options_.owner = OwnerOfDirectory(directory_).value();
     if (GetParam() != Mode::kNoCgroups) {
       options_.cgroups = {.need_limits = true,
                           .v1_only = GetParam() == Mode::kCgroupsV1Only};
@@ -69,13 +69,13 @@ class IsolationTest : public testing::TestWithParam<Mode> {
     Restart();
     for (const std::string& id : List()) containers_->Destroy(id);
     EXPECT_TRUE(Await([&] { return List().empty() && Roots().empty(); }));
-    EXPECT_TRUE(PosixDisk().RemoveTree(folder_).ok());
+    EXPECT_TRUE(PosixDisk().RemoveTree(directory_).ok());
   }
 
   void Restart() {
     containers_.reset();
     containers_ = std::make_unique<ProcessContainers>(
-        &loop_, folder_ + "/records", options_);
+        &loop_, directory_ + "/records", options_);
   }
 
   // This test's root cgroups that exist.
@@ -107,9 +107,9 @@ class IsolationTest : public testing::TestWithParam<Mode> {
             .program = "/bin/sh",
             .arguments = {"sh", "-c", script},
             .environment = {{"PATH", "/usr/bin:/bin"}},
-            .directory = folder_,
-            .stdout_path = absl::StrCat(folder_, "/", id, ".out"),
-            .stderr_path = absl::StrCat(folder_, "/", id, ".err"),
+            .directory = directory_,
+            .stdout_path = absl::StrCat(directory_, "/", id, ".out"),
+            .stderr_path = absl::StrCat(directory_, "/", id, ".err"),
             .parent = dot == std::string::npos ? "" : id.substr(0, dot),
             .isolation = std::make_shared<io::Isolation>(isolation)};
   }
@@ -154,10 +154,10 @@ class IsolationTest : public testing::TestWithParam<Mode> {
   }
 
   std::string Read(const std::string& name) {
-    return PosixDisk().ReadFile(folder_ + "/" + name).value_or("");
+    return PosixDisk().ReadFile(directory_ + "/" + name).value_or("");
   }
   void Touch(const std::string& name) {
-    ASSERT_TRUE(PosixDisk().WriteFileDurably(folder_ + "/" + name, "").ok());
+    ASSERT_TRUE(PosixDisk().WriteFileDurably(directory_ + "/" + name, "").ok());
   }
   pid_t PrintedPid(const std::string& id) {
     pid_t pid = 0;
@@ -167,7 +167,7 @@ class IsolationTest : public testing::TestWithParam<Mode> {
   }
 
   EventLoop loop_;
-  std::string folder_;
+  std::string directory_;
   ContainerOptions options_;
   std::unique_ptr<ProcessContainers> containers_;
 };
@@ -237,7 +237,7 @@ TEST_P(IsolationTest, TerminateWaitsForAllProcesses) {
   EXPECT_TRUE(Await([&] { return !Runs(main); }));
   Touch("go");
   EXPECT_EQ(Wait("a").wait_status, SIGTERM);
-  EXPECT_TRUE(PosixDisk().Stat(folder_ + "/cleaned").ok());
+  EXPECT_TRUE(PosixDisk().Stat(directory_ + "/cleaned").ok());
 }
 
 TEST_P(IsolationTest, FailedLaunchLeavesNothing) {
@@ -286,7 +286,8 @@ TEST_P(IsolationTest, ExitOfADestroyedChildIsKept) {
 }
 
 TEST_P(IsolationTest, RuntimeHandsOverItsMainProcess) {
-  const io::Isolation runtime = {.runtime = true, .pid_file = folder_ + "/pid"};
+  const io::Isolation runtime = {.runtime = true,
+                                 .pid_file = directory_ + "/pid"};
   const pid_t main = Start(
       "a", absl::StrCat("(", kAwaitGo, "exit 5) & echo $! > pid"), runtime);
   EXPECT_EQ(absl::StrCat(main, "\n"), Read("pid"));
@@ -302,7 +303,7 @@ TEST_P(IsolationTest, OtherOwnersContainersAreLeftAlone) {
   const pid_t pid = Start("a", "sleep 1000");
   ContainerOptions other = options_;
   other.owner += "x";
-  ProcessContainers second(&loop_, folder_ + "/records", other);
+  ProcessContainers second(&loop_, directory_ + "/records", other);
   second.Destroy("a");
   std::optional<size_t> count;
   second.List([&](auto list) { count = list.value().size(); });
@@ -318,7 +319,7 @@ TEST_P(IsolationTest, ContainerOfTheFirstReleaseIsRecovered) {
   // That release wrote only the first line of today's record.
   const std::string record = Read("records/a.container");
   ASSERT_TRUE(PosixDisk()
-                  .WriteFileDurably(folder_ + "/records/a.container",
+                  .WriteFileDurably(directory_ + "/records/a.container",
                                     record.substr(0, record.find('\n') + 1))
                   .ok());
   options_ = current;
@@ -345,7 +346,7 @@ TEST_P(IsolationTest, MeasuresUsage) {
 
   Run(Spec("d", "dd if=/dev/urandom of=file bs=1M count=3"));
   std::optional<uint64_t> bytes;
-  containers_->MeasureDirectory(folder_, [&](auto b) { bytes = b.value(); });
+  containers_->MeasureDirectory(directory_, [&](auto b) { bytes = b.value(); });
   EXPECT_TRUE(Await([&] { return bytes.has_value(); }));
   EXPECT_NEAR(bytes.value(), 3 * kMegabyte, 0.5 * kMegabyte);
 }
@@ -428,7 +429,7 @@ TEST_P(LimitsTest, CgroupHoldsDaemonsAfterTheSupervisorIsKilled) {
 TEST_P(LimitsTest, CgroupWithoutARecordIsRemoved) {
   const pid_t kept = Start("a", "sleep 1000");
   const pid_t orphan = Start("b", "sleep 1000");
-  ASSERT_TRUE(PosixDisk().Remove(folder_ + "/records/b.container").ok());
+  ASSERT_TRUE(PosixDisk().Remove(directory_ + "/records/b.container").ok());
   Restart();
   EXPECT_EQ(List(), std::vector<std::string>{"a"});
   EXPECT_TRUE(Await([&] {
@@ -469,8 +470,8 @@ TEST_P(NamespacesTest, ChildrenShareOrEnterTheParentsNamespaces) {
 }
 
 TEST_P(NamespacesTest, MountsAreVisibleOnlyInside) {
-  const std::string source = folder_ + "/source";
-  const std::string target = folder_ + "/target";
+  const std::string source = directory_ + "/source";
+  const std::string target = directory_ + "/target";
   mkdir(source.c_str(), 0755);
   mkdir(target.c_str(), 0755);
   Touch("source/file");
@@ -486,12 +487,12 @@ TEST_P(NamespacesTest, MountsAreVisibleOnlyInside) {
 // Another task has replaced a directory since the agent checked it.
 TEST_P(NamespacesTest, GuardedPathsFollowNoLinks) {
   for (const char* name : {"/real", "/target", "/outside", "/outside/sub"}) {
-    mkdir((folder_ + name).c_str(), 0755);
+    mkdir((directory_ + name).c_str(), 0755);
   }
   Touch("real/file");
-  ASSERT_EQ(symlink("outside", (folder_ + "/link").c_str()), 0);
+  ASSERT_EQ(symlink("outside", (directory_ + "/link").c_str()), 0);
   const auto guard = [this](const char* path) {
-    return io::Guard({folder_, path});
+    return io::Guard({directory_, path});
   };
   EXPECT_EQ(Run(Spec("a", "ls target",
                      {.mounts = {{guard("real"), guard("target")}}})),
@@ -502,7 +503,8 @@ TEST_P(NamespacesTest, GuardedPathsFollowNoLinks) {
         Spec("", "true", {.mounts = {{guard(path), guard("target")}}}),
         Spec("", "true", {.mounts = {{guard("real"), guard(path)}}}),
         Spec("", "true",
-             {.mounts = {{guard(path), folder_ + "/target"}}, .runtime = true}),
+             {.mounts = {{guard(path), directory_ + "/target"}},
+              .runtime = true}),
         Spec("", "true"), Spec("", "true")};
     specs[3].directory = guard(path);
     specs[4].stdout_path = guard(path) + "/stdout";
@@ -528,8 +530,8 @@ TEST_P(NamespacesTest, CapabilitiesApplyToRootAndToOtherUsers) {
 }
 
 TEST_P(NamespacesTest, DirectoryBehindAUsersSymlinkIsNotGivenAway) {
-  const std::string guarded = folder_ + "/guarded";
-  const std::string link = folder_ + "/link";
+  const std::string guarded = directory_ + "/guarded";
+  const std::string link = directory_ + "/link";
   mkdir(guarded.c_str(), 0755);
   ASSERT_EQ(symlink(guarded.c_str(), link.c_str()), 0);
   ASSERT_EQ(lchown(link.c_str(), getpwnam("nobody")->pw_uid, -1), 0);

@@ -13,8 +13,9 @@
 
 namespace quorate::prod {
 
-// Of `all`, the live ones that are in the leader's session (its process group,
-// for a nested container) or descend from the leader. Oldest first.
+// Returns the live processes of `all` that are in the leader's session (its
+// process group, for a nested container) or descend from the leader, oldest
+// first.
 std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
                                        const std::vector<ProcessStat>& all);
 

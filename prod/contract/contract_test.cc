@@ -10,7 +10,8 @@ INSTANTIATE_TEST_SUITE_P(Prod, ClockContract, Values(&prod::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Prod, ContainersContract,
                          Values(&prod::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Prod, DiskContract, Values(&prod::NewContractWorld));
-INSTANTIATE_TEST_SUITE_P(Prod, WorkQueueContract, Values(&prod::NewContractWorld));
+INSTANTIATE_TEST_SUITE_P(Prod, WorkQueueContract,
+                         Values(&prod::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Prod, NetworkContract,
                          Values(&prod::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Prod, RandomContract, Values(&prod::NewContractWorld));

@@ -43,7 +43,7 @@ class Proxy {
   // One for each server, in their order.
   const std::vector<io::Endpoint>& addresses() const { return addresses_; }
 
-  // Of effect when the call returns.
+  // The change is in effect when the call returns.
   void SetCut(bool cut) {
     std::promise<void> done;
     loop_.Post([&] {
@@ -112,16 +112,16 @@ class World final : public io::contract::ContractWorld {
  public:
   World() {
     const char* parent = getenv("TEST_TMPDIR");
-    std::string folder =
+    std::string root =
         absl::StrCat(parent == nullptr ? "/tmp" : parent, "/worldXXXXXX");
-    PCHECK(mkdtemp(folder.data()) != nullptr);
-    folder_ = PosixDisk().RealPath(folder).value();
+    PCHECK(mkdtemp(root.data()) != nullptr);
+    root_ = PosixDisk().RealPath(root).value();
     for (int i = 0; i < kProcesses; ++i) {
       CHECK(PosixDisk().MakeDirectories(directory(i)).ok());
       Restart(i);
     }
   }
-  ~World() override { (void)PosixDisk().RemoveTree(folder_); }
+  ~World() override { (void)PosixDisk().RemoveTree(root_); }
 
   io::Environment& environment(int process) override {
     return *processes_[process].environment;
@@ -130,13 +130,13 @@ class World final : public io::contract::ContractWorld {
     return absl::StrCat("127.0.0.", process + 1);
   }
   std::string directory(int process) override {
-    return absl::StrCat(folder_, "/process", process);
+    return absl::StrCat(root_, "/process", process);
   }
   void Restart(int process) override {
     processes_[process].environment.reset();
     processes_[process].environment = std::make_unique<Environment>(
         &loop_, EnvironmentOptions{.container_folder = absl::StrCat(
-                                       folder_, "/containers", process)});
+                                       root_, "/containers", process)});
   }
 
   bool RunUntil(const std::function<bool()>& done,
@@ -175,11 +175,11 @@ class World final : public io::contract::ContractWorld {
   };
 
   void StartProxies();
-  // Asks who started the servers, and waits until it is done.
+  // Sends a request to the process that started the servers, and waits for it.
   static void Request(const char* verb, int server);
 
   EventLoop loop_;
-  std::string folder_;
+  std::string root_;
   Process processes_[kProcesses];
   std::unique_ptr<Proxy> proxies_[kProcesses];
 };

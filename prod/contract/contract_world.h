@@ -11,11 +11,11 @@
 namespace quorate::prod {
 
 // Coordination needs ZooKeeper servers of its own, whose tree is emptied for
-// each world. Who started them tells of them in the environment:
-// * QUORATE_TEST_ZOOKEEPER: the ip:port of each, with commas between them;
-// * QUORATE_TEST_ZOOKEEPER_REQUESTS: the number of a socket that takes lines,
-//   "stop 0" (as SIGKILL does) and "start 0" (unless it runs), and answers
-//   each with a byte when that is done.
+// each world. The process that starts them sets these variables:
+// * QUORATE_TEST_ZOOKEEPER: the ip:port of each, separated by commas;
+// * QUORATE_TEST_ZOOKEEPER_REQUESTS: the descriptor of a socket that takes the
+//   lines "stop 0" (as SIGKILL does) and "start 0" (unless it runs), and
+//   answers each with a byte when that is done.
 std::unique_ptr<io::contract::ContractWorld> NewContractWorld();
 
 }  // namespace quorate::prod

@@ -190,18 +190,18 @@ UniqueFd OpenDirectoryAt(int parent, const char* name) {
       openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
 }
 
-// Folders of more levels than this are moved up before they are removed: tasks
-// can nest them deeper than there are descriptors.
+// Directories of more levels than this are moved up before they are removed:
+// tasks can nest them deeper than there are descriptors.
 constexpr int kMaxDepth = 100;
 
-// Removes a tree. Descriptors instead of paths: whoever owns the tree cannot
-// lead this out of it with a symlink, however fast.
+// Removes a tree. It uses descriptors instead of paths, so that the tree's
+// owner cannot redirect it with a symlink, even in a race.
 class TreeRemover {
  public:
   TreeRemover(UniqueFd top, std::string path)
       : top_(std::move(top)), path_(std::move(path)) {}
 
-  // What the directory holds.
+  // Removes the contents of the directory.
   absl::Status Remove() {
     absl::Status removed;
     do {

@@ -1,4 +1,4 @@
-// io::Disk over POSIX files, and lanes that are threads.
+// io::Disk over POSIX files, and work queues that are threads.
 
 #ifndef QUORATE_PROD_DISK_DISK_H_
 #define QUORATE_PROD_DISK_DISK_H_
@@ -12,8 +12,8 @@
 
 namespace quorate::prod {
 
-// Has no state of its own: any thread may use it. Files are created with mode
-// 0644, directories with 0755, less the umask.
+// The disk has no state of its own, so any thread may use it. Files are created
+// with mode 0644 and directories with 0755, less the umask.
 class PosixDisk final : public io::Disk {
  public:
   absl::StatusOr<std::unique_ptr<io::File>> Open(const std::string& path,
@@ -34,18 +34,22 @@ class PosixDisk final : public io::Disk {
       const std::string& path) override;
   absl::StatusOr<std::vector<io::DirectoryEntry>> ListReal(
       const std::string& path) override;
-  // An flock(2) lock: it belongs to the open file, so that it excludes other
-  // opens of this process as well, and no close of another one breaks it.
+  // Takes an flock(2) lock. That belongs to the open file, so it also excludes
+  // other opens by this process, and closing one of those does not release it.
   absl::StatusOr<std::unique_ptr<io::FileLock>> Lock(
       const std::string& path) override;
   absl::StatusOr<uint64_t> FreeBytes(const std::string& path) override;
   absl::StatusOr<uint64_t> TotalBytes(const std::string& path) override;
 };
 
-// A thread of that name (its first 15 characters) that calls back on `loop`,
-// which must outlive it.
+// Starts a thread with the first 15 characters of `name`. Completion callbacks
+// run on `loop`, which must outlive the queue.
 std::unique_ptr<io::WorkQueue> NewThreadWorkQueue(EventLoop* loop,
-                                        absl::string_view name);
+                                                  absl::string_view name);
+[[deprecated]] inline std::unique_ptr<io::WorkQueue> NewThreadLane(
+    EventLoop* loop, absl::string_view name) {
+  return NewThreadWorkQueue(loop, name);
+}
 
 }  // namespace quorate::prod
 

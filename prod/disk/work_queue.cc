@@ -83,7 +83,7 @@ class ThreadWorkQueue final : public io::WorkQueue {
   }
 
   EventLoop* const loop_;
-  // Of the loop's thread only; says whether `done` may still run.
+  // Whether `done` may still run. Only the loop's thread uses it.
   const std::shared_ptr<bool> alive_;
   std::mutex mutex_;
   std::condition_variable changed_;
@@ -95,7 +95,7 @@ class ThreadWorkQueue final : public io::WorkQueue {
 }  // namespace
 
 std::unique_ptr<io::WorkQueue> NewThreadWorkQueue(EventLoop* loop,
-                                        absl::string_view name) {
+                                                  absl::string_view name) {
   return std::make_unique<ThreadWorkQueue>(loop, name);
 }
 

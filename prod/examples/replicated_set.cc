@@ -103,12 +103,14 @@ class ReplicatedSet final : public log::LogNode::Listener {
   }
 
  private:
-  // Of what was delivered so far; of this position there may be more.
+  // Writes a snapshot of the entries delivered so far. More entries of this
+  // position may follow.
   void WriteSnapshot(uint64_t position) {
     snapshot_ = position;
     node_.Append("=" + absl::StrJoin(words_, "\n"),
                  [this, position](absl::StatusOr<uint64_t> written) {
-                   // What came between the two is not in it: it stays.
+                   // Entries between the two positions are not in the snapshot,
+                   // and stay.
                    if (written.ok()) node_.Truncate(position, [](auto) {});
                  });
   }
@@ -144,8 +146,8 @@ class ReplicatedSet final : public log::LogNode::Listener {
   log::LogNode node_;
 };
 
-// Gives the lines of standard input, a piece at a time, to the set. A lane,
-// because epoll knows no regular files.
+// Passes the lines of standard input to the set, a piece at a time. It reads on
+// a work queue, because epoll does not support regular files.
 class Input {
  public:
   Input(io::Environment& environment, ReplicatedSet& words)
@@ -183,7 +185,7 @@ class Input {
   ReplicatedSet& words_;
   bool reading_ = false;
   bool ended_ = false;
-  std::string piece_;  // of the lane, while reading
+  std::string piece_;  // Owned by the work queue during a read.
   std::string typed_;
   std::unique_ptr<io::WorkQueue> work_queue_;
 };
@@ -225,7 +227,7 @@ int Main(int argc, char** argv) {
   prod::EventLoop loop;
   prod::Environment environment(&loop, {});
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
-    environment.Exit(io::kExitOk, "told to stop");
+    environment.Exit(io::kExitOk, "stopped by a signal");
   });
   log::LogOptions options;
   options.directory = flags.path;

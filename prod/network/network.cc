@@ -26,11 +26,11 @@ using std::chrono::milliseconds;
 constexpr int kBacklog = 65535;
 // Accepted in one turn of the loop.
 constexpr int kAcceptsPerTurn = 512;
-// How long a port takes no connection when descriptors or memory run out;
-// those who connect meanwhile wait in the backlog.
+// How long a port accepts no connection when descriptors or memory run out.
+// Clients that connect meanwhile wait in the backlog.
 constexpr io::Duration kAcceptPause = milliseconds(100);
 
-// When an idle peer is first asked for a sign of life, and then how often.
+// When an idle peer gets its first keep-alive probe, and how often after that.
 constexpr int kKeepAliveIdleSeconds = 20;
 constexpr int kKeepAliveIntervalSeconds = 10;
 // After which silence the kernel gives the connection up.
@@ -228,7 +228,7 @@ struct NameLookup final : io::Connector {
   Resolver::Lookup lookup;
 };
 
-// Of the resolver's answers, "address:0", the IPv4 addresses.
+// Returns the IPv4 addresses among the resolver's answers ("address:0").
 absl::StatusOr<std::vector<std::string>> Ipv4Addresses(
     const std::string& host, const std::vector<std::string>& answers) {
   std::vector<std::string> ips;

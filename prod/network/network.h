@@ -12,11 +12,10 @@ namespace quorate::prod {
 
 class Resolver;
 
-// `loop` must outlive the network, and the network all that it gives out.
+// `loop` must outlive the network, and the network its ports and connections.
 //
-// A peer that is silent although data waits for it, or although it is asked
-// for a sign of life, is found within about a minute; so is one that takes no
-// data for that long while its window is closed.
+// A connection fails within about a minute if the peer acknowledges neither
+// pending data nor keep-alive probes, or keeps its window closed for that long.
 class TcpNetwork final : public io::Network {
  public:
   explicit TcpNetwork(EventLoop* loop) : loop_(loop) {}

@@ -72,7 +72,8 @@ Resolver::Lookup Resolver::LookUp(const Servers& servers,
       waiting.end());
   waiting.push_back(lookup);
   if (under_way) return lookup;
-  if (work_queue_ == nullptr) work_queue_ = NewThreadWorkQueue(loop_, "resolver");
+  if (work_queue_ == nullptr)
+    work_queue_ = NewThreadWorkQueue(loop_, "resolver");
   auto found = std::make_shared<Found>();
   work_queue_->Run(
       [servers, found, look_up = look_up_] {

@@ -20,44 +20,45 @@
 
 namespace quorate::prod {
 
-using Addresses = std::vector<std::string>;  // in digits
+using Addresses = std::vector<std::string>;  // Numeric addresses.
 
-// Of a host: none when there are none, or when nobody tells. May block, and is
-// called by another thread.
+// Returns the addresses of a host, or none if it has none or no name server
+// answers. It runs on another thread and may block.
 using LookUpHost = std::function<Addresses(const std::string& host)>;
 
-// As getaddrinfo(3) has them.
+// Resolves the host with getaddrinfo(3).
 Addresses LookUpAddresses(const std::string& host);
 
-// Of servers, "host:port": whether none of them needs to be looked up.
+// Returns whether all servers ("host:port") are numeric and need no look-up.
 bool InDigits(const std::vector<std::string>& servers);
 
 class Resolver {
  public:
-  // Not called any more once it is destroyed.
+  // Destroying the Lookup cancels its callback.
   using Lookup = std::shared_ptr<std::function<void()>>;
   using Servers = std::vector<std::string>;  // "host:port"
 
-  // `loop` outlives it. Its destructor waits for a look-up under way.
+  // `loop` must outlive the resolver, whose destructor waits for a running
+  // look-up.
   explicit Resolver(EventLoop* loop, LookUpHost look_up = &LookUpAddresses);
 
-  // Calls back when they have been looked up, which may have begun before. A
-  // host that is not found keeps the addresses that it had.
+  // Calls back when the servers have been looked up, possibly by a look-up that
+  // was already running. A host that is not found keeps its earlier addresses.
   Lookup LookUp(const Servers& servers, std::function<void()> done);
 
-  // "address:port", with each address that is known of each. Those given in
-  // digits are known.
+  // Returns "address:port" for every known address of every server. A numeric
+  // address is always known.
   std::vector<std::string> Known(const Servers& servers) const;
 
  private:
-  using Found = std::map<std::string, Addresses>;  // by host
+  using Found = std::map<std::string, Addresses>;  // By host.
 
   void OnFound(const Servers& servers, const Found& found);
 
   EventLoop* const loop_;
   const LookUpHost look_up_;
   Found known_;
-  // Of each look-up that is under way, who waits for it.
+  // The callbacks that wait for each running look-up.
   std::map<Servers, std::vector<std::weak_ptr<std::function<void()>>>> waiting_;
   // Null before there is something to look up.
   std::unique_ptr<io::WorkQueue> work_queue_;

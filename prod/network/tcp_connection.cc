@@ -34,9 +34,10 @@ TcpConnection::~TcpConnection() {
 
 void TcpConnection::Start(Listener* listener) {
   listener_ = listener;
-  if (untold_.has_value()) {
-    tell_ = loop_->RunAfter(io::Duration::zero(), [this] {
-      const absl::Status reason = *std::exchange(untold_, std::nullopt);
+  if (unreported_close_.has_value()) {
+    report_close_ = loop_->RunAfter(io::Duration::zero(), [this] {
+      const absl::Status reason =
+          *std::exchange(unreported_close_, std::nullopt);
       listener_->OnClosed(reason);
     });
   }
@@ -139,7 +140,7 @@ bool TcpConnection::Read() {
     }
     total += n;
     const absl::string_view bytes(buffer, n);
-    if (!Tell([&](Listener* listener) { listener->OnData(bytes); })) {
+    if (!Notify([&](Listener* listener) { listener->OnData(bytes); })) {
       return false;
     }
   }
@@ -152,7 +153,7 @@ bool TcpConnection::OnInputEnd() {
     Close(write_error_);
     return false;
   }
-  return Tell([](Listener* listener) { listener->OnEnd(); }) &&
+  return Notify([](Listener* listener) { listener->OnEnd(); }) &&
          CloseIfBothEnded();
 }
 
@@ -180,14 +181,14 @@ bool TcpConnection::Flush() {
     sent_ = 0;
   }
   if (output_ == Output::kClosing && queue_.empty()) {
-    // Fails only when the stream is gone, which the watch will tell.
+    // This fails only if the stream has ended, which the watch will report.
     shutdown(fd_.get(), SHUT_WR);
     output_ = Output::kClosed;
     return CloseIfBothEnded();
   }
   if (writable_due_ && queued_bytes() <= kLowWaterBytes) {
     writable_due_ = false;
-    return Tell([](Listener* listener) { listener->OnWritable(); });
+    return Notify([](Listener* listener) { listener->OnWritable(); });
   }
   return true;
 }
@@ -208,7 +209,7 @@ bool TcpConnection::CloseIfBothEnded() {
   return false;
 }
 
-bool TcpConnection::Tell(const std::function<void(Listener*)>& event) {
+bool TcpConnection::Notify(const std::function<void(Listener*)>& event) {
   if (listener_ == nullptr) return true;
   bool destroyed = false;
   destroyed_ = &destroyed;
@@ -225,7 +226,7 @@ void TcpConnection::Close(absl::Status reason) {
   queue_.clear();
   sent_ = 0;
   if (listener_ == nullptr) {
-    untold_ = std::move(reason);
+    unreported_close_ = std::move(reason);
   } else {
     listener_->OnClosed(reason);
   }

@@ -34,17 +34,17 @@ class TcpConnection final : public io::Connection {
   io::Endpoint peer() const override { return peer_; }
 
  private:
-  // What one read takes at most, and what one turn reads at most, so that a
-  // fast peer does not keep the others waiting.
+  // The limits of one read and of all reads in one turn, so that a fast peer
+  // does not keep the others waiting.
   static constexpr size_t kReadBytes = 64 << 10;
   static constexpr size_t kReadBytesPerTurn = 256 << 10;
-  // Of the queue's memory, when it is empty.
+  // The capacity that an empty queue may keep.
   static constexpr size_t kKeptQueueBytes = 64 << 10;
 
   enum class Output {
     kOpen,
     kClosing,  // CloseWrite was called; the queue is not yet sent.
-    kClosed,   // The peer was told.
+    kClosed,   // The FIN has been sent.
   };
 
   bool wants_input() const {
@@ -61,10 +61,11 @@ class TcpConnection final : public io::Connection {
   [[nodiscard]] bool OnInputEnd();
   [[nodiscard]] bool Flush();
   [[nodiscard]] bool OnWriteError(int error);
-  [[nodiscard]] bool Tell(const std::function<void(Listener*)>& event);
+  [[nodiscard]] bool Notify(const std::function<void(Listener*)>& event);
   [[nodiscard]] bool CloseIfBothEnded();
 
-  // Gives the socket back and tells the listener: the last thing done.
+  // Closes the socket and notifies the listener. Must be the caller's last
+  // step.
   void Close(absl::Status reason);
   void ScheduleFlush();
   void UpdateWatch();
@@ -72,32 +73,33 @@ class TcpConnection final : public io::Connection {
   EventLoop* const loop_;
   const io::Endpoint local_;
   const io::Endpoint peer_;
-  UniqueFd fd_;  // None when the stream is gone.
+  UniqueFd fd_;  // Invalid once the stream has ended.
   FdWatch::Priority priority_ = FdWatch::Priority::kOrdinary;
   std::unique_ptr<FdWatch> watch_;
   Listener* listener_ = nullptr;
 
   bool paused_ = false;
   bool input_ended_ = false;
-  // The kernel has reported the end of both directions, which it then does
-  // incessantly, while nobody wants to read: not watched until somebody does.
+  // The kernel has reported the end of both directions while reading is paused.
+  // It would repeat that incessantly, so the socket is not watched until
+  // reading resumes.
   bool hung_up_ = false;
 
   Output output_ = Output::kOpen;
-  std::string queue_;  // Its first sent_ bytes are the kernel's.
+  std::string queue_;  // Its first sent_ bytes have been written.
   size_t sent_ = 0;
   bool kernel_full_ = false;
-  bool writable_due_ = false;  // Write said false.
+  bool writable_due_ = false;  // Write() has returned false.
   // Writing failed. What the peer had sent before is still delivered.
   absl::Status write_error_;
   bool flush_scheduled_ = false;
   io::Timer flush_;
 
-  // Why the stream is gone, while there is no listener to be told.
-  std::optional<absl::Status> untold_;
-  io::Timer tell_;
+  // Why the stream has ended, kept until there is a listener to notify.
+  std::optional<absl::Status> unreported_close_;
+  io::Timer report_close_;
 
-  // Of the function that is calling the listener.
+  // Points into the frame of the function that is calling the listener.
   bool* destroyed_ = nullptr;
 };
 

@@ -18,7 +18,7 @@ namespace {
 // A name with an empty label is rejected without asking a name server.
 constexpr char kNoRecord[] = "no..record";
 
-absl::StatusOr<master::MasterOptions> Master(
+absl::StatusOr<master::MasterOptions> MasterWithWorkDir(
     std::vector<std::string> arguments,
     std::map<std::string, std::string> environment = {}) {
   arguments.insert(arguments.end(), {"--work_dir=/w", "--no-hostname_lookup"});
@@ -33,7 +33,8 @@ absl::StatusOr<master::MasterOptions> Master(
 // "bind advertise", or the error.
 std::string AddressesOf(std::vector<std::string> arguments,
                         std::map<std::string, std::string> environment = {}) {
-  const auto options = Master(std::move(arguments), std::move(environment));
+  const auto options =
+      MasterWithWorkDir(std::move(arguments), std::move(environment));
   if (!options.ok()) return std::string(options.status().message());
   return options->bind.ToString() + " " + options->advertise.ToString();
 }
@@ -76,10 +77,10 @@ TEST(AddressFlagsTest, AHostNameIsOneWord) {
 }
 
 TEST(MasterNamesTest, AnUnresolvedMasterStillCountsForTheQuorum) {
-  const auto options =
-      Master({"--ip=127.0.0.1",
-              absl::StrCat("--masters=127.0.0.1:5050, 127.0.0.2:5050,",
-                           kNoRecord, ":5050,")});
+  const auto options = MasterWithWorkDir(
+      {"--ip=127.0.0.1",
+       absl::StrCat("--masters=127.0.0.1:5050, 127.0.0.2:5050,", kNoRecord,
+                    ":5050,")});
   ASSERT_TRUE(options.ok()) << options.status();
   EXPECT_EQ(options->quorum, 2);
   EXPECT_EQ(options->masters.size(), 2);
@@ -92,7 +93,7 @@ TEST(MasterNamesTest, AMasterMayBeTheOneWhoseNameDoesNotResolve) {
     return absl::StrCat("--masters=127.0.0.2:5050,127.0.0.3:5050,", kNoRecord,
                         ":", port);
   };
-  EXPECT_TRUE(Master({"--ip=127.0.0.1", masters(5050)}).ok());
+  EXPECT_TRUE(MasterWithWorkDir({"--ip=127.0.0.1", masters(5050)}).ok());
   EXPECT_TRUE(absl::StrContains(AddressesOf({"--ip=127.0.0.1", masters(1)}),
                                 "does not name this master"));
 }

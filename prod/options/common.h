@@ -36,9 +36,9 @@ struct Addresses {
   std::string hostname;
 };
 
-// Without --ip listens everywhere and advertises the address that this
-// machine's name resolves to. Runs --ip_discovery_command. Errors tell which
-// flag helps.
+// Without --ip, the process listens everywhere and advertises the address that
+// this machine's name resolves to. Runs --ip_discovery_command. An error names
+// the flag that helps.
 absl::StatusOr<Addresses> ResolveAddresses(const AddressFlags& flags);
 
 // Warns of a port without authentication that other machines can reach, and of
@@ -61,10 +61,10 @@ struct LoggingFlags {
   void AddTo(flags::FlagSet* flags);
 };
 
-// The first IPv4 address of a name, or the address itself.
+// Returns the first IPv4 address of a name, or the address itself.
 absl::StatusOr<std::string> ResolveIp(const std::string& host);
 
-// Where those are, in this order.
+// Resolves all hosts and keeps their order.
 absl::StatusOr<std::vector<io::Endpoint>> ResolveAll(
     const std::vector<election::HostAndPort>& hosts);
 
@@ -75,22 +75,24 @@ std::vector<election::NamedMaster> ResolveEach(
 // Whether any of them was given by name.
 bool HasNames(const std::vector<election::NamedMaster>& masters);
 
-// What --master says. Names that do not resolve are left to the detector, which
-// keeps trying them; a daemon can therefore start before its name service.
+// Parses and resolves --master. Names that do not resolve are left to the
+// detector, which keeps trying them; a daemon can therefore start before its
+// name service.
 absl::StatusOr<election::MasterLocation> LocateMasters(
     absl::string_view master, io::Duration zk_session_timeout);
 
-// The same for a command that a user waits for: NotFound if no name resolves.
+// Like LocateMasters(), for a command that a user waits for: returns NotFound
+// if no name resolves.
 absl::StatusOr<election::MasterLocation> ResolveMasters(
     absl::string_view master, io::Duration zk_session_timeout);
 
-// FailedPrecondition when these variables ask for authentication, authorization
-// or TLS, which are not there. Who moves a cluster here must not take it for
-// protected.
+// Returns FailedPrecondition if these variables ask for authentication,
+// authorization or TLS that is not provided, so that an operator who migrates a
+// cluster does not mistake it for protected.
 absl::Status CheckProtection(
     const std::map<std::string, std::string>& environment);
 
-// A flag's check: an absolute path.
+// A flag validator that requires an absolute path.
 absl::Status CheckAbsolutePath(const std::string& path);
 
 }  // namespace quorate::options

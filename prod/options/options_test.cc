@@ -66,7 +66,7 @@ TEST(MasterOptions, WeightsOfRoles) {
             (std::map<std::string, double>{{"eng", 2}, {"ops", 0.5}}));
 }
 
-TEST(MasterOptions, AdvertisesWhatItIsTold) {
+TEST(MasterOptions, AdvertisesTheConfiguredAddress) {
   auto options =
       Master({"--ip=10.0.0.1", "--advertise_ip=192.168.0.1",
               "--advertise_port=80", "--hostname=m1", "--work_dir=/w"});
@@ -117,7 +117,7 @@ TEST(MasterOptions, AgreeWithTheTableOfMesosFlags) {
   }
 }
 
-TEST(CommonOptions, NobodyIsLeftToBelieveInProtection) {
+TEST(CommonOptions, UnsupportedProtectionIsRejected) {
   for (const char* variable : {"MESOS_FIREWALL_RULES", "SSL_ENABLED"}) {
     const absl::Status status = CheckProtection({{variable, "true"}});
     EXPECT_TRUE(absl::IsFailedPrecondition(status)) << variable;

@@ -41,10 +41,10 @@ void PlanProgram(ForkPlan* plan) {
     plan->programs.push_back(command.program);
   } else {
     const auto path = command.environment.find("PATH");
-    for (absl::string_view folder : absl::StrSplit(
+    for (absl::string_view directory : absl::StrSplit(
              path == command.environment.end() ? kDefaultPath : path->second,
              ':', absl::SkipEmpty())) {
-      plan->programs.push_back(absl::StrCat(folder, "/", command.program));
+      plan->programs.push_back(absl::StrCat(directory, "/", command.program));
     }
   }
   for (const auto& [name, value] : command.environment) {
@@ -283,7 +283,7 @@ absl::StatusOr<Child> Fork(const Command& command) {
   child.process = OpenPidfd(pid);
   if (!child.process) {
     const int error = errno;
-    go.write.reset();  // It ends.
+    go.write.reset();  // This makes the child exit.
     Retry([&] { return waitpid(pid, nullptr, 0); });
     return ErrnoStatus(error, "pidfd_open");
   }

@@ -223,7 +223,7 @@ void DropPrivileges(const ForkPlan& plan) {
   int error = ENOENT;
   for (const std::string& program : plan.programs) {
     execve(program.c_str(), plan.argv.data(), plan.envp.data());
-    // As a shell does: another folder may have it, but it is not unknown.
+    // As a shell does: another directory may have it, but it is not unknown.
     if (errno != ENOENT && errno != ENOTDIR) error = errno;
     if (errno != ENOENT && errno != ENOTDIR && errno != EACCES) break;
   }

@@ -22,8 +22,9 @@ struct Identity {
   std::vector<gid_t> groups;
 };
 
-// All that the child needs, made before the fork: between fork and exec it
-// may neither allocate nor call what is not async-signal-safe.
+// Everything that the child needs, prepared before the fork: between fork and
+// exec the child may neither allocate nor call functions that are not
+// async-signal-safe.
 struct ForkPlan {
   Command command;
   io::Isolation isolation;
@@ -31,10 +32,10 @@ struct ForkPlan {
   std::vector<std::string> variables;
   std::vector<char*> argv;
   std::vector<char*> envp;
-  std::optional<Identity> identity;  // To be taken on.
+  std::optional<Identity> identity;  // The user that the child becomes.
 
-  UniqueFd pid_namespace;            // To join, before the second fork.
-  std::vector<UniqueFd> namespaces;  // To join, after it.
+  UniqueFd pid_namespace;            // Joined before the second fork.
+  std::vector<UniqueFd> namespaces;  // Joined after the second fork.
   int new_namespaces = 0;            // For unshare(2).
   std::string shm_options;
 

@@ -32,7 +32,7 @@ absl::StatusCode CodeOf(int error) {
     case ENFILE:
     case ENOMEM:
     case ENOBUFS:
-    case EAGAIN:  // Of fork: the limit of processes.
+    case EAGAIN:  // From fork(2): the process limit.
       return absl::StatusCode::kResourceExhausted;
     case ENOTDIR:
     case EISDIR:

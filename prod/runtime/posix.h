@@ -1,4 +1,4 @@
-// The little that all of prod/ needs around system calls.
+// Helpers for system calls that all of prod/ uses.
 
 #ifndef QUORATE_PROD_RUNTIME_POSIX_H_
 #define QUORATE_PROD_RUNTIME_POSIX_H_
@@ -34,11 +34,11 @@ class UniqueFd {
   int fd_ = -1;
 };
 
-// "<what>: <the system's words>" with the code that io/disk.h, io/network.h
-// and io/containers.h give this error.
+// Returns "<what>: <strerror>" with the status code that io/disk.h,
+// io/network.h and io/containers.h specify for this error.
 absl::Status ErrnoStatus(int error, absl::string_view what);
 
-// The whole file. Meant for the small ones of /proc: at most 1 MB is read.
+// Reads a whole file of at most 1 MB, such as those of /proc.
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path);
 
 // Repeats a system call that a signal has interrupted.

@@ -1,4 +1,4 @@
-// Processes of this machine: who they are, and how to start one.
+// Inspects and starts processes on this machine.
 
 #ifndef QUORATE_PROD_RUNTIME_PROCESS_H_
 #define QUORATE_PROD_RUNTIME_PROCESS_H_
@@ -26,7 +26,8 @@ struct ProcessStat {
   pid_t parent = 0;
   pid_t group = 0;
   pid_t session = 0;
-  // In ticks since boot: with the pid it names a process for good.
+  // In ticks since boot. Together with the pid it identifies a process
+  // uniquely.
   uint64_t start_time = 0;
   // Including the children that it has reaped.
   uint64_t user_ticks = 0;
@@ -34,23 +35,23 @@ struct ProcessStat {
   uint32_t threads = 0;
   uint64_t resident_pages = 0;
 
-  // Has ended, but nobody has asked for its status yet.
+  // Whether the process has ended but has not been reaped.
   bool zombie() const { return state == 'Z' || state == 'X'; }
 };
-// NotFound only when there is no such process: without a free descriptor, for
-// one, nothing can be said.
+// Returns NotFound only if there is no such process. Other errors, such as a
+// lack of descriptors, say nothing about the process.
 absl::StatusOr<ProcessStat> ReadProcessStat(pid_t pid);
-// All that this process may look at.
+// Returns all processes that this one may inspect.
 absl::StatusOr<std::vector<ProcessStat>> AllProcesses();
 
-// A descriptor of exactly this process. NotFound when it is gone.
+// Returns a pidfd of exactly this process, or NotFound if it is gone.
 absl::StatusOr<UniqueFd> OpenProcess(pid_t pid, uint64_t start_time);
 
 absl::Status SignalProcess(const UniqueFd& process, int signal);
 
-// The kernel gives each new session an autogroup with a number of its own,
-// which, unlike the session's id, does not come back. "-" when this kernel
-// has none, or the process is gone.
+// The kernel gives each new session an autogroup whose number, unlike the
+// session's id, is not reused. Returns "-" if this kernel has no autogroups or
+// the process is gone.
 std::string AutogroupOf(pid_t pid);
 
 // Changes whenever the machine starts.
@@ -65,11 +66,12 @@ struct Command {
   std::string stdout_path;
   std::string stderr_path;
   std::string user;
-  // In the session of this process, in a process group of its own, and killed
-  // when this process ends. Otherwise the leader of a new session.
+  // If set, the program runs in the session of this process, in a process group
+  // of its own, and is killed when this process ends. Otherwise it leads a new
+  // session.
   bool nested = false;
   std::string stdin_path;
-  // May be null. Its limits are the caller's business.
+  // May be null. The caller has to enforce its limits.
   std::shared_ptr<const io::Isolation> isolation;
   // The child joins its cgroups by writing "0" to each of these.
   std::vector<std::string> cgroup_files;
@@ -83,10 +85,11 @@ struct Command {
   pid_t parent_main_pid = 0;
 };
 
-// A child that has not yet become the program. It says one byte on `report`
-// when it leads its session or group, then waits for one on `go`, then becomes
-// the program, whereupon `report` ends, or sends a LaunchFailure there and
-// ends. When `go` is closed it ends as well: this process has died.
+// A child that has not yet executed the program. It writes one byte to `report`
+// once it leads its session or group, then waits for one byte on `go`. Then it
+// either executes the program, which closes `report`, or writes a LaunchFailure
+// there and exits. It also exits if `go` is closed, which means that this
+// process has died.
 struct Child {
   pid_t pid = 0;
   UniqueFd process;
@@ -96,7 +99,8 @@ struct Child {
   UniqueFd main_pid;
 };
 
-// ResourceExhausted, or PermissionDenied (of the user).
+// Fails with ResourceExhausted, or with PermissionDenied for the command's
+// user.
 absl::StatusOr<Child> Fork(const Command& command);
 
 struct LaunchFailure {
@@ -118,7 +122,7 @@ struct LaunchFailure {
   };
   Step step = kProgram;
   int error = 0;
-  int index = 0;  // Of the cgroup file, mount or rlimit.
+  int index = 0;  // Identifies the cgroup file, mount or rlimit.
 };
 absl::Status ToStatus(const LaunchFailure& failure, const Command& command);
 

@@ -91,7 +91,8 @@ TEST_F(EventLoopTest, NothingRunsAfterStop) {
 
 TEST_F(EventLoopTest, SignalsAreCalledBack) {
   // A thread that is there before does not take them.
-  const std::unique_ptr<io::WorkQueue> work_queue = NewThreadWorkQueue(&loop_, "early");
+  const std::unique_ptr<io::WorkQueue> work_queue =
+      NewThreadWorkQueue(&loop_, "early");
   std::vector<int> seen;
   loop_.HandleSignals({SIGUSR1, SIGUSR2},
                       [&](int signal) { seen.push_back(signal); });
@@ -125,7 +126,7 @@ TEST_F(EventLoopTest, AWatchThatIsGoneIsNotCalled) {
   }
 }
 
-// Those that are always ready, each of which takes its time.
+// Pipes that are always readable and whose callbacks are slow.
 class BusyPipes {
  public:
   BusyPipes(EventLoop* loop, int count) {
@@ -281,7 +282,7 @@ class TcpTest : public LoopTest {
 };
 
 TEST_F(TcpTest, ConnectTimesOut) {
-  // A full backlog drops whoever asks next.
+  // A full backlog drops the next connection attempt.
   Listen(0);
   std::vector<UniqueFd> fill;
   for (int i = 0; i < 3; ++i) {
@@ -415,15 +416,15 @@ TEST_F(TcpTest, RunningOutOfDescriptorsOnlyDelaysConnections) {
 
 class PosixDiskTest : public testing::Test {
  protected:
-  PosixDiskTest() { EXPECT_NE(mkdtemp(folder_.data()), nullptr); }
-  ~PosixDiskTest() override { EXPECT_TRUE(disk_.RemoveTree(folder_).ok()); }
+  PosixDiskTest() { EXPECT_NE(mkdtemp(directory_.data()), nullptr); }
+  ~PosixDiskTest() override { EXPECT_TRUE(disk_.RemoveTree(directory_).ok()); }
 
   PosixDisk disk_;
-  std::string folder_ = testing::TempDir() + "/diskXXXXXX";
+  std::string directory_ = testing::TempDir() + "/diskXXXXXX";
 };
 
 TEST_F(PosixDiskTest, LocksExcludeOtherProcessesUntilTheyDie) {
-  const std::string path = folder_ + "/lock";
+  const std::string path = directory_ + "/lock";
   int ready[2];
   ASSERT_EQ(pipe(ready), 0);
   const pid_t holder = fork();
@@ -449,18 +450,18 @@ TEST_F(PosixDiskTest, TreesMayBeDeeperThanThereAreDescriptors) {
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
   const rlimit few = {256, limit.rlim_max};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &few), 0);
-  std::string path = folder_ + "/tree";
+  std::string path = directory_ + "/tree";
   for (int i = 0; i < 1000; ++i) path += "/d";
   ASSERT_TRUE(disk_.MakeDirectories(path).ok());
-  // What is moved up finds its name taken.
-  ASSERT_TRUE(disk_.MakeDirectories(folder_ + "/tree/moved-up-1/x").ok());
-  EXPECT_TRUE(disk_.RemoveTree(folder_ + "/tree").ok());
-  EXPECT_TRUE(absl::IsNotFound(disk_.Stat(folder_ + "/tree").status()));
+  // The name for the first directory that is moved up is already taken.
+  ASSERT_TRUE(disk_.MakeDirectories(directory_ + "/tree/moved-up-1/x").ok());
+  EXPECT_TRUE(disk_.RemoveTree(directory_ + "/tree").ok());
+  EXPECT_TRUE(absl::IsNotFound(disk_.Stat(directory_ + "/tree").status()));
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &limit), 0);
 }
 
 TEST_F(PosixDiskTest, APipeIsNotAFileAndDoesNotBlock) {
-  const std::string path = folder_ + "/pipe";
+  const std::string path = directory_ + "/pipe";
   ASSERT_EQ(mkfifo(path.c_str(), 0600), 0);
   EXPECT_TRUE(absl::IsFailedPrecondition(disk_.ReadFile(path).status()));
   EXPECT_EQ(disk_.Stat(path)->type, io::FileInfo::Type::kOther);

@@ -10,8 +10,8 @@
 
 namespace quorate::prod {
 
-// Next() is getrandom(2): nobody can predict ids that are made from it. The
-// streams that Split gives are seeded with a secret of this object.
+// Next() uses getrandom(2), so ids that are made from it are unpredictable. The
+// streams from Split() are seeded with a secret of this object.
 class SystemRandom final : public io::Random {
  public:
   SystemRandom();

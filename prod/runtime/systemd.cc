@@ -15,7 +15,7 @@
 namespace quorate::prod {
 namespace {
 
-// Of the time that systemd waits: one that is late is no hang.
+// Several keep-alives in each timeout, so that one late one is not a hang.
 constexpr int kFeedsPerTimeout = 3;
 constexpr io::Duration kRetryDelay = std::chrono::milliseconds(100);
 
@@ -45,7 +45,7 @@ SystemdNotifier::SystemdNotifier(
   if (address_.empty()) return;
   socket_ = UniqueFd(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket_ || address_.size() >= sizeof(sockaddr_un::sun_path)) {
-    LOG(WARNING) << "cannot tell systemd anything at " << address_;
+    LOG(WARNING) << "cannot notify systemd at " << address_;
     address_.clear();
   }
 }
@@ -85,7 +85,7 @@ bool SystemdNotifier::Send(absl::string_view message) {
         << "the socket of systemd is full; " << message << " is delayed";
     return false;
   }
-  PLOG(WARNING) << "cannot tell systemd " << message;
+  PLOG(WARNING) << "failed to notify systemd of " << message;
   return true;
 }
 

@@ -1,7 +1,7 @@
-// What a program tells systemd, if that has started it (sd_notify(3)): that it
-// serves, that it stops, and, when the unit says WatchdogSec=, now and then
-// that its event loop turns. A loop that hangs says nothing, and the program is
-// started again.
+// Notifies systemd, if that has started the program (sd_notify(3)), when the
+// program is ready and when it stops. If the unit sets WatchdogSec=, the event
+// loop also sends periodic keep-alives, so that systemd restarts a program
+// whose loop hangs.
 //
 //   SystemdNotifier systemd(&loop, EnvironmentVariables());
 //   ... start the role ...
@@ -22,16 +22,16 @@ namespace quorate::prod {
 
 class SystemdNotifier {
  public:
-  // Takes NOTIFY_SOCKET and WATCHDOG_USEC from `environment`; without them does
-  // nothing. They are removed from this process' own: they are not for its
-  // children. `loop` outlives it.
+  // Takes NOTIFY_SOCKET and WATCHDOG_USEC from `environment`, and does nothing
+  // without them. Removes them from this process' environment, so that children
+  // do not inherit them. `loop` must outlive the notifier.
   SystemdNotifier(EventLoop* loop,
                   const std::map<std::string, std::string>& environment);
 
-  // It serves. The message is repeated until systemd has taken it; from then on
-  // the watchdog is fed.
+  // Reports that the program serves. The message is repeated until systemd has
+  // taken it; from then on the watchdog is fed.
   void Ready();
-  // It ends, as it was told to.
+  // Reports that a requested shutdown has begun.
   void Stopping();
 
  private:
@@ -40,8 +40,8 @@ class SystemdNotifier {
   bool Send(absl::string_view message);
 
   EventLoop* const loop_;
-  std::string address_;      // empty: nobody listens
-  io::Duration interval_{};  // zero: no watchdog
+  std::string address_;      // Empty without systemd.
+  io::Duration interval_{};  // Zero without a watchdog.
   UniqueFd socket_;
   io::Timer timer_;
 };

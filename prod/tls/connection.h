@@ -103,7 +103,7 @@ class TlsConnection final : public io::SecureConnection,
   bool write_closed_ = false;
   bool writable_due_ = false;
 
-  // What the listener has not been told yet, in this order.
+  // The events that are not yet delivered to the listener, in this order.
   io::Connection::Listener* listener_ = nullptr;
   bool paused_ = false;
   std::string received_;

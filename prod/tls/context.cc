@@ -14,6 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -235,8 +236,8 @@ absl::Status TlsContext::Publish() {
 absl::StatusOr<Ssl> TlsContext::NewSession() {
   if (context_ != nullptr) {
     Refresh();
-  } else if (absl::Status loaded = Load(); !loaded.ok()) {
-    return loaded;
+  } else {
+    RETURN_IF_ERROR(Load());
   }
   Ssl ssl(SSL_new(context_.get()));
   if (ssl == nullptr) return absl::InternalError(TakeOpenSslError());

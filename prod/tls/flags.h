@@ -36,7 +36,8 @@ class TlsFlags {
   void AddTo(flags::FlagSet* flags);
 
   TlsOptions Options() const;
-  // Also tells executors where the agent publishes its certificate.
+  // Also passes executors the path at which the agent publishes its
+  // certificate.
   TlsOptions AgentOptions(const std::string& work_dir, uint16_t port,
                           std::optional<Variables>* executor_variables) const;
 

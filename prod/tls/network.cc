@@ -23,7 +23,7 @@ namespace {
 using Rule = ClientPolicy::Rule;
 using HostNames = std::set<std::string>;
 
-// Of one certificate.
+// The limit for one certificate.
 constexpr size_t kMaxNamesLookedUp = 16;
 
 // The certificate's DNS names, or its common name if it has none.

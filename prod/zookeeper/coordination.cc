@@ -74,7 +74,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
  public:
   using Sessions = std::set<ZooKeeperSession*>;
 
-  // Is one of `sessions` as long as it lives.
+  // The session is in `sessions` until it is destroyed.
   ZooKeeperSession(EventLoop* loop, std::shared_ptr<Resolver> resolver,
                    std::shared_ptr<Sessions> sessions,
                    const io::Coordination::Options& options, Listener* listener)
@@ -96,8 +96,8 @@ class ZooKeeperSession final : public io::CoordinationSession {
     Close();
   }
 
-  // Tells the server, if connected. Pending operations end in here; what they
-  // queue is not delivered.
+  // Notifies the server, if connected. Pending operations complete in here, but
+  // the callbacks that they queue are not delivered.
   void Close() {
     watch_.reset();
     state_ = State::kClosed;
@@ -175,7 +175,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
   bool Deliver();
   void OnSessionEvent(int state);
 
-  // What the C client calls.
+  // The callbacks of the C client.
   static void OnSession(zhandle_t* client, int type, int state, const char*,
                         void* context);
   static void OnWatch(zhandle_t*, int type, int, const char*, void* context);
@@ -208,7 +208,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
   bool turn_is_soon_ = false;
   std::map<Watch*, std::unique_ptr<Watch>> watches_;
   std::deque<std::function<void()>> deliveries_;
-  // Of the Deliver that is at work.
+  // Points into the running Deliver().
   bool* destroyed_ = nullptr;
 };
 
@@ -230,7 +230,7 @@ void ZooKeeperSession::OnLookedUp() {
       << "cannot look up any of the ZooKeeper servers "
       << absl::StrJoin(servers_, ",") << "; trying again";
   if (client_ != nullptr && addresses != addresses_) {
-    // It may close its socket.
+    // The client may close its socket.
     watch_.reset();
     addresses_ = addresses;
     zoo_set_servers(client_, addresses_.c_str());
@@ -277,8 +277,8 @@ void ZooKeeperSession::Turn(int events) {
   watch_.reset();
   timer_.Cancel();
   if (client_ == nullptr) Open();
-  // An operation that finds the connection broken closes it, and then the
-  // client tells nobody of it.
+  // An operation that finds the connection broken closes it, and the client
+  // library then reports no event for that.
   if (state_ == State::kConnected &&
       zoo_state(client_) != ZOO_CONNECTED_STATE) {
     OnSessionEvent(ZOO_CONNECTING_STATE);
@@ -316,7 +316,7 @@ void ZooKeeperSession::UpdateInterest() {
 bool ZooKeeperSession::Deliver() {
   bool destroyed = false;
   destroyed_ = &destroyed;
-  // What callbacks cause waits for the next turn.
+  // Deliveries that these callbacks cause wait for the next turn.
   for (size_t left = deliveries_.size(); left > 0; --left) {
     const std::function<void()> delivery = std::move(deliveries_.front());
     deliveries_.pop_front();
@@ -363,7 +363,7 @@ void ZooKeeperSession::OnAuthenticated(int code, const void* context) {
 
 void ZooKeeperSession::OnWatch(zhandle_t*, int type, int, const char*,
                                void* context) {
-  // Each watch hears of the session as well, and stays.
+  // Every watch also receives the session's events, and stays registered.
   if (type == ZOO_SESSION_EVENT) return;
   auto* watch = static_cast<Watch*>(context);
   ZooKeeperSession* const session = watch->session;

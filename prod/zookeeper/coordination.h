@@ -22,7 +22,7 @@ class ZooKeeperSession;
 // milliseconds, or a second or two from a server that hangs.
 class ZooKeeperCoordination final : public io::Coordination {
  public:
-  // `loop` outlives this and all sessions.
+  // `loop` must outlive this object and all sessions.
   explicit ZooKeeperCoordination(EventLoop* loop,
                                  LookUpHost look_up = &LookUpAddresses);
   ~ZooKeeperCoordination() override;
@@ -31,8 +31,8 @@ class ZooKeeperCoordination final : public io::Coordination {
       const Options& options,
       io::CoordinationSession::Listener* listener) override;
 
-  // Says good-bye to the servers: nothing else comes of any session. For a
-  // process that ends without destroying them.
+  // Closes all sessions at the servers; none of them calls back afterwards.
+  // This is for a process that exits without destroying its sessions.
   void CloseSessions();
 
  private:

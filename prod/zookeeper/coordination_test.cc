@@ -23,8 +23,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// Name servers that tell what they are told to; or nothing, for as long as
-// they are away.
+// Fake name servers that return configured answers, or hang while they are
+// away.
 class Names {
  public:
   void Set(const std::string& host, Addresses addresses) {
@@ -130,7 +130,7 @@ class CoordinationTest : public testing::Test,
       &loop_, [this](const std::string& host) { return names_.LookUp(host); }};
 };
 
-TEST_F(CoordinationTest, TheLoopGoesOnWhileNobodyTellsNames) {
+TEST_F(CoordinationTest, TheLoopRunsWhileNameServersHang) {
   names_.GoAway();
   auto session = Connect("zookeeper");
   auto other = Connect("zookeeper");
@@ -165,7 +165,7 @@ TEST_F(CoordinationTest, AServerThatMovesIsFound) {
 }
 
 // ZooKeeper comes back before the name servers do.
-TEST_F(CoordinationTest, WhatANameStoodForIsTriedMeanwhile) {
+TEST_F(CoordinationTest, EarlierAddressesAreTriedDuringALookup) {
   names_.Set("zookeeper", {"127.0.0.1"});
   auto session = Connect("zookeeper");
   ASSERT_TRUE(Await([&] { return callers_["127.0.0.1"] > 0; }));

@@ -1,5 +1,5 @@
-// What the clients of etcd and of ZooKeeper share: they keep a number of
-// appends under way until their time or their count is over.
+// The part that the clients of etcd and of ZooKeeper share: it keeps a number
+// of appends in flight until the time or the count is reached.
 
 #ifndef QUORATE_BENCH_LOG_PEERS_LOAD_H_
 #define QUORATE_BENCH_LOG_PEERS_LOAD_H_
@@ -33,14 +33,14 @@ class Load {
   // `options` must outlive it.
   explicit Load(const LoadOptions& options);
 
-  // Whether another append is due; if so, counts it and gives its number. The
-  // clock starts with the first.
+  // Returns whether another append is due; if so, counts it and sets `number`.
+  // The clock starts with the first append.
   bool Next(uint64_t* number);
 
-  // The append that was started then is acknowledged.
+  // Records the acknowledgement of the append that began at `started`.
   void Acknowledged(Clock::time_point started);
 
-  // All that were begun are acknowledged, and no more are due.
+  // Whether all appends are acknowledged and no more are due.
   bool finished() const;
 
   // The result of the whole run, as one line of JSON.

@@ -47,17 +47,17 @@ struct AgentFlags {
 
 flags::Program AgentProgram();
 
-// What this machine has. Sizes in bytes.
+// The resources of this machine. Sizes are in bytes.
 struct Machine {
   uint32_t cpus = 0;
   uint64_t memory = 0;
-  uint64_t disk = 0;  // of the file system of the work directory
+  uint64_t disk = 0;  // The size of the work directory's file system.
   std::string boot_id;
-  std::string program_directory;  // of this program's file
+  std::string program_directory;  // Contains this program's file.
 };
 // Creates `work_dir` if it is missing.
 absl::StatusOr<Machine> InspectMachine(const std::string& work_dir);
-// The same without creating anything, for --check_config.
+// Like InspectMachine(), but creates nothing; for --check_config.
 absl::StatusOr<Machine> MeasureMachine(const std::string& work_dir);
 
 // `text` (a --resources value) with the kinds that it does not name added from

@@ -80,7 +80,7 @@ void Supervisor::Exit() {
   for (const Process& process : processes_) {
     environment_.containers().Destroy(process.child.spec.id);
   }
-  environment_.Exit(io::kExitOk, "told to stop");
+  environment_.Exit(io::kExitOk, "stopped by a signal");
 }
 
 }  // namespace quorate::local

@@ -225,7 +225,7 @@ std::vector<Command> ServerCommands(const std::vector<std::string>& words) {
            RunAppendLoop}};
 }
 
-// What is no flag, of the command that has words of its own.
+// Removes and returns the positional arguments of a command that takes some.
 std::vector<std::string> TakeWords(std::vector<std::string>* arguments) {
   const auto words = std::stable_partition(
       arguments->begin(), arguments->end(),

@@ -43,7 +43,7 @@ struct Flags {
   bool bulk = false;
   bool json = false;
   std::string replica_credential;
-  std::optional<prod::TlsFlags> tls;  // Of the commands that use the network.
+  std::optional<prod::TlsFlags> tls;  // Set for commands that use the network.
 };
 
 // The authentication that --replica_credential asks for. Ends the process if
@@ -52,7 +52,7 @@ std::shared_ptr<const auth::Config> SecurityConfig(const Flags& flags);
 
 std::string Hex(const std::string& bytes);
 void Print(const std::string& line);
-// One JSON object with --json, otherwise the lines.
+// Prints one JSON object with --json, and otherwise the lines.
 void Show(const Flags& flags,
           const std::function<void(json::JsonWriter&)>& fields,
           const std::vector<std::string>& lines);
@@ -60,20 +60,20 @@ void Show(const Flags& flags,
 // perhaps as JSON on standard output.
 [[noreturn]] void Finish(const absl::Status& status);
 void ReportErrorsAsJson(bool report);
-// "ip:port,ip:port", maybe none.
+// Parses "ip:port,ip:port"; the list may be empty.
 absl::StatusOr<std::vector<io::Endpoint>> Endpoints(const std::string& text);
 
-// Of running logs.
+// Commands that talk to a running log.
 absl::Status RunOnlineStatus(const Flags& flags);
 absl::Status RunMembers(const Flags& flags,
                         const std::vector<std::string>& words);
 absl::Status RunAppendLoop(const Flags& flags);
 
-// Processes.
+// Commands that run replicas.
 absl::Status RunReplica(const Flags& flags);
 absl::Status RunBenchmark(const Flags& flags);
 
-// Of stopped replicas.
+// Commands that work on the files of a stopped replica.
 absl::Status RunFormat(const Flags& flags);
 absl::Status RunOfflineStatus(const Flags& flags);
 absl::Status RunRead(const Flags& flags);

@@ -234,7 +234,7 @@ void ShowSlot(const Flags& flags, const log_tool::SlotView& slot) {
   }
   const bool known = slot.entry.IsInitialized();
   const std::string type = known ? TypeName(slot.entry.type()) : "?";
-  // Of what was only learned, no ballot is known.
+  // An entry that was only learned has no known ballot.
   const std::string ballot =
       slot.round == 0 ? ""
                       : absl::StrFormat("round %d by %s, ", slot.round,

@@ -191,7 +191,7 @@ template <typename Program>
   auto advertise =
       flags.advertise.empty() ? listen : io::ParseEndpoint(flags.advertise);
   if (!advertise.ok()) Finish(advertise.status());
-  // What others would be told.
+  // The address that is advertised to peers.
   if (advertise->ip == "0.0.0.0") {
     Finish(absl::InvalidArgumentError(absl::StrCat(
         "other replicas cannot connect to ", advertise->ToString(),
@@ -202,7 +202,7 @@ template <typename Program>
   prod::EventLoop loop;
   prod::Environment environment(&loop, {.tls = flags.tls->Options()});
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
-    environment.Exit(io::kExitOk, "told to stop");
+    environment.Exit(io::kExitOk, "stopped by a signal");
   });
   Program program(environment, flags, *listen, *advertise, *std::move(peers));
   environment.Run();

@@ -99,7 +99,7 @@ class Asker {
   [[noreturn]] void AppendLoop() {
     log::AdminRequest request;
     request.mutable_status();
-    // An append waits for long; first see whether anybody is there.
+    // An append has a long timeout, so first check that a replica answers.
     client_.Ask(std::move(request), [this](auto reply) {
       if (!reply.ok()) return Finish(reply.status());
       later_ = environment_.clock().RunAfter(io::Duration::zero(),

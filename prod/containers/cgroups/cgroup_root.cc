@@ -180,10 +180,11 @@ void CgroupRoot::RemoveOrphans(const std::set<std::string>& keep) {
       (orphan ? orphans_ : pending).push_back(std::move(path));
     }
   }
-  RetryOrphans(kFirstRetry);
+  RetryOrphans({kFirstRetry, kLastRetry});
 }
 
-void CgroupRoot::RetryOrphans(io::Duration pause) {
+void CgroupRoot::RetryOrphans(Backoff backoff) {
+  const io::Duration pause = backoff.Next();
   std::erase_if(orphans_, [pause](const std::string& orphan) {
     KillCgroupTree(orphan);
     const absl::Status removed = RemoveCgroupTree(orphan);
@@ -191,8 +192,7 @@ void CgroupRoot::RetryOrphans(io::Duration pause) {
     return removed.ok();
   });
   if (orphans_.empty()) return RemoveIfEmpty();
-  retry_ = loop_->RunAfter(
-      pause, [this, pause] { RetryOrphans(std::min(2 * pause, kLastRetry)); });
+  retry_ = loop_->RunAfter(pause, [this, backoff] { RetryOrphans(backoff); });
 }
 
 }  // namespace quorate::prod

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/backoff.h"
 #include "prod/containers/cgroups/paths.h"
 #include "prod/event_loop.h"
 
@@ -53,7 +54,7 @@ class CgroupRoot {
   void DetectV2Controllers(const CgroupOptions& options, CgroupPaths* base);
   void DropUnwritable();
   void Note(absl::string_view problem);
-  void RetryOrphans(io::Duration pause);
+  void RetryOrphans(Backoff backoff);
 
   EventLoop* const loop_;
   const std::string list_file_;

@@ -5,7 +5,6 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,8 +15,8 @@ namespace {
 
 // v1 notifies before it has chosen a victim, so an event is followed by checks
 // at doubling intervals between these two.
-constexpr io::Duration kFirstCheck = std::chrono::milliseconds(5);
 constexpr io::Duration kLastCheck = std::chrono::seconds(2);
+constexpr Backoff kChecks(std::chrono::milliseconds(5), kLastCheck);
 
 }  // namespace
 
@@ -32,7 +31,7 @@ OomWatch::OomWatch(EventLoop* loop, const CgroupPaths& paths,
     LOG_FIRST_N(WARNING, 1) << "polling for OOM kills, because notifications "
                             << "are not available: " << subscribed;
   }
-  if (!subscribed.ok() || cgroup_.HadOomKill()) CheckAfter(kFirstCheck);
+  if (!subscribed.ok() || cgroup_.HadOomKill()) CheckAfter(kChecks);
 }
 
 absl::Status OomWatch::Subscribe(const CgroupPaths& paths) {
@@ -63,19 +62,18 @@ void OomWatch::OnEvent() {
   // The cgroup was removed, and the event would be reported forever.
   if (n < 0 && errno == ENODEV) watch_.reset();
   // A stream of events must not postpone the check.
-  if (!std::exchange(check_soon_, true)) CheckAfter(kFirstCheck);
+  if (!std::exchange(check_soon_, true)) CheckAfter(kChecks);
 }
 
-void OomWatch::CheckAfter(io::Duration delay) {
-  check_ = loop_->RunAfter(delay, [this, delay] {
+void OomWatch::CheckAfter(Backoff backoff) {
+  const io::Duration delay = backoff.Next();
+  check_ = loop_->RunAfter(delay, [this, delay, backoff] {
     check_soon_ = false;
     if (cgroup_.HadOomKill()) {
       watch_.reset();
       return std::exchange(on_kill_, nullptr)();
     }
-    if (delay < kLastCheck || watch_ == nullptr) {
-      CheckAfter(std::min(2 * delay, kLastCheck));
-    }
+    if (delay < kLastCheck || watch_ == nullptr) CheckAfter(backoff);
   });
 }
 

@@ -1,4 +1,4 @@
-// Tells when the kernel has killed a process of a container for lack of memory.
+// Detects that the kernel has killed a container's process for lack of memory.
 
 #ifndef QUORATE_PROD_CONTAINERS_CGROUPS_OOM_WATCH_H_
 #define QUORATE_PROD_CONTAINERS_CGROUPS_OOM_WATCH_H_
@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "absl/status/status.h"
+#include "core/base/backoff.h"
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/event_loop.h"
 
@@ -23,7 +24,7 @@ class OomWatch {
  private:
   absl::Status Subscribe(const CgroupPaths& paths);
   void OnEvent();
-  void CheckAfter(io::Duration delay);
+  void CheckAfter(Backoff backoff);
 
   EventLoop* const loop_;
   const Cgroup cgroup_;

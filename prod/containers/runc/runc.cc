@@ -124,7 +124,8 @@ class Runc final : public io::ContainerRuntime {
     for (fs::recursive_directory_iterator it(path, error), end;
          !error && it != end; it.increment(error)) {
       struct stat info;
-      if (lstat(it->path().c_str(), &info) != 0) continue;  // It has gone.
+      if (lstat(it->path().c_str(), &info) != 0)
+        continue;  // The entry has been removed meanwhile.
       if (info.st_dev != top.st_dev)
         it.disable_recursion_pending();  // /dev/shm
       AddIfDevice(it->path(), info, &nodes);

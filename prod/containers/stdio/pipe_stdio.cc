@@ -169,7 +169,8 @@ class PipeStdio final : public io::Stdio {
   EventLoop* const loop_;
   Ends ends_;
   const bool terminal_;
-  std::array<std::unique_ptr<FdWatch>, 3> watches_;  // Of `ends_.ours`.
+  std::array<std::unique_ptr<FdWatch>, 3>
+      watches_;  // One watch for each of `ends_.ours`.
   Listener* listener_ = nullptr;
   bool paused_ = false;
   std::string input_;
