@@ -31,7 +31,8 @@ CONFIG = pathlib.Path(".clang-tidy")
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 # Only gcc knows these, or they only concern the output.
 _DROPPED = {"-fno-canonical-system-headers", "-fpch-deps", "-MD", "-Werror",
-            "-Wno-restrict"}
+            "-Wno-restrict", "-Wno-stringop-overflow",
+            "-Wno-maybe-uninitialized"}
 # Without its precompiled header a file has to include what it uses.
 _DROPPED_WITH_VALUE = {"-MF", "-o", "-include", "-c"}
 # Most of the time would go into these. They are precompiled, but only for
@@ -76,6 +77,7 @@ def compiler_flags():
     """Each .cc file of ours -> its flags."""
     actions = json.loads(bazel(
         "aquery", "--output=jsonproto", "--include_artifacts=false",
+        "--define=unity=off",
         "mnemonic('CppCompile', //...)"))
     flags = {}
     for action in actions.get("actions", []):

@@ -17,7 +17,6 @@
 namespace quorate::election {
 
 class LeaderAnnouncement;
-using LeaderNews [[deprecated]] = LeaderAnnouncement;
 
 // The announcement is repeated at this interval.
 inline constexpr io::Duration kAnnouncementInterval = std::chrono::seconds(5);

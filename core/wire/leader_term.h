@@ -11,8 +11,6 @@
 
 namespace quorate::wire {
 
-using Reign [[deprecated]] = LeaderTerm;
-
 // The header in which the leading master sends its term to a subscribing
 // framework. A client that has seen a newer term of the cluster disconnects.
 inline constexpr absl::string_view kTermHeader = "Quorate-Reign";

@@ -83,9 +83,8 @@ void EventStream::Subscribe(const http::Request& request, MediaType accept,
            accept == MediaType::kJson ? Encoding::kJson : Encoding::kProtobuf,
        .filter = listener.filter},
       responder.StartStream(
-          200,
-          {{std::string(wire::kTermHeader), wire::TermText(context_.term)},
-           {"Content-Type", std::string(api::MediaTypeName(accept))}}),
+          200, {{std::string(wire::kTermHeader), wire::TermText(context_.term)},
+                {"Content-Type", std::string(api::MediaTypeName(accept))}}),
       {.on_snapshot = [this, id] { subscribers_.at(id).position = end(); },
        .on_sent =
            [this, id](auto stream) { OnSnapshotSent(id, std::move(stream)); }});
