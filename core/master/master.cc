@@ -120,7 +120,7 @@ struct MasterComponents {
         scheduler_api(context, offers, tasks, frameworks),
         operator_api(context, agents, frameworks, roles, files),
         endpoints(
-            context, leadership.standing(),
+            context, leadership.leadership_state(),
             [this, &leadership] { return Report(leadership); }, proxy,
             scheduler_api, operator_api, files),
         maintenance(context, offers, tasks, agents, endpoints),
@@ -134,7 +134,8 @@ struct MasterComponents {
     context.registry = &registrar;
     context.info = MakeInfo(options, environment.random().Uuid(), ip);
     RegisterMetrics(context, [&leadership] {
-      return leadership.standing().phase == LeadershipState::Phase::kLeading;
+      return leadership.leadership_state().phase ==
+             LeadershipState::Phase::kLeading;
     });
     for (const std::string& name : log::LogNode::MetricNames()) {
       context.metrics.AddGauge(name, [&leadership, name] {
@@ -144,8 +145,8 @@ struct MasterComponents {
   }
 
   QuorumReport Report(Leadership& leadership) const {
-    return MakeQuorumReport(leadership.log().status(), leadership.standing(),
-                            context.info);
+    return MakeQuorumReport(leadership.log().status(),
+                            leadership.leadership_state(), context.info);
   }
 
   ui::Backend::AddRoute UiRoutes(Scope scope) {
@@ -225,7 +226,7 @@ class Master::Core final : public Leadership::Listener {
     view.elected = leads();
     view.epoch = epoch();
     view.id = id();
-    view.election_problem = leadership_.standing().election_problem;
+    view.election_problem = leadership_.leadership_state().election_problem;
     for (const auto& [id, agent] : cluster().agents()) {
       view.agents[id] = agent->connected();
     }
@@ -245,9 +246,10 @@ class Master::Core final : public Leadership::Listener {
     components_->endpoints.CheckInvariants();
   }
   bool leads() const {
-    return leadership_.standing().phase == LeadershipState::Phase::kLeading;
+    return leadership_.leadership_state().phase ==
+           LeadershipState::Phase::kLeading;
   }
-  uint64_t epoch() const { return leadership_.standing().epoch; }
+  uint64_t epoch() const { return leadership_.leadership_state().epoch; }
 
  private:
   wire::Authenticator* Authenticator() {
@@ -266,7 +268,7 @@ class Master::Core final : public Leadership::Listener {
 
   // Empty in normal operation, where a report is not worth its cost.
   ProblemLog::Problems Problems() {
-    const LeadershipState& leadership_state = leadership_.standing();
+    const LeadershipState& leadership_state = leadership_.leadership_state();
     const bool follows =
         leadership_state.leader &&
         leadership_.log().progress().state == log::LogStatus::State::kFollowing;
@@ -346,7 +348,7 @@ class Master::Core final : public Leadership::Listener {
   }
 
   void OnLeaderKnown() override {
-    const LeadershipState& leadership_state = leadership_.standing();
+    const LeadershipState& leadership_state = leadership_.leadership_state();
     election::LeaderAnnouncement announcement;
     if (leadership_state.leader) {
       ExitUnlessSameRegion(*leadership_state.leader);
@@ -404,7 +406,7 @@ std::vector<QueueSize> Master::Core::queues() const {
       {"completed frameworks", cluster.completed_frameworks().size(),
        options_.max_completed_frameworks, true},
       {"offers", cluster.offers().size(), static_cast<size_t>(most_offers)},
-      {"refusals", components_->offers.refusals(),
+      {"offer filters", components_->offers.refusals(),
        allocator::kMaxFiltersPerAgent * roles * cluster.agents().size()},
       {"unregistered links", components_->agents.unregistered(),
        kMaxUnregisteredLinks},

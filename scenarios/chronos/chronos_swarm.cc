@@ -82,7 +82,7 @@ class ChronosSwarm {
       user_.AddDependent(name + "-child", name, DrawFields(*random));
     }
     if (plan_.at("delete-job") == 0) return;
-    for (const char* name : {"doomed0", "doomed1"}) {
+    for (const char* name : {"deleted0", "deleted1"}) {
       user_.AddPeriodic(name, 9999, 7s, "'command':'sleep 99999'");
       user_.Forget(name);
       deletable_.emplace_back(name);

@@ -57,14 +57,14 @@ SCENARIO(Frameworks, ACustomExecutorSurvivesAnAgentRestart) {
   c.AwaitRegistered(60s);
   FrameworkNode& framework = c.framework();
   AgentNode& agent = *c.agents()[0];
-  framework.Launch("ends while nobody looks", "sleep 10");
+  framework.Launch("ends during the restart", "sleep 10");
   framework.Launch("runs on", "sleep 40");
-  c.AwaitTask("ends while nobody looks", "TASK_RUNNING", 30s);
+  c.AwaitTask("ends during the restart", "TASK_RUNNING", 30s);
   c.AwaitTask("runs on", "TASK_RUNNING", 30s);
   agent.Kill();
   world.RunFor(15s);
   agent.Restart();
-  c.AwaitTask("ends while nobody looks", "TASK_FINISHED", 60s);
+  c.AwaitTask("ends during the restart", "TASK_FINISHED", 60s);
   c.AwaitTask("runs on", "TASK_FINISHED", 60s);
   framework.Launch("later", "sleep 1");
   c.AwaitTask("later", "TASK_FINISHED", 60s);

@@ -181,15 +181,16 @@ SCENARIO(AddressReuse, AnotherClusterIsRefused) {
   const io::Endpoint at{log.host(0).ip(), kLogPort};
   log.host(0).Boot();
   sim::Process& process =
-      log.host(0).Start("stranger", [&](io::Environment& environment) {
-        return std::make_unique<sim::Stranger>(environment, at);
+      log.host(0).Start("foreign", [&](io::Environment& environment) {
+        return std::make_unique<sim::ForeignClusterPeer>(environment, at);
       });
   EXPECT_SOON(absl::StrContains(log.status(1).explanation,
                                 "belongs to another cluster"),
               30s);
   EXPECT_NOW(Acknowledges(world, log, 30s));
-  EXPECT_NOW(process.alive() &&
-             !static_cast<sim::Stranger*>(process.program())->fooled());
+  EXPECT_NOW(
+      process.alive() &&
+      !static_cast<sim::ForeignClusterPeer*>(process.program())->fooled());
   process.Kill();
   log.Start(0);
   EXPECT_SOON(log.Converged(), 30s);

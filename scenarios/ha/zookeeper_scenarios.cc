@@ -182,7 +182,7 @@ SCENARIO(ZooKeeper, DeniesWriting) {
   c.Supervise();
   MasterNode& leader = c.AwaitLeader(60s);
   c.AwaitRegistered(leader, 60s);
-  c.zookeeper().Restrict(c.zookeeper_path(), "somebody:else");
+  c.zookeeper().Restrict(c.zookeeper_path(), "other:secret");
   world.RunFor(60s);
   EXPECT_NOW(leader.leads());
   for (MasterNode* master : c.masters()) master->Kill();
@@ -234,7 +234,7 @@ SCENARIO(ZooKeeper, ALeaderThatStopsIsSucceededAtOnce) {
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
   world.RunFor(10s);
-  old.process()->Run([&] { old.process()->Exit(io::kExitOk, "told to stop"); });
+  old.process()->Run([&] { old.process()->Exit(io::kExitOk, "shut down"); });
   c.AwaitLeaderOtherThan(old, kFailOver);
   c.AwaitService();
 }

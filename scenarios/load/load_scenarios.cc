@@ -18,7 +18,7 @@ void Repeat(sim::World& world, int times, io::Duration interval,
             const std::function<void(int)>& act) {
   constexpr int kSteps = 11;
   for (int i = 0; i < times; ++i) {
-    world.After(i * interval, "story repeats", [act, i] { act(i); });
+    world.After(i * interval, "scenario repeats", [act, i] { act(i); });
   }
   for (int i = 0; i < kSteps; ++i) world.RunFor(times * interval / kSteps);
 }

@@ -681,7 +681,7 @@ SCENARIO(Members, ABrokenConnectionStartsNoElection) {
   world.RunFor(5s);
   const uint64_t epoch = log.status(leader).epoch;
   for (int i = 1; i <= 50; ++i) {
-    world.After(i * 2100ms, "story breaks connections", [&log, leader, other] {
+    world.After(i * 2100ms, "connections break", [&log, leader, other] {
       log.network().ResetConnections(log.host(leader).ip(),
                                      log.host(other).ip());
     });

@@ -196,16 +196,16 @@ class PagesTest(unittest.TestCase):
         for replica in ("replica0", "replica1", "replica2"):
             self.assertIn(replica, lanes)
         classes = self.browser.evaluate("[...new Set(spans.map(s => s.class))]")
-        for name in ("runs", "reign"):
+        for name in ("runs", "term"):
             self.assertIn(name, classes)
-        reign = self.place("spans.find((s) => s.class === 'reign')")
+        term = self.place("spans.find((s) => s.class === 'term')")
         self.browser.settle()
-        self.assertGreater(max(self.color_at(*reign)[:3]) -
-                           min(self.color_at(*reign)[:3]), 20, "no colour")
+        self.assertGreater(max(self.color_at(*term)[:3]) -
+                           min(self.color_at(*term)[:3]), 20, "no colour")
 
     def test_a_click_shows_details(self):
         self.assertIn("Click on anything", self.details())
-        at = self.place("spans.find((s) => s.class === 'reign')")
+        at = self.place("spans.find((s) => s.class === 'term')")
         self.browser.settle()
         self.browser.click(*at)
         self.assertIn("leads in epoch", self.details())
@@ -246,7 +246,7 @@ class PagesTest(unittest.TestCase):
 
     def test_wheel_drag_and_keys(self):
         width = "view.to - view.from"
-        x, y = self.place("spans.find((s) => s.class === 'reign')")
+        x, y = self.place("spans.find((s) => s.class === 'term')")
         whole = self.browser.evaluate(width)
         self.browser.mouse("mouseWheel", x, y, deltaX=0, deltaY=-400)
         self.browser.settle()

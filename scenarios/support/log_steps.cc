@@ -42,7 +42,7 @@ void Load(sim::World& world, sim::LogCluster& log, int appends) {
 void LoadFor(sim::World& world, sim::LogCluster& log,
              std::chrono::seconds time) {
   for (io::Duration at{}; at < time; at += 5ms) {
-    world.After(at, "story appends", [&log] {
+    world.After(at, "scenario appends", [&log] {
       for (int leader : log.Leaders()) log.Append(leader);
     });
   }

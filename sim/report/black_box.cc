@@ -26,8 +26,8 @@ struct BlackBox::Shared {
     io::Instant when;
     const char* what;
     uint64_t number;
-    char who[kNameBytes];
-    char whom[kNameBytes];
+    char subject[kNameBytes];
+    char peer[kNameBytes];
   };
 
   size_t count;
@@ -50,8 +50,8 @@ void BlackBox::OnNote(const Note& note) {
   entry.when = note.when;
   entry.what = note.what;
   entry.number = note.number;
-  Keep(note.who, entry.who);
-  Keep(note.whom, entry.whom);
+  Keep(note.who, entry.subject);
+  Keep(note.whom, entry.peer);
   ++shared_->count;
 }
 
@@ -61,7 +61,7 @@ std::vector<std::string> BlackBox::LastNotes() const {
   for (size_t i = end - std::min(end, kNotes); i < end; ++i) {
     const Shared::Entry& entry = shared_->entries[i % kNotes];
     lines.push_back(ToString(
-        {entry.when, entry.who, entry.what, entry.whom, entry.number}));
+        {entry.when, entry.subject, entry.what, entry.peer, entry.number}));
   }
   return lines;
 }

@@ -32,11 +32,11 @@ class TraceWriter {
     int process = 0;
   };
 
-  // Returns the track of `who`, and names it on first use.
-  Place PlaceOf(Recording::Name who) {
-    auto [known, is_new] = places_.emplace(who, Place{});
+  // Returns the track of `subject`, and names it on first use.
+  Place PlaceOf(Recording::Name subject) {
+    auto [known, is_new] = places_.emplace(subject, Place{});
     if (!is_new) return known->second;
-    const std::string& name = recording_.Text(who);
+    const std::string& name = recording_.Text(subject);
     const std::string host(HostOf(name));
     const auto [at, new_host] =
         hosts_.emplace(host, static_cast<int>(hosts_.size()) + 1);
@@ -106,8 +106,8 @@ class TraceWriter {
     Begin("i", PlaceOf(note.who), note.when).Key("s").String("t");
     json_.Key("args").StartObject();
     json_.Key("number").Uint(note.number).EndObject();
-    const std::string& whom = recording_.Text(note.whom);
-    End(absl::StrCat(recording_.Text(note.what), whom.empty() ? "" : " ", whom),
+    const std::string& peer = recording_.Text(note.whom);
+    End(absl::StrCat(recording_.Text(note.what), peer.empty() ? "" : " ", peer),
         note.is_fault ? "fault" : "note");
   }
 

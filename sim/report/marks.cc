@@ -10,9 +10,9 @@ namespace quorate::sim {
 namespace {
 
 // Reduces an executor's name, such as "agent1/5f3a...", to its kind.
-std::string KindOf(absl::string_view who) {
-  const size_t slash = who.find('/');
-  std::string kind(who.substr(0, slash));
+std::string KindOf(absl::string_view subject) {
+  const size_t slash = subject.find('/');
+  std::string kind(subject.substr(0, slash));
   kind.erase(std::remove_if(kind.begin(), kind.end(), absl::ascii_isdigit),
              kind.end());
   return slash == absl::string_view::npos ? kind : absl::StrCat(kind, "/");
@@ -43,12 +43,12 @@ void Marks::OnNote(const Note& note) {
                    note.whom.empty() ? "" : " ", KindOf(note.whom)));
 }
 
-void Marks::OnSpan(io::Instant, absl::string_view who, absl::string_view name,
-                   bool begins) {
+void Marks::OnSpan(io::Instant, absl::string_view subject,
+                   absl::string_view name, bool begins) {
   if (!begins) return;
-  const uint64_t hash = Mix(StableHash(who), StableHash(name));
+  const uint64_t hash = Mix(StableHash(subject), StableHash(name));
   if (!seen_.insert(hash).second) return;
-  Add(absl::StrCat(KindOf(who), " ", KindOf(name)));
+  Add(absl::StrCat(KindOf(subject), " ", KindOf(name)));
 }
 
 void Marks::Add(std::string mark) {

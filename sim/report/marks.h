@@ -23,8 +23,8 @@ class Marks final : public WorldObserver {
  public:
   void OnEvent(io::Instant when, const char* kind, uint64_t hash) override;
   void OnNote(const Note& note) override;
-  void OnSpan(io::Instant when, absl::string_view who, absl::string_view name,
-              bool begins) override;
+  void OnSpan(io::Instant when, absl::string_view subject,
+              absl::string_view name, bool begins) override;
 
   const std::set<std::string>& all() const { return all_; }
   // Returns the marks that were added since the previous call.

@@ -21,9 +21,10 @@ class ObserverList final : public WorldObserver {
   void OnNote(const Note& note) override {
     for (WorldObserver* one : observers_) one->OnNote(note);
   }
-  void OnSpan(io::Instant when, absl::string_view who, absl::string_view name,
-              bool begins) override {
-    for (WorldObserver* one : observers_) one->OnSpan(when, who, name, begins);
+  void OnSpan(io::Instant when, absl::string_view subject,
+              absl::string_view name, bool begins) override {
+    for (WorldObserver* one : observers_)
+      one->OnSpan(when, subject, name, begins);
   }
   void OnPacket(absl::string_view from, absl::string_view to, io::Instant sent,
                 io::Instant arrived, uint64_t bytes) override {

@@ -19,8 +19,8 @@ bool IsFault(const char* what) {
 
 }  // namespace
 
-absl::string_view HostOf(absl::string_view who) {
-  return who.substr(0, who.find('/'));
+absl::string_view HostOf(absl::string_view subject) {
+  return subject.substr(0, subject.find('/'));
 }
 
 Recording::Recording() { Intern(""); }
@@ -49,9 +49,9 @@ void Recording::OnNote(const Note& note) {
   ++notes_dropped_;
 }
 
-void Recording::OnSpan(io::Instant when, absl::string_view who,
+void Recording::OnSpan(io::Instant when, absl::string_view subject,
                        absl::string_view name, bool begins) {
-  const std::pair<Name, Name> key{Intern(who), Intern(name)};
+  const std::pair<Name, Name> key{Intern(subject), Intern(name)};
   if (begins) {
     open_.emplace(key, when);
     return;

@@ -57,8 +57,8 @@ class Recording final : public WorldObserver {
 
   void OnEvent(io::Instant when, const char* kind, uint64_t hash) override;
   void OnNote(const Note& note) override;
-  void OnSpan(io::Instant when, absl::string_view who, absl::string_view name,
-              bool begins) override;
+  void OnSpan(io::Instant when, absl::string_view subject,
+              absl::string_view name, bool begins) override;
   void OnPacket(absl::string_view from, absl::string_view to, io::Instant sent,
                 io::Instant arrived, uint64_t bytes) override;
 
@@ -96,7 +96,7 @@ class Recording final : public WorldObserver {
 };
 
 // Returns the host of a process: "agent1" for "agent1/5f3a".
-absl::string_view HostOf(absl::string_view who);
+absl::string_view HostOf(absl::string_view subject);
 
 }  // namespace quorate::sim
 

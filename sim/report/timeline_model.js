@@ -31,7 +31,7 @@ function styleOf(note) {
   // What runs inside a host comes and goes.
   if (names[note.who].includes("/")) return "note";
   if (ENDS.has(note.what)) return "crash";
-  if (note.what === "acknowledges" || note.what === "hears that") return "ack";
+  if (["acknowledges", "receives update"].includes(note.what)) return "ack";
   if (note.what === "starts") return "start";
   return "note";
 }
@@ -39,7 +39,7 @@ for (const note of notes) note.style = styleOf(note);
 
 function classOf(span) {
   if (span.name === "runs") return "runs";
-  if (span.name.startsWith("leads")) return "reign";
+  if (span.name.startsWith("leads")) return "term";
   if (span.name.startsWith("cut off")) return "cut";
   if (span.name === "paused" || span.name === "asleep") return "paused";
   if (span.name === "no power") return "power";
@@ -222,7 +222,7 @@ function buildHighlights() {
   for (const span of spans) {
     if (span.class === "power") powerless.add(span.who + " " + span.t);
     const [kind, what] = {
-      reign: ["reign", span.name], paused: ["fault", "is " + span.name],
+      term: ["term", span.name], paused: ["fault", "is " + span.name],
       power: ["crash", "loses power"]}[span.class] || [];
     if (!kind) continue;
     highlights.push({t: span.t, item: span, class: kind,

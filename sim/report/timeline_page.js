@@ -182,7 +182,7 @@ function drawTerm(pen, span, left, width, top) {
 function placeOf(lane, span) {
   const below = lane.main - 3;
   switch (span.class) {
-    case "reign": return [9, 22];
+    case "term": return [9, 22];
     case "cut": return [below + (lane.inside + span.row) * ROW, ROW - 2];
     case "fault":
       return [below + (lane.inside + lane.cuts + span.row) * ROW, ROW - 2];
@@ -197,7 +197,7 @@ function drawSpan(pen, lane, span, top) {
   const width = Math.max(x(span.ends) - left, 1);
   if (left > stage.clientWidth || left + width < 0) return;
   const [offset, height] = placeOf(lane, span);
-  if (span.class === "reign") {
+  if (span.class === "term") {
     drawTerm(pen, span, left, width, top);
   } else if (span.class === "paused") {
     pen.fillStyle = colors.panel;
@@ -216,7 +216,7 @@ function drawSpan(pen, lane, span, top) {
   }
 }
 
-const LAYERS = ["runs", "power", "reign", "paused", "cut", "fault"];
+const LAYERS = ["runs", "power", "term", "paused", "cut", "fault"];
 
 function drawLane(pen, lane, top) {
   const width = stage.clientWidth;
@@ -398,7 +398,7 @@ function drawOverview() {
   }
   for (const span of spans) {
     const left = at(span.t), long = Math.max(at(span.ends) - left, 1);
-    if (span.class === "reign") {
+    if (span.class === "term") {
       pen.fillStyle = termColors[span.term % termColors.length].edge;
       pen.fillRect(left, height - 7, long, 5);
     }

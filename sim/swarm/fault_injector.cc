@@ -556,7 +556,7 @@ void FaultInjector::For(io::Duration time, std::vector<size_t> victims,
                         std::function<void()> undo) {
   const uint64_t fault_id = next_fault_id_++;
   active_faults_[fault_id] = {std::move(victims), std::move(undo)};
-  world_.After(time, "weather changes", [this, fault_id, alive = alive_] {
+  world_.After(time, "fault ends", [this, fault_id, alive = alive_] {
     if (*alive) Undo(fault_id);
   });
 }
@@ -739,32 +739,32 @@ void FaultInjector::FailPermanently(size_t victim, io::Random& random) {
   // The model of a ZooKeeper server has no disk.
   switch (drawn == 1 && !victims_[victim].process ? 0 : drawn) {
     case 0:
-      note("is dead for ever");
+      note("is dead permanently");
       dead_.insert(victim);
       return host.LosePower();
     case 1:
-      note("has a slow disk for ever");
+      note("has a slow disk permanently");
       // Slower, it could not keep up with the tasks that it is given.
       host.SetDiskStall(random.Between(10ms, 300ms));
       return;
     case 2:
-      note("is far away for ever");
+      note("is far away permanently");
       return each_link([&](const std::string& here, const std::string& there) {
         network_.SetLink(here, there, DrawLateness(random));
         network_.SetLink(there, here, DrawLateness(random));
       });
     case 3:
-      note("is deaf for ever");
+      note("is deaf permanently");
       return each_link([&](const std::string& here, const std::string& there) {
         network_.Cut(there, here);
       });
     case 4:
-      note("is mute for ever");
+      note("is mute permanently");
       return each_link([&](const std::string& here, const std::string& there) {
         network_.Cut(here, there);
       });
     default:
-      note("comes and goes for ever");
+      note("comes and goes permanently");
       return each_link([&](const std::string& here, const std::string& there) {
         network_.Flap(here, there);
         network_.Flap(there, here);

@@ -222,7 +222,7 @@ TEST_F(SwarmTest, MastersFailDuringMembershipChanges) {
     ASSERT_TRUE(calm.Set(knob, 1).ok());
   }
   Notebook notebook;
-  for (uint64_t seed = 1; !notebook.noted.contains("is dead for ever");
+  for (uint64_t seed = 1; !notebook.noted.contains("is dead permanently");
        ++seed) {
     ASSERT_LE(seed, 40);
     World world(seed);
@@ -244,9 +244,10 @@ TEST_F(SwarmTest, SomeNodesFailPermanently) {
       swarm.run(world, calm);
       ASSERT_FALSE(world.failure()) << *world.failure();
     }
-    for (const char* fate : {"is dead for ever", "has a slow disk for ever",
-                             "is far away for ever", "is deaf for ever",
-                             "is mute for ever", "comes and goes for ever"}) {
+    for (const char* fate :
+         {"is dead permanently", "has a slow disk permanently",
+          "is far away permanently", "is deaf permanently",
+          "is mute permanently", "comes and goes permanently"}) {
       EXPECT_EQ(notebook.noted.count(fate), 1) << fate;
     }
   }

@@ -250,7 +250,7 @@ void FrameworkNode::Running::OnUpdate(const TaskStatus& status) {
   if (task.reused && IsOfFormer(status)) return;
   const std::string& state = mesos::v1::TaskState_Name(status.state());
   task.states.push_back(state);
-  world().Note(node_.name(), "hears that", "",
+  world().Note(node_.name(), "receives update", "",
                absl::StrCat(known->first, " is ", state));
   CountReuse(task, status);
   if (IsTerminalOrUnknown(status.state())) {
@@ -446,7 +446,7 @@ void FrameworkNode::Running::AcknowledgeUnknown() {
   // A task that is there, or one that never was.
   const bool known = node_.misdeeds_->Below(2) == 0 && !node_.tasks_.empty();
   acknowledge.mutable_task_id()->set_value(known ? node_.tasks_.begin()->first
-                                                 : "nobody's");
+                                                 : "invented");
   acknowledge.mutable_agent_id()->set_value(node_.old_offers_.back().second);
   acknowledge.set_uuid(node_.misdeeds_->UuidBytes());
   if (driver_->Send(std::move(call)).ok()) {

@@ -51,7 +51,8 @@ const std::vector<std::string>& SquatterAnswers() {
   return answers;
 }
 
-Stranger::Stranger(io::Environment& environment, const io::Endpoint& at) {
+ForeignClusterPeer::ForeignClusterPeer(io::Environment& environment,
+                                       const io::Endpoint& at) {
   auto port = wire::OpenPort(
       environment.clock(), environment.network(), at,
       {.on_http = [](std::unique_ptr<io::Connection>, std::string) {},
@@ -76,7 +77,7 @@ Process& StartSquatter(Host& host, const io::Endpoint& at, io::Random& random) {
     return host.Start(kName, SquatterAt(at, answers[drawn]));
   }
   return host.Start(kName, [at](io::Environment& environment) {
-    return std::make_unique<Stranger>(environment, at);
+    return std::make_unique<ForeignClusterPeer>(environment, at);
   });
 }
 

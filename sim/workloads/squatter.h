@@ -26,9 +26,9 @@ ProgramFactory SquatterAt(const io::Endpoint& at, const std::string& answer);
 const std::vector<std::string>& SquatterAnswers();
 
 // A program that speaks Quorate's protocol but belongs to another cluster.
-class Stranger final : public Program {
+class ForeignClusterPeer final : public Program {
  public:
-  Stranger(io::Environment& environment, const io::Endpoint& at);
+  ForeignClusterPeer(io::Environment& environment, const io::Endpoint& at);
 
   // Whether any peer has established a link with it.
   bool fooled() const { return !links_.empty(); }
@@ -37,6 +37,7 @@ class Stranger final : public Program {
   std::vector<std::unique_ptr<wire::Link>> links_;
   std::unique_ptr<wire::Port> port_;
 };
+using Stranger [[deprecated]] = ForeignClusterPeer;
 
 // Starts a random kind of squatter under its own process name.
 Process& StartSquatter(Host& host, const io::Endpoint& at, io::Random& random);

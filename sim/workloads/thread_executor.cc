@@ -142,7 +142,7 @@ void ThreadExecutor::Shutdown() {
 
 void ThreadExecutor::ExitIfDone() {
   if (!shutdown_ || !threads_.empty() || client_.HasUnacknowledged()) return;
-  environment_.Exit(io::kExitOk, "told to shut down");
+  environment_.Exit(io::kExitOk, "received SHUTDOWN");
 }
 
 void ThreadExecutor::OnAbandoned(const absl::Status& why) {

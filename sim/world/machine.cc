@@ -257,7 +257,7 @@ class Process::VirtualWorkQueue final : public io::WorkQueue {
   void Next() {
     busy_ = true;
     process_.Later(std::chrono::microseconds(process_.fate().Below(20)),
-                   "lane begins", [this, runner = runner_] {
+                   "work begins", [this, runner = runner_] {
                      if (*runner) Work();
                    });
   }
@@ -267,7 +267,7 @@ class Process::VirtualWorkQueue final : public io::WorkQueue {
     queue_.pop_front();
     process_.disk_cost_ = io::Duration::zero();
     item.work();
-    process_.Later(process_.disk_cost_, "lane ends",
+    process_.Later(process_.disk_cost_, "work ends",
                    [this, runner = runner_, done = std::move(item.done)] {
                      if (!*runner) return;
                      busy_ = false;

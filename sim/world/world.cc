@@ -131,26 +131,26 @@ void World::Fold(uint64_t value) {
   hash_ ^= hash_ >> 29;
 }
 
-void World::Record(absl::string_view who, const char* what,
-                   absl::string_view whom, uint64_t number) {
+void World::Record(absl::string_view subject, const char* what,
+                   absl::string_view peer, uint64_t number) {
   // After a failure, only teardown follows.
   if (failure_ || scenario_over_) return;
-  Fold(StableHash(who));
+  Fold(StableHash(subject));
   Fold(HashOf(what));
   Fold(number);
   if (observer != nullptr) {
-    observer->OnNote({now_, who, what, whom, number});
+    observer->OnNote({now_, subject, what, peer, number});
   }
   NoteRecord& note = notes_[next_note_++ % kNotes];
   note.when = now_;
-  note.who.assign(who.data(), who.size());
+  note.who.assign(subject.data(), subject.size());
   note.what = what;
-  note.whom.assign(whom.data(), whom.size());
+  note.whom.assign(peer.data(), peer.size());
   note.number = number;
 }
 
-void World::Note(absl::string_view who, const char* what, uint64_t number) {
-  Record(who, what, "", number);
+void World::Note(absl::string_view subject, const char* what, uint64_t number) {
+  Record(subject, what, "", number);
 }
 
 void World::EndScenario() {
@@ -159,39 +159,40 @@ void World::EndScenario() {
   observer = nullptr;
 }
 
-void World::Note(absl::string_view who, const char* what,
-                 absl::string_view bytes, absl::string_view whom) {
+void World::Note(absl::string_view subject, const char* what,
+                 absl::string_view bytes, absl::string_view peer) {
   if (failure_ || scenario_over_) return;
   Fold(StableHash(bytes));
-  Record(who, what, whom, bytes.size());
+  Record(subject, what, peer, bytes.size());
 }
 
-void World::Took(Fault fault, absl::string_view who) {
+void World::Took(Fault fault, absl::string_view subject) {
   if (failure_ || scenario_over_) return;
   faults_.Add(fault);
-  faults_of_[std::string(who)].Add(fault);
-  Record(who, NameOf(fault), "", faults_.of(fault));
+  faults_of_[std::string(subject)].Add(fault);
+  Record(subject, NameOf(fault), "", faults_.of(fault));
 }
 
-const FaultCounts& World::faults_of(absl::string_view who) const {
+const FaultCounts& World::faults_of(absl::string_view subject) const {
   static const auto& none = *new FaultCounts;
-  const auto found = faults_of_.find(std::string(who));
+  const auto found = faults_of_.find(std::string(subject));
   return found == faults_of_.end() ? none : found->second;
 }
 
-void World::Span(absl::string_view who, absl::string_view name, bool begins) {
-  if (observer != nullptr) observer->OnSpan(now_, who, name, begins);
+void World::Span(absl::string_view subject, absl::string_view name,
+                 bool begins) {
+  if (observer != nullptr) observer->OnSpan(now_, subject, name, begins);
 }
 
 void OpenSpan::Begin(std::string name) {
   if (name == name_) return;
   End();
   name_ = std::move(name);
-  world_.Span(who_, name_, true);
+  world_.Span(subject_, name_, true);
 }
 
 void OpenSpan::End() {
-  if (!name_.empty()) world_.Span(who_, name_, false);
+  if (!name_.empty()) world_.Span(subject_, name_, false);
   name_.clear();
 }
 

@@ -65,7 +65,7 @@ class WorldObserver {
   // from replica1". Both calls pass the same name, and spans with the same name
   // and owner do not overlap. A process is named after its host, optionally
   // followed by a slash and a suffix.
-  virtual void OnSpan(io::Instant, absl::string_view /*who*/,
+  virtual void OnSpan(io::Instant, absl::string_view /*subject*/,
                       absl::string_view /*name*/, bool /*begins*/) {}
   // Called when a packet with a payload of `bytes` arrives. Its note follows.
   virtual void OnPacket(absl::string_view /*from*/, absl::string_view /*to*/,
@@ -137,19 +137,19 @@ class World {
 
   // Notes something that happened, with a number or some bytes that must be
   // the same in every run of the seed.
-  void Note(absl::string_view who, const char* what, uint64_t number);
-  // `whom` is the other side, if there is one: "receives data from", "agent1".
-  void Note(absl::string_view who, const char* what, absl::string_view bytes,
-            absl::string_view whom = "");
+  void Note(absl::string_view subject, const char* what, uint64_t number);
+  // `peer` is the other side, if there is one: "receives data from", "agent1".
+  void Note(absl::string_view subject, const char* what,
+            absl::string_view bytes, absl::string_view peer = "");
 
-  // Records that `fault` has taken effect on the host or process `who`.
-  void Took(Fault fault, absl::string_view who);
+  // Records that `fault` has taken effect on the host or process `subject`.
+  void Took(Fault fault, absl::string_view subject);
   const FaultCounts& faults() const { return faults_; }
-  // The faults that took effect on `who`.
-  const FaultCounts& faults_of(absl::string_view who) const;
+  // The faults that took effect on `subject`.
+  const FaultCounts& faults_of(absl::string_view subject) const;
 
   // Forwards to WorldObserver::OnSpan.
-  void Span(absl::string_view who, absl::string_view name, bool begins);
+  void Span(absl::string_view subject, absl::string_view name, bool begins);
 
   // Registers a check. Checks run after every event, in order of registration.
   void AfterEachEvent(std::function<void()> check) {
@@ -227,8 +227,8 @@ class World {
   void ReportMiss();
   void Fold(uint64_t value);
   uint64_t HashOf(const char* kind);
-  void Record(absl::string_view who, const char* what, absl::string_view whom,
-              uint64_t number);
+  void Record(absl::string_view subject, const char* what,
+              absl::string_view peer, uint64_t number);
 
   const uint64_t seed_;
   io::SeededRandom random_;
@@ -264,8 +264,8 @@ class World {
 class OpenSpan {
  public:
   // `world` outlives the span.
-  OpenSpan(World& world, std::string who)
-      : world_(world), who_(std::move(who)) {}
+  OpenSpan(World& world, std::string subject)
+      : world_(world), subject_(std::move(subject)) {}
   ~OpenSpan() { End(); }
   OpenSpan(const OpenSpan&) = delete;
   OpenSpan& operator=(const OpenSpan&) = delete;
@@ -277,7 +277,7 @@ class OpenSpan {
 
  private:
   World& world_;
-  const std::string who_;
+  const std::string subject_;
   std::string name_;  // Empty: none is open.
 };
 

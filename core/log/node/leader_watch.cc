@@ -64,7 +64,7 @@ absl::string_view LeaderWatch::LeaderAddress() const {
 }
 
 bool LeaderWatch::LeaderSilent() const {
-  return election_ && !election_->Hears(clock_.Now());
+  return election_ && !election_->HasLiveLeader(clock_.Now());
 }
 
 void LeaderWatch::CheckLeader() {

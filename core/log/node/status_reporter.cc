@@ -109,7 +109,7 @@ std::string StatusReporter::ExplainElecting() const {
     return blocked;
   }
   std::vector<std::string> awaited;
-  for (const MemberId& member : proposer_.machine().Unheard()) {
+  for (const MemberId& member : proposer_.machine().Awaited()) {
     const bool silent = proposer_.machine().not_ready().count(member) != 0;
     awaited.push_back(absl::StrCat(
         ShortId(member), silent ? " (answers, and does not vote)" : ""));

@@ -98,13 +98,13 @@ void Election::OnPreVoteReply(io::Instant, const MemberId& from, uint64_t round,
   out->stand = true;
 }
 
-bool Election::Hears(io::Instant now) const {
+bool Election::HasLiveLeader(io::Instant now) const {
   return now < leader_alive_until_;
 }
 
 bool Election::Grants(io::Instant now, const MemberId& candidate,
                       uint64_t candidate_learned, uint64_t own_learned) const {
-  return !Hears(now) && IsMember(candidate) &&
+  return !HasLiveLeader(now) && IsMember(candidate) &&
          candidate_learned + 1 >= own_learned;
 }
 

@@ -64,7 +64,10 @@ class Election {
               uint64_t candidate_learned, uint64_t own_learned) const;
 
   // Returns whether a leader's heartbeat arrived recently.
-  bool Hears(io::Instant now) const;
+  bool HasLiveLeader(io::Instant now) const;
+  [[deprecated]] bool Hears(io::Instant now) const {
+    return HasLiveLeader(now);
+  }
 
   // The time at which OnTick must next run, unless another event comes first.
   io::Instant deadline() const { return deadline_; }

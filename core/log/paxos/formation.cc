@@ -227,7 +227,7 @@ Explanation Formation::ExplainPinned() const {
     if (member == me_) continue;
     auto peer = peers_.find(member);
     if (peer == peers_.end()) {
-      waiting.push_back(absl::StrCat(ShortId(member), " (not heard of)"));
+      waiting.push_back(absl::StrCat(ShortId(member), " (not responding)"));
     } else if (peer->second.status == FORMATTED) {
       waiting.push_back(absl::StrCat(ShortId(member), " (has not agreed yet)"));
     } else if (!SameMembers(peer->second.members, *pinned_)) {

@@ -125,7 +125,7 @@ TEST(Formation, APinnedSetIsForEver) {
   // and B anew.
   EXPECT_EQ(a.Receive("D", FORMATTED), "");
   EXPECT_EQ(a.After(seconds(2)), "");
-  EXPECT_TRUE(absl::StrContains(a.Explain(), "not heard of"));
+  EXPECT_TRUE(absl::StrContains(a.Explain(), "not responding"));
   EXPECT_EQ(a.Receive("D", ACTIVE, "DEF"), "");
 }
 

@@ -449,7 +449,7 @@ void Proposer::Propose(Entry entry, Output* out) {
   WriteEntry(std::move(entry), true, out);
 }
 
-std::vector<MemberId> Proposer::Unheard() const {
+std::vector<MemberId> Proposer::Awaited() const {
   std::vector<MemberId> awaited;
   if (phase_ == Phase::kIdle || phase_ == Phase::kDeposed) return awaited;
   for (const MemberId& member : members_) {

@@ -102,7 +102,8 @@ class Proposer {
   uint64_t highest_round() const { return highest_round_; }
   // Returns the members whose replies are awaited; none if no request is
   // outstanding.
-  std::vector<MemberId> Unheard() const;
+  std::vector<MemberId> Awaited() const;
+  [[deprecated]] std::vector<MemberId> Unheard() const { return Awaited(); }
   // Members that answered that they do not vote now.
   const std::set<MemberId>& not_ready() const { return not_ready_; }
   // Returns why the position cannot be decided although a quorum has answered,

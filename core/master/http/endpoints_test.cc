@@ -45,10 +45,10 @@ class EndpointsTest : public ::testing::Test {
 // Masters that do not lead.
 
 TEST_F(EndpointsTest, FollowersRedirect) {
-  master_.standing().phase = LeadershipState::Phase::kFollowing;
-  master_.standing().leader->set_hostname("10.0.0.9");
-  master_.standing().leader->set_port(7061);
-  master_.standing().leader->mutable_address()->set_ip("10.0.0.9");
+  master_.leadership_state().phase = LeadershipState::Phase::kFollowing;
+  master_.leadership_state().leader->set_hostname("10.0.0.9");
+  master_.leadership_state().leader->set_port(7061);
+  master_.leadership_state().leader->mutable_address()->set_ip("10.0.0.9");
   const std::pair<const char*, const char*> locations[] = {
       {"/state", "//10.0.0.9:7061/master/state"},
       {"/master/state", "//10.0.0.9:7061/master/state"},
@@ -74,15 +74,15 @@ TEST_F(EndpointsTest, FollowersRedirect) {
 
 // A restarted master may see its previous incarnation announced as the leader.
 TEST_F(EndpointsTest, FollowersDoNotSendToThemselves) {
-  master_.standing().phase = LeadershipState::Phase::kFollowing;
+  master_.leadership_state().phase = LeadershipState::Phase::kFollowing;
   for (const char* path : {"/state", "/master/slaves", "/redirect"}) {
     EXPECT_EQ(Outcome(master_.Get(path)), "503 No leader elected") << path;
   }
 }
 
 TEST_F(EndpointsTest, FollowersAnswerForThemselves) {
-  master_.standing().phase = LeadershipState::Phase::kFollowing;
-  master_.standing().leader.reset();
+  master_.leadership_state().phase = LeadershipState::Phase::kFollowing;
+  master_.leadership_state().leader.reset();
   for (const char* path : {"/health", "/version", "/flags", "/metrics/snapshot",
                            "/master/health", "/files/debug"}) {
     EXPECT_EQ(master_.Get(path).status, 200) << path;
@@ -92,7 +92,7 @@ TEST_F(EndpointsTest, FollowersAnswerForThemselves) {
 }
 
 TEST_F(EndpointsTest, ARecoveringLeaderIsUnavailable) {
-  master_.standing().phase = LeadershipState::Phase::kRecovering;
+  master_.leadership_state().phase = LeadershipState::Phase::kRecovering;
   EXPECT_EQ(Outcome(master_.Get("/state")),
             "503 Master has not finished recovery");
   EXPECT_EQ(Outcome(master_.Post("/api/v1/scheduler", "")),
@@ -107,8 +107,8 @@ TEST_F(EndpointsTest, QuorumReportsWhetherTheClusterServes) {
     EXPECT_EQ(Json(path)["status"].AsString(), "healthy");
     EXPECT_EQ(Json(path)["leader"]["address"].AsString(), "10.0.0.1:5050");
   }
-  master_.standing().phase = LeadershipState::Phase::kFollowing;
-  master_.standing().leader.reset();
+  master_.leadership_state().phase = LeadershipState::Phase::kFollowing;
+  master_.leadership_state().leader.reset();
   master_.log().state = log::LogStatus::State::kFollowing;
   EXPECT_EQ(master_.Get("/quorum").status, 503);
   EXPECT_EQ(Json("/quorum")["problems"][0]["kind"].AsString(), "no leader");

@@ -104,7 +104,7 @@ constexpr Named kDescriptions[] = {
     {"log/foreign_messages", "Messages from replicas that are not members."},
     {"log/leading", "1 while this replica leads the log."},
     {"log/learned_upto", "The position up to which entries are applied."},
-    {"log/members_silent", "Other members that have not been heard recently."},
+    {"log/members_silent", "Other members that have sent no message recently."},
     {"log/quarantined", "1 while this replica may not vote after data loss."},
     {"log/quorum_mismatch", "1 if --quorum does not match the membership."},
     {"log/recovered", "1 once this replica has recovered."},

@@ -48,7 +48,7 @@ class Leadership final : public RegistryWriter,
     // This master has lost leadership. The listener must call Contend in a
     // later turn of the event loop.
     virtual void OnStandby() = 0;
-    // standing().leader has changed.
+    // leadership_state().leader has changed.
     virtual void OnLeaderKnown() = 0;
   };
 
@@ -62,7 +62,10 @@ class Leadership final : public RegistryWriter,
   // Begins to campaign, with `me` as this master's identity.
   void Contend(const mesos::v1::MasterInfo& me);
 
-  const LeadershipState& standing() const { return leadership_state_; }
+  const LeadershipState& leadership_state() const { return leadership_state_; }
+  [[deprecated]] const LeadershipState& standing() const {
+    return leadership_state_;
+  }
   log::LogNode& log() { return registrar_.log(); }
 
   // The id by which agents and frameworks know the cluster. It is the log's id,

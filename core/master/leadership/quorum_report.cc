@@ -261,7 +261,7 @@ class Reporter {
     const std::string& state = member.state;
     if (state == "missing" && member.silent) {
       absl::StrAppend(
-          &problem->what, "; it was last heard ",
+          &problem->what, "; its last message arrived ",
           std::chrono::duration_cast<std::chrono::seconds>(*member.silent)
               .count(),
           " s ago");
@@ -320,7 +320,7 @@ class Reporter {
     report_.tolerates = Tolerated(alive, report_.quorum);
     if (alive >= report_.quorum) return;
     Add(Severity::kCritical, "no quorum",
-        absl::StrCat("hears ", alive, " of ", report_.voters,
+        absl::StrCat("reaches ", alive, " of ", report_.voters,
                      " voting masters, itself included; ", report_.quorum,
                      " are needed"),
         "see the problems of the other masters");
@@ -385,7 +385,7 @@ class Reporter {
     if (AgreesOnLeader()) {
       return Add(
           Severity::kCritical, "no leader",
-          absl::StrCat("does not hear ", leadership_state_.leader->pid(),
+          absl::StrCat("cannot reach ", leadership_state_.leader->pid(),
                        ", which was elected"),
           "check that the elected master runs and is reachable from this one");
     }

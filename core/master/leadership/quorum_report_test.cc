@@ -316,7 +316,7 @@ TEST(QuorumReport, OfAFollower) {
         "master@10.0.0.2:5050", "what that master says"},
        {[](Seen& seen) { seen.log.peers[0].state = "silent"; },
         "unavailable/unknown: critical no leader 10.0.0.1:5050,",
-        "does not hear master@10.0.0.2:5050", "the elected master runs"},
+        "cannot reach master@10.0.0.2:5050", "the elected master runs"},
        {[](Seen& seen) {
           seen.log.voting = false;
           seen.log.explanation = "does not vote yet: waiting for r3";
@@ -382,7 +382,7 @@ TEST(QuorumReport, OfOneThatDoesNotVote) {
           },
           "unavailable/unknown: critical no leader 10.0.0.1:5050, note learner "
           "10.0.0.1:5050,",
-          "does not hear", "the elected master runs"},
+          "cannot reach", "the elected master runs"},
          {[](Seen& seen) {
             seen.log.state = State::kOpening;
             seen.log.voting = false;

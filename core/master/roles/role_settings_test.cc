@@ -334,8 +334,8 @@ TEST_F(RoleSettingsTest, OverPlainHttp) {
             "400 Role 'a/b' has no quota");
   EXPECT_EQ(send("DELETE", "/master/quota/role1/").status, 200);
   EXPECT_TRUE(registry().quotas().empty());
-  master_.standing().phase = LeadershipState::Phase::kFollowing;
-  master_.standing().leader->mutable_address()->set_ip("10.0.0.9");
+  master_.leadership_state().phase = LeadershipState::Phase::kFollowing;
+  master_.leadership_state().leader->mutable_address()->set_ip("10.0.0.9");
   EXPECT_EQ(send("DELETE", "/quota/a").status, 307);
 }
 

@@ -191,7 +191,7 @@ class ReadsTest : public ::testing::Test {
   }
 
   std::string StateNow() {
-    return StateJson(master_.context(), master_.standing().leader);
+    return StateJson(master_.context(), master_.leadership_state().leader);
   }
   double Metric(const std::string& name) {
     return master_.context().metrics.Snapshot().at(name);

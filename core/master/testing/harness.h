@@ -140,7 +140,8 @@ class Harness {
   void Run(io::Duration time = std::chrono::milliseconds(5));
 
   Context& context() { return context_; }
-  LeadershipState& standing() { return leadership_state_; }
+  LeadershipState& leadership_state() { return leadership_state_; }
+  [[deprecated]] LeadershipState& standing() { return leadership_state_; }
   // Initially the status of a one-member log that this master leads.
   log::LogStatus& log() { return log_; }
   FakeRegistry& registry() { return registry_; }

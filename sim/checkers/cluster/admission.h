@@ -37,20 +37,21 @@ class Admission {
 
   // Records the committed registry state of any master, leading or not.
   void Committed(const registry::RegistryState& registry);
-  // The leader `who`, whose registry is `registry`, has this agent registered.
-  void Registered(absl::string_view who, const std::string& agent_id,
+  // The leader `subject`, whose registry is `registry`, has this agent
+  // registered.
+  void Registered(absl::string_view subject, const std::string& agent_id,
                   const registry::RegistryState& registry);
-  // `who` considers a task of this agent unreachable.
-  void Unreachable(absl::string_view who, const std::string& agent_id);
+  // `subject` considers a task of this agent unreachable.
+  void Unreachable(absl::string_view subject, const std::string& agent_id);
 
-  // `who` was notified that an operator has marked this agent gone.
-  void GoneByOperator(absl::string_view who, const std::string& agent_id);
+  // `subject` was notified that an operator has marked this agent gone.
+  void GoneByOperator(absl::string_view subject, const std::string& agent_id);
 
   // Agents that were ever gone.
   const std::set<std::string>& gone() const { return gone_; }
 
   // Runs all of the above for the master that leads in `epoch`.
-  void Check(const std::string& who, uint64_t epoch,
+  void Check(const std::string& subject, uint64_t epoch,
              const master::Cluster& cluster,
              const registry::RegistryState& registry);
 
@@ -61,7 +62,7 @@ class Admission {
     std::vector<std::string> agents;
   };
 
-  void CheckDropped(const std::string& who, LeaderTerm& term,
+  void CheckDropped(const std::string& subject, LeaderTerm& term,
                     const master::Cluster& cluster,
                     const registry::RegistryState& registry);
 

@@ -99,14 +99,15 @@ bool FairShares::Memory::CatchesUp(io::Instant now, uint64_t pauses) {
   return pauses > 0 && now - resumed_ <= kLongestFilter;
 }
 
-void FairShares::Check(absl::string_view who, io::Instant now,
+void FairShares::Check(absl::string_view subject, io::Instant now,
                        const Sharing& sharing) {
-  Memory& memory = memories_[std::string(who)];
+  Memory& memory = memories_[std::string(subject)];
   memory.NoteOffers(now, sharing);
   if (!sharing.reserved.empty()) return;
   // A master that was stopped makes up for what it has missed, in order: offers
   // before the ends of refusals that are long over.
-  if (memory.CatchesUp(now, world_.faults_of(who).of(Fault::kPause))) return;
+  if (memory.CatchesUp(now, world_.faults_of(subject).of(Fault::kPause)))
+    return;
   const auto has_quota = [&sharing](const Sharing::Taker& taker) {
     return sharing.quotas.contains(TopLevelOf(taker.role));
   };
@@ -121,8 +122,8 @@ void FairShares::Check(absl::string_view who, io::Instant now,
         ++compared_;
         if (!shares.IsDueBefore(other, holding.taker)) continue;
         return world_.Fail(
-            absl::StrCat(who, " offers agent ", holding.agent, " to framework ",
-                         holding.taker.framework, " in role ",
+            absl::StrCat(subject, " offers agent ", holding.agent,
+                         " to framework ", holding.taker.framework, " in role ",
                          holding.taker.role, ", although ", other.framework,
                          " in role ", other.role, " has less"));
       }

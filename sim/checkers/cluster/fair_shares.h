@@ -31,7 +31,8 @@ class FairShares {
 
   // Call after offers were made. `now` is the master's time, because filters
   // expire by its clock, which stops while its host is suspended.
-  void Check(absl::string_view who, io::Instant now, const Sharing& sharing);
+  void Check(absl::string_view subject, io::Instant now,
+             const Sharing& sharing);
 
   // The number of pairs of frameworks that were compared.
   uint64_t compared() const { return compared_; }

@@ -6,23 +6,24 @@
 
 namespace quorate::sim {
 
-void FrameworkEnds::Known(absl::string_view who,
+void FrameworkEnds::Known(absl::string_view subject,
                           const std::string& framework_id, bool subscribed,
                           bool in_registry) {
   if (ended_.count(framework_id) > 0) {
     return world_.Fail(absl::StrCat("framework ", framework_id,
-                                    " has ended, and is back with ", who));
+                                    " has ended, and is back with ", subject));
   }
   if (subscribed && !in_registry) {
     world_.Fail(absl::StrCat("framework ", framework_id, " is subscribed with ",
-                             who, ", whose registry does not know it"));
+                             subject, ", whose registry does not know it"));
   }
 }
 
-void FrameworkEnds::EndReported(absl::string_view who,
+void FrameworkEnds::EndReported(absl::string_view subject,
                                 const std::string& framework_id) {
   if (ended_.count(framework_id) > 0) return;
-  world_.Fail(absl::StrCat(who, " is notified that framework ", framework_id,
+  world_.Fail(absl::StrCat(subject, " is notified that framework ",
+                           framework_id,
                            " has ended, and no committed entry of the registry "
                            "has ever said so"));
 }
@@ -33,11 +34,13 @@ void FrameworkEnds::Committed(const registry::RegistryState& registry) {
   }
 }
 
-void FrameworkEnds::Check(absl::string_view who, const master::Cluster& cluster,
+void FrameworkEnds::Check(absl::string_view subject,
+                          const master::Cluster& cluster,
                           const registry::RegistryState& registry) {
   Committed(registry);
   for (const auto& [id, framework] : cluster.frameworks()) {
-    Known(who, id, framework->connected(), registry.frameworks().count(id) > 0);
+    Known(subject, id, framework->connected(),
+          registry.frameworks().count(id) > 0);
   }
 }
 

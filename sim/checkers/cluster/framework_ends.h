@@ -31,21 +31,21 @@ class FrameworkEnds {
 
   // A master has applied the committed end of this framework.
   void Ended(const std::string& framework_id) { ended_.insert(framework_id); }
-  // The leader `who` has this framework in its state.
-  void Known(absl::string_view who, const std::string& framework_id,
+  // The leader `subject` has this framework in its state.
+  void Known(absl::string_view subject, const std::string& framework_id,
              bool subscribed, bool in_registry);
 
-  // `who` was notified that this framework has ended.
-  void EndReported(absl::string_view who, const std::string& framework_id);
-  [[deprecated]] void ToldEnded(absl::string_view who,
+  // `subject` was notified that this framework has ended.
+  void EndReported(absl::string_view subject, const std::string& framework_id);
+  [[deprecated]] void ToldEnded(absl::string_view subject,
                                 const std::string& framework_id) {
-    EndReported(who, framework_id);
+    EndReported(subject, framework_id);
   }
 
   // Records the committed registry state of any master, leading or not.
   void Committed(const registry::RegistryState& registry);
   // Runs all of the above for a leader.
-  void Check(absl::string_view who, const master::Cluster& cluster,
+  void Check(absl::string_view subject, const master::Cluster& cluster,
              const registry::RegistryState& registry);
 
   const std::set<std::string>& ended() const { return ended_; }

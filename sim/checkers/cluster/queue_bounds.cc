@@ -6,23 +6,24 @@
 
 namespace quorate::sim {
 
-void QueueBounds::Sample(const std::string& who,
+void QueueBounds::Sample(const std::string& subject,
                          const std::vector<QueueSize>& queues) {
-  std::map<absl::string_view, History>& histories = histories_[who];
+  std::map<absl::string_view, History>& histories = histories_[subject];
   for (const QueueSize& queue : queues) {
     Extent& extent = extents_[queue.name];
     extent.peak = std::max(extent.peak, queue.size);
     extent.limit = std::min(extent.limit, queue.limit);
     if (queue.size > queue.limit) {
-      return world_.Fail(absl::StrCat(who, " has ", queue.size, " ", queue.name,
-                                      "; the limit is ", queue.limit));
+      return world_.Fail(absl::StrCat(subject, " has ", queue.size, " ",
+                                      queue.name, "; the limit is ",
+                                      queue.limit));
     }
-    if (!queue.fills) CheckGrowth(who, queue, &histories[queue.name]);
+    if (!queue.fills) CheckGrowth(subject, queue, &histories[queue.name]);
   }
 }
 
-void QueueBounds::CheckGrowth(const std::string& who, const QueueSize& queue,
-                              History* known) {
+void QueueBounds::CheckGrowth(const std::string& subject,
+                              const QueueSize& queue, History* known) {
   History& history = *known;
   if (world_.now() < history.window_ends) {
     history.lowest = std::min(history.lowest, queue.size);
@@ -30,7 +31,7 @@ void QueueBounds::CheckGrowth(const std::string& who, const QueueSize& queue,
   }
   history.rising = history.lowest > history.former ? history.rising + 1 : 0;
   if (history.rising >= kRisingWindows) {
-    world_.Fail(absl::StrCat(who, " has ever more ", queue.name, ", ",
+    world_.Fail(absl::StrCat(subject, " has ever more ", queue.name, ", ",
                              history.lowest, " by now"));
   }
   history.former = history.lowest;

@@ -29,7 +29,7 @@ class QueueBounds {
   // `world` outlives the checker; a violation fails its run.
   explicit QueueBounds(World& world) : world_(world) {}
 
-  void Sample(const std::string& who, const std::vector<QueueSize>& queues);
+  void Sample(const std::string& subject, const std::vector<QueueSize>& queues);
 
   // Returns the largest size of any node's queue with this name.
   size_t Peak(const std::string& name) const;
@@ -48,7 +48,7 @@ class QueueBounds {
     size_t limit = SIZE_MAX;
   };
 
-  void CheckGrowth(const std::string& who, const QueueSize& queue,
+  void CheckGrowth(const std::string& subject, const QueueSize& queue,
                    History* history);
 
   World& world_;

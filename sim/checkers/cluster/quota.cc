@@ -29,16 +29,16 @@ std::set<std::pair<std::string, std::string>> NewlyOffered(
 
 }  // namespace
 
-void QuotaKept::Offered(absl::string_view who, const Sharing& sharing) {
+void QuotaKept::Offered(absl::string_view subject, const Sharing& sharing) {
   for (const auto& [role, name] : NewlyOffered(sharing)) {
     waiting_.erase({role, name});
     if (sharing.quotas.empty()) continue;
     ++checked_;
-    CheckOffer(who, sharing, role, name);
+    CheckOffer(subject, sharing, role, name);
   }
 }
 
-void QuotaKept::CheckOffer(absl::string_view who, const Sharing& sharing,
+void QuotaKept::CheckOffer(absl::string_view subject, const Sharing& sharing,
                            const std::string& role, const std::string& name) {
   const int64_t consumed = sharing.Consumption(role, name);
   int64_t guarantee = 0;
@@ -47,7 +47,7 @@ void QuotaKept::CheckOffer(absl::string_view who, const Sharing& sharing,
     const auto limit = quota->second.limits.find(name);
     if (limit != quota->second.limits.end() && consumed > limit->second) {
       return world_.Fail(absl::StrCat(
-          who, " offers ", name, " to role ", role, ", which has ",
+          subject, " offers ", name, " to role ", role, ", which has ",
           ToText(consumed), " then; its limit is ", ToText(limit->second)));
     }
     const auto own = quota->second.guarantees.find(name);
@@ -61,13 +61,13 @@ void QuotaKept::CheckOffer(absl::string_view who, const Sharing& sharing,
   const auto free = sharing.free.find(name);
   const int64_t left = free == sharing.free.end() ? 0 : free->second;
   if (left >= lacking) return;
-  world_.Fail(absl::StrCat(who, " offers ", name, " to role ", role,
+  world_.Fail(absl::StrCat(subject, " offers ", name, " to role ", role,
                            " that others are guaranteed: they lack ",
                            ToText(lacking), ", and ", ToText(left),
                            " are left"));
 }
 
-void QuotaKept::Sample(absl::string_view who, const Sharing& sharing) {
+void QuotaKept::Sample(absl::string_view subject, const Sharing& sharing) {
   std::map<std::pair<std::string, std::string>, int> waiting;
   for (const auto& [role, quota] : sharing.quotas) {
     if (!sharing.Wants(role)) continue;
@@ -80,7 +80,7 @@ void QuotaKept::Sample(absl::string_view who, const Sharing& sharing) {
       const int times = waiting_[{role, name}] + 1;
       waiting[{role, name}] = times;
       if (times <= kPatience) continue;
-      return world_.Fail(absl::StrCat(who, " has had ", name, " that role ",
+      return world_.Fail(absl::StrCat(subject, " has had ", name, " that role ",
                                       role, " lacks of its guarantees for a ",
                                       "while, and does not offer it"));
     }

@@ -30,15 +30,15 @@ class QuotaKept {
   explicit QuotaKept(World& world) : world_(world) {}
 
   // Call after offers were made.
-  void Offered(absl::string_view who, const Sharing& sharing);
+  void Offered(absl::string_view subject, const Sharing& sharing);
   // Call once per second while this leader runs and makes offers.
-  void Sample(absl::string_view who, const Sharing& sharing);
+  void Sample(absl::string_view subject, const Sharing& sharing);
 
   // How many new offers have been checked against a quota.
   uint64_t checked() const { return checked_; }
 
  private:
-  void CheckOffer(absl::string_view who, const Sharing& sharing,
+  void CheckOffer(absl::string_view subject, const Sharing& sharing,
                   const std::string& role, const std::string& name);
 
   World& world_;

@@ -89,11 +89,11 @@ Accounts AccountsOf(const std::string& agent, const Resources& total,
   return accounts;
 }
 
-void ResourceAccounting::Check(absl::string_view who,
+void ResourceAccounting::Check(absl::string_view subject,
                                const Accounts& accounts) {
   ++checked_;
   if (!accounts.wrong.empty()) {
-    return world_.Fail(absl::StrCat(who, " has wrong accounts of agent ",
+    return world_.Fail(absl::StrCat(subject, " has wrong accounts of agent ",
                                     accounts.agent, ": ", accounts.wrong));
   }
   Resources left = accounts.total;
@@ -101,7 +101,7 @@ void ResourceAccounting::Check(absl::string_view who,
     // Taken away one by one: a sum would hide a port that two of them hold.
     if (!left.Contains(resources)) {
       return world_.Fail(absl::StrCat(
-          who, " gives away more than agent ", accounts.agent, " has (",
+          subject, " gives away more than agent ", accounts.agent, " has (",
           accounts.total.ToText(), "): ", holder, " holds ", resources.ToText(),
           ", and without the others ", left.ToText(), " are left"));
     }

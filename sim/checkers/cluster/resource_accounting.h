@@ -68,7 +68,7 @@ class ResourceAccounting {
   explicit ResourceAccounting(World& world) : world_(world) {}
 
   // Checks a master's or an agent's view. May be called at any time.
-  void Check(absl::string_view who, const Accounts& accounts);
+  void Check(absl::string_view subject, const Accounts& accounts);
 
   // Describes how the two views differ, or returns "" if they agree. Call it
   // only in a quiescent cluster, because messages in flight cause differences.

@@ -33,12 +33,12 @@ class Durability {
 
   // Checks that the replica's first position is not above the highest requested
   // truncation.
-  void BeginsAt(const std::string& who, uint64_t base);
+  void BeginsAt(const std::string& subject, uint64_t base);
   // Checks that `entries` are all the client entries in [from, to).
-  void Read(const std::string& who, uint64_t from, uint64_t to,
+  void Read(const std::string& subject, uint64_t from, uint64_t to,
             const std::vector<log::LogNode::Committed>& entries);
   // Checks that every append acknowledged so far lies below `end`.
-  void EndsAt(const std::string& who, uint64_t end);
+  void EndsAt(const std::string& subject, uint64_t end);
 
   uint64_t acknowledged() const { return positions_.size(); }
   // The highest position of an acknowledged append; 0: none.

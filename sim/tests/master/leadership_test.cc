@@ -38,7 +38,8 @@ class Alone final : public sim::Program, public Leadership::Listener {
   }
 
   bool leads() const {
-    return leadership_.standing().phase == LeadershipState::Phase::kLeading;
+    return leadership_.leadership_state().phase ==
+           LeadershipState::Phase::kLeading;
   }
   Leadership& leadership() { return leadership_; }
 
