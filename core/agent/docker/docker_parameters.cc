@@ -1,6 +1,5 @@
 #include "core/agent/docker/docker_parameters.h"
 
-#include <arpa/inet.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/agent/docker/values.h"
 #include "core/agent/launch_steps/launches.h"
 #include "io/status_macros.h"
 
@@ -26,6 +26,12 @@ using Words = std::vector<std::string>;
 
 // CapabilityInfo numbers a capability by its Linux number plus this.
 constexpr int kCapabilityBase = 1000;
+constexpr size_t kMaxNameBytes = 253;
+
+// These need no action. Containers have no SELinux label of their own, every
+// volume is mounted as rslave, and the last three matter only on macOS.
+constexpr const char* kSatisfiedVolumeOptions[] = {
+    "z", "Z", "rslave", "slave", "cached", "consistent", "delegated"};
 
 constexpr std::pair<const char*, int> kRlimits[] = {
     {"AS", RLIMIT_AS},           {"CORE", RLIMIT_CORE},
@@ -41,17 +47,6 @@ constexpr std::pair<const char*, int> kRlimits[] = {
 // The functions below return false for a malformed value.
 
 bool IsAbsolute(Text path) { return absl::StartsWith(path, "/"); }
-
-// These values end up in resolv.conf and hosts, one word each.
-bool IsWord(Text value) {
-  return !value.empty() && std::ranges::all_of(value, absl::ascii_isgraph);
-}
-
-bool IsIpAddress(Text value) {
-  in6_addr address;
-  return IsWord(value) && (inet_pton(AF_INET, value.c_str(), &address) == 1 ||
-                           inet_pton(AF_INET6, value.c_str(), &address) == 1);
-}
 
 bool SetBool(Text value, bool* out) {
   *out = true;
@@ -96,18 +91,30 @@ bool AddCapability(Text value, uint64_t* out) {
 }
 
 bool SetShmSize(Text value, Parameters& out) {
-  const std::string lower = absl::AsciiStrToLower(value);
-  absl::string_view number = absl::StripSuffix(lower, "b");
-  const size_t unit = number.empty()
-                          ? number.npos
-                          : absl::string_view("kmg").find(number.back());
-  if (unit != number.npos) number.remove_suffix(1);
-  double count = 0;
-  if (!absl::SimpleAtod(number, &count)) return false;
-  if (unit != number.npos) count *= uint64_t{1} << (10 * (unit + 1));
-  if (!(count >= 1 && count < 1e18)) return false;
-  out.shm_bytes = static_cast<uint64_t>(count);
-  return true;
+  out.shm_bytes = ParseDockerSize(value, /*base=*/1024).value_or(0);
+  return out.shm_bytes != 0;
+}
+
+bool SetMemorySwap(Text value, Parameters& out) {
+  if (value == "0") {  // Docker's way to say that it is not set.
+    out.memory_swap_bytes.reset();
+    return true;
+  }
+  out.memory_swap_bytes = ParseDockerSize(value, /*base=*/1024);
+  if (value == "-1") out.memory_swap_bytes = -1;
+  return out.memory_swap_bytes.has_value();
+}
+
+bool IsContainerName(Text value) {
+  return !value.empty() && value.size() <= kMaxNameBytes &&
+         absl::ascii_isalnum(value.front()) &&
+         std::ranges::all_of(value, [](char c) {
+           return absl::ascii_isalnum(c) || c == '-' || c == '.' || c == '_';
+         });
+}
+
+bool AddAddress(Text value, Parameters& out) {
+  return IsIpAddress(value) && AddWord(value, &out.addresses);
 }
 
 bool ParseLimit(Text text, std::optional<uint64_t>* out) {
@@ -132,13 +139,18 @@ bool AddUlimit(Text value, Parameters& out) {
 bool AddVolume(Text value, Parameters& out) {
   const Words parts = absl::StrSplit(value, ':');
   if (parts.size() != 2 && parts.size() != 3) return false;
-  const std::string mode = parts.size() == 3 ? parts[2] : "rw";
   mesos::v1::Volume& volume = out.volumes.emplace_back();
   volume.set_host_path(parts[0]);
   volume.set_container_path(parts[1]);
-  volume.set_mode(mode == "ro" ? volume.RO : volume.RW);
+  const Words options =
+      absl::StrSplit(parts.size() == 3 ? parts[2] : "rw", ',');
+  const bool read_only = std::ranges::count(options, "ro") > 0;
+  volume.set_mode(read_only ? volume.RO : volume.RW);
   return IsAbsolute(parts[0]) && IsAbsolute(parts[1]) &&
-         (mode == "ro" || mode == "rw");
+         std::ranges::all_of(options, [&](Text option) {
+           return option == (read_only ? "ro" : "rw") ||
+                  std::ranges::count(kSatisfiedVolumeOptions, option) > 0;
+         });
 }
 
 bool AddTmpfs(Text value, Parameters& out) {
@@ -218,18 +230,41 @@ constexpr Option kOptions[] = {
      }},
     {"env", "e", "NAME=VALUE",
      [](Text v, Parameters& p) { return AddAssignment(v, &p.environment); }},
+    {"env-file", "", "a path",
+     [](Text v, Parameters& p) {
+       return SetText(v, &p.env_files.emplace_back());
+     }},
     {"group-add", "", "a group",
      [](Text v, Parameters& p) { return AddWord(v, &p.groups); }},
     {"hostname", "h", "a host name",
      [](Text v, Parameters& p) { return SetText(v, &p.hostname); }},
     {"init", "", "true or false",
      [](Text v, Parameters& p) { return SetBool(v, &p.init.emplace()); }},
+    {"ip", "ip6", "an IP address", AddAddress},
     {"ipc", "", "host or private",
      [](Text v, Parameters& p) { return SetHostNamespace(v, &p.host_ipc); }},
     {"label", "l", "NAME[=VALUE]",
      [](Text v, Parameters& p) { return AddPair(v, &p.labels); }},
+    {"log-driver", "", "none, json-file, local, syslog or journald",
+     [](Text v, Parameters& p) { return SetLogDriver(v, &p.log); }},
+    {"log-opt", "",
+     "max-size=SIZE, max-file=1..1000, syslog-facility=NAME, "
+     "syslog-address=(udp|tcp)://HOST[:PORT] or (unix|unixgram):///PATH, or "
+     "tag=TEXT with no placeholders but {{.ID}}, {{.FullID}}, {{.Name}}, "
+     "{{.ImageName}} and {{.DaemonName}}",
+     [](Text v, Parameters& p) { return AddLogOption(v, &p.log); }},
+    {"memory-swap", "", "a size such as 1g, or -1", SetMemorySwap},
+    {"name", "", "a name of letters, digits, '-', '_' and '.'",
+     [](Text v, Parameters& p) {
+       return IsContainerName(v) && SetText(v, &p.name);
+     }},
     {"network", "net", "the name of a network",
      [](Text v, Parameters& p) { return SetText(v, &p.network); }},
+    {"network-alias", "net-alias",
+     "a name of letters, digits, '-', '_' and '.'",
+     [](Text v, Parameters& p) {
+       return IsContainerName(v) && AddWord(v, &p.network_aliases);
+     }},
     {"pid", "", "host or private",
      [](Text v, Parameters& p) { return SetHostNamespace(v, &p.host_pid); }},
     {"pids-limit", "", "a number",
@@ -240,47 +275,82 @@ constexpr Option kOptions[] = {
      [](Text v, Parameters& p) { return SetBool(v, &p.privileged); }},
     {"read-only", "", "true or false",
      [](Text v, Parameters& p) { return SetBool(v, &p.read_only); }},
+    {"restart", "", "no, because it is the framework that restarts tasks",
+     [](Text v, Parameters&) { return v == "no"; }},
     {"rm", "", "true, because containers are always removed",
      [](Text v, Parameters&) { return v.empty() || v == "true"; }},
     {"security-opt", "",
      "no-new-privileges, seccomp=unconfined or apparmor=unconfined",
      SetSecurityOption},
     {"shm-size", "", "a size such as 256m", SetShmSize},
+    {"stop-signal", "", "a signal such as SIGQUIT",
+     [](Text v, Parameters& p) {
+       p.stop_signal = ParseSignal(v);
+       return p.stop_signal.has_value();
+     }},
+    {"stop-timeout", "", "a number of seconds, or -1",
+     [](Text v, Parameters& p) {
+       int& seconds = p.stop_timeout_seconds.emplace();
+       return absl::SimpleAtoi(v, &seconds) && seconds >= -1;
+     }},
     {"sysctl", "", "NAME=VALUE",
      [](Text v, Parameters& p) { return AddAssignment(v, &p.sysctls); }},
     {"tmpfs", "", "/PATH[:OPTIONS]", AddTmpfs},
     {"ulimit", "", "NAME=SOFT[:HARD]", AddUlimit},
     {"user", "u", "USER[:GROUP]",
      [](Text v, Parameters& p) { return SetText(v, &p.user); }},
-    {"volume", "v", "/HOST_PATH:/CONTAINER_PATH[:ro|rw]", AddVolume},
+    {"volume", "v", "/HOST_PATH:/CONTAINER_PATH[:ro|rw][,z]", AddVolume},
     {"workdir", "w", "an absolute path",
      [](Text v, Parameters& p) {
        return IsAbsolute(v) && SetText(v, &p.workdir);
      }},
 };
 
-absl::Status Apply(const mesos::v1::Parameter& parameter, Parameters& out) {
-  const std::string& key = parameter.key();
-  for (const Option& option : kOptions) {
-    if (key.empty() || (key != option.name && key != option.alias)) continue;
-    if (!absl::StrContains(parameter.value(), '\0') &&
-        option.apply(parameter.value(), out)) {
-      return absl::OkStatus();
-    }
-    return absl::InvalidArgumentError(
-        absl::StrCat("Docker parameter '", key, "' has the value '",
-                     parameter.value(), "'; expected ", option.syntax));
+// What to use in place of parameters that are not supported.
+constexpr std::pair<const char*, const char*> kReplacements[] = {
+    {"cpu-quota", "set the task's cpus limit instead"},
+    {"cpu-shares", "set the task's cpus instead"},
+    {"cpus", "set the task's cpus limit instead"},
+    {"health-cmd", "give the task a health check instead"},
+    {"link", "reach the other container by its DNS name or service port"},
+    {"m", "set the task's mem instead"},
+    {"memory", "set the task's mem instead"},
+    {"p", "use a port mapping instead"},
+    {"publish", "use a port mapping instead"},
+    {"volume-driver", "use a host path or a persistent volume instead"},
+    {"volumes-from", "share a host path, or a volume of a pod, instead"},
+};
+
+std::string RemedyFor(Text key) {
+  for (const auto& [name, remedy] : kReplacements) {
+    if (key == name) return absl::StrCat("remove it, and ", remedy);
   }
-  return absl::UnimplementedError(absl::StrCat(
-      "Docker parameter '", key,
-      "' is not supported, because containers run without a Docker daemon; "
+  return absl::StrCat(
       "remove it. Supported parameters: ",
       absl::StrJoin(kOptions, ", ", [](std::string* out, const Option& option) {
         out->append(option.name);
-      })));
+      }));
 }
 
 }  // namespace
+
+absl::Status AddDockerParameter(const std::string& key,
+                                const std::string& value,
+                                DockerParameters* parameters) {
+  for (const Option& option : kOptions) {
+    if (key.empty() || (key != option.name && key != option.alias)) continue;
+    if (!absl::StrContains(value, '\0') && option.apply(value, *parameters)) {
+      return absl::OkStatus();
+    }
+    return absl::InvalidArgumentError(
+        absl::StrCat("Docker parameter '", key, "' has the value '", value,
+                     "'; expected ", option.syntax));
+  }
+  return absl::UnimplementedError(absl::StrCat(
+      "Docker parameter '", key,
+      "' is not supported, because containers run without a Docker daemon; ",
+      RemedyFor(key)));
+}
 
 absl::StatusOr<DockerParameters> ParseDockerParameters(
     const mesos::v1::ContainerInfo& container) {
@@ -288,8 +358,10 @@ absl::StatusOr<DockerParameters> ParseDockerParameters(
   if (!IsDockerType(container)) return result;
   result.privileged = container.docker().privileged();
   for (const auto& parameter : container.docker().parameters()) {
-    RETURN_IF_ERROR(Apply(parameter, result));
+    RETURN_IF_ERROR(
+        AddDockerParameter(parameter.key(), parameter.value(), &result));
   }
+  RETURN_IF_ERROR(CheckLogOptions(result.log));
   return result;
 }
 

@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/agent/docker/log_parameters.h"
 #include "core/api/mesos.pb.h"
 #include "io/isolation.h"
 
@@ -30,15 +31,22 @@ struct DockerParameters {
   };
 
   std::map<std::string, std::string> environment;
+  std::vector<std::string> env_files;  // `environment` overrides them.
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> sysctls;
   std::optional<std::string> entrypoint;  // Empty clears the image's.
   std::string user;
   std::vector<std::string> groups;
   std::string workdir;
+  std::string name;
+  std::optional<int> stop_signal;
+  std::optional<int> stop_timeout_seconds;  // -1 is unlimited.
+  LogParameters log;
 
   std::string network;
   std::string hostname;
+  std::vector<std::string> addresses;  // On the first network.
+  std::vector<std::string> network_aliases;
   std::vector<std::string> dns_servers;
   std::vector<std::string> dns_search;
   std::vector<std::string> dns_options;
@@ -60,7 +68,14 @@ struct DockerParameters {
   std::optional<bool> init;
   std::vector<io::Rlimit> rlimits;
   std::optional<int64_t> pids_limit;
+  // The limit of memory and swap together; -1 is unlimited.
+  std::optional<int64_t> memory_swap_bytes;
 };
+
+// Adds one parameter to `parameters`, which an error may leave half changed.
+absl::Status AddDockerParameter(const std::string& key,
+                                const std::string& value,
+                                DockerParameters* parameters);
 
 // The defaults if the container is not of type DOCKER.
 absl::StatusOr<DockerParameters> ParseDockerParameters(
