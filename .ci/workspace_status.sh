@@ -6,17 +6,17 @@
 #                 outside Git
 set -euo pipefail
 
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
+directory=$(mktemp -d)
+trap 'rm -rf "$directory"' EXIT
 
 # Through an index and objects of its own: nothing in the repository changes.
 tree() {
   local index objects
   index=$(git rev-parse --git-path index) &&
     objects=$(realpath "$(git rev-parse --git-path objects)") &&
-    cp --preserve=timestamps "$index" "$folder/index" &&
-    mkdir "$folder/objects" &&
-    export GIT_INDEX_FILE=$folder/index GIT_OBJECT_DIRECTORY=$folder/objects \
+    cp --preserve=timestamps "$index" "$directory/index" &&
+    mkdir "$directory/objects" &&
+    export GIT_INDEX_FILE=$directory/index GIT_OBJECT_DIRECTORY=$directory/objects \
       GIT_ALTERNATE_OBJECT_DIRECTORIES="$objects" &&
     git add --all &&
     git write-tree

@@ -27,15 +27,15 @@ python_files() { ours '*.py' | grep -vxFf .ci/lint/python_exempt.txt || true; }
 # Prints the path of buildifier, after fetching it if it is not there yet.
 # Fails when it cannot be fetched: without a network, say.
 buildifier() {
-  local from=third_party/buildifier arch folder tool
+  local from=third_party/buildifier arch directory tool
   case $(uname -m) in aarch64) arch=arm64 ;; *) arch=amd64 ;; esac
-  folder=$CACHE/buildifier-$(sha256sum $from/package-lock.json | cut -c1-16)
-  tool=$folder/node_modules/@bazel/buildifier/buildifier-linux_$arch
+  directory=$CACHE/buildifier-$(sha256sum $from/package-lock.json | cut -c1-16)
+  tool=$directory/node_modules/@bazel/buildifier/buildifier-linux_$arch
   if [ ! -x "$tool" ]; then
     echo "Fetching buildifier" >&2
-    mkdir -p "$folder"
-    cp $from/package.json $from/package-lock.json "$folder"
-    (cd "$folder" && npm ci --ignore-scripts --no-audit --no-fund >&2) ||
+    mkdir -p "$directory"
+    cp $from/package.json $from/package-lock.json "$directory"
+    (cd "$directory" && npm ci --ignore-scripts --no-audit --no-fund >&2) ||
       return 1
   fi
   echo "$tool"

@@ -165,13 +165,13 @@ class PagesTest(unittest.TestCase):
             const item = %s;
             reveal(item);
             const box = stage.getBoundingClientRect();
-            const lane = laneOf[item.who];
+            const track = trackOf[item.subject];
             const y = item.kind === "span" ?
-                placeOf(lane, item)[0] + placeOf(lane, item)[1] / 2 :
-                symbolY(lane, item.style);
+                placeOf(track, item)[0] + placeOf(track, item)[1] / 2 :
+                symbolY(track, item.style);
             return [box.left + (item.kind === "span" ?
                         x((item.t + item.ends) / 2) : x(item.t)),
-                    box.top + AXIS + lane.top - scroller.scrollTop + y];
+                    box.top + AXIS + track.top - scroller.scrollTop + y];
         })()""" % expression)
 
     def color_at(self, x, y):
@@ -192,9 +192,9 @@ class PagesTest(unittest.TestCase):
         self.assertIn(" --scenario=" + STORY, self.texts("#replay")[0])
 
     def test_lanes_and_spans(self):
-        lanes = self.texts(".lane")
+        tracks = self.texts(".track")
         for replica in ("replica0", "replica1", "replica2"):
-            self.assertIn(replica, lanes)
+            self.assertIn(replica, tracks)
         classes = self.browser.evaluate("[...new Set(spans.map(s => s.class))]")
         for name in ("runs", "term"):
             self.assertIn(name, classes)
@@ -222,7 +222,7 @@ class PagesTest(unittest.TestCase):
             .sort((a, b) => (b.ends - b.t) - (a.ends - a.t))[0]""")
         self.browser.settle()
         shaded = self.color_at(*at)
-        # What is above the lane's own row of cuts belongs to it, too.
+        # What is above the track's own row of cuts belongs to it, too.
         above = self.color_at(at[0], at[1] - 5)
         self.browser.evaluate("shown.cut = false; draw()")
         self.assertNotEqual(self.color_at(*at), shaded)

@@ -1,23 +1,23 @@
 // What is under the mouse, the details of what is chosen, and how it is
 // chosen.
 
-function laneAt(y) {
+function trackAt(y) {
   const inside = y - AXIS + scroller.scrollTop;
-  return lanes.find((lane) =>
-    inside >= lane.top && inside < lane.top + lane.height);
+  return tracks.find((track) =>
+    inside >= track.top && inside < track.top + track.height);
 }
 
-function noteAt(lane, px, py) {
-  const y = py - AXIS + scroller.scrollTop - lane.top;
+function noteAt(track, px, py) {
+  const y = py - AXIS + scroller.scrollTop - track.top;
   let best = null, distance = 7;
-  for (let i = lowerBound(lane.notes, timeAt(px - 7)); i < lane.notes.length;
+  for (let i = lowerBound(track.notes, timeAt(px - 7)); i < track.notes.length;
     ++i) {
-    const note = lane.notes[i];
+    const note = track.notes[i];
     const off = Math.abs(x(note.t) - px);
     if (x(note.t) > px + 7) break;
     // Of two at one place the rarer one.
     const weight = {crash: 0, fault: 0, ack: 1, start: 1, note: 2}[note.style];
-    const near = Math.abs(y - symbolY(lane, note.style)) <
+    const near = Math.abs(y - symbolY(track, note.style)) <
       (note.style === "ack" ? 6 : 9);
     if (visible(note) && near && off + weight < distance) {
       best = note;
@@ -44,11 +44,11 @@ function packetAt(px, py) {
   return null;
 }
 
-function spanAt(lane, px, py) {
-  const y = py - AXIS + scroller.scrollTop - lane.top;
+function spanAt(track, px, py) {
+  const y = py - AXIS + scroller.scrollTop - track.top;
   let best = null;
-  for (const span of lane.spans) {
-    const [offset, height] = placeOf(lane, span);
+  for (const span of track.spans) {
+    const [offset, height] = placeOf(track, span);
     if (x(span.t) - 2 <= px && px <= x(span.ends) + 2 && y >= offset - 1 &&
         y <= offset + height + 1 &&
         (!best || LAYERS.indexOf(span.class) >= LAYERS.indexOf(best.class))) {
@@ -59,9 +59,9 @@ function spanAt(lane, px, py) {
 }
 
 function itemAt(px, py) {
-  const lane = laneAt(py);
-  if (!lane) return null;
-  return noteAt(lane, px, py) || packetAt(px, py) || spanAt(lane, px, py);
+  const track = trackAt(py);
+  if (!track) return null;
+  return noteAt(track, px, py) || packetAt(px, py) || spanAt(track, px, py);
 }
 
 // --- Details -----------------------------------------------------------------
@@ -74,7 +74,7 @@ function element(tag, text, className) {
 }
 
 function pairsOf(item) {
-  const pairs = [["who", names[item.who]], ["what", wordsOf(item)]];
+  const pairs = [["subject", names[item.subject]], ["what", wordsOf(item)]];
   if (item.kind === "span") {
     pairs.push(["from", timeText(item.t, 9)], ["to", timeText(item.ends, 9)],
       ["for", lengthText(item.ends - item.t)]);
@@ -90,7 +90,7 @@ function pairsOf(item) {
 }
 
 function rowFor(item, className,
-                words = `${names[item.who]} ${wordsOf(item)}`) {
+                words = `${names[item.subject]} ${wordsOf(item)}`) {
   const row = element("li");
   const button = element("button");
   button.type = "button";
@@ -103,13 +103,13 @@ function rowFor(item, className,
 
 // What else happened on that host at about that time.
 function neighbours(item) {
-  const lane = laneOf[item.who];
+  const track = trackOf[item.subject];
   const list = element("ol", undefined, "near");
-  const at = lowerBound(lane.notes, item.t);
-  for (let i = Math.max(0, at - 5); i < Math.min(lane.notes.length, at + 6);
+  const at = lowerBound(track.notes, item.t);
+  for (let i = Math.max(0, at - 5); i < Math.min(track.notes.length, at + 6);
     ++i) {
-    const row = rowFor(lane.notes[i], lane.notes[i].style);
-    if (lane.notes[i] === item) row.className = "here";
+    const row = rowFor(track.notes[i], track.notes[i].style);
+    if (track.notes[i] === item) row.className = "here";
     list.append(row);
   }
   return list;
@@ -117,9 +117,9 @@ function neighbours(item) {
 
 function choose(item) {
   chosen = item;
-  chosenLane = laneOf[item.who];
+  chosenTrack = trackOf[item.subject];
   for (const label of $("labels").children) {
-    label.classList.toggle("chosen", label.dataset.name === chosenLane.name);
+    label.classList.toggle("chosen", label.dataset.name === chosenTrack.name);
   }
   const list = element("dl");
   for (const [name, value] of pairsOf(item)) {
@@ -139,7 +139,7 @@ function emptyDetails() {
 // --- Keys and mouse ----------------------------------------------------------
 
 function stepNote(by) {
-  const list = chosenLane.notes.filter(visible);
+  const list = chosenTrack.notes.filter(visible);
   if (list.length === 0) return;
   const t = chosen ? chosen.t : view.from;
   let at = list.indexOf(chosen);
@@ -150,10 +150,10 @@ function stepNote(by) {
   reveal(item);
 }
 
-function stepLane(by) {
-  const index = Math.min(Math.max(chosenLane.index + by, 0), lanes.length - 1);
-  chosenLane = lanes[index];
-  const list = chosenLane.notes.filter(visible);
+function stepTrack(by) {
+  const index = Math.min(Math.max(chosenTrack.index + by, 0), tracks.length - 1);
+  chosenTrack = tracks[index];
+  const list = chosenTrack.notes.filter(visible);
   if (list.length === 0) return;
   const at = lowerBound(list, chosen ? chosen.t : view.from);
   const item = list[Math.min(at, list.length - 1)];
@@ -186,7 +186,7 @@ function onKey(event) {
     "End": ACTIONS.end, "n": stepHighlight,
     "ArrowLeft": () => pans ? pan(-0.2) : stepNote(-1),
     "ArrowRight": () => pans ? pan(0.2) : stepNote(1),
-    "ArrowUp": () => stepLane(-1), "ArrowDown": () => stepLane(1),
+    "ArrowUp": () => stepTrack(-1), "ArrowDown": () => stepTrack(1),
   }[event.key];
   if (!action) return;
   event.preventDefault();
@@ -241,7 +241,7 @@ function showTip(event) {
   tip.hidden = !item;
   if (!item) return;
   tip.textContent =
-    `${names[item.who]} ${wordsOf(item)} · ${timeText(item.t)}`;
+    `${names[item.subject]} ${wordsOf(item)} · ${timeText(item.t)}`;
   const right = event.clientX + 14 + tip.offsetWidth > innerWidth;
   tip.style.left =
     (right ? event.clientX - tip.offsetWidth - 10 : event.clientX + 14) + "px";
@@ -270,7 +270,7 @@ function onSearch(event) {
   }
   if (event.type === "keydown" && event.key !== "Enter") return;
   const matches = [...notes, ...spans].filter((item) =>
-    `${names[item.who]} ${wordsOf(item)}`.toLowerCase().includes(wanted))
+    `${names[item.subject]} ${wordsOf(item)}`.toLowerCase().includes(wanted))
     .sort((a, b) => a.t - b.t);
   $("found").textContent = matches.length === 0 ? "nothing" :
     `${searchFrom % matches.length + 1} of ${matches.length}`;
@@ -331,13 +331,13 @@ function buildLegend() {
 }
 
 function buildLabels() {
-  for (const lane of lanes) {
-    const label = element("div", lane.name, "lane");
-    label.dataset.name = lane.name;
-    if (lane.main < MAIN) label.classList.add("small");
-    label.title = lane.name;
-    label.style.top = lane.top + AXIS + "px";
-    label.style.height = lane.height + "px";
+  for (const track of tracks) {
+    const label = element("div", track.name, "track");
+    label.dataset.name = track.name;
+    if (track.main < MAIN) label.classList.add("small");
+    label.title = track.name;
+    label.style.top = track.top + AXIS + "px";
+    label.style.height = track.height + "px";
     $("labels").append(label);
   }
   $("labels").style.height = $("inner").style.height = total + AXIS + "px";

@@ -1,5 +1,5 @@
 "use strict";
-// The run: what happened, as arrays, and which lane each thing is in. Times
+// The run: what happened, as arrays, and which track each thing is in. Times
 // are nanoseconds since the run began.
 
 const run = JSON.parse(document.getElementById("run").textContent);
@@ -15,13 +15,13 @@ function rows(flat, width) {
 }
 
 const notes = rows(run.notes, 6).map((row) => (
-  {kind: "note", t: row[0], who: row[1], what: names[row[2]],
-   whom: names[row[3]], number: row[4], fault: row[5] === 1}));
+  {kind: "note", t: row[0], subject: row[1], what: names[row[2]],
+   peer: names[row[3]], number: row[4], fault: row[5] === 1}));
 const packets = rows(run.packets, 6).map((row) => (
-  {kind: "packet", sent: row[0], t: row[1], who: row[3], from: row[2],
+  {kind: "packet", sent: row[0], t: row[1], subject: row[3], from: row[2],
    what: names[row[4]], bytes: row[5]}));
 const spans = rows(run.spans, 4).map((row) => (
-  {kind: "span", t: row[0], ends: row[1], who: row[2], name: names[row[3]]}));
+  {kind: "span", t: row[0], ends: row[1], subject: row[2], name: names[row[3]]}));
 
 const ENDS = new Set(
   ["is killed", "exits", "loses power", "dies at a disk call"]);
@@ -29,7 +29,7 @@ const ENDS = new Set(
 function styleOf(note) {
   if (note.fault) return "fault";
   // What runs inside a host comes and goes.
-  if (names[note.who].includes("/")) return "note";
+  if (names[note.subject].includes("/")) return "note";
   if (ENDS.has(note.what)) return "crash";
   if (["acknowledges", "receives update"].includes(note.what)) return "ack";
   if (note.what === "starts") return "start";
@@ -56,7 +56,7 @@ const epochs = [...new Set(spans.filter((span) => span.epoch !== undefined)
   .map((span) => span.epoch))].sort((a, b) => a - b);
 for (const span of spans) span.term = epochs.indexOf(span.epoch);
 
-// Lanes: one for each host, those that matter most first.
+// Tracks: one for each host, those that matter most first.
 const RANKS = ["master", "replica", "agent", "framework", "marathon",
                "chronos", "client", "zookeeper", "network"];
 
@@ -69,12 +69,12 @@ function rankOf(host) {
 const hostOf = names.map((name) => name.split("/")[0]);
 const inner = names.map((name) => name.includes("/"));
 
-function buildLanes() {
+function buildTracks() {
   const hosts = new Set();
-  for (const note of notes) hosts.add(hostOf[note.who]);
-  for (const span of spans) hosts.add(hostOf[span.who]);
+  for (const note of notes) hosts.add(hostOf[note.subject]);
+  for (const span of spans) hosts.add(hostOf[span.subject]);
   for (const packet of packets) {
-    hosts.add(hostOf[packet.who]).add(hostOf[packet.from]);
+    hosts.add(hostOf[packet.subject]).add(hostOf[packet.from]);
   }
   return [...hosts].sort((a, b) => rankOf(a) - rankOf(b) ||
       a.localeCompare(b, "en", {numeric: true}))
@@ -82,20 +82,20 @@ function buildLanes() {
       {name, index, notes: [], packets: [], spans: [], rows: 0}));
 }
 
-const lanes = buildLanes();
-const laneByHost = new Map(lanes.map((lane) => [lane.name, lane]));
-const laneOf = names.map((_, i) => laneByHost.get(hostOf[i]));
+const tracks = buildTracks();
+const trackByHost = new Map(tracks.map((track) => [track.name, track]));
+const trackOf = names.map((_, i) => trackByHost.get(hostOf[i]));
 
-for (const note of notes) laneOf[note.who].notes.push(note);
-for (const packet of packets) laneOf[packet.who].packets.push(packet);
+for (const note of notes) trackOf[note.subject].notes.push(note);
+for (const packet of packets) trackOf[packet.subject].packets.push(packet);
 spans.sort((a, b) => a.t - b.t || b.ends - a.ends);
-for (const span of spans) laneOf[span.who].spans.push(span);
+for (const span of spans) trackOf[span.subject].spans.push(span);
 
 // Cuts and what runs inside a host get rows of their own; the last row takes
 // all that do not fit.
-function assignRows(lane, which, limit) {
+function assignRows(track, which, limit) {
   const free = [];
-  for (const span of lane.spans) {
+  for (const span of track.spans) {
     if (!which(span)) continue;
     let row = free.findIndex((until) => until <= span.t);
     if (row < 0) row = Math.min(free.length, limit - 1);
@@ -105,10 +105,10 @@ function assignRows(lane, which, limit) {
   return free.length;
 }
 
-// The stretches in which a lane is cut off from some others, and from how many.
-function cutDepths(lane) {
+// The stretches in which a track is cut off from some others, and from how many.
+function cutDepths(track) {
   const edges = [];
-  for (const span of lane.spans) {
+  for (const span of track.spans) {
     if (span.class !== "cut") continue;
     edges.push([span.t, 1], [span.ends, -1]);
   }
@@ -126,19 +126,19 @@ function cutDepths(lane) {
 const MAIN = 40;
 const ROW = 6;
 let total = 0;
-for (const lane of lanes) {
+for (const track of tracks) {
   const inside = assignRows(
-    lane, (span) => span.class === "runs" && inner[span.who], 4);
-  const cuts = assignRows(lane, (span) => span.class === "cut", 3);
-  const faults = assignRows(lane, (span) => span.class === "fault", 3);
-  lane.inside = inside;
-  lane.cuts = cuts;
-  lane.cutDepths = cutDepths(lane);
-  lane.top = total;
+    track, (span) => span.class === "runs" && inner[span.subject], 4);
+  const cuts = assignRows(track, (span) => span.class === "cut", 3);
+  const faults = assignRows(track, (span) => span.class === "fault", 3);
+  track.inside = inside;
+  track.cuts = cuts;
+  track.cutDepths = cutDepths(track);
+  track.top = total;
   // Without a process of its own there is only room for its notes.
-  lane.main = lane.spans.length > 0 ? MAIN : MAIN / 2;
-  lane.height = lane.main + (inside + cuts + faults) * ROW + 4;
-  total += lane.height;
+  track.main = track.spans.length > 0 ? MAIN : MAIN / 2;
+  track.height = track.main + (inside + cuts + faults) * ROW + 4;
+  total += track.height;
 }
 
 // A note or a span in words.
@@ -147,7 +147,7 @@ function wordsOf(item) {
     return `${item.what} ${names[item.from]}`;
   }
   if (item.kind === "span") return item.name;
-  return item.whom ? `${item.what} ${item.whom}` : item.what;
+  return item.peer ? `${item.what} ${item.peer}` : item.what;
 }
 
 function timeText(ns, digits = 6) {
@@ -177,9 +177,9 @@ const HIGHLIGHT_LIMIT = 1500;
 // Links that are cut at one instant are one cut: of the host that is on all of
 // them, if there is one.
 function wordsOfCuts(cuts) {
-  if (cuts.length === 1) return `${names[cuts[0].who]} ${cuts[0].name}`;
+  if (cuts.length === 1) return `${names[cuts[0].subject]} ${cuts[0].name}`;
   const pairs = cuts.map((cut) =>
-    [names[cut.who], cut.name.slice("cut off from ".length)]);
+    [names[cut.subject], cut.name.slice("cut off from ".length)]);
   const all = pairs[0].find((host) => pairs.every((pair) =>
     pair.includes(host)));
   if (!all) return `${cuts.length} links are cut`;
@@ -220,24 +220,24 @@ function buildHighlights() {
   const highlights = cutHighlights();
   const powerless = new Set();
   for (const span of spans) {
-    if (span.class === "power") powerless.add(span.who + " " + span.t);
+    if (span.class === "power") powerless.add(span.subject + " " + span.t);
     const [kind, what] = {
       term: ["term", span.name], paused: ["fault", "is " + span.name],
       power: ["crash", "loses power"]}[span.class] || [];
     if (!kind) continue;
     highlights.push({t: span.t, item: span, class: kind,
-                words: `${names[span.who]} ${what}`});
+                words: `${names[span.subject]} ${what}`});
   }
   for (const note of notes) {
     // That a host has no power is said once.
-    if (powerless.has(note.who + " " + note.t)) continue;
+    if (powerless.has(note.subject + " " + note.t)) continue;
     if (note.style === "crash" || note.fault) {
       highlights.push({t: note.t, item: note, class: note.style});
     }
   }
   for (const entry of highlights) {
     entry.words = entry.words ||
-      `${names[entry.item.who]} ${wordsOf(entry.item)}`;
+      `${names[entry.item.subject]} ${wordsOf(entry.item)}`;
   }
   return withoutRepeats(highlights.sort((a, b) => a.t - b.t));
 }

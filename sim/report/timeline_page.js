@@ -1,4 +1,4 @@
-// The timeline: draws the lanes on a canvas of the size of the window, so that
+// The timeline: draws the tracks on a canvas of the size of the window, so that
 // a long run costs no more than a short one, and answers wheel, mouse and
 // keys.
 
@@ -12,7 +12,7 @@ const view = {from: 0, to: END};
 const shown = {packets: true, ack: true, fault: true, crash: true, note: false,
                cut: true};
 let chosen = null;
-let chosenLane = lanes[0];
+let chosenTrack = tracks[0];
 let colors = {};
 let termColors = [];
 
@@ -61,12 +61,12 @@ function reveal(item) {
   if (item.t < view.from + width * 0.05 || item.t > view.to - width * 0.05) {
     show(item.t - width / 2, item.t + width / 2);
   }
-  const lane = laneOf[item.who];
-  if (lane.top < scroller.scrollTop) {
-    scroller.scrollTop = lane.top;
-  } else if (lane.top + lane.height + AXIS >
+  const track = trackOf[item.subject];
+  if (track.top < scroller.scrollTop) {
+    scroller.scrollTop = track.top;
+  } else if (track.top + track.height + AXIS >
              scroller.scrollTop + scroller.clientHeight) {
-    scroller.scrollTop = lane.top + lane.height + AXIS - scroller.clientHeight;
+    scroller.scrollTop = track.top + track.height + AXIS - scroller.clientHeight;
   }
 }
 
@@ -178,25 +178,25 @@ function drawTerm(pen, span, left, width, top) {
   pen.restore();
 }
 
-// Where a span is drawn, of the lane's top.
-function placeOf(lane, span) {
-  const below = lane.main - 3;
+// Where a span is drawn, of the track's top.
+function placeOf(track, span) {
+  const below = track.main - 3;
   switch (span.class) {
     case "term": return [9, 22];
-    case "cut": return [below + (lane.inside + span.row) * ROW, ROW - 2];
+    case "cut": return [below + (track.inside + span.row) * ROW, ROW - 2];
     case "fault":
-      return [below + (lane.inside + lane.cuts + span.row) * ROW, ROW - 2];
+      return [below + (track.inside + track.cuts + span.row) * ROW, ROW - 2];
     case "runs":
-      return inner[span.who] ? [below + span.row * ROW, ROW - 2] : [13, 14];
+      return inner[span.subject] ? [below + span.row * ROW, ROW - 2] : [13, 14];
     default: return [13, 14];
   }
 }
 
-function drawSpan(pen, lane, span, top) {
+function drawSpan(pen, track, span, top) {
   const left = x(span.t);
   const width = Math.max(x(span.ends) - left, 1);
   if (left > stage.clientWidth || left + width < 0) return;
-  const [offset, height] = placeOf(lane, span);
+  const [offset, height] = placeOf(track, span);
   if (span.class === "term") {
     drawTerm(pen, span, left, width, top);
   } else if (span.class === "paused") {
@@ -218,25 +218,25 @@ function drawSpan(pen, lane, span, top) {
 
 const LAYERS = ["runs", "power", "term", "paused", "cut", "fault"];
 
-function drawLane(pen, lane, top) {
+function drawTrack(pen, track, top) {
   const width = stage.clientWidth;
   if (shown.cut) {
     pen.fillStyle = colors.cut;
-    for (const cut of lane.cutDepths) {
+    for (const cut of track.cutDepths) {
       const left = Math.max(x(cut.t), 0);
       const right = Math.min(x(cut.ends), width);
       if (right <= left) continue;
       // Both directions with all others make the strongest one.
-      pen.globalAlpha = 0.05 + 0.25 * Math.min(cut.depth / lanes.length, 1);
-      pen.fillRect(left, top, right - left, lane.height);
+      pen.globalAlpha = 0.05 + 0.25 * Math.min(cut.depth / tracks.length, 1);
+      pen.fillRect(left, top, right - left, track.height);
     }
     pen.globalAlpha = 1;
   }
   pen.fillStyle = colors.grid;
-  pen.fillRect(0, top + lane.height - 1, width, 1);
+  pen.fillRect(0, top + track.height - 1, width, 1);
   for (const layer of LAYERS) {
-    for (const span of lane.spans) {
-      if (span.class === layer) drawSpan(pen, lane, span, top);
+    for (const span of track.spans) {
+      if (span.class === layer) drawSpan(pen, track, span, top);
     }
   }
 }
@@ -286,28 +286,28 @@ const SYMBOLS = {
   },
 };
 const SYMBOL_Y = {ack: 4.5, crash: 20, fault: 34, start: 20, note: 34};
-const symbolY = (lane, style) =>
-  lane.main === MAIN ? SYMBOL_Y[style] : lane.main / 2 + 2;
+const symbolY = (track, style) =>
+  track.main === MAIN ? SYMBOL_Y[style] : track.main / 2 + 2;
 
 const visible = (note) =>
   note.style === "start" ? shown.crash : shown[note.style];
 
 // One symbol of a kind for each pixel: what is dense is thinned out.
-function drawNotes(pen, lane, top) {
+function drawNotes(pen, track, top) {
   const last = {};
-  const first = lowerBound(lane.notes, timeAt(-8));
-  for (let i = first; i < lane.notes.length; ++i) {
-    const note = lane.notes[i];
+  const first = lowerBound(track.notes, timeAt(-8));
+  for (let i = first; i < track.notes.length; ++i) {
+    const note = track.notes[i];
     const at = x(note.t);
     if (at > stage.clientWidth + 8) break;
     if (!visible(note)) continue;
     const column = Math.round(at);
     if (last[note.style] === column) continue;
     last[note.style] = column;
-    SYMBOLS[note.style](pen, at, top + symbolY(lane, note.style));
+    SYMBOLS[note.style](pen, at, top + symbolY(track, note.style));
   }
-  if (chosen && chosen.kind === "note" && laneOf[chosen.who] === lane) {
-    ring(pen, x(chosen.t), top + symbolY(lane, chosen.style));
+  if (chosen && chosen.kind === "note" && trackOf[chosen.subject] === track) {
+    ring(pen, x(chosen.t), top + symbolY(track, chosen.style));
   }
 }
 
@@ -319,12 +319,12 @@ function ring(pen, at, y) {
   pen.stroke();
 }
 
-const middleOf = (lane) =>
-  lane.top + AXIS + lane.main / 2 - scroller.scrollTop;
+const middleOf = (track) =>
+  track.top + AXIS + track.main / 2 - scroller.scrollTop;
 
-// From the edge of one lane's bar to that of the other's.
+// From the edge of one track's bar to that of the other's.
 function lineOf(packet) {
-  const from = laneOf[packet.from], to = laneOf[packet.who];
+  const from = trackOf[packet.from], to = trackOf[packet.subject];
   const y1 = middleOf(to);
   const y0 = from === to ? y1 + 30 : middleOf(from);
   const edge = Math.sign(y1 - y0) * 11;
@@ -369,15 +369,15 @@ function draw() {
   pen.rect(0, AXIS, width, height);
   pen.clip();
   drawGrid(pen, height);
-  const visibleLanes = lanes.filter((lane) =>
-    lane.top + lane.height + AXIS > scroller.scrollTop &&
-    lane.top + AXIS < scroller.scrollTop + height);
-  for (const lane of visibleLanes) {
-    drawLane(pen, lane, lane.top + AXIS - scroller.scrollTop);
+  const visibleTracks = tracks.filter((track) =>
+    track.top + track.height + AXIS > scroller.scrollTop &&
+    track.top + AXIS < scroller.scrollTop + height);
+  for (const track of visibleTracks) {
+    drawTrack(pen, track, track.top + AXIS - scroller.scrollTop);
   }
   drawPackets(pen);
-  for (const lane of visibleLanes) {
-    drawNotes(pen, lane, lane.top + AXIS - scroller.scrollTop);
+  for (const track of visibleTracks) {
+    drawNotes(pen, track, track.top + AXIS - scroller.scrollTop);
   }
   pen.restore();
   drawAxis(pen, width);
@@ -388,7 +388,7 @@ function drawOverview() {
   const width = overview.clientWidth, height = overview.clientHeight;
   const pen = fit(overview, width, height);
   const at = (t) => t / END * width;
-  const cuts = lanes.flatMap((lane) => lane.cutDepths);
+  const cuts = tracks.flatMap((track) => track.cutDepths);
   pen.fillStyle = colors["cut-soft"];
   let until = 0;
   for (const {t, ends} of cuts.sort((a, b) => a.t - b.t)) {
