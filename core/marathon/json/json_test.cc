@@ -1,3 +1,4 @@
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -121,6 +122,49 @@ TEST(StoredForm, RejectsDamageAndNewerFormats) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeGroup(bytes).status())) << bytes;
     EXPECT_TRUE(absl::IsDataLoss(DecodeChange(bytes).status())) << bytes;
   }
+}
+
+TEST(Normalization, ReadsTheAnswersOfOldReleases) {
+  EXPECT_EQ(Normalized("'uris':['b','a'],'storeUrls':[],'ports':[7],"
+                       "'portDefinitions':[{'port':7}],'ipAddress':null,"
+                       "'fetch':[{'uri':'a','cache':true},{'uri':'b'}]",
+                       "fetch"),
+            "[{'cache':true,'executable':false,'extract':true,'uri':'a'},"
+            "{'cache':false,'executable':false,'extract':true,'uri':'b'}]");
+  EXPECT_EQ(Normalized("'upgradeStrategy':{'minimumHealthCapacity':0.5}",
+                       "upgradeStrategy"),
+            "{'maximumOverCapacity':1,'minimumHealthCapacity':0.5}");
+  EXPECT_EQ(Normalized("'upgradeStrategy':{'maximumOverCapacity':0.5}",
+                       "upgradeStrategy"),
+            "{'maximumOverCapacity':0.5,'minimumHealthCapacity':1}");
+}
+
+// A pod on `network` with one endpoint that has no hostPort.
+RunSpec PodOn(absl::string_view network) {
+  TestCatalog catalog;
+  EXPECT_EQ(catalog.PostPod(absl::StrCat(
+                "{'id':'p','networks':[", network,
+                "],'containers':[{'name':'c','resources':{},"
+                "'exec':{'command':{'shell':'true'}},"
+                "'endpoints':[{'name':'http','containerPort':80}]}]}")),
+            "ok");
+  return *catalog.catalog().FindSpec("/p");
+}
+
+std::optional<int> HostPortOf(const RunSpec& pod) {
+  return pod.pod()->containers[0].endpoints[0].host_port;
+}
+
+TEST(Normalization, GivesAnEndpointAHostPortExceptOnAContainerNetwork) {
+  EXPECT_EQ(HostPortOf(PodOn("{'mode':'host'}")), 0);
+  EXPECT_EQ(HostPortOf(PodOn("{'mode':'container/bridge'}")), 0);
+  EXPECT_EQ(HostPortOf(PodOn("{'name':'overlay'}")), std::nullopt);
+}
+
+TEST(StoredForm, KeepsAnEndpointWithoutAHostPort) {
+  RunSpec pod = PodOn("{'mode':'container/bridge'}");
+  std::get<Pod>(pod.body).containers[0].endpoints[0].host_port.reset();
+  EXPECT_TRUE(*DecodeSpec(EncodeSpec(pod)).value() == pod);
 }
 
 TEST(StoredForm, KeepsBothSidesOfAChange) {

@@ -21,6 +21,10 @@ struct ReadOptions {
   absl::string_view dependency_base = kRootId;
   // False for the stored form, in which an absent `portIndex` stays absent.
   bool default_port_index = true;
+  // False for the stored form, in which an absent `hostPort` of a pod's
+  // endpoint stays absent: the ports of running instances were assigned without
+  // it.
+  bool default_host_port = true;
 };
 
 RunSpec ReadApp(const Field& field, const ReadOptions& options = {});

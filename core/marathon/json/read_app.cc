@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,14 +31,22 @@ Artifact ReadUri(const Field& field) {
   return artifact;
 }
 
+std::set<std::string> UrisOf(const std::vector<Artifact>& artifacts) {
+  std::set<std::string> uris;
+  for (const Artifact& artifact : artifacts) uris.insert(artifact.uri);
+  return uris;
+}
+
+// Marathon 1.4 and earlier wrote both fields into every answer.
 std::vector<Artifact> ReadFetch(const Field& app) {
   std::vector<Artifact> fetch = app["fetch"].ReadEach(ReadArtifact);
   std::vector<Artifact> uris = app["uris"].ReadEach(ReadUri);
   if (uris.empty()) return fetch;
-  if (!fetch.empty()) {
-    app["uris"].Fail("cannot be combined with fetch; remove 'uris'");
+  if (fetch.empty()) return uris;
+  if (UrisOf(uris) != UrisOf(fetch)) {
+    app["uris"].Fail("names other files than 'fetch'; remove 'uris'");
   }
-  return uris;
+  return fetch;
 }
 
 ExternalVolume ReadExternalVolume(const Field& field) {
@@ -198,10 +207,8 @@ void ReadStrategies(const Field& field, RunSpec& spec) {
   const bool has_residency = field["residency"].IsObject();
   if (has_residency || HasPersistentVolumes(spec)) SetResidentDefaults(spec);
   if (const Field upgrade = field["upgradeStrategy"]; upgrade.IsObject()) {
-    upgrade["minimumHealthCapacity"].Required().Read(
-        spec.upgrade.minimum_health_capacity);
-    upgrade["maximumOverCapacity"].Required().Read(
-        spec.upgrade.maximum_over_capacity);
+    upgrade["minimumHealthCapacity"].Read(spec.upgrade.minimum_health_capacity);
+    upgrade["maximumOverCapacity"].Read(spec.upgrade.maximum_over_capacity);
   }
   ReadUnreachableStrategy(field["unreachableStrategy"], spec.unreachable);
   if (has_residency && !HasPersistentVolumes(spec) &&

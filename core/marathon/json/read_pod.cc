@@ -92,6 +92,14 @@ PodContainer ReadPodContainer(const Field& field) {
   return container;
 }
 
+void SetDefaultHostPorts(Pod& pod) {
+  for (PodContainer& container : pod.containers) {
+    for (PodEndpoint& endpoint : container.endpoints) {
+      endpoint.host_port = endpoint.host_port.value_or(0);
+    }
+  }
+}
+
 void ReadScheduling(const Field& field, RunSpec& spec) {
   if (HasPersistentVolumes(spec)) SetResidentDefaults(spec);
   const Field backoff = field["backoff"];
@@ -130,6 +138,10 @@ RunSpec ReadPod(const Field& field, const ReadOptions& options) {
   spec.executor_resources =
       ReadResources(field["executorResources"], kDefaultExecutorResources);
   pod.containers = field["containers"].Required().ReadEach(ReadPodContainer);
+  if (options.default_host_port &&
+      spec.network_mode() != NetworkSpec::Mode::kContainer) {
+    SetDefaultHostPorts(pod);
+  }
   pod.volumes = field["volumes"].ReadEach(ReadPodVolume);
   pod.linux_info = ReadLinuxInfo(field["linuxInfo"]);
   field["legacySharedCgroups"].Read(pod.legacy_shared_cgroups);

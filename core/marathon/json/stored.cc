@@ -29,8 +29,8 @@ void WriteStoredSpec(const RunSpec& spec, ObjectWriter& out) {
 RunSpecPtr ReadStoredSpec(const Field& record) {
   const bool is_pod = record["pod"].present();
   const Field field = record[is_pod ? "pod" : "app"].Required();
-  RunSpec spec =
-      is_pod ? ReadPod(field) : ReadApp(field, {.default_port_index = false});
+  RunSpec spec = is_pod ? ReadPod(field, {.default_host_port = false})
+                        : ReadApp(field, {.default_port_index = false});
   field["version"].Required().Read(spec.version);
   const Field info = field["versionInfo"];
   info["lastScalingAt"].Required().Read(spec.last_scaling_at);

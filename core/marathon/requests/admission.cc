@@ -52,7 +52,7 @@ void Admission::Admit(RunSpec& spec, const std::string& path) {
                  "a definition may have at most 2 MiB; use 'fetch' for large "
                  "files");
   } else {
-    Validate(spec, context_.rules, path, invalid_);
+    Validate(spec, context_.rules, path, invalid_, patterns_);
   }
   if (invalid_.empty()) Report(draft_.Put(spec), path);
 }

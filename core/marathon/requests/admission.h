@@ -15,6 +15,7 @@
 #include "core/marathon/json/field.h"
 #include "core/marathon/requests/context.h"
 #include "core/marathon/spec/problem.h"
+#include "core/marathon/validation/pattern_budget.h"
 
 namespace quorate::marathon {
 
@@ -56,6 +57,7 @@ class Admission {
   Draft draft_;
   Problems malformed_;
   Problems invalid_;
+  PatternBudget patterns_;
   std::map<std::string, std::string> admitted_;  // Id to path in the request.
 };
 

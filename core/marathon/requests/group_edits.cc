@@ -22,8 +22,7 @@ namespace {
 // Applies a group's definition, with its nested groups, to a draft.
 class GroupReader {
  public:
-  GroupReader(Admission& admission, std::string posted)
-      : admission_(admission), posted_(std::move(posted)) {}
+  explicit GroupReader(Admission& admission) : admission_(admission) {}
 
   void Apply(const Field& field, const std::string& id);
   void ApplySettings(const Field& field, const std::string& id);
@@ -50,7 +49,6 @@ class GroupReader {
                   const std::string& path);
 
   Admission& admission_;
-  const std::string posted_;  // Relative dependencies resolve against it.
 };
 
 bool GroupReader::CheckId(const std::string& id, const std::string& path) {
@@ -75,7 +73,7 @@ void GroupReader::ApplySettings(const Field& field, const std::string& id) {
   GroupSpec group = stored != nullptr ? *stored : GroupSpec();
   group.id = id;
   if (const Field list = field["dependencies"]; list.present()) {
-    group.dependencies = ReadDependencies(list, posted_);
+    group.dependencies = ReadDependencies(list, id);
     for (const std::string& other : group.dependencies) {
       CheckId(other, list.path());
     }
@@ -91,7 +89,7 @@ void GroupReader::ApplySettings(const Field& field, const std::string& id) {
 
 std::vector<GroupReader::Member> GroupReader::ReadMembers(
     const Field& field, const std::string& id) {
-  const ReadOptions options = {.id_base = id, .dependency_base = posted_};
+  const ReadOptions options = {.id_base = id, .dependency_base = id};
   std::vector<Member> members;
   for (const Field& app : field["apps"].Items()) {
     members.push_back({ReadApp(app, options), app.path()});
@@ -186,7 +184,7 @@ absl::StatusOr<Change> Define(const EditContext& context, const std::string& id,
   const Field field = admission.Open(body);
   std::string checked_for_type;
   field["id"].Read(checked_for_type);
-  GroupReader(admission, target).Apply(field, target);
+  GroupReader(admission).Apply(field, target);
   return std::move(admission).Finish();
 }
 
@@ -288,7 +286,7 @@ absl::StatusOr<Change> PatchGroup(const EditContext& context,
   Admission admission(context);
   const Field field = admission.Open(body);
   field["enforceRole"].Required();
-  GroupReader(admission, id).ApplySettings(field, id);
+  GroupReader(admission).ApplySettings(field, id);
   return std::move(admission).Finish();
 }
 

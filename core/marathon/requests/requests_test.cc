@@ -1,4 +1,5 @@
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/requests/group_edits.h"
@@ -116,13 +117,23 @@ TEST_F(AppRequests, AnArrayIsAppliedWholeOrNotAtAll) {
 TEST_F(GroupRequests, ResolvesRelativeIdsAndDependencies) {
   ASSERT_EQ(PostGroup("{'id':'x/shop','groups':[{'id':'db','apps':[{'id':'a',"
                       "'cmd':'true'}]},{'id':'web','apps':[{'id':'b',"
-                      "'cmd':'true','dependencies':['db/a','/none']}]}]}"),
+                      "'cmd':'true','dependencies':['../db/a','/none']}]}]}"),
             "ok");
   EXPECT_EQ(Ids(), "/x/shop/db/a /x/shop/web/b");
   EXPECT_EQ(GroupIds(), "/ /x /x/shop /x/shop/db /x/shop/web");
   EXPECT_EQ(Get("/x/shop/web/b", "dependencies"), "['/none','/x/shop/db/a']");
   EXPECT_EQ(PostGroup("{'id':'x'}"), "ALREADY_EXISTS");
   EXPECT_EQ(PostGroup("{'id':'x/shop/db/a'}"), "ALREADY_EXISTS");
+}
+
+TEST_F(GroupRequests, ResolvesADependencyAgainstTheGroupThatListsIt) {
+  ASSERT_EQ(PostGroup("{'id':'a','groups':[{'id':'b','dependencies':['../c'],"
+                      "'apps':[{'id':'web','cmd':'true',"
+                      "'dependencies':['../c/db','cache']}]}]}"),
+            "ok");
+  EXPECT_EQ(Get("/a/b/web", "dependencies"), "['/a/b/cache','/a/c/db']");
+  EXPECT_EQ(catalog().FindGroup("/a/b")->dependencies,
+            std::vector<std::string>{"/a/c"});
 }
 
 TEST_F(GroupRequests, ReportsPathsInsideTheTree) {

@@ -11,7 +11,6 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/spec/policy.h"
-#include "re2/re2.h"
 
 namespace quorate::marathon {
 namespace {
@@ -20,22 +19,10 @@ constexpr double kMinCpus = 0.001;
 constexpr double kMaxCpus = 1e6;
 constexpr double kMaxMib = 1e12;
 constexpr size_t kMaxNameBytes = 63;
-constexpr size_t kMaxPatternBytes = 16 << 10;
-// Bounds the time to compile a short pattern with large repeat counts.
-constexpr int64_t kMaxCompiledPatternBytes = 512 << 10;
 
 void ValidatePattern(const std::string& pattern, const Scope& scope) {
-  if (!scope.Check(pattern.size() <= kMaxPatternBytes,
-                   "must have a pattern of at most 16 KiB")) {
-    return;
-  }
-  RE2::Options options(RE2::Quiet);
-  options.set_max_mem(kMaxCompiledPatternBytes);
-  const RE2 compiled(pattern, options);
-  scope.Check(compiled.ok(),
-              absl::StrCat("is not a valid regular expression in RE2 syntax, "
-                           "which has no lookaround or backreferences: ",
-                           compiled.error()));
+  const absl::Status status = scope.patterns().Admit(pattern);
+  scope.Check(status.ok(), status.message());
 }
 
 bool IsPositiveInteger(const std::string& text) {

@@ -6,11 +6,12 @@
 namespace quorate::marathon {
 
 Scope Scope::operator[](absl::string_view key) const {
-  return Scope(spec_, rules_, problems_, absl::StrCat(path_, "/", key));
+  return Scope(spec_, rules_, problems_, patterns_,
+               absl::StrCat(path_, "/", key));
 }
 
 Scope Scope::Item(size_t index) const {
-  return Scope(spec_, rules_, problems_, ItemPath(path_, index));
+  return Scope(spec_, rules_, problems_, patterns_, ItemPath(path_, index));
 }
 
 bool Scope::Check(bool condition, absl::string_view error) const {

@@ -14,6 +14,7 @@
 #include "core/marathon/spec/problem.h"
 #include "core/marathon/spec/rules.h"
 #include "core/marathon/spec/run_spec.h"
+#include "core/marathon/validation/pattern_budget.h"
 
 namespace quorate::marathon {
 
@@ -21,15 +22,17 @@ class Scope {
  public:
   // The references must outlive the scope and those derived from it.
   Scope(const RunSpec& spec, const SpecRules& rules, Problems& problems,
-        std::string path)
+        PatternBudget& patterns, std::string path)
       : spec_(spec),
         rules_(rules),
         problems_(problems),
+        patterns_(patterns),
         path_(std::move(path)) {}
 
   const RunSpec& spec() const { return spec_; }
   const std::string& path() const { return path_; }
   Problems& problems() const { return problems_; }
+  PatternBudget& patterns() const { return patterns_; }
 
   Scope operator[](absl::string_view key) const;
   Scope Item(size_t index) const;
@@ -55,6 +58,7 @@ class Scope {
   const RunSpec& spec_;
   const SpecRules& rules_;
   Problems& problems_;
+  PatternBudget& patterns_;
   std::string path_;
 };
 

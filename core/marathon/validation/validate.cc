@@ -58,7 +58,8 @@ bool HasUnsharedExternalVolume(const RunSpec& spec) {
 void ValidateInstances(const RunSpec& spec, absl::string_view path,
                        Problems& problems) {
   const SpecRules unused;
-  const Scope root(spec, unused, problems, std::string(path));
+  PatternBudget patterns;
+  const Scope root(spec, unused, problems, patterns, std::string(path));
   const Scope scope =
       spec.app() ? root["instances"] : root["scaling"]["instances"];
   scope.InRange(spec.instances, 0, kMaxInstances);
@@ -72,7 +73,15 @@ void ValidateInstances(const RunSpec& spec, absl::string_view path,
 
 void Validate(const RunSpec& spec, const SpecRules& rules,
               absl::string_view path, Problems& problems) {
-  const Scope scope(spec, rules, problems, std::string(path));
+  PatternBudget patterns;
+  Validate(spec, rules, path, problems, patterns);
+}
+
+void Validate(const RunSpec& spec, const SpecRules& rules,
+              absl::string_view path, Problems& problems,
+              PatternBudget& patterns) {
+  patterns.StartDefinition();
+  const Scope scope(spec, rules, problems, patterns, std::string(path));
   ValidateOwnId(spec.id, scope["id"]);
   ValidateInstances(spec, path, problems);
   ValidatePolicyLabels(spec.labels, scope["labels"].path(), problems);

@@ -8,6 +8,7 @@
 #include "core/marathon/spec/problem.h"
 #include "core/marathon/spec/rules.h"
 #include "core/marathon/spec/run_spec.h"
+#include "core/marathon/validation/pattern_budget.h"
 
 namespace quorate::marathon {
 
@@ -16,6 +17,10 @@ inline constexpr int kMaxInstances = 1'000'000;
 // Adds the problems of `spec`, whose position in the request is `path`.
 void Validate(const RunSpec& spec, const SpecRules& rules,
               absl::string_view path, Problems& problems);
+// The same for one of several definitions that share the budget of a request.
+void Validate(const RunSpec& spec, const SpecRules& rules,
+              absl::string_view path, Problems& problems,
+              PatternBudget& patterns);
 
 // Checks only the instance count. A stored definition stays scalable even if
 // the flags no longer allow its other fields.

@@ -109,8 +109,6 @@ constexpr Case kApps[] = {
      "{'protocol':'COMMAND','command':{'value':'y'},'timeoutSeconds':60}]",
      "/healthChecks(1)"},
     // Strategies.
-    {"'upgradeStrategy':{'minimumHealthCapacity':1}",
-     "/upgradeStrategy/maximumOverCapacity"},
     {"'upgradeStrategy':{'minimumHealthCapacity':2,'maximumOverCapacity':0}",
      "/upgradeStrategy/minimumHealthCapacity"},
     {"'unreachableStrategy':{'inactiveAfterSeconds':5}",
@@ -161,6 +159,40 @@ TEST(AppValidation, LimitsSizes) {
   EXPECT_EQ(PostApp(absl::StrCat("'id':'", std::string(180, 'a'), "'")), "/id");
 }
 
+// `count` constraints with the JSON string `pattern`.
+std::string Patterns(int count, absl::string_view pattern) {
+  std::string text = "'constraints':[";
+  for (int i = 0; i < count; ++i) {
+    absl::StrAppend(&text, i > 0 ? "," : "", "['r','LIKE','", pattern, "']");
+  }
+  return text + "]";
+}
+
+TEST(AppValidation, ThePatternsOfADefinitionShareOneBudget) {
+  EXPECT_EQ(PostApp(Patterns(500, "rack-[1-3].*")), "ok");
+  EXPECT_EQ(PostApp(Patterns(1, R"(\\pL{10})")), "ok");
+  EXPECT_EQ(PostApp(Patterns(3, R"(\\pL{10})")),
+            "/constraints(1) /constraints(2)");
+  EXPECT_EQ(PostApp(Patterns(1, R"(\\pL{300})")), "/constraints(0)");
+  // One class has few instructions however many members it has.
+  std::string members;
+  for (int i = 0; i < 200; ++i) members += R"(\\PL)";
+  EXPECT_EQ(PostApp(Patterns(1, "(?i)[" + members + "]")), "/constraints(0)");
+}
+
+TEST(AppValidation, ThePatternsOfARequestShareOneBudget) {
+  const auto put = [](int count) {
+    std::string apps;
+    for (int i = 0; i < count; ++i) {
+      absl::StrAppend(&apps, i > 0 ? "," : "", "{'id':'a", i, "','cmd':'x',",
+                      Patterns(10, "a{1000}"), "}");
+    }
+    return TestCatalog().PutApps("[" + apps + "]", UpdateMode::kReplace);
+  };
+  EXPECT_EQ(put(45), "ok");
+  EXPECT_NE(put(55).find("(54)/constraints(0)"), std::string::npos);
+}
+
 // These override the fields of the pod's only container.
 constexpr Case kPodContainers[] = {
     {"'endpoints':[{'name':'e','hostPort':0}],"
@@ -174,7 +206,7 @@ constexpr Case kPodContainers[] = {
     {"'resources':null", "/containers(0)/resources"},
     {"'exec':null", "/containers(0)"},
     {"'exec':{'command':{}}", "/containers(0)/exec/command"},
-    {"'endpoints':[{'name':'e'}]", "/containers(0)/endpoints(0)/hostPort"},
+    {"'endpoints':[{'name':'e'}]", "ok"},
     {"'healthCheck':{'tcp':{'endpoint':'e'}}",
      "/containers(0)/healthCheck/tcp/endpoint"},
     {"'healthCheck':{'exec':{'command':{'shell':'x'}},'intervalSeconds':5}",
