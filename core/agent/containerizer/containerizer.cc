@@ -67,9 +67,8 @@ Containerizer::Containerizer(io::Environment& environment,
       steps_(MakeSteps(environment, steps)),
       files_(environment, record_directory),
       disk_(environment, options_.disk_watch_interval,
-            [this](const std::string& id, uint64_t bytes) {
-              OnDiskMeasured(id, bytes);
-            }) {}
+            [this](const std::string& key, uint64_t) { OnDiskMeasured(key); }) {
+}
 
 Containerizer::~Containerizer() = default;
 
@@ -103,6 +102,10 @@ Containerizer::Container& Containerizer::Add(ContainerConfig config) {
   const agent::Launch* parent = Find(ParentId(config.id));
   auto& container = containers_[config.id] = std::make_unique<Container>();
   container->launch = InitialLaunch(std::move(config), parent, options_);
+  container->launch.report_progress =
+      [this, id = container->id()](const std::string& message) {
+        if (on_progress_ != nullptr) on_progress_(id, message);
+      };
   return *container;
 }
 
@@ -172,6 +175,7 @@ void Containerizer::OnRecovered() {
     if (container == nullptr) continue;
     if (container->phase == Phase::kRunning) {
       steps_.OnStarted(container->launch);
+      WatchVolumes(*container);  // The steps have restored root_changes.
     } else if (container->phase == Phase::kQueued) {
       MakeSandbox(*container);
     } else {
@@ -527,13 +531,12 @@ std::optional<Termination> Containerizer::Limitation(const std::string& id) {
 }
 
 void Containerizer::WatchVolumes(const Container& container) {
-  if (!options_.disk || container.launch.parent != nullptr ||
-      container.phase != Phase::kRunning) {
-    return;
-  }
+  if (!options_.disk || container.phase != Phase::kRunning) return;
+  const agent::Launch& launch = container.launch;
   std::set<std::string> directories;
-  for (const mesos::v1::Resource& volume : container.launch.config.resources) {
-    if (!IsPersistentVolume(volume)) continue;
+  if (!launch.root_changes.empty()) directories.insert(launch.root_changes);
+  for (const mesos::v1::Resource& volume : launch.config.resources) {
+    if (launch.parent != nullptr || !IsPersistentVolume(volume)) continue;
     directories.insert(VolumeDirectory(work_dir_, volume));
   }
   disk_.SetVolumes(container.id(), directories);
@@ -545,13 +548,27 @@ std::optional<uint64_t> Containerizer::VolumeUsage(
       DiskWatcher::VolumeKey(id, VolumeDirectory(work_dir_, volume)));
 }
 
-void Containerizer::OnDiskMeasured(const std::string& key, uint64_t bytes) {
+std::optional<uint64_t> Containerizer::DiskUsage(const std::string& id) const {
+  std::optional<uint64_t> sum = disk_.Used(id);
+  const auto add = [&sum](std::optional<uint64_t> bytes) {
+    if (bytes.has_value()) sum = sum.value_or(0) + *bytes;
+  };
+  if (const std::string& root = Find(id)->root_changes; !root.empty()) {
+    add(disk_.Used(DiskWatcher::VolumeKey(id, root)));
+  }
+  for (const std::string& child : ChildrenOf(id)) add(DiskUsage(child));
+  return sum;
+}
+
+void Containerizer::OnDiskMeasured(const std::string& key) {
   if (!options_.enforce_disk_quota) return;
-  const std::string id = DiskWatcher::ContainerOf(key);
+  // The quota is the executor's, which includes that of its tasks.
+  const std::string id = key.substr(0, key.find_first_of("./"));
+  const uint64_t bytes = DiskUsage(id).value_or(0);
   Container& container = *Lookup(id);
   const ContainerConfig& config = container.launch.config;
   const std::optional<uint64_t> quota = DiskQuota(config);
-  if (key == id && quota.has_value() && bytes > *quota) {
+  if (quota.has_value() && bytes > *quota) {
     return DestroyFor(container, OverDiskQuota(config, bytes));
   }
   for (const mesos::v1::Resource& volume : config.resources) {
@@ -592,7 +609,7 @@ absl::StatusOr<mesos::v1::ResourceStatistics> Containerizer::Statistics(
   if (!usage.ok()) return usage.status();
   const ContainerConfig& config = container->launch.config;
   mesos::v1::ResourceStatistics statistics = ToStatistics(
-      config, *usage, disk_.Used(id), environment_.clock().WallNow());
+      config, *usage, DiskUsage(id), environment_.clock().WallNow());
   for (const mesos::v1::Resource& volume : config.resources) {
     if (!IsPersistentVolume(volume)) continue;
     mesos::v1::DiskStatistics& disk = *statistics.add_disk_statistics();

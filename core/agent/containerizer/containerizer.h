@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -50,6 +51,13 @@ class Containerizer {
 
   // `metrics` outlives the containerizer.
   void AddMetrics(metrics::Metrics& metrics);
+
+  // Receives what steps pass to Launch::report_progress.
+  using OnProgress =
+      std::function<void(const std::string& id, const std::string& message)>;
+  void set_on_progress(OnProgress callback) {
+    on_progress_ = std::move(callback);
+  }
 
   // Call once, before anything else. Adopts `executors`, which must be among
   // `running`, and their nested containers. Destroys all other containers and
@@ -158,12 +166,15 @@ class Containerizer {
   // Absent before the first measurement.
   std::optional<uint64_t> VolumeUsage(const std::string& id,
                                       const mesos::v1::Resource& volume) const;
-  void OnDiskMeasured(const std::string& key, uint64_t bytes);
+  // The sandbox, and the root_changes of the container and its descendants.
+  std::optional<uint64_t> DiskUsage(const std::string& id) const;
+  void OnDiskMeasured(const std::string& key);
 
   io::Environment& environment_;
   const IsolationOptions options_;
   const std::string work_dir_;
   std::map<std::string, std::unique_ptr<Container>> containers_;
+  OnProgress on_progress_;
   bool recovering_ = true;
   uint64_t ends_ = 0;  // Orders the ended containers.
   std::unique_ptr<Orphans> orphans_;

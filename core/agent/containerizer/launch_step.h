@@ -66,6 +66,12 @@ struct Launch {
   // Reported in status updates and by GET_CONTAINERS. The network step adds
   // the addresses.
   mesos::v1::ContainerStatus status;
+  // The directory with the container's changes to its root file system, if they
+  // count against the disk quota. Set by Prepare and by Recover.
+  std::string root_changes;
+  // A step that takes long calls this every few seconds, with a sentence for
+  // the framework that says what the launch waits for. May be null.
+  std::function<void(const std::string&)> report_progress;
 };
 
 // Requests that only a step can fulfil. A container that uses a feature which

@@ -2,10 +2,12 @@
 
 #include <glog/logging.h>
 
+#include <functional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/resize.h"
 #include "core/api/local_message.h"
@@ -24,7 +26,10 @@ TaskReporter::TaskReporter(Context context, Store& store,
       valid_updates_(context_.metrics.AddCounter("slave/valid_status_updates")),
       invalid_updates_(
           context_.metrics.AddCounter("slave/invalid_status_updates")),
-      updates_(context_.environment, store, this, observer) {}
+      updates_(context_.environment, store, this, observer) {
+  context_.containerizer.set_on_progress(
+      std::bind_front(&TaskReporter::OnLaunchProgress, this));
+}
 
 absl::Status TaskReporter::Update(Executor& executor, TaskStatus status) {
   const StatusUpdates::Stream stream = {executor.run->framework_id,
@@ -146,6 +151,44 @@ void TaskReporter::Report(Executor& executor, Task& task,
                     executor.checkpointed ? executor.run : nullptr);
   // Terminal updates are always taken.
   CHECK(taken.ok()) << taken;
+}
+
+void TaskReporter::OnLaunchProgress(const std::string& container_id,
+                                    const std::string& message) {
+  const std::pair<std::string, std::string> ids =
+      absl::StrSplit(container_id, absl::MaxSplits('.', 1));
+  for (const auto& [framework_id, framework] : context_.workload.frameworks()) {
+    if (framework->terminating) continue;
+    for (const auto& [executor_id, executor] : framework->executors) {
+      if (executor->run->container_id != ids.first) continue;
+      for (auto& [task_id, task] : executor->tasks) {
+        if (task.state != mesos::v1::TASK_STARTING) continue;
+        const auto& container = task.statuses.back()->container_status();
+        if (container.container_id().value() == ids.second) {
+          return ReportProgress(*executor, task, message);
+        }
+      }
+    }
+  }
+}
+
+void TaskReporter::ReportProgress(Executor& executor, Task& task,
+                                  const std::string& message) {
+  const std::string& framework_id = executor.run->framework_id;
+  if (task.statuses.back()->message() == message ||
+      updates_.HasPending({framework_id, task.id()})) {
+    return;
+  }
+  const auto status = std::make_shared<TaskStatus>(*task.statuses.back());
+  status->set_message(message);
+  status->set_source(TaskStatus::SOURCE_AGENT);
+  status->set_timestamp(io::ToUnixSeconds(clock_.WallNow()));
+  status->set_uuid(context_.environment.random().UuidBytes());
+  task.Add(status);
+  const absl::Status taken =
+      updates_.Take(framework_id, executor.id(), status,
+                    executor.checkpointed ? executor.run : nullptr);
+  CHECK(taken.ok()) << taken;  // The stream was empty.
 }
 
 void TaskReporter::ReportUnknown(const FrameworkInfo& framework,

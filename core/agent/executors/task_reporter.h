@@ -87,6 +87,13 @@ class TaskReporter final : private Updates::Listener {
   void OnForward(const StatusUpdates::Update& update) override;
   void OnFinished(const StatusUpdates::Update& update) override;
 
+  // Repeats the TASK_STARTING of the task that waits for a nested container,
+  // with `message`. Does nothing while an earlier update is unacknowledged.
+  void OnLaunchProgress(const std::string& container_id,
+                        const std::string& message);
+  void ReportProgress(Executor& executor, Task& task,
+                      const std::string& message);
+
   // The result has no task if the update came from ReportUnknown.
   Workload::Place PlaceOf(const StatusUpdates::Update& update) const;
   std::shared_ptr<mesos::v1::TaskStatus> MakeStatus(const std::string& task_id,
