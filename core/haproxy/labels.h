@@ -13,30 +13,12 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/haproxy/exposure.h"
 #include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
 #include "io/network.h"
 
 namespace quorate::haproxy {
-
-// Of virtual hosts, paths or networks in one label.
-inline constexpr size_t kMaxListItems = 50;
-
-// How one port of an app is exposed.
-struct Exposure {
-  io::Endpoint bind;
-  bool http = false;
-  std::string certificate;  // One of Settings::certificates, or empty.
-  std::set<std::string> hosts;
-  std::set<std::string> paths;  // Prefixes. Empty means all paths.
-  std::string strip_prefix;     // Without a trailing slash.
-  std::string balance = "roundrobin";
-  std::set<std::string> allowed_networks;  // Empty means all clients.
-  bool sticky = false;
-  bool redirect_to_https = false;
-  bool hsts = false;
-  bool operator==(const Exposure&) const = default;
-};
 
 // No value if the port is in another group, is disabled, or is not TCP.
 // InvalidArgument if a label of the port or of the whole app is malformed or

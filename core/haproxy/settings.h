@@ -21,6 +21,12 @@ struct Settings {
   std::string stats_address = "127.0.0.1";
   uint16_t stats_port = 9090;
   uint32_t max_connections = 10000;
+  // A file that lists `certificates`, one on each line. Without it they go into
+  // the configuration, where HAProxy accepts at most 30.
+  std::string certificate_list;
+  bool allow_templates = false;
+  // The target of HAProxy's `log` directive, or empty for no request log.
+  std::string request_log = "stdout";
 
   bool serves_https() const { return https_port != 0 && !certificates.empty(); }
 };

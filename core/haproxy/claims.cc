@@ -1,0 +1,134 @@
+#include "core/haproxy/claims.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::haproxy {
+namespace {
+
+using Members = std::vector<const PortRequest*>;
+
+std::string PortClaim(uint16_t port) { return absl::StrCat("port ", port); }
+
+// Joins the ports of each deployment group. The result is in the order in which
+// free claims are granted.
+std::vector<Members> JoinDeploymentGroups(Members ports) {
+  std::ranges::sort(ports, {}, [](const PortRequest* port) {
+    return std::tie(port->service->since, port->id, port->index);
+  });
+  std::vector<Members> joined;
+  std::map<std::pair<std::string, size_t>, size_t> positions;
+  for (const PortRequest* port : ports) {
+    size_t position = joined.size();
+    if (!port->deployment.group.empty()) {
+      position =
+          positions.try_emplace({port->deployment.group, port->index}, position)
+              .first->second;
+    }
+    if (position == joined.size()) joined.emplace_back();
+    joined[position].push_back(port);
+  }
+  for (Members& members : joined) {
+    std::ranges::stable_sort(members, {}, [](const PortRequest* port) {
+      return std::tie(port->refused, port->deployment.started_at);
+    });
+  }
+  return joined;
+}
+
+bool Holds(const Holders& holders, const std::string& claim,
+           const Members& members) {
+  const auto ids = holders.find(claim);
+  return ids != holders.end() &&
+         std::ranges::any_of(members, [&](const PortRequest* port) {
+           return ids->second.contains(port->id);
+         });
+}
+
+void NoteOverriddenLabels(const Members& members, Problems& problems) {
+  const PortRequest& first = *members.front();
+  for (const PortRequest* port : members) {
+    // Each app of a group has a service port of its own.
+    Exposure exposure = port->exposure;
+    exposure.bind.port = first.exposure.bind.port;
+    if (exposure == first.exposure) continue;
+    problems[port->id].insert(absl::StrCat(
+        "ignoring the labels of ", DescribePort(port->id, port->index),
+        ": those of ", Escaped(first.id), ", the oldest app of its ",
+        "HAPROXY_DEPLOYMENT_GROUP, apply until that app is removed"));
+  }
+}
+
+void Lose(const std::string& claim, const PortRequest& winner,
+          const Settings& settings, Grant& grant, Problems& problems) {
+  Exposure& exposure = grant.exposure;
+  if (claim == PortClaim(exposure.bind.port)) {
+    const uint16_t port = std::exchange(exposure.bind.port, 0);
+    // Any number of apps can be reached there by their host names.
+    if (!exposure.hosts.empty() &&
+        (port == settings.http_port || port == settings.https_port)) {
+      return;
+    }
+  } else {
+    exposure.lost_routes.insert(claim);
+  }
+  for (const PortRequest* port : grant.members) {
+    problems[port->id].insert(absl::StrCat(
+        "not serving ", claim, " for ", DescribePort(port->id, port->index),
+        ": it already belongs to ", DescribePort(winner.id, winner.index),
+        "; change one of them"));
+  }
+}
+
+}  // namespace
+
+std::set<std::string> ClaimsOf(const Exposure& exposure) {
+  std::set<std::string> claims;
+  if (exposure.bind.port != 0) claims.insert(PortClaim(exposure.bind.port));
+  for (const std::string& host : exposure.hosts) {
+    if (exposure.paths.empty()) claims.insert(host + "/");
+    for (const std::string& path : exposure.paths) claims.insert(host + path);
+  }
+  return claims;
+}
+
+std::vector<Grant> GrantClaims(const std::vector<const PortRequest*>& ports,
+                               const Settings& settings, Holders& holders,
+                               Problems& problems) {
+  const std::vector<Members> joined = JoinDeploymentGroups(ports);
+  std::map<std::string, const Members*> winners;
+  for (const Members& members : joined) {
+    for (const std::string& claim : ClaimsOf(members.front()->exposure)) {
+      if (Holds(holders, claim, members)) winners.emplace(claim, &members);
+    }
+  }
+  std::vector<Grant> grants;
+  for (const Members& members : joined) {
+    if (members.front()->refused) continue;
+    Grant grant{members, members.front()->exposure};
+    std::erase_if(grant.members, [](auto* port) { return port->refused; });
+    NoteOverriddenLabels(grant.members, problems);
+    size_t won = 0;
+    for (const std::string& claim : ClaimsOf(grant.exposure)) {
+      const Members* winner = winners.emplace(claim, &members).first->second;
+      if (winner == &members) {
+        ++won;
+      } else {
+        Lose(claim, *winner->front(), settings, grant, problems);
+      }
+    }
+    if (won > 0) grants.push_back(std::move(grant));
+  }
+  holders.clear();
+  for (const auto& [claim, members] : winners) {
+    for (const PortRequest* port : *members) holders[claim].insert(port->id);
+  }
+  return grants;
+}
+
+}  // namespace quorate::haproxy

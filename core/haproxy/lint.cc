@@ -1,0 +1,74 @@
+#include "core/haproxy/lint.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/haproxy/claims.h"
+#include "core/haproxy/port_request.h"
+#include "core/haproxy/problems.h"
+#include "core/haproxy/settings.h"
+
+namespace quorate::haproxy {
+namespace {
+
+// The problems that depend on flags which few load balancers have.
+void NoteUnusualNeeds(const PortRequest& port, Problems& problems) {
+  if (port.groups.empty()) {
+    problems[port.id].insert(absl::StrCat(
+        "not serving ", Escaped(port.id), " unless it runs with --group=*; ",
+        "add the label HAPROXY_GROUP, such as 'external'"));
+  }
+  if (!port.exposure.templates.empty()) {
+    problems[port.id].insert(TemplateProblem(port));
+  }
+}
+
+}  // namespace
+
+std::map<std::string, std::vector<std::string>> Lint(const Services& services) {
+  Problems problems;
+  std::vector<PortRequest> ports;
+  for (const auto& [id, service] : services) {
+    const auto label = service.labels.lower_bound("HAPROXY_");
+    if (label == service.labels.end() || !label->first.starts_with("HAPROXY_"))
+      continue;
+    AppRequest app = ReadLabels(id, service);
+    problems[id] = std::move(app.problems);
+    bool has_group = false;
+    for (const PortRequest& port : app.ports) has_group |= !port.groups.empty();
+    for (PortRequest& port : app.ports) {
+      // An app may put only some of its ports into a group.
+      if (has_group && port.groups.empty()) continue;
+      problems[id].merge(port.problems);
+      NoteUnusualNeeds(port, problems);
+      ports.push_back(std::move(port));
+    }
+  }
+  std::map<std::string, std::vector<const PortRequest*>> groups;
+  for (const PortRequest& port : ports) {
+    if (port.groups.contains("*")) {
+      groups["*"].push_back(&port);
+      continue;
+    }
+    for (const std::string& group : port.groups) groups[group].push_back(&port);
+  }
+  const std::vector<const PortRequest*> everywhere = groups["*"];
+  for (auto& [name, members] : groups) {
+    if (name != "*") {
+      members.insert(members.end(), everywhere.begin(), everywhere.end());
+    }
+    Holders holders;
+    GrantClaims(members, Settings{}, holders, problems);
+  }
+  return AsSentences(problems, kMaxProblemsPerApp);
+}
+
+std::set<std::string> ClaimsOf(const Service& service) {
+  std::set<std::string> claims;
+  for (const PortRequest& port : ReadLabels("", service).ports) {
+    claims.merge(ClaimsOf(port.exposure));
+  }
+  return claims;
+}
+
+}  // namespace quorate::haproxy

@@ -1,0 +1,351 @@
+#include "core/haproxy/port_request.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/haproxy/label_names.h"
+#include "core/haproxy/problems.h"
+
+namespace quorate::haproxy {
+namespace {
+
+constexpr size_t kMaxItemBytes = 253;
+// Finding the nearest name is slow, so further unknown labels are not judged.
+constexpr size_t kMaxUnknownLabels = 100;
+
+using LabelValues = std::map<std::string, std::string>;  // By key.
+
+std::string Quoted(absl::string_view text) {
+  return absl::StrCat("'", Escaped(text), "'");
+}
+
+bool HasOnly(absl::string_view text, absl::string_view punctuation) {
+  return !text.empty() && text.size() <= kMaxItemBytes &&
+         std::ranges::all_of(text, [&](char c) {
+           return absl::ascii_isalnum(c) || absl::StrContains(punctuation, c);
+         });
+}
+
+// A word that begins with '-' would be an option of the ACL.
+bool IsHostName(absl::string_view text) {
+  return HasOnly(text, ".-_") && absl::ascii_isalnum(text.front());
+}
+
+bool IsPath(absl::string_view text) {
+  return HasOnly(text, "/.-_~") && text.front() == '/';
+}
+
+std::optional<uint32_t> NumberUpTo(absl::string_view text, uint32_t limit) {
+  uint32_t number = 0;
+  const bool valid = absl::SimpleAtoi(text, &number) && number <= limit &&
+                     text == absl::StrCat(number);
+  return valid ? std::optional(number) : std::nullopt;
+}
+
+bool IsAddress(absl::string_view text) {
+  return io::ParseEndpoint(absl::StrCat(text, ":1")).ok() &&
+         std::ranges::all_of(
+             std::vector<absl::string_view>(absl::StrSplit(text, '.')),
+             [](auto part) { return NumberUpTo(part, 255).has_value(); });
+}
+
+bool IsNetwork(absl::string_view text) {
+  const size_t slash = text.find('/');
+  return IsAddress(text.substr(0, slash)) &&
+         (slash == text.npos || NumberUpTo(text.substr(slash + 1), 32));
+}
+
+std::set<std::string> ItemsOf(absl::string_view text) {
+  return absl::StrSplit(text, absl::ByAnyChar(", "), absl::SkipEmpty());
+}
+
+// What becomes of a port if one of its labels is not valid.
+enum class IfInvalid { kIgnoreLabel, kRefusePort };
+
+// Reads the known labels of one port, and notes their problems in the request.
+class PortLabels {
+ public:
+  using Valid = std::function<bool(absl::string_view)>;
+
+  PortLabels(const LabelValues& values, PortRequest& port)
+      : values_(values), port_(port) {}
+
+  bool Has(const std::string& key) const { return values_.contains(key); }
+
+  // Empty if the label is absent.
+  std::string Text(const std::string& key) const {
+    return Has(key) ? std::string(absl::StripAsciiWhitespace(values_.at(key)))
+                    : "";
+  }
+
+  // Empty if the label is absent, empty or not valid.
+  std::string Checked(const std::string& key, IfInvalid effect,
+                      const Valid& valid, absl::string_view expected) {
+    std::string value = Text(key);
+    if (value.empty() || valid(value)) return value;
+    Fail(key, effect,
+         absl::StrCat("is ", Quoted(value), ", but must be ", expected));
+    return "";
+  }
+
+  bool Flag(const std::string& key, IfInvalid effect, bool fallback = false) {
+    const auto parse = [&](absl::string_view text) {
+      return absl::SimpleAtob(text, &fallback);
+    };
+    Checked(key, effect, parse, "true or false");
+    return fallback;
+  }
+
+  // The valid items.
+  std::set<std::string> List(const std::string& key, IfInvalid effect,
+                             const Valid& valid, absl::string_view items) {
+    std::set<std::string> list;
+    for (const std::string& item : ItemsOf(Text(key))) {
+      if (list.size() < kMaxListItems && valid(item)) {
+        list.insert(item);
+      } else if (port_.problems.size() < kMaxListItems ||
+                 (effect == IfInvalid::kRefusePort && !port_.refused)) {
+        Fail(key, effect,
+             absl::StrCat("has ", Quoted(item), ", but must be a list of 1 to ",
+                          kMaxListItems, " ", items));
+      }
+    }
+    return list;
+  }
+
+  void Fail(absl::string_view key, IfInvalid effect,
+            absl::string_view problem) {
+    const std::string reason =
+        absl::StrCat("the label HAPROXY_", port_.index, "_", key, " ", problem);
+    port_.refused |= effect == IfInvalid::kRefusePort;
+    port_.problems.insert(
+        effect == IfInvalid::kRefusePort
+            ? NotServing(port_.id, port_.index, reason)
+            : absl::StrCat("ignoring a value for ",
+                           DescribePort(port_.id, port_.index), ": ", reason));
+  }
+
+ private:
+  const LabelValues& values_;
+  PortRequest& port_;
+};
+
+void ReadListener(PortLabels& labels, Exposure& exposure) {
+  const auto is_port = [&](absl::string_view text) {
+    const uint32_t port = NumberUpTo(text, 65535).value_or(0);
+    if (port != 0) exposure.bind.port = static_cast<uint16_t>(port);
+    return port != 0;
+  };
+  labels.Checked("PORT", IfInvalid::kIgnoreLabel, is_port, "from 1 to 65535");
+  if (labels.Text("BIND_ADDR") != "*") {
+    exposure.bind.ip = labels.Checked("BIND_ADDR", IfInvalid::kRefusePort,
+                                      IsAddress, "an IPv4 address");
+  }
+  exposure.certificate = labels.Text("SSL_CERT");
+  // An empty list may come from a variable that was not set.
+  const std::string acl = "BACKEND_NETWORK_ALLOWED_ACL";
+  exposure.allowed_networks =
+      labels.List(acl, IfInvalid::kRefusePort, IsNetwork, "IPv4 networks");
+  if (labels.Has(acl) && ItemsOf(labels.Text(acl)).empty()) {
+    labels.Fail(acl, IfInvalid::kRefusePort,
+                "is empty; list the allowed IPv4 networks, or remove it");
+  }
+}
+
+void ReadHttp(PortLabels& labels, Exposure& exposure) {
+  constexpr IfInvalid kIgnore = IfInvalid::kIgnoreLabel;
+  for (const std::string& host :
+       labels.List("VHOST", kIgnore, IsHostName, "host names")) {
+    exposure.hosts.insert(absl::AsciiStrToLower(host));
+  }
+  exposure.strip_prefix =
+      labels.Checked("HTTP_BACKEND_PROXYPASS_PATH", kIgnore, IsPath,
+                     "an absolute path of letters, digits and '/.-_~'");
+  while (exposure.strip_prefix.ends_with('/')) exposure.strip_prefix.pop_back();
+  exposure.sticky = labels.Flag("STICKY", kIgnore);
+  exposure.hsts = labels.Flag("USE_HSTS", kIgnore);
+  const bool has_paths = !labels.Text("PATH").empty();
+  if (exposure.hosts.empty()) {
+    if (has_paths) {
+      labels.Fail("PATH", kIgnore,
+                  "restricts only virtual hosts; add a VHOST label");
+    }
+    return;
+  }
+  exposure.redirect_to_https =
+      labels.Flag("REDIRECT_TO_HTTPS", IfInvalid::kRefusePort);
+  exposure.paths = labels.List("PATH", kIgnore, IsPath,
+                               "absolute paths of letters, digits and '/.-_~'");
+  // No paths would mean all of them.
+  if (has_paths && exposure.paths.empty()) exposure.hosts.clear();
+}
+
+void ReadMode(PortLabels& labels, const ServicePort& declared,
+              PortRequest& port) {
+  Exposure& exposure = port.exposure;
+  const auto is_algorithm = [](absl::string_view text) {
+    return text == "roundrobin" || text == "leastconn" || text == "random" ||
+           text == "source" || text == "uri";
+  };
+  const std::string balance =
+      labels.Checked("BALANCE", IfInvalid::kIgnoreLabel, is_algorithm,
+                     "roundrobin, leastconn, random, source or uri");
+  if (!balance.empty()) exposure.balance = balance;
+  const auto is_mode = [](absl::string_view text) {
+    return text == "http" || text == "tcp";
+  };
+  const std::string mode =
+      labels.Checked("MODE", IfInvalid::kIgnoreLabel, is_mode, "http or tcp");
+  const bool needs_http = exposure.sticky || exposure.hsts ||
+                          !exposure.strip_prefix.empty() || balance == "uri";
+  // An instance that is checked over HTTPS needs its TLS passed through.
+  const bool checked_by_http =
+      declared.check && declared.check->protocol.ends_with("HTTP");
+  port.needs_tcp = mode == "tcp";
+  exposure.http =
+      !port.needs_tcp && (mode == "http" || needs_http || checked_by_http ||
+                          !labels.Text("VHOST").empty());
+  if (port.needs_tcp && needs_http && exposure.hosts.empty()) {
+    port.problems.insert(absl::StrCat(
+        "ignoring the labels for HTTP of ", DescribePort(port.id, port.index),
+        ": set HAPROXY_", port.index, "_MODE to http, or remove them"));
+  }
+}
+
+// Returns false if the port is disabled.
+bool ReadPort(const LabelValues& values, PortRequest& port) {
+  const ServicePort& declared = port.service->ports[port.index];
+  PortLabels labels(values, port);
+  if (!labels.Flag("ENABLED", IfInvalid::kRefusePort,
+                   !labels.Has("ENABLED") || !labels.Text("ENABLED").empty())) {
+    return false;
+  }
+  if (labels.Has("GROUP")) port.groups = ItemsOf(labels.Text("GROUP"));
+  Exposure& exposure = port.exposure;
+  exposure.bind.port = static_cast<uint16_t>(declared.number);
+  ReadListener(labels, exposure);
+  ReadHttp(labels, exposure);
+  ReadMode(labels, declared, port);
+  for (const auto& [key, value] : values) {
+    if (!IsTemplateKey(key) || labels.Text(key).empty()) continue;
+    exposure.templates.emplace(key, value);
+    exposure.check = declared.check;
+  }
+  if (exposure.bind.port == 0 && exposure.hosts.empty()) {
+    labels.Fail("PORT", IfInvalid::kRefusePort,
+                "or a VHOST label is needed, because the port has no service "
+                "port; add one, or set its ENABLED label to false");
+  }
+  return true;
+}
+
+// An app's labels, sorted by what they apply to.
+struct SortedLabels {
+  LabelValues of_app;
+  std::map<size_t, LabelValues> of_ports;
+  // Why a port must be refused. The key without a value stands for all ports.
+  std::map<std::optional<size_t>, std::string> refusals;
+  std::set<std::string> problems;
+  size_t unknown = 0;
+};
+
+void SortLabel(const std::string& id, size_t ports, const std::string& name,
+               const std::string& value, SortedLabels& sorted) {
+  absl::string_view key = name;
+  if (!absl::ConsumePrefix(&key, "HAPROXY_")) return;
+  const absl::string_view number = key.substr(0, key.find('_'));
+  const std::optional<size_t> index = NumberUpTo(number, 1'000'000);
+  if (index) key.remove_prefix(std::min(number.size() + 1, key.size()));
+  const auto ignore = [&](absl::string_view reason) {
+    sorted.problems.insert(absl::StrCat("ignoring the label ", Quoted(name),
+                                        " of ", Escaped(id), ": ", reason));
+  };
+  if (index >= ports) {
+    ignore(absl::StrCat("there is no port ", *index,
+                        ", and the first port is 0; renumber or remove it"));
+  } else if (index ? IsPortKey(key) : IsAppKey(key)) {
+    (index ? sorted.of_ports[*index] : sorted.of_app).emplace(key, value);
+  } else if (++sorted.unknown > kMaxUnknownLabels) {
+    sorted.refusals[std::nullopt] =
+        absl::StrCat("it has more than ", kMaxUnknownLabels,
+                     " unknown HAPROXY_* labels; remove them");
+  } else if (const UnknownLabel label = JudgeUnknownLabel(
+                 name.substr(0, name.size() - key.size()), key);
+             label.may_restrict_access) {
+    sorted.refusals.emplace(
+        index,
+        absl::StrCat("the label ", Quoted(name), " is not supported, ",
+                     "and may be meant to restrict access; ", label.remedy));
+  } else {
+    ignore(absl::StrCat("it is not supported; ", label.remedy));
+  }
+}
+
+DeploymentLabels ReadDeployment(const std::string& id, SortedLabels& sorted) {
+  const auto text = [&](const char* key) {
+    return absl::StripAsciiWhitespace(sorted.of_app[key]);
+  };
+  const absl::string_view target = text("DEPLOYMENT_TARGET_INSTANCES");
+  DeploymentLabels deployment{
+      .group = std::string(absl::StripPrefix(text("DEPLOYMENT_GROUP"), "/")),
+      .started_at = std::string(text("DEPLOYMENT_STARTED_AT")),
+      .target_instances = NumberUpTo(target, 1'000'000)};
+  if (!target.empty() && !deployment.target_instances) {
+    sorted.problems.insert(absl::StrCat(
+        "ignoring the label HAPROXY_DEPLOYMENT_TARGET_INSTANCES of ",
+        Escaped(id), ": it is ", Quoted(target), ", but must be a number"));
+  }
+  return deployment;
+}
+
+}  // namespace
+
+AppRequest ReadLabels(const std::string& id, const Service& service) {
+  SortedLabels sorted;
+  for (const auto& [name, value] : service.labels) {
+    SortLabel(id, service.ports.size(), name, value, sorted);
+  }
+  const DeploymentLabels deployment = ReadDeployment(id, sorted);
+  const std::set<std::string> groups = ItemsOf(sorted.of_app["GROUP"]);
+  AppRequest app{.problems = std::move(sorted.problems)};
+  bool has_tcp = false;
+  for (size_t index = 0; index < service.ports.size(); ++index) {
+    if (!service.ports[index].tcp) continue;
+    has_tcp = true;
+    PortRequest port{id, index, &service, groups, deployment};
+    if (!ReadPort(sorted.of_ports[index], port)) continue;
+    for (const auto scope : {std::optional<size_t>(), std::optional(index)}) {
+      const auto refusal = sorted.refusals.find(scope);
+      if (refusal == sorted.refusals.end()) continue;
+      port.refused = true;
+      port.problems.insert(NotServing(id, index, refusal->second));
+    }
+    app.ports.push_back(std::move(port));
+  }
+  if (!has_tcp && !groups.empty()) {
+    app.problems.insert(
+        absl::StrCat("not serving ", Escaped(id),
+                     ": it has no TCP port; add one, or remove HAPROXY_GROUP"));
+  }
+  return app;
+}
+
+std::string TemplateProblem(const PortRequest& port) {
+  return absl::StrCat(
+      "not serving ", DescribePort(port.id, port.index),
+      " unless it runs with --allow_template_labels: the label HAPROXY_",
+      port.index, "_", port.exposure.templates.begin()->first,
+      " is configuration text; ask the operator for that flag, or remove the "
+      "label");
+}
+
+}  // namespace quorate::haproxy

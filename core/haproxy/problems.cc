@@ -1,0 +1,41 @@
+#include "core/haproxy/problems.h"
+
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+
+namespace quorate::haproxy {
+
+std::string Escaped(absl::string_view text) {
+  constexpr size_t kMaxBytes = 200;
+  return absl::StrCat(absl::CHexEscape(text.substr(0, kMaxBytes)),
+                      text.size() > kMaxBytes ? "..." : "");
+}
+
+std::string DescribePort(absl::string_view id, size_t index) {
+  return absl::StrCat("port ", index, " of ", Escaped(id));
+}
+
+std::string NotServing(absl::string_view id, size_t index,
+                       absl::string_view reason) {
+  return absl::StrCat("not serving ", DescribePort(id, index), ": ", reason);
+}
+
+std::map<std::string, std::vector<std::string>> AsSentences(
+    const Problems& problems, size_t limit) {
+  std::map<std::string, std::vector<std::string>> sentences;
+  for (const auto& [id, of_app] : problems) {
+    std::vector<std::string> lines(of_app.begin(), of_app.end());
+    std::ranges::stable_partition(lines, [](const std::string& line) {
+      return line.starts_with("not ");
+    });
+    lines.resize(std::min(lines.size(), limit));
+    for (const std::string& line : lines) {
+      sentences[id].push_back(absl::StrCat("The load balancer is ", line, "."));
+    }
+  }
+  return sentences;
+}
+
+}  // namespace quorate::haproxy
