@@ -2,7 +2,9 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -127,6 +129,10 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     local_routes_[RouteKey(method, path)] = std::move(handler);
   }
 
+  void AddReportRoute(std::string prefix) {
+    report_prefixes_.push_back(std::move(prefix));
+  }
+
   void Abdicate(absl::string_view reason) {
     if (!term_) return;
     abdication_ = environment_.clock().RunAfter(
@@ -167,6 +173,13 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         store::DescribeLocation(options_.store)));
   }
 
+  bool IsReport(const http::Request& request) const {
+    return request.method == "PUT" &&
+           std::ranges::any_of(report_prefixes_, [&](const auto& prefix) {
+             return request.path.starts_with(prefix);
+           });
+  }
+
   // The frameworks have no ACLs, and their GET routes change nothing.
   auth::Refusal Admit(http::Request& request, http::Responder& responder) {
     const bool reads = request.method == "GET" || request.method == "HEAD";
@@ -179,6 +192,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     if (realm == auth::Realm::kReadOnly) guard.WatchStream(request, responder);
     if (reads) return std::nullopt;
     if (auto refusal = guard.CheckSite(request)) return refusal;
+    if (IsReport(request)) return std::nullopt;
     return guard.Authorize(
         request,
         {.action = request.method, .object = request.path, .changes = true},
@@ -312,6 +326,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   std::unique_ptr<wire::Port> port_;
   std::unique_ptr<Framework> framework_;
   std::map<std::string, http::Handler> local_routes_;
+  std::vector<std::string> report_prefixes_;
 
   uint64_t terms_ = 0;
   std::optional<Term> term_;
@@ -335,6 +350,10 @@ void FrameworkHost::AddLocalRoute(absl::string_view method,
                                   absl::string_view path,
                                   http::Handler handler) {
   core_->AddLocalRoute(method, path, std::move(handler));
+}
+
+void FrameworkHost::AddReportRoute(std::string prefix) {
+  core_->AddReportRoute(std::move(prefix));
 }
 
 void FrameworkHost::Abdicate(absl::string_view reason) {

@@ -83,6 +83,11 @@ class FrameworkHost {
   void AddLocalRoute(absl::string_view method, absl::string_view path,
                      http::Handler handler);
 
+  // Declares that a PUT to a path that starts with `prefix` is a periodic
+  // report which stores nothing. It needs a password, but leaves no audit
+  // record.
+  void AddReportRoute(std::string prefix);
+
   // Ends the current term, if any, at the next turn of the event loop, so the
   // Leader itself may call this. The instance campaigns again behind the
   // others. A Leader also calls this when the master reports that another
