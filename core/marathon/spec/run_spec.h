@@ -113,6 +113,10 @@ struct RunSpec {
   // The last change or restart that requires new instances. An instance is up
   // to date if its definition has the same value here as the current one.
   Version last_config_change_at;
+  // The last change that asked for a load balancer's port or route which
+  // another definition had already asked for, or the epoch if none did. The
+  // definition with the earlier time wins such a conflict.
+  Version claims_since;
 
   // Exactly one of the two is not null.
   const App* app() const { return std::get_if<App>(&body); }
@@ -124,7 +128,7 @@ struct RunSpec {
 
 using RunSpecPtr = std::shared_ptr<const RunSpec>;
 
-// True if the two differ in more than `instances` and the three versions.
+// True if the two differ in more than `instances` and the versions.
 bool ConfigDiffers(const RunSpec& a, const RunSpec& b);
 
 // The volumes of an app's container or of a pod.
