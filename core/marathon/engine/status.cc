@@ -93,7 +93,10 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
   Task& task = instance.tasks[index];
   StatusEffect effect;
   effect.task_changed = UpdateCondition(ConditionOf(status.state()), task, now);
-  if (effect.task_changed) {
+  // The agent repeats TASK_STARTING to report the progress of a slow launch.
+  const bool is_progress = task.condition < Condition::kRunning &&
+                           status.has_uuid() && status.has_message();
+  if (effect.task_changed || is_progress) {
     task.message = status.message().substr(0, kMaxMessageBytes);
   }
   effect.task_changed |= UpdateAddresses(status, task);
