@@ -41,7 +41,11 @@ struct RuntimeHost {
   // The capabilities that this process can pass on, one bit each.
   uint64_t capabilities = 0;
   // A static program that can be a container's pid 1: `init PROGRAM ARG...`.
+  // With --forward before PROGRAM, it passes signals from outside on to it.
   std::string init_program;
+  std::string hostname;
+  // The highest RLIMIT_NOFILE that this process can pass on; 0 if unknown.
+  uint64_t max_open_files = 0;
 };
 
 class ContainerRuntime {
@@ -78,6 +82,19 @@ class ContainerRuntime {
   // already. Does nothing for any other kind of file.
   virtual absl::Status GrantAccess(const SandboxPath& path,
                                    const UserIds& user) = 0;
+  // A regular file of at most 1 MB, read with the rights of the host's user
+  // `user`, or of this process if that is empty. If `path.relative` is empty,
+  // `path.root` is the file.
+  virtual absl::StatusOr<std::string> ReadFileAs(const SandboxPath& /*path*/,
+                                                 const std::string& /*user*/) {
+    return absl::UnimplementedError("this runtime cannot read files");
+  }
+  // Creates a directory in the bundle's root file system unless it exists, and
+  // returns its path on the host. Links resolve as for ReadImageFile.
+  virtual absl::StatusOr<std::string> MakeImageDirectory(
+      const std::string& /*bundle*/, const std::string& /*path*/) {
+    return absl::UnimplementedError("this runtime cannot create directories");
+  }
 };
 
 }  // namespace quorate::io

@@ -83,6 +83,13 @@ struct Isolation {
   // pid to this file and exits with 0, as `runc run --detach` does. Launch
   // calls back after that, and fails if the program exits otherwise.
   std::string pid_file;
+  // The runtime's log. Its last message explains a failed launch.
+  std::string runtime_log;
+
+  // If not 0, Terminate sends this signal instead of SIGTERM, and both it and
+  // Signal reach only the main process, as `docker stop` and `docker kill` do.
+  // The container then always ends with its main process.
+  int stop_signal = 0;
 };
 
 // What a backend can enforce on this machine.

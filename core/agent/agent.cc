@@ -92,7 +92,7 @@ class Agent::Core final : private Registration::Listener,
   Snapshot MakeSnapshot() const;
   std::string UserOfContainer(const std::string& id) const {
     const Launch* launch = containerizer_.Find(id);
-    return launch == nullptr ? "" : launch->config.user;
+    return launch == nullptr ? "" : launch->config.requested_user();
   }
   std::optional<Executor::Cause> Screen(const Framework& framework,
                                         const mesos::v1::TaskInfo& task) const;

@@ -14,7 +14,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/backoff.h"
@@ -23,6 +22,8 @@
 #include "prod/containers/cgroups/oom_watch.h"
 #include "prod/containers/disk_usage.h"
 #include "prod/containers/members.h"
+#include "prod/containers/oom_score.h"
+#include "prod/containers/tools/tool_runner.h"
 #include "prod/disk/disk.h"
 #include "prod/runtime/supervision.h"
 
@@ -38,7 +39,6 @@ constexpr io::Duration kMaxKillInterval = std::chrono::seconds(10);
 // How often a container without a supervisor is checked after Terminate.
 constexpr io::Duration kDrainInterval = milliseconds(100);
 constexpr io::Duration kMaxScanAge = milliseconds(250);
-constexpr off_t kMaxErrorBytes = 1024;
 
 absl::Status NotRunning(const std::string& id) {
   return absl::NotFoundError(absl::StrCat("container ", id, " does not run"));
@@ -52,18 +52,12 @@ bool HasSysAdmin() {
          (sets[0].effective & CAP_TO_MASK(CAP_SYS_ADMIN)) != 0;
 }
 
-// The last line of a regular file; empty if there is none.
-std::string LastLine(const std::string& path) {
-  const UniqueFd fd(
-      open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-  struct stat info;
-  if (!fd || fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode)) return "";
-  std::string text(kMaxErrorBytes, '\0');
-  const ssize_t n = pread(fd.get(), text.data(), text.size(),
-                          std::max<off_t>(info.st_size - kMaxErrorBytes, 0));
-  text.resize(std::max<ssize_t>(n, 0));
-  absl::StripTrailingAsciiWhitespace(&text);
-  return text.substr(text.rfind('\n') + 1);
+// Adds the last message in a runtime's log to the error of its launch.
+absl::Status WithRuntimeMessage(const absl::Status& status,
+                                const Command& command) {
+  if (command.isolation == nullptr) return status;
+  const auto log = ReadSmallFile(command.isolation->runtime_log);
+  return log.ok() ? WithLoggedMessage(status, *log) : status;
 }
 
 Command CommandOf(const io::ContainerSpec& spec) {
@@ -224,6 +218,8 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
                        .supervised = !options_.supervisor.empty(),
                        .runtime = spec.isolation && spec.isolation->runtime,
                        .parent = spec.parent};
+  if (spec.isolation)
+    container->record.stop_signal = spec.isolation->stop_signal;
   Command& command = container->command = CommandOf(spec);
   command.supervisor = options_.supervisor;
   command.exit_file = records_.ExitPath(spec.id);
@@ -288,14 +284,9 @@ void ProcessContainers::OnReport(Container* container) {
   if (container->step == Step::kForked) return OnForked(container);
   LaunchFailure failure;
   memcpy(&failure, buffer, sizeof(failure));
-  const Command& command = container->command;
-  absl::Status status = ToStatus(failure, command);
+  absl::Status status = ToStatus(failure, container->command);
   if (failure.step == LaunchFailure::kRuntime) {
-    const std::string reason = LastLine(command.stderr_path);
-    if (!reason.empty()) {
-      status = absl::Status(status.code(),
-                            absl::StrCat(status.message(), ": ", reason));
-    }
+    status = WithRuntimeMessage(status, container->command);
   }
   OnLaunchFailed(container, status);
 }
@@ -309,6 +300,13 @@ void ProcessContainers::OnForked(Container* container) {
   record.boot_id = boot_id_;
   record.autogroup = AutogroupOf(record.pid);
   if (!record.supervised) record.main_pid = record.pid;
+  const auto& isolation = container->command.isolation;
+  const Container* const parent = Find(record.parent);
+  const absl::Status adjusted = AdjustOomScore(
+      record.pid, isolation ? isolation->limits : io::ContainerLimits(),
+      parent == nullptr ? 0 : parent->record.pid);
+  LOG_IF(WARNING, !adjusted.ok()) << "failed to set the OOM score of container "
+                                  << container->id << ": " << adjusted;
   const absl::Status written = records_.Write(container->id, record);
   if (!written.ok()) return OnLaunchFailed(container, written);
   container->step = Step::kStarted;
@@ -483,12 +481,17 @@ void ProcessContainers::Wait(const std::string& id, OnExited done) {
 absl::Status ProcessContainers::Signal(const std::string& id, int signal) {
   const Container* const container = FindRunning(id);
   if (container == nullptr) return NotRunning(id);
-  return SignalMembers(container->record, signal);
+  const ContainerRecord& record = container->record;
+  return record.stop_signal != 0 ? SignalMain(record, signal)
+                                 : SignalMembers(record, signal);
 }
 
 absl::Status ProcessContainers::Terminate(const std::string& id) {
   Container* const container = FindRunning(id);
   if (container == nullptr) return NotRunning(id);
+  if (container->record.stop_signal != 0) {
+    return SignalMain(container->record, container->record.stop_signal);
+  }
   container->draining = true;
   if (container->record.supervised) {
     // First, so that it does not kill the rest when the main process ends.

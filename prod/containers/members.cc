@@ -75,6 +75,16 @@ absl::Status SignalMembers(const ContainerRecord& record, int signal) {
   return result;
 }
 
+absl::Status SignalMain(const ContainerRecord& record, int signal) {
+  const auto stat = ReadProcessStat(record.main_pid);
+  if (!stat.ok()) return stat.status();
+  if (stat->pid != record.pid && stat->parent != record.pid) {
+    return absl::NotFoundError("the main process's pid has been reused");
+  }
+  const auto process = OpenProcess(stat->pid, stat->start_time);
+  return process.ok() ? SignalProcess(*process, signal) : process.status();
+}
+
 void AddUsage(const std::vector<ProcessStat>& processes,
               io::ContainerUsage* usage) {
   const auto ticks = static_cast<double>(sysconf(_SC_CLK_TCK));

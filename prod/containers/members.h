@@ -24,6 +24,9 @@ std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
 // NotFound when no such process is left.
 absl::Status SignalMembers(const ContainerRecord& record, int signal);
 
+// Sends `signal` to the main process only. NotFound if that has ended.
+absl::Status SignalMain(const ContainerRecord& record, int signal);
+
 // The live ones of `pids`.
 std::vector<ProcessStat> StatsOf(const std::vector<pid_t>& pids);
 

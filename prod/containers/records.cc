@@ -56,6 +56,9 @@ std::optional<ContainerRecord> Parse(absl::string_view text,
     record.main_pid = record.pid;
   }
   record.parent = values["parent"];
+  if (!absl::SimpleAtoi(values["stop_signal"], &record.stop_signal)) {
+    record.stop_signal = 0;
+  }
   const auto fields = record.cgroup.Fields();
   for (size_t i = 0; i < fields.size(); ++i)
     *fields[i] = values[kCgroupKeys[i]];
@@ -107,7 +110,8 @@ absl::Status ContainerRecords::Write(const std::string& id,
       record.pid, " ", record.start_time, " ", record.boot_id, " ",
       record.nested ? "nested" : "session", " ", record.autogroup, "\nowner ",
       owner_, "\nsupervised ", record.supervised, "\nruntime ", record.runtime,
-      "\nmain ", record.main_pid, "\nparent ", record.parent, "\n");
+      "\nmain ", record.main_pid, "\nparent ", record.parent, "\nstop_signal ",
+      record.stop_signal, "\n");
   const auto fields = record.cgroup.Fields();
   for (size_t i = 0; i < fields.size(); ++i) {
     if (fields[i]->empty()) continue;

@@ -39,6 +39,7 @@ struct ContainerRecord {
   pid_t main_pid = 0;    // 0 until the program has started.
   std::string parent;
   CgroupPaths cgroup;
+  int stop_signal = 0;  // As in io::Isolation.
 };
 
 class ContainerRecords {

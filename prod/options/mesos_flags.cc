@@ -55,9 +55,10 @@ constexpr ImplementedRow kImplemented[] = {
      "strict switch_user"},
     {kAgent,
      "bounding_capabilities cgroups_enable_cfs cgroups_root "
-     "container_disk_watch_interval containerizers "
+     "container_disk_watch_interval containerizers default_container_dns "
      "disallow_sharing_agent_pid_namespace docker_config docker_registry "
-     "docker_store_dir effective_capabilities enforce_container_disk_quota "
+     "docker_stop_timeout docker_store_dir effective_capabilities "
+     "enforce_container_disk_quota "
      "fetcher_cache_dir fetcher_cache_size fetcher_stall_timeout "
      "frameworks_home image_gc_config image_providers isolation launcher "
      "network_cni_config_dir network_cni_plugins_dir sandbox_directory "
@@ -206,7 +207,7 @@ constexpr Row kUnsupported[] = {
 
     // Images, volumes, networks and the fetcher.
     {kAgent, kRefuse,
-     "default_container_dns default_container_info default_container_shm_size "
+     "default_container_info default_container_shm_size "
      "?docker_ignore_runtime=false host_path_volume_force_creation",
      "containers would not be set up as it says; remove the setting"},
     {kAgent, kWarn, "image_provisioner_backend",
@@ -217,7 +218,7 @@ constexpr Row kUnsupported[] = {
      "where CNI state is kept is not configurable"},
     {kAgent, kWarn,
      "docker ?docker_kill_orphans docker_mesos_image docker_remove_delay "
-     "docker_socket docker_stop_timeout",
+     "docker_socket",
      "the agent does not use a Docker daemon"},
     {kAgent, kWarn, "docker_volume_checkpoint_dir ?docker_volume_chown=false",
      "there are no Docker volume drivers"},

@@ -196,6 +196,16 @@ class Runtime final : public io::ContainerRuntime, private Backend {
                            const io::UserIds&) override {
     return disk_.Stat(path.ToString()).status();
   }
+
+  absl::StatusOr<std::string> ReadFileAs(const io::SandboxPath& path,
+                                         const std::string&) override {
+    return disk_.ReadFile(path.ToString());
+  }
+
+  absl::StatusOr<std::string> MakeImageDirectory(
+      const std::string& bundle, const std::string& path) override {
+    return absl::StrCat(bundle, "/rootfs", path);
+  }
 };
 
 // As a package does: the file survives a power loss.

@@ -519,7 +519,8 @@ void Containerizer::SetVolumes(const std::string& id,
 std::optional<Termination> Containerizer::Limitation(const std::string& id) {
   Container* const container = Lookup(id);
   if (container == nullptr) return std::nullopt;
-  if (options_.memory && container->phase == Phase::kRunning) {
+  if (EnforcesMemory(container->launch.config, options_) &&
+      container->phase == Phase::kRunning) {
     const auto usage = environment_.containers().Usage(id);
     if (usage.ok() && usage->out_of_memory) {
       DestroyFor(*container,

@@ -42,6 +42,13 @@ struct IsolationOptions {
   // name none; no task gets a capability outside the second.
   std::optional<uint64_t> effective_capabilities;
   std::optional<uint64_t> bounding_capabilities;
+
+  // As cgroups/cpu and cgroups/mem, for tasks of type DOCKER only. Those have
+  // their limits whatever --isolation says, if the machine can enforce them.
+  bool docker_cpu = false;
+  bool docker_memory = false;
+  // The grace period of a task of type DOCKER that names none.
+  std::optional<io::Duration> docker_stop_timeout;
 };
 
 }  // namespace quorate::agent

@@ -51,6 +51,20 @@ struct ContainerConfig {
   // The persistent volumes among `resources` that appear in this container's
   // own sandbox. The others belong to its nested containers.
   std::vector<mesos::v1::Resource> volumes;
+  // For kBuiltInExecutor: every task gets a nested container, so this one
+  // prints only the executor's few messages.
+  bool tasks_are_nested = false;
+  // For a command executor: what its task's ContainerInfo asks for.
+  bool task_has_image = false;
+  bool task_is_docker = false;
+  // The user that was asked for, if the host has no such account. `user` is
+  // then a substitute for the work outside the image.
+  std::string image_user;
+
+  // The user that the framework asked for, and that ACLs refer to.
+  const std::string& requested_user() const {
+    return image_user.empty() ? user : image_user;
+  }
 };
 
 // A container on its way through the steps, and afterwards until its cleanup.
@@ -91,6 +105,7 @@ enum class Feature {
 class LaunchStep {
  public:
   enum class Stage {
+    kUser,
     kSecrets,
     kFetch,
     kImage,

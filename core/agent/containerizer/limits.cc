@@ -27,13 +27,10 @@ std::string MegabytesText(uint64_t bytes) {
                       "MB");
 }
 
-// The explicit limit, or else the request. Absent if the limit is infinite.
-std::optional<double> HardLimit(const ContainerConfig& config,
-                                const std::string& name) {
-  const auto limit = config.limits.find(name);
-  if (limit == config.limits.end()) return Requested(config, name);
-  if (std::isinf(limit->second)) return std::nullopt;
-  return limit->second;
+bool RunsDocker(const ContainerConfig& config) {
+  return config.task_is_docker ||
+         (config.container.has_type() &&
+          config.container.type() == mesos::v1::ContainerInfo::DOCKER);
 }
 
 Termination Exceeded(TaskStatus::Reason reason, const char* name,
@@ -67,19 +64,37 @@ double Requested(const ContainerConfig& config, absl::string_view name) {
   return std::round(sum * 1000) / 1000;
 }
 
+bool EnforcesCpu(const ContainerConfig& config,
+                 const IsolationOptions& options) {
+  return options.cpu || (options.docker_cpu && RunsDocker(config));
+}
+
+bool EnforcesMemory(const ContainerConfig& config,
+                    const IsolationOptions& options) {
+  return options.memory || (options.docker_memory && RunsDocker(config));
+}
+
+std::optional<double> HardLimit(const ContainerConfig& config,
+                                const std::string& name) {
+  const auto limit = config.limits.find(name);
+  if (limit == config.limits.end()) return Requested(config, name);
+  if (std::isinf(limit->second)) return std::nullopt;
+  return limit->second;
+}
+
 io::ContainerLimits LimitsOf(const ContainerConfig& config,
                              const IsolationOptions& options) {
   io::ContainerLimits limits;
   if (IsChild(config) && config.container.linux_info().share_cgroups()) {
     return limits;
   }
-  if (options.cpu) {
+  if (EnforcesCpu(config, options)) {
     limits.cpu_weight = Requested(config, "cpus");
     if (options.cpu_quota || config.limits.count("cpus") > 0) {
       limits.cpu_quota = HardLimit(config, "cpus");
     }
   }
-  if (options.memory) {
+  if (EnforcesMemory(config, options)) {
     limits.memory_soft_bytes =
         Bytes(std::max(Requested(config, "mem"), kMinMemoryMegabytes));
     if (const auto hard = HardLimit(config, "mem"); hard.has_value()) {

@@ -20,6 +20,16 @@ bool IsChild(const ContainerConfig& config);
 // The sum of the container's scalar resources with that name.
 double Requested(const ContainerConfig& config, absl::string_view name);
 
+// Whether the container's cpus and its mem are enforced.
+bool EnforcesCpu(const ContainerConfig& config,
+                 const IsolationOptions& options);
+bool EnforcesMemory(const ContainerConfig& config,
+                    const IsolationOptions& options);
+
+// The explicit limit, or else the request. Absent if the limit is infinite.
+std::optional<double> HardLimit(const ContainerConfig& config,
+                                const std::string& name);
+
 // A nested container has limits of its own only with share_cgroups=false.
 io::ContainerLimits LimitsOf(const ContainerConfig& config,
                              const IsolationOptions& options);

@@ -77,10 +77,10 @@ absl::Status CheckLimits(const ContainerConfig& config,
           " must be positive and at least the request of ", request));
     }
     if (std::isinf(limit)) continue;
-    if (name == "cpus" && !options.cpu) {
+    if (name == "cpus" && !EnforcesCpu(config, options)) {
       return NeedsIsolator("a cpus limit", "cgroups/cpu");
     }
-    if (name == "mem" && !options.memory) {
+    if (name == "mem" && !EnforcesMemory(config, options)) {
       return NeedsIsolator("a mem limit", "cgroups/mem");
     }
   }

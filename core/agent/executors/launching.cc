@@ -5,6 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/agent/containerizer/persistent_volumes.h"
+#include "core/agent/docker/docker_parameters.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/api/task_validation.h"
 #include "core/auth/token.h"
 #include "core/flags/values.h"
@@ -196,6 +198,23 @@ std::string UserOf(const mesos::v1::FrameworkInfo& framework,
   return user.empty() ? framework.user() : user;
 }
 
+void AddDockerKillPolicy(const AgentOptions& options, TaskInfo* task) {
+  if (!IsDockerType(task->container()) ||
+      task->kill_policy().has_grace_period()) {
+    return;
+  }
+  std::optional<io::Duration> grace = options.isolation.docker_stop_timeout;
+  // CheckLaunchable reports malformed parameters.
+  const auto parameters = ParseDockerParameters(task->container());
+  if (parameters.ok() && parameters->stop_timeout_seconds.has_value()) {
+    const int seconds = *parameters->stop_timeout_seconds;
+    grace = seconds < 0 ? kMaxGracePeriod : std::chrono::seconds(seconds);
+  }
+  if (!grace.has_value()) return;
+  task->mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(
+      grace->count());
+}
+
 bool IsBuiltIn(const Executor& executor) {
   return executor.generated || executor.info.type() == ExecutorInfo::DEFAULT;
 }
@@ -230,9 +249,13 @@ ContainerConfig MakeContainerConfig(const AgentOptions& options,
     AppendVolumes(config.resources, &config.volumes);
   }
   config.limits = ContainerLimits(executor);
+  config.tasks_are_nested = executor.info.type() == ExecutorInfo::DEFAULT;
   if (executor.generated && !executor.tasks.empty()) {
     const TaskInfo& task = executor.tasks.begin()->second.info;
+    config.tasks_are_nested = api::NeedsOwnContainer(task);
     *config.command.mutable_uris() = task.command().uris();
+    config.task_has_image = HasImage(task.container());
+    config.task_is_docker = IsDockerType(task.container());
   }
   return config;
 }

@@ -57,6 +57,12 @@ std::vector<mesos::v1::Resource> SandboxVolumes(const Executor& executor);
 // that limit count with their requests.
 std::map<std::string, double> ContainerLimits(const Executor& executor);
 
+// Gives a task of type DOCKER without a grace period that of its parameter
+// stop-timeout, or else that of --docker_stop_timeout. The executor, shutdowns
+// and drains then all use the same period.
+void AddDockerKillPolicy(const AgentOptions& options,
+                         mesos::v1::TaskInfo* task);
+
 }  // namespace quorate::agent
 
 #endif  // QUORATE_CORE_AGENT_EXECUTORS_LAUNCHING_H_

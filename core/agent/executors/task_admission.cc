@@ -67,6 +67,7 @@ void TaskAdmission::RunGroup(std::vector<wire::RunTask> group) {
 
 bool TaskAdmission::Admit(wire::RunTask message,
                           const std::optional<TaskOutcome>& rejection) {
+  AddDockerKillPolicy(context_.options, message.mutable_task());
   const TaskInfo& task = message.task();
   const absl::Status valid = ValidateIds(message.framework_info(), task);
   if (!valid.ok()) {

@@ -99,6 +99,10 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
   AddStrings(config["Env"], image.mutable_env());
   image.set_working_dir(std::string(config["WorkingDir"].AsString()));
   image.set_user(std::string(config["User"].AsString()));
+  image.set_stop_signal(std::string(config["StopSignal"].AsString()));
+  for (const auto& [path, ignored] : config["Volumes"].members()) {
+    image.add_volumes(path);
+  }
   return image;
 }
 

@@ -38,12 +38,23 @@ struct RuntimeOptions {
   std::string sandbox_directory = "/mnt/mesos/sandbox";
   std::string seccomp_config_dir = "/usr/share/containers";
   std::string seccomp_profile_name = "seccomp.json";
+  bool docker_enforce_task_user = false;
+};
+
+// One entry of --default_container_dns.
+struct DefaultDns {
+  bool docker = false;  // It is for type DOCKER, otherwise for type MESOS.
+  std::string network;  // Empty for all named networks.
+  std::vector<std::string> servers;
+  std::vector<std::string> search;
+  std::vector<std::string> options;
 };
 
 struct NetworkOptions {
   std::string cni_config_dir;
   std::string bridge_name = "mesos0";
   std::string bridge_subnet = "172.31.240.0/20";
+  std::vector<DefaultDns> default_dns;
 };
 
 struct ProvisioningOptions {

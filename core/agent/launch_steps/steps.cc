@@ -4,6 +4,7 @@
 #include "core/agent/images/image_step.h"
 #include "core/agent/networks/network_step.h"
 #include "core/agent/oci/runtime_step.h"
+#include "core/agent/oci/user_step.h"
 #include "core/agent/volumes/persistent_volume_step.h"
 #include "core/agent/volumes/volume_step.h"
 
@@ -28,6 +29,9 @@ void AddProvisioningSteps(ProvisioningOptions options,
   if (options.images.store_dir.empty()) {
     options.images.store_dir = options.work_dir + "/provisioner/store";
   }
+  steps->push_back([backend = backends.runtime](io::Environment& environment) {
+    return std::make_unique<UserStep>(environment, backend(environment));
+  });
   steps->push_back(FactoryOf<FetchStep>(options.fetcher, backends.fetcher));
   steps->push_back(FactoryOf<ImageStep>(options, backends.images));
   if (backends.volume_links != nullptr) {

@@ -92,7 +92,14 @@ void Attachments::AttachInput(api::MediaType media,
             if (auto refusal = admit(id)) return *std::move(refusal);
             return FindInput(id);
           },
-          .on_finished = [this, key] { inputs_.erase(key); }});
+          .on_finished = [this, key] { inputs_.erase(key); },
+          .has_terminal =
+              [this](const auto& id) {
+                const Launch* launch =
+                    containerizer_.Find(FlattenId(id).value());
+                return launch != nullptr &&
+                       launch->config.container.has_tty_info();
+              }});
 }
 
 InputAttachment::Target Attachments::FindInput(
@@ -105,10 +112,15 @@ InputAttachment::Target Attachments::FindInput(
   if (containerizer_.Find(*id) == nullptr) return ContainerNotFound(*id);
   // A short command may end before its client attaches.
   if (!containerizer_.IsLive(*id)) return Response();
+  if (!containerizer_.Find(*id)->config.container.has_tty_info()) {
+    // The clients of Mesos compare both the status and the whole text.
+    return Response::Text(
+        500, "I/O switchboard server was disabled for this container");
+  }
   return Response::Text(
       409, absl::StrCat("Container ", *id,
-                        " takes no input: it was launched without 'tty_info', "
-                        "or before the agent last restarted"));
+                        " takes no input: it was launched before the agent "
+                        "last restarted"));
 }
 
 }  // namespace quorate::agent

@@ -72,6 +72,8 @@ InputAttachment::Ending InputAttachment::Attach(const Input& input) {
   }
   timeout_.Cancel();
   console_ = std::move(console);
+  terminal_ =
+      callbacks_.has_terminal && callbacks_.has_terminal(input.container_id());
   console_->SetWriter({.on_drained = [this] { body_->SetPaused(false); },
                        .on_closed = [this] { Finish(Response()); }});
   return std::nullopt;
@@ -86,7 +88,8 @@ InputAttachment::Ending InputAttachment::Apply(const Input& input) {
   if (io.type() == ProcessIO::DATA &&
       io.data().type() == ProcessIO::Data::STDIN) {
     if (io.data().data().empty()) {
-      stdio.CloseInput();
+      // Clients send this whenever they detach, which must not end a shell.
+      if (!terminal_) stdio.CloseInput();
     } else if (!stdio.Write(io.data().data())) {
       body_->SetPaused(true);
     }

@@ -32,6 +32,8 @@ class InputAttachment {
     std::function<Target(const mesos::v1::ContainerID&)> find;
     // The request was answered. May destroy the attachment.
     std::function<void()> on_finished;
+    // Whether the container that `find` has found has a terminal. May be null.
+    std::function<bool(const mesos::v1::ContainerID&)> has_terminal;
   };
 
   InputAttachment(io::Clock& clock, api::MediaType media,
@@ -57,6 +59,7 @@ class InputAttachment {
   const Callbacks callbacks_;
   http::RecordDecoder decoder_;
   std::shared_ptr<Console> console_;
+  bool terminal_ = false;
   io::Timer timeout_;
 };
 

@@ -28,9 +28,11 @@ bool IsName(const std::string& name) {
 absl::StatusOr<std::string> UserFor(const std::string& wanted,
                                     const Launch& parent,
                                     const Executor& executor) {
+  const std::string& inherited = parent.config.requested_user();
   // An empty user means that the agent does not switch users.
-  if (wanted.empty() || parent.config.user.empty()) return parent.config.user;
-  if (wanted == parent.config.user) return wanted;
+  if (wanted.empty() || inherited.empty() || wanted == inherited) {
+    return inherited;
+  }
   for (const auto& [id, task] : executor.tasks) {
     if (task.info.command().user() == wanted) return wanted;
   }

@@ -11,6 +11,8 @@ namespace {
 
 using Words = std::vector<std::string>;
 
+constexpr char kAliasMarker[] = " # network alias";
+
 struct Resolver {
   Words servers;
   Words search;
@@ -62,15 +64,31 @@ std::string HostsFile(const NameSources& sources) {
   if (sources.host_network && !sources.hosts.empty()) {
     absl::StrAppend(&text, sources.hosts, "\n");
   } else {
-    absl::StrAppend(&text,
-                    "127.0.0.1 localhost\n::1 localhost ip6-localhost\n");
+    absl::StrAppend(
+        &text,
+        "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n");
   }
-  if (sources.hostname.empty()) return text;
+  if (sources.hostname.empty()) return text + sources.aliases;
   for (const std::string& address :
        sources.addresses.empty() ? Words{"127.0.1.1"} : sources.addresses) {
     absl::StrAppend(&text, address, " ", sources.hostname, "\n");
   }
-  return text;
+  return text + sources.aliases;
+}
+
+std::string AliasLine(const std::string& address,
+                      const std::vector<std::string>& names) {
+  return absl::StrCat(address, " ", absl::StrJoin(names, " "), kAliasMarker,
+                      "\n");
+}
+
+std::string WithAliases(absl::string_view hosts, const std::string& aliases) {
+  std::string text;
+  for (absl::string_view line :
+       absl::StrSplit(hosts, '\n', absl::SkipEmpty())) {
+    if (!absl::EndsWith(line, kAliasMarker)) absl::StrAppend(&text, line, "\n");
+  }
+  return text + aliases;
 }
 
 std::string ResolvConf(const NameSources& sources) {
@@ -79,6 +97,8 @@ std::string ResolvConf(const NameSources& sources) {
   if (resolver.servers.empty() && !sources.host_network) {
     resolver.Override(ParseResolvConf(sources.upstream_resolv_conf, false));
   }
+  const DefaultDns& defaults = sources.default_dns;
+  resolver.Override({defaults.servers, defaults.search, defaults.options});
   const json::Value result =
       json::Parse(sources.cni_result).value_or(json::Value());
   const json::Value& dns = result["dns"];

@@ -8,6 +8,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/agent/docker/docker_parameters.h"
+#include "core/agent/launch_steps/options.h"
 
 namespace quorate::agent {
 
@@ -23,9 +24,18 @@ struct NameSources {
   std::string resolv_conf;
   // That of systemd-resolved, which names the servers behind its loopback stub.
   std::string upstream_resolv_conf;
+
+  DefaultDns default_dns;  // Ranks between the host's and `cni_result`.
+  std::string aliases;     // Results of AliasLine.
 };
 
 std::string HostsFile(const NameSources& sources);
+
+// A line of /etc/hosts for the aliases of a container on the same network.
+std::string AliasLine(const std::string& address,
+                      const std::vector<std::string>& names);
+// Replaces all such lines in `hosts`, and keeps what the container has added.
+std::string WithAliases(absl::string_view hosts, const std::string& aliases);
 
 // Outside the host's network, name servers on loopback are left out.
 std::string ResolvConf(const NameSources& sources);

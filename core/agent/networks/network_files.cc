@@ -1,16 +1,22 @@
 #include "core/agent/networks/network_files.h"
 
+#include <glog/logging.h>
+
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/networks/cni.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
 
 constexpr char kRecordFile[] = "/record";
+// A container can write to its own file.
+constexpr uint64_t kMaxHostsBytes = 4 << 20;
 
 }  // namespace
 
@@ -81,10 +87,21 @@ absl::StatusOr<std::vector<io::Mount>> NetworkFiles::WriteNameFiles(
     if (!text.ok()) return text.status();
     *content = *std::move(text);
   }
+  const std::string resolv_conf = ResolvConf(sources);
+  LOG_IF(WARNING, !sources.addresses.empty() &&
+                      !absl::StrContains(resolv_conf, "nameserver "))
+      << "container " << id << " has no name server, because the host has none "
+      << "outside its loopback; set the agent's --default_container_dns";
   std::vector<std::pair<std::string, std::string>> files = {
-      {"hosts", HostsFile(sources)}, {"resolv.conf", ResolvConf(sources)}};
-  if (!sources.hostname.empty())
+      {"hosts", HostsFile(sources)}, {"resolv.conf", resolv_conf}};
+  if (!sources.hostname.empty()) {
     files.emplace_back("hostname", sources.hostname + "\n");
+  } else {
+    // The image's file would name the machine that built it.
+    const auto hostname = ReadIfPresent(disk, "/etc/hostname");
+    if (!hostname.ok()) return hostname.status();
+    if (!hostname->empty()) files.emplace_back("hostname", *hostname);
+  }
   absl::Status status = disk.MakeDirectories(Directory(id));
   std::vector<io::Mount> mounts;
   for (const auto& [name, content] : files) {
@@ -97,6 +114,23 @@ absl::StatusOr<std::vector<io::Mount>> NetworkFiles::WriteNameFiles(
   }
   if (!status.ok()) return status;
   return mounts;
+}
+
+absl::Status NetworkFiles::UpdateAliases(io::Disk& disk, const std::string& id,
+                                         const std::string& aliases) const {
+  const auto path = disk.RealPath(Directory(id) + "/hosts");
+  if (absl::IsNotFound(path.status())) return absl::OkStatus();
+  if (!path.ok()) return path.status();
+  const auto file = disk.OpenReal(*path);
+  if (!file.ok()) return file.status();
+  std::string hosts;
+  RETURN_IF_ERROR((*file)->ReadAt(0, kMaxHostsBytes + 1, &hosts));
+  if (hosts.size() > kMaxHostsBytes) {
+    return absl::ResourceExhaustedError("the file is larger than 4 MB");
+  }
+  const std::string updated = WithAliases(hosts, aliases);
+  if (updated == hosts) return absl::OkStatus();
+  return backend_.WritePublicFile(*path, updated);
 }
 
 absl::StatusOr<std::set<std::string>> NetworkFiles::List(io::Disk& disk) const {

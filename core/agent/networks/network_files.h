@@ -50,6 +50,10 @@ class NetworkFiles {
                                                         NameSources sources,
                                                         bool has_image) const;
 
+  // Replaces the aliases in the /etc/hosts of a container, if it has one.
+  absl::Status UpdateAliases(io::Disk& disk, const std::string& id,
+                             const std::string& aliases) const;
+
   // The containers that have any file.
   absl::StatusOr<std::set<std::string>> List(io::Disk& disk) const;
   absl::Status Remove(io::Disk& disk, const std::string& id) const;

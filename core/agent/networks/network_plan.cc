@@ -77,6 +77,14 @@ absl::Status AddDockerNetwork(const DockerInfo& docker, NetworkPlan* plan) {
     return absl::InvalidArgumentError(
         "Docker network USER needs a NetworkInfo with a name");
   }
+  if (first.name().empty() && !plan->parameters.network_aliases.empty()) {
+    return absl::InvalidArgumentError(
+        "Docker parameter 'network-alias' needs the BRIDGE network or a named "
+        "network");
+  }
+  for (const std::string& address : plan->parameters.addresses) {
+    first.add_ip_addresses()->set_ip_address(address);
+  }
   plan->own_namespace = name == "none";
   for (const DockerInfo::PortMapping& given : docker.port_mappings()) {
     NetworkInfo::PortMapping& mapping = *first.add_port_mappings();

@@ -1,5 +1,7 @@
 #include "core/agent/networks/network_step.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -8,6 +10,7 @@
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/networks/cni.h"
+#include "core/agent/networks/default_dns.h"
 
 namespace quorate::agent {
 namespace {
@@ -29,6 +32,7 @@ NetworkStep::NetworkStep(io::Environment& environment,
                          std::unique_ptr<io::ContainerNetworks> backend)
     : backend_(std::move(backend)),
       files_(*backend_, options),
+      default_dns_(options.networks.default_dns),
       plugins_(environment.clock(), *backend_),
       queue_(environment, "networks") {}
 
@@ -72,6 +76,7 @@ void NetworkStep::Attach(Launch& launch, const NetworkPlan& plan,
           absl::Status result = status.ok() ? saved : status;
           if (result.ok()) result = AddNamespace(launch, plan, added);
           if (!result.ok()) return done(result);
+          PublishAliases();
           AddNameFiles(launch, plan, done);
         });
   };
@@ -108,7 +113,13 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
                                                       : NetworkInfo::IPv4);
       added.addresses.push_back(address);
     }
-    if (i == 0) added.first_result = result;
+    if (i > 0) continue;
+    added.first_result = result;
+    std::vector<std::string> names = plan.parameters.network_aliases;
+    if (!plan.parameters.name.empty()) names.push_back(plan.parameters.name);
+    for (const std::string& address : addresses) {
+      if (!names.empty()) added.aliases += AliasLine(address, names);
+    }
   }
   return absl::OkStatus();
 }
@@ -154,6 +165,13 @@ void NetworkStep::AddNameFiles(Launch& launch, const NetworkPlan& plan,
     sources.host_network = false;
     sources.addresses = network->addresses;
     sources.cni_result = network->first_result;
+    if (!network->networks.empty()) {
+      sources.default_dns =
+          SelectDefaultDns(default_dns_, IsDockerType(launch.config.container),
+                           network->networks.front().name());
+    }
+    HostsReader& reader = AddHostsReader(launch.config.id, *network);
+    reader.aliases = sources.aliases = AliasesFor(reader);
   }
   with_files_.insert(launch.config.id);
   queue_.Run(
@@ -174,8 +192,48 @@ void NetworkStep::AddNameFiles(Launch& launch, const NetworkPlan& plan,
       });
 }
 
+NetworkStep::HostsReader& NetworkStep::AddHostsReader(
+    const std::string& id, const Namespace& network) {
+  HostsReader& reader = hosts_readers_[id];
+  for (const NetworkInfo& joined : network.networks) {
+    reader.networks.insert(joined.name());
+  }
+  return reader;
+}
+
+std::string NetworkStep::AliasesFor(const HostsReader& reader) const {
+  std::string lines;
+  for (const auto& [id, other] : namespaces_) {
+    if (!other.aliases.empty() &&
+        reader.networks.contains(other.networks.front().name())) {
+      lines += other.aliases;
+    }
+  }
+  return lines;
+}
+
+void NetworkStep::PublishAliases() {
+  for (auto& [id, reader] : hosts_readers_) {
+    const std::string aliases = AliasesFor(reader);
+    if (std::exchange(reader.aliases, aliases) == aliases) continue;
+    queue_.Run(
+        [this, id = id, aliases](io::Disk& disk) {
+          return files_.UpdateAliases(disk, id, aliases);
+        },
+        [this, id = id](const absl::Status& updated) {
+          const auto it = hosts_readers_.find(id);
+          if (updated.ok() || it == hosts_readers_.end()) return;
+          it->second.aliases.reset();
+          LOG(WARNING) << "failed to update the network aliases in /etc/hosts "
+                       << "of container " << id << "; retrying when a "
+                       << "container next joins a network: " << updated;
+        });
+  }
+}
+
 void NetworkStep::Cleanup(const Launch& launch, Done done) {
-  namespaces_.erase(launch.config.id);
+  hosts_readers_.erase(launch.config.id);
+  if (namespaces_.erase(launch.config.id) > 0) PublishAliases();
   if (with_files_.erase(launch.config.id) == 0) return done(absl::OkStatus());
   Detach(launch.config.id, std::move(done));
 }
@@ -229,6 +287,7 @@ void NetworkStep::Recover(const std::vector<Launch*>& live, Done done) {
           orphans.erase(launch->config.id);
           status.Update(Restore(*launch, records.at(launch->config.id)));
         }
+        PublishAliases();
         DetachAll(std::move(orphans), status, done);
       });
 }
@@ -248,6 +307,9 @@ absl::Status NetworkStep::Restore(Launch& launch,
         AddNamespace(launch, *plan, record.value_or(NetworkRecord())));
   }
   Enter(launch, *plan);
+  if (const Namespace* network = Find(launch)) {
+    AddHostsReader(launch.config.id, *network);
+  }
   return status;
 }
 

@@ -9,6 +9,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -44,6 +45,12 @@ class NetworkStep final : public LaunchStep {
     std::vector<mesos::v1::NetworkInfo> networks;  // With their addresses.
     std::vector<std::string> addresses;
     std::string first_result;
+    std::string aliases;  // Its lines for /etc/hosts on its first network.
+  };
+  // A container whose /etc/hosts lists the aliases on its networks.
+  struct HostsReader {
+    std::set<std::string> networks;
+    std::optional<std::string> aliases;  // As last written, if that is known.
   };
 
   void Attach(Launch& launch, const NetworkPlan& plan, NetworkRecord record,
@@ -55,6 +62,10 @@ class NetworkStep final : public LaunchStep {
   const Namespace* Find(const Launch& launch) const;
   void Enter(Launch& launch, const NetworkPlan& plan) const;
   void AddNameFiles(Launch& launch, const NetworkPlan& plan, Done done);
+  HostsReader& AddHostsReader(const std::string& id, const Namespace& network);
+  std::string AliasesFor(const HostsReader& reader) const;
+  // Brings the /etc/hosts of all running containers up to date.
+  void PublishAliases();
 
   void Detach(const std::string& id, Done done);
   void DetachAll(std::set<std::string> ids, absl::Status status, Done done);
@@ -63,6 +74,8 @@ class NetworkStep final : public LaunchStep {
 
   const std::unique_ptr<io::ContainerNetworks> backend_;
   const NetworkFiles files_;
+  const std::vector<DefaultDns> default_dns_;
+  std::map<std::string, HostsReader> hosts_readers_;  // By container.
   std::map<std::string, Namespace> namespaces_;  // By the owning container.
   std::set<std::string> with_files_;
   PluginRunner plugins_;

@@ -1,19 +1,37 @@
 #include "core/agent/oci/bundle_writer.h"
 
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/docker/env_file.h"
 #include "core/agent/images/image_step.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/agent/oci/seccomp.h"
 #include "io/guarded_path.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
 
 constexpr char kConfigFile[] = "/config.json";
+constexpr char kDockerMarker[] = "/.dockerenv";
+
+// Whether one of the task's mounts provides `path`.
+bool IsMounted(const OciContainer& oci, const std::string& path) {
+  const auto covers = [&path](const std::string& target) {
+    return absl::StartsWith(path + "/",
+                            NormalizePath(target).value_or(target) + "/");
+  };
+  return std::ranges::any_of(oci.mounts, covers, &io::Mount::target) ||
+         std::ranges::any_of(oci.tmpfs, covers, &DockerParameters::Tmpfs::path);
+}
 
 // The container has its own terminals.
 bool IsTerminalDevice(const std::string& path) {
@@ -39,30 +57,82 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
     const io::RuntimeHost& host) {
   const absl::StatusOr<StoredImage> image = ReadBundleImage(disk_, bundle_);
   if (!image.ok()) return image.status();
-  absl::Status status = ApplyImage(*image, options, &plan);
-  if (status.ok()) status = AddDevices(&plan);
-  if (status.ok()) status = AddSeccomp(host, &plan);
+  RETURN_IF_ERROR(AddEnvFiles(&plan));
+  RETURN_IF_ERROR(ApplyImage(*image, options, &plan));
+  if (IsDockerType(plan.config.container)) {
+    RETURN_IF_ERROR(AddDockerDefaults(*image, host, &plan));
+  }
+  RETURN_IF_ERROR(AddDevices(&plan));
+  RETURN_IF_ERROR(AddSeccomp(host, &plan));
   for (const io::Mount& pin : plan.pins) {
-    status.Update(MakeMountPoint(disk_, pin));
+    RETURN_IF_ERROR(MakeMountPoint(disk_, pin));
   }
-  if (!status.ok()) return status;
-
-  const auto user = Resolve(ChooseUser(plan, *image), plan.parameters.groups);
-  if (!user.ok()) return user.status();
-  plan.oci.user = *user;
-  plan.oci.environment.emplace("HOME", user->home);
-  if (user->uid != 0) {
-    for (const io::SandboxPath& path : plan.writable) {
-      status.Update(runtime_.GrantAccess(path, *user));
-    }
-  }
+  RETURN_IF_ERROR(AddUser(*image, &plan));
+  stop_signal_ = plan.stop_signal;
 
   std::vector<std::string> command = plan.oci.arguments;
-  if (plan.init)
-    plan.oci.arguments.insert(plan.oci.arguments.begin(), kInitPath);
-  status.Update(WriteFile(disk_, bundle_ + kConfigFile, OciConfig(plan.oci)));
-  if (!status.ok()) return status;
+  if (plan.init) {
+    std::vector<std::string>& arguments = plan.oci.arguments;
+    if (plan.stop_signal != 0) arguments.insert(arguments.begin(), "--forward");
+    arguments.insert(arguments.begin(), kInitPath);
+  }
+  RETURN_IF_ERROR(WriteFile(disk_, bundle_ + kConfigFile, OciConfig(plan.oci)));
   return command;
+}
+
+absl::Status BundleWriter::AddEnvFiles(ContainerPlan* plan) {
+  std::map<std::string, std::string> variables;
+  for (const io::SandboxPath& path : plan->env_files) {
+    const auto text = runtime_.ReadFileAs(path, plan->config.user);
+    RETURN_IF_ERROR(
+        Annotate(absl::StrCat("Cannot read the env-file ", path.ToString(),
+                              " as the task's user"),
+                 text.ok() ? ParseEnvFile(*text, &variables) : text.status()));
+  }
+  plan->oci.environment.merge(variables);
+  return absl::OkStatus();
+}
+
+absl::Status BundleWriter::AddDockerDefaults(const StoredImage& image,
+                                             const io::RuntimeHost& host,
+                                             ContainerPlan* plan) {
+  OciContainer& oci = plan->oci;
+  oci.environment.emplace("HOSTNAME",
+                          oci.hostname.empty() ? host.hostname : oci.hostname);
+  for (const std::string& volume : image.volumes()) {
+    const std::string context =
+        absl::StrCat("Cannot provide the image's VOLUME '", volume, "'");
+    const absl::StatusOr<std::string> path = NormalizePath("/" + volume);
+    if (!path.ok()) return Annotate(context, path.status());
+    if (*path == "/" || IsMounted(oci, *path)) continue;
+    const auto directory = runtime_.MakeImageDirectory(bundle_, *path);
+    if (!directory.ok()) return Annotate(context, directory.status());
+    // A mount of its own keeps the directory writable.
+    if (oci.read_only_root) oci.mounts.push_back({*directory, *path});
+  }
+  // Entry points test for this file to tell that they are in a container.
+  oci.mounts.push_back({bundle_ + kDockerMarker, kDockerMarker, true});
+  return WriteFile(disk_, bundle_ + kDockerMarker, "");
+}
+
+absl::Status BundleWriter::AddUser(const StoredImage& image,
+                                   ContainerPlan* plan) {
+  const auto user = Resolve(ChooseUser(*plan, image), plan->parameters.groups);
+  if (!user.ok()) return user.status();
+  plan->oci.user = *user;
+  plan->oci.environment.emplace("HOME", user->home);
+  if (user->uid == 0) {
+    const std::string& approved = plan->config.requested_user();
+    LOG_IF(WARNING, !approved.empty() && approved != "root")
+        << "container " << plan->config.id << " runs as root inside image "
+        << image.reference() << ", although its task's user is '" << approved
+        << "'; --docker_enforce_task_user prevents that for type DOCKER";
+    return absl::OkStatus();
+  }
+  for (const io::SandboxPath& path : plan->writable) {
+    RETURN_IF_ERROR(runtime_.GrantAccess(path, *user));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status BundleWriter::WriteProcess(OciExec exec, const std::string& user,
@@ -124,7 +194,8 @@ absl::Status BundleWriter::AddSeccomp(const io::RuntimeHost& host,
   absl::StatusOr<std::string> profile = disk_.ReadFile(plan->seccomp_profile);
   if (profile.ok()) {
     profile = ConvertSeccompProfile(*profile, host.architecture,
-                                    plan->oci.capabilities.bounding);
+                                    plan->oci.capabilities.bounding,
+                                    plan->restrict_seccomp);
   }
   if (!profile.ok()) {
     return Annotate(

@@ -28,6 +28,9 @@ class BundleWriter {
       ContainerPlan plan, const RuntimeOptions& options,
       const io::RuntimeHost& host);
 
+  // After WriteConfig, the value for io::Isolation::stop_signal.
+  int stop_signal() const { return stop_signal_; }
+
   // Writes the description of a further process. If `user` is empty, it runs as
   // the container's user.
   absl::Status WriteProcess(OciExec exec, const std::string& user,
@@ -36,12 +39,18 @@ class BundleWriter {
  private:
   absl::StatusOr<io::UserIds> Resolve(const UserChoice& user,
                                       const std::vector<std::string>& groups);
+  absl::Status AddEnvFiles(ContainerPlan* plan);
+  absl::Status AddDockerDefaults(const StoredImage& image,
+                                 const io::RuntimeHost& host,
+                                 ContainerPlan* plan);
+  absl::Status AddUser(const StoredImage& image, ContainerPlan* plan);
   absl::Status AddDevices(ContainerPlan* plan);
   absl::Status AddSeccomp(const io::RuntimeHost& host, ContainerPlan* plan);
 
   io::Disk& disk_;
   io::ContainerRuntime& runtime_;
   const std::string bundle_;
+  int stop_signal_ = 0;
 };
 
 }  // namespace quorate::agent

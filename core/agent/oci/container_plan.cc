@@ -1,13 +1,19 @@
 #include "core/agent/oci/container_plan.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <bit>
+#include <csignal>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/agent/containerizer/limits.h"
+#include "core/agent/docker/values.h"
+#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
@@ -24,6 +30,8 @@ constexpr char kDefaultPath[] =
 // NET_BIND_SERVICE, NET_RAW, SETFCAP, SETGID, SETPCAP, SETUID and SYS_CHROOT.
 constexpr uint64_t kDefaultCapabilities = 0xa80425fb;
 constexpr uint64_t kAll = ~uint64_t{0};
+// What containers inherit from the service unit of Docker.
+constexpr uint64_t kDockerOpenFiles = 1 << 20;
 
 absl::Status PlanCapabilities(const io::Isolation& isolation,
                               const io::RuntimeHost& host,
@@ -133,19 +141,116 @@ void PlanEnvironment(const Launch& launch, const RuntimeOptions& options,
     for (const auto& [name, value] : own) environment[name] = value;
   }
   environment["MESOS_SANDBOX"] = options.sandbox_directory;
-  environment["MESOS_CONTAINER_NAME"] = "mesos-" + launch.config.id;
+  environment["MESOS_CONTAINER_NAME"] = plan->parameters.name.empty()
+                                            ? "mesos-" + launch.config.id
+                                            : plan->parameters.name;
   if (environment.contains("MESOS_DIRECTORY")) {
     environment["MESOS_DIRECTORY"] = options.sandbox_directory;
   }
   if (launch.isolation.terminal) environment.emplace("TERM", "xterm");
 }
 
-// The limit is enforced further up. It is repeated on the container's own
-// cgroup, where programs such as the JVM look for it, unless it can change.
-std::optional<uint64_t> VisibleMemoryLimit(const Launch& launch) {
-  if (launch.parent == nullptr) return std::nullopt;
-  return (IsInPod(launch) ? launch : *launch.parent)
-      .isolation.limits.memory_bytes;
+absl::Status PlanEnvFiles(const Launch& launch, const RuntimeOptions& options,
+                          ContainerPlan* plan) {
+  for (const std::string& given : plan->parameters.env_files) {
+    const absl::StatusOr<std::string> normalized = NormalizePath(given);
+    if (!normalized.ok()) {
+      return Annotate("Cannot read an env-file", normalized.status());
+    }
+    absl::string_view path = *normalized;
+    absl::ConsumePrefix(&path, options.sandbox_directory + "/");
+    plan->env_files.push_back(absl::StartsWith(path, "/")
+                                  ? io::SandboxPath{std::string(path), ""}
+                                  : SandboxOf(launch).Child(std::string(path)));
+  }
+  return absl::OkStatus();
+}
+
+void PlanRlimits(const Launch& launch, const io::RuntimeHost& host,
+                 ContainerPlan* plan) {
+  std::map<int, io::Rlimit> rlimits;
+  if (IsDockerType(launch.config.container) && host.max_open_files > 0) {
+    const uint64_t files = std::min(host.max_open_files, kDockerOpenFiles);
+    rlimits[RLIMIT_NOFILE] = {RLIMIT_NOFILE, files, files};
+  }
+  for (const auto& limits :
+       {launch.isolation.rlimits, plan->parameters.rlimits}) {
+    for (const io::Rlimit& limit : limits) rlimits[limit.resource] = limit;
+  }
+  for (const auto& [resource, limit] : rlimits) {
+    plan->oci.rlimits.push_back(limit);
+  }
+}
+
+// In a network of its own, every user may listen on any port and may ping.
+void PlanSysctls(ContainerPlan* plan) {
+  std::map<std::string, std::string>& sysctls = plan->oci.sysctls;
+  sysctls = plan->parameters.sysctls;
+  if (!plan->oci.namespaces.contains("network")) return;
+  sysctls.emplace("net.ipv4.ip_unprivileged_port_start", "0");
+  sysctls.emplace("net.ipv4.ping_group_range", "0 2147483647");
+}
+
+// `memory-swap` counts the task's memory, whereas the container's limit also
+// has room for the executor. The container gets the swap that was meant.
+absl::Status PlanSwap(const Launch& launch, ContainerPlan* plan) {
+  const std::optional<int64_t>& total = plan->parameters.memory_swap_bytes;
+  if (!total.has_value() || *total < 0) return absl::OkStatus();
+  if (!plan->oci.memory_bytes.has_value()) {
+    return absl::FailedPreconditionError(
+        "Docker parameter 'memory-swap' needs a command task with a finite mem "
+        "limit, on an agent that has memory cgroups; remove it");
+  }
+  const double megabytes = HardLimit(launch.config, "mem").value_or(0);
+  const double swap = *total - megabytes * (1 << 20);
+  if (swap < 0) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Docker parameter 'memory-swap' limits memory and swap together; make "
+        "it at least the task's mem of ",
+        megabytes, " MB"));
+  }
+  plan->oci.memory_swap_bytes =
+      *plan->oci.memory_bytes + static_cast<int64_t>(swap);
+  return absl::OkStatus();
+}
+
+// The limits are enforced further up. They are repeated on the container's own
+// cgroup, where programs such as the JVM look for them, unless they can change.
+absl::Status PlanCgroup(const Launch& launch, ContainerPlan* plan) {
+  OciContainer& oci = plan->oci;
+  oci.cgroup = "runc-" + launch.config.id;
+  oci.pids_limit = plan->parameters.pids_limit;
+  if (launch.parent != nullptr) {
+    const io::ContainerLimits& limits =
+        (IsInPod(launch) ? launch : *launch.parent).isolation.limits;
+    oci.memory_bytes = limits.memory_bytes;
+    // Without the executor's share, which would make 1 cpu look like 2.
+    const double cpus = Requested(launch.config, "cpus");
+    if (limits.cpu_weight.has_value() && cpus > 0) oci.cpu_weight = cpus;
+    if (limits.cpu_quota.has_value()) {
+      oci.cpu_quota = std::min(
+          *limits.cpu_quota,
+          HardLimit(launch.config, "cpus").value_or(*limits.cpu_quota));
+    }
+  }
+  return PlanSwap(launch, plan);
+}
+
+bool IsRoot(const std::string& user) { return user.empty() || user == "root"; }
+
+absl::Status PlanUser(const RuntimeOptions& options, ContainerPlan* plan) {
+  plan->enforce_task_user = options.docker_enforce_task_user;
+  const std::string& approved = plan->config.requested_user();
+  const std::string& wanted = plan->parameters.user;
+  if (!plan->enforce_task_user || IsRoot(approved) || wanted.empty() ||
+      wanted == approved) {
+    return absl::OkStatus();
+  }
+  return absl::PermissionDeniedError(absl::StrCat(
+      "Docker parameter 'user' is '", wanted, "', but the task's user is '",
+      approved,
+      "' and this agent runs with --docker_enforce_task_user; remove the "
+      "parameter"));
 }
 
 std::vector<std::string> ArgumentsOf(const ContainerPlan& plan,
@@ -176,6 +281,22 @@ std::vector<std::string> ArgumentsOf(const ContainerPlan& plan,
   return arguments;
 }
 
+absl::Status ChooseStopSignal(const StoredImage& image, ContainerPlan* plan) {
+  if (!IsDockerType(plan->config.container)) return absl::OkStatus();
+  std::optional<int> signal = plan->parameters.stop_signal;
+  if (!signal.has_value()) {
+    signal = image.stop_signal().empty() ? SIGTERM
+                                         : ParseSignal(image.stop_signal());
+  }
+  if (!signal.has_value()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "The STOPSIGNAL '", image.stop_signal(), "' of image '",
+        image.reference(), "' is not a signal; set the parameter stop-signal"));
+  }
+  plan->stop_signal = *signal;
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
@@ -197,25 +318,21 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   PlanNamespaces(launch, &plan);
   PlanMounts(launch, options, host, &plan);
   PlanEnvironment(launch, options, &plan);
+  PlanRlimits(launch, host, &plan);
+  PlanSysctls(&plan);
+  RETURN_IF_ERROR(PlanEnvFiles(launch, options, &plan));
+  RETURN_IF_ERROR(PlanCgroup(launch, &plan));
+  RETURN_IF_ERROR(PlanUser(options, &plan));
 
   OciContainer& oci = plan.oci;
-  std::map<int, io::Rlimit> rlimits;
-  for (const auto& limits : {launch.isolation.rlimits, parameters->rlimits}) {
-    for (const io::Rlimit& limit : limits) rlimits[limit.resource] = limit;
-  }
-  for (const auto& [resource, limit] : rlimits) oci.rlimits.push_back(limit);
   oci.terminal = launch.isolation.terminal;
   oci.privileged = parameters->privileged;
   oci.no_new_privileges =
       launch.isolation.no_new_privileges || parameters->no_new_privileges;
-  oci.sysctls = parameters->sysctls;
   for (const auto& [name, value] : parameters->labels) {
     // Runtimes take instructions from annotations in their own namespaces.
     oci.annotations["label." + name] = value;
   }
-  oci.cgroup = "runc-" + launch.config.id;
-  oci.memory_bytes = VisibleMemoryLimit(launch);
-  oci.pids_limit = parameters->pids_limit;
 
   const auto& seccomp = launch.config.container.linux_info().seccomp();
   if (!oci.privileged && !parameters->seccomp_unconfined &&
@@ -224,6 +341,11 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
         absl::StrCat(options.seccomp_config_dir, "/",
                      seccomp.has_profile_name() ? seccomp.profile_name()
                                                 : options.seccomp_profile_name);
+    const RuntimeOptions defaults;
+    plan.restrict_seccomp =
+        !seccomp.has_profile_name() &&
+        options.seccomp_config_dir == defaults.seccomp_config_dir &&
+        options.seccomp_profile_name == defaults.seccomp_profile_name;
   }
   return plan;
 }
@@ -256,20 +378,19 @@ absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
     oci.directory = options.sandbox_directory;
   }
   if (!absl::StartsWith(oci.directory, "/")) oci.directory.insert(0, "/");
-  return absl::OkStatus();
+  return ChooseStopSignal(image, plan);
 }
 
 UserChoice ChooseUser(const ContainerPlan& plan, const StoredImage& image) {
-  if (!plan.parameters.user.empty()) return {plan.parameters.user};
   const ContainerConfig& config = plan.config;
-  const bool is_root = config.user.empty() || config.user == "root";
-  if (!config.user.empty() && !config.command.user().empty()) {
-    return {config.user, /*on_host=*/!is_root};
+  const std::string& user = config.requested_user();
+  const bool docker = IsDockerType(config.container);
+  // The image must not override a framework's user, except as in Docker.
+  if (!IsRoot(user) && (!docker || plan.enforce_task_user)) {
+    return {user, /*on_host=*/true};
   }
-  // In a MESOS container the image must not override a framework's user.
-  if (!is_root && !IsDockerType(config.container)) {
-    return {config.user, /*on_host=*/true};
-  }
+  if (!plan.parameters.user.empty()) return {plan.parameters.user};
+  if (!docker && !user.empty() && !config.command.user().empty()) return {user};
   return {image.user()};
 }
 

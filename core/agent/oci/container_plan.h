@@ -35,6 +35,12 @@ struct ContainerPlan {
   std::vector<io::SandboxPath> writable;
   // Mounted before the runtime starts; see PinMounts.
   std::vector<io::Mount> pins;
+  // For ContainerRuntime::ReadFileAs.
+  std::vector<io::SandboxPath> env_files;
+  // The profile is the default one, which is Podman's; see seccomp.h.
+  bool restrict_seccomp = false;
+  bool enforce_task_user = false;  // As in RuntimeOptions.
+  int stop_signal = 0;             // As in io::Isolation. Set by ApplyImage.
 };
 
 absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
@@ -47,7 +53,8 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
 // there.
 void PinMounts(const std::string& directory, ContainerPlan* plan);
 
-// Sets the arguments and the working directory, and adds the image's variables.
+// Sets the arguments, the working directory and the stop signal, and adds the
+// image's variables.
 absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
                         ContainerPlan* plan);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,6 +16,7 @@ using json::JsonWriter;
 using Variables = std::map<std::string, std::string>;
 
 constexpr uint64_t kDefaultShmBytes = 64 << 20;
+constexpr int kCpuPeriodUs = 100000;
 
 constexpr std::array kMaskedPaths = {
     "/proc/acpi",          "/proc/asound",
@@ -141,6 +143,20 @@ void WriteDeviceNumber(const io::DeviceNode& node, JsonWriter& writer) {
   writer.Key("major").Uint(node.major).Key("minor").Uint(node.minor);
 }
 
+// The bounds are the kernel's.
+void WriteCpu(const OciContainer& container, JsonWriter& writer) {
+  writer.StartObject().Key("shares").Int(
+      std::llround(std::clamp(*container.cpu_weight * 1024, 2.0, 262144.0)));
+  if (container.cpu_quota.has_value()) {
+    writer.Key("period")
+        .Int(kCpuPeriodUs)
+        .Key("quota")
+        .Int(std::llround(
+            std::clamp(*container.cpu_quota * kCpuPeriodUs, 1000.0, 1e12)));
+  }
+  writer.EndObject();
+}
+
 void WriteResources(const OciContainer& container, JsonWriter& writer) {
   // The runtime adds rules for /dev/null and its kin.
   writer.StartObject().Key("devices").StartArray();
@@ -155,8 +171,13 @@ void WriteResources(const OciContainer& container, JsonWriter& writer) {
   writer.EndArray();
   if (container.memory_bytes.has_value()) {
     writer.Key("memory").StartObject();
-    writer.Key("limit").Uint(*container.memory_bytes).EndObject();
+    writer.Key("limit").Uint(*container.memory_bytes);
+    if (container.memory_swap_bytes.has_value()) {
+      writer.Key("swap").Int(*container.memory_swap_bytes);
+    }
+    writer.EndObject();
   }
+  if (container.cpu_weight.has_value()) WriteCpu(container, writer.Key("cpu"));
   if (container.pids_limit.has_value()) {
     writer.Key("pids").StartObject();
     writer.Key("limit").Int(*container.pids_limit).EndObject();

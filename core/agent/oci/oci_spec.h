@@ -52,6 +52,9 @@ struct OciContainer {
 
   std::string cgroup;
   std::optional<uint64_t> memory_bytes;
+  std::optional<int64_t> memory_swap_bytes;  // With the memory; -1: no limit.
+  std::optional<double> cpu_weight;          // Both are in cpus.
+  std::optional<double> cpu_quota;
   std::optional<int64_t> pids_limit;
   std::map<std::string, std::string> annotations;
 };

@@ -77,12 +77,14 @@ void RuntimeStep::Run(Launch& launch, Done done) {
   launch.isolation.mounts = plan->pins;
   queue_.Run(
       [this, bundle, plan = *std::move(plan), host = *host](io::Disk& disk) {
-        return BundleWriter(disk, *runtime_, bundle)
-            .WriteConfig(plan, options_.runtime, host);
+        BundleWriter writer(disk, *runtime_, bundle);
+        auto command = writer.WriteConfig(plan, options_.runtime, host);
+        return std::pair(std::move(command), writer.stop_signal());
       },
-      [this, &launch, bundle, done = std::move(done)](
-          const absl::StatusOr<std::vector<std::string>>& command) {
+      [this, &launch, bundle, done = std::move(done)](const auto& written) {
+        const auto& [command, stop_signal] = written;
         if (!command.ok()) return done(command.status());
+        launch.isolation.stop_signal = stop_signal;
         launch.spec.program = command->front();
         launch.spec.arguments = *command;
         launch.spec.user.clear();  // The sandbox keeps its owner.
@@ -99,8 +101,9 @@ void RuntimeStep::Join(Launch& launch, const Launch& container, Done done) {
   exec.arguments[0] = launch.spec.program;
   const std::string bundle = options_.BundleDir(container.config.id);
   const std::string directory = ProcessDir(launch, container);
-  const std::string user =
-      launch.config.command.user().empty() ? "" : launch.config.user;
+  const std::string user = launch.config.command.user().empty()
+                               ? ""
+                               : launch.config.requested_user();
   queue_.Run(
       [this, bundle, directory, exec, user](io::Disk& disk) {
         RETURN_IF_ERROR(disk.MakeDirectories(directory));

@@ -1,11 +1,14 @@
 #include "core/agent/oci/seccomp.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/agent/docker/docker_parameters.h"
 #include "core/json/copy.h"
@@ -18,6 +21,66 @@ struct Target {
   absl::string_view architecture;
   std::set<std::string> capabilities;
 };
+
+// The calls that Docker allows only with a capability, or never.
+constexpr std::pair<const char*, const char*> kRestrictedCalls[] = {
+    {"", "keyctl pivot_root"},
+    {"CAP_SYS_ADMIN",
+     "clone clone3 fsconfig fsmount fsopen fspick mount mount_setattr "
+     "move_mount open_tree setns umount umount2 unshare"},
+    {"CAP_SYS_BOOT", "reboot"},
+    {"CAP_SYS_NICE", "get_mempolicy mbind set_mempolicy"},
+    {"CAP_SYS_PTRACE", "pidfd_getfd"},
+    {"CAP_SYSLOG", "syslog"},
+};
+// The flags of clone that create namespaces.
+constexpr uint64_t kNamespaceFlags = 0x7e020000;
+
+std::set<std::string> RestrictedCalls(const Target& target) {
+  std::set<std::string> names;
+  for (const auto& [capability, calls] : kRestrictedCalls) {
+    if (*capability != '\0' && target.capabilities.contains(capability))
+      continue;
+    names.merge(std::set<std::string>(absl::StrSplit(calls, ' ')));
+  }
+  return names;
+}
+
+void WriteDenial(const std::vector<std::string>& names, int error,
+                 json::JsonWriter& writer) {
+  json::WriteStrings(names, writer.StartObject().Key("names"));
+  writer.Key("action").String("SCMP_ACT_ERRNO").Key("errnoRet").Int(error);
+  writer.EndObject();
+}
+
+void WriteRestrictions(std::set<std::string> names, json::JsonWriter& writer) {
+  if (names.erase("clone") > 0) {
+    writer.StartObject().Key("names").StartArray().String("clone").EndArray();
+    writer.Key("action").String("SCMP_ACT_ALLOW").Key("args").StartArray();
+    writer.StartObject().Key("index").Int(0).Key("value").Uint(kNamespaceFlags);
+    writer.Key("valueTwo").Int(0).Key("op").String("SCMP_CMP_MASKED_EQ");
+    writer.EndObject().EndArray().EndObject();
+  }
+  // A filter cannot see the flags of clone3. ENOSYS makes callers use clone.
+  if (names.erase("clone3") > 0) WriteDenial({"clone3"}, ENOSYS, writer);
+  if (!names.empty()) WriteDenial({names.begin(), names.end()}, EPERM, writer);
+}
+
+// Writes nothing if all of the rule's calls are among `except`.
+void WriteRule(const json::Value& rule, const std::set<std::string>& except,
+               json::JsonWriter& writer) {
+  std::vector<std::string> names;
+  for (const json::Value& name : rule["names"].items()) {
+    names.emplace_back(name.AsString());
+  }
+  if (!rule["names"].is_array()) names.emplace_back(rule["name"].AsString());
+  std::erase_if(names, [&](const auto& name) { return except.contains(name); });
+  if (names.empty()) return;
+  json::WriteStrings(names, writer.StartObject().Key("names"));
+  json::CopyMembers(rule, {"includes", "excludes", "comment", "name", "names"},
+                    writer);
+  writer.EndObject();
+}
 
 std::string SeccompArchitecture(absl::string_view architecture) {
   if (architecture == "amd64") return "SCMP_ARCH_X86_64";
@@ -65,7 +128,7 @@ void WriteArchitectures(const json::Value& profile, const Target& target,
 
 absl::StatusOr<std::string> ConvertSeccompProfile(
     absl::string_view profile, absl::string_view architecture,
-    uint64_t capabilities) {
+    uint64_t capabilities, bool restrict_as_docker) {
   const auto parsed = json::Parse(profile);
   if (!parsed.ok()) return parsed.status();
   if ((*parsed)["defaultAction"].AsString().empty()) {
@@ -81,6 +144,8 @@ absl::StatusOr<std::string> ConvertSeccompProfile(
       target.capabilities.insert(CapabilityName(number));
     }
   }
+  std::set<std::string> restricted;
+  if (restrict_as_docker) restricted = RestrictedCalls(target);
   std::string result;
   json::JsonWriter writer(&result);
   writer.StartObject();
@@ -91,16 +156,9 @@ absl::StatusOr<std::string> ConvertSeccompProfile(
     if (!rule["names"].is_array() && !rule["name"].is_string()) {
       return absl::InvalidArgumentError("a rule has no \"names\"");
     }
-    if (!Applies(rule, target)) continue;
-    writer.StartObject();
-    json::CopyMembers(rule, {"includes", "excludes", "comment", "name"},
-                      writer);
-    if (rule["names"].is_null()) {
-      writer.Key("names").StartArray().String(rule["name"].AsString());
-      writer.EndArray();
-    }
-    writer.EndObject();
+    if (Applies(rule, target)) WriteRule(rule, restricted, writer);
   }
+  WriteRestrictions(std::move(restricted), writer);
   writer.EndArray().EndObject();
   return result;
 }

@@ -14,9 +14,12 @@ namespace quorate::agent {
 
 // Keeps the rules whose conditions hold for `architecture` ("amd64") and for a
 // container with the bounding set `capabilities`. Returns JSON.
+//
+// `restrict_as_docker` is for Podman's profile. It also denies the calls which
+// that allows and Docker's default does not, such as unshare and keyctl.
 absl::StatusOr<std::string> ConvertSeccompProfile(
     absl::string_view profile, absl::string_view architecture,
-    uint64_t capabilities);
+    uint64_t capabilities, bool restrict_as_docker = false);
 
 }  // namespace quorate::agent
 

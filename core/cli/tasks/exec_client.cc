@@ -82,6 +82,8 @@ void ExecClient::OnInputWritable() {
 }
 
 bool ExecClient::Write(absl::string_view bytes) {
+  // A terminal ignores an empty record, and takes Ctrl-D as end-of-file.
+  if (bytes.empty() && options_.terminal.has_value()) bytes = "\x04";
   ProcessIO io;
   io.set_type(ProcessIO::DATA);
   io.mutable_data()->set_type(ProcessIO::Data::STDIN);

@@ -156,7 +156,8 @@ void AddCgroupFlags(IsolationFlags* values, flags::FlagSet* flags) {
       .Check(CheckRoot);
   flags->Add(&values->cgroups_enable_cfs, "cgroups_enable_cfs",
              "Whether a task's cpus are also a hard limit, instead of only its "
-             "share of a busy machine. Requires cgroups/cpu.");
+             "share of a busy machine. Requires cgroups/cpu, except for tasks "
+             "of type DOCKER.");
   flags
       ->Add(&values->cgroups_pids_limit, "cgroups_pids_limit",
             "With cgroups/pids, how many processes and threads an executor "
@@ -183,7 +184,8 @@ void LogIsolation(const IsolationOptions& options,
     LOG(WARNING) << "this agent cannot provide " << absl::StrJoin(missing, ", ")
                  << ": " << support.explanation;
   } else if (!options.memory) {
-    LOG(WARNING) << "tasks can use more memory than they ask for; start the "
+    LOG(WARNING) << (options.docker_memory ? "tasks of type MESOS" : "tasks")
+                 << " can use more memory than they ask for; start the "
                  << "agent with --isolation=cgroups/all to enforce limits";
   }
 }
@@ -222,6 +224,11 @@ void IsolationFlags::AddTo(flags::FlagSet* flags) {
             "With linux/capabilities, the capabilities that tasks may have at "
             "most, in the same form. Without it, --effective_capabilities.")
       .Check(CheckCapabilities);
+  flags->Add(&docker_stop_timeout, "docker_stop_timeout",
+             "Time between the stop signal and SIGKILL for a task of type "
+             "DOCKER that has neither a kill policy nor the parameter "
+             "stop-timeout. Without this flag it is 3 seconds, as for other "
+             "tasks.");
 }
 
 absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
@@ -236,7 +243,8 @@ absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
   RETURN_IF_ERROR(ParseIsolation(
       isolation, {.cpu = true, .memory = true, .pids = true}, &wanted));
   options.cgroups = {.root = cgroups_root,
-                     .need_limits = wanted.cpu || wanted.memory || wanted.pids};
+                     .need_limits = docker_containerizer || wanted.cpu ||
+                                    wanted.memory || wanted.pids};
   return options;
 }
 
@@ -247,6 +255,9 @@ absl::StatusOr<IsolationOptions> IsolationFlags::ToIsolationOptions(
   if (status.ok()) status = agent::CheckSupported(options, support);
   if (!status.ok()) return status;
   options.cpu_quota = cgroups_enable_cfs;
+  options.docker_cpu = docker_containerizer && support.cpu;
+  options.docker_memory = docker_containerizer && support.memory;
+  options.docker_stop_timeout = docker_stop_timeout;
   options.pids_limit = cgroups_pids_limit;
   options.enforce_disk_quota = enforce_container_disk_quota;
   options.disk_watch_interval = container_disk_watch_interval;
@@ -261,7 +272,7 @@ absl::StatusOr<IsolationOptions> IsolationFlags::ToIsolationOptions(
   }
   const bool is_auto = std::ranges::count(Entries(isolation), "auto") > 0;
   const std::pair<bool, const char*> conflicts[] = {
-      {cgroups_enable_cfs && !options.cpu && !is_auto,
+      {cgroups_enable_cfs && !options.cpu && !options.docker_cpu && !is_auto,
        "--cgroups_enable_cfs requires cgroups/cpu in --isolation"},
       {enforce_container_disk_quota && !options.disk,
        "--enforce_container_disk_quota requires disk/du in --isolation"},

@@ -26,6 +26,9 @@ struct IsolationFlags {
   bool disallow_sharing_agent_pid_namespace = false;
   std::optional<std::string> effective_capabilities;
   std::optional<std::string> bounding_capabilities;
+  std::optional<flags::Duration> docker_stop_timeout;
+  // Not a flag of its own: whether --containerizers includes docker.
+  bool docker_containerizer = false;
 
   void AddTo(flags::FlagSet* flags);
 

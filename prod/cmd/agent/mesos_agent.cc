@@ -63,6 +63,8 @@ int main(int argc, char** argv) {
   tls.AddTo(&flags);
   prod::LoadFlags(argc, argv, &flags);
   agent::AgentOptions options = ReadOptions(values, flags);
+  isolation_flags.docker_containerizer =
+      provisioning_flags.ToOptions(options).images.docker_containerizer;
   options.security = ValueOrFail(values.security.ToConfig(
       {.work_dir = options.work_dir, .dry_run = flags.check_requested()}));
   auto warnings = options::AgentWarnings(options);

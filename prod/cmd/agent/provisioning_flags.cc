@@ -18,6 +18,7 @@
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/reference.h"
 #include "core/agent/launch_steps/steps.h"
+#include "core/agent/networks/default_dns.h"
 #include "core/flags/text.h"
 #include "core/json/value.h"
 #include "prod/containers/fetcher/process_fetcher.h"
@@ -271,6 +272,12 @@ void ProvisioningFlags::AddRuntimeFlags(flags::FlagSet* flags) {
             "have an image "
             "and name no profile.")
       .ValueName("NAME");
+  flags->Add(
+      &options_.runtime.docker_enforce_task_user, "docker_enforce_task_user",
+      "Whether a container of type DOCKER runs as the task's user, which "
+      "the master's run_tasks ACL has approved, unless that is root. "
+      "Otherwise the image's USER or the parameter 'user' decides, as "
+      "in Mesos.");
 }
 
 void ProvisioningFlags::AddNetworkFlags(flags::FlagSet* flags) {
@@ -307,6 +314,16 @@ void ProvisioningFlags::AddNetworkFlags(flags::FlagSet* flags) {
           "Addresses of the BRIDGE network. They must not be in use elsewhere.")
       .ValueName("CIDR")
       .Check(CheckSubnet);
+  flags
+      ->Add(&default_container_dns_, "default_container_dns",
+            "Name servers of containers outside the host's network, as "
+            R"({"docker":[{"network_mode":"BRIDGE","dns":{"nameservers":)"
+            R"(["10.0.0.2"]}}]}. The mode USER, and CNI in the list "mesos", )"
+            "take an optional network_name.")
+      .ValueName("JSON")
+      .Check([](const std::string& text) {
+        return agent::ParseDefaultDns(text).status();
+      });
 }
 
 agent::ProvisioningOptions ProvisioningFlags::ToOptions(
@@ -319,6 +336,8 @@ agent::ProvisioningOptions ProvisioningFlags::ToOptions(
   options.fetcher.max_bytes = fetcher_max_size_.count;
   options.fetcher.frameworks_home = frameworks_home_.value_or("");
   options.networks.cni_config_dir = cni_config_dir_.value_or("");
+  options.networks.default_dns =
+      agent::ParseDefaultDns(default_container_dns_.value_or("{}")).value();
 
   agent::ImageOptions& images = options.images;
   images.docker_containerizer =

@@ -45,6 +45,7 @@ class ProvisioningFlags {
   std::optional<std::string> image_gc_config_;
   std::string oci_runtime_ = "runc";
   std::optional<std::string> cni_config_dir_;
+  std::optional<std::string> default_container_dns_;
   std::string cni_plugins_dir_ = "/usr/lib/cni:/opt/cni/bin";
 };
 

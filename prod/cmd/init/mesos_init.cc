@@ -5,6 +5,10 @@
 // and catatonit cure that, but they forward the signal that the agent has
 // already sent to every process, and they exit with the first process, which
 // ends the grace period of the others.
+//
+// With --forward, the agent signals only this process, as Docker does, and the
+// command gets the signal from here. If the command dies of it, as a shell does
+// that waits for a server, the other processes get the signal too.
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -63,12 +67,42 @@ int Supervise(pid_t command, const sigset_t& signals) {
   }
 }
 
+// Reaps children until the command has ended or, if it has died of a signal
+// from outside, until all have.
+int SuperviseForwarding(pid_t command, const sigset_t& signals) {
+  sigset_t forwarded;
+  sigemptyset(&forwarded);
+  int exit_code = -1;
+  while (true) {
+    siginfo_t info;
+    if (sigwaitinfo(&signals, &info) < 0) continue;
+    if (info.si_signo != SIGCHLD) {
+      if (info.si_pid == 0) sigaddset(&forwarded, info.si_signo);
+      kill(exit_code < 0 ? command : -1, info.si_signo);
+    }
+    int status = 0;
+    pid_t pid = 0;
+    while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+      if (pid != command) continue;
+      if (WIFEXITED(status)) return WEXITSTATUS(status);
+      exit_code = kSignalBase + WTERMSIG(status);
+      if (sigismember(&forwarded, WTERMSIG(status)) != 1) return exit_code;
+      kill(-1, WTERMSIG(status));
+    }
+    if (exit_code >= 0 && pid < 0) return exit_code;
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc < 2 || getpid() != 1) {
-    fputs("usage: mesos-init PROGRAM [ARGUMENT...], as pid 1 of a container\n",
-          stderr);
+  const bool forward = argc > 1 && strcmp(argv[1], "--forward") == 0;
+  char** const arguments = argv + (forward ? 2 : 1);
+  if (argc < 2 || arguments[0] == nullptr || getpid() != 1) {
+    fputs(
+        "usage: mesos-init [--forward] PROGRAM [ARGUMENT...], as pid 1 of a "
+        "container\n",
+        stderr);
     return 1;
   }
   sigset_t all;
@@ -80,6 +114,6 @@ int main(int argc, char** argv) {
     perror("mesos-init: fork");
     return kCannotExecute;
   }
-  if (command == 0) BecomeCommand(argv + 1, original);
-  return Supervise(command, all);
+  if (command == 0) BecomeCommand(arguments, original);
+  return forward ? SuperviseForwarding(command, all) : Supervise(command, all);
 }

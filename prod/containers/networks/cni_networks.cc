@@ -1,11 +1,13 @@
 #include "prod/containers/networks/cni_networks.h"
 
+#include <fcntl.h>
 #include <linux/magic.h>
 #include <net/if.h>
 #include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -15,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/json/value.h"
+#include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
 
@@ -105,7 +108,12 @@ class CniNetworks final : public io::ContainerNetworks {
 
   absl::Status WritePublicFile(const std::string& path,
                                const std::string& content) override {
-    return WriteFileWithMode(path, content, 0644);
+    // A running container may read the file, so it is never emptied first.
+    const UniqueFd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+    if (!fd || fchmod(fd.get(), 0644) != 0) return ErrnoStatus(errno, path);
+    RETURN_IF_ERROR(WriteAll(fd.get(), content));
+    return ftruncate(fd.get(), content.size()) == 0 ? absl::OkStatus()
+                                                    : ErrnoStatus(errno, path);
   }
 
  private:

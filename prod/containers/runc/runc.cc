@@ -1,18 +1,27 @@
 #include "prod/containers/runc/runc.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <linux/openat2.h>
+#include <sys/fsuid.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <sys/utsname.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "io/guarded_path.h"
 #include "prod/containers/runc/access_list.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
@@ -25,7 +34,11 @@ using Words = std::vector<std::string>;
 
 // Each state directory holds one container.
 constexpr char kName[] = "container";
-constexpr size_t kMaxImageFileBytes = 1 << 20;
+constexpr size_t kMaxFileBytes = 1 << 20;
+// O_NONBLOCK: the file may be a FIFO.
+constexpr int kReadFlags = O_RDONLY | O_NONBLOCK | O_NOCTTY;
+constexpr uint64_t kInRoot = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS;
+constexpr char kHybridMount[] = "/sys/fs/cgroup/unified";
 
 std::string StateOf(const std::string& bundle) { return bundle + "/runtime"; }
 
@@ -44,6 +57,98 @@ uint64_t BoundingSet() {
   return set;
 }
 
+std::string Hostname() {
+  utsname system;
+  return uname(&system) == 0 ? system.nodename : "";
+}
+
+uint64_t MaxOpenFiles() {
+  rlimit limit;
+  return getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_max : 0;
+}
+
+// On the hybrid layout, runc moves a container to the top of the unified
+// hierarchy, out of the cgroup that measures and kills it. The container stays
+// where it is if runc does not see that hierarchy.
+void HideUnifiedHierarchy(const std::string& bundle, io::Isolation* isolation) {
+  struct statfs info;
+  if (statfs(kHybridMount, &info) != 0 || info.f_type != CGROUP2_SUPER_MAGIC) {
+    return;
+  }
+  const io::SandboxPath empty{bundle, "empty"};
+  // If this fails, so does the mount, and the launch reports that.
+  mkdir(empty.ToString().c_str(), 0555);
+  isolation->mounts.push_back({io::Guard(empty), kHybridMount, true});
+}
+
+absl::StatusOr<std::string> ReadRegularFile(
+    const absl::StatusOr<UniqueFd>& file, const std::string& name) {
+  if (!file.ok()) return file.status();
+  struct stat info;
+  if (fstat(file->get(), &info) != 0) return ErrnoStatus(errno, name);
+  if (!S_ISREG(info.st_mode) || info.st_size > kMaxFileBytes) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(name, " is not a regular file of at most 1 MB"));
+  }
+  return ReadAll(file->get(), kMaxFileBytes);
+}
+
+// Changes the identity that the calling thread has for file access. glibc's
+// setgroups would change every thread.
+bool TakeFileIdentity(const io::UserIds& user) {
+  if (syscall(SYS_setgroups, user.groups.size(), user.groups.data()) != 0) {
+    return false;
+  }
+  setfsgid(user.gid);
+  setfsuid(user.uid);
+  // These calls report no errors, but return the current id.
+  return static_cast<gid_t>(setfsgid(user.gid)) == user.gid &&
+         static_cast<uid_t>(setfsuid(user.uid)) == user.uid;
+}
+
+absl::StatusOr<UniqueFd> OpenAs(const std::optional<io::UserIds>& user,
+                                const io::SandboxPath& path) {
+  absl::StatusOr<UniqueFd> file =
+      absl::PermissionDeniedError("cannot switch to the task's user");
+  const int dumpable = prctl(PR_GET_DUMPABLE);
+  // The identity ends with the thread.
+  std::thread([&] {
+    if (user.has_value() && !TakeFileIdentity(*user)) return;
+    file = path.relative.empty()
+               ? OpenResolving(AT_FDCWD, path.root, kReadFlags,
+                               RESOLVE_NO_MAGICLINKS)
+               : OpenInSandbox(path, kReadFlags);
+  }).join();
+  // A thread's change of identity turns off core dumps for the whole process.
+  prctl(PR_SET_DUMPABLE, dumpable);
+  // A thread may read parts of /proc/self whatever its identity is.
+  struct statfs info;
+  if (file.ok() &&
+      (fstatfs(file->get(), &info) != 0 || info.f_type == PROC_SUPER_MAGIC)) {
+    return absl::PermissionDeniedError("files in /proc are not read");
+  }
+  return file;
+}
+
+absl::StatusOr<UniqueFd> MakeDirectoriesInRoot(int root,
+                                               const std::string& path) {
+  std::string walked = "/";
+  auto current = OpenResolving(root, walked, O_DIRECTORY, kInRoot);
+  for (absl::string_view part : absl::StrSplit(path, '/', absl::SkipEmpty())) {
+    if (!current.ok()) break;
+    const std::string name(part);
+    absl::StrAppend(&walked, name, "/");
+    const bool created = mkdirat(current->get(), name.c_str(), 0755) == 0;
+    if (!created && errno != EEXIST) return ErrnoStatus(errno, walked);
+    current = OpenResolving(root, walked, O_DIRECTORY, kInRoot);
+    // The umask may have removed bits.
+    if (created && current.ok() && fchmod(current->get(), 0755) != 0) {
+      return ErrnoStatus(errno, walked);
+    }
+  }
+  return current;
+}
+
 void AddIfDevice(const std::string& path, const struct stat& info,
                  std::vector<io::DeviceNode>* nodes) {
   if (!S_ISCHR(info.st_mode) && !S_ISBLK(info.st_mode)) return;
@@ -56,7 +161,8 @@ class Runc final : public io::ContainerRuntime {
   Runc(EventLoop* loop, std::string program, std::string init)
       : tools_(loop),
         program_(std::move(program)),
-        host_{Architecture(), BoundingSet(), std::move(init)} {}
+        host_{Architecture(), BoundingSet(), std::move(init), Hostname(),
+              MaxOpenFiles()} {}
 
   absl::StatusOr<io::RuntimeHost> Host() override {
     absl::Status status = FindTool(program_).status();
@@ -69,6 +175,7 @@ class Runc final : public io::ContainerRuntime {
                  io::Isolation* isolation) override {
     Rewrite(bundle, {"run", "--bundle", bundle}, bundle + "/pid", spec,
             isolation);
+    HideUnifiedHierarchy(bundle, isolation);
   }
 
   void JoinBundle(const std::string& bundle, const std::string& process_file,
@@ -96,17 +203,28 @@ class Runc final : public io::ContainerRuntime {
                                             const std::string& path) override {
     const UniqueFd root(open((bundle + "/rootfs").c_str(), O_PATH | O_CLOEXEC));
     if (!root) return ErrnoStatus(errno, bundle + "/rootfs");
-    // O_NONBLOCK: the image may have a FIFO there.
-    const auto file = OpenResolving(root.get(), path, O_RDONLY | O_NONBLOCK,
-                                    RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
-    if (!file.ok()) return file.status();
-    struct stat info;
-    if (fstat(file->get(), &info) != 0) return ErrnoStatus(errno, path);
-    if (!S_ISREG(info.st_mode) || info.st_size > kMaxImageFileBytes) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "The image's ", path, " is not a regular file of at most 1 MB"));
-    }
-    return ReadAll(file->get(), kMaxImageFileBytes);
+    return ReadRegularFile(OpenResolving(root.get(), path, kReadFlags, kInRoot),
+                           absl::StrCat("The image's ", path));
+  }
+
+  absl::StatusOr<std::string> ReadFileAs(const io::SandboxPath& path,
+                                         const std::string& user) override {
+    const auto ids = FindOtherUser(user);
+    if (!ids.ok()) return ids.status();
+    return ReadRegularFile(OpenAs(*ids, path), path.ToString());
+  }
+
+  absl::StatusOr<std::string> MakeImageDirectory(
+      const std::string& bundle, const std::string& path) override {
+    const UniqueFd root(open((bundle + "/rootfs").c_str(), O_PATH | O_CLOEXEC));
+    if (!root) return ErrnoStatus(errno, bundle + "/rootfs");
+    const auto directory = MakeDirectoriesInRoot(root.get(), path);
+    if (!directory.ok()) return directory.status();
+    std::error_code error;
+    const fs::path real = fs::read_symlink(
+        absl::StrCat("/proc/self/fd/", directory->get()), error);
+    if (error) return ErrnoStatus(error.value(), path);
+    return real.string();
   }
 
   absl::StatusOr<io::UserIds> FindHostUser(const std::string& name) override {
@@ -153,6 +271,8 @@ class Runc final : public io::ContainerRuntime {
                const std::string& pid_file, io::ContainerSpec* spec,
                io::Isolation* isolation) const {
     Words arguments = Command(bundle);
+    isolation->runtime_log = pid_file + ".log";
+    arguments.insert(arguments.end(), {"--log", isolation->runtime_log});
     arguments.insert(arguments.end(), verb.begin(), verb.end());
     // With a terminal the runtime stays, to relay between two pseudoterminals.
     if (!isolation->terminal) {

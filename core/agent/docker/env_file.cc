@@ -1,0 +1,33 @@
+#include "core/agent/docker/env_file.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/agent/docker/values.h"
+
+namespace quorate::agent {
+
+absl::Status ParseEnvFile(absl::string_view text,
+                          std::map<std::string, std::string>* variables) {
+  constexpr absl::string_view kByteOrderMark = "\xef\xbb\xbf";
+  int number = 0;
+  for (absl::string_view line :
+       absl::StrSplit(absl::StripPrefix(text, kByteOrderMark), '\n')) {
+    ++number;
+    line = absl::StripLeadingAsciiWhitespace(absl::StripSuffix(line, "\r"));
+    if (line.empty() || line.front() == '#') continue;
+    const size_t equals = line.find('=');
+    const absl::string_view name = line.substr(0, equals);
+    if (!IsWord(name) || absl::StrContains(line, '\0')) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "line ", number, " is not NAME=VALUE with a name without spaces"));
+    }
+    if (equals == line.npos) continue;
+    (*variables)[std::string(name)] = std::string(line.substr(equals + 1));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace quorate::agent
