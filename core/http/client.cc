@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/http/parser.h"
 #include "core/http/serialize.h"
+#include "core/http/timeout.h"
 
 namespace quorate::http {
 namespace {
@@ -136,7 +137,7 @@ class ClientConnection::Core final : public io::Connection::Listener,
   std::unique_ptr<io::Connector> connector_;
   std::unique_ptr<io::Connection> connection_;
   io::Instant last_used_;
-  io::Timer response_timer_;
+  Timeout response_timer_;
 
   std::optional<Parser> parser_;
   bool keep_alive_ = true;      // Of the response that is being read.
@@ -203,7 +204,7 @@ void ClientConnection::Core::SendNext() {
   parser_.emplace(Parser::Kind::kResponse, LimitsFor(call));
   if (call.is_head) parser_->ExpectNoBody();
   connection_->Write(std::exchange(call.bytes, std::string()));
-  response_timer_ = clock_.RunAfter(options_.response_timeout, [this] {
+  response_timer_.Start(clock_, options_.response_timeout, [this] {
     FailActive(absl::DeadlineExceededError(
         absl::StrCat("no response from ", server_.ToString())));
   });
