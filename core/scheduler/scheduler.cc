@@ -11,9 +11,11 @@
 #include "core/base/backoff.h"
 #include "core/election/election.h"
 #include "core/http/client.h"
+#include "core/http/timeout.h"
 #include "core/http/url.h"
 #include "core/scheduler/subscription.h"
 #include "core/wire/leader_term.h"
+#include "core/wire/subscribe_attempt.h"
 
 namespace quorate::scheduler {
 namespace {
@@ -47,6 +49,22 @@ std::optional<io::Endpoint> EndpointOfLocation(absl::string_view location) {
   return io::Endpoint{url->host, url->EffectivePort(5050)};
 }
 
+// An ERROR event has only a text. These two are the same in Mesos.
+Failure FailureOf(const Event::Error& error) {
+  if (error.message() == "Framework failed over") return Failure::kReplaced;
+  if (error.message() == "Framework has been removed") return Failure::kRemoved;
+  return Failure::kRefused;
+}
+
+absl::Status OutcomeOfCall(const http::Response& answer) {
+  if (answer.status == 200 || answer.status == 202) return absl::OkStatus();
+  if (answer.status == 403) return absl::PermissionDeniedError(answer.body);
+  if (answer.status == 409) return absl::FailedPreconditionError(answer.body);
+  return answer.status >= 400 && answer.status < 500
+             ? absl::InvalidArgumentError(answer.body)
+             : absl::UnavailableError(answer.body);
+}
+
 }  // namespace
 
 class Driver::Core {
@@ -56,11 +74,14 @@ class Driver::Core {
       : environment_(environment),
         options_(std::move(options)),
         scheduler_(scheduler),
-        random_(environment.random().Split("scheduler")) {}
+        random_(environment.random().Split("scheduler")),
+        // All drivers of a process get the same number.
+        process_(environment.random().Split("scheduler process")->Next()) {}
 
   void Start();
   // `call` has the framework's id.
-  absl::Status Send(const Call& call);
+  absl::Status Send(const Call& call, OnAnswer on_answer);
+  std::optional<Failure> failure() const { return failure_; }
   bool subscribed() const { return subscribed_; }
   const FrameworkID& framework_id() const { return options_.framework.id(); }
   std::optional<io::Endpoint> endpoint() const {
@@ -79,20 +100,22 @@ class Driver::Core {
   void OnSubscribed(const Event& event);
   void OnRecord(absl::string_view record);
   void OnRefused(const http::Response& answer);
-  void OnCallAnswered(Call::Type type, absl::StatusOr<http::Response> answer);
+  void OnCallAnswered(Call::Type type, absl::StatusOr<http::Response> answer,
+                      const OnAnswer& on_answer);
   bool FollowRedirect(const http::Response& answer);
   // Leaves the stream, if there is one.
   void Disconnect();
   void Lose(const absl::Status& reason);
   void Renew(const std::string& reason);
   void RetryLater();
-  void Fail(const std::string& message);
+  void Fail(Failure failure, const std::string& message);
   void ArmLiveness(io::Duration limit);
 
   io::Environment& environment_;
   DriverOptions options_;
   Scheduler* const scheduler_;
   const std::unique_ptr<io::Random> random_;
+  const uint64_t process_;  // See wire::SubscribeAttempt.
 
   std::unique_ptr<election::Detector> detector_;
   std::optional<MasterInfo> leader_;
@@ -111,9 +134,9 @@ class Driver::Core {
   std::unique_ptr<http::ClientConnection> calls_;
   size_t unanswered_ = 0;
   bool subscribed_ = false;
-  bool failed_ = false;
+  std::optional<Failure> failure_;
   io::Duration liveness_limit_ = kFirstEventTimeout;
-  io::Timer liveness_;
+  http::Timeout liveness_;
   Backoff backoff_{milliseconds(100), seconds(5)};
   io::Timer retry_;
 };
@@ -128,7 +151,7 @@ void Driver::Core::Start() {
 }
 
 void Driver::Core::OnLeader(const std::optional<MasterInfo>& leader) {
-  if (failed_) return;
+  if (failure_) return;
   if (!leader.has_value()) {
     // Not a reason to leave a stream that works: a master that is deposed ends
     // it by itself.
@@ -151,7 +174,7 @@ void Driver::Core::OnLeader(const std::optional<MasterInfo>& leader) {
 }
 
 void Driver::Core::Subscribe() {
-  if (failed_ || !target_.has_value() || !leader_.has_value()) return;
+  if (failure_ || !target_.has_value() || !leader_.has_value()) return;
   Disconnect();
   Call call;
   call.set_type(Call::SUBSCRIBE);
@@ -159,16 +182,20 @@ void Driver::Core::Subscribe() {
   if (options_.framework.has_id()) {
     *call.mutable_framework_id() = options_.framework.id();
   }
+  http::Request request =
+      ApiRequest(kPath, options_.media,
+                 api::SerializeBody(options_.media, call), authorization());
+  const wire::SubscribeAttempt attempt{
+      process_, environment_.clock().Now().time_since_epoch().count()};
+  request.headers.Set(wire::kAttemptHeader, attempt.ToString());
   stream_ = std::make_unique<Subscription>(
-      environment_, *target_, kPath, options_.media,
-      api::SerializeBody(options_.media, call),
+      environment_, *target_, std::move(request),
       Subscription::Callbacks{
           .on_open = [this](const http::Response& head) { OnOpen(head); },
           .on_record = [this](absl::string_view record) { OnRecord(record); },
           .on_refused =
               [this](const http::Response& answer) { OnRefused(answer); },
-          .on_closed = [this](const absl::Status& reason) { Lose(reason); }},
-      authorization());
+          .on_closed = [this](const absl::Status& reason) { Lose(reason); }});
 }
 
 // Rejects the stream of a deposed master that still believes that it leads.
@@ -178,8 +205,7 @@ void Driver::Core::OnOpen(const http::Response& head) {
   if (term) {
     if (wire::IsOlder(*term, newest_)) {
       return Lose(absl::FailedPreconditionError(
-          absl::StrCat("stale epoch ", term->epoch(),
-                       "; this framework has seen epoch ", newest_.epoch())));
+          wire::DescribeStaleTerm(*term, newest_)));
     }
     newest_ = *term;
   }
@@ -203,7 +229,7 @@ void Driver::Core::OnEvent(const Event& event) {
     case Event::HEARTBEAT:
       return;
     case Event::ERROR:
-      return Fail(event.error().message());
+      return Fail(FailureOf(event.error()), event.error().message());
     default:
       if (subscribed_) scheduler_->OnEvent(event);
   }
@@ -258,7 +284,8 @@ void Driver::Core::OnRefused(const http::Response& answer) {
       (options_.framework.has_id() &&
        (answer.status == 401 || answer.status == 404 || answer.status == 405));
   if (answer.status >= 400 && answer.status < 500 && !may_pass) {
-    return Fail(absl::StrCat(answer.status, " ", answer.body));
+    return Fail(Failure::kRefused,
+                absl::StrCat(answer.status, " ", answer.body));
   }
   Lose(absl::UnavailableError(
       absl::StrCat("answered ", answer.status, " ", answer.body)));
@@ -305,19 +332,20 @@ void Driver::Core::RetryLater() {
       });
 }
 
-void Driver::Core::Fail(const std::string& message) {
-  failed_ = true;
+void Driver::Core::Fail(Failure failure, const std::string& message) {
+  failure_ = failure;
   Disconnect();
   former_.reset();
   scheduler_->OnError(message);
 }
 
 void Driver::Core::ArmLiveness(io::Duration limit) {
-  liveness_ = environment_.clock().RunAfter(
-      limit, [this] { Lose(absl::DeadlineExceededError("no heartbeats")); });
+  liveness_.Start(environment_.clock(), limit, [this] {
+    Lose(absl::DeadlineExceededError("no heartbeats"));
+  });
 }
 
-absl::Status Driver::Core::Send(const Call& call) {
+absl::Status Driver::Core::Send(const Call& call, OnAnswer on_answer) {
   if (!subscribed_) return absl::UnavailableError("not subscribed");
   if (unanswered_ == kMaxUnanswered) {
     return absl::ResourceExhaustedError(absl::StrCat(
@@ -328,14 +356,16 @@ absl::Status Driver::Core::Send(const Call& call) {
       ApiRequest(kPath, options_.media,
                  api::SerializeBody(options_.media, call), authorization());
   request.headers.Set("Mesos-Stream-Id", stream_id_);
-  calls_->Send(std::move(request), [this, type = call.type()](auto answer) {
-    OnCallAnswered(type, std::move(answer));
-  });
+  calls_->Send(
+      std::move(request),
+      [this, type = call.type(), on_answer = std::move(on_answer)](
+          auto answer) { OnCallAnswered(type, std::move(answer), on_answer); });
   return absl::OkStatus();
 }
 
 void Driver::Core::OnCallAnswered(Call::Type type,
-                                  absl::StatusOr<http::Response> answer) {
+                                  absl::StatusOr<http::Response> answer,
+                                  const OnAnswer& on_answer) {
   --unanswered_;
   if (!answer.ok()) {
     Renew(absl::StrCat("call ", Call::Type_Name(type),
@@ -349,9 +379,13 @@ void Driver::Core::OnCallAnswered(Call::Type type,
     // Otherwise the master would hold the call's offers for us indefinitely.
     Renew(absl::StrCat("call ", Call::Type_Name(type),
                        " was not processed: ", answer->body));
-  } else if (answer->status != 202 && answer->status != 200) {
-    LOG(WARNING) << "call " << Call::Type_Name(type) << " was answered "
-                 << answer->status << " " << answer->body;
+  } else {
+    const absl::Status outcome = OutcomeOfCall(*answer);
+    LOG_IF(WARNING, !outcome.ok())
+        << "call " << Call::Type_Name(type) << " was answered "
+        << answer->status << " " << answer->body;
+    if (on_answer) return on_answer(outcome);
+    if (!outcome.ok()) scheduler_->OnCallRefused(type, outcome);
   }
 }
 
@@ -364,9 +398,11 @@ Driver::~Driver() = default;
 
 void Driver::Start() { core_->Start(); }
 
-absl::Status Driver::Send(Call call) {
+absl::Status Driver::Send(Call call) { return Send(std::move(call), nullptr); }
+
+absl::Status Driver::Send(Call call, OnAnswer on_answer) {
   *call.mutable_framework_id() = framework_id();
-  return core_->Send(call);
+  return core_->Send(call, std::move(on_answer));
 }
 
 void Driver::Acknowledge(const mesos::v1::TaskStatus& status) {
@@ -380,10 +416,12 @@ void Driver::Acknowledge(const mesos::v1::TaskStatus& status) {
   acknowledge.unsafe_arena_set_allocated_task_id(api::Borrow(status.task_id()));
   acknowledge.set_uuid(status.uuid());
   // Without a stream the update comes again.
-  core_->Send(*call).IgnoreError();
+  core_->Send(*call, nullptr).IgnoreError();
 }
 
 bool Driver::subscribed() const { return core_->subscribed(); }
+
+std::optional<Failure> Driver::failure() const { return core_->failure(); }
 
 std::optional<io::Endpoint> Driver::endpoint() const {
   return core_->endpoint();

@@ -32,6 +32,13 @@ struct DriverOptions {
   std::function<std::string()> authorization = nullptr;
 };
 
+// Why a driver has stopped.
+enum class Failure {
+  kReplaced,  // Another scheduler has subscribed with the framework's id.
+  kRemoved,   // The master has killed the tasks and never accepts the id again.
+  kRefused,   // The master does not accept the FrameworkInfo or the principal.
+};
+
 class Scheduler {
  public:
   virtual ~Scheduler() = default;
@@ -47,8 +54,14 @@ class Scheduler {
   // The master refused the framework permanently, with an ERROR event or a 4xx
   // response to SUBSCRIBE, and the driver has stopped. A framework that has an
   // ID keeps trying after a 401, because it and the master may learn of a new
-  // secret at different times.
+  // secret at different times. Driver::failure has the kind of the error.
   virtual void OnError(const std::string& message) = 0;
+  // The master has answered a call with an error, and the subscription goes on.
+  // `reason` has the master's text and one of the codes PermissionDenied (403),
+  // FailedPrecondition (409), Unavailable (5xx: the call may be repeated) and
+  // InvalidArgument. The driver has logged it.
+  virtual void OnCallRefused(mesos::v1::scheduler::Call::Type,
+                             const absl::Status& /*reason*/) {}
 };
 
 class Driver {
@@ -67,11 +80,18 @@ class Driver {
   // driver subscribes again, which rescinds the offers that the call may have
   // used; the scheduler should then reconcile its tasks.
   absl::Status Send(mesos::v1::scheduler::Call call);
+  // The same, but the master's answer goes to `on_answer`: OK, or a reason as
+  // for Scheduler::OnCallRefused. It is not called if Send fails or the
+  // subscription ends first.
+  using OnAnswer = std::function<void(const absl::Status&)>;
+  absl::Status Send(mesos::v1::scheduler::Call call, OnAnswer on_answer);
 
   // Acknowledges a status update. Does nothing if the update has no uuid.
   void Acknowledge(const mesos::v1::TaskStatus& status);
 
   bool subscribed() const;
+  // Has a value from the call of Scheduler::OnError on.
+  std::optional<Failure> failure() const;
   const mesos::v1::FrameworkID& framework_id() const;
   // The master's address and the stream's ID, for calls on a separate
   // connection. Both are empty while the driver is not subscribed.

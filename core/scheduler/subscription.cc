@@ -29,10 +29,17 @@ Subscription::Subscription(io::Environment& environment,
                            const io::Endpoint& server, absl::string_view path,
                            api::MediaType media, std::string body,
                            Callbacks callbacks, absl::string_view authorization)
+    : Subscription(environment, server,
+                   ApiRequest(path, media, std::move(body), authorization),
+                   std::move(callbacks)) {}
+
+Subscription::Subscription(io::Environment& environment,
+                           const io::Endpoint& server, http::Request request,
+                           Callbacks callbacks)
     : callbacks_(std::move(callbacks)),
       connection_(environment.clock(), environment.network(), server, {}) {
   connection_.SendForStream(
-      ApiRequest(path, media, std::move(body), authorization),
+      std::move(request),
       {.on_head = [this](const http::Response& head) { OnHead(head); },
        .on_data = [this](absl::string_view bytes) { OnData(bytes); },
        .on_closed = [this](const absl::Status& reason) { OnClosed(reason); }});

@@ -40,6 +40,9 @@ class Subscription {
   Subscription(io::Environment& environment, const io::Endpoint& server,
                absl::string_view path, api::MediaType media, std::string body,
                Callbacks callbacks, absl::string_view authorization = "");
+  // The same for a result of ApiRequest, to which headers may have been added.
+  Subscription(io::Environment& environment, const io::Endpoint& server,
+               http::Request request, Callbacks callbacks);
 
   // From now on no callback runs; the connection stays open, so that the server
   // still regards the client as subscribed.

@@ -111,6 +111,10 @@ void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
         400,
         "Subscribe calls should not include the 'Mesos-Stream-Id' header"));
   }
+  if (!RecordAttempt(request, call.subscribe().framework_info().id().value())) {
+    return responder.Send(Response::Text(
+        503, "A later SUBSCRIBE of this scheduler has already arrived"));
+  }
   ++context_.metrics.AddCounter(call.framework_id().value().empty()
                                     ? "master/messages_register_framework"
                                     : "master/messages_reregister_framework");
@@ -122,6 +126,24 @@ void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
             {std::string(wire::kTermHeader), wire::TermText(context_.term)},
             {"Content-Type", std::string(api::MediaTypeName(*accept.type))}});
   frameworks_.Subscribe(call.subscribe(), std::move(subscription));
+}
+
+bool SchedulerApi::RecordAttempt(const http::Request& request,
+                                 const std::string& framework_id) {
+  const auto attempt = wire::SubscribeAttempt::Parse(
+      request.headers.Get(wire::kAttemptHeader).value_or(""));
+  if (!attempt || context_.cluster.FindFramework(framework_id) == nullptr) {
+    return true;
+  }
+  if (attempts_.size() > 2 * context_.cluster.frameworks().size()) {
+    std::erase_if(attempts_, [this](const auto& entry) {
+      return context_.cluster.FindFramework(entry.first) == nullptr;
+    });
+  }
+  wire::SubscribeAttempt& latest = attempts_[framework_id];
+  if (attempt->Precedes(latest)) return false;
+  latest = *attempt;
+  return true;
 }
 
 std::optional<Response> SchedulerApi::Refusal(const http::Request& request,

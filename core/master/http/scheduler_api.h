@@ -14,6 +14,7 @@
 #include "core/master/offers/offers.h"
 #include "core/master/state/context.h"
 #include "core/master/tasks/tasks.h"
+#include "core/wire/subscribe_attempt.h"
 
 namespace quorate::master {
 
@@ -39,6 +40,10 @@ class SchedulerApi {
 
   void Subscribe(const http::Request& request, const Call& call,
                  http::Responder responder);
+  // Records the attempt that `request` names. False if the same process has
+  // sent a later SUBSCRIBE for this framework.
+  bool RecordAttempt(const http::Request& request,
+                     const std::string& framework_id);
   // Returns the error response, if any, for a call that requires a
   // subscription. `framework` is null if it is unknown.
   static std::optional<http::Response> Refusal(const http::Request& request,
@@ -60,6 +65,7 @@ class SchedulerApi {
   Gate* gate_ = nullptr;
   FrameworkMetrics* metrics_ = nullptr;
   std::map<Call::Type, Dispatch::SchedulerHandler> handlers_;
+  std::map<std::string, wire::SubscribeAttempt> attempts_;  // By framework id.
   api::ReusedMessage<Call> call_;  // The call that is being handled.
 };
 
