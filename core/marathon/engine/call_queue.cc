@@ -5,9 +5,9 @@
 
 namespace quorate::marathon {
 
-void CallQueue::Send(Call call) {
+void CallQueue::Send(Call call, scheduler::Driver::OnAnswer on_answer) {
   if (!subscribed()) return;
-  calls_.push_back(std::move(call));
+  calls_.emplace_back(std::move(call), std::move(on_answer));
   context_.journal.After([this] {
     ++released_;
     if (!driver_full_) Drain();
@@ -28,7 +28,8 @@ void CallQueue::Acknowledge(const mesos::v1::TaskStatus& status) {
 void CallQueue::Drain() {
   constexpr io::Duration kRetry = std::chrono::milliseconds(20);
   for (; released_ > 0; --released_, calls_.pop_front()) {
-    driver_full_ = absl::IsResourceExhausted(driver_.Send(calls_.front()));
+    const auto& [call, on_answer] = calls_.front();
+    driver_full_ = absl::IsResourceExhausted(driver_.Send(call, on_answer));
     if (driver_full_) {
       retry_ = context_.clock.RunAfter(kRetry, [this] { Drain(); });
       return;

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <utility>
 
 #include "core/api/scheduler.pb.h"
 #include "core/marathon/engine/context.h"
@@ -24,8 +25,8 @@ class CallQueue {
 
   // The call is dropped if the driver is not subscribed, now or when the call's
   // turn comes. Each part of the engine repeats what it needs at the next
-  // subscription.
-  void Send(Call call);
+  // subscription. `on_answer` is as for the driver.
+  void Send(Call call, scheduler::Driver::OnAnswer on_answer = nullptr);
 
   // Does nothing for an update that needs no acknowledgement.
   void Acknowledge(const mesos::v1::TaskStatus& status);
@@ -35,7 +36,7 @@ class CallQueue {
 
   Context& context_;
   scheduler::Driver& driver_;
-  std::deque<Call> calls_;
+  std::deque<std::pair<Call, scheduler::Driver::OnAnswer>> calls_;
   size_t released_ = 0;  // How many of `calls_` no longer wait for the store.
   bool driver_full_ = false;
   io::Timer retry_;

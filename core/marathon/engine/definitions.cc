@@ -72,6 +72,7 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
     EmitHealthChecks(context, Event::Type::kRemoveHealthCheck, old);
     EmitHealthChecks(context, Event::Type::kAddHealthCheck, spec);
     workload.queue.reset();
+    workload.shares_from.reset();
   }
   workload.active = spec;
   workload.instances.SetCurrent(spec);

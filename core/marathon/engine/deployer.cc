@@ -177,7 +177,8 @@ void Deployer::Track(const Deployment& deployment, io::Duration least_time) {
       const std::optional<io::Duration> deadline =
           spec ? FailurePolicyOf(*spec).deploy_deadline : std::nullopt;
       if (!deadline) continue;
-      progress.deadlines[action.id] = context_.clock.RunAfter(
+      progress.deadlines[action.id].Start(
+          context_.clock,
           std::min(*deadline, std::max(*deadline - elapsed, least_time)),
           [this, id = plan.id, spec] { OnDeadline(id, *spec); });
     }

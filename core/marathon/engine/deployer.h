@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/http/timeout.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/engine.h"
 #include "io/clock.h"
@@ -47,8 +48,8 @@ class Deployer {
 
   // The part of a deployment that is derived again after a failover.
   struct Progress {
-    std::set<std::string> unfinished;            // The ids in the running step.
-    std::map<std::string, io::Timer> deadlines;  // By the id that has one.
+    std::set<std::string> unfinished;  // The ids in the running step.
+    std::map<std::string, http::Timeout> deadlines;  // By the id that has one.
   };
 
   Submitted Start(Change change, const std::string& id,

@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/call_queue.h"
@@ -29,6 +28,18 @@
 #include "io/transport/transport.h"
 
 namespace quorate::marathon {
+namespace {
+
+// The master's refusal of one app's role must not refuse the subscription.
+mesos::v1::FrameworkInfo InfoToSubscribeWith(const EngineOptions& options,
+                                             const State& state) {
+  mesos::v1::FrameworkInfo info = FrameworkInfoOf(options, state);
+  info.clear_roles();
+  info.add_roles(options.mesos_role);
+  return info;
+}
+
+}  // namespace
 
 // Wires the parts together and passes the master's events to them.
 class Engine::Core final : public scheduler::Scheduler {
@@ -48,7 +59,7 @@ class Engine::Core final : public scheduler::Scheduler {
         context{environment.clock(), random_, options, *state, journal},
         driver(environment,
                {.master = location,
-                .framework = FrameworkInfoOf(options, *state),
+                .framework = InfoToSubscribeWith(options, *state),
                 .authorization = options.authorization},
                this),
         calls(context, driver),
@@ -77,6 +88,9 @@ class Engine::Core final : public scheduler::Scheduler {
   void OnEvent(const mesos::v1::scheduler::Event& event) override;
   void OnDisconnected() override;
   void OnError(const std::string& message) override;
+  void OnCallRefused(Call::Type, const absl::Status&) override {
+    ++refused_calls;
+  }
 
  private:
   void OnEndOfTurn() {
@@ -94,6 +108,7 @@ class Engine::Core final : public scheduler::Scheduler {
   std::string master;
   const char* const url_prefix = io::UrlPrefix(environment_.network());
   int64_t status_updates = 0;
+  int64_t refused_calls = 0;
   Journal journal;
   Context context;
   scheduler::Driver driver;
@@ -158,11 +173,11 @@ void Engine::Core::OnDisconnected() {
 
 void Engine::Core::OnError(const std::string& message) {
   OnDisconnected();
-  if (absl::StrContains(message, "Framework failed over")) {
+  if (driver.failure() == scheduler::Failure::kReplaced) {
     return abdicate_("another scheduler has subscribed with the framework id");
   }
   std::string reason = absl::StrCat("the master refused Marathon: ", message);
-  if (absl::StrContains(message, "Framework has been removed")) {
+  if (driver.failure() == scheduler::Failure::kRemoved) {
     // The master has killed the tasks, and never accepts this id again.
     journal.SaveFrameworkId("");
     absl::StrAppend(&reason,
@@ -317,6 +332,7 @@ std::map<std::string, double> Engine::Metrics() const {
   add("mesos.offers.declined.counter", offers.offers - offers.offers_used);
   add("mesos.offer-operations.launch.counter", offers.launches);
   add("mesos.task-updates.counter", core_->status_updates);
+  add("mesos.calls.refused.counter", core_->refused_calls);
   add("mesos.subscribed.gauge", !master().empty());
   return metrics;
 }

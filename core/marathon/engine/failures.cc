@@ -27,6 +27,18 @@ bool HasWorked(const Instance& instance, const Task& task, io::WallTime now) {
           std::ranges::any_of(task.health, was_alive));
 }
 
+void Delay(Context& context, Workload& workload, const Instance& ended) {
+  const BackoffStrategy& strategy = workload.active->backoff;
+  const io::WallTime now = context.clock.WallNow();
+  // The second test is for a clock that was set back.
+  if (ended.staged_at < workload.backoff_grew_at &&
+      workload.backoff_grew_at <= now) {
+    return workload.backoff.Repeat(strategy, context.clock.Now());
+  }
+  workload.backoff_grew_at = now;
+  workload.backoff.Increase(strategy, context.clock.Now());
+}
+
 void CountFailure(Context& context, Workload& workload) {
   const std::optional<int> limit =
       FailurePolicyOf(*workload.active).max_failures;
@@ -73,7 +85,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
       workload.failures = 0;
     }
     if (ending != Ending::kUnhealthy && ending != Ending::kLost) {
-      workload.backoff.Increase(strategy, context.clock.Now());
+      Delay(context, workload, instance);
     }
     if (ending == Ending::kCrashed || ending == Ending::kUnhealthy) {
       CountFailure(context, workload);

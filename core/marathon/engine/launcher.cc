@@ -13,10 +13,16 @@
 namespace quorate::marathon {
 namespace {
 
-// The instances that constraints count.
-int Placed(const Workload& workload) {
-  return workload.instances.Live(Config::kCurrent) +
-         workload.instances.Count(Config::kCurrent, Availability::kStopping);
+// How long an upgrade waits for the offer of an agent without old instances.
+constexpr io::Duration kWaitBeforeSharing = std::chrono::seconds(3);
+
+// The current and the outdated instances that constraints count.
+std::pair<int, int> Placed(const Workload& workload) {
+  const auto count = [&](Config config) {
+    return workload.instances.Live(config) +
+           workload.instances.Count(config, Availability::kStopping);
+  };
+  return {count(Config::kCurrent), count(Config::kOutdated)};
 }
 
 bool Has(const Rejections& reasons, Rejection reason) {
@@ -38,7 +44,7 @@ void Launcher::Want(Workload& workload) {
   const auto known = candidates_.find(workload.id);
   if (known != candidates_.end() && known->second.matcher.spec() == spec) {
     // The verdict of a constraint changes when instances come and go.
-    std::optional<int>& refused_at = known->second.refused_at;
+    auto& refused_at = known->second.refused_at;
     if (refused_at && *refused_at != Placed(workload)) {
       refused_at.reset();
       demand_.Revive(spec->role);
@@ -73,7 +79,6 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
   std::map<std::string, Rotation> by_role;
   for (const mesos::v1::Offer& offer : offers.offers()) {
     const std::string& role = offer.allocation_info().role();
-    demand_.OnOffer(role);
     slots.push_back(
         {.offer = OpenOffer(std::make_shared<const mesos::v1::Offer>(offer),
                             context_.random.Next())});
@@ -92,14 +97,43 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
   Answer(slots);
 }
 
-// Takes the offers in turn, which spreads the instances over the agents.
 void Launcher::Serve(Candidate& candidate, Rotation& rotation) {
   Workload& workload = *candidate.workload;
   const int wanted = workload.queue->count;
+  candidate.could_share = false;
+  int launched = LaunchOn(rotation, candidate, wanted, /*may_share=*/false);
+  if (launched == wanted) {
+    workload.shares_from.reset();
+  } else if (candidate.could_share && HasWaitedToShare(candidate)) {
+    launched +=
+        LaunchOn(rotation, candidate, wanted - launched, /*may_share=*/true);
+  }
+  if (launched == wanted) return Withdraw(workload);
+  if (launched == 0) return;
+  line_.erase(candidate.turn);
+  candidate.turn = next_turn_++;
+  line_.emplace(candidate.turn, &candidate);
+}
+
+// Starts the wait if it has not begun. At its end, the declined offers return.
+bool Launcher::HasWaitedToShare(Candidate& candidate) {
+  const io::Instant now = context_.clock.Now();
+  std::optional<io::Instant>& from = candidate.workload->shares_from;
+  if (!from) from = now + kWaitBeforeSharing;
+  if (now >= *from) return true;
+  candidate.revive_to_share = context_.clock.RunAfter(
+      *from - now,
+      [this, role = candidate.matcher.spec()->role] { demand_.Revive(role); });
+  return false;
+}
+
+// Takes the offers in turn, which spreads the instances over the agents.
+int Launcher::LaunchOn(Rotation& rotation, Candidate& candidate, int wanted,
+                       bool may_share) {
   int launched = 0;
   for (size_t misses = 0; launched < wanted && misses < rotation.size();) {
     Slot& slot = *rotation.front();
-    const Rejections reasons = TryLaunch(candidate, slot);
+    const Rejections reasons = TryLaunch(candidate, slot, may_share);
     if (reasons.any()) {
       RecordUnused(candidate, slot, reasons);
     } else {
@@ -115,11 +149,7 @@ void Launcher::Serve(Candidate& candidate, Rotation& rotation) {
     if (!used_up) rotation.push_back(&slot);
     misses = reasons.none() ? 0 : misses + (used_up ? 0 : 1);
   }
-  if (launched == wanted) return Withdraw(workload);
-  if (launched == 0) return;
-  line_.erase(candidate.turn);
-  candidate.turn = next_turn_++;
-  line_.emplace(candidate.turn, &candidate);
+  return launched;
 }
 
 void Launcher::RecordUnused(Candidate& candidate, Slot& slot,
@@ -136,14 +166,22 @@ void Launcher::RecordUnused(Candidate& candidate, Slot& slot,
   }
 }
 
-Rejections Launcher::TryLaunch(Candidate& candidate, Slot& slot) {
+Rejections Launcher::TryLaunch(Candidate& candidate, Slot& slot,
+                               bool may_share) {
   const Matcher& matcher = candidate.matcher;
-  const MatchContext context{context_.clock.WallNow(), home_region_};
+  const InstanceSet& instances = candidate.workload->instances;
+  const MatchContext context{context_.clock.WallNow(), home_region_,
+                             &instances.outdated_spread()};
   if (HasPersistentVolumes(*matcher.spec()))
     return TryResident(candidate, slot, context);
-  const Rejections reasons = matcher.Check(
-      slot.offer, candidate.workload->instances.spread(), context);
+  const Rejections reasons =
+      matcher.Check(slot.offer, instances.spread(), context);
   if (reasons.any()) return reasons;
+  if (!may_share && matcher.SharesWithOutdated(slot.offer, instances)) {
+    candidate.could_share = true;
+    return Rejections().set(
+        static_cast<size_t>(Rejection::kUnfulfilledConstraint));
+  }
   Launch(candidate, slot,
          InstanceId(matcher.spec()->id, context_.random.Uuid()),
          matcher.Take(slot.offer));

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/api/scheduler.pb.h"
 #include "core/marathon/engine/call_queue.h"
@@ -48,9 +49,12 @@ class Launcher {
     Workload* workload = nullptr;
     Matcher matcher;
     uint64_t turn = 0;  // Its key in line_.
-    // The number of placed instances when a constraint or a missing reservation
-    // first refused an offer.
-    std::optional<int> refused_at;
+    // The numbers of current and outdated instances when a constraint or a
+    // missing reservation first refused an offer.
+    std::optional<std::pair<int, int>> refused_at;
+    // An offer of this event was unfit only because of outdated instances.
+    bool could_share = false;
+    io::Timer revive_to_share;
   };
 
   struct Slot {
@@ -71,9 +75,13 @@ class Launcher {
   using Rotation = std::deque<Slot*>;
 
   void Serve(Candidate& candidate, Rotation& rotation);
+  // Returns the number of launches, at most `wanted`.
+  int LaunchOn(Rotation& rotation, Candidate& candidate, int wanted,
+               bool may_share);
+  bool HasWaitedToShare(Candidate& candidate);
   void RecordUnused(Candidate& candidate, Slot& slot, Rejections reasons);
   // Both launch one instance, or return the reasons why they cannot.
-  Rejections TryLaunch(Candidate& candidate, Slot& slot);
+  Rejections TryLaunch(Candidate& candidate, Slot& slot, bool may_share);
   Rejections TryResident(Candidate& candidate, Slot& slot,
                          const MatchContext& context);
   void Launch(Candidate& candidate, Slot& slot, std::string id,

@@ -1,6 +1,7 @@
 #include "core/marathon/engine/offer_demand.h"
 
-#include <algorithm>
+#include <glog/logging.h>
+
 #include <chrono>
 #include <set>
 #include <utility>
@@ -10,9 +11,10 @@ namespace {
 
 using Capability = mesos::v1::FrameworkInfo::Capability;
 
-// The driver does not report a refused call, so UPDATE_FRAMEWORK is repeated
-// until an offer shows that the master has the new role.
-constexpr io::Duration kUpdateRetry = std::chrono::seconds(30);
+// An operator may change the master's ACLs at any time.
+constexpr io::Duration kRefusedRoleRetry = std::chrono::seconds(30);
+// For a master that cannot write to its registry now.
+constexpr io::Duration kUpdateRetry = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -46,18 +48,19 @@ mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
 
 OfferDemand::OfferDemand(Context& context, CallQueue& calls,
                          mesos::v1::FrameworkInfo framework)
-    : context_(context), calls_(calls), framework_(std::move(framework)) {
-  for (const std::string& role : framework_.roles()) roles_.try_emplace(role);
+    : context_(context),
+      calls_(calls),
+      framework_(std::move(framework)),
+      grants_(context.options.mesos_role) {
+  for (const std::string& role : framework_.roles()) {
+    roles_.try_emplace(role);
+    grants_.Want(role);
+  }
 }
 
 void OfferDemand::Add(const std::string& role) {
-  const auto [it, is_new] = roles_.try_emplace(role);
-  if (is_new) {
-    it->second = {.added = true, .confirmed = false};
-    framework_.add_roles(role);
-    needs_update_ = true;
-  }
-  ++it->second.waiting;
+  grants_.Want(role);
+  ++roles_[role].waiting;
   Revive(role);
 }
 
@@ -73,18 +76,13 @@ void OfferDemand::Revive(const std::string& role) {
 }
 
 void OfferDemand::OnSubscribed() {
+  ++subscriptions_;
+  grants_.OnSubscribed();
   for (auto& [name, role] : roles_) {
     role.suppressed = false;
     role.needs_revive = true;
-    role.confirmed = !role.added;
-    needs_update_ |= role.added;
   }
   MarkChanged();
-}
-
-void OfferDemand::OnOffer(const std::string& role) {
-  const auto it = roles_.find(role);
-  if (it != roles_.end()) it->second.confirmed = true;
 }
 
 void OfferDemand::MarkChanged() {
@@ -94,10 +92,14 @@ void OfferDemand::MarkChanged() {
 
 void OfferDemand::Flush() {
   if (!std::exchange(changed_, false) || !calls_.subscribed()) return;
-  if (std::exchange(needs_update_, false)) UpdateFramework();
+  if (!update_paused_) {
+    if (const auto wanted = grants_.NextUpdate()) UpdateFramework(*wanted);
+  }
   Call call;
   for (auto& [name, role] : roles_) {
-    if (role.waiting > 0 || role.suppressed) continue;
+    if (role.waiting > 0 || role.suppressed || !grants_.IsGranted(name)) {
+      continue;
+    }
     role.suppressed = true;
     call.mutable_suppress()->add_roles(name);
   }
@@ -108,28 +110,64 @@ void OfferDemand::Flush() {
   if (!revive_paused_) SendRevive();
 }
 
-void OfferDemand::UpdateFramework() {
+// The call leaves each granted role as suppressed as it is, so that a refusal
+// needs nothing undone.
+void OfferDemand::UpdateFramework(const Roles::Set& wanted) {
   Call call;
   call.set_type(Call::UPDATE_FRAMEWORK);
   Call::UpdateFramework& update = *call.mutable_update_framework();
-  framework_.mutable_id()->set_value(context_.state.framework_id);
-  *update.mutable_framework_info() = framework_;
-  for (auto& [name, role] : roles_) {
-    role.suppressed = role.waiting == 0;
+  mesos::v1::FrameworkInfo& info = *update.mutable_framework_info();
+  info = framework_;
+  info.mutable_id()->set_value(context_.state.framework_id);
+  info.clear_roles();
+  for (const std::string& name : wanted) {
+    info.add_roles(name);
+    Role& role = roles_.at(name);
+    if (!grants_.IsGranted(name)) {
+      role.suppressed = role.waiting == 0;
+      role.needs_revive = true;
+    }
     if (role.suppressed) update.add_suppressed_roles(name);
   }
-  calls_.Send(std::move(call));
-  update_retry_ = context_.clock.RunAfter(kUpdateRetry, [this] {
-    needs_update_ |= std::ranges::any_of(roles_, [](const auto& entry) {
-      return entry.second.waiting > 0 && !entry.second.confirmed;
+  // A call that waits for the store may go out in a later subscription.
+  calls_.Send(std::move(call),
+              [this, sent_in = subscriptions_](const absl::Status& answer) {
+                if (sent_in == subscriptions_) OnUpdateAnswered(answer);
+              });
+}
+
+void OfferDemand::OnUpdateAnswered(const absl::Status& answer) {
+  grants_.OnAnswer(answer);
+  MarkChanged();
+  if (absl::IsUnavailable(answer)) {
+    update_paused_ = true;
+    update_pause_ = context_.clock.RunAfter(kUpdateRetry, [this] {
+      update_paused_ = false;
+      MarkChanged();
     });
-    if (needs_update_) MarkChanged();
+  }
+  for (const auto& [role, reason] : grants_.refused()) {
+    LOG_IF(WARNING, !context_.state.refused_roles.contains(role))
+        << "the master refuses the role '" << role
+        << "', so its apps and pods are not launched: " << reason;
+  }
+  context_.state.refused_roles = grants_.refused();
+  if (!grants_.refused().empty()) RetryRefusedLater();
+}
+
+void OfferDemand::RetryRefusedLater() {
+  refused_retry_ = context_.clock.RunAfter(kRefusedRoleRetry, [this] {
+    for (const auto& [name, reason] : grants_.refused()) {
+      if (roles_.at(name).waiting > 0) grants_.Want(name);
+    }
+    MarkChanged();
   });
 }
 
 void OfferDemand::SendRevive() {
   Call call;
   for (auto& [name, role] : roles_) {
+    if (!grants_.IsGranted(name)) continue;
     if (!std::exchange(role.needs_revive, false) || role.waiting == 0) continue;
     role.suppressed = false;
     call.mutable_revive()->add_roles(name);

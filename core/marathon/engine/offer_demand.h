@@ -4,23 +4,26 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_OFFER_DEMAND_H_
 #define QUORATE_CORE_MARATHON_ENGINE_OFFER_DEMAND_H_
 
+#include <cstdint>
 #include <map>
 #include <string>
 
 #include "core/api/mesos.pb.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
+#include "core/marathon/engine/roles.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
 
-// Subscribes to --mesos_role and to the roles of all definitions in `state`.
+// Has --mesos_role and the roles of all definitions in `state`.
 mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
                                          const State& state);
 
 class OfferDemand {
  public:
-  // `framework` is what the driver subscribes with.
+  // The driver subscribes with `framework`, but with --mesos_role as the only
+  // role. This class adds the others; see Roles.
   OfferDemand(Context& context, CallQueue& calls,
               mesos::v1::FrameworkInfo framework);
 
@@ -31,7 +34,8 @@ class OfferDemand {
   void Revive(const std::string& role);
 
   void OnSubscribed();
-  void OnOffer(const std::string& role);
+  [[deprecated("the master's answers show which roles it has granted")]]
+  void OnOffer(const std::string&) {}
 
   // Sends the calls that the changes of this turn need.
   void Flush();
@@ -41,14 +45,11 @@ class OfferDemand {
     int waiting = 0;
     bool suppressed = false;
     bool needs_revive = false;
-    // The driver's subscription lacks the role, so UPDATE_FRAMEWORK must add
-    // it.
-    bool added = false;
-    // The master is known to have the role.
-    bool confirmed = true;
   };
 
-  void UpdateFramework();
+  void UpdateFramework(const Roles::Set& wanted);
+  void OnUpdateAnswered(const absl::Status& answer);
+  void RetryRefusedLater();
   void SendRevive();
   void MarkChanged();
 
@@ -56,11 +57,14 @@ class OfferDemand {
   CallQueue& calls_;
   mesos::v1::FrameworkInfo framework_;
   std::map<std::string, Role> roles_;
+  Roles grants_;
+  uint64_t subscriptions_ = 0;
   bool changed_ = false;
-  bool needs_update_ = false;
+  bool update_paused_ = false;
   bool revive_paused_ = false;
   io::Timer revive_pause_;
-  io::Timer update_retry_;
+  io::Timer update_pause_;
+  io::Timer refused_retry_;
 };
 
 }  // namespace quorate::marathon

@@ -15,6 +15,8 @@ constexpr quorate::Backoff kReconcileBackoff{std::chrono::seconds(2),
 // By then most agents have registered with a new master, and have reported the
 // tasks that Marathon does not know.
 constexpr io::Duration kFirstRound = std::chrono::minutes(1);
+// An operator who marks an agent as gone should not wait for the next round.
+constexpr io::Duration kVolumesInterval = std::chrono::seconds(15);
 constexpr int kTasksPerCall = 1000;
 
 }  // namespace
@@ -22,6 +24,7 @@ constexpr int kTasksPerCall = 1000;
 void Reconciler::OnSubscribed() {
   AskAboutUnconfirmed(kReconcileBackoff);
   AskForUnknownTasks();
+  AskAboutWaitingVolumesLater();
   ScheduleRound(
       std::min(kFirstRound, context_.options.reconciliation_interval));
 }
@@ -29,6 +32,7 @@ void Reconciler::OnSubscribed() {
 void Reconciler::OnDisconnected() {
   retry_.Cancel();
   round_.Cancel();
+  volumes_.Cancel();
 }
 
 bool Reconciler::AskAbout(bool only_unconfirmed) {
@@ -57,7 +61,7 @@ bool Reconciler::AskAbout(bool only_unconfirmed) {
   }
   // Only this tells Marathon that the agent of an idle reservation is gone.
   for (const auto& [id, reservation] : context_.state.reservations) {
-    const std::string task_id = TaskId(id, "", reservation.incarnation);
+    const std::string task_id = LastTaskIdOf(reservation);
     if (only_unconfirmed || context_.state.FindByTask(task_id)) continue;
     ask(task_id, reservation.agent->id);
   }
@@ -78,6 +82,28 @@ void Reconciler::AskAboutUnconfirmed(quorate::Backoff backoff) {
   const io::Duration delay = backoff.Next();
   retry_ = context_.clock.RunAfter(
       delay, [this, backoff] { AskAboutUnconfirmed(backoff); });
+}
+
+// Those beyond one call are left to the rounds.
+void Reconciler::AskAboutWaitingVolumesLater() {
+  volumes_ = context_.clock.RunAfter(kVolumesInterval, [this] {
+    Call call;
+    for (const auto& [id, reservation] : context_.state.reservations) {
+      const Workload* workload =
+          context_.state.FindWorkload(reservation.spec_id);
+      if (reservation.goal != Reservation::Goal::kRun || workload == nullptr ||
+          workload->instances.Find(id) != nullptr) {
+        continue;
+      }
+      Call::Reconcile::Task& asked = *call.mutable_reconcile()->add_tasks();
+      asked.mutable_task_id()->set_value(LastTaskIdOf(reservation));
+      asked.mutable_agent_id()->set_value(reservation.agent->id);
+      if (call.reconcile().tasks_size() == kTasksPerCall) break;
+    }
+    call.set_type(Call::RECONCILE);
+    if (call.has_reconcile()) calls_.Send(std::move(call));
+    AskAboutWaitingVolumesLater();
+  });
 }
 
 void Reconciler::ScheduleRound(io::Duration delay) {

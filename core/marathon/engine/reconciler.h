@@ -27,11 +27,13 @@ class Reconciler {
   void AskForUnknownTasks();
   void AskAboutUnconfirmed(quorate::Backoff backoff);
   void ScheduleRound(io::Duration delay);
+  void AskAboutWaitingVolumesLater();
 
   Context& context_;
   CallQueue& calls_;
   io::Timer retry_;
   io::Timer round_;
+  io::Timer volumes_;
 };
 
 }  // namespace quorate::marathon

@@ -34,25 +34,41 @@ bool HasVolumes(const OpenOffer& offer, const std::string& id) {
          });
 }
 
+// Requests cannot change the shape of an app, so another shape means that the
+// app was deleted and created again.
+bool WasDeleted(const Reservation& reservation, const RunSpecPtr& active) {
+  return !active ||
+         (reservation.spec && reservation.spec != active &&
+          ReservationShape(*reservation.spec) != ReservationShape(*active));
+}
+
 }  // namespace
 
+// A release is committed together with the deletion that causes it. Every other
+// stored reservation therefore belongs to the active definition.
 void Reservations::Recover() {
-  for (const auto& [id, reservation] : context_.state.reservations) {
-    if (reservation.goal == Goal::kRelease) TrackReleased(reservation);
+  State& state = context_.state;
+  for (auto& [id, reservation] : state.reservations) {
+    if (reservation.goal == Goal::kRelease) {
+      TrackReleased(reservation);
+    } else if (const Workload* workload =
+                   state.FindWorkload(reservation.spec_id)) {
+      reservation.spec = workload->active;
+    }
   }
 }
 
 void Reservations::Evaluate(const Workload& workload) {
-  const State& state = context_.state;
+  State& state = context_.state;
   auto reservations = state.ReservationsOf(workload.id);
   if (reservations.empty()) return;
-  // An app can change its shape only by being deleted and created again.
-  const std::string shape =
-      workload.active ? ReservationShape(*workload.active) : "";
   for (const Reservation* each : reservations) {
-    if (each->shape != shape) {
+    if (WasDeleted(*each, workload.active)) {
       Release(each->id, "its app was deleted");
-    } else if (!each->has_data && InstanceOn(*each) == nullptr) {
+      continue;
+    }
+    state.reservations.at(each->id).spec = workload.active;
+    if (!each->has_data && InstanceOn(*each) == nullptr) {
       doubtful_.try_emplace(each->id);
     }
   }
@@ -115,7 +131,8 @@ int Reservations::OnLaunch(const RunSpec& spec, const std::string& id,
                    .spec_id = spec.id,
                    .role = spec.role,
                    .shape = ReservationShape(spec),
-                   .created_at = context_.clock.WallNow()};
+                   .created_at = context_.clock.WallNow(),
+                   .spec = context_.state.WorkloadFor(spec.id).active};
   }
   // An agent that registers with a new id keeps its volumes.
   reservation.agent = agent;

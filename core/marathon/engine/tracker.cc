@@ -321,9 +321,8 @@ void Tracker::ArmTimeout(Instance& instance) {
   }
   const io::Duration elapsed =
       std::max(context_.clock.WallNow() - start, io::Duration::zero());
-  timeouts_[instance.id] =
-      context_.clock.RunAfter(std::max(limit - elapsed, least),
-                              [this, &instance] { OnTimeout(instance); });
+  timeouts_[instance.id].Start(context_.clock, std::max(limit - elapsed, least),
+                               [this, &instance] { OnTimeout(instance); });
 }
 
 void Tracker::OnTimeout(Instance& instance) {

@@ -12,6 +12,7 @@
 #include <unordered_map>
 
 #include "core/api/mesos.pb.h"
+#include "core/http/timeout.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/killer.h"
 #include "core/marathon/health/monitor.h"
@@ -66,7 +67,7 @@ class Tracker final : private HealthMonitor::Listener {
   Killer& killer_;
   Prober prober_;
   HealthMonitor monitor_;
-  std::unordered_map<std::string, io::Timer> timeouts_;  // By instance id.
+  std::unordered_map<std::string, http::Timeout> timeouts_;  // By instance id.
   // The subscription is old enough that an instance which is still unconfirmed
   // is judged by Marathon's own health checks.
   bool probes_decide_ = false;

@@ -3,10 +3,12 @@
 #include <array>
 #include <chrono>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
 namespace {
@@ -32,10 +34,19 @@ std::string OfferReasons(const OfferStatistics& offers) {
   return parts.empty() ? "none has arrived" : absl::StrJoin(parts, ", ");
 }
 
-std::string QueueReason(const Workload& workload, io::Instant now) {
+std::string QueueReason(const State& state, const Workload& workload,
+                        io::Instant now) {
   const std::string subject = InstancesAre(workload.queue->count);
   const std::string obstacle = LaunchObstacle(*workload.active);
   if (!obstacle.empty()) return StrCat(subject, " not launched: ", obstacle);
+  const auto refused = state.refused_roles.find(workload.active->role);
+  if (refused != state.refused_roles.end()) {
+    return StrCat(subject,
+                  " not launched: the master refuses Marathon the role '",
+                  refused->first, "' (", refused->second,
+                  "); allow it in the master's ACL register_frameworks, or use "
+                  "another role");
+  }
   if (workload.suspended) return StrCat(subject, " suspended");
   const io::Duration delay = workload.backoff.TimeLeft(now);
   if (delay > io::Duration::zero()) {
@@ -46,17 +57,37 @@ std::string QueueReason(const Workload& workload, io::Instant now) {
                 OfferReasons(workload.queue->offers), ")");
 }
 
-std::set<std::string> HostsOfIdleVolumes(const State& state,
-                                         const Workload& workload) {
+// Says where the volumes of the waiting instances are, and how to give them up.
+// Empty if no instance waits for its volumes.
+std::string VolumeReason(const State& state, const Workload& workload,
+                         io::Instant now) {
   constexpr size_t kMaxHosts = 10;
   std::set<std::string> hosts;
+  const Reservation* first = nullptr;
   for (const Reservation* each : state.ReservationsOf(workload.id)) {
     if (each->goal == Reservation::Goal::kRun && hosts.size() < kMaxHosts &&
         workload.instances.Find(each->id) == nullptr) {
       hosts.insert(each->agent->hostname);
+      if (first == nullptr) first = each;
     }
   }
-  return hosts;
+  if (first == nullptr) return "";
+  const std::string places =
+      StrCat("their volumes are on ", absl::StrJoin(hosts, ", "));
+  // The way out destroys data, so it is named only if the agent may be at
+  // fault.
+  if (state.refused_roles.contains(first->role) || workload.suspended ||
+      workload.backoff.TimeLeft(now) > io::Duration::zero()) {
+    return places;
+  }
+  const std::string target =
+      workload.active->pod()
+          ? StrCat("/v2/pods", workload.id, "::instances/", first->id)
+          : StrCat("/v2/apps", workload.id, "/tasks/", LastTaskIdOf(*first));
+  return StrCat(places, "; if the data on ", first->agent->hostname,
+                " is lost, start with empty volumes by marking agent ",
+                first->agent->id, " as gone, or with DELETE ", target,
+                "?wipe=true");
 }
 
 // `instance` stands for the others of its bucket.
@@ -87,12 +118,9 @@ std::string WaitReason(const State& state, const Workload& workload,
   const InstanceSet& instances = workload.instances;
   std::vector<std::string> parts;
   if (workload.queue && workload.active) {
-    parts.push_back(QueueReason(workload, now));
-    const std::set<std::string> hosts = HostsOfIdleVolumes(state, workload);
-    if (!hosts.empty()) {
-      parts.push_back(
-          StrCat("their volumes are on ", absl::StrJoin(hosts, ", ")));
-    }
+    parts.push_back(QueueReason(state, workload, now));
+    std::string volumes = VolumeReason(state, workload, now);
+    if (!volumes.empty()) parts.push_back(std::move(volumes));
   }
   for (const Config config : {Config::kCurrent, Config::kOutdated}) {
     if (config == Config::kOutdated && workload.replacing) continue;

@@ -5,9 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/http/client.h"
+#include "core/http/timeout.h"
 
 namespace quorate::marathon {
 namespace {
+
+constexpr io::Duration kStallTick = std::chrono::milliseconds(100);
+// A process that keeps stalling must still find the instances that are down.
+constexpr int kMaxRepeats = 3;
 
 // Encodes the bytes that a request line cannot hold, and keeps the rest.
 std::string RequestTarget(const std::string& path) {
@@ -29,8 +34,7 @@ class Prober::Request final : public Probe {
         target_(std::move(target)),
         read_body_(read_body),
         done_(std::move(done)) {
-    prober_.waiting_.emplace(ticket_, this);
-    prober_.AdmitLater();
+    Enqueue();
   }
 
   ~Request() override { Release(); }
@@ -38,6 +42,8 @@ class Prober::Request final : public Probe {
   void Connect() {
     connected_ = true;
     ++prober_.connections_;
+    stalls_before_ = prober_.CountStalls();
+    prober_.WatchForStalls();
     io::Network* network = target_.protocol == ProbeTarget::Protocol::kHttps
                                ? prober_.tls_network_
                                : &prober_.network_;
@@ -56,6 +62,11 @@ class Prober::Request final : public Probe {
   }
 
  private:
+  void Enqueue() {
+    prober_.waiting_.emplace(ticket_, this);
+    prober_.AdmitLater();
+  }
+
   void FailAfter(io::Duration delay, const absl::Status& status) {
     timeout_ =
         prober_.clock_.RunAfter(delay, [this, status] { Finish(status); });
@@ -92,6 +103,12 @@ class Prober::Request final : public Probe {
   }
 
   void Finish(const absl::Status& status) {
+    if (!status.ok() && prober_.CountStalls() != stalls_before_ &&
+        repeats_++ < kMaxRepeats) {
+      Release();
+      response_ = {};
+      return Enqueue();
+    }
     absl::StatusOr<ProbeResponse> result = std::move(response_);
     if (!status.ok()) result = status;
     const Done done = std::move(done_);
@@ -115,6 +132,8 @@ class Prober::Request final : public Probe {
   const bool read_body_;
   Done done_;
   bool connected_ = false;
+  uint64_t stalls_before_ = 0;
+  int repeats_ = 0;
   ProbeResponse response_;
   io::Timer timeout_;
   std::unique_ptr<io::Connector> connector_;
@@ -128,6 +147,24 @@ std::unique_ptr<Prober::Probe> Prober::Start(ProbeTarget target, bool read_body,
                                              Done done) {
   return std::make_unique<Request>(*this, std::move(target), read_body,
                                    std::move(done));
+}
+
+void Prober::WatchForStalls() {
+  if (tick_due_) return;
+  tick_due_ = clock_.Now() + kStallTick;
+  tick_ = clock_.RunAfter(kStallTick, [this] {
+    CountStalls();
+    tick_due_.reset();
+    if (connections_ > 0) WatchForStalls();
+  });
+}
+
+uint64_t Prober::CountStalls() {
+  if (tick_due_ && clock_.Now() - *tick_due_ > http::Timeout::kStall) {
+    ++stalls_;
+    tick_due_ = clock_.Now();
+  }
+  return stalls_;
 }
 
 void Prober::AdmitLater() {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -52,7 +53,9 @@ class Prober {
   Prober(io::Clock& clock, io::Network& network, io::Network* tls_network);
 
   // Calls `done` once, from the event loop. The timeout starts when the probe
-  // connects. Without `read_body` the probe ends at the response's header.
+  // connects. Without `read_body` the probe ends at the response's header. A
+  // probe that fails after this process has stalled is repeated, a few times at
+  // most, because the stall may have used up its time.
   [[nodiscard]] std::unique_ptr<Probe> Start(ProbeTarget target, bool read_body,
                                              Done done);
 
@@ -60,6 +63,10 @@ class Prober {
   class Request;
 
   void AdmitLater();
+  // Ticks while probes are open. A tick that is late shows a stall.
+  void WatchForStalls();
+  // The number of stalls so far, including one that is just ending.
+  uint64_t CountStalls();
 
   io::Clock& clock_;
   io::Network& network_;
@@ -69,6 +76,9 @@ class Prober {
   std::map<uint64_t, Request*> waiting_;  // By ticket.
   bool admitting_ = false;
   io::Timer admit_;
+  uint64_t stalls_ = 0;
+  std::optional<io::Instant> tick_due_;
+  io::Timer tick_;
 };
 
 }  // namespace quorate::marathon

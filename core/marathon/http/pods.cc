@@ -30,7 +30,16 @@ http::Response Definition(const absl::StatusOr<RunSpecPtr>& pod) {
   return http::Response::Json(SpecToJson(**pod));
 }
 
-// NotFound unless all of `ids` are instances of the pod in the path.
+// True if the request wipes `id`, and that is a reservation of its pod.
+bool Wipes(const Call& call, const std::string& id) {
+  const auto it = call.state().reservations.find(id);
+  return call.query.Flag("wipe") && it != call.state().reservations.end() &&
+         it->second.spec_id == call.id &&
+         it->second.goal != Reservation::Goal::kRelease;
+}
+
+// NotFound unless all of `ids` are instances of the pod in the path. The result
+// omits those that do not run and are only to be wiped.
 absl::StatusOr<Instances> FindInstances(const Call& call,
                                         const std::set<std::string>& ids) {
   if (const auto pod = FindPod(call); !pod.ok()) return pod.status();
@@ -38,6 +47,7 @@ absl::StatusOr<Instances> FindInstances(const Call& call,
   Instances instances;
   for (const std::string& id : ids) {
     const Instance* instance = all.Find(id);
+    if (instance == nullptr && Wipes(call, id)) continue;
     if (instance == nullptr || !instance->spec->pod()) {
       return absl::NotFoundError(
           absl::StrCat("Instance '", id, "' does not exist"));
@@ -134,6 +144,7 @@ http::Response KillPodInstances(const Call& call) {
       FindInstances(call, {ids.begin(), ids.end()});
   if (!instances.ok()) return ErrorResponse(instances.status());
   http::Response response = ArrayResponse(*instances, WritePodInstance);
+  if (call.query.Flag("wipe")) call.engine.Wipe(ids);
   call.engine.Kill(*instances);
   return response;
 }
@@ -141,8 +152,11 @@ http::Response KillPodInstances(const Call& call) {
 http::Response KillPodInstance(const Call& call) {
   const absl::StatusOr<Instances> instances = FindInstances(call, {call.name});
   if (!instances.ok()) return ErrorResponse(instances.status());
-  http::Response response = ObjectResponse(
-      [&](ObjectWriter& out) { WritePodInstance(instances->front(), out); });
+  http::Response response = ObjectResponse([&](ObjectWriter& out) {
+    if (!instances->empty()) return WritePodInstance(instances->front(), out);
+    out.Put("id", call.name).Put("status", "TERMINAL");
+  });
+  if (call.query.Flag("wipe")) call.engine.Wipe({call.name});
   call.engine.Kill(*instances);
   return response;
 }

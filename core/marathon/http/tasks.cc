@@ -61,10 +61,6 @@ http::Response TasksOf(const Call& call, const std::vector<RunSpecPtr>& apps) {
   return TaskList(instances);
 }
 
-std::string LastTaskId(const Reservation& reservation) {
-  return TaskId(reservation.id, "", reservation.incarnation);
-}
-
 // The instances that a request wants killed. With wipe=true, they include
 // resident instances that do not run, shown as their last task.
 class Targets {
@@ -79,13 +75,13 @@ class Targets {
     const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
     if (!wipe_ || !parts) return nullptr;
     const auto it = state.reservations.find(parts->instance_id);
-    if (it == state.reservations.end() || LastTaskId(it->second) != task_id ||
+    if (it == state.reservations.end() || LastTaskIdOf(it->second) != task_id ||
         it->second.goal == Reservation::Goal::kRelease) {
       return nullptr;
     }
     const Reservation& reservation = it->second;
     const RunSpecPtr spec = call_.catalog().FindSpec(reservation.spec_id);
-    if (!spec) return nullptr;
+    if (!spec || !spec->app()) return nullptr;
     return &stopped_.emplace_back(
         Instance{.id = reservation.id,
                  .spec = spec,
@@ -97,7 +93,7 @@ class Targets {
   Instances AllOf(const std::string& app_id) {
     Instances instances = InstancesOf(call_.state(), app_id);
     for (const Reservation* each : call_.state().ReservationsOf(app_id)) {
-      const Instance* instance = Find(LastTaskId(*each));
+      const Instance* instance = Find(LastTaskIdOf(*each));
       if (instance && IsStopped(instance)) instances.push_back(instance);
     }
     return instances;
@@ -136,7 +132,7 @@ class Targets {
 void WriteReservation(const State& state, const Reservation& reservation,
                       ObjectWriter& out) {
   constexpr absl::string_view kGoalNames[] = {"run", "keep", "release"};
-  const std::string task_id = LastTaskId(reservation);
+  const std::string task_id = LastTaskIdOf(reservation);
   out.Put("instanceId", reservation.id).Put("appId", reservation.spec_id);
   out.Put("taskId", task_id).Put("inUse", state.FindByTask(task_id) != nullptr);
   out.Put("host", reservation.agent->hostname)

@@ -32,6 +32,40 @@ bool KeepsBalance(const Counts& counts, int here, int groups) {
                        }));
 }
 
+// True if the groups can still end up even after one more instance has joined a
+// group of `here`. An upgrade depends on this when the only free room is in a
+// group that is ahead. Without a `number`, only an upgrade knows all groups.
+bool FitsEvenShare(const Counts& counts, const Counts& outdated, int here,
+                   int number, int instances) {
+  if (number == 0 && outdated.empty()) return false;
+  int64_t groups = std::ssize(counts);
+  for (const auto& [value, count] : outdated) groups += !counts.contains(value);
+  groups = std::max<int64_t>(groups, number);
+  const int64_t share = instances / groups;
+  const int64_t larger = std::ranges::count_if(
+      counts, [&](const auto& group) { return group.second > share; });
+  return here < share || (here == share && larger < instances % groups);
+}
+
+// Instances have several values after a move for maintenance was cut short, or
+// when an unreachable one has returned. Only the largest group grows then.
+bool IsLargest(const Counts& counts, int here) {
+  return std::ranges::all_of(
+      counts, [&](const auto& group) { return group.second <= here; });
+}
+
+const Counts& CountsOf(const Spread* spread, const std::string& field) {
+  static const auto* const kNone = new Counts;
+  if (spread == nullptr) return *kNone;
+  const auto it = spread->find(field);
+  return it == spread->end() ? *kNone : it->second;
+}
+
+int CountOf(const Counts& counts, const std::string& value) {
+  const auto it = counts.find(value);
+  return it == counts.end() ? 0 : it->second;
+}
+
 }  // namespace
 
 Constraints::Constraints(const std::vector<Constraint>& constraints) {
@@ -48,29 +82,48 @@ Constraints::Constraints(const std::vector<Constraint>& constraints) {
 }
 
 bool Constraints::Allow(const Agent& agent, const Spread& spread) const {
+  return Allow(agent, spread, Target());
+}
+
+bool Constraints::Allow(const Agent& agent, const Spread& spread,
+                        const Target& target) const {
   return std::ranges::all_of(compiled_, [&](const Compiled& compiled) {
-    return compiled.Allows(agent, spread);
+    return compiled.Allows(agent, spread, target);
   });
 }
 
-bool Constraints::Compiled::Allows(const Agent& agent,
-                                   const Spread& spread) const {
+bool Constraints::ExceedsLimitWithOutdated(const Agent& agent,
+                                           const Spread& spread,
+                                           const Spread& outdated) const {
+  return std::ranges::any_of(compiled_, [&](const Compiled& compiled) {
+    const auto& [field, op, unused] = compiled.constraint;
+    const std::string* value = agent.Field(field);
+    if (value == nullptr || (op != Op::kUnique && op != Op::kMaxPer)) {
+      return false;
+    }
+    const int old = CountOf(CountsOf(&outdated, field), *value);
+    return old > 0 && old + CountOf(CountsOf(&spread, field), *value) >=
+                          (op == Op::kUnique ? 1 : compiled.number);
+  });
+}
+
+bool Constraints::Compiled::Allows(const Agent& agent, const Spread& spread,
+                                   const Target& target) const {
   const std::string* value = agent.Field(constraint.field);
   if (value == nullptr) return constraint.op == Op::kUnlike;
-  const Counts none;
-  const auto placed = spread.find(constraint.field);
-  const Counts& counts = placed == spread.end() ? none : placed->second;
-  const auto group = counts.find(*value);
-  const int here = group == counts.end() ? 0 : group->second;
+  const Counts& counts = CountsOf(&spread, constraint.field);
+  const int here = CountOf(counts, *value);
   const std::string wanted = constraint.value.value_or("");
   switch (constraint.op) {
     case Op::kUnique:
       return here == 0;
     case Op::kCluster:
-      return wanted.empty() ? counts.empty() || here > 0
+      return wanted.empty() ? IsLargest(counts, here)
                             : IsSameValue(*value, wanted);
     case Op::kGroupBy:
-      return KeepsBalance(counts, here, number);
+      return KeepsBalance(counts, here, number) ||
+             FitsEvenShare(counts, CountsOf(target.outdated, constraint.field),
+                           here, number, target.instances);
     case Op::kLike:
       return re2::RE2::FullMatch(*value, *pattern);
     case Op::kUnlike:

@@ -21,9 +21,22 @@ class Constraints {
  public:
   explicit Constraints(const std::vector<Constraint>& constraints);
 
+  // What GROUP_BY needs to know to fill a group ahead of the others.
+  struct Target {
+    int instances = 0;  // The number that is to run in the end.
+    // Where the instances of earlier configurations run. May be null.
+    const Spread* outdated = nullptr;
+  };
+
   // True if one more instance may run on `agent`, given where the others run.
   // An agent that lacks a constraint's field passes only UNLIKE.
   bool Allow(const Agent& agent, const Spread& spread) const;
+  bool Allow(const Agent& agent, const Spread& spread,
+             const Target& target) const;
+
+  // True if UNIQUE or MAX_PER refuses `agent` when both spreads count.
+  bool ExceedsLimitWithOutdated(const Agent& agent, const Spread& spread,
+                                const Spread& outdated) const;
 
  private:
   struct Compiled {
@@ -31,7 +44,8 @@ class Constraints {
     int number = 0;                           // For GROUP_BY and MAX_PER.
     std::shared_ptr<const re2::RE2> pattern;  // For LIKE and UNLIKE.
 
-    bool Allows(const Agent& agent, const Spread& spread) const;
+    bool Allows(const Agent& agent, const Spread& spread,
+                const Target& target) const;
   };
 
   std::vector<Compiled> compiled_;

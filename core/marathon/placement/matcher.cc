@@ -36,17 +36,16 @@ const mesos::v1::Resource* FindVolume(const OpenOffer& offer,
   return nullptr;
 }
 
-// A resident instance then has the same ports in each incarnation.
-void SortDynamicPorts(const std::vector<DeclaredPort>& declared,
-                      std::vector<int>& ports) {
+// Chooses the dynamic ports on a copy of the offer, in ascending order. A
+// resident instance then has the same ports in each incarnation.
+std::set<int> ChooseDynamicPorts(const std::vector<DeclaredPort>& declared,
+                                 const AcceptedRoles& roles, OpenOffer offer) {
   std::set<int> dynamic;
-  for (size_t i = 0; i < ports.size(); ++i) {
-    if (declared[i].host_port == 0) dynamic.insert(ports[i]);
+  ResourceList unused;
+  for (const DeclaredPort& port : declared) {
+    if (port.host_port == 0) dynamic.insert(offer.TakePort(0, roles, &unused));
   }
-  auto next = dynamic.begin();
-  for (size_t i = 0; i < ports.size(); ++i) {
-    if (declared[i].host_port == 0) ports[i] = *next++;
-  }
+  return dynamic;
 }
 
 }  // namespace
@@ -123,12 +122,20 @@ Rejections Matcher::CheckReserved(const OpenOffer& offer,
             Rejection::kNoCorrespondingReservationFound);
 }
 
+bool Matcher::SharesWithOutdated(const OpenOffer& offer,
+                                 const InstanceSet& instances) const {
+  return constraints_.ExceedsLimitWithOutdated(
+      *offer.agent(), instances.spread(), instances.outdated_spread());
+}
+
 Rejections Matcher::CheckAgent(const OpenOffer& offer, const Spread& spread,
                                const MatchContext& context) const {
   const Agent& agent = *offer.agent();
-  const bool allowed = (IsInRegion(agent, context.home_region) &&
-                        constraints_.Allow(agent, spread)) ||
-                       Mutated(Bug::kMarathonIgnoresConstraints);
+  const bool allowed =
+      (IsInRegion(agent, context.home_region) &&
+       constraints_.Allow(agent, spread,
+                          {spec_->instances, context.outdated})) ||
+      Mutated(Bug::kMarathonIgnoresConstraints);
   return If(!allowed, Rejection::kUnfulfilledConstraint) |
          If(offer.offer()->has_unavailability() &&
                 IsInMaintenance(offer.offer()->unavailability(), context.now,
@@ -195,14 +202,18 @@ Allocation Matcher::TakeAmounts(OpenOffer& offer) const {
       offer.TakePort(number, roles_, &allocation.tasks[port.task].resources);
     }
   }
+  std::set<int> chosen;
+  if (HasPersistentVolumes(*spec_)) {
+    chosen = ChooseDynamicPorts(ports_, roles_, offer);
+  }
   for (const DeclaredPort& port : ports_) {
     Allocation::ForTask& task = allocation.tasks[port.task];
-    const int number = port.host_port.value_or(0);
-    task.host_ports.push_back(
-        number != 0 ? number : offer.TakePort(0, roles_, &task.resources));
-  }
-  if (spec_->app() && HasPersistentVolumes(*spec_)) {
-    SortDynamicPorts(ports_, allocation.tasks.front().host_ports);
+    int number = port.host_port.value_or(0);
+    if (number == 0) {
+      if (!chosen.empty()) number = chosen.extract(chosen.begin()).value();
+      number = offer.TakePort(number, roles_, &task.resources);
+    }
+    task.host_ports.push_back(number);
   }
   return allocation;
 }

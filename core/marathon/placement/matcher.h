@@ -45,6 +45,7 @@ struct MatchContext {
   io::WallTime now;
   // The master's region. Other regions are used only with a @region constraint.
   absl::string_view home_region;
+  const Spread* outdated = nullptr;  // As in Constraints::Target.
 };
 
 // True from `lead_time` before the maintenance window until its end.
@@ -62,6 +63,10 @@ class Matcher {
                    const MatchContext& context) const;
   // Requires that Check found no reason.
   Allocation Take(OpenOffer& offer) const;
+  // True if UNIQUE or MAX_PER would refuse the offer's agent if the outdated
+  // instances counted too.
+  bool SharesWithOutdated(const OpenOffer& offer,
+                          const InstanceSet& instances) const;
 
   // The same for a launch on what `offer` has reserved for `instance_id`. The
   // agent is fixed, so constraints do not count the other instances.

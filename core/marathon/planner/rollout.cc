@@ -55,6 +55,30 @@ void TakeBalanced(const InstanceSet::Bucket& bucket, const RunSpec& spec,
   }
 }
 
+// Like TakeBalanced, but if the instances have several values of a CLUSTER
+// constraint, it takes from the smallest groups, so that they end up together.
+void TakeStraysFirst(const InstanceSet::Bucket& bucket, const RunSpec& spec,
+                     int limit, Victims& victims) {
+  const auto cluster = std::ranges::find(
+      spec.constraints, Constraint::Op::kCluster, &Constraint::op);
+  if (cluster == spec.constraints.end() || limit <= 0) {
+    return TakeBalanced(bucket, spec, limit, victims);
+  }
+  const auto value_of = [&](const Instance* instance) {
+    const std::string* value = instance->agent->Field(cluster->field);
+    return value ? *value : "";
+  };
+  std::map<std::string, int> sizes;
+  for (const Instance* instance : bucket) ++sizes[value_of(instance)];
+  Victims ordered;
+  TakeBalanced(bucket, spec, static_cast<int>(bucket.size()), ordered);
+  std::ranges::stable_sort(ordered, {}, [&](const Instance* instance) {
+    return std::pair(sizes.at(value_of(instance)), value_of(instance));
+  });
+  std::copy_n(ordered.begin(), std::min<size_t>(limit, ordered.size()),
+              std::back_inserter(victims));
+}
+
 // Chooses the instances beyond spec.instances, the least useful ones first.
 void ChooseExcess(const InstanceSet& instances, const RunSpec& spec,
                   std::initializer_list<Config> configs, Victims& victims) {
@@ -77,7 +101,7 @@ void ChooseExcess(const InstanceSet& instances, const RunSpec& spec,
   }
   for (const Config config : configs) {
     const auto& bucket = instances.bucket(config, Availability::kAvailable);
-    TakeBalanced(bucket, spec, excess, victims);
+    TakeStraysFirst(bucket, spec, excess, victims);
     excess -= static_cast<int>(bucket.size());
   }
 }
@@ -100,6 +124,12 @@ void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
   surplus -= take(Availability::kPending, surplus);
   const int spare = instances.Count(Availability::kAvailable) - minimum;
   if (spare < 0) return;
+  // One that returned after the upgrade could displace a new instance.
+  if (instances.Count(Config::kCurrent, Availability::kAvailable) >=
+      spec.instances) {
+    take(Availability::kInactive,
+         instances.Count(Config::kOutdated, Availability::kInactive));
+  }
   take(Availability::kUnconfirmed, surplus);
   take(Availability::kAvailable, spare);
 }

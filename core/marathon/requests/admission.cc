@@ -65,10 +65,10 @@ void Admission::CheckReservations(const Change& change) {
       continue;
     }
     invalid_.Add(admitted->second,
-                 "persistent volumes cannot be added to an app, and an app "
+                 "persistent volumes cannot be added to an app or pod, and one "
                  "that has them cannot change them, its role, its resources or "
                  "its host ports, because these are reserved; create another "
-                 "app and copy the data");
+                 "one and copy the data");
   }
 }
 

@@ -18,6 +18,37 @@ void AppendResources(const ResourceSpec& resources, std::string& shape) {
   absl::StrAppend(&shape, " ", resources.gpus);
 }
 
+// An app's volume has a path, and a pod's has a name.
+const std::string& NameOfVolume(const VolumeSpec* volume) {
+  return volume->name.empty() ? volume->container_path : volume->name;
+}
+
+void AppendApp(const RunSpec& spec, const App& app, std::string& shape) {
+  AppendResources(app.resources, shape);
+  if (!app.executor.empty() && app.executor != "//cmd") {
+    AppendResources(spec.executor_resources.value_or(kDefaultExecutorResources),
+                    shape);
+  }
+  for (const PortDefinition& port : app.port_definitions) {
+    absl::StrAppend(&shape, " port:", app.require_ports ? port.port : 0);
+  }
+  for (const PortMapping& port : app.container->port_mappings) {
+    if (port.host_port) absl::StrAppend(&shape, " port:", *port.host_port);
+  }
+}
+
+void AppendPod(const RunSpec& spec, const Pod& pod, std::string& shape) {
+  shape += " pod";
+  AppendResources(spec.executor_resources.value_or(kDefaultExecutorResources),
+                  shape);
+  for (const PodContainer& container : pod.containers) {
+    AppendResources(container.resources, shape);
+    for (const PodEndpoint& port : container.endpoints) {
+      if (port.host_port) absl::StrAppend(&shape, " port:", *port.host_port);
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<const VolumeSpec*> PersistentVolumesOf(const RunSpec& spec) {
@@ -29,27 +60,24 @@ std::vector<const VolumeSpec*> PersistentVolumesOf(const RunSpec& spec) {
 }
 
 std::string ReservationShape(const RunSpec& spec) {
-  const App* app = spec.app();
-  if (app == nullptr || !HasPersistentVolumes(spec)) return "";
+  if (!HasPersistentVolumes(spec)) return "";
   std::string shape = spec.role;
-  AppendResources(app->resources, shape);
-  if (!app->executor.empty() && app->executor != "//cmd") {
-    AppendResources(spec.executor_resources.value_or(kDefaultExecutorResources),
-                    shape);
-  }
-  for (const PortDefinition& port : app->port_definitions) {
-    absl::StrAppend(&shape, " port:", app->require_ports ? port.port : 0);
-  }
-  for (const PortMapping& port : app->container->port_mappings) {
-    if (port.host_port) absl::StrAppend(&shape, " port:", *port.host_port);
+  if (const App* app = spec.app()) {
+    AppendApp(spec, *app, shape);
+  } else {
+    AppendPod(spec, *spec.pod(), shape);
   }
   std::vector<const VolumeSpec*> volumes = PersistentVolumesOf(spec);
-  std::ranges::sort(volumes, {}, &VolumeSpec::container_path);
+  std::ranges::sort(volumes, {}, NameOfVolume);
   for (const VolumeSpec* volume : volumes) {
-    absl::StrAppend(&shape, " ", volume->container_path, "/",
+    absl::StrAppend(&shape, " ", NameOfVolume(volume), "/",
                     volume->persistent->type, "/", volume->persistent->size);
   }
   return shape;
+}
+
+std::string SandboxPathOf(const VolumeSpec& volume) {
+  return volume.name.empty() ? volume.container_path : "volumes/" + volume.name;
 }
 
 std::string VolumeId(absl::string_view instance_id, const VolumeSpec& volume) {
@@ -57,7 +85,7 @@ std::string VolumeId(absl::string_view instance_id, const VolumeSpec& volume) {
   const size_t marker = instance_id.rfind(kMarker);
   return absl::StrCat(
       instance_id.substr(0, std::min(marker, kMaxAppBytesInVolumeId)), "#",
-      volume.container_path, "#", instance_id.substr(marker + kMarker.size()));
+      NameOfVolume(&volume), "#", instance_id.substr(marker + kMarker.size()));
 }
 
 }  // namespace quorate::marathon

@@ -1,5 +1,5 @@
-// Resident apps: those with persistent volumes. Each instance has resources and
-// volumes that are reserved for it on one agent.
+// Resident apps and pods: those with persistent volumes. Each instance has
+// resources and volumes that are reserved for it on one agent.
 
 #ifndef QUORATE_CORE_MARATHON_SPEC_RESIDENCY_H_
 #define QUORATE_CORE_MARATHON_SPEC_RESIDENCY_H_
@@ -15,9 +15,13 @@ namespace quorate::marathon {
 // In the order of the definition.
 std::vector<const VolumeSpec*> PersistentVolumesOf(const RunSpec& spec);
 
-// A text that is equal for two apps if an instance of one can run on what was
-// reserved for the other. Empty for an app that is not resident. It is stored.
+// A text that is equal for two definitions if an instance of one can run on
+// what was reserved for the other. Empty for a definition that is not resident.
 std::string ReservationShape(const RunSpec& spec);
+
+// Where a persistent volume, or a pod's ephemeral one, appears in the sandbox
+// of the executor.
+std::string SandboxPathOf(const VolumeSpec& volume);
 
 // The Mesos persistence id of one volume of an instance, in Marathon's format:
 // "shop_db#data#<the instance's uuid>".

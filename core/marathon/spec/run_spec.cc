@@ -77,9 +77,6 @@ std::vector<std::string> PortNames(const RunSpec& spec) {
 }
 
 std::string LaunchObstacle(const RunSpec& spec) {
-  if (spec.pod() && HasPersistentVolumes(spec)) {
-    return "pods cannot have persistent volumes; use an app instead";
-  }
   if (HasVolume(spec, VolumeSpec::Kind::kExternal)) {
     return "external volumes need a volume driver, which the agents do not "
            "support; mount the storage on the agents and use a host volume "

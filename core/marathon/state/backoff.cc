@@ -13,6 +13,11 @@ void Backoff::Increase(const BackoffStrategy& strategy, io::Instant now) {
   until_ = now + FromSeconds(seconds_);
 }
 
+void Backoff::Repeat(const BackoffStrategy& strategy, io::Instant now) {
+  if (!until_ || HasExpired(strategy, now)) return Increase(strategy, now);
+  until_ = now + FromSeconds(seconds_);
+}
+
 io::Duration Backoff::TimeLeft(io::Instant now) const {
   return until_ && *until_ > now ? *until_ - now : io::Duration::zero();
 }

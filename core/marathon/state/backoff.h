@@ -14,6 +14,8 @@ class Backoff {
  public:
   // Starts the delay at strategy.seconds, or multiplies it by strategy.factor.
   void Increase(const BackoffStrategy& strategy, io::Instant now);
+  // Starts the current delay again, or the first one.
+  void Repeat(const BackoffStrategy& strategy, io::Instant now);
   void Reset() { until_.reset(); }
 
   // Zero if a launch is allowed at `now`.

@@ -26,6 +26,7 @@ void InstanceSet::SetCurrent(const RunSpecPtr& spec) {
       spread_.try_emplace(constraint.field);
     }
   }
+  outdated_spread_ = spread_;
   for (auto& [id, instance] : all_) Index(instance, +1);
 }
 
@@ -103,8 +104,8 @@ void InstanceSet::Index(Instance& instance, int delta) {
     CHECK_EQ(members.erase(&instance), 1u)
         << instance.id << " was changed outside Update";
   }
-  if (!current || instance.inactive || instance.evacuating) return;
-  for (auto& [field, counts] : spread_) {
+  if (instance.inactive || instance.evacuating) return;
+  for (auto& [field, counts] : current ? spread_ : outdated_spread_) {
     const std::string* value = instance.agent->Field(field);
     if (value != nullptr && (counts[*value] += delta) == 0) {
       counts.erase(*value);

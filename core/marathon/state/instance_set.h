@@ -59,6 +59,8 @@ class InstanceSet {
   // Covers the current instances that are neither inactive nor evacuating, and
   // the fields of the current constraints.
   const Spread& spread() const { return spread_; }
+  // The same for the outdated instances.
+  const Spread& outdated_spread() const { return outdated_spread_; }
 
  private:
   static constexpr size_t kAvailabilities = 7;
@@ -69,6 +71,7 @@ class InstanceSet {
   ById all_;
   std::array<std::array<Bucket, kAvailabilities>, 2> buckets_;
   Spread spread_;
+  Spread outdated_spread_;
 };
 
 }  // namespace quorate::marathon

@@ -1,6 +1,6 @@
 // The resources and persistent volumes that are reserved for one instance of a
-// resident app. A reservation outlives its tasks: each launch on it makes an
-// Instance with the same id and the next incarnation.
+// resident app or pod. A reservation outlives its tasks: each launch on it
+// makes an Instance with the same id and the next incarnation.
 
 #ifndef QUORATE_CORE_MARATHON_STATE_RESERVATION_H_
 #define QUORATE_CORE_MARATHON_STATE_RESERVATION_H_
@@ -24,13 +24,18 @@ struct Reservation {
   std::string id;  // The instance id, which also labels the resources.
   std::string spec_id;
   std::string role;
-  std::string shape;  // See ReservationShape.
+  // See ReservationShape. It is stored for earlier releases, and never
+  // compared.
+  std::string shape;
   AgentPtr agent;
   io::WallTime created_at;
   Goal goal = Goal::kRun;
   int incarnation = 0;  // The number of launches.
   // The volumes are known to exist, and a task may have written to them.
   bool has_data = false;
+  // The latest definition that it has served. Not stored, and null for one that
+  // an earlier leader has released.
+  RunSpecPtr spec;
 };
 
 }  // namespace quorate::marathon

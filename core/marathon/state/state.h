@@ -51,6 +51,8 @@ class State {
   std::map<std::string, Reservation, std::less<>> reservations;
   std::deque<DeploymentOutcome> outcomes;  // Oldest first.
   std::deque<ChangePtr> changes;  // The latest --zk_max_versions, oldest first.
+  // The roles that the master refuses Marathon, with its reasons. Not stored.
+  std::map<std::string, std::string> refused_roles;
 
  private:
   std::unordered_map<std::string, Instance*> by_task_;

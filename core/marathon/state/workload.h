@@ -54,11 +54,18 @@ struct Workload {
 
   std::optional<TaskFailure> last_failure;
   Backoff backoff;
+  // When the back-off delay last grew. Instances that were launched before that
+  // are of the same round, and their failures do not make it grow again.
+  io::WallTime backoff_grew_at;
   // Consecutive task failures of the active configuration.
   int failures = 0;
   // QUORATE_MAX_FAILURES was reached, so nothing is launched. A deployment of
   // this id or Engine::ResetDelay resumes launching.
   bool suspended = false;
+
+  // From this time on, a new instance may share an agent with an outdated one
+  // despite UNIQUE or MAX_PER. No value while other agents are found.
+  std::optional<io::Instant> shares_from;
 
   // Null unless instances wait to be launched. `active` is set if this is.
   std::unique_ptr<QueueEntry> queue;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/strip.h"
+#include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
 namespace {
@@ -112,8 +113,8 @@ void SetExternalSource(const ExternalVolume& external, Volume::Source* source) {
 
 void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
                const std::string& path, bool read_only, ContainerInfo* info) {
-  // A persistent volume is one of the task's resources instead.
-  if (volume.persistent) return;
+  // An app's persistent volume is one of the task's resources instead.
+  if (volume.persistent && spec.app()) return;
   Volume& out = *info->add_volumes();
   out.set_container_path(path);
   out.set_mode(read_only ? Volume::RO : Volume::RW);
@@ -129,7 +130,10 @@ void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
     out.mutable_source()->set_type(Volume::Source::SANDBOX_PATH);
     auto& shared = *out.mutable_source()->mutable_sandbox_path();
     shared.set_type(Volume::Source::SandboxPath::PARENT);
-    shared.set_path("volumes/" + volume.name);
+    // A persistent volume belongs to the executor's user. The agent creates a
+    // directory in it for the user of the first container that mounts it.
+    shared.set_path(SandboxPathOf(volume) +
+                    (volume.persistent ? "/content" : ""));
   }
 }
 

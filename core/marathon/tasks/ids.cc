@@ -23,6 +23,12 @@ std::string TaskId(absl::string_view instance_id, absl::string_view container,
                       ".", incarnation);
 }
 
+std::string LastTaskIdOf(const Reservation& reservation) {
+  const Pod* pod = reservation.spec ? reservation.spec->pod() : nullptr;
+  return TaskId(reservation.id, pod ? pod->containers.front().name : "",
+                reservation.incarnation);
+}
+
 std::string PodExecutorId(absl::string_view instance_id) {
   return absl::StrCat("instance-",
                       instance_id.substr(0, instance_id.size() - kSuffixBytes),

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/marathon/state/reservation.h"
 
 namespace quorate::marathon {
 
@@ -17,6 +18,10 @@ std::string InstanceId(absl::string_view spec_id, absl::string_view uuid);
 // and "<instance id>.<container>.<incarnation>" for a pod.
 std::string TaskId(absl::string_view instance_id, absl::string_view container,
                    int incarnation = 1);
+
+// The id of the latest task on `reservation`; for a pod, of its first
+// container.
+std::string LastTaskIdOf(const Reservation& reservation);
 
 // "instance-shop_db.<uuid>".
 std::string PodExecutorId(absl::string_view instance_id);

@@ -189,6 +189,7 @@ void BuildPod(const Launch& launch, Allocation& allocation,
   executor.mutable_executor_id()->set_value(PodExecutorId(launch.instance.id));
   executor.mutable_framework_id()->set_value(launch.settings.framework_id);
   executor.mutable_resources()->Swap(&allocation.executor);
+  executor.mutable_resources()->MergeFrom(allocation.volumes);
   if (!launch.spec.labels.empty()) {
     SetLabels(launch.spec.labels, executor.mutable_labels());
   }

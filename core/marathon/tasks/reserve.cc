@@ -1,5 +1,7 @@
 #include "core/marathon/tasks/reserve.h"
 
+#include <vector>
+
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/tasks/containers.h"
 
@@ -36,8 +38,12 @@ void BuildReserve(const RunSpec& spec, const std::string& instance_id,
              {kInstanceIdLabel, instance_id}},
             reservation.mutable_labels());
   auto& reserve = *Add(Operation::RESERVE, operations).mutable_reserve();
-  for (ResourceList* list : {&allocation.tasks.front().resources,
-                             &allocation.executor, &allocation.volumes}) {
+  std::vector<ResourceList*> lists;
+  for (Allocation::ForTask& task : allocation.tasks) {
+    lists.push_back(&task.resources);
+  }
+  lists.insert(lists.end(), {&allocation.executor, &allocation.volumes});
+  for (ResourceList* list : lists) {
     for (Resource& resource : *list) {
       SetRole(spec.role, resource);
       *resource.mutable_reservation() = reservation;
@@ -52,7 +58,7 @@ void BuildReserve(const RunSpec& spec, const std::string& instance_id,
     if (!settings.principal.empty()) {
       disk.mutable_persistence()->set_principal(settings.principal);
     }
-    disk.mutable_volume()->set_container_path(volume->container_path);
+    disk.mutable_volume()->set_container_path(SandboxPathOf(*volume));
     disk.mutable_volume()->set_mode(mesos::v1::Volume::RW);
     *create.add_volumes() = *resource++;
   }

@@ -112,9 +112,7 @@ void ValidatePodVolume(const VolumeSpec& volume, Seen& seen,
   } else if (volume.kind == VolumeSpec::Kind::kSecret) {
     ValidateSecretName(volume.secret, scope["secret"]);
   } else if (volume.persistent) {
-    scope["persistent"].Check(
-        false,
-        "is not supported in a pod; use an app with a persistent volume");
+    ValidatePersistentVolume(*volume.persistent, scope["persistent"]);
   }
 }
 

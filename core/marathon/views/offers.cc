@@ -54,7 +54,9 @@ std::vector<Constraint> UnfulfilledConstraints(const Workload& workload,
   std::vector<Constraint> failed = workload.active->constraints;
   std::erase_if(failed, [&](const Constraint& constraint) {
     return Constraints({constraint})
-        .Allow(*offer.agent(), workload.instances.spread());
+        .Allow(*offer.agent(), workload.instances.spread(),
+               {workload.active->instances,
+                &workload.instances.outdated_spread()});
   });
   return failed;
 }

@@ -125,7 +125,8 @@ void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
               [&](const VolumeSpec* volume, ObjectWriter& item) {
                 const std::string id = VolumeId(instance_id, *volume);
                 item.Put("runSpecId", spec.id).Put("persistenceId", id);
-                item.Put("containerPath", volume->container_path);
+                item.Put("containerPath",
+                         spec.app() ? volume->container_path : volume->name);
                 item.Put("uuid", id.substr(id.rfind('#') + 1));
               });
 }

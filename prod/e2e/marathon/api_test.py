@@ -219,16 +219,16 @@ class ApiTest(MarathonTest):
             "cancelled",
         )
 
-    def test_a_pod_with_a_persistent_volume_is_refused(self):
+    def test_a_pod_with_an_empty_persistent_volume_is_refused(self):
         pod = {
             "id": "db/a",
             "role": "db",
-            "volumes": [{"name": "data", "persistent": {"size": 1}}],
+            "volumes": [{"name": "data", "persistent": {"size": 0}}],
             "containers": [{"name": "sql", "resources": {"cpus": 1, "mem": 16},
                             "exec": {"command": {"shell": "true"}}}],
         }
         refused = self.call("POST", "/v2/pods", pod, 422)
-        self.assertIn("use an app with a persistent volume", refused.text)
+        self.assertIn("/persistent/size", refused.text)
 
     def test_dependencies_order_the_steps_in_the_event_stream(self):
         everything = self.subscribe()
