@@ -252,6 +252,45 @@ SCENARIO(Provisioning, TheFetcherCacheKeepsToItsCapacity) {
   EXPECT_NOW(site.remote.requests["http://files.test/c"] == 1);
 }
 
+// The agent crashes while containers with network aliases come and go. After
+// each restart, every /etc/hosts lists exactly the aliases of running tasks.
+SCENARIO(Provisioning, NetworkAliasesSurviveCrashes) {
+  auto random = world.NewRandom(kScenarioStream);
+  Site site(world);
+  std::vector<std::string> ids;
+  const auto settled = [&] {
+    const auto directory = site.agent.files().Find("/run/mesos/networks", true);
+    if (!directory.ok()) return false;
+    for (const auto& [container, files] : (*directory)->children) {
+      const auto hosts = files->children.find("hosts");
+      if (hosts == files->children.end()) return false;
+      for (const std::string& id : ids) {
+        if (absl::StrContains(hosts->second->content, id) != site.Runs(id)) {
+          return false;
+        }
+      }
+    }
+    return site.Runs(ids.back()) || site.framework.Ended(ids.back());
+  };
+  for (int round = 0; round < 6; ++round) {
+    if (round >= 2) site.framework.KillTask(ids[round - 2]);
+    const std::string& id = ids.emplace_back(absl::StrCat("alias", round));
+    TaskInfo task = OnBridge(WithImage(ScriptTask(id, kForever), kApp));
+    auto& alias = *task.mutable_container()->mutable_docker()->add_parameters();
+    alias.set_key("network-alias");
+    alias.set_value(id);
+    site.framework.Launch(task);
+    if (round > 0) {
+      site.agent.DieAtDiskCall(1 + random->Below(150), /*power=*/false);
+      world.RunUntil([&] { return !site.agent.running(); }, 10s);
+      site.agent.Kill();
+      site.agent.Restart();
+      site.cluster.AwaitRegistered(3min);
+    }
+    EXPECT_SOON(settled(), 15min);
+  }
+}
+
 // The agent crashes, or its machine loses power, in the middle of pulls,
 // plugin calls, cleanups and collections. No container sees an incomplete
 // layer, and in the end no mount, address or file is left.

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/agent/networks/cni.h"
+#include "core/agent/networks/default_dns.h"
 #include "core/agent/networks/name_files.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/json/value.h"
@@ -81,6 +82,30 @@ TEST(ResolvConf, ReplacesALoopbackStubOutsideTheHostsNetwork) {
   EXPECT_EQ(ResolvConf(sources), "nameserver 10.0.0.1\nsearch a b\n");
   sources.parameters.dns_servers = {"10.0.0.9"};
   EXPECT_EQ(ResolvConf(sources), "nameserver 10.0.0.9\nsearch a b\n");
+}
+
+TEST(DefaultDns, ANamedNetworkOverridesTheEntryForAll) {
+  const auto entries = ParseDefaultDns(R"({"docker": [
+      {"network_mode": "USER", "network_name": "blue",
+       "dns": {"nameservers": ["10.0.0.1"]}},
+      {"network_mode": "USER", "dns": {"nameservers": ["10.0.0.2"]}}]})")
+                           .value();
+  EXPECT_THAT(SelectDefaultDns(entries, true, "blue").servers,
+              ElementsAre("10.0.0.1"));
+  EXPECT_THAT(SelectDefaultDns(entries, true, "red").servers,
+              ElementsAre("10.0.0.2"));
+  EXPECT_TRUE(SelectDefaultDns(entries, true, kBridgeNetwork).servers.empty());
+  EXPECT_TRUE(SelectDefaultDns(entries, false, "blue").servers.empty());
+}
+
+TEST(DefaultDns, RefusesWhatItWouldIgnore) {
+  for (
+      const char* text :
+      {"[]", R"({"dokcer": []})", R"({"mesos": [{"network_mode": "CNI"}]})",
+       R"({"mesos": [{"network_mode": "HOST", "dns": {"nameservers": ["::2"]}}]})",
+       R"({"mesos": [{"network_mode": "CNI", "dns": {"nameservers": ["ns"]}}]})"}) {
+    EXPECT_FALSE(ParseDefaultDns(text).ok()) << text;
+  }
 }
 
 }  // namespace

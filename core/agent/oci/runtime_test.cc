@@ -75,6 +75,24 @@ TEST_F(ContainerPlanTest, AnImageCannotRaiseTheUserOfAMesosContainer) {
   EXPECT_EQ(User(), "root");
 }
 
+TEST_F(ContainerPlanTest, TheTasksUserDoesNotApplyToADockerContainer) {
+  launch_.config.user = "root";
+  launch_.config.command.set_user("root");
+  EXPECT_EQ(User(), "app");
+  AddParameter("user", "7");
+  EXPECT_EQ(User(), "7");
+}
+
+TEST_F(ContainerPlanTest, AnEnvFileStaysInTheSandboxUnlessItIsAbsolute) {
+  AddParameter("env-file", "/mnt/mesos/sandbox/a");
+  AddParameter("env-file", "/etc/b");
+  const std::vector<io::SandboxPath> files = Plan().value().env_files;
+  EXPECT_EQ(files.at(0).root + "|" + files.at(0).relative, "/sandbox|a");
+  EXPECT_EQ(files.at(1).root, "/etc/b");
+  AddParameter("env-file", "../c");
+  EXPECT_THAT(Error(), HasSubstr("'..'"));
+}
+
 TEST_F(ContainerPlanTest, ParametersCannotExceedTheAgentsCapabilities) {
   AddParameter("cap-add", "SYS_ADMIN");
   EXPECT_THAT(Error(), HasSubstr("CAP_SYS_ADMIN"));
@@ -104,7 +122,7 @@ TEST_F(ContainerPlanTest, MalformedParametersAreNamed) {
            {"ulimit", "files=1"},
            {"shm-size", "lots"},
            {"volume", "named:/a"},
-           {"volume", "/a:/b:z"},
+           {"volume", "/a:/b:rshared"},
            {"dns", "1.2.3.4\noptions x"},
            {"add-host", "a b:1.2.3.4"},
            {"cap-add", "FLY"},

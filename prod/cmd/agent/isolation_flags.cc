@@ -227,8 +227,8 @@ void IsolationFlags::AddTo(flags::FlagSet* flags) {
   flags->Add(&docker_stop_timeout, "docker_stop_timeout",
              "Time between the stop signal and SIGKILL for a task of type "
              "DOCKER that has neither a kill policy nor the parameter "
-             "stop-timeout. Without this flag it is 3 seconds, as for other "
-             "tasks.");
+             "stop-timeout. Zero stands for the 3 seconds that other tasks "
+             "have.");
 }
 
 absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
@@ -257,7 +257,9 @@ absl::StatusOr<IsolationOptions> IsolationFlags::ToIsolationOptions(
   options.cpu_quota = cgroups_enable_cfs;
   options.docker_cpu = docker_containerizer && support.cpu;
   options.docker_memory = docker_containerizer && support.memory;
-  options.docker_stop_timeout = docker_stop_timeout;
+  if (docker_stop_timeout > flags::Duration::zero()) {
+    options.docker_stop_timeout = docker_stop_timeout;
+  }
   options.pids_limit = cgroups_pids_limit;
   options.enforce_disk_quota = enforce_container_disk_quota;
   options.disk_watch_interval = container_disk_watch_interval;

@@ -26,7 +26,7 @@ struct IsolationFlags {
   bool disallow_sharing_agent_pid_namespace = false;
   std::optional<std::string> effective_capabilities;
   std::optional<std::string> bounding_capabilities;
-  std::optional<flags::Duration> docker_stop_timeout;
+  flags::Duration docker_stop_timeout{0};
   // Not a flag of its own: whether --containerizers includes docker.
   bool docker_containerizer = false;
 

@@ -133,7 +133,7 @@ class Configuration(unittest.TestCase):
 
     def test_what_cannot_run_is_named(self):
         for command, container, expected in (
-            ("true", docker(BUSYBOX, "log-driver=syslog"), "'log-driver'"),
+            ("true", docker(BUSYBOX, "log-driver=gelf"), "'log-driver'"),
             ("true", docker(BUSYBOX, "user=nemo"), "no user 'nemo'"),
             ("true", docker("Busybox"), "Invalid image name"),
             ("true", docker("busybox:absent"), "manifest unknown"),

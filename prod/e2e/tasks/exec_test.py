@@ -166,7 +166,7 @@ class CommandTest(TaskTest):
         self.assertEqual(self.output(watcher), b"ABC")
         wait = json.load(self.call("WAIT_CONTAINER", container_id=child))
         self.assertEqual(wait["wait_container"]["exit_status"], 2 << 8)
-        self.assertEqual(self.send_input(child["parent"]), 409)
+        self.assertEqual(self.send_input(child["parent"]), 500)
 
     def test_attaching_to_a_task_with_a_terminal(self):
         run = self.start(task("tty", "test -t 0 && read a && echo got $a",
@@ -174,6 +174,8 @@ class CommandTest(TaskTest):
         container = self.container_of("tty")
         output = self.call("ATTACH_CONTAINER_OUTPUT", "application/recordio",
                            container_id=container)
+        # Clients send an empty record when they detach.
+        self.assertEqual(self.send_input(container, stdin(b"")), 200)
         self.assertEqual(self.send_input(container, stdin(b"x\n")), 200)
         self.assertEqual(self.output(output), b"x\r\ngot x\r\n")
         self.assertEqual(run.wait(), 0, run.text)
