@@ -7,6 +7,7 @@ namespace quorate::marathon {
 
 void CallQueue::Send(Call call, scheduler::Driver::OnAnswer on_answer) {
   if (!subscribed()) return;
+  Count(call);
   calls_.emplace_back(std::move(call), std::move(on_answer));
   context_.journal.After([this] {
     ++released_;
@@ -23,6 +24,18 @@ void CallQueue::Acknowledge(const mesos::v1::TaskStatus& status) {
   *acknowledge.mutable_task_id() = status.task_id();
   acknowledge.set_uuid(status.uuid());
   Send(std::move(call));
+}
+
+void CallQueue::Count(const Call& call) {
+  counters_.revives += call.type() == Call::REVIVE;
+  counters_.suppresses += call.type() == Call::SUPPRESS;
+  for (const auto& operation : call.accept().operations()) {
+    counters_.launches += operation.has_launch();
+    counters_.group_launches += operation.has_launch_group();
+    counters_.reservations += operation.has_reserve();
+    counters_.tasks += operation.launch().task_infos_size() +
+                       operation.launch_group().task_group().tasks_size();
+  }
 }
 
 void CallQueue::Drain() {

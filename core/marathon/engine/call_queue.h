@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MARATHON_ENGINE_CALL_QUEUE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <utility>
 
@@ -31,7 +32,19 @@ class CallQueue {
   // Does nothing for an update that needs no acknowledgement.
   void Acknowledge(const mesos::v1::TaskStatus& status);
 
+  // Of the calls that have been queued, and of the operations in them.
+  struct Counters {
+    int64_t revives = 0;
+    int64_t suppresses = 0;
+    int64_t launches = 0;
+    int64_t group_launches = 0;
+    int64_t reservations = 0;
+    int64_t tasks = 0;
+  };
+  const Counters& counters() const { return counters_; }
+
  private:
+  void Count(const Call& call);
   void Drain();
 
   Context& context_;
@@ -40,6 +53,7 @@ class CallQueue {
   size_t released_ = 0;  // How many of `calls_` no longer wait for the store.
   bool driver_full_ = false;
   io::Timer retry_;
+  Counters counters_;
 };
 
 }  // namespace quorate::marathon

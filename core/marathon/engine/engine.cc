@@ -321,6 +321,7 @@ std::map<std::string, double> Engine::Metrics() const {
   add("instances.running.gauge", running);
   add("instances.queued.gauge", queued);
   add("instances.inflight-kills.gauge", core_->killer.size());
+  add("instances.inflight-kill-attempts.gauge", core_->killer.Attempts());
   add("reservations.gauge", all.reservations.size());
   add("deployments.active.gauge", all.deployments.size());
   add("deployments.counter", core_->deployer.counters().started);
@@ -330,7 +331,13 @@ std::map<std::string, double> Engine::Metrics() const {
   add("mesos.offers.incoming.counter", offers.offers);
   add("mesos.offers.used.counter", offers.offers_used);
   add("mesos.offers.declined.counter", offers.offers - offers.offers_used);
-  add("mesos.offer-operations.launch.counter", offers.launches);
+  const CallQueue::Counters& calls = core_->calls.counters();
+  add("mesos.calls.revive.counter", calls.revives);
+  add("mesos.calls.suppress.counter", calls.suppresses);
+  add("mesos.offer-operations.launch.counter", calls.launches);
+  add("mesos.offer-operations.launch-group.counter", calls.group_launches);
+  add("mesos.offer-operations.reserve.counter", calls.reservations);
+  add("tasks.launched.counter", calls.tasks);
   add("mesos.task-updates.counter", core_->status_updates);
   add("mesos.calls.refused.counter", core_->refused_calls);
   add("mesos.subscribed.gauge", !master().empty());

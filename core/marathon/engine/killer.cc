@@ -33,6 +33,12 @@ void Killer::OnSubscribed() {
   for (auto& [task_id, target] : targets_) Send(task_id, target, kKillBackoff);
 }
 
+int64_t Killer::Attempts() const {
+  int64_t attempts = 0;
+  for (const auto& [task_id, target] : targets_) attempts += target.attempts;
+  return attempts;
+}
+
 void Killer::Send(const std::string& task_id, Target& target,
                   quorate::Backoff backoff) {
   if (target.delayed || !calls_.subscribed()) return;
@@ -43,6 +49,7 @@ void Killer::Send(const std::string& task_id, Target& target,
     call.mutable_kill()->mutable_agent_id()->set_value(target.agent_id);
   }
   calls_.Send(std::move(call));
+  ++target.attempts;
   const io::Duration delay = backoff.Next();
   target.retry = context_.clock.RunAfter(
       delay,

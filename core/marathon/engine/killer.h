@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_KILLER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_KILLER_H_
 
+#include <cstdint>
 #include <map>
 #include <string>
 
@@ -27,11 +28,14 @@ class Killer {
   void OnSubscribed();
 
   size_t size() const { return targets_.size(); }
+  // The calls that have been sent for the tasks that are still being killed.
+  int64_t Attempts() const;
 
  private:
   struct Target {
     std::string agent_id;
     bool delayed = false;
+    int64_t attempts = 0;
     io::Timer retry;
   };
 

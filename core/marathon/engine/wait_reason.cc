@@ -39,14 +39,8 @@ std::string QueueReason(const State& state, const Workload& workload,
   const std::string subject = InstancesAre(workload.queue->count);
   const std::string obstacle = LaunchObstacle(*workload.active);
   if (!obstacle.empty()) return StrCat(subject, " not launched: ", obstacle);
-  const auto refused = state.refused_roles.find(workload.active->role);
-  if (refused != state.refused_roles.end()) {
-    return StrCat(subject,
-                  " not launched: the master refuses Marathon the role '",
-                  refused->first, "' (", refused->second,
-                  "); allow it in the master's ACL register_frameworks, or use "
-                  "another role");
-  }
+  const std::string refusal = RoleObstacle(state, workload.active->role);
+  if (!refusal.empty()) return StrCat(subject, " not launched: ", refusal);
   if (workload.suspended) return StrCat(subject, " suspended");
   const io::Duration delay = workload.backoff.TimeLeft(now);
   if (delay > io::Duration::zero()) {
@@ -109,6 +103,15 @@ std::string ProblemOf(const Instance& instance) {
 }
 
 }  // namespace
+
+std::string RoleObstacle(const State& state, const std::string& role) {
+  const auto refused = state.refused_roles.find(role);
+  if (refused == state.refused_roles.end()) return "";
+  return StrCat("the master refuses Marathon the role '", role, "' (",
+                refused->second,
+                "); allow it in the master's ACL register_frameworks, or "
+                "use another role");
+}
 
 std::string WaitReason(const State& state, const Workload& workload,
                        io::Instant now) {

@@ -10,6 +10,9 @@
 
 namespace quorate::marathon {
 
+// Says that the master refuses `role`, with the remedy. Empty if it does not.
+std::string RoleObstacle(const State& state, const std::string& role);
+
 // Empty if nothing is outstanding.
 std::string WaitReason(const State& state, const Workload& workload,
                        io::Instant now);
