@@ -13,7 +13,7 @@ from bench.failover import masters
 class FailoverBenchTest(unittest.TestCase):
     def test_registrations_are_parsed(self):
         text = ("1.5 admitted A 3\n2.5 registered A 7\n"
-                "3.5 disobeyed A 3\n4.0 regis")
+                "3.5 stale A 3\n4.0 regis")
         self.assertEqual(masters.parse_registrations(text),
                          [(1.5, "A", 3), (2.5, "A", 7)])
         self.assertEqual(masters.parse_registrations(text, 2.0),

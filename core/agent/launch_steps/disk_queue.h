@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/agent/launch_steps/annotate.h"  // IWYU pragma: export
 #include "io/environment.h"
 
 namespace quorate::agent {
