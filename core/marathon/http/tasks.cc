@@ -217,10 +217,10 @@ http::Response KillAppTask(const Call& call) {
 http::Response ListServices(const Call& call) {
   const std::vector<std::string> ids = call.query.All("id");
   std::vector<RunSpecPtr> apps;
-  if (ids.empty()) apps = AppsBelow(call, kRootId);
+  if (ids.empty()) apps = call.catalog().SpecsBelow(kRootId);
   for (const std::string& id : std::set(ids.begin(), ids.end())) {
     const RunSpecPtr spec = call.catalog().FindSpec(id);
-    if (spec && spec->app()) apps.push_back(spec);
+    if (spec) apps.push_back(spec);
   }
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("services", apps,

@@ -1,12 +1,15 @@
 #include "core/marathon/views/services.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
+#include "core/marathon/spec/names.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/views/tasks.h"
 
@@ -39,6 +42,42 @@ std::optional<size_t> PortFor(const std::vector<int>& own,
   return std::nullopt;
 }
 
+// A pod has no service ports; its endpoints have unique names instead.
+std::optional<size_t> PortNamed(const std::vector<BoundPort>& ports,
+                                const std::string& name) {
+  for (size_t i = 0; i < ports.size(); ++i) {
+    if (ports[i].declared.name == name) return i;
+  }
+  return std::nullopt;
+}
+
+// The first health check that connects to ports[index], or null.
+const HealthCheckSpec* HealthCheckOfPort(const RunSpec& spec,
+                                         const DeclaredPort& port,
+                                         size_t index) {
+  if (const Pod* pod = spec.pod()) {
+    const auto& check = pod->containers[port.task].health_check;
+    return check && check->endpoint == port.name ? &*check : nullptr;
+  }
+  for (const HealthCheckSpec& check : spec.app()->health_checks) {
+    if (check.protocol == HealthCheckSpec::Protocol::kCommand) continue;
+    if (check.port ? *check.port == port.number
+                   : std::cmp_equal(check.port_index.value_or(0), index)) {
+      return &check;
+    }
+  }
+  return nullptr;
+}
+
+void WritePortCheck(const HealthCheckSpec& check, ObjectWriter out) {
+  out.Put("protocol", NameOf(check.protocol, kHealthProtocolNames));
+  out.PutIfSet("path", check.path);
+  out.Put("gracePeriodSeconds", check.grace_period_seconds);
+  out.Put("intervalSeconds", check.interval_seconds);
+  out.Put("timeoutSeconds", check.timeout_seconds);
+  out.Put("maxConsecutiveFailures", check.max_consecutive_failures);
+}
+
 // No value for a container that has neither a host port nor an IPv4 address.
 std::optional<Endpoint> EndpointOf(const Instance& instance,
                                    const BoundPort& port) {
@@ -59,26 +98,35 @@ void WriteEndpoint(const Endpoint& endpoint, ObjectWriter& out) {
 }  // namespace
 
 void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
-  const std::vector<int> wanted = ServicePorts(app);
+  const std::vector<DeclaredPort> declared = DeclaredPorts(app);
+  std::vector<int> wanted = ServicePorts(app);
+  wanted.resize(declared.size());
   std::vector<std::vector<Endpoint>> endpoints(wanted.size());
   for (const Instance* instance : InstancesOf(state, app.id)) {
     if (instance->condition() != Condition::kRunning) continue;
     const std::vector<int> own = ServicePorts(*instance->spec);
     const std::vector<BoundPort> ports = BoundPorts(*instance);
     for (size_t i = 0; i < wanted.size(); ++i) {
-      const std::optional<size_t> port = PortFor(own, wanted, i);
+      const std::optional<size_t> port =
+          app.pod() ? PortNamed(ports, declared[i].name)
+                    : PortFor(own, wanted, i);
       const auto endpoint =
           port ? EndpointOf(*instance, ports[*port]) : std::nullopt;
       if (endpoint) endpoints[i].push_back(*endpoint);
     }
   }
   out.Put("id", app.id).Put("labels", app.labels);
+  out.Put("claimsSince", std::chrono::floor<std::chrono::milliseconds>(
+                             app.claims_since.time_since_epoch())
+                             .count());
   size_t index = 0;
   out.PutEach(
-      "ports", DeclaredPorts(app),
-      [&](const DeclaredPort& port, ObjectWriter& item) {
+      "ports", declared, [&](const DeclaredPort& port, ObjectWriter& item) {
         item.Put("servicePort", wanted[index]).PutIfSet("name", port.name);
         item.Put("protocol", absl::StrJoin(port.protocols, ","));
+        if (const auto* check = HealthCheckOfPort(app, port, index)) {
+          WritePortCheck(*check, item.Object("healthCheck"));
+        }
         item.PutEach("endpoints", endpoints[index++], WriteEndpoint);
       });
 }

@@ -8,9 +8,10 @@
 
 namespace quorate::marathon {
 
-// The labels of `app`, and for each of its ports the address and the state of
-// every running instance. Each instance is judged by the ports and checks of
-// its own version, so an upgrade that changes them keeps the old ones serving.
+// The labels of an app or a pod, and for each of its ports the address and the
+// state of every running instance. Each instance is judged by the ports and
+// checks of its own version, so an upgrade that changes them keeps the old ones
+// serving.
 void WriteService(const State& state, const RunSpec& app, ObjectWriter& out);
 
 }  // namespace quorate::marathon
