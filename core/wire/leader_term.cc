@@ -37,6 +37,24 @@ bool IsOlder(const LeaderTerm& a, const LeaderTerm& b) {
              std::tuple(b.generation(), b.epoch());
 }
 
+std::string DescribeStaleTerm(const LeaderTerm& term,
+                              const LeaderTerm& newest) {
+  if (term.generation() == newest.generation()) {
+    return absl::StrCat("stale epoch ", term.epoch(), "; epoch ",
+                        newest.epoch(), " has already been accepted");
+  }
+  return absl::StrCat("stale generation ", term.generation(), "; generation ",
+                      newest.generation(), " has already been accepted; ",
+                      StaleGenerationRemedy(newest.generation()));
+}
+
+std::string StaleGenerationRemedy(uint32_t accepted) {
+  return absl::StrCat(
+      "if that master has the log that you want, stop all masters and run "
+      "'mesos-log force --after_generation=",
+      accepted, "' on its log; otherwise stop it");
+}
+
 bool IsEarlier(const Launch& a, const Launch& b) {
   return std::tuple(a.generation(), a.epoch(), a.number()) <
          std::tuple(b.generation(), b.epoch(), b.number());

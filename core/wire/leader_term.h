@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_WIRE_LEADER_TERM_H_
 #define QUORATE_CORE_WIRE_LEADER_TERM_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -29,6 +30,11 @@ std::optional<LeaderTerm> ParseTerm(absl::string_view text);
 
 // Returns true if both terms belong to one cluster and `a` precedes `b`.
 bool IsOlder(const LeaderTerm& a, const LeaderTerm& b);
+// Tells an operator why `term` is refused by a process that has accepted the
+// later term `newest`.
+std::string DescribeStaleTerm(const LeaderTerm& term, const LeaderTerm& newest);
+// What to do if a restored log has a generation below `accepted`.
+std::string StaleGenerationRemedy(uint32_t accepted);
 bool IsEarlier(const Launch& a, const Launch& b);
 
 }  // namespace quorate::wire

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
+#include "core/wire/leader_term.h"
 
 namespace quorate::agent {
 namespace {
@@ -233,6 +234,7 @@ void Registration::Register() {
     // made durable.
     description.mutable_agent_info()->mutable_id()->set_value(
         identity_.agent_id);
+    if (newest_.has_epoch()) *description.mutable_newest_term() = newest_;
     message.mutable_reregister_agent()->Swap(&description);
   }
   dialer_->Send(message.SerializeAsString());
@@ -256,9 +258,8 @@ absl::Status Registration::CheckTerm(const wire::LeaderTerm& term) const {
     return absl::FailedPreconditionError("it belongs to another cluster");
   }
   if (Age(term) < Age(newest_) && !Mutated(Bug::kEpochIgnored)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "stale epoch ", term.epoch(),
-        "; this agent has already accepted epoch ", newest_.epoch()));
+    return absl::FailedPreconditionError(
+        wire::DescribeStaleTerm(term, newest_));
   }
   return absl::OkStatus();
 }
