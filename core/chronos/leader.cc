@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/version.h"
 #include "core/chronos/http/api.h"
@@ -130,12 +129,18 @@ void Leader::ArmWakeTimer() {
 }
 
 void Leader::OnRejected(const std::string& message) {
-  const std::string reason = "the Mesos master refused Chronos: " + message;
+  AbdicateAfter(kRefusalDelay, message);
+}
+
+void Leader::OnReplaced(const std::string& message) {
+  AbdicateAfter(io::Duration::zero(), message);
+}
+
+void Leader::AbdicateAfter(io::Duration delay, const std::string& refusal) {
+  const std::string reason = "the Mesos master refused Chronos: " + refusal;
   LOG(ERROR) << reason;
-  const bool replaced = absl::StrContains(message, "Framework failed over");
   abdication_timer_ = process_.environment.clock().RunAfter(
-      replaced ? io::Duration() : kRefusalDelay,
-      [this, reason] { process_.shell.Abdicate(reason); });
+      delay, [this, reason] { process_.shell.Abdicate(reason); });
 }
 
 std::string Leader::InfoJson() const {

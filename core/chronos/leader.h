@@ -44,6 +44,8 @@ class Leader final : public framework_host::Leader, private Session::Host {
   Millis Advance() override;
   void Commit(std::function<void()> then) override;
   void OnRejected(const std::string& message) override;
+  void OnReplaced(const std::string& message) override;
+  void AbdicateAfter(io::Duration delay, const std::string& refusal);
 
   Millis WallNow() const;
   void ArmWakeTimer();

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
@@ -95,7 +94,10 @@ void Session::OnDisconnected() {
 
 void Session::OnError(const std::string& message) {
   OnDisconnected();
-  if (!absl::StrContains(message, "Framework has been removed")) {
+  if (driver_->failure() == scheduler::Failure::kReplaced) {
+    return host_.OnReplaced(message);
+  }
+  if (driver_->failure() != scheduler::Failure::kRemoved) {
     return host_.OnRejected(message);
   }
   LOG(WARNING) << "the master has removed framework "

@@ -34,6 +34,8 @@ class Session final : private scheduler::Scheduler {
     virtual void Commit(std::function<void()> then) = 0;
     // This leader cannot keep its subscription.
     virtual void OnRejected(const std::string& message) = 0;
+    // Another scheduler has subscribed with the framework's id.
+    virtual void OnReplaced(const std::string& message) { OnRejected(message); }
   };
 
   // All references outlive the session.
