@@ -65,6 +65,41 @@ TEST(ScheduleTest, RunIsMissedAfterItsEpsilonOrWhenTheNextIsDue) {
   EXPECT_EQ(e.Launch(), "a");
 }
 
+TEST(ScheduleTest, PastStartIsDueAtOnceOnlyWithinItsEpsilon) {
+  TestEngine e;
+  e.AdvanceTo("2027-01-01T15:00");
+  constexpr char kNightly[] =
+      "{'name':'a','schedule':'R3/2020-01-01T03:00:00Z/P1D','epsilon':'PT30M'}";
+  e.Post(kNightly);
+  e.Post("{'name':'b','schedule':'R/2020-01-01T14:45Z/P1D','epsilon':'PT30M'}");
+  e.Post("{'name':'c','schedule':'R1/2020-01-01/P','epsilon':'PT30M'}");
+  EXPECT_EQ(e.Launch(), "b");
+  EXPECT_EQ(e.Outcomes("a"), "");
+  EXPECT_EQ(e.Outcomes("c"), "missed");
+  e.AdvanceTo("2027-01-02T03:00");
+  EXPECT_EQ(e.Launch(), "a");
+  e.Report("a", TASK_FINISHED);
+  const std::string read_earlier = e.Call("GET", "/job/a").body;
+  e.AdvanceBy(kDay);
+  e.Post(kNightly);
+  EXPECT_EQ(e.Call("POST", "/iso8601", read_earlier).status, 204);
+  EXPECT_EQ(e.Outcomes("a"), "succeeded queued");
+  EXPECT_EQ(e.Get("/job/a")["schedule"].AsString(),
+            "R1/2027-01-04T03:00:00.000Z/P1D");
+}
+
+TEST(ScheduleTest, EnablingANewJobRespectsItsEpsilon) {
+  TestEngine e;
+  const std::string job =
+      "{'name':'a','schedule':'R/2020-01-01T03:00:00Z/P1D','epsilon':'PT30M'";
+  e.Post(job + ",'disabled':true}");
+  e.AdvanceTo("2027-01-05T15:00");
+  e.Post(job + "}");
+  EXPECT_EQ(e.Outcomes("a"), "");
+  e.AdvanceTo("2027-01-06T03:00");
+  EXPECT_EQ(e.Outcomes("a"), "queued");
+}
+
 TEST(ScheduleTest, OnlyAConcurrentJobOverlaps) {
   TestEngine e;
   e.Post(kHourly);
@@ -257,6 +292,41 @@ TEST(TaskTest, KillIsRepeatedUntilTheTaskEndsAndIsNotRetried) {
   e.Report("a", TASK_KILLED);
   EXPECT_EQ(e.Outcomes("a"), "killed");
   EXPECT_EQ(e.Get("/job/a")["errorCount"].AsInt(), 0);
+}
+
+TEST(TaskTest, DrainedTaskIsRetriedAndThenFailsWithANotification) {
+  for (const auto state : {TASK_KILLED, mesos::v1::TASK_GONE_BY_OPERATOR}) {
+    TestEngine e;
+    e.Post("{'name':'a','schedule':'R//P1D','retries':1}");
+    mesos::v1::TaskStatus status;
+    status.set_state(state);
+    status.set_reason(mesos::v1::TaskStatus::REASON_AGENT_DRAINING);
+    for (const char* outcome : {"retrying", "failed"}) {
+      EXPECT_EQ(e.Launch(), "a");
+      e.Report("a", status);
+      EXPECT_EQ(e.Outcomes("a"), outcome);
+      e.AdvanceBy(kMinute);
+    }
+    EXPECT_EQ(Reason(e, "a"),
+              TaskState_Name(state) + ": its agent was drained");
+    EXPECT_EQ(e.Get("/job/a")["errorCount"].AsInt(), 1);
+    EXPECT_EQ(e.outbox.notifications.at(0).event, "failed");
+  }
+}
+
+TEST(TaskTest, EveryEndThatTheUserDidNotAskForIsAnError) {
+  for (const auto state :
+       {TASK_KILLED, TASK_FAILED, TASK_GONE, mesos::v1::TASK_ERROR,
+        mesos::v1::TASK_LOST, mesos::v1::TASK_DROPPED,
+        mesos::v1::TASK_GONE_BY_OPERATOR, mesos::v1::TASK_UNKNOWN}) {
+    TestEngine e;
+    e.Post("{'name':'a','retries':0}");
+    e.Launch();
+    e.Report("a", TASK_RUNNING);
+    e.Report("a", state);
+    EXPECT_EQ(e.Get("/job/a")["errorCount"].AsInt(), 1) << state;
+    EXPECT_EQ(e.outbox.notifications.size(), 1) << state;
+  }
 }
 
 TEST(TaskTest, DeletingAJobKillsItsTaskAndLeavesNothingStored) {

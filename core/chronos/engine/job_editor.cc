@@ -20,6 +20,14 @@ void CopySchedule(const JobDefinition& from, JobDefinition& to) {
   to.set_posted_ms(from.posted_ms());
 }
 
+void SetCounters(const PostedCounters& counters, JobState& state) {
+  state.set_success_count(counters.successes);
+  state.set_error_count(counters.errors);
+  state.set_errors_since_last_success(counters.errors_since_last_success);
+  state.set_last_success_ms(counters.last_success);
+  state.set_last_error_ms(counters.last_error);
+}
+
 }  // namespace
 
 absl::Status JobEditor::CheckParents(const JobDefinition& definition) const {
@@ -47,7 +55,8 @@ absl::Status JobEditor::CheckParents(const JobDefinition& definition) const {
   return absl::OkStatus();
 }
 
-absl::Status JobEditor::Put(JobDefinition definition, Millis now) {
+absl::Status JobEditor::Put(JobDefinition definition, Millis now,
+                            const PostedCounters& counters) {
   const Job* const old = table_.Find(definition.name());
   if (old == nullptr && table_.jobs().size() >= kMaxJobs) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -59,10 +68,14 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now) {
 
   const bool was_scheduled = old != nullptr && old->schedule.has_value();
   const bool was_disabled = old != nullptr && old->definition.disabled();
-  const bool continues = was_scheduled && posted->has_value() &&
+  // The epsilon of a job that has never been due counts from its enabling.
+  const bool begins_anew =
+      was_disabled && !old->cursor().advanced && !definition.epsilon().empty();
+  const bool continues = was_scheduled && posted->has_value() && !begins_anew &&
                          old->schedule->IsContinuedBy(**posted, old->cursor());
   if (continues) CopySchedule(old->definition, definition);
   Job& job = table_.Define(std::move(definition));
+  if (old == nullptr) SetCounters(counters, job.state);
   if (KeepCurrentParents(job.definition, *job.state.mutable_parents())) {
     ledger_.RecordDiscardedSet(job, now);
   }
@@ -70,7 +83,7 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now) {
   ScheduleCursor cursor;
   if (job.schedule) cursor = continues ? job.cursor() : job.schedule->Begin();
   if (was_disabled && !job.definition.disabled()) {
-    if (job.schedule) job.schedule->Resume(now, cursor);
+    if (job.schedule && !begins_anew) job.schedule->Resume(now, cursor);
     job.state.clear_automatic_errors_since_last_success();
   }
   job.set_cursor(cursor);

@@ -7,6 +7,7 @@
 #include "core/chronos/engine/job_table.h"
 #include "core/chronos/engine/run_ledger.h"
 #include "core/chronos/engine/task_tracker.h"
+#include "core/chronos/job/job_reader.h"
 
 namespace quorate::chronos {
 
@@ -24,8 +25,9 @@ class JobEditor {
   // `definition` comes from ReadJob. A replaced job keeps its counters, its
   // history, its running tasks and, if Schedule::IsContinuedBy, its cursor.
   // InvalidArgument for a missing parent, a cycle or too many jobs; nothing is
-  // changed then.
-  absl::Status Put(JobDefinition definition, Millis now);
+  // changed then. A new job starts with `counters`.
+  absl::Status Put(JobDefinition definition, Millis now,
+                   const PostedCounters& counters = {});
 
   // Kills the job's tasks. Its children inherit its parents. A child that is
   // left without a parent takes over the job's schedule and cursor.

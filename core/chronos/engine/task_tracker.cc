@@ -150,7 +150,7 @@ void TaskTracker::OnAttemptEnded(Job& job, Run& run, TaskFate fate,
     ledger_.Close(job, run, Run::SUCCEEDED, "", now);
   } else if (fate == TaskFate::kUnknown) {
     ledger_.Close(job, run, Run::LOST, reason, now);
-  } else if (fate == TaskFate::kKilled || run.kill_requested()) {
+  } else if (run.kill_requested()) {
     ledger_.Close(job, run, Run::KILLED, reason, now);
   } else if (fate == TaskFate::kInvalid) {
     ledger_.Close(job, run, Run::FAILED, reason, now);
@@ -162,8 +162,9 @@ void TaskTracker::OnAttemptEnded(Job& job, Run& run, TaskFate fate,
       ledger_.CancelWaitingRuns(job, "the job was disabled", now);
     }
   } else {
-    RetryOrClose(job, run, fate == TaskFate::kFailed ? Run::FAILED : Run::LOST,
-                 reason, now);
+    // A kill that the user did not ask for is a failure like any other.
+    const bool failed = fate == TaskFate::kFailed || fate == TaskFate::kKilled;
+    RetryOrClose(job, run, failed ? Run::FAILED : Run::LOST, reason, now);
   }
 }
 

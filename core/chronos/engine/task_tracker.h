@@ -23,7 +23,7 @@ enum class TaskFate {
   kFinished,
   kFailed,
   kInvalid,  // The master refused the task; a retry would fail too.
-  kKilled,
+  kKilled,   // At the request of Chronos, or by a drain or a shutdown.
   // The master dropped the task, or its agent is registered and does not have
   // it. Agents keep each update until it is acknowledged, so a task of which no
   // update was stored has never started.

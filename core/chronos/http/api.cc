@@ -9,13 +9,16 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "core/base/logging.h"
 #include "core/chronos/http/views.h"
+#include "core/chronos/job/job_lint.h"
 #include "core/chronos/job/job_reader.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
@@ -29,6 +32,9 @@ using Result = absl::StatusOr<http::Response>;
 constexpr char kText[] = "text/plain; charset=utf-8";
 constexpr int kMaxPreview = 1000;
 constexpr int kMaxLimit = 1000000;
+// Clients and proxies limit the size of a response's headers.
+constexpr size_t kMaxWarnings = 5;
+constexpr size_t kMaxWarningBytes = 600;
 
 struct Call {
   const http::Request& request;
@@ -60,6 +66,26 @@ struct Call {
 
 http::Response NoContent() { return {.status = 204}; }
 
+http::Response StoredWithWarnings(const std::string& name,
+                                  std::vector<std::string> warnings) {
+  http::Response response = NoContent();
+  if (warnings.size() > kMaxWarnings) {
+    const size_t more = warnings.size() - kMaxWarnings;
+    warnings.resize(kMaxWarnings);
+    warnings.push_back(absl::StrCat("there are ", more, " more problems"));
+  }
+  for (const std::string& warning : warnings) {
+    const std::string text =
+        absl::StrCat("job ", name, " is stored with a problem: ",
+                     absl::StrReplaceAll(
+                         absl::CHexEscape(warning.substr(0, kMaxWarningBytes)),
+                         {{"\\'", "'"}}));
+    LOG(WARNING) << text;
+    response.headers.Add("Warning", absl::StrCat("299 - \"", text, "\""));
+  }
+  return response;
+}
+
 Result PutJob(const Call& call, bool dependent) {
   absl::StatusOr<JobDefinition> job =
       ReadJob(call.request.body, call.defaults, call.now);
@@ -72,9 +98,19 @@ Result PutJob(const Call& call, bool dependent) {
                     "/v1/scheduler/dependency");
   }
   const std::string name = job->name();
-  RETURN_IF_ERROR(call.engine.editor().Put(*std::move(job), call.now));
+  std::vector<std::string> warnings = LintJob(*job);
+  absl::StatusOr<PostedCounters> counters = PostedCounters();
+  if (call.engine.table().Find(name) == nullptr) {
+    counters = ReadCounters(call.request.body);
+  }
+  if (!counters.ok()) {
+    warnings.push_back(
+        absl::StrCat("its counters start at 0: ", counters.status().message()));
+  }
+  RETURN_IF_ERROR(call.engine.editor().Put(
+      *std::move(job), call.now, counters.value_or(PostedCounters())));
   LOG_IF(INFO, LogsInfo()) << "stored job " << name;
-  return NoContent();
+  return StoredWithWarnings(name, std::move(warnings));
 }
 
 // Requiring JSON keeps web pages from posting jobs with a plain form.

@@ -33,8 +33,60 @@ TEST(ApiTest, JobReadsBackWithDefaultsAndProperTypes) {
       "'shell':false,'arguments':[],'environmentVariables':[],"
       "'runAsUser':'root','executor':'','executorFlags':'','taskInfoData':'',"
       "'cpus':0.5,'mem':128.0,'disk':256.0,'uris':[],'fetch':[],"
-      "'constraints':[],'successCount':0,'errorCount':0,"
+      "'constraints':[],'successCount':9,'errorCount':0,"
       "'errorsSinceLastSuccess':0,'lastSuccess':'','lastError':''}");
+}
+
+TEST(ApiTest, OnlyANewJobTakesThePostedCounters) {
+  TestEngine e;
+  e.Post(
+      "{'name':'a','successCount':41,'errorCount':'3',"
+      "'errorsSinceLastSuccess':1,'lastSuccess':'2026-01-05T03:00:09.000Z',"
+      "'lastError':'2026-01-06T04:00:00.500+01:00'}");
+  e.Post("{'name':'a','successCount':7,'lastSuccess':''}");
+  const json::Value job = e.Get("/job/a");
+  EXPECT_EQ(job["successCount"].AsInt(), 41);
+  EXPECT_EQ(job["errorCount"].AsInt(), 3);
+  EXPECT_EQ(job["errorsSinceLastSuccess"].AsInt(), 1);
+  EXPECT_EQ(job["lastSuccess"].AsString(), "2026-01-05T03:00:09.000Z");
+  EXPECT_EQ(job["lastError"].AsString(), "2026-01-06T03:00:00.500Z");
+}
+
+TEST(ApiTest, WhatCannotBeHonouredGivesAWarning) {
+  const auto warnings = [](const std::string& fields) {
+    TestEngine e;
+    const http::Response response = e.Call(
+        "POST", "/iso8601",
+        absl::StrReplaceAll("{'name':'a','command':'true'," + fields + "}",
+                            {{"'", "\""}}));
+    EXPECT_EQ(response.status, 204) << response.body;
+    return response.headers.GetJoined("Warning").value_or("");
+  };
+  const auto parameter = [](const std::string& key) {
+    return "'container':{'image':'i','parameters':[{'key':'" + key +
+           "','value':'db:db'}]}";
+  };
+  EXPECT_EQ(warnings("'uris':['https://example.com/a']," + parameter("label")),
+            "");
+  for (const auto& [fields, expected] :
+       {std::pair<std::string, std::string>{parameter("link"), "link"},
+        {"'uris':['hdfs://a/b']", "hdfs"},
+        {"'fetch':[{'uri':'hdfs://a/b'}]", "hdfs"},
+        {"'lastError':'yesterday'", "'lastError'"},
+        {parameter("a\\r\\nb"), "299 - \"job a is stored"}}) {
+    const std::string text = warnings(fields);
+    EXPECT_TRUE(absl::StrContains(text, expected)) << text;
+    EXPECT_EQ(text.find_first_of("\r\n"), std::string::npos);
+  }
+}
+
+TEST(ApiTest, DockerJobGetsNoDefaultUser) {
+  TestEngine e;
+  e.Post("{'name':'a','container':{'type':'DOCKER','image':'i'}}");
+  e.Post("{'name':'b','container':{'type':'MESOS','image':'i'}}");
+  const auto tasks = e.Offer();
+  EXPECT_FALSE(tasks.at(0).command().has_user());
+  EXPECT_EQ(tasks.at(1).command().user(), "root");
 }
 
 TEST(ApiTest, PreviewListsDueTimesAndStoresNothing) {

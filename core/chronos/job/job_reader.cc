@@ -145,13 +145,17 @@ void ReadCommand(const JsonField& root, const JobDefaults& defaults,
           absl::StrCat("the name ", Quoted(variable.key()), " contains '='"));
     }
   }
-  job.set_run_as_user(root["runAsUser"].Text());
-  if (job.run_as_user().empty()) job.set_run_as_user(defaults.user);
   job.set_executor(root["executor"].Text());
   job.set_executor_flags(root["executorFlags"].Text());
   job.set_task_info_data(root["taskInfoData"].Text());
   ReadFetch(root, job);
   ReadContainer(root["container"], job);
+  job.set_run_as_user(root["runAsUser"].Text());
+  // A container of type DOCKER runs as the USER of its image.
+  if (job.run_as_user().empty() &&
+      !(job.has_container() && job.container().type() == Container::DOCKER)) {
+    job.set_run_as_user(defaults.user);
+  }
   if (job.command().empty() && job.executor().empty() && !job.has_container()) {
     root["command"].Fail(
         "a value is required unless the job has an image or an executor");
@@ -230,6 +234,27 @@ void ReadPolicy(const JsonField& root, const JobDefaults& defaults,
   if (!epsilon.ok()) root["epsilon"].Fail(epsilon.status().message());
 }
 
+// Keeps a start in the past from being due at once if its epsilon has passed.
+void ApplyEpsilonToStart(JobDefinition& job) {
+  if (job.schedule().empty() || job.epsilon().empty()) return;
+  job.set_posted_ms(ScheduleOf(job).value()->FirstTimeWithin(
+      ParseEpsilon(job.epsilon()).value()));
+}
+
+Millis ReadTime(const JsonField& field) {
+  const std::string text = field.Text();
+  if (text.empty()) return 0;
+  const absl::StatusOr<DateTime> time = ParseDateTime(text);
+  if (!time.ok()) {
+    field.Fail(time.status().message());
+    return 0;
+  }
+  return std::clamp<Millis>(FromLocal(time->civil, absl::UTCTimeZone()) +
+                                time->fraction -
+                                time->offset_seconds.value_or(0) * kSecond,
+                            0, kEndOfTime);
+}
+
 }  // namespace
 
 absl::StatusOr<JobDefinition> ReadJob(absl::string_view json,
@@ -258,7 +283,25 @@ absl::StatusOr<JobDefinition> ReadJob(absl::string_view json,
   job.set_disk(ReadResource(root["disk"], defaults.disk));
   ReadConstraints(root["constraints"], job);
   if (!status.ok()) return status;
+  ApplyEpsilonToStart(job);
   return job;
+}
+
+absl::StatusOr<PostedCounters> ReadCounters(absl::string_view json) {
+  constexpr int64_t kMaxCount = int64_t{1} << 53;
+  const absl::StatusOr<json::Value> document = json::Parse(json);
+  if (!document.ok()) return document.status();
+  absl::Status status;
+  const JsonField root(*document, status);
+  const PostedCounters counters{
+      .successes = root["successCount"].Integer(kMaxCount),
+      .errors = root["errorCount"].Integer(kMaxCount),
+      .errors_since_last_success =
+          root["errorsSinceLastSuccess"].Integer(kMaxCount),
+      .last_success = ReadTime(root["lastSuccess"]),
+      .last_error = ReadTime(root["lastError"])};
+  if (!status.ok()) return status;
+  return counters;
 }
 
 absl::StatusOr<std::optional<Schedule>> ScheduleOf(const JobDefinition& job) {

@@ -40,6 +40,16 @@ Placement PlacementOf(const Offer& offer) {
               address.port())};
 }
 
+bool IsDrained(const TaskStatus& status) {
+  return status.reason() == TaskStatus::REASON_AGENT_DRAINING;
+}
+
+std::string MessageOf(const TaskStatus& status) {
+  if (!IsDrained(status)) return status.message();
+  return absl::StrCat("its agent was drained",
+                      status.message().empty() ? "" : ": ", status.message());
+}
+
 TaskFate FateOf(const TaskStatus& status) {
   switch (status.state()) {
     case mesos::v1::TASK_STAGING:
@@ -65,6 +75,10 @@ TaskFate FateOf(const TaskStatus& status) {
                      status.reason() == TaskStatus::REASON_RECONCILIATION
                  ? TaskFate::kAbsent
                  : TaskFate::kGone;
+    case mesos::v1::TASK_GONE_BY_OPERATOR:
+      // In a drain, the agent itself reports this for a task that it has
+      // killed.
+      return IsDrained(status) ? TaskFate::kKilled : TaskFate::kUnknown;
     default:
       return TaskFate::kUnknown;
   }
@@ -98,7 +112,7 @@ TaskUpdate ToTaskUpdate(const TaskStatus& status) {
   return {.task = {status.task_id().value(), status.agent_id().value()},
           .fate = FateOf(status),
           .state = mesos::v1::TaskState_Name(status.state()),
-          .message = status.message()};
+          .message = MessageOf(status)};
 }
 
 }  // namespace quorate::chronos

@@ -42,6 +42,14 @@ ScheduleCursor Schedule::Begin() const {
           .remaining = interval()->repetitions()};
 }
 
+Millis Schedule::FirstTimeWithin(Millis epsilon) const {
+  if (interval() == nullptr || interval()->start() > posted_ - epsilon) {
+    return posted_;
+  }
+  const std::optional<Millis> next = recurrence().After(posted_ - epsilon);
+  return next ? std::max(*next, posted_) : interval()->start();
+}
+
 DueTimes Schedule::TakeDue(Millis now, ScheduleCursor& cursor) const {
   const std::optional<Millis> first = cursor.due();
   if (!first || *first > now) return {};

@@ -64,6 +64,11 @@ class Schedule {
   // at which it was posted, and then at the multiples of its period.
   ScheduleCursor Begin() const;
 
+  // The time to use as `posted` if a run may start at most `epsilon` late. If
+  // the latest past due time is older than that, it is the next due time, or
+  // the start if there is none.
+  Millis FirstTimeWithin(Millis epsilon) const;
+
   // Moves `cursor` past all due times up to `now`. Each uses one repetition.
   DueTimes TakeDue(Millis now, ScheduleCursor& cursor) const;
 

@@ -119,12 +119,16 @@ std::string TestEngine::Launch() {
 void TestEngine::Report(const std::string& job, mesos::v1::TaskState state,
                         bool by_reconciliation) {
   mesos::v1::TaskStatus status;
-  status.mutable_task_id()->set_value(last_task_.at(job));
   status.set_state(state);
   if (by_reconciliation) {
     status.set_source(mesos::v1::TaskStatus::SOURCE_MASTER);
     status.set_reason(mesos::v1::TaskStatus::REASON_RECONCILIATION);
   }
+  Report(job, std::move(status));
+}
+
+void TestEngine::Report(const std::string& job, mesos::v1::TaskStatus status) {
+  status.mutable_task_id()->set_value(last_task_.at(job));
   engine_->tasks().OnUpdate(ToTaskUpdate(status), now_);
   CommitAndReload();
 }

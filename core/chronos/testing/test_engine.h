@@ -46,6 +46,8 @@ class TestEngine {
   // Reports a state of the job's most recent task.
   void Report(const std::string& job, mesos::v1::TaskState state,
               bool by_reconciliation = false);
+  // The same with a whole status, which needs no task ID.
+  void Report(const std::string& job, mesos::v1::TaskStatus status);
 
   // The outcomes of the job's runs, oldest first: "succeeded missed running".
   std::string Outcomes(const std::string& job);

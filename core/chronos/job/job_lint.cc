@@ -1,0 +1,31 @@
+#include "core/chronos/job/job_lint.h"
+
+#include <utility>
+
+#include "core/agent/docker/lint.h"
+
+namespace quorate::chronos {
+
+std::vector<std::string> LintJob(const JobDefinition& job) {
+  std::vector<std::string> problems;
+  const auto add = [&problems](const std::vector<std::string>& more) {
+    problems.insert(problems.end(), more.begin(), more.end());
+  };
+  for (const std::string& uri : job.uris()) add(agent::LintUri(uri));
+  for (const Fetch& fetch : job.fetch()) {
+    add(agent::LintUri(fetch.uri(), fetch.output_file()));
+  }
+  if (job.container().parameters().empty()) return problems;
+  if (job.container().type() != Container::DOCKER) {
+    add({"'container.parameters' have no effect unless the type is DOCKER"});
+    return problems;
+  }
+  std::vector<std::pair<std::string, std::string>> parameters;
+  for (const KeyValue& pair : job.container().parameters()) {
+    parameters.emplace_back(pair.key(), pair.value());
+  }
+  add(agent::LintDockerParameters(parameters));
+  return problems;
+}
+
+}  // namespace quorate::chronos
