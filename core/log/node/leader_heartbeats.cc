@@ -10,11 +10,12 @@
 namespace quorate::log {
 
 LeaderHeartbeats::LeaderHeartbeats(
-    const io::Clock& clock, const LogOptions& options,
-    const LocalReplica& replica, const Applier& applier, Outbox& outbox,
-    const ProposerDriver& proposer,
+    const io::Clock& clock, const RunningTime& running_time,
+    const LogOptions& options, const LocalReplica& replica,
+    const Applier& applier, Outbox& outbox, const ProposerDriver& proposer,
     std::function<void(const absl::Status&)> step_down)
     : clock_(clock),
+      running_time_(running_time),
       options_(options),
       replica_(replica),
       applier_(applier),
@@ -22,9 +23,9 @@ LeaderHeartbeats::LeaderHeartbeats(
       proposer_(proposer),
       step_down_(std::move(step_down)) {}
 
-void LeaderHeartbeats::Start(io::Instant now) {
+void LeaderHeartbeats::Start() {
   quorum_check_.emplace(replica_.me(), options_.check_quorum_timeout,
-                        applier_.members(), now);
+                        applier_.members(), running_time_.Now());
   reads_.emplace(replica_.me(), applier_.members());
 }
 
@@ -88,7 +89,7 @@ void LeaderHeartbeats::OnReply(const MemberId& from,
                                const HeartbeatReply& reply) {
   // A replica that does not vote may have forgotten a promise.
   if (reply.silent()) return;
-  quorum_check_->OnReply(from, clock_.Now());
+  quorum_check_->OnReply(from, running_time_.Now());
   // The sender need not have promised this ballot. Since it has promised no
   // higher one, it has accepted nothing from a later leader.
   ReadIndex::Output output;
@@ -97,13 +98,13 @@ void LeaderHeartbeats::OnReply(const MemberId& from,
 }
 
 void LeaderHeartbeats::OnConfig(const std::vector<MemberId>& members) {
-  if (quorum_check_) quorum_check_->OnConfig(members, clock_.Now());
+  if (quorum_check_) quorum_check_->OnConfig(members, running_time_.Now());
   if (reads_) reads_->OnConfig(members);
 }
 
 void LeaderHeartbeats::OnTick() {
   if (!proposer_.leading()) return;
-  if (const std::string lost = quorum_check_->Lost(clock_.Now());
+  if (const std::string lost = quorum_check_->Lost(running_time_.Now());
       !lost.empty()) {
     return step_down_(absl::UnavailableError(lost));
   }

@@ -18,6 +18,7 @@
 #include "core/log/node/local_replica.h"
 #include "core/log/node/outbox.h"
 #include "core/log/node/proposer_driver.h"
+#include "core/log/node/running_time.h"
 #include "core/log/paxos/election.h"
 #include "core/log/paxos/reads.h"
 #include "core/log/paxos/types.h"
@@ -28,13 +29,14 @@ namespace quorate::log {
 class LeaderHeartbeats {
  public:
   // `step_down` runs when a quorum has not replied for too long.
-  LeaderHeartbeats(const io::Clock& clock, const LogOptions& options,
-                   const LocalReplica& replica, const Applier& applier,
-                   Outbox& outbox, const ProposerDriver& proposer,
+  LeaderHeartbeats(const io::Clock& clock, const RunningTime& running_time,
+                   const LogOptions& options, const LocalReplica& replica,
+                   const Applier& applier, Outbox& outbox,
+                   const ProposerDriver& proposer,
                    std::function<void(const absl::Status&)> step_down);
 
   // Begins a term. The caller sends its first heartbeat with Send.
-  void Start(io::Instant now);
+  void Start();
   // Ends the term, if any. Returns the callbacks of the unanswered barriers, in
   // order of arrival, for the caller to fail.
   [[nodiscard]] std::map<uint64_t, LogNode::OnDone> Stop();
@@ -61,6 +63,7 @@ class LeaderHeartbeats {
   void AnswerBarriers(ReadIndex::Output output);
 
   const io::Clock& clock_;
+  const RunningTime& running_time_;
   const LogOptions& options_;
   const LocalReplica& replica_;
   const Applier& applier_;

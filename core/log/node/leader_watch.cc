@@ -7,13 +7,15 @@
 
 namespace quorate::log {
 
-LeaderWatch::LeaderWatch(io::Clock& clock, const LogOptions& options,
+LeaderWatch::LeaderWatch(io::Clock& clock, const RunningTime& running_time,
+                         const LogOptions& options,
                          LogNode::Listener* application,
                          const LocalReplica& replica, const Applier& applier,
                          Outbox& outbox, ProposerDriver& proposer,
                          std::function<void()> campaign,
                          std::function<void()> settle)
     : clock_(clock),
+      running_time_(running_time),
       options_(options),
       application_(application),
       replica_(replica),
@@ -39,7 +41,7 @@ void LeaderWatch::OnHeartbeat(const MemberId& from,
   leader_ballot_ = ballot;
   leader_ = from;
   leader_address_ = heartbeat.address();
-  if (election_) election_->OnHeartbeat(clock_.Now(), from, ballot);
+  if (election_) election_->OnHeartbeat(running_time_.Now(), from, ballot);
 }
 
 void LeaderWatch::OnLeading() {
@@ -64,16 +66,16 @@ absl::string_view LeaderWatch::LeaderAddress() const {
 }
 
 bool LeaderWatch::LeaderSilent() const {
-  return election_ && !election_->HasLiveLeader(clock_.Now());
+  return election_ && !election_->HasLiveLeader(running_time_.Now());
 }
 
 void LeaderWatch::CheckLeader() {
   if (!election_ || proposer_.running()) return;
   Election::Output output;
-  election_->OnTick(clock_.Now(), &output);
+  election_->OnTick(running_time_.Now(), &output);
   CarryOut(output);
   // A deadline before the next tick needs a timer of its own.
-  const io::Duration wait = election_->deadline() - clock_.Now();
+  const io::Duration wait = election_->deadline() - running_time_.Now();
   if (wait >= TickInterval(options_)) return;
   election_timer_ = clock_.RunAfter(wait, [this] {
     if (!replica_.ready()) return;
@@ -93,7 +95,7 @@ void LeaderWatch::OnPeerDown(const MemberId& member,
   if (address.ToString() != leader_address_ && !Mutated(Bug::kCopyIsLeader)) {
     return;
   }
-  election_->OnLeaderGone(clock_.Now());
+  election_->OnLeaderGone(running_time_.Now());
   if (!replica_.ready() || replica_.failed()) return;
   CheckLeader();
 }
@@ -108,9 +110,9 @@ void LeaderWatch::OnPreVote(const LogMessage& message) {
   reply.set_granted(
       replica_.acceptor().voting() &&
       round > replica_.acceptor().promised().round && !proposer_.leading() &&
-      election_->Grants(clock_.Now(), message.from(), message.learned_upto(),
-                        applier_.applied()));
-  if (reply.granted()) election_->OnGranted(clock_.Now());
+      election_->Grants(running_time_.Now(), message.from(),
+                        message.learned_upto(), applier_.applied()));
+  if (reply.granted()) election_->OnGranted(running_time_.Now());
   outbox_.Send(std::move(answer));
 }
 
@@ -118,8 +120,8 @@ void LeaderWatch::OnPreVoteReply(const MemberId& from,
                                  const PreVoteReply& reply) {
   if (!election_) return;
   Election::Output output;
-  election_->OnPreVoteReply(clock_.Now(), from, reply.round(), reply.granted(),
-                            &output);
+  election_->OnPreVoteReply(running_time_.Now(), from, reply.round(),
+                            reply.granted(), &output);
   proposer_.NoteRound(reply.promised().round());
   CarryOut(output);
 }
@@ -132,11 +134,11 @@ void LeaderWatch::OnTransfer(const Transfer& transfer) {
 }
 
 void LeaderWatch::OnPromisedOther() {
-  if (election_) election_->OnPromised(clock_.Now());
+  if (election_) election_->OnPromised(running_time_.Now());
 }
 
 void LeaderWatch::OnLost() {
-  if (election_) election_->OnLost(clock_.Now());
+  if (election_) election_->OnLost(running_time_.Now());
 }
 
 void LeaderWatch::CarryOut(const Election::Output& output) {

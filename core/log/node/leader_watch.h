@@ -18,6 +18,7 @@
 #include "core/log/node/local_replica.h"
 #include "core/log/node/outbox.h"
 #include "core/log/node/proposer_driver.h"
+#include "core/log/node/running_time.h"
 #include "core/log/paxos/election.h"
 #include "core/log/paxos/types.h"
 #include "io/clock.h"
@@ -29,9 +30,10 @@ class LeaderWatch {
  public:
   // `campaign` runs when this replica should try to lead, and `settle` after
   // the election timer has fired.
-  LeaderWatch(io::Clock& clock, const LogOptions& options,
-              LogNode::Listener* application, const LocalReplica& replica,
-              const Applier& applier, Outbox& outbox, ProposerDriver& proposer,
+  LeaderWatch(io::Clock& clock, const RunningTime& running_time,
+              const LogOptions& options, LogNode::Listener* application,
+              const LocalReplica& replica, const Applier& applier,
+              Outbox& outbox, ProposerDriver& proposer,
               std::function<void()> campaign, std::function<void()> settle);
 
   // Starts the built-in election, if the options enable it, with a seed from
@@ -73,6 +75,7 @@ class LeaderWatch {
   void CarryOut(const Election::Output& output);
 
   io::Clock& clock_;
+  const RunningTime& running_time_;  // The time of `election_`.
   const LogOptions& options_;
   LogNode::Listener* const application_;
   const LocalReplica& replica_;

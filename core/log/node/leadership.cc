@@ -83,7 +83,7 @@ void Leadership::BeginTermIfElected() {
                              ? proposer_.elections()
                              : *proposer_.machine().epoch();
   watch_.OnLeading();
-  heartbeats_.Start(now);
+  heartbeats_.Start();
   changes_.Start(now);
   LOG(INFO) << "leading the log in epoch " << epoch;
   heartbeats_.Send();

@@ -36,14 +36,15 @@ LogNode::Core::Core(io::Environment& environment, LogOptions options,
           clock_, options_, replica_, applier_, outbox_, catch_up_,
           [this](const MemberId& id) { changes_.OnPromised(id); },
           StepDownCallback()),
-      heartbeats_(clock_, options_, replica_, applier_, outbox_, proposer_,
-                  StepDownCallback()),
+      heartbeats_(clock_, running_time_, options_, replica_, applier_, outbox_,
+                  proposer_, StepDownCallback()),
       changes_(clock_, options_, replica_, applier_, proposer_,
                StepDownCallback(), SettleCallback()),
       appends_(options_, replica_, applier_, proposer_, SettleCallback()),
       watch_(
-          clock_, options_, application, replica_, applier_, outbox_, proposer_,
-          [this] { leadership_.Campaign(); }, SettleCallback()),
+          clock_, running_time_, options_, application, replica_, applier_,
+          outbox_, proposer_, [this] { leadership_.Campaign(); },
+          SettleCallback()),
       leadership_(clock_, options_, *random_, application, replica_, applier_,
                   peer_table_, outbox_, proposer_, heartbeats_, changes_,
                   appends_, watch_, SettleCallback()),
@@ -163,6 +164,7 @@ void LogNode::Core::OnConfig(uint64_t position) {
 
 void LogNode::Core::Tick() {
   tick_ = clock_.RunAfter(TickInterval(options_), [this] { Tick(); });
+  running_time_.OnTick();
   if (!replica_.ready()) return;
   const io::Instant now = clock_.Now();
   if (bootstrap_.forming() || !gate_.handshake().Missing().empty() ||

@@ -36,6 +36,7 @@
 #include "core/log/node/peer_table.h"
 #include "core/log/node/peers.h"
 #include "core/log/node/proposer_driver.h"
+#include "core/log/node/running_time.h"
 #include "core/log/node/scrubber.h"
 #include "core/log/node/status_reporter.h"
 #include "core/log/node/voting_gate.h"
@@ -103,6 +104,7 @@ class LogNode::Core final : private Peers::Listener,
   const uint64_t boot_nonce_;
   wire::Authenticator* authenticator_ = nullptr;
   std::vector<io::Endpoint> addresses_;  // These exclude the replica's own.
+  RunningTime running_time_{clock_, options_};
 
   // The parts are destroyed in reverse order: timers and pending callbacks
   // first, then the disk's work queues, and the links last.

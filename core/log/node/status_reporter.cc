@@ -278,6 +278,10 @@ LogStatus StatusReporter::status() const {
     if (member.id() == replica_.me()) continue;
     PeerFacts& facts = peers[member.id()];
     if (facts.address.empty()) facts.address = member.address();
+    // The first member of a new generation is recorded without an address.
+    if (facts.address.empty() && member.id() == status.leader_id) {
+      facts.address = status.leader_address;
+    }
   }
   for (const auto& [id, facts] : peers) {
     status.peers.push_back(Describe(id, facts));
