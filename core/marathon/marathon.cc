@@ -42,7 +42,7 @@ class Marathon final : public framework_host::Framework {
     engine.gpu_resources = options_.rules.features.contains("gpu_resources");
     engine.authorization = host.MasterAuthorization();
     if (engine.hostname.empty()) engine.hostname = host.options().hostname;
-    AddLocalRoutes(host, [&host]() -> const Api* {
+    AddLocalRoutes(host, environment.clock(), [&host]() -> const Api* {
       auto* leader = static_cast<MarathonLeader*>(host.leader());
       return leader ? &leader->api() : nullptr;
     });

@@ -11,7 +11,9 @@ Catalog::Catalog() {
 
 void Catalog::Apply(const Change& change) {
   for (const auto& [id, entry] : change.specs) {
-    if (const RunSpecPtr old = FindSpec(id)) {
+    const RunSpecPtr old = FindSpec(id);
+    claims_.Replace(old, entry.after);
+    if (old) {
       for (int port : ServicePorts(*old)) service_ports_.Remove(port);
     }
     if (entry.after) {

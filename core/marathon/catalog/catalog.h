@@ -14,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/marathon/catalog/change.h"
+#include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/service_ports.h"
 #include "core/marathon/spec/run_spec.h"
 
@@ -46,11 +47,13 @@ class Catalog {
   std::vector<const GroupSpec*> GroupsBelow(absl::string_view group) const;
 
   const ServicePortIndex& service_ports() const { return service_ports_; }
+  const ClaimIndex& claims() const { return claims_; }
 
  private:
   Specs specs_;
   Groups groups_;
   ServicePortIndex service_ports_;
+  ClaimIndex claims_;
 };
 
 }  // namespace quorate::marathon

@@ -37,6 +37,17 @@ std::string Gist(const std::string& line) {
   return absl::StrCat(line.substr(0, end), reason);
 }
 
+bool CannotRun(const Value& app) {
+  return app["obstacle"].is_string() ||
+         app["status"].AsString() == "Unsupported";
+}
+
+std::string ObstacleLine(const Value& app) {
+  if (!app["obstacle"].is_string()) return SummaryLine(app);
+  return absl::StrCat(PrintableText(app["id"]), ": ",
+                      PrintableText(app["obstacle"]));
+}
+
 }  // namespace
 
 Deployer::Deployer(io::Clock& clock, Client& client, DefinitionFile file,
@@ -91,12 +102,12 @@ void Deployer::OnPreview(const Value& dry_run) {
   if (!submitted_) {
     result_.dry_run = dry_run;
     std::ranges::for_each(changes, print_);
+    for (const Value& change : dry_run["changes"].items()) Warn(change);
   }
   if (options_.dry_run) {
     std::ranges::for_each(StepLines(dry_run), print_);
-    return Finish(Kind::kSucceeded, changes.empty()
-                                        ? "nothing to change"
-                                        : "dry run: nothing was changed");
+    return Conclude(changes.empty() ? "nothing to change"
+                                    : "dry run: nothing was changed");
   }
   if (changes.empty()) return Inspect();
   submitted_ = true;
@@ -114,18 +125,16 @@ void Deployer::OnSubmitted(const Value& answer) {
 }
 
 void Deployer::Inspect() {
-  const std::string path = file_.ids.size() == 1 ? IdPath(file_.ids[0]) : "";
-  client_.Read(Get(absl::StrCat("/v2/quorate/apps", path)),
+  client_.Read(SummariesRequest(),
                Then(&Deployer::OnInspected, &Deployer::Inspect));
 }
 
 void Deployer::OnInspected(const Value& answer) {
   for (const Value& app : answer["apps"].items()) {
-    if (std::ranges::none_of(file_.ids, [&](const std::string& id) {
-          return IsWithin(app["id"].AsString(), id);
-        })) {
-      continue;
-    }
+    if (IsInFile(app)) Warn(app);
+  }
+  for (const Value& app : answer["apps"].items()) {
+    if (!IsInFile(app)) continue;
     if (app["deploymentId"].is_string()) {
       following_ = result_.deployment_id = PrintableText(app["deploymentId"]);
       print_(absl::StrCat("the definition is stored already; deployment ",
@@ -133,12 +142,11 @@ void Deployer::OnInspected(const Value& answer) {
       return Poll();
     }
     const absl::string_view status = app["status"].AsString();
-    if (status == "Failed" || status == "Unsupported" ||
-        app["outdated"].AsInt() > 0) {
+    if (status == "Failed" || CannotRun(app) || app["outdated"].AsInt() > 0) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored already, but is not "
                                  "in effect; correct it or restart the app: ",
-                                 SummaryLine(app)));
+                                 ObstacleLine(app)));
     }
   }
   Finish(Kind::kSucceeded,
@@ -156,10 +164,11 @@ void Deployer::OnProgress(const Value& progress) {
       absl::StrCat("step ", progress["currentStep"].AsInt(), "/",
                    progress["totalSteps"].AsInt(), " ");
   for (const Value& app : progress["actions"].items()) {
-    if (app["status"].AsString() == "Unsupported") {
+    Warn(app);
+    if (CannotRun(app)) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored, but cannot run: ",
-                                 SummaryLine(app)));
+                                 ObstacleLine(app)));
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
     Report(PrintableText(app["id"]), Gist(line), line);
@@ -178,7 +187,7 @@ void Deployer::OnOutcome(const Value& outcome) {
                   absl::StrCat(failure_, "; the rollback ", ending));
   }
   std::string message = absl::StrCat("deployment ", following_, " ", ending);
-  if (state == "succeeded") return Finish(Kind::kSucceeded, std::move(message));
+  if (state == "succeeded") return Conclude(std::move(message));
   if (!outcome["rollbackId"].is_string()) {
     return Finish(Kind::kFailed, std::move(message));
   }
@@ -186,6 +195,49 @@ void Deployer::OnOutcome(const Value& outcome) {
   following_ = PrintableText(outcome["rollbackId"]);
   print_(absl::StrCat("rolling back in deployment ", following_));
   Poll();
+}
+
+void Deployer::Conclude(std::string message) {
+  deadline_.Cancel();
+  client_.Read(SummariesRequest(), [this, message = std::move(message)](
+                                       const absl::StatusOr<Value>& answer) {
+    // The warnings of a definition that a dry run would change are out of date.
+    std::set<absl::string_view> replaced;
+    if (options_.dry_run) {
+      for (const Value& change : result_.dry_run["changes"].items()) {
+        replaced.insert(change["id"].AsString());
+      }
+    }
+    if (answer.ok()) {
+      for (const Value& app : (*answer)["apps"].items()) {
+        if (IsInFile(app) && !replaced.contains(app["id"].AsString()))
+          Warn(app);
+      }
+    } else if (!absl::IsNotFound(answer.status())) {
+      print_(absl::StrCat("could not ask for warnings: ",
+                          answer.status().message()));
+    }
+    Finish(Kind::kSucceeded, message);
+  });
+}
+
+http::Request Deployer::SummariesRequest() const {
+  const std::string path = file_.ids.size() == 1 ? IdPath(file_.ids[0]) : "";
+  return Get(absl::StrCat("/v2/quorate/apps", path));
+}
+
+bool Deployer::IsInFile(const Value& app) const {
+  return std::ranges::any_of(file_.ids, [&](const std::string& id) {
+    return IsWithin(app["id"].AsString(), id);
+  });
+}
+
+void Deployer::Warn(const Value& item) {
+  for (const std::string& line : WarningLines(item)) {
+    if (!warned_.insert(line).second) continue;
+    result_.warnings.push_back(line);
+    print_(line);
+  }
 }
 
 void Deployer::Report(const std::string& subject, const std::string& gist,

@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,8 +38,9 @@ struct DeployResult {
   };
   Kind kind = Kind::kSucceeded;
   std::string message;
-  std::string deployment_id;  // Empty if there was none.
-  json::Value dry_run;        // Null if the definition was rejected.
+  std::string deployment_id;          // Empty if there was none.
+  json::Value dry_run;                // Null if the definition was rejected.
+  std::vector<std::string> warnings;  // The lines that were printed for them.
 };
 
 class Deployer {
@@ -67,6 +69,13 @@ class Deployer {
   void Poll();
   void OnProgress(const json::Value& progress);
   void OnOutcome(const json::Value& outcome);
+  // Prints the warnings of the file's stored apps, and then finishes.
+  void Conclude(std::string message);
+
+  http::Request SummariesRequest() const;
+  bool IsInFile(const json::Value& app) const;
+  // Prints those warnings of `item` that have not been printed yet.
+  void Warn(const json::Value& item);
 
   // Calls `on_answer` on success, and `retry` later if Marathon is unavailable.
   Client::Done Then(OnAnswer on_answer, Step retry);
@@ -90,6 +99,7 @@ class Deployer {
   std::string failure_;    // Set while a rollback is being followed.
   std::optional<io::Instant> last_answer_;
   std::map<std::string, std::string> reported_;
+  std::set<std::string> warned_;
   io::Timer next_step_;
   io::Timer deadline_;
 };

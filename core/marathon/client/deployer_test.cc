@@ -87,6 +87,32 @@ TEST_F(DeployerTest, ALostRequestIsSentAgain) {
             Kind::kSucceeded);
 }
 
+TEST_F(DeployerTest, PrintsEachWarningOnceIncludingThoseThatComeLate) {
+  const DeployResult result = Deploy({
+      {kDryRun, 200, R"({"changes":[{"id":"/a","warnings":["Early."]}]})"},
+      {kPut, 200, R"({"deploymentId":"d"})"},
+      {kPoll, 200, R"({"state":"succeeded"})"},
+      {"/v2/quorate/apps/a", 200,
+       R"({"apps":[{"id":"/a","warnings":["Early.","Late."]}]})"},
+  });
+  EXPECT_EQ(result.kind, Kind::kSucceeded);
+  EXPECT_EQ(result.warnings, (std::vector<std::string>{"warning: /a: Early.",
+                                                       "warning: /a: Late."}));
+  EXPECT_EQ(lines_.back(), "warning: /a: Late.");
+}
+
+TEST_F(DeployerTest, DoesNotWaitForAnAppThatCannotStart) {
+  const DeployResult result = Deploy({
+      {kDryRun, 200, kCreates},
+      {kPut, 200, R"({"deploymentId":"d"})"},
+      {kPoll, 200,
+       R"({"state":"running","actions":[{"id":"/a","obstacle":"no role"}]})"},
+  });
+  EXPECT_EQ(result.kind, Kind::kFailed);
+  EXPECT_EQ(result.message,
+            "the definition is stored, but cannot run: /a: no role");
+}
+
 TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
   const auto waiting = [](const std::string& reason) {
     return Exchange{kPoll, 200,

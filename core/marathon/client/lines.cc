@@ -1,5 +1,7 @@
 #include "core/marathon/client/lines.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/table.h"
@@ -13,13 +15,15 @@ using json::Value;
 std::string FieldValue(const Value& value) {
   constexpr size_t kMaxBytes = 200;
   if (value.is_null()) return "(unset)";
-  std::string text = ToText(value);
-  if (text.size() > kMaxBytes) {
-    size_t end = kMaxBytes;
-    while ((text[end] & 0xC0) == 0x80) --end;  // Keeps UTF-8 sequences whole.
-    text = absl::StrCat(text.substr(0, end), "...");
-  }
-  return cli::Printable(text);
+  return cli::Printable(Abbreviate(ToText(value), kMaxBytes));
+}
+
+std::string NoteOf(const Value& app) {
+  std::string note = PrintableText(app["reason"]);
+  const size_t count = app["warnings"].items().size();
+  if (count == 0) return note;
+  return absl::StrCat(count, count == 1 ? " warning" : " warnings", " below",
+                      note.empty() ? "" : "; ", note);
 }
 
 }  // namespace
@@ -43,9 +47,23 @@ std::vector<std::string> AppsLines(const Value& answer) {
          absl::StrCat(app["running"].AsInt(), "/", app["instances"].AsInt()),
          app["hasHealthChecks"].AsBool() ? absl::StrCat(app["healthy"].AsInt())
                                          : "",
-         PrintableText(app["reason"])});
+         NoteOf(app)});
   }
-  return table.Lines();
+  std::vector<std::string> lines = table.Lines();
+  for (const Value& app : answer["apps"].items()) {
+    for (std::string& line : WarningLines(app))
+      lines.push_back(std::move(line));
+  }
+  return lines;
+}
+
+std::vector<std::string> WarningLines(const Value& item) {
+  std::vector<std::string> lines;
+  for (const Value& warning : item["warnings"].items()) {
+    lines.push_back(absl::StrCat("warning: ", PrintableText(item["id"]), ": ",
+                                 PrintableText(warning)));
+  }
+  return lines;
 }
 
 std::vector<std::string> ChangeLines(const Value& dry_run) {
@@ -65,7 +83,8 @@ std::vector<std::string> ChangeLines(const Value& dry_run) {
                                    FieldValue(field["before"]), " -> ",
                                    FieldValue(field["after"])));
     }
-    if (change["warning"].is_string()) {
+    // Only an earlier release of Marathon leaves this out of `warnings`.
+    if (change["warning"].is_string() && change["warnings"].is_null()) {
       lines.push_back(
           absl::StrCat("  cannot run: ", PrintableText(change["warning"])));
     }

@@ -14,8 +14,11 @@ namespace quorate::marathon::client {
 // Returns a JSON string without the control characters of a terminal.
 std::string PrintableText(const json::Value& value);
 
-// A table for the answer of GET /v2/quorate/apps.
+// A table for the answer of GET /v2/quorate/apps, followed by the warnings.
 std::vector<std::string> AppsLines(const json::Value& answer);
+
+// For an item of /v2/quorate/apps, or of the `changes` of a dry run.
+std::vector<std::string> WarningLines(const json::Value& item);
 
 // For the answer to a request with dryRun=true.
 std::vector<std::string> ChangeLines(const json::Value& dry_run);

@@ -1,5 +1,7 @@
 #include "core/marathon/http/api.h"
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -10,11 +12,14 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/marathon/engine/engine.h"
+#include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/event_stream.h"
+#include "core/marathon/http/request_metrics.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/routes.h"
 #include "core/marathon/json/text.h"
+#include "core/marathon/spec/problem.h"
 #include "core/marathon/views/events.h"
 
 namespace quorate::marathon {
@@ -31,6 +36,25 @@ std::string CollapseSlashes(absl::string_view path) {
 bool HasDotSegment(const std::string& path) {
   const std::string closed = absl::StrCat(path, "/");
   return absl::StrContains(closed, "/./") || absl::StrContains(closed, "/../");
+}
+
+// An id that is merely invalid, such as "/A", is unknown, as in Marathon.
+bool IsUriPath(absl::string_view id) {
+  return std::ranges::all_of(id, [](char c) {
+    return absl::ascii_isgraph(c) && !absl::StrContains("\"<>[\\]^`{|}", c);
+  });
+}
+
+// The instances that are still not running after --task_launch_timeout.
+int CountOverdue(const Engine& engine, io::WallTime now) {
+  int count = 0;
+  for (const auto& [id, workload] : engine.state().workloads) {
+    for (const auto& [instance_id, instance] : workload.instances.all()) {
+      count += instance.condition() < Condition::kRunning &&
+               now - instance.staged_at > engine.options().task_launch_timeout;
+    }
+  }
+  return count;
 }
 
 // A request without the header is accepted, as in Marathon.
@@ -89,7 +113,10 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
                   EventTypeName(event.type), event.time,
                   [&](ObjectWriter& out) { WriteEvent(event, out); });
             });
-          })) {}
+          })),
+      requests_(std::make_unique<RequestMetrics>(clock)),
+      warnings_(std::make_unique<WarningCache>()),
+      balancers_(std::make_unique<BalancerReports>(clock)) {}
 
 Api::~Api() {
   if (events_->subscribers() > 0) engine_.SetObserver(nullptr);
@@ -106,12 +133,15 @@ void Api::Serve(http::Request request, http::Responder responder) {
       return;
     }
   }
+  RequestMetrics::Pending pending = requests_->OnRequest(request);
   // A std::function must be copyable, and a Responder is not.
   const auto reply =
       std::make_shared<std::pair<http::Responder, http::Response>>(
           std::move(responder), Handle(request, path));
-  ++responses_.at(reply->second.status / 100);
-  engine_.WhenDurable([reply] { reply->first.Send(std::move(reply->second)); });
+  engine_.WhenDurable([this, reply, pending = std::move(pending)] {
+    requests_->OnResponse(pending, reply->second);
+    reply->first.Send(std::move(reply->second));
+  });
 }
 
 http::Response Api::Handle(const http::Request& request,
@@ -124,6 +154,16 @@ http::Response Api::Handle(const http::Request& request,
   RouteMatch match = FindRoute(request.method, path, engine_.state().catalog);
   if (match.route == nullptr) return NoRoute(request, path, match);
   const Route& route = *match.route;
+  if ((route.traits & Route::kBody) == 0 && !IsUriPath(match.id)) {
+    return MessageResponse(
+        400,
+        "The id in the path is malformed; an id consists of "
+        "lower-case letters, digits, dashes, dots and slashes");
+  }
+  if ((route.traits & Route::kVersion) != 0 && !ParseTimestamp(match.name)) {
+    return ErrorResponse(InvalidField(
+        "/version", "must be a time such as 2015-04-02T09:37:00.596Z"));
+  }
   if (query->Flag("dryRun") && route.method != "GET" &&
       (route.traits & Route::kDryRun) == 0) {
     return MessageResponse(
@@ -141,6 +181,8 @@ http::Response Api::Handle(const http::Request& request,
   }
   return route.handler({.engine = engine_,
                         .events = *events_,
+                        .warnings = *warnings_,
+                        .balancers = *balancers_,
                         .shell = host_,
                         .clock = clock_,
                         .rules = options_.rules,
@@ -153,15 +195,22 @@ http::Response Api::Handle(const http::Request& request,
 
 std::map<std::string, double> Api::Metrics() const {
   std::map<std::string, double> metrics = engine_.Metrics();
-  for (size_t digit = 2; digit < responses_.size(); ++digit) {
-    metrics[absl::StrCat("marathon.http.responses.", digit, "xx.counter")] =
-        static_cast<double>(responses_[digit]);
-  }
+  metrics.merge(requests_->Values());
+  metrics["marathon.leadership.duration.gauge.seconds"] =
+      std::chrono::duration<double>(clock_.Now() - elected_at_).count();
+  metrics["marathon.instances.launch-overdue.gauge"] =
+      CountOverdue(engine_, clock_.WallNow());
+  metrics["marathon.http.event-streams.responses.size.counter.bytes"] =
+      static_cast<double>(events_->sent_bytes());
+  metrics["marathon.http.event-streams.buffered.gauge.bytes"] =
+      static_cast<double>(events_->buffered_bytes());
   metrics["marathon.http.event-streams.active.gauge"] =
       static_cast<double>(events_->subscribers());
   metrics["marathon.http.event-streams.dropped.counter"] =
       static_cast<double>(events_->dropped());
   return metrics;
 }
+
+MetricRates Api::Rates() const { return requests_->Rates(); }
 
 }  // namespace quorate::marathon

@@ -7,9 +7,7 @@
 #ifndef QUORATE_CORE_MARATHON_HTTP_API_H_
 #define QUORATE_CORE_MARATHON_HTTP_API_H_
 
-#include <array>
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -17,6 +15,7 @@
 
 #include "core/http/server.h"
 #include "core/marathon/spec/rules.h"
+#include "core/marathon/views/metrics.h"
 #include "io/clock.h"
 
 namespace quorate::framework_host {
@@ -25,8 +24,11 @@ class FrameworkHost;
 
 namespace quorate::marathon {
 
+class BalancerReports;
 class Engine;
 class EventStream;
+class RequestMetrics;
+class WarningCache;
 
 struct ApiOptions {
   SpecRules rules;
@@ -45,6 +47,7 @@ class Api {
 
   // The engine's metrics and those of the API.
   std::map<std::string, double> Metrics() const;
+  MetricRates Rates() const;
 
  private:
   http::Response Handle(const http::Request& request, const std::string& path);
@@ -54,12 +57,18 @@ class Api {
   io::Clock& clock_;
   const ApiOptions options_;
   const std::unique_ptr<EventStream> events_;
-  std::array<int64_t, 6> responses_ = {};  // By the status's first digit.
+  const std::unique_ptr<RequestMetrics> requests_;
+  const std::unique_ptr<WarningCache> warnings_;
+  const std::unique_ptr<BalancerReports> balancers_;
+  const io::Instant elected_at_ = clock_.Now();
 };
 
 // Adds the routes that every instance answers itself: /ping, /config, /metrics
 // and /metrics/prometheus. `current` returns null unless this instance leads.
 void AddLocalRoutes(framework_host::FrameworkHost& host,
+                    std::function<const Api*()> current);
+// The same, with the uptime from now on among the metrics.
+void AddLocalRoutes(framework_host::FrameworkHost& host, io::Clock& clock,
                     std::function<const Api*()> current);
 
 }  // namespace quorate::marathon

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/id.h"
@@ -13,8 +14,6 @@
 
 namespace quorate::marathon {
 namespace {
-
-constexpr int kMaxWarnings = 10;
 
 // Null unless the version is kept and is of the same kind as the current one.
 RunSpecPtr FindVersion(const State& state, const std::string& id,
@@ -55,18 +54,14 @@ void PublishWhenDurable(const Call& call, const ChangePtr& change) {
   });
 }
 
-void AddWarnings(const Change& change, http::Response& response) {
-  int warnings = 0;
-  for (const auto& [id, entry] : change.specs) {
-    const std::string obstacle =
-        entry.after ? LaunchObstacle(*entry.after) : "";
-    if (obstacle.empty()) continue;
-    const std::string text =
-        absl::StrCat(id, " is stored but cannot run: ", obstacle);
-    LOG(WARNING) << text;
-    if (++warnings > kMaxWarnings) continue;
-    response.headers.Add("Warning", absl::StrCat("299 - \"", text, "\""));
+// The definitions that a request has changed, and the one that it has sent
+// again without a change.
+std::vector<std::string> IdsSentBy(const Call& call, const Change& change) {
+  std::vector<std::string> ids = IdsDefinedBy(change);
+  if (!change.specs.contains(call.id) && call.catalog().FindSpec(call.id)) {
+    ids.push_back(call.id);
   }
+  return ids;
 }
 
 }  // namespace
@@ -100,8 +95,14 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
   const absl::StatusOr<Change> change =
       bound(state.catalog, call.engine.NextVersion());
   if (!change.ok()) return ErrorResponse(change.status());
-  return ObjectResponse(
-      [&](ObjectWriter& out) { WriteDryRun(state, *change, out); });
+  const WarningsById warnings =
+      FindWarnings(state, *change, IdsSentBy(call, *change));
+  http::Response response = ObjectResponse(
+      [&](ObjectWriter& out) { WriteDryRun(state, *change, warnings, out); });
+  for (const std::string& value : WarningHeaders(warnings, /*stored=*/false)) {
+    response.headers.Add("Warning", value);
+  }
+  return response;
 }
 
 http::Response Acknowledge(const Call& call,
@@ -111,8 +112,23 @@ http::Response Acknowledge(const Call& call,
   PublishWhenDurable(call, submitted->change);
   http::Response response = render(*submitted);
   response.headers.Set("Marathon-Deployment-Id", submitted->deployment_id);
-  AddWarnings(*submitted->change, response);
+  const WarningsById warnings =
+      call.warnings.Find(call.state(), IdsSentBy(call, *submitted->change));
+  for (const std::string& value : WarningHeaders(warnings, /*stored=*/true)) {
+    LOG(WARNING) << "answering with the warning " << value;
+    response.headers.Add("Warning", value);
+  }
   return response;
+}
+
+WarningsById WarningsOf(const Call& call, const std::vector<std::string>& ids) {
+  WarningsById warnings = call.warnings.Find(call.state(), ids);
+  if (call.balancers.empty()) return warnings;
+  for (const std::string& id : ids) {
+    if (call.catalog().FindSpec(id))
+      call.balancers.AddNotes(id, warnings[id].notes);
+  }
+  return warnings;
 }
 
 absl::StatusOr<RunSpecPtr> FindApp(const Call& call) {

@@ -14,6 +14,7 @@
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/query.h"
 #include "core/marathon/requests/context.h"
+#include "core/marathon/views/warnings.h"
 #include "io/clock.h"
 
 namespace quorate::framework_host {
@@ -22,11 +23,14 @@ class FrameworkHost;
 
 namespace quorate::marathon {
 
+class BalancerReports;
 class EventStream;
 
 struct Call {
   Engine& engine;
   EventStream& events;
+  WarningCache& warnings;
+  BalancerReports& balancers;
   framework_host::FrameworkHost& shell;
   io::Clock& clock;
   const SpecRules& rules;
@@ -58,6 +62,10 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
 http::Response Acknowledge(const Call& call,
                            const absl::StatusOr<Submitted>& submitted,
                            const Render& render = DeploymentResult);
+
+// The warnings of the stored definitions `ids`, including what the load
+// balancers have reported.
+WarningsById WarningsOf(const Call& call, const std::vector<std::string>& ids);
 
 // The stored definition that the path names. NotFound if there is none of the
 // right kind.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
@@ -85,28 +86,40 @@ http::Response ListSummaries(const Call& call) {
        it != all.end() && it->first.starts_with(call.id); ++it) {
     if (IsWithin(it->first, call.id)) workloads.push_back(&it->second);
   }
+  std::vector<std::string> ids;
+  for (const Workload* workload : workloads) ids.push_back(workload->id);
+  const WarningsById warnings = WarningsOf(call, ids);
   if (workloads.empty() && call.catalog().FindGroup(call.id) == nullptr) {
     return MessageResponse(
         404, absl::StrCat("There is no app, pod or group '", call.id, "'"));
   }
   return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("apps", workloads,
-                [&](const Workload* one, ObjectWriter& item) {
-                  WriteSummary(call.engine, *one, call.clock.Now(), item);
-                });
+    out.PutEach(
+        "apps", workloads, [&](const Workload* one, ObjectWriter& item) {
+          WriteSummary(call.engine, *one, call.clock.Now(), item, warnings);
+        });
   });
 }
 
 http::Response GetProgress(const Call& call) {
   if (const Deployment* deployment = FindDeployment(call)) {
+    const WarningsById warnings =
+        WarningsOf(call, IdsDefinedBy(*deployment->plan->change));
     return ObjectResponse([&](ObjectWriter& out) {
-      WriteProgress(call.engine, *deployment, call.clock.Now(), out);
+      WriteProgress(call.engine, *deployment, call.clock.Now(), out, warnings);
     });
   }
   const DeploymentOutcome* outcome = call.state().FindOutcome(call.name);
   if (outcome == nullptr) return UnknownDeployment(call);
   return ObjectResponse(
       [&](ObjectWriter& out) { WriteOutcome(*outcome, out); });
+}
+
+http::Response PutBalancer(const Call& call) {
+  const absl::Status status = call.balancers.Put(call.name, call.body);
+  if (absl::IsResourceExhausted(status))
+    return MessageResponse(429, status.message());
+  return status.ok() ? EmptyResponse(204) : ErrorResponse(status);
 }
 
 }  // namespace quorate::marathon::handlers

@@ -1,5 +1,7 @@
 #include "core/marathon/http/event_stream.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -8,6 +10,13 @@
 #include "glog/logging.h"
 
 namespace quorate::marathon {
+namespace {
+
+// The subscribers' windows are equal shares of this.
+constexpr size_t kAllWindowsBytes = 32 << 20;
+constexpr size_t kMaxWindowBytes = 4 << 20;
+
+}  // namespace
 
 EventStream::EventStream(io::Clock& clock, size_t max_outstanding,
                          std::function<void(bool)> on_demand)
@@ -27,6 +36,7 @@ void EventStream::Subscribe(std::string address, std::set<std::string> types,
   const uint64_t id = next_id_++;
   Subscriber& subscriber = subscribers_[id];
   subscriber.address = address;
+  subscriber.next = end();
   subscriber.types = std::move(types);
   subscriber.stream = responder.StartStream(
       200,
@@ -42,35 +52,127 @@ void EventStream::Subscribe(std::string address, std::set<std::string> types,
 
 void EventStream::Publish(absl::string_view type, io::WallTime time,
                           const Write& write) {
-  const std::string name(type);
-  std::string frame;
+  std::string name(type);
+  if (std::ranges::none_of(subscribers_, [&](const auto& entry) {
+        return entry.second.Wants(name);
+      })) {
+    return;
+  }
+  const std::string data = ObjectText([&](ObjectWriter& out) {
+    write(out);
+    out.Put("eventType", type).Put("timestamp", time);
+  });
+  Append({std::move(name),
+          absl::StrCat("event: ", type, "\ndata: ", data, "\n\n")});
+}
+
+size_t EventStream::buffered_bytes() const {
+  size_t bytes = log_bytes_;
+  for (const auto& [id, subscriber] : subscribers_) {
+    if (subscriber.stream) bytes += subscriber.stream->queued_bytes();
+  }
+  return bytes;
+}
+
+bool EventStream::Subscriber::Wants(const std::string& type) const {
+  if (!stream) return false;
+  if (types.empty()) return !absl::StartsWith(type, "quorate_");
+  return type.empty() || types.contains(type);
+}
+
+void EventStream::Append(Frame frame) {
   for (auto& [id, subscriber] : subscribers_) {
-    if (subscriber.types.empty() ? absl::StartsWith(type, "quorate_")
-                                 : !subscriber.types.contains(name)) {
+    if (!subscriber.Wants(frame.type)) {
+      if (subscriber.next == end()) ++subscriber.next;
       continue;
     }
-    if (frame.empty()) {
-      const std::string data = ObjectText([&](ObjectWriter& out) {
-        write(out);
-        out.Put("eventType", type).Put("timestamp", time);
-      });
-      frame = absl::StrCat("event: ", type, "\ndata: ", data, "\n\n");
+    const size_t queued =
+        subscriber.backlog + subscriber.stream->queued_bytes();
+    subscriber.outstanding =
+        queued > kBurstBytes ? subscriber.outstanding + 1 : 0;
+    if (subscriber.outstanding > max_outstanding_ || queued > kMaxQueuedBytes) {
+      Drop(subscriber);
     }
-    Send(subscriber, frame);
+    subscriber.backlog += frame.text.size();
+  }
+  log_bytes_ += frame.text.size();
+  log_.push_back(std::move(frame));
+  KeepWithinBudget();
+  if (!delivery_due_) DeliverAfter(io::Duration::zero());
+}
+
+bool EventStream::Fill(Subscriber& subscriber) {
+  const size_t window =
+      std::min(kAllWindowsBytes / subscribers_.size(), kMaxWindowBytes);
+  const size_t room =
+      window - std::min(window, subscriber.stream->queued_bytes());
+  std::string bytes;
+  while (subscriber.next < end()) {
+    const Frame& frame = log_[subscriber.next - first_];
+    if (subscriber.Wants(frame.type)) {
+      const size_t size =
+          std::min(room - bytes.size(), frame.text.size() - subscriber.offset);
+      bytes.append(frame.text, subscriber.offset, size);
+      subscriber.offset += size;
+      if (subscriber.offset < frame.text.size()) break;
+    }
+    ++subscriber.next;
+    subscriber.offset = 0;
+  }
+  if (bytes.empty()) return false;
+  subscriber.backlog -= bytes.size();
+  sent_bytes_ += std::ssize(bytes);
+  subscriber.stream->Write(bytes);
+  return true;
+}
+
+void EventStream::Deliver() {
+  delivery_due_ = false;
+  for (auto& [id, subscriber] : subscribers_) {
+    if (subscriber.stream && Fill(subscriber)) poll_.Reset();
+  }
+  TrimLog();
+  KeepWithinBudget();
+  if (!log_.empty()) DeliverAfter(poll_.Next());
+}
+
+void EventStream::DeliverAfter(io::Duration delay) {
+  delivery_due_ = delay == io::Duration::zero();
+  delivery_ = clock_.RunAfter(delay, [this] { Deliver(); });
+}
+
+void EventStream::TrimLog() {
+  uint64_t needed = end();
+  for (const auto& [id, subscriber] : subscribers_) {
+    if (subscriber.stream) needed = std::min(needed, subscriber.next);
+  }
+  for (; first_ < needed; ++first_, log_.pop_front()) {
+    log_bytes_ -= log_.front().text.size();
   }
 }
 
-void EventStream::Send(Subscriber& subscriber, absl::string_view frame) {
-  if (!subscriber.stream) return;
-  const size_t queued = subscriber.stream->queued_bytes();
-  subscriber.outstanding =
-      queued > kBurstBytes ? subscriber.outstanding + 1 : 0;
-  if (subscriber.outstanding <= max_outstanding_ && queued <= kMaxQueuedBytes) {
-    subscriber.stream->Write(frame);
-    return;
+void EventStream::KeepWithinBudget() {
+  while (buffered_bytes() > kMaxTotalBytes) {
+    Subscriber* slowest = nullptr;
+    for (auto& [id, subscriber] : subscribers_) {
+      if (!subscriber.stream) continue;
+      if (slowest == nullptr || subscriber.next < slowest->next) {
+        slowest = &subscriber;
+      }
+    }
+    // Frames that only a dropped subscriber needed may still be in the log.
+    if (slowest != nullptr && (log_.empty() || slowest->next == first_)) {
+      Drop(*slowest);
+    }
+    TrimLog();
   }
+}
+
+void EventStream::Drop(Subscriber& subscriber) {
   LOG(WARNING) << "closing the event stream of " << subscriber.address
-               << ", which has not read the last " << queued << " bytes";
+               << ", which has not read the last "
+               << subscriber.backlog + subscriber.stream->queued_bytes()
+               << " bytes";
   subscriber.stream.reset();
   ++dropped_;
   // Removal publishes an event and may replace the caller's observer.
@@ -98,7 +200,7 @@ void EventStream::RemoveDropped() {
 
 void EventStream::OnHeartbeat() {
   heartbeat_ = clock_.RunAfter(kHeartbeat, [this] { OnHeartbeat(); });
-  for (auto& [id, subscriber] : subscribers_) Send(subscriber, ":\n\n");
+  Append({"", ":\n\n"});
 }
 
 }  // namespace quorate::marathon

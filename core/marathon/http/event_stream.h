@@ -1,4 +1,8 @@
 // GET /v2/events: server-sent events for any number of subscribers.
+//
+// Each event is encoded once and appended to a log that all subscribers share.
+// A subscriber is a position in that log, and its connection holds only a
+// window of what follows. A stalled subscriber thus costs little of its own.
 
 #ifndef QUORATE_CORE_MARATHON_HTTP_EVENT_STREAM_H_
 #define QUORATE_CORE_MARATHON_HTTP_EVENT_STREAM_H_
@@ -6,6 +10,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -13,6 +18,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/base/backoff.h"
 #include "core/http/server.h"
 #include "core/marathon/json/object.h"
 #include "io/clock.h"
@@ -26,7 +32,10 @@ class EventStream {
   // One turn of the event loop can publish thousands of events, so a subscriber
   // counts as behind only while more than this is queued for it.
   static constexpr size_t kBurstBytes = 8 << 20;
-  static constexpr size_t kMaxQueuedBytes = 64 << 20;
+  static constexpr size_t kMaxQueuedBytes = 64 << 20;  // For one subscriber.
+  // For the log and all connections together. Beyond it, the subscribers that
+  // are furthest behind are dropped.
+  static constexpr size_t kMaxTotalBytes = 128 << 20;
 
   using Write = std::function<void(ObjectWriter&)>;
 
@@ -45,16 +54,37 @@ class EventStream {
 
   size_t subscribers() const { return subscribers_.size(); }
   int64_t dropped() const { return dropped_; }
+  int64_t sent_bytes() const { return sent_bytes_; }
+  // What counts toward kMaxTotalBytes.
+  size_t buffered_bytes() const;
 
  private:
+  struct Frame {
+    std::string type;  // Empty for a heartbeat.
+    std::string text;
+  };
+
   struct Subscriber {
+    bool Wants(const std::string& type) const;
+
     std::string address;
     std::set<std::string> types;
     std::unique_ptr<http::Stream> stream;  // Null once it has been dropped.
+    uint64_t next = 0;   // The number of the first frame not written in full.
+    size_t offset = 0;   // The bytes of that frame that are written.
+    size_t backlog = 0;  // The bytes in the log that it has yet to be sent.
     size_t outstanding = 0;
   };
 
-  void Send(Subscriber& subscriber, absl::string_view frame);
+  uint64_t end() const { return first_ + log_.size(); }
+  void Append(Frame frame);
+  // Fills the subscriber's window. Returns true if it wrote anything.
+  bool Fill(Subscriber& subscriber);
+  void Deliver();
+  void DeliverAfter(io::Duration delay);
+  void TrimLog();
+  void KeepWithinBudget();
+  void Drop(Subscriber& subscriber);
   void Remove(uint64_t id);
   void RemoveDropped();
   void OnHeartbeat();
@@ -64,7 +94,17 @@ class EventStream {
   const std::function<void(bool)> on_demand_;
   std::map<uint64_t, Subscriber> subscribers_;
   uint64_t next_id_ = 0;
+  std::deque<Frame> log_;
+  uint64_t first_ = 0;  // The number of log_.front().
+  size_t log_bytes_ = 0;
   int64_t dropped_ = 0;
+  int64_t sent_bytes_ = 0;
+  // Stream::OnWritable reports only on a queue of more than 1 MiB, which is
+  // larger than most windows, so full windows are polled.
+  quorate::Backoff poll_{std::chrono::milliseconds(1),
+                         std::chrono::milliseconds(100)};
+  io::Timer delivery_;
+  bool delivery_due_ = false;  // `delivery_` is set with no delay.
   io::Timer heartbeat_;
   io::Timer cleanup_;
 };

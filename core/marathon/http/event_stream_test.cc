@@ -1,5 +1,7 @@
 #include "core/marathon/http/event_stream.h"
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
 #include <set>
 #include <string>
@@ -31,8 +33,10 @@ class EventStreamTest : public testing::Test {
                     [&](ObjectWriter& out) { out.Put("text", text); });
   }
 
+  void Settle() { clock_.Advance(std::chrono::seconds(1)); }
+
   std::string Received(RawPeer& peer) {
-    clock_.Run();
+    Settle();
     return peer.Take();
   }
 
@@ -90,6 +94,48 @@ TEST_F(EventStreamTest, DropsAStalledSubscriberButNotOneBehindABurst) {
   clock_.Run();
   EXPECT_EQ(events_.subscribers(), 0u);
   EXPECT_EQ(demand_, (std::vector{true, false}));
+}
+
+TEST_F(EventStreamTest, StalledSubscribersShareFramesAndCanCatchUp) {
+  std::vector<std::unique_ptr<RawPeer>> peers;
+  for (int i = 0; i < 100; ++i) peers.push_back(Subscribe());
+  for (const auto& peer : peers) peer->PauseReading();
+  peers.back()->Take();
+  for (char c = 'A'; c < 'G'; ++c) Publish("a", std::string(1 << 20, c));
+  Settle();
+  EXPECT_EQ(events_.dropped(), 0);
+  EXPECT_LT(events_.buffered_bytes(), 40u << 20);
+
+  peers.back()->ResumeReading();
+  const std::string received = Received(*peers.back());
+  for (char c = 'A'; c < 'G'; ++c) {
+    EXPECT_EQ(std::ranges::count(received, c), 1 << 20) << c;
+  }
+  peers.clear();
+  Settle();
+  EXPECT_EQ(events_.buffered_bytes(), 0u);
+}
+
+TEST_F(EventStreamTest, DropsTheSlowestSubscriberWhenTheBudgetIsSpent) {
+  // Neither of the stalled two is far behind, but they keep the log from being
+  // trimmed.
+  const auto slowest = Subscribe({"a"});
+  const auto slow = Subscribe({"b"});
+  const auto reading = Subscribe({"c"});
+  slowest->PauseReading();
+  slow->PauseReading();
+  const std::string text(5 << 20, 'x');
+  Publish("a", text);
+  for (int i = 0; i < 26; ++i) {
+    if (i == 20) Publish("b", text);
+    Publish("c", text);
+    EXPECT_GT(Received(*reading).size(), text.size());
+    EXPECT_LE(events_.buffered_bytes(), EventStream::kMaxTotalBytes);
+  }
+  EXPECT_EQ(events_.dropped(), 1);
+  slow->ResumeReading();
+  EXPECT_GT(Received(*slow).size(), text.size());
+  EXPECT_FALSE(slow->ended());
 }
 
 }  // namespace

@@ -64,6 +64,7 @@ http::Response ListQueue(const Call& call);
 http::Response ResetDelay(const Call& call);
 http::Response ListSummaries(const Call& call);
 http::Response GetProgress(const Call& call);
+http::Response PutBalancer(const Call& call);
 
 // server.cc
 http::Response GetInfo(const Call& call);

@@ -1,5 +1,6 @@
+#include <chrono>
+#include <functional>
 #include <string>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -11,27 +12,43 @@
 namespace quorate::marathon {
 namespace {
 
-MetricValues Collect(const framework_host::FrameworkHost& host,
-                     const Api* api) {
+// Adds the metrics that depend on the caller of AddLocalRoutes.
+using AddMetrics = std::function<void(MetricValues&)>;
+
+MetricValues CollectValues(const framework_host::FrameworkHost& host,
+                           const Api* api, const AddMetrics& add_more) {
   MetricValues metrics = api != nullptr ? api->Metrics() : MetricValues();
   metrics["marathon.leader.gauge"] = api != nullptr ? 1 : 0;
+  metrics.try_emplace("marathon.leadership.duration.gauge.seconds", 0);
   for (const auto& [name, value] : host.metrics()) {
     metrics[absl::StrCat("marathon.",
                          absl::StrReplaceAll(name, {{"/", "."}}))] = value;
   }
+  // A snapshot is what frees the space of old records.
+  metrics["marathon.persistence.gc.runs.counter"] =
+      metrics["marathon.store.snapshots"];
+  add_more(metrics);
   return metrics;
 }
 
-}  // namespace
+MetricRates CollectRates(const Api* api) {
+  MetricRates rates = api != nullptr ? api->Rates() : MetricRates();
+  // Old versions are deleted with each change, so these phases never run.
+  rates.timers["marathon.persistence.gc.scan.duration.timer.seconds"];
+  rates.timers["marathon.persistence.gc.compaction.duration.timer.seconds"];
+  return rates;
+}
 
-void AddLocalRoutes(framework_host::FrameworkHost& host,
-                    std::function<const Api*()> current) {
+void AddRoutesWith(framework_host::FrameworkHost& host,
+                   const std::function<const Api*()>& current,
+                   const AddMetrics& add_more) {
   const auto add = [&](absl::string_view path, auto respond) {
     host.AddLocalRoute("GET", path,
                        [respond](const http::Request&, http::Responder to) {
                          to.Send(respond());
                        });
   };
+  host.AddReportRoute("/v2/quorate/balancers/");
   add("/ping", [] { return http::Response::Text(200, "pong"); });
   add("/config", [&host] {
     return ObjectResponse([&](ObjectWriter& out) {
@@ -40,13 +57,32 @@ void AddLocalRoutes(framework_host::FrameworkHost& host,
       }
     });
   });
-  add("/metrics", [&host, current] {
-    return http::Response::Json(MetricsJson(Collect(host, current())));
+  add("/metrics", [&host, current, add_more] {
+    return http::Response::Json(MetricsJson(
+        CollectValues(host, current(), add_more), CollectRates(current())));
   });
-  add("/metrics/prometheus", [&host, current = std::move(current)] {
-    return http::Response::Ok(MetricsPrometheus(Collect(host, current())),
-                              "text/plain; version=0.0.4; charset=utf-8");
+  add("/metrics/prometheus", [&host, current, add_more] {
+    return http::Response::Ok(
+        MetricsPrometheus(CollectValues(host, current(), add_more),
+                          CollectRates(current())),
+        "text/plain; version=0.0.4; charset=utf-8");
   });
+}
+
+}  // namespace
+
+void AddLocalRoutes(framework_host::FrameworkHost& host,
+                    std::function<const Api*()> current) {
+  AddRoutesWith(host, current, [](MetricValues&) {});
+}
+
+void AddLocalRoutes(framework_host::FrameworkHost& host, io::Clock& clock,
+                    std::function<const Api*()> current) {
+  AddRoutesWith(
+      host, current, [&clock, start = clock.Now()](MetricValues& out) {
+        out["marathon.uptime.gauge.seconds"] =
+            std::chrono::duration<double>(clock.Now() - start).count();
+      });
 }
 
 }  // namespace quorate::marathon

@@ -13,6 +13,7 @@ namespace h = handlers;
 
 constexpr int kBody = Route::kBody;
 constexpr int kDryRun = Route::kDryRun;
+constexpr int kOfVersion = Route::kVersion;
 constexpr int kEdit = kBody | kDryRun;
 constexpr int kGroupEdit = kEdit | Route::kAnyBodyType;
 
@@ -29,7 +30,7 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/v2/apps{id}/tasks", h::KillAppTasks},
     {"DELETE", "/v2/apps{id}/tasks/{name}", h::KillAppTask},
     {"GET", "/v2/apps{id}/versions", h::ListAppVersions},
-    {"GET", "/v2/apps{id}/versions/{name}", h::GetAppVersion},
+    {"GET", "/v2/apps{id}/versions/{name}", h::GetAppVersion, kOfVersion},
     {"GET", "/v2/apps{id}", h::GetApp},
     {"PUT", "/v2/apps{id}", h::PutApp, kEdit},
     {"PATCH", "/v2/apps{id}", h::PutApp, kEdit},
@@ -43,9 +44,9 @@ constexpr Route kRoutes[] = {
     {"PUT", "/v2/groups", h::PutGroup, kGroupEdit},
     {"DELETE", "/v2/groups", h::DeleteGroup, kDryRun},
     {"GET", "/v2/groups/versions", h::ListGroupVersions},
-    {"GET", "/v2/groups/versions/{name}", h::GetGroupVersion},
+    {"GET", "/v2/groups/versions/{name}", h::GetGroupVersion, kOfVersion},
     {"GET", "/v2/groups{id}/versions", h::ListGroupVersions},
-    {"GET", "/v2/groups{id}/versions/{name}", h::GetGroupVersion},
+    {"GET", "/v2/groups{id}/versions/{name}", h::GetGroupVersion, kOfVersion},
     {"PUT", "/v2/groups{id}/versions/{name}", h::RestoreGroupVersion, kDryRun},
     {"GET", "/v2/groups{id}", h::GetGroup},
     {"POST", "/v2/groups{id}", h::PostGroup, kGroupEdit},
@@ -58,7 +59,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/v2/pods/::status", h::ListPodStatuses},
     {"GET", "/v2/pods{id}::status", h::GetPodStatus},
     {"GET", "/v2/pods{id}::versions", h::ListPodVersions},
-    {"GET", "/v2/pods{id}::versions/{name}", h::GetPodVersion},
+    {"GET", "/v2/pods{id}::versions/{name}", h::GetPodVersion, kOfVersion},
     {"DELETE", "/v2/pods{id}::instances", h::KillPodInstances, kBody},
     {"DELETE", "/v2/pods{id}::instances/{name}", h::KillPodInstance},
     {"GET", "/v2/pods{id}", h::GetPod},
@@ -75,6 +76,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/v2/quorate/deployments/{name}", h::GetProgress},
     {"GET", "/v2/quorate/services", h::ListServices},
     {"GET", "/v2/quorate/reservations", h::ListReservations},
+    {"PUT", "/v2/quorate/balancers/{name}", h::PutBalancer, kBody},
 
     {"GET", "/v2/info", h::GetInfo},
     {"GET", "/v2/leader", h::GetLeader},

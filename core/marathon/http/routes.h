@@ -20,6 +20,7 @@ struct Route {
     kBody = 1,         // Takes a JSON body.
     kAnyBodyType = 2,  // The body's Content-Type does not matter.
     kDryRun = 4,       // Supports dryRun=true.
+    kVersion = 8,      // "{name}" is a version.
   };
 
   absl::string_view method;

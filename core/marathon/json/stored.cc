@@ -24,6 +24,8 @@ void WriteStoredSpec(const RunSpec& spec, ObjectWriter& out) {
   ObjectWriter object = out.Object(spec.app() ? "app" : "pod");
   WriteSpec(spec, object);
   WriteVersionInfo(spec, object);
+  if (spec.claims_since != Version())
+    object.Put("claimsSince", spec.claims_since);
 }
 
 RunSpecPtr ReadStoredSpec(const Field& record) {
@@ -35,6 +37,7 @@ RunSpecPtr ReadStoredSpec(const Field& record) {
   const Field info = field["versionInfo"];
   info["lastScalingAt"].Required().Read(spec.last_scaling_at);
   info["lastConfigChangeAt"].Required().Read(spec.last_config_change_at);
+  field["claimsSince"].Read(spec.claims_since);
   return std::make_shared<const RunSpec>(std::move(spec));
 }
 

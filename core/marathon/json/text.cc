@@ -2,6 +2,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 
 namespace quorate::marathon {
@@ -17,6 +18,13 @@ absl::StatusOr<json::Value> ParseDocument(absl::string_view text) {
     return absl::InvalidArgumentError("the text is empty");
   }
   return json::Parse(text);
+}
+
+std::string Abbreviate(absl::string_view text, size_t max_bytes) {
+  if (text.size() <= max_bytes) return std::string(text);
+  size_t end = max_bytes;
+  while (end > 0 && (text[end] & 0xC0) == 0x80) --end;
+  return absl::StrCat(text.substr(0, end), "...");
 }
 
 }  // namespace quorate::marathon

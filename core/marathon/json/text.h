@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MARATHON_JSON_TEXT_H_
 #define QUORATE_CORE_MARATHON_JSON_TEXT_H_
 
+#include <cstddef>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -15,6 +16,10 @@ namespace quorate::marathon {
 // Like json::Parse, but skips the byte order mark that Windows editors write,
 // and names the cause if the text is empty or in UTF-16.
 absl::StatusOr<json::Value> ParseDocument(absl::string_view text);
+
+// The first `max_bytes` of `text`, followed by "..." if there are more. UTF-8
+// sequences stay whole.
+std::string Abbreviate(absl::string_view text, size_t max_bytes);
 
 using json::ToText;
 

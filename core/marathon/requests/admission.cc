@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/catalog/claims.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/residency.h"
@@ -53,8 +54,19 @@ void Admission::Admit(RunSpec& spec, const std::string& path) {
                  "files");
   } else {
     Validate(spec, context_.rules, path, invalid_, patterns_);
+    if (invalid_.empty()) CheckRoutes(spec, path);
   }
   if (invalid_.empty()) Report(draft_.Put(spec), path);
+}
+
+void Admission::CheckRoutes(const RunSpec& spec, const std::string& path) {
+  const size_t routes = CountRoutes(spec);
+  routes_ += routes;
+  if (routes <= kMaxRoutesOfDefinition && routes_ <= kMaxRoutesOfRequest)
+    return;
+  invalid_.Add(absl::StrCat(path, "/labels"),
+               "name too many pairs of a virtual host and a path; a definition "
+               "may have 5,000 and a request 200,000");
 }
 
 void Admission::CheckReservations(const Change& change) {

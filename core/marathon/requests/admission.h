@@ -22,6 +22,9 @@ namespace quorate::marathon {
 // Measured on the normalized JSON. It keeps a stored definition within the
 // limits of the JSON reader.
 inline constexpr size_t kMaxDefinitionBytes = 2 << 20;
+// Of a load balancer's routes, which a few labels can multiply to millions.
+inline constexpr size_t kMaxRoutesOfDefinition = 5000;
+inline constexpr size_t kMaxRoutesOfRequest = 200'000;
 
 class Admission {
  public:
@@ -50,6 +53,7 @@ class Admission {
 
  private:
   void SetRole(RunSpec& spec, const std::string& path);
+  void CheckRoutes(const RunSpec& spec, const std::string& path);
   // Reports the admitted apps whose reservations `change` would alter.
   void CheckReservations(const Change& change);
 
@@ -58,6 +62,7 @@ class Admission {
   Problems malformed_;
   Problems invalid_;
   PatternBudget patterns_;
+  size_t routes_ = 0;
   std::map<std::string, std::string> admitted_;  // Id to path in the request.
 };
 

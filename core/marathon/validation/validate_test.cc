@@ -184,7 +184,7 @@ TEST(AppValidation, ThePatternsOfARequestShareOneBudget) {
   const auto put = [](int count) {
     std::string apps;
     for (int i = 0; i < count; ++i) {
-      absl::StrAppend(&apps, i > 0 ? "," : "", "{'id':'a", i, "','cmd':'x',",
+      absl::StrAppend(&apps, i > 0 ? "," : "", "{'id':'a", i, "','cmd':'true',",
                       Patterns(10, "a{1000}"), "}");
     }
     return TestCatalog().PutApps("[" + apps + "]", UpdateMode::kReplace);

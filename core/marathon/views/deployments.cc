@@ -38,7 +38,6 @@ void WriteSpecChange(const std::pair<const std::string, SpecChange>& item,
   }
   out.Put("id", id).Put("change", kind).Put("restart", entry.Restarts());
   out.PutEach("fields", fields, WriteFieldChange);
-  if (entry.after) out.PutIfSet("warning", LaunchObstacle(*entry.after));
 }
 
 // Empty if the change only gives the group a new version.
@@ -106,8 +105,21 @@ void WriteDeployment(const State& state, const Deployment& deployment,
 }
 
 void WriteDryRun(const State& state, const Change& change, ObjectWriter& out) {
+  WriteDryRun(state, change, FindWarnings(state, change, IdsDefinedBy(change)),
+              out);
+}
+
+void WriteDryRun(const State& state, const Change& change,
+                 const WarningsById& warnings, ObjectWriter& out) {
   out.PutEach("steps", Plan(state.catalog, change), WriteStep);
-  out.PutEach("changes", change.specs, WriteSpecChange);
+  out.PutEach("changes", change.specs,
+              [&](const auto& entry, ObjectWriter& item) {
+                WriteSpecChange(entry, item);
+                const auto found = warnings.find(entry.first);
+                if (found == warnings.end()) return;
+                item.PutIfSet("warning", found->second.obstacle);
+                item.Put("warnings", found->second.Sentences());
+              });
   std::vector<std::pair<absl::string_view, absl::string_view>> groups;
   for (const auto& [id, entry] : change.groups) {
     if (!KindOf(entry).empty()) groups.emplace_back(id, KindOf(entry));

@@ -5,6 +5,7 @@
 
 #include "core/marathon/json/object.h"
 #include "core/marathon/state/state.h"
+#include "core/marathon/views/warnings.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -17,6 +18,9 @@ void WriteDeployment(const State& state, const Deployment& deployment,
 
 // What `change`, which has not been applied, would do.
 void WriteDryRun(const State& state, const Change& change, ObjectWriter& out);
+// The same, for a caller that has the change's warnings already.
+void WriteDryRun(const State& state, const Change& change,
+                 const WarningsById& warnings, ObjectWriter& out);
 
 struct QueueEmbeds {
   bool offers = false;

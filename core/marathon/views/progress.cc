@@ -1,9 +1,11 @@
 #include "core/marathon/views/progress.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/views/tasks.h"
 
@@ -15,11 +17,12 @@ constexpr absl::string_view kResultNames[] = {"succeeded", "failed",
 
 // `spec` is null for an app or pod that is being removed.
 absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
-                           io::Instant now) {
+                           const Warnings& warnings, io::Instant now) {
   if (spec == nullptr) return "Stopping";
-  if (spec->instances > 0 && !LaunchObstacle(*spec).empty()) {
-    return "Unsupported";
-  }
+  const bool unsupported =
+      !LaunchObstacle(*spec).empty() ||
+      (!warnings.obstacle.empty() && !warnings.awaits_role);
+  if (spec->instances > 0 && unsupported) return "Unsupported";
   if (workload.suspended) return "Failed";
   if (workload.queue) {
     if (workload.backoff.TimeLeft(now) > io::Duration::zero()) return "Delayed";
@@ -43,14 +46,37 @@ void PutSpecResources(const RunSpec& spec, ObjectWriter& out) {
   out.Put("cpus", total.cpus).Put("mem", total.mem);
 }
 
+// What the agent last said about the instance that has been starting for the
+// longest time, such as the progress of a pull. Empty if there is nothing.
+std::string LaunchMessage(const Instances& instances) {
+  const Instance* oldest = nullptr;
+  const Task* reported = nullptr;
+  for (const Instance* instance : instances) {
+    if (instance->decommissioned) continue;
+    if (oldest != nullptr && oldest->staged_at <= instance->staged_at) continue;
+    for (const Task& task : instance->tasks) {
+      if (task.condition >= Condition::kRunning || task.message.empty())
+        continue;
+      oldest = instance;
+      reported = &task;
+    }
+  }
+  if (reported == nullptr) return "";
+  return absl::StrCat(reported->message, " (on ", oldest->agent->hostname, ")");
+}
+
 }  // namespace
 
 void WriteSummary(const Engine& engine, const Workload& workload,
-                  io::Instant now, ObjectWriter& out) {
+                  io::Instant now, ObjectWriter& out,
+                  const WarningsById& warnings) {
+  const auto found = warnings.find(workload.id);
+  const Warnings own = found == warnings.end() ? Warnings() : found->second;
   const RunSpecPtr spec = engine.state().catalog.FindSpec(workload.id);
   const Instances instances = InstancesOf(engine.state(), workload.id);
   const TaskCounts counts = CountTasks(instances);
-  out.Put("id", workload.id).Put("status", StatusOf(workload, spec.get(), now));
+  out.Put("id", workload.id)
+      .Put("status", StatusOf(workload, spec.get(), own, now));
   out.Put("instances", spec ? spec->instances : 0);
   if (spec) {
     out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
@@ -65,12 +91,19 @@ void WriteSummary(const Engine& engine, const Workload& workload,
                                 spec->last_config_change_at;
           }));
   out.PutIfSet("deploymentId", workload.deployment_id);
-  out.PutIfSet("reason", engine.WaitReason(workload));
+  std::string reason = engine.WaitReason(workload);
+  if (const std::string message = LaunchMessage(instances); !message.empty()) {
+    absl::StrAppend(&reason, reason.empty() ? "" : "; ",
+                    "latest status: ", message);
+  }
+  out.PutIfSet("reason", reason).PutIfSet("warnings", own.Sentences());
+  if (spec && spec->instances > 0) out.PutIfSet("obstacle", own.obstacle);
   PutLastTaskFailure(workload, out);
 }
 
 void WriteProgress(const Engine& engine, const Deployment& deployment,
-                   io::Instant now, ObjectWriter& out) {
+                   io::Instant now, ObjectWriter& out,
+                   const WarningsById& warnings) {
   const DeploymentPlan& plan = *deployment.plan;
   out.Put("id", plan.id).Put("version", plan.change->version);
   out.Put("state", "running").PutIfSet("rollbackOf", plan.rollback_of);
@@ -86,7 +119,7 @@ void WriteProgress(const Engine& engine, const Deployment& deployment,
   }
   out.PutEach("actions", actions, [&](const auto& action, ObjectWriter& item) {
     item.Put("action", action.first->Name());
-    WriteSummary(engine, *action.second, now, item);
+    WriteSummary(engine, *action.second, now, item, warnings);
   });
 }
 

@@ -6,15 +6,18 @@
 
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/json/object.h"
+#include "core/marathon/views/warnings.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
 
 void WriteSummary(const Engine& engine, const Workload& workload,
-                  io::Instant now, ObjectWriter& out);
+                  io::Instant now, ObjectWriter& out,
+                  const WarningsById& warnings = {});
 
 void WriteProgress(const Engine& engine, const Deployment& deployment,
-                   io::Instant now, ObjectWriter& out);
+                   io::Instant now, ObjectWriter& out,
+                   const WarningsById& warnings = {});
 
 void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out);
 

@@ -34,7 +34,8 @@ constexpr char kUsage[] = R"(usage: mesos apps [ID] [flags]
        mesos deploy FILE [--dry-run] [--force] [--wait=TIME] [flags]
 
 apps lists Marathon's apps and pods, or those of the group ID, and says why any
-of them is not running as defined.
+of them is not running as defined. Warnings below the table name what is not
+served as written, such as a host name that another app has.
 
 deploy creates or replaces the app, array of apps, pod or group in FILE ('-' is
 standard input), and shows progress until the deployment ends. Fields that FILE
@@ -55,7 +56,8 @@ exit status
   0  done
   1  Marathon does not answer or rejects the definition, or FILE is unreadable
   2  a wrong command line
-  3  the deployment failed, was cancelled, or did not end within --wait
+  3  the deployment failed, was cancelled, or did not end within --wait, or no
+     instance of the definition can start
 )";
 
 enum ExitCode { kOk = 0, kError = 1, kUsageError = 2, kDeploymentFailed = 3 };
@@ -210,6 +212,7 @@ void ListApps(const CommandLine& line, client::Client& connection) {
     PrintTo(stdout, marathon::ObjectText([&](marathon::ObjectWriter& out) {
               out.Put("succeeded", succeeded).Put("message", result.message);
               out.PutIfSet("deploymentId", result.deployment_id);
+              out.PutIfSet("warnings", result.warnings);
               out.Key("plan").Raw(marathon::ToText(result.dry_run));
             }));
   }

@@ -30,6 +30,8 @@ export interface Summary extends Counts {
   outdated: number;
   deploymentId?: string;
   reason?: string;
+  /** What is not served as the definition asks, in whole sentences. */
+  warnings?: string[];
   lastTaskFailure?: Failure;
 }
 

@@ -58,6 +58,17 @@ function Progress({ app }: { app: Summary }) {
   );
 }
 
+function Warnings({ app: { warnings } }: { app: Summary }) {
+  if (!warnings) return null;
+  return (
+    <Notice tone="warn" title="The definition is not served as written">
+      {warnings.map((warning) => (
+        <p key={warning}>{warning}</p>
+      ))}
+    </Notice>
+  );
+}
+
 function LastFailure({ app: { lastTaskFailure: failure } }: { app: Summary }) {
   const sandbox = useSandboxLink();
   if (!failure) return null;
@@ -114,6 +125,7 @@ function Body({ app }: { app: Summary }) {
           <HealthLegend counts={app} />
         </div>
       </Card>
+      <Warnings app={app} />
       <Progress app={app} />
       {kind && version && (
         <>

@@ -16,6 +16,7 @@ interface Row extends Counts {
   isGroup: boolean;
   status: string;
   note: string;
+  warnings: string[];
   cpus: number;
   mem: number;
 }
@@ -46,12 +47,15 @@ function rowsOf(apps: Summary[], group: string, flat: boolean): Row[] {
       name,
       isGroup,
       note: isGroup ? "" : (app.reason ?? ""),
+      warnings: [...(app.warnings ?? [])],
       cpus: (app.cpus ?? 0) * app.instances,
       mem: (app.mem ?? 0) * app.instances,
     };
     const sum = rows.get(name);
     if (sum) {
       for (const key of SUMMED) row[key] += sum[key];
+      sum.warnings.push(...row.warnings);
+      row.warnings = sum.warnings;
       if (URGENCY.indexOf(sum.status) < URGENCY.indexOf(row.status)) row.status = sum.status;
     }
     rows.set(name, row);
@@ -73,10 +77,15 @@ const COLUMNS: Column<Row>[] = [
   { key: "status", title: "Status", width: 8.5, cell: (row) => <Status state={row.status} /> },
   {
     key: "note",
-    title: "Waiting for",
+    title: "Notes",
     minor: true,
     cell: (row) => (
-      <span class="muted" title={row.note}>
+      <span class="muted" title={[row.note, ...row.warnings.slice(0, 5)].join("\n").trim()}>
+        {row.warnings.length > 0 && (
+          <strong class="warned">
+            <Icon name="alert" /> {format.plural(row.warnings.length, "warning")}{" "}
+          </strong>
+        )}
         {row.note}
       </span>
     ),

@@ -1,0 +1,107 @@
+#include "core/marathon/catalog/claims.h"
+
+#include <algorithm>
+#include <chrono>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/haproxy/claims.h"
+#include "core/haproxy/port_request.h"
+#include "core/haproxy/service.h"
+
+namespace quorate::marathon {
+namespace {
+
+std::vector<haproxy::ServicePort> BalancedPorts(const RunSpec& spec) {
+  std::vector<haproxy::ServicePort> ports;
+  if (const Pod* pod = spec.pod()) {
+    for (const PodContainer& container : pod->containers) {
+      for (const PodEndpoint& endpoint : container.endpoints) {
+        ports.push_back(
+            {.tcp = std::ranges::count(endpoint.protocols, "tcp") > 0});
+      }
+    }
+    return ports;
+  }
+  const auto add = [&](int number, const std::string& protocol) {
+    ports.push_back(
+        {.number = number, .tcp = absl::StrContains(protocol, "tcp")});
+  };
+  const App& app = *spec.app();
+  for (const PortDefinition& port : app.port_definitions) {
+    add(port.port, port.protocol);
+  }
+  if (!app.container) return ports;
+  for (const PortMapping& port : app.container->port_mappings) {
+    add(port.service_port, port.protocol);
+  }
+  return ports;
+}
+
+}  // namespace
+
+haproxy::Service ServiceOf(const RunSpec& spec) {
+  haproxy::Service service;
+  for (const auto& label : spec.labels) {
+    if (label.first.starts_with("HAPROXY_")) service.labels.insert(label);
+  }
+  service.ports = BalancedPorts(spec);
+  service.since = std::chrono::floor<std::chrono::milliseconds>(
+                      spec.claims_since.time_since_epoch())
+                      .count();
+  return service;
+}
+
+size_t CountRoutes(const RunSpec& spec) {
+  const haproxy::Service service = ServiceOf(spec);
+  if (service.labels.empty()) return 0;
+  size_t routes = 0;
+  for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
+    routes += port.exposure.hosts.size() *
+              std::max<size_t>(port.exposure.paths.size(), 1);
+  }
+  return routes;
+}
+
+std::set<std::string> ClaimsOf(const RunSpec& spec) {
+  const haproxy::Service service = ServiceOf(spec);
+  std::set<std::string> claims;
+  for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
+    claims.merge(haproxy::ClaimsOf(port.exposure));
+    if (!port.deployment.group.empty()) {
+      claims.insert(absl::StrCat("group ", port.deployment.group));
+    }
+  }
+  return claims;
+}
+
+void ClaimIndex::Replace(const RunSpecPtr& before, const RunSpecPtr& after) {
+  if (before) {
+    for (const std::string& claim : ClaimsOf(*before)) {
+      std::set<std::string>& ids = claimants_.at(claim);
+      ids.erase(before->id);
+      if (ids.empty()) claimants_.erase(claim);
+    }
+  }
+  if (!after) return;
+  for (const std::string& claim : ClaimsOf(*after)) {
+    claimants_[claim].insert(after->id);
+  }
+}
+
+const std::set<std::string>& ClaimIndex::Claimants(
+    const std::string& claim) const {
+  static const auto* const kNone = new std::set<std::string>;
+  const auto it = claimants_.find(claim);
+  return it == claimants_.end() ? *kNone : it->second;
+}
+
+bool ClaimIndex::WouldContest(const RunSpec& spec) const {
+  return std::ranges::any_of(ClaimsOf(spec), [&](const std::string& claim) {
+    const std::set<std::string>& ids = Claimants(claim);
+    return !ids.empty() && !ids.contains(spec.id);
+  });
+}
+
+}  // namespace quorate::marathon

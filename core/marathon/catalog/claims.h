@@ -1,0 +1,49 @@
+// The ports and routes that definitions ask of the load balancers, indexed so
+// that the rivals of one definition are found without a scan.
+
+#ifndef QUORATE_CORE_MARATHON_CATALOG_CLAIMS_H_
+#define QUORATE_CORE_MARATHON_CATALOG_CLAIMS_H_
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::haproxy {
+struct Service;
+}
+
+namespace quorate::marathon {
+
+// `spec` as haproxy::Lint reads it: without servers, checks, and labels other
+// than HAPROXY_*.
+haproxy::Service ServiceOf(const RunSpec& spec);
+
+// The pairs of a virtual host and a path in the labels of `spec`. The time that
+// this takes is linear in the labels' size; that of ClaimsOf is not.
+size_t CountRoutes(const RunSpec& spec);
+
+// Its ports, its routes and its HAPROXY_DEPLOYMENT_GROUP. Definitions that have
+// none of these in common do not affect each other at a load balancer.
+std::set<std::string> ClaimsOf(const RunSpec& spec);
+
+class ClaimIndex {
+ public:
+  // Either may be null. If both are set, they have the same id.
+  void Replace(const RunSpecPtr& before, const RunSpecPtr& after);
+
+  // The ids of the definitions that have `claim`.
+  const std::set<std::string>& Claimants(const std::string& claim) const;
+
+  // True if `spec` adds a claim that another definition has.
+  bool WouldContest(const RunSpec& spec) const;
+
+ private:
+  std::map<std::string, std::set<std::string>> claimants_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CATALOG_CLAIMS_H_

@@ -1,0 +1,97 @@
+#include "core/marathon/http/balancer_reports.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/marathon/json/field.h"
+#include "core/marathon/json/text.h"
+#include "core/marathon/spec/problem.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon {
+namespace {
+
+bool IsBalancerName(const std::string& name) {
+  return !name.empty() && name.size() <= BalancerReports::kMaxNameBytes &&
+         std::ranges::all_of(name, [](char c) {
+           return absl::ascii_isalnum(c) || absl::StrContains(".-_:@", c);
+         });
+}
+
+}  // namespace
+
+absl::Status BalancerReports::Put(const std::string& name,
+                                  const json::Value& body) {
+  if (!IsBalancerName(name)) {
+    return absl::InvalidArgumentError(
+        "A load balancer's name has 1 to 260 letters, digits and '.-_:@'");
+  }
+  if (body["problems"].items().size() > kMaxProblems) {
+    return InvalidField("/problems", "must have at most 10,000 items");
+  }
+  Problems malformed;
+  Report report;
+  const Field list = Field(body, malformed)["problems"];
+  for (const Field& item : list.Required().Items()) {
+    std::string id;
+    std::string message;
+    item["id"].Required().Read(id);
+    item["message"].Required().Read(message);
+    message = Abbreviate(message, kMaxMessageBytes);
+    report.bytes += id.size() + message.size();
+    report.messages[id].push_back(std::move(message));
+  }
+  RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
+  if (report.messages.empty()) {
+    reports_.erase(name);
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(CheckRoom(name, report.bytes));
+  report.expiry =
+      clock_.RunAfter(kLifetime, [this, name] { reports_.erase(name); });
+  reports_[name] = std::move(report);
+  return absl::OkStatus();
+}
+
+absl::Status BalancerReports::CheckRoom(const std::string& name,
+                                        size_t bytes) const {
+  size_t count = 1;
+  for (const auto& [other, report] : reports_) {
+    if (other == name) continue;
+    ++count;
+    bytes += report.bytes;
+  }
+  if (count <= kMaxBalancers && bytes <= kMaxTotalBytes) {
+    return absl::OkStatus();
+  }
+  return absl::ResourceExhaustedError(
+      "Marathon keeps the reports of at most 256 load balancers and 32 MiB in "
+      "all; report fewer problems, or try again when others have expired");
+}
+
+void BalancerReports::AddNotes(const std::string& id,
+                               std::vector<std::string>& notes) const {
+  std::map<std::string, std::vector<const std::string*>> senders;
+  for (const auto& [name, report] : reports_) {
+    const auto messages = report.messages.find(id);
+    if (messages == report.messages.end()) continue;
+    for (const std::string& message : messages->second) {
+      if (std::ranges::count(notes, message) > 0) continue;
+      if (senders.size() == kMaxNotes && !senders.contains(message)) continue;
+      std::vector<const std::string*>& names = senders[message];
+      if (names.empty() || names.back() != &name) names.push_back(&name);
+    }
+  }
+  for (const auto& [message, names] : senders) {
+    notes.push_back(absl::StrCat(
+        message, " (Reported by ", *names.front(),
+        names.size() > 1 ? absl::StrCat(" and ", names.size() - 1, " more")
+                         : "",
+        ".)"));
+  }
+}
+
+}  // namespace quorate::marathon

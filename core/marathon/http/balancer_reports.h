@@ -1,0 +1,59 @@
+// What load balancers have reported that they do not serve. The reports are
+// kept only in the leader's memory, and each balancer repeats its own.
+
+#ifndef QUORATE_CORE_MARATHON_HTTP_BALANCER_REPORTS_H_
+#define QUORATE_CORE_MARATHON_HTTP_BALANCER_REPORTS_H_
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/json/value.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class BalancerReports {
+ public:
+  static constexpr io::Duration kLifetime = std::chrono::seconds(60);
+  static constexpr size_t kMaxNameBytes = 260;
+  static constexpr size_t kMaxProblems = 10'000;    // In one report.
+  static constexpr size_t kMaxMessageBytes = 2000;  // A longer one is cut.
+  static constexpr size_t kMaxBalancers = 256;      // That report any problem.
+  static constexpr size_t kMaxTotalBytes = 32 << 20;  // Of ids and messages.
+  static constexpr size_t kMaxNotes = 40;  // That are shown for one app.
+
+  // `clock` outlives this object.
+  explicit BalancerReports(io::Clock& clock) : clock_(clock) {}
+
+  // Replaces the report of the balancer `name` with
+  // {"problems": [{"id": ..., "message": ...}]}. InvalidArgument if either is
+  // malformed, and ResourceExhausted if there is no room; the earlier report
+  // then stays.
+  absl::Status Put(const std::string& name, const json::Value& body);
+
+  // Appends each message about `id` that `notes` lacks, with the name of a
+  // balancer that sent it.
+  void AddNotes(const std::string& id, std::vector<std::string>& notes) const;
+
+  bool empty() const { return reports_.empty(); }
+
+ private:
+  struct Report {
+    std::map<std::string, std::vector<std::string>> messages;  // By id.
+    size_t bytes = 0;
+    io::Timer expiry;
+  };
+
+  absl::Status CheckRoom(const std::string& name, size_t bytes) const;
+
+  io::Clock& clock_;
+  std::map<std::string, Report> reports_;  // By name. None is empty.
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_HTTP_BALANCER_REPORTS_H_

@@ -1,0 +1,86 @@
+#include "core/marathon/http/balancer_reports.h"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/http/testing/fakes.h"
+#include "gtest/gtest.h"
+
+namespace quorate::marathon {
+namespace {
+
+class BalancerReportsTest : public testing::Test {
+ protected:
+  // Reports `message` about /a, `count` times.
+  absl::Status Put(const std::string& name, const std::string& message,
+                   size_t count = 1) {
+    const std::vector<std::string> items(
+        count, absl::StrCat(R"({"id":"/a","message":")", message, "\"}"));
+    return PutText(
+        name, absl::StrCat("{\"problems\":[", absl::StrJoin(items, ","), "]}"));
+  }
+
+  absl::Status PutText(const std::string& name, const std::string& text) {
+    return reports_.Put(name, json::Parse(text).value());
+  }
+
+  std::string Notes(std::vector<std::string> notes = {}) {
+    reports_.AddNotes("/a", notes);
+    return absl::StrJoin(notes, "|");
+  }
+
+  http::testing::FakeClock clock_;
+  BalancerReports reports_{clock_};
+};
+
+TEST_F(BalancerReportsTest, AReportLastsUntilItIsReplacedOrExpires) {
+  ASSERT_TRUE(Put("one", "Busy.").ok());
+  ASSERT_TRUE(Put("two", "Busy.").ok());
+  EXPECT_EQ(Notes(), "Busy. (Reported by one and 1 more.)");
+  EXPECT_EQ(Notes({"Busy."}), "Busy.");
+  clock_.Advance(std::chrono::seconds(59));
+  ASSERT_TRUE(Put("two", "Busy.").ok());
+  clock_.Advance(std::chrono::seconds(2));
+  EXPECT_EQ(Notes(), "Busy. (Reported by two.)");
+  ASSERT_TRUE(Put("two", "", /*count=*/0).ok());
+  EXPECT_TRUE(reports_.empty());
+}
+
+TEST_F(BalancerReportsTest, AMalformedReportChangesNothing) {
+  ASSERT_TRUE(Put("one", "Busy.").ok());
+  for (const char* text :
+       {"{}", "[]", R"({"problems":{}})", R"({"problems":[1]})",
+        R"({"problems":[{"id":"/a"}]})"}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(PutText("one", text))) << text;
+  }
+  EXPECT_TRUE(absl::IsInvalidArgument(Put("a\nb", "x")));
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      Put("one", "x", BalancerReports::kMaxProblems + 1)));
+  EXPECT_EQ(Notes(), "Busy. (Reported by one.)");
+}
+
+TEST_F(BalancerReportsTest, LimitsTheNumberOfBalancers) {
+  for (size_t i = 0; i < BalancerReports::kMaxBalancers; ++i) {
+    ASSERT_TRUE(Put(absl::StrCat(i), absl::StrCat(i)).ok());
+  }
+  EXPECT_TRUE(absl::IsResourceExhausted(Put("late", "x")));
+  EXPECT_TRUE(Put("0", "x").ok());
+  std::vector<std::string> notes;
+  reports_.AddNotes("/a", notes);
+  EXPECT_EQ(notes.size(), BalancerReports::kMaxNotes);
+  clock_.Advance(BalancerReports::kLifetime);
+  EXPECT_TRUE(Put("late", "x").ok());
+}
+
+TEST_F(BalancerReportsTest, LimitsTheBytes) {
+  const std::string message(BalancerReports::kMaxMessageBytes + 10, 'x');
+  ASSERT_TRUE(Put("one", message, 9000).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(Put("two", message, 9000)));
+  EXPECT_EQ(Notes(), message.substr(10) + "... (Reported by one.)");
+}
+
+}  // namespace
+}  // namespace quorate::marathon

@@ -1,0 +1,193 @@
+#include "core/marathon/views/warnings.h"
+
+#include <cstddef>
+#include <set>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "core/agent/docker/lint.h"
+#include "core/haproxy/lint.h"
+#include "core/marathon/catalog/claims.h"
+#include "core/marathon/catalog/overlay.h"
+#include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/json/text.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr size_t kMaxObstacles = 5;
+constexpr size_t kMaxObstacleBytes = 600;
+constexpr size_t kMaxHeaderBytes = 700;
+constexpr size_t kMaxHeadersBytes = 2400;
+
+// Percent-encodes the bytes that a quoted string should not hold.
+std::string WarningValue(absl::string_view text) {
+  std::string quoted;
+  for (const char c : text) {
+    if (quoted.size() >= kMaxHeaderBytes) {
+      quoted += "...";
+      break;
+    }
+    if (c == '"' || c == '\\') quoted += '\\';
+    if (absl::ascii_isprint(c)) {
+      quoted += c;
+    } else {
+      absl::StrAppendFormat(&quoted, "%%%02X", static_cast<unsigned char>(c));
+    }
+  }
+  return absl::StrCat("299 - \"", quoted, "\"");
+}
+
+std::string ObstacleOf(const RunSpec& spec) {
+  std::vector<std::string> all;
+  const auto add = [&](const std::vector<std::string>& found) {
+    for (const std::string& text : found) {
+      if (text.empty() || all.size() == kMaxObstacles) continue;
+      all.push_back(Abbreviate(text, kMaxObstacleBytes));
+    }
+  };
+  const auto add_uris = [&](const std::vector<Artifact>& artifacts) {
+    for (const Artifact& artifact : artifacts) {
+      add(agent::LintUri(artifact.uri, artifact.dest_path));
+    }
+  };
+  add({LaunchObstacle(spec)});
+  if (const App* app = spec.app()) {
+    if (app->container) {
+      add(agent::LintDockerParameters(app->container->parameters));
+    }
+    add_uris(app->fetch);
+  } else {
+    for (const PodContainer& container : spec.pod()->containers) {
+      add_uris(container.artifacts);
+    }
+  }
+  return absl::StrJoin(all, "; ");
+}
+
+// Those of `ids` that have HAPROXY_* labels, and all such definitions that a
+// chain of shared claims leads to from them.
+haproxy::Services WithRivals(const Catalog& catalog, const Change& pending,
+                             std::vector<std::string> ids) {
+  const Overlay view(catalog, pending);
+  haproxy::Services services;
+  std::set<std::string> seen_ids;
+  std::set<std::string> seen_claims;
+  // The index does not know the claims that are pending.
+  for (std::string& id : IdsDefinedBy(pending)) ids.push_back(std::move(id));
+  while (!ids.empty()) {
+    const RunSpecPtr spec = view.FindSpec(ids.back());
+    ids.pop_back();
+    if (!spec || !seen_ids.insert(spec->id).second) continue;
+    haproxy::Service service = ServiceOf(*spec);
+    if (service.labels.empty()) continue;
+    services.emplace(spec->id, std::move(service));
+    for (const std::string& claim : ClaimsOf(*spec)) {
+      if (!seen_claims.insert(claim).second) continue;
+      const std::set<std::string>& rivals = catalog.claims().Claimants(claim);
+      ids.insert(ids.end(), rivals.begin(), rivals.end());
+    }
+  }
+  return services;
+}
+
+// What follows from the definitions alone. Each of `ids` that exists has an
+// entry.
+WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
+                             const std::vector<std::string>& ids) {
+  auto notes = haproxy::Lint(WithRivals(catalog, pending, ids));
+  WarningsById found;
+  for (const std::string& id : ids) {
+    if (const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(id)) {
+      found.emplace(id, Warnings{.obstacle = ObstacleOf(*spec),
+                                 .notes = std::move(notes[id])});
+    }
+  }
+  return found;
+}
+
+// Adds the refused roles to `linted`, and leaves out the empty entries.
+WarningsById Completed(const State& state, const Change& pending,
+                       const std::vector<std::string>& ids,
+                       const WarningsById& linted) {
+  WarningsById found;
+  for (const std::string& id : ids) {
+    const RunSpecPtr spec = Overlay(state.catalog, pending).FindSpec(id);
+    if (!spec) continue;
+    Warnings warnings = linted.at(id);
+    if (warnings.obstacle.empty()) {
+      warnings.obstacle = RoleObstacle(state, spec->role);
+      warnings.awaits_role = !warnings.obstacle.empty();
+    }
+    if (warnings.obstacle.empty() && warnings.notes.empty()) continue;
+    found.emplace(id, std::move(warnings));
+  }
+  return found;
+}
+
+}  // namespace
+
+std::vector<std::string> Warnings::Sentences() const {
+  std::vector<std::string> sentences;
+  if (!obstacle.empty()) {
+    sentences.push_back(absl::StrCat("No instance can start: ", obstacle, "."));
+  }
+  sentences.insert(sentences.end(), notes.begin(), notes.end());
+  return sentences;
+}
+
+WarningsById FindWarnings(const State& state, const Change& pending,
+                          const std::vector<std::string>& ids) {
+  return Completed(state, pending, ids,
+                   LintDefinitions(state.catalog, pending, ids));
+}
+
+std::vector<std::string> IdsDefinedBy(const Change& change) {
+  std::vector<std::string> ids;
+  for (const auto& [id, entry] : change.specs) {
+    if (entry.after) ids.push_back(id);
+  }
+  return ids;
+}
+
+std::vector<std::string> WarningHeaders(const WarningsById& warnings,
+                                        bool stored) {
+  std::vector<std::string> values;
+  size_t bytes = 0;
+  size_t left_out = 0;
+  const auto add = [&](const auto&... parts) {
+    if (bytes >= kMaxHeadersBytes) return void(++left_out);
+    values.push_back(WarningValue(absl::StrCat(parts...)));
+    bytes += values.back().size();
+  };
+  for (const auto& [id, own] : warnings) {
+    if (own.obstacle.empty()) continue;
+    add(id, stored ? " is stored but" : "", " cannot run: ", own.obstacle);
+  }
+  for (const auto& [id, own] : warnings) {
+    for (const std::string& note : own.notes) add(id, ": ", note);
+  }
+  if (left_out > 0) {
+    values.push_back(WarningValue(absl::StrCat(
+        left_out, " more not shown; see ",
+        stored ? "'mesos apps' or /v2/quorate/apps" : "the response's body")));
+  }
+  return values;
+}
+
+WarningsById WarningCache::Find(const State& state,
+                                const std::vector<std::string>& ids) {
+  const Version version = state.catalog.version();
+  if (std::exchange(version_, version) != version) known_.clear();
+  std::vector<std::string> unknown;
+  for (const std::string& id : ids) {
+    if (!known_.contains(id)) unknown.push_back(id);
+  }
+  known_.merge(LintDefinitions(state.catalog, Change(), unknown));
+  return Completed(state, Change(), ids, known_);
+}
+
+}  // namespace quorate::marathon
