@@ -4,13 +4,17 @@
 #include <rapidjson/memorystream.h>
 
 #include <algorithm>
+#include <chrono>
+#include <list>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/files/download.h"
+#include "core/files/rotated_log.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
 
@@ -22,6 +26,9 @@ using http::Responder;
 using http::Response;
 
 constexpr size_t kMaxCharacterBytes = 4;
+// A read of a log that is being rotated is repeated.
+constexpr io::Duration kRotationRetry = std::chrono::milliseconds(10);
+constexpr int kMaxRotationAttempts = 100;
 
 // `path` without slashes at its end.
 std::string Trimmed(absl::string_view path) {
@@ -37,6 +44,7 @@ Response ErrorResponse(const absl::Status& status) {
     case absl::StatusCode::kInvalidArgument:
       return Response::Text(400, status.message());
     case absl::StatusCode::kResourceExhausted:
+    case absl::StatusCode::kAborted:
       return Response::Text(503, status.message());
     default:
       return Response::Text(500, status.message());
@@ -100,14 +108,34 @@ std::string AsText(absl::string_view bytes, size_t length) {
   return text;
 }
 
-std::string ContentJson(const Content& content, size_t length) {
+std::string ContentJson(const Content& content, const Range& range,
+                        bool base64) {
+  const size_t length = std::min(range.length, kMaxReadBytes);
   std::string text;
   json::JsonWriter writer(&text);
   writer.StartObject();
-  writer.Key("data").String(AsText(content.data, length));
+  if (base64) {
+    writer.Key("base64").String(
+        absl::Base64Escape(content.data.substr(0, length)));
+  } else {
+    writer.Key("data").String(AsText(content.data, length));
+  }
   writer.Key("offset").Uint(content.offset);
+  if (range.rotated) {
+    writer.Key("begin").Uint(content.begin);
+    writer.Key("end").Uint(content.file_size);
+  }
   writer.EndObject();
   return text;
+}
+
+absl::StatusOr<bool> ParseSwitch(
+    const std::map<std::string, std::string>& query, const std::string& key) {
+  const auto it = query.find(key);
+  if (it == query.end() || it->second == "false") return false;
+  if (it->second == "true") return true;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "Expecting '", key, "' to be true or false: '", it->second, "'."));
 }
 
 absl::StatusOr<std::vector<Entry>> ListDirectory(io::Disk& disk,
@@ -206,9 +234,24 @@ class Files::Core {
       const std::string& path,
       std::function<absl::StatusOr<Result>(io::Disk&, const Location&)> work,
       std::function<void(absl::StatusOr<Result>)> done) {
+    RunUnresolved<Result>(
+        path,
+        [work = std::move(work)](io::Disk& disk, const Attached& attached) {
+          const absl::StatusOr<Location> location = Resolve(disk, attached);
+          return location.ok() ? work(disk, *location)
+                               : absl::StatusOr<Result>(location.status());
+        },
+        std::move(done));
+  }
+
+  template <typename Result>
+  void RunUnresolved(
+      const std::string& path,
+      std::function<absl::StatusOr<Result>(io::Disk&, const Attached&)> work,
+      std::function<void(absl::StatusOr<Result>)> done) {
     absl::StatusOr<Attached> attached = Find(path);
     if (!attached.ok()) return done(attached.status());
-    if (pending_ >= kMaxPendingRequests) {
+    if (pending_ + retries_.size() >= kMaxPendingRequests) {
       return done(absl::ResourceExhaustedError(
           "Too many requests wait for the disk; try again."));
     }
@@ -217,11 +260,7 @@ class Files::Core {
         std::make_shared<absl::StatusOr<Result>>(absl::UnknownError("not run"));
     work_queue_->Run(
         [&disk = environment_.disk(), attached = *std::move(attached),
-         work = std::move(work), result] {
-          absl::StatusOr<Location> location = Resolve(disk, attached);
-          *result = location.ok() ? work(disk, *location)
-                                  : absl::StatusOr<Result>(location.status());
-        },
+         work = std::move(work), result] { *result = work(disk, attached); },
         [this, result, done = std::move(done)] {
           --pending_;
           done(std::move(*result));
@@ -239,12 +278,37 @@ class Files::Core {
 
   void Read(const std::string& path, const Range& range, size_t extra_bytes,
             OnContent done) {
+    if (range.rotated) {
+      return ReadLog(path, range.offset,
+                     std::min(range.length, kMaxReadBytes) + extra_bytes,
+                     kMaxRotationAttempts, std::move(done));
+    }
     Run<Content>(
         path,
         [range, extra_bytes](io::Disk& disk, const Location& location) {
           return ReadRange(disk, location, range, extra_bytes);
         },
         std::move(done));
+  }
+
+  void ReadLog(const std::string& path, std::optional<uint64_t> offset,
+               uint64_t length, int attempts, OnContent done) {
+    RunUnresolved<Content>(
+        path,
+        [offset, length, now = environment_.clock().WallNow()](
+            io::Disk& disk, const Attached& log) {
+          return ReadRotatedLog(disk, log, offset, length, now);
+        },
+        [=, this, done = std::move(done)](absl::StatusOr<Content> content) {
+          if (!absl::IsAborted(content.status()) || attempts == 1) {
+            return done(std::move(content));
+          }
+          const auto retry = retries_.emplace(retries_.end());
+          *retry = environment_.clock().RunAfter(kRotationRetry, [=, this] {
+            retries_.erase(retry);
+            ReadLog(path, offset, length, attempts - 1, done);
+          });
+        });
   }
 
   void HandleBrowse(const Request& request, Responder responder) {
@@ -265,12 +329,14 @@ class Files::Core {
     }
     absl::StatusOr<Range> range = ParseRange(request.query);
     if (!range.ok()) return responder.Send(ErrorResponse(range.status()));
-    const size_t length = std::min(range->length, kMaxReadBytes);
+    const absl::StatusOr<bool> base64 = ParseSwitch(request.query, "base64");
+    if (!base64.ok()) return responder.Send(ErrorResponse(base64.status()));
     Read(path->second, *range, kMaxCharacterBytes - 1,
-         [length, answer = Share(std::move(responder))](auto content) {
-           answer->Send(content.ok()
-                            ? Response::Json(ContentJson(*content, length))
-                            : ErrorResponse(content.status()));
+         [range = *range, base64 = *base64,
+          answer = Share(std::move(responder))](auto content) {
+           answer->Send(content.ok() ? Response::Json(
+                                           ContentJson(*content, range, base64))
+                                     : ErrorResponse(content.status()));
          });
   }
 
@@ -310,6 +376,7 @@ class Files::Core {
   io::Environment& environment_;
   std::map<std::string, std::string> attached_;
   size_t pending_ = 0;
+  std::list<io::Timer> retries_;
   Transfers transfers_;
   // Declared last, so that it stops before the other members are destroyed.
   std::unique_ptr<io::WorkQueue> work_queue_;
@@ -366,7 +433,9 @@ absl::StatusOr<Range> ParseRange(
   if (!offset.ok()) return offset.status();
   auto length = number("length");
   if (!length.ok()) return length.status();
-  Range range;
+  const absl::StatusOr<bool> rotated = ParseSwitch(query, "rotated");
+  if (!rotated.ok()) return rotated.status();
+  Range range{.rotated = *rotated};
   if (*offset >= 0) range.offset = *offset;
   if (*length >= 0) range.length = *length;
   return range;

@@ -42,6 +42,8 @@ struct Content {
   uint64_t file_size = 0;
   uint64_t offset = 0;
   std::string data;
+  // For Range::rotated: the position of the oldest byte that is kept.
+  uint64_t begin = 0;
 };
 
 // The part of a file that a request's query selects.
@@ -50,6 +52,11 @@ struct Range {
   // offset.
   std::optional<uint64_t> offset;
   uint64_t length = kMaxReadBytes;
+  // The file and its rotated predecessors are read as one, and positions count
+  // from the first byte that was ever written (log_index.h). The result begins
+  // after `offset` if those bytes were deleted, and before it if the file was
+  // truncated.
+  bool rotated = false;
 };
 
 class Files {
@@ -72,7 +79,8 @@ class Files {
 
   // Browse lists the sorted entries of a directory, or none for a file. Both
   // methods fail with NotFound, InvalidArgument (a directory instead of a
-  // file), ResourceExhausted or the disk's error.
+  // file), ResourceExhausted or the disk's error. Read fails with Aborted if
+  // rotations interfere with every attempt.
   void Browse(const std::string& path, OnEntries done);
   void Read(const std::string& path, const Range& range, OnContent done);
 

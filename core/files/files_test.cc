@@ -290,6 +290,70 @@ class FilesTest : public testing::Test {
   Files files_{environment_};
 };
 
+class RotatedLogTest : public FilesTest {
+ protected:
+  RotatedLogTest() {
+    Write("stdout.2", "cd");
+    Write("stdout.1", "efg");
+    Write(".stdout.index", "7 4 2\n");
+  }
+
+  void Write(const std::string& name, const std::string& content) {
+    environment_.disk().AddFile("/work/run1/" + name, content);
+  }
+  std::string Read(const std::string& query) {
+    return Get("/files/read?path=/sandbox/stdout&rotated=true&" + query).body;
+  }
+};
+
+TEST_F(RotatedLogTest, ReadsAllFilesAsOne) {
+  EXPECT_EQ(Read("offset=3&length=6"),
+            R"({"data":"defghe","offset":3,"begin":2,"end":13})");
+  EXPECT_EQ(Read("offset=0&length=3"),
+            R"({"data":"cde","offset":2,"begin":2,"end":13})");
+  EXPECT_EQ(Read("offset=-1"), R"({"data":"","offset":13,"begin":2,"end":13})");
+  EXPECT_EQ(Read("offset=2&length=3&base64=true"),
+            R"({"base64":"Y2Rl","offset":2,"begin":2,"end":13})");
+  EXPECT_EQ(Get("/files/read?path=/sandbox/stdout&rotated=yes").status, 400);
+}
+
+TEST_F(RotatedLogTest, SkipsWhatWasDeleted) {
+  Write("stdout.1", "");
+  EXPECT_EQ(Read("offset=2"), R"({"data":"cd","offset":2,"begin":2,"end":13})");
+  EXPECT_EQ(Read("offset=4&length=2"),
+            R"({"data":"he","offset":7,"begin":2,"end":13})");
+}
+
+TEST_F(RotatedLogTest, ATruncatedFileIsReadFromItsStart) {
+  EXPECT_EQ(Read("offset=99&length=2"),
+            R"({"data":"he","offset":7,"begin":2,"end":13})");
+}
+
+TEST_F(RotatedLogTest, WithoutAnIndexTheRestOfTheLastFileIsFound) {
+  Write(".stdout.index", "2 4 7\n");
+  Write("stdout.1", "0123456789");
+  EXPECT_EQ(Read("offset=8"), R"({"data":"89","offset":8,"begin":0,"end":6})");
+}
+
+TEST_F(RotatedLogTest, ARotationDuringTheReadIsNoticed) {
+  int opens = 0;
+  environment_.disk().before_open = [&] {
+    if (++opens != 2) return;
+    Write("stdout.2", "efg");
+    Write("stdout.1", "hello\n");
+    Write("stdout", "new");
+    Write(".stdout.index", "13 7 4\n");
+  };
+  EXPECT_EQ(Read("offset=4&length=4"),
+            R"({"data":"efgh","offset":4,"begin":4,"end":16})");
+}
+
+TEST_F(RotatedLogTest, RotatedFilesCannotLeadOutOfTheSandbox) {
+  environment_.disk().AddLink("/work/run1/stdout.1", "/etc/shadow");
+  EXPECT_EQ(Read("offset=4&length=2"),
+            R"({"data":"he","offset":7,"begin":2,"end":13})");
+}
+
 TEST_F(FilesTest, BrowseListsADirectory) {
   http::Response response = Get("/files/browse?path=/sandbox/dir");
   EXPECT_EQ(response.status, 200);

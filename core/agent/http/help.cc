@@ -14,7 +14,9 @@ constexpr const char* kRoutes[][3] = {
     {"GET", "/files/debug", "The paths that /files serves."},
     {"GET", "/files/download", "Downloads a file. Parameter: path."},
     {"GET", "/files/read",
-     "Reads part of a file. Parameters: path, offset, length."},
+     "Reads part of a file. Parameters: path, offset, length; "
+     "rotated=true includes the rotated files of a log, and base64=true keeps "
+     "bytes that are not UTF-8."},
     {"GET", "/flags", "The agent's flags."},
     {"GET", "/health", "Answers 200 while the agent runs."},
     {"GET", "/help", "This list. Parameter: format=json."},

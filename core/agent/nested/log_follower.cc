@@ -27,7 +27,7 @@ void LogFollower::StartRound() {
 
 void LogFollower::Read(size_t file) {
   files_.Read(sandbox_ + (file == 0 ? "/stdout" : "/stderr"),
-              {.offset = offsets_[file]},
+              {.offset = offsets_[file], .rotated = true},
               [this, file, alive = std::weak_ptr<bool>(alive_)](auto content) {
                 if (!alive.expired()) OnRead(file, content);
               });
@@ -37,21 +37,20 @@ void LogFollower::OnRead(size_t file,
                          const absl::StatusOr<files::Content>& content) {
   std::optional<uint64_t>& offset = offsets_[file];
   if (absl::IsNotFound(content.status())) {
-    offset = 0;  // It is being rotated, or has yet to be created.
+    offset = offset.value_or(0);  // It has yet to be created.
+  } else if (absl::IsAborted(content.status())) {
+    progressed_ = true;  // It is being rotated.
   } else if (!content.ok()) {
     // Cutting the response tells the client that output is missing.
     const auto on_finished = callbacks_.on_finished;
     return on_finished();
-  } else if (!offset.has_value()) {
-    offset = content->file_size;
-  } else if (content->file_size < *offset) {
-    offset = 0;  // It was rotated.
-    progressed_ = true;
-  } else if (!content->data.empty()) {
+  } else if (content->data.empty()) {
+    offset = content->offset;
+  } else {
     output_->Write(
         file == 0 ? io::Stdio::Stream::kOut : io::Stdio::Stream::kErr,
         content->data);
-    *offset += content->data.size();
+    offset = content->offset + content->data.size();
     progressed_ = true;
   }
   file == 0 ? Read(1) : EndRound();

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/http/message.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
@@ -78,61 +80,82 @@ void LogReader::OnAgentState(const absl::StatusOr<http::Response>& response) {
   options_.tail.has_value() ? FindTail() : Copy();
 }
 
-void LogReader::Ask(const Call& call, const OnReply& on_reply) {
-  agent_.Send(Authorized(OperatorRequest(call), options_.authorization),
-              [=, this](const auto& response) {
-                Reply reply;
-                const absl::Status status =
-                    ParseReply(agent_name_, response, &reply);
-                if (status.ok() || absl::IsNotFound(status)) {
-                  last_reply_ = clock_.Now();
-                  return on_reply(status.ok() ? &reply : nullptr);
-                }
-                if (!options_.follow || !absl::IsUnavailable(status) ||
-                    clock_.Now() - last_reply_ > kAgentPatience) {
-                  return callbacks_.on_done(status);
-                }
-                timer_ = clock_.RunAfter(kPollInterval,
-                                         [=, this] { Ask(call, on_reply); });
-              });
+void LogReader::Ask(const http::Request& request,
+                    const OnResponse& on_response) {
+  agent_.Send(
+      Authorized(request, options_.authorization),
+      [=, this](const auto& response) {
+        if (response.ok() &&
+            (response->status == 200 || response->status == 404)) {
+          last_reply_ = clock_.Now();
+          return on_response(response->status == 200 ? &*response : nullptr);
+        }
+        const absl::Status status = ParseReply(agent_name_, response, nullptr);
+        if (!options_.follow || !absl::IsUnavailable(status) ||
+            clock_.Now() - last_reply_ > kAgentPatience) {
+          return callbacks_.on_done(status);
+        }
+        timer_ = clock_.RunAfter(kPollInterval,
+                                 [=, this] { Ask(request, on_response); });
+      });
 }
 
-void LogReader::Read(const std::string& path, uint64_t offset, uint64_t length,
-                     const OnReply& on_reply) {
-  Call call;
-  call.set_type(Call::READ_FILE);
-  call.mutable_read_file()->set_path(path);
-  call.mutable_read_file()->set_offset(offset);
-  call.mutable_read_file()->set_length(length);
-  Ask(call, on_reply);
-}
-
-void LogReader::FindTail() {
-  Read(files_[current_].path, 0, 0, [this](const Reply* reply) {
-    const uint64_t size = reply == nullptr ? 0 : reply->read_file().size();
-    files_[current_].offset = size;
-    SeekBack(size, *options_.tail);
+void LogReader::Read(int64_t offset, uint64_t length, const OnPiece& on_piece) {
+  const std::string target = absl::StrCat(
+      "/files/read?rotated=true&base64=true&offset=", offset,
+      "&length=", length, "&path=", http::PercentEncode(files_[current_].path));
+  Ask({.target = target}, [=, this](const http::Response* response) {
+    if (response == nullptr) return on_piece(nullptr);
+    const absl::StatusOr<json::Value> reply = json::Parse(response->body);
+    Piece piece;
+    if (!reply.ok() ||
+        !absl::Base64Unescape((*reply)["base64"].AsString(), &piece.data)) {
+      return callbacks_.on_done(absl::UnknownError(
+          absl::StrCat(agent_name_, " sent a malformed response")));
+    }
+    piece.offset = (*reply)["offset"].AsInt();
+    piece.begin = (*reply)["begin"].AsInt();
+    piece.end = (*reply)["end"].AsInt();
+    if ((*reply)["data"].is_string()) {
+      // An older agent sends text from the current file. If that has shrunk,
+      // the offset is its size.
+      piece.data = std::string((*reply)["data"].AsString());
+      if (offset > static_cast<int64_t>(piece.offset)) piece.offset = 0;
+      piece.end = piece.offset + piece.data.size() + !piece.data.empty();
+    }
+    on_piece(&piece);
   });
 }
 
-// Moves the offset back over `lines` line ends. The file's last byte does not
+void LogReader::FindTail() {
+  Read(-1, 0, [this](const Piece* piece) {
+    if (piece == nullptr) return OnTailFound();
+    files_[current_].offset = piece->offset;
+    SeekBack(piece->begin, piece->offset, *options_.tail);
+  });
+}
+
+// Moves the offset back over `lines` line ends. The stream's last byte does not
 // count as one.
-void LogReader::SeekBack(uint64_t size, uint64_t lines) {
-  File& file = files_[current_];
-  if (lines == 0 || file.offset == 0) return OnTailFound();
-  const uint64_t length = std::min(file.offset, kChunkBytes);
-  file.offset -= length;
-  Read(file.path, file.offset, length,
-       [this, &file, size, lines](const Reply* reply) mutable {
-         if (reply == nullptr) return OnTailFound();
-         const std::string& data = reply->read_file().data();
-         for (size_t i = data.size(); i > 0; --i) {
-           if (data[i - 1] != '\n' || file.offset + i == size) continue;
+void LogReader::SeekBack(uint64_t begin, uint64_t end, uint64_t lines) {
+  uint64_t& offset = *files_[current_].offset;
+  if (lines == 0 || offset <= begin) return OnTailFound();
+  const uint64_t length = std::min(offset - begin, kChunkBytes);
+  offset -= length;
+  Read(static_cast<int64_t>(offset), length,
+       [this, &offset, end, lines](const Piece* piece) mutable {
+         if (piece == nullptr) return OnTailFound();
+         // The older output has been deleted.
+         if (std::exchange(offset, piece->offset) != piece->offset) {
+           return OnTailFound();
+         }
+         for (size_t i = piece->data.size(); i > 0; --i) {
+           if (piece->data[i - 1] != '\n' || offset + i == end) continue;
            if (--lines > 0) continue;
-           file.offset += i;
+           offset += i;
            break;
          }
-         SeekBack(size, lines);
+         SeekBack(piece->begin, end, lines);
        });
 }
 
@@ -143,34 +166,25 @@ void LogReader::OnTailFound() {
 
 void LogReader::Copy() {
   File& file = files_[current_];
-  Read(file.path, file.offset, kChunkBytes, [this, &file](const Reply* reply) {
-    if (reply == nullptr) {
+  const auto offset = static_cast<int64_t>(file.offset.value_or(0));
+  Read(offset, kChunkBytes, [this, &file](const Piece* piece) {
+    if (piece == nullptr) {
       if (!last_round_ || current_ > 0 || file.offset > 0) return OnCopied();
       return callbacks_.on_done(absl::NotFoundError(absl::StrCat(
           agent_name_, " has no file ", file.path,
           ": the task has not started, or its sandbox was removed")));
     }
-    if (reply->read_file().size() < file.offset) return CopyRotated();
-    const std::string& data = reply->read_file().data();
-    if (!data.empty()) callbacks_.on_output(file.stream, data);
-    file.offset += data.size();
-    data.size() == kChunkBytes ? Copy() : OnCopied();
+    if (file.offset.has_value() && piece->offset > *file.offset) {
+      callbacks_.on_output(
+          io::Stdio::Stream::kErr,
+          absl::StrCat("\n[", piece->offset - *file.offset, " bytes of ",
+                       file.path.substr(file.path.rfind('/') + 1),
+                       " were deleted before they could be read]\n"));
+    }
+    if (!piece->data.empty()) callbacks_.on_output(file.stream, piece->data);
+    file.offset = piece->offset + piece->data.size();
+    !piece->data.empty() && *file.offset != piece->end ? Copy() : OnCopied();
   });
-}
-
-// The file has shrunk, so the rest of what it held is now in NAME.1.
-void LogReader::CopyRotated() {
-  File& file = files_[current_];
-  Read(file.path + ".1", file.offset, kChunkBytes,
-       [this, &file](const Reply* reply) {
-         if (reply == nullptr || reply->read_file().data().empty()) {
-           file.offset = 0;
-           return Copy();
-         }
-         callbacks_.on_output(file.stream, reply->read_file().data());
-         file.offset += reply->read_file().data().size();
-         CopyRotated();
-       });
 }
 
 void LogReader::OnCopied() {
@@ -184,9 +198,13 @@ void LogReader::OnCopied() {
 void LogReader::CheckTask() {
   Call call;
   call.set_type(Call::GET_TASKS);
-  Ask(call, [this](const Reply* reply) {
-    const auto& tasks =
-        (reply == nullptr ? Reply::default_instance() : *reply).get_tasks();
+  Ask(OperatorRequest(call), [this](const http::Response* response) {
+    Reply reply;
+    if (response != nullptr) {
+      const absl::Status parsed = ParseReply(agent_name_, *response, &reply);
+      if (!parsed.ok()) return callbacks_.on_done(parsed);
+    }
+    const auto& tasks = reply.get_tasks();
     const auto is_ours = [this](const mesos::v1::Task& task) {
       return task.task_id().value() == task_.task.task_id().value() &&
              task.framework_id().value() == task_.task.framework_id().value();

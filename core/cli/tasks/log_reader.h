@@ -1,4 +1,5 @@
-// Reads a task's stdout and stderr from its agent: `mesos logs`.
+// Reads a task's stdout and stderr from its agent: `mesos logs`. The rotated
+// files of a stream are included.
 
 #ifndef QUORATE_CORE_CLI_TASKS_LOG_READER_H_
 #define QUORATE_CORE_CLI_TASKS_LOG_READER_H_
@@ -39,26 +40,34 @@ class LogReader {
 
  private:
   using Reply = mesos::v1::agent::Response;
-  // Gets null for a 404.
-  using OnReply = std::function<void(const Reply*)>;
+
+  // A part of a stream. Positions count from its first byte ever written.
+  struct Piece {
+    uint64_t offset = 0;
+    std::string data;
+    uint64_t begin = 0;  // Of the oldest output that the agent has kept.
+    uint64_t end = 0;
+  };
+  // Both get null for a 404.
+  using OnResponse = std::function<void(const http::Response*)>;
+  using OnPiece = std::function<void(const Piece*)>;
 
   struct File {
     io::Stdio::Stream stream;
     std::string path;
-    uint64_t offset = 0;
+    std::optional<uint64_t> offset;  // Absent: the oldest output.
   };
 
   void OnAgentState(const absl::StatusOr<http::Response>& response);
-  void Ask(const mesos::v1::agent::Call& call, const OnReply& on_reply);
-  void Read(const std::string& path, uint64_t offset, uint64_t length,
-            const OnReply& on_reply);
+  void Ask(const http::Request& request, const OnResponse& on_response);
+  // The offset -1 is the stream's end.
+  void Read(int64_t offset, uint64_t length, const OnPiece& on_piece);
 
   // The steps, in order. Each works on `files_[current_]`.
   void FindTail();
-  void SeekBack(uint64_t size, uint64_t lines);
+  void SeekBack(uint64_t begin, uint64_t end, uint64_t lines);
   void OnTailFound();
   void Copy();
-  void CopyRotated();
   void OnCopied();
   void CheckTask();
 

@@ -29,7 +29,7 @@ export function FileViewer(props: { agent: string; path: string; heading: Compon
     void tail.run();
     return () => tail.stop();
   }, [tail]);
-  const { pieces, size, error } = useStore(tail.state);
+  const { pieces, first = 0, size, error } = useStore(tail.state);
   const text = useMemo(
     () =>
       pieces
@@ -66,7 +66,7 @@ export function FileViewer(props: { agent: string; path: string; heading: Compon
       {size !== undefined && <span class="count">{format.bytes(size)}</span>}
       {text && error && <span class="error">{explain(error)?.message}</span>}
       <div class="actions">
-        {!!pieces?.[0]?.begin && (
+        {(pieces?.[0]?.begin ?? 0) > first && (
           <Button kind="small" onClick={loadEarlier}>
             Load earlier
           </Button>

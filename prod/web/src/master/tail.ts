@@ -1,4 +1,7 @@
-/** Reads the end of a file on an agent, and what is appended to it. */
+/**
+ * Reads the end of a file on an agent, and what is appended to it. A log and its rotated files are
+ * one stream, whose positions count from the first byte that was ever written.
+ */
 
 import { get, HttpError, toError } from "../lib/http";
 import { Store } from "../lib/store";
@@ -14,6 +17,9 @@ export interface Piece {
 export interface TailState {
   /** Consecutive. Undefined until the first read. */
   pieces?: Piece[];
+  /** The position of the oldest byte that the agent has kept. */
+  first?: number;
+  /** Of all that is kept. */
   size?: number;
   error?: HttpError;
 }
@@ -55,29 +61,30 @@ export class Tail {
   loadEarlier(): Promise<void> {
     return this.guard(async () => {
       const end = this.state.value.pieces?.[0]?.begin ?? 0;
-      const piece = await this.readBefore(end);
+      const piece = await this.readBefore(end, this.state.value.first ?? 0);
       const { pieces = [] } = this.state.value;
-      if (pieces[0]?.begin === end) this.update({ pieces: [piece, ...pieces] });
+      const adjacent = pieces[0]?.begin === end && piece.end === end;
+      if (adjacent) this.update({ pieces: [piece, ...pieces] });
     });
   }
 
   private async poll(): Promise<void> {
-    const size = (await this.request({ offset: -1 })).offset;
+    const { offset: last, begin: first = 0 } = await this.request({ offset: -1 });
+    const extent = { first, size: last - first };
     const end = this.state.value.pieces?.at(-1)?.end;
-    // The file may also have been truncated, by log rotation for example.
-    const restart = end === undefined || end > size || size - end > KEPT_BYTES;
-    if (!this.following) return this.update({ size });
-    if (restart) {
-      return this.update({ size, pieces: [await this.readBefore(size)] });
-    }
-    for (let at = end; at < size && !this.stopped; ) {
-      const piece = await this.read(at, Math.min(size, at + READ_BYTES));
+    // The file may also have been truncated.
+    const restart = end === undefined || end > last || last - end > KEPT_BYTES;
+    if (!this.following) return this.update(extent);
+    if (restart) return this.update({ ...extent, pieces: [await this.readBefore(last, first)] });
+    for (let at = end; at < last && !this.stopped; ) {
+      const piece = await this.read(at, Math.min(last, at + READ_BYTES));
+      // Rotation may have deleted the bytes in between.
+      const before = piece.begin === at ? (this.state.value.pieces ?? []) : [];
       if (piece.end <= at) break; // The file ends in an incomplete character.
       at = piece.end;
-      const kept = (this.state.value.pieces ?? []).filter((old) => old.end > at - KEPT_BYTES);
-      this.update({ pieces: [...kept, piece] });
+      this.update({ pieces: [...before.filter((old) => old.end > at - KEPT_BYTES), piece] });
     }
-    this.update({ size });
+    this.update(extent);
   }
 
   private async read(begin: number, end: number): Promise<Piece> {
@@ -86,15 +93,15 @@ export class Tail {
   }
 
   /** The text that ends at `end`, from the start of a line if there is one. */
-  private async readBefore(end: number): Promise<Piece> {
-    const piece = await this.read(Math.max(0, end - READ_BYTES), end);
-    const cut = piece.begin === 0 ? 0 : piece.text.slice(0, -1).indexOf("\n") + 1;
+  private async readBefore(end: number, first: number): Promise<Piece> {
+    const piece = await this.read(Math.max(first, end - READ_BYTES), end);
+    const cut = piece.begin === first ? 0 : piece.text.slice(0, -1).indexOf("\n") + 1;
     const begin = piece.begin + byteLength(piece.text.slice(0, cut));
     return { begin, end: piece.end, text: piece.text.slice(cut) };
   }
 
-  private request(range: object): Promise<{ offset: number; data: string }> {
-    return get(onAgent(this.agent, "files/read", { path: this.path, ...range }));
+  private request(range: object): Promise<{ offset: number; data: string; begin?: number }> {
+    return get(onAgent(this.agent, "files/read", { path: this.path, rotated: true, ...range }));
   }
 
   private async guard(work: () => Promise<void>): Promise<void> {

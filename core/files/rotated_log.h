@@ -1,0 +1,25 @@
+// Reads a log and its rotated files as one stream (log_index.h).
+
+#ifndef QUORATE_CORE_FILES_ROTATED_LOG_H_
+#define QUORATE_CORE_FILES_ROTATED_LOG_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "absl/status/statusor.h"
+#include "core/files/download.h"
+#include "core/files/files.h"
+#include "io/clock.h"
+#include "io/disk.h"
+
+namespace quorate::files {
+
+// Reads as Range::rotated describes. Returns Aborted if a rotation interferes;
+// the caller should try again soon. Blocks, so run it on a WorkQueue.
+absl::StatusOr<Content> ReadRotatedLog(io::Disk& disk, const Attached& log,
+                                       std::optional<uint64_t> offset,
+                                       uint64_t length, io::WallTime now);
+
+}  // namespace quorate::files
+
+#endif  // QUORATE_CORE_FILES_ROTATED_LOG_H_
