@@ -4,6 +4,8 @@
 #ifndef QUORATE_IO_IMAGES_H_
 #define QUORATE_IO_IMAGES_H_
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,7 +27,14 @@ struct PullSpec {
   // Receives the manifest, the configuration and the layers, verified, as
   // "sha256/<hex>". Layers that are there already are not downloaded.
   std::string blob_directory;
+  // Gets about the number of bytes that were downloaded so far, within a few
+  // seconds after it has grown. It must not destroy the job. May be null.
+  std::function<void(uint64_t)> on_progress;
 };
+
+// Below a bundle: the directory that holds only the container's changes to its
+// root file system. It is missing if the backend cannot keep them apart.
+inline constexpr char kRootChangesDirectory[] = "/upper";
 
 class Images {
  public:

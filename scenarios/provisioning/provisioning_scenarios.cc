@@ -210,6 +210,76 @@ SCENARIO(Provisioning, AKillEndsTheWaitOfOneTask) {
   EXPECT_NOW(site.remote.requests[name] == 2);
 }
 
+// A slow pull repeats TASK_STARTING with its progress, at a bounded rate and
+// also after an agent restart. A quick pull adds no update.
+SCENARIO(Provisioning, ASlowPullReportsItsProgress) {
+  auto random = world.NewRandom(kScenarioStream);
+  Site site(world);
+  const auto reports = [&](const std::string& id) {
+    return std::ranges::count_if(
+        site.framework.Updates(id), [](const TaskStatus& status) {
+          return status.state() == mesos::v1::TASK_STARTING &&
+                 absl::StrContains(status.message(),
+                                   "Pulling image 'registry.test/");
+        });
+  };
+  site.remote.images[kApp].behavior.delay = 2min;
+  site.framework.Launch(WithImage(ScriptTask("slow", "true"), kApp));
+  REQUIRE_SOON(reports("slow") >= 2, 60s);
+  EXPECT_NOW(absl::StrContains(site.framework.Latest("slow").message(),
+                               " MB downloaded so far"));
+  world.RunFor(random->Between(1ms, 10s));
+  site.agent.Kill();
+  site.agent.Restart();
+  const auto before = reports("slow");
+  EXPECT_SOON(site.Finished("slow"), 5min);
+  EXPECT_NOW(reports("slow") > before + 2 && reports("slow") <= before + 26);
+  site.framework.Launch(WithImage(ScriptTask("cached", "true"), kApp));
+  EXPECT_SOON(site.Finished("cached") && site.Idle(), 60s);
+  EXPECT_NOW(reports("cached") == 0);
+}
+
+// A registry that hangs holds up neither other registries nor the collector,
+// and its pulls fail after the stall timeout.
+SCENARIO(Provisioning, AHangingRegistryHoldsUpNothingElse) {
+  Site site(world, {.fetcher = {.stall_timeout = 10min},
+                    .images = {.gc_delay = 1min, .gc_interval = 10s}});
+  std::vector<std::string> ids;
+  for (int i = 0; i < 5; ++i) {
+    const std::string& id = ids.emplace_back(absl::StrCat("stuck", i));
+    const std::string image = absl::StrCat("hanging.test/", id, ":1");
+    site.remote.images[image] = {.behavior = {.delay = 24h}, .stalls = true};
+    site.framework.Launch(WithImage(ScriptTask(id, "true"), image));
+  }
+  world.RunFor(60s);
+  EXPECT_NOW(site.remote.requests.size() == 4);
+  site.framework.Launch(WithImage(ScriptTask("healthy", "true"), kApp));
+  EXPECT_SOON(site.Finished("healthy"), 60s);
+  EXPECT_SOON(site.Stored("images") + site.Stored("layers") == 0, 3min);
+  EXPECT_SOON(std::ranges::all_of(ids,
+                                  [&](const std::string& id) {
+                                    return site.FailedWith(
+                                        id, "--fetcher_stall_timeout");
+                                  }),
+              25min);
+  EXPECT_SOON(site.Idle() && site.StoreIsEmpty(), 3min);
+}
+
+// A pull skips a layer that is present, and the collector then removes that
+// layer together with its image. The pull downloads it again.
+SCENARIO(Provisioning, APullSurvivesTheCollectionOfASharedLayer) {
+  Site site(world, {.images = {.gc_delay = 2min, .gc_interval = 10s}});
+  site.framework.Launch(WithImage(ScriptTask("first", "true"), kApp));
+  REQUIRE_SOON(site.Finished("first"), 60s);
+  site.remote.images[kOther].behavior.delay = 5min;
+  site.framework.Launch(WithImage(ScriptTask("second", kForever), kOther));
+  EXPECT_SOON(site.Runs("second"), 15min);
+  EXPECT_SAFE(site.MountedLayersExist());
+  EXPECT_NOW(site.remote.layer_downloads["base"] == 2);
+  site.framework.KillTask("second");
+  EXPECT_SOON(site.Idle() && site.StoreIsEmpty(), 5min);
+}
+
 // The collector removes an image only when no container uses it, even if the
 // container is older than the agent process or the image's tag has moved.
 SCENARIO(Provisioning, OnlyUnusedImagesAreCollected) {

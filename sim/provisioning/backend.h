@@ -42,8 +42,6 @@ class Backend {
   Remote& remote_;
   // The host's disk as a helper process sees it, with the disk's faults.
   ProcessDisk disk_;
-
- private:
   io::Clock& clock_;
 };
 

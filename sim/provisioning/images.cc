@@ -2,6 +2,10 @@
 
 #include <xxhash.h>
 
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -49,6 +53,24 @@ std::string ManifestOf(const Remote::Image& image) {
   return text;
 }
 
+// Reports one megabyte at each interval until the download has ended.
+class PullJob final : public io::Job {
+ public:
+  void ReportProgress(io::Clock& clock,
+                      const std::function<void(uint64_t)>& report) {
+    progress = clock.RunAfter(std::chrono::seconds(2), [this, &clock, report] {
+      report(bytes_ += 1 << 20);
+      ReportProgress(clock, report);
+    });
+  }
+
+  std::unique_ptr<io::Job> download;
+  io::Timer progress;
+
+ private:
+  uint64_t bytes_ = 0;
+};
+
 class Images final : public io::Images, private Backend {
  public:
   using Backend::Backend;
@@ -68,10 +90,25 @@ class Images final : public io::Images, private Backend {
     if (!absl::StrContains(spec.credentials, image.credentials)) {
       image.behavior.error = absl::UnavailableError("authentication required");
     }
-    return Start(
+    // As skopeo does, it decides at the start which layers it can skip.
+    std::set<std::string> present;
+    for (const std::string& layer : image.layers) {
+      if (disk_.Stat(BlobPath(spec, layer)).ok()) present.insert(layer);
+    }
+    auto job = std::make_unique<PullJob>();
+    if (spec.on_progress != nullptr && !image.stalls) {
+      job->ReportProgress(clock_, spec.on_progress);
+    }
+    job->download = Start(
         image.behavior,
-        [this, spec, image] { return WriteLayout(spec, image); },
-        std::move(done));
+        [this, spec, image, present] {
+          return WriteLayout(spec, image, present);
+        },
+        [job = job.get(), done = std::move(done)](const absl::Status& status) {
+          job->progress.Cancel();
+          done(status);
+        });
+    return job;
   }
 
   std::unique_ptr<io::Job> Unpack(const std::string& blob,
@@ -118,14 +155,17 @@ class Images final : public io::Images, private Backend {
   }
 
  private:
-  absl::Status WriteLayout(const io::PullSpec& spec,
-                           const Remote::Image& image) {
-    const auto path = [&](const std::string& content) {
-      return absl::StrCat(spec.blob_directory, "/sha256/", HexDigest(content));
-    };
+  static std::string BlobPath(const io::PullSpec& spec,
+                              const std::string& content) {
+    return absl::StrCat(spec.blob_directory, "/sha256/", HexDigest(content));
+  }
+
+  absl::Status WriteLayout(const io::PullSpec& spec, const Remote::Image& image,
+                           const std::set<std::string>& skipped) {
+    const auto path = std::bind_front(BlobPath, std::cref(spec));
     absl::Status status;
     for (const std::string& layer : image.layers) {
-      if (disk_.Stat(path(layer)).ok()) continue;
+      if (skipped.contains(layer) || disk_.Stat(path(layer)).ok()) continue;
       ++remote_.layer_downloads[layer];
       status.Update(disk_.WriteFileDurably(path(layer), layer));
     }

@@ -24,6 +24,7 @@ struct Remote {
     std::string command = "sleep 1000000";       // The script of its CMD.
     std::string credentials;  // If not empty, a pull must present these.
     Behavior behavior;
+    bool stalls = false;  // No data arrives during the delay.
   };
   struct File {
     std::string content;

@@ -1,5 +1,6 @@
 #include "core/agent/images/credentials.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -27,6 +28,16 @@ bool WriteEntry(absl::string_view registry, const json::Value& entry,
   if (!token.empty()) writer.Key("identitytoken").String(token);
   writer.EndObject();
   return true;
+}
+
+// The host of a key such as "https://host:5000/v1/" or "host/team". All names
+// of Docker Hub give the same result.
+std::string HostOfEntry(absl::string_view key) {
+  if (!absl::ConsumePrefix(&key, "https://"))
+    absl::ConsumePrefix(&key, "http://");
+  std::string host = absl::AsciiStrToLower(key.substr(0, key.find('/')));
+  const bool hub = host == "index.docker.io" || host == "registry-1.docker.io";
+  return hub ? "docker.io" : host;
 }
 
 }  // namespace
@@ -66,6 +77,32 @@ absl::StatusOr<std::string> ParseDockerConfig(absl::string_view text,
         "agent's --docker_config");
   }
   return result;
+}
+
+std::string CredentialsForRegistry(absl::string_view config,
+                                   absl::string_view registry) {
+  if (config.empty()) return "";
+  const auto parsed = json::Parse(config);
+  // Text that is not understood keeps distinguishing its owner.
+  if (!parsed.ok()) return std::string(config);
+  const std::string host = HostOfEntry(registry);
+  std::string result;
+  json::JsonWriter writer(&result);
+  bool found = false;
+  writer.StartObject().Key("auths").StartObject();
+  for (const auto& [key, entry] : (*parsed)["auths"].members()) {
+    if (HostOfEntry(key) == host) found |= WriteEntry(key, entry, writer);
+  }
+  writer.EndObject();
+  for (const auto& [key, helper] : (*parsed)["credHelpers"].members()) {
+    if (HostOfEntry(key) != host) continue;
+    writer.Key("credHelpers").StartObject().Key(key).String(helper.AsString());
+    writer.EndObject();
+    found = true;
+    break;
+  }
+  writer.EndObject();
+  return found ? result : "";
 }
 
 std::string DockerConfigFor(absl::string_view registry, absl::string_view user,

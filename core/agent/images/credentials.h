@@ -21,6 +21,11 @@ enum class CredentialSource {
 absl::StatusOr<std::string> ParseDockerConfig(absl::string_view text,
                                               CredentialSource source);
 
+// Reduces a result of ParseDockerConfig to the entries that can apply to
+// `registry`. Empty if there are none.
+std::string CredentialsForRegistry(absl::string_view config,
+                                   absl::string_view registry);
+
 std::string DockerConfigFor(absl::string_view registry, absl::string_view user,
                             absl::string_view password);
 

@@ -2,10 +2,12 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/manifest.h"
+#include "core/agent/images/pull_messages.h"
 #include "core/flags/values.h"
 
 namespace quorate::agent {
@@ -19,19 +21,43 @@ auto ImagePull::WhileAlive(Callback callback) {
 }
 
 ImagePull::ImagePull(Context context, io::PullSpec spec, StoredImage record,
-                     io::Duration timeout, Done done)
+                     io::Duration timeout, Done done,
+                     io::Duration stall_timeout)
     : context_(context),
       spec_(std::move(spec)),
       record_(std::move(record)),
-      done_(std::move(done)) {
+      done_(std::move(done)),
+      stall_timeout_(stall_timeout) {
   spec_.blob_directory = context_.files.Blobs();
-  spec_.layout_directory =
-      context_.files.Staging(context_.environment.random().Uuid());
+  spec_.on_progress = [this](uint64_t bytes) {
+    downloaded_bytes_ = bytes;
+    ExpectData();
+  };
   deadline_ = context_.environment.clock().RunAfter(timeout, [this, timeout] {
     Finish(absl::DeadlineExceededError(
         absl::StrCat("it took longer than the agent's --image_pull_timeout of ",
                      flags::ValueToText(timeout))));
   });
+  MakeStaging();
+}
+
+std::string ImagePull::Progress() const {
+  if (!record_.has_id()) {
+    return DownloadSizeText(downloaded_bytes_) + " downloaded so far";
+  }
+  return absl::StrCat("downloaded; ", unpacked_layers_, " of ",
+                      record_.layers_size(), " layers are unpacked");
+}
+
+void ImagePull::OnLayersRemoved(const std::set<std::string>& layers) {
+  removed_layers_.insert(layers.begin(), layers.end());
+}
+
+// The queue also makes the download wait for the removals before it.
+void ImagePull::MakeStaging() {
+  removed_layers_.clear();
+  staging_name_ = context_.environment.random().Uuid();
+  spec_.layout_directory = context_.files.Staging(staging_name_);
   context_.queue.Run([path = spec_.layout_directory](
                          io::Disk& disk) { return disk.MakeDirectories(path); },
                      WhileAlive([this](const absl::Status& made) {
@@ -40,8 +66,20 @@ ImagePull::ImagePull(Context context, io::PullSpec spec, StoredImage record,
                      }));
 }
 
+void ImagePull::ExpectData() {
+  stall_ = context_.environment.clock().RunAfter(stall_timeout_, [this] {
+    Finish(absl::DeadlineExceededError(absl::StrCat(
+        "the registry sent no data for ", flags::ValueToText(stall_timeout_),
+        ", after ", DownloadSizeText(downloaded_bytes_),
+        "; check the registry and the network, or raise the agent's "
+        "--fetcher_stall_timeout")));
+  });
+}
+
 void ImagePull::Download() {
+  ExpectData();
   download_ = context_.backend.Pull(spec_, [this](const absl::Status& status) {
+    stall_.Cancel();
     if (!status.ok()) return Finish(status);
     ReadManifest();
   });
@@ -53,12 +91,17 @@ void ImagePull::ReadManifest() {
           io::Disk& disk) { return ReadImageLayout(disk, layout, blobs); },
       WhileAlive([this](const absl::StatusOr<StoredImage>& image) {
         if (!image.ok()) return Finish(image.status());
+        const auto removed = [this](const std::string& hex) {
+          return removed_layers_.contains(hex);
+        };
+        if (std::ranges::any_of(image->layers(), removed)) return MakeStaging();
         record_.MergeFrom(*image);
         UnpackFrom(0);
       }));
 }
 
 void ImagePull::UnpackFrom(int layer) {
+  unpacked_layers_ = layer;
   if (layer == record_.layers_size()) return Record();
   context_.unpacker.Ensure(
       record_.layers(layer),
@@ -83,6 +126,7 @@ void ImagePull::Finish(absl::StatusOr<StoredImage> result) {
   alive_.reset();
   download_.reset();
   deadline_.Cancel();
+  stall_.Cancel();
   std::exchange(done_, nullptr)(std::move(result));
 }
 

@@ -1,5 +1,6 @@
 #include "core/agent/images/image_step.h"
 
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,9 @@ using mesos::v1::Image;
 
 constexpr char kImageFile[] = "/image";
 constexpr size_t kMaxDockerConfigBytes = 1 << 20;
+// Each report becomes a status update, which is checkpointed.
+constexpr io::Duration kFirstProgressDelay = std::chrono::seconds(3);
+constexpr io::Duration kProgressInterval = std::chrono::seconds(5);
 
 absl::StatusOr<ImageStore::Request> RequestOf(const ContainerInfo& container,
                                               const ImageOptions& options) {
@@ -96,9 +100,11 @@ absl::StatusOr<StoredImage> ReadBundleImage(io::Disk& disk,
 
 ImageStep::ImageStep(io::Environment& environment, ProvisioningOptions options,
                      std::unique_ptr<io::Images> backend)
-    : options_(std::move(options)),
+    : clock_(environment.clock()),
+      options_(std::move(options)),
       backend_(std::move(backend)),
-      store_(environment, *backend_, options_.images),
+      store_(environment, *backend_, options_.images,
+             options_.fetcher.stall_timeout),
       queue_(environment, "image-mount"),
       removal_queue_(environment, "image-unmount") {}
 
@@ -123,13 +129,53 @@ absl::Status ImageStep::Check(const ContainerConfig& config) const {
 void ImageStep::Prepare(Launch& launch, Done done) {
   if (!HasImage(launch.config.container)) return done(absl::OkStatus());
   const std::string& id = launch.config.id;
-  acquiring_[id] = std::move(done);
+  acquiring_[id] = {.launch = &launch, .done = std::move(done)};
+  ReportProgressAfter(id, kFirstProgressDelay);
   if (store_.is_open()) return ReadCredentials(launch);
   Open([this, id, &launch](const absl::Status& opened) {
     if (!acquiring_.contains(id)) return;
     if (!opened.ok()) return Finish(id, opened);
     ReadCredentials(launch);
   });
+}
+
+void ImageStep::ReportProgressAfter(const std::string& id, io::Duration delay) {
+  acquiring_.at(id).progress = clock_.RunAfter(delay, [this, id] {
+    ReportProgressAfter(id, kProgressInterval);
+    const auto& report = acquiring_.at(id).launch->report_progress;
+    const std::string message = store_.Progress(id);
+    if (report != nullptr && !message.empty()) report(message);
+  });
+}
+
+// As in Mesos, the root file system of a container of type DOCKER is not part
+// of its disk quota.
+void ImageStep::FindRootChanges(std::vector<Launch*> launches,
+                                std::function<void()> done) {
+  std::erase_if(launches, [](const Launch* launch) {
+    const ContainerInfo& container = launch->config.container;
+    return !HasImage(container) || IsDockerType(container);
+  });
+  if (launches.empty()) return done();
+  std::vector<std::string> paths;
+  for (const Launch* launch : launches) {
+    paths.push_back(options_.BundleDir(launch->config.id) +
+                    io::kRootChangesDirectory);
+  }
+  queue_.Run(
+      [paths](io::Disk& disk) {
+        std::vector<std::string> found = paths;
+        for (std::string& path : found) {
+          if (absl::IsNotFound(disk.Stat(path).status())) path.clear();
+        }
+        return found;
+      },
+      [launches,
+       done = std::move(done)](const std::vector<std::string>& found) {
+        for (size_t i = 0; i < found.size(); ++i)
+          launches[i]->root_changes = found[i];
+        done();
+      });
 }
 
 void ImageStep::ReadCredentials(const Launch& launch) {
@@ -163,6 +209,7 @@ void ImageStep::Mount(const std::string& id, const StoredImage& image) {
   for (const std::string& hex : image.layers()) {
     layers.push_back(store_.LayerPath(hex));
   }
+  Launch* const launch = acquiring_.at(id).launch;
   queue_.Run(
       [this, bundle = options_.BundleDir(id), layers,
        record = image.SerializeAsString()](io::Disk& disk) {
@@ -171,11 +218,14 @@ void ImageStep::Mount(const std::string& id, const StoredImage& image) {
         if (status.ok()) status = backend_->MountRoot(layers, bundle);
         return Annotate("Cannot provide the root file system", status);
       },
-      std::move(acquiring_.extract(id).mapped()));
+      [this, launch, done = std::move(acquiring_.extract(id).mapped().done)](
+          const absl::Status& mounted) {
+        FindRootChanges({launch}, [done, mounted] { done(mounted); });
+      });
 }
 
 void ImageStep::Finish(const std::string& id, const absl::Status& status) {
-  acquiring_.extract(id).mapped()(status);
+  acquiring_.extract(id).mapped().done(status);
 }
 
 void ImageStep::Cancel(const Launch& launch) {
@@ -229,10 +279,12 @@ void ImageStep::Recover(const std::vector<Launch*>& live, Done done) {
         }
         return status;
       },
-      [this, done = std::move(done)](const absl::Status& removed) {
-        if (!backend_->CheckAvailable().ok()) return done(removed);
-        Open([done, removed](const absl::Status& opened) {
-          done(opened.ok() ? removed : opened);
+      [this, live, done = std::move(done)](const absl::Status& removed) {
+        FindRootChanges(live, [this, done, removed] {
+          if (!backend_->CheckAvailable().ok()) return done(removed);
+          Open([done, removed](const absl::Status& opened) {
+            done(opened.ok() ? removed : opened);
+          });
         });
       });
 }

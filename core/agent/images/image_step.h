@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_AGENT_IMAGES_IMAGE_STEP_H_
 #define QUORATE_CORE_AGENT_IMAGES_IMAGE_STEP_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -40,18 +41,29 @@ class ImageStep final : public LaunchStep {
   void AddMetrics(metrics::Metrics& metrics) override;
 
  private:
+  struct Acquisition {
+    Launch* launch = nullptr;
+    Done done;
+    io::Timer progress;
+  };
+
   // Loads the images of the surviving containers, then opens the store. It is
   // repeated for each launch until it has succeeded.
   void Open(Done done);
+  void ReportProgressAfter(const std::string& id, io::Duration delay);
+  void FindRootChanges(std::vector<Launch*> launches,
+                       std::function<void()> done);
   void ReadCredentials(const Launch& launch);
   void Mount(const std::string& id, const StoredImage& image);
   void Finish(const std::string& id, const absl::Status& status);
   absl::Status RemoveBundle(io::Disk& disk, const std::string& id) const;
 
+  io::Clock& clock_;
   const ProvisioningOptions options_;
   const std::unique_ptr<io::Images> backend_;
-  std::set<std::string> survivors_;        // Of the restart, with an image.
-  std::map<std::string, Done> acquiring_;  // Launches that can be cancelled.
+  std::set<std::string> survivors_;  // Of the restart, with an image.
+  std::map<std::string, Acquisition>
+      acquiring_;  // Launches that can be cancelled.
   uint64_t removal_errors_ = 0;
   ImageStore store_;
   DiskQueue queue_;

@@ -7,18 +7,25 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/images/credentials.h"
+#include "core/agent/images/pull_messages.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/base/logging.h"
 
 namespace quorate::agent {
 namespace {
 
-std::string KeyOf(const ImageStore::Request& request) {
-  const std::string text =
-      absl::StrCat(request.reference.ToString(), " ", request.credentials);
+std::string KeyOf(const ImageReference& reference,
+                  const std::string& credentials) {
+  const std::string text = absl::StrCat(reference.ToString(), " ", credentials);
   const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
   return absl::StrCat(absl::Hex(hash.high64, absl::kZeroPad16),
                       absl::Hex(hash.low64, absl::kZeroPad16));
+}
+
+std::string OwnCredentials(const ImageStore::Request& request) {
+  return CredentialsForRegistry(request.credentials,
+                                request.reference.registry);
 }
 
 absl::StatusOr<double> FreeFraction(io::Disk& disk, const std::string& path) {
@@ -32,10 +39,11 @@ absl::StatusOr<double> FreeFraction(io::Disk& disk, const std::string& path) {
 }  // namespace
 
 ImageStore::ImageStore(io::Environment& environment, io::Images& backend,
-                       ImageOptions options)
+                       ImageOptions options, io::Duration stall_timeout)
     : environment_(environment),
       backend_(backend),
       options_(std::move(options)),
+      stall_timeout_(stall_timeout),
       files_(backend, options_.store_dir),
       queue_(environment, "image-store"),
       trash_queue_(environment, "image-trash"),
@@ -70,8 +78,11 @@ void ImageStore::Open(std::function<void(absl::Status)> done) {
 void ImageStore::Acquire(const std::string& container_id, Request request,
                          OnImage done) {
   CHECK(open_);
-  const std::string key = KeyOf(request);
+  const std::string key = KeyOf(request.reference, OwnCredentials(request));
   const Entry* cached = Find(key);
+  // Earlier versions put the credentials of all registries into the key.
+  if (cached == nullptr)
+    cached = Find(KeyOf(request.reference, request.credentials));
   if (cached != nullptr && !request.force_pull) {
     return done(in_use_[container_id] = cached->image);
   }
@@ -102,6 +113,16 @@ void ImageStore::Release(const std::string& container_id) {
   StartPulls();
 }
 
+std::string ImageStore::Progress(const std::string& container_id) const {
+  for (const Pull& pull : pulls_) {
+    if (!pull.waiters.contains(container_id)) continue;
+    return absl::StrCat(
+        "Pulling image '", pull.request.reference.ToString(), "': ",
+        pull.running ? pull.running->Progress() : "waiting for other pulls");
+  }
+  return "";
+}
+
 const ImageStore::Entry* ImageStore::Find(const std::string& key) const {
   const Entry* current = nullptr;
   for (auto it = images_.lower_bound(key);
@@ -116,13 +137,19 @@ const ImageStore::Entry* ImageStore::Find(const std::string& key) const {
 
 void ImageStore::StartPulls() {
   std::set<std::string> running;  // At most one pull runs for each key.
+  std::map<std::string, size_t> by_registry;
   for (const Pull& pull : pulls_) {
-    if (pull.running) running.insert(pull.key);
+    if (!pull.running) continue;
+    running.insert(pull.key);
+    ++by_registry[pull.request.reference.registry];
   }
   for (Pull& pull : pulls_) {
     if (running.size() >= kMaxConcurrentPulls) break;
-    if (!running.insert(pull.key).second) continue;
     const ImageReference& reference = pull.request.reference;
+    size_t& count = by_registry[reference.registry];
+    if (count >= kMaxPullsPerRegistry || !running.insert(pull.key).second)
+      continue;
+    ++count;
     LOG_IF(INFO, LogsInfo()) << "pulling image " << reference.ToString();
     StoredImage record;
     record.set_reference(reference.ToString());
@@ -139,7 +166,8 @@ void ImageStore::StartPulls() {
         std::move(spec), std::move(record), options_.pull_timeout,
         [this, key = pull.key](const absl::StatusOr<StoredImage>& image) {
           OnPulled(key, image);
-        });
+        },
+        stall_timeout_);
   }
   CollectIfDue();
 }
@@ -156,9 +184,9 @@ void ImageStore::OnPulled(const std::string& key,
     images_[StoreFiles::NameOf(*image)] = {*image, environment_.clock().Now()};
     for (const auto& [id, done] : pull.waiters) in_use_[id] = *image;
   } else {
-    result = Annotate(absl::StrCat("Failed to pull image '",
-                                   pull.request.reference.ToString(), "'"),
-                      image.status());
+    result =
+        ExplainPullError(pull.request.reference,
+                         !OwnCredentials(pull.request).empty(), image.status());
   }
   StartPulls();
   for (const auto& [id, done] : pull.waiters) done(result);
@@ -182,9 +210,7 @@ void ImageStore::ScheduleCollection() {
 }
 
 void ImageStore::CollectIfDue() {
-  if (!due_collection_.has_value() || !pulls_.empty() || !unpacker_.idle()) {
-    return;
-  }
+  if (!due_collection_.has_value() || !unpacker_.idle()) return;
   Collect(*std::exchange(due_collection_, std::nullopt));
 }
 
@@ -203,6 +229,9 @@ void ImageStore::Collect(bool disk_is_low) {
     layers.insert(image.layers().begin(), image.layers().end());
   };
   for (const auto& [id, image] : in_use_) keep(image);
+  for (const Pull& pull : pulls_) {
+    if (pull.running) keep(pull.running->record());
+  }
   for (const auto& [name, entry] : images_) {
     // An older image of the same tag must not become the current one again.
     const bool shadows_one_in_use =
@@ -213,21 +242,40 @@ void ImageStore::Collect(bool disk_is_low) {
                             });
     if (shadows_one_in_use || !IsGarbage(entry, disk_is_low)) keep(entry.image);
   }
+  std::set<std::string> unused_layers;
   const size_t removed = std::erase_if(images_, [&](const auto& item) {
     if (images.contains(item.first)) return false;
-    LOG_IF(INFO, LogsInfo())
-        << "removing unused image " << item.second.image.reference();
+    const StoredImage& image = item.second.image;
+    LOG_IF(INFO, LogsInfo()) << "removing unused image " << image.reference();
+    for (const std::string& hex : image.layers()) {
+      if (!layers.contains(hex)) unused_layers.insert(hex);
+    }
     return true;
   });
-  if (!std::exchange(has_leftovers_, false) && removed == 0) return;
+  if (has_leftovers_ || removed > 0) Prune(images, layers, unused_layers);
+}
+
+void ImageStore::Prune(const std::set<std::string>& images,
+                       const std::set<std::string>& layers,
+                       const std::set<std::string>& unused_layers) {
+  std::set<std::string> staging;
+  for (const Pull& pull : pulls_) {
+    if (!pull.running) continue;
+    staging.insert(pull.running->staging_name());
+    pull.running->OnLayersRemoved(unused_layers);
+  }
+  has_leftovers_ = !staging.empty();
   const auto report = [this](const absl::Status& status) {
     if (status.ok()) return;
     has_leftovers_ = true;
     LOG(WARNING) << "failed to remove unused images; will retry: " << status;
   };
   queue_.Run(
-      [this, images, layers, name = environment_.random().Uuid()](
-          io::Disk& disk) { return files_.Prune(disk, images, layers, name); },
+      [=, this, name = environment_.random().Uuid()](io::Disk& disk) {
+        if (staging.empty()) return files_.Prune(disk, images, layers, name);
+        return files_.PruneDuringPulls(disk, images, unused_layers, staging,
+                                       name);
+      },
       [this, report](const absl::Status& pruned) {
         report(pruned);
         trash_queue_.Run(

@@ -1,11 +1,11 @@
 // The agent's images: pulls them on demand and removes those that are unused.
 //
-// An image is cached under its reference and the credentials that pulled it, so
-// a task cannot run a private image on the strength of another task's
+// An image is cached under its reference and the credentials for its registry,
+// so a task cannot run a private image on the strength of another task's
 // credentials. Layers are shared regardless.
 //
-// Collection waits until no pull is in progress, because a pull relies on
-// layers that no image refers to yet.
+// Unused images are removed even while pulls are in progress. Other files that
+// no image refers to wait until there is no pull, which may have added them.
 
 #ifndef QUORATE_CORE_AGENT_IMAGES_IMAGE_STORE_H_
 #define QUORATE_CORE_AGENT_IMAGES_IMAGE_STORE_H_
@@ -35,8 +35,9 @@ namespace quorate::agent {
 
 class ImageStore {
  public:
-  // Further pulls wait, in order.
-  static constexpr size_t kMaxConcurrentPulls = 4;
+  // Further pulls wait, in order. A registry that hangs leaves room for others.
+  static constexpr size_t kMaxConcurrentPulls = 12;
+  static constexpr size_t kMaxPullsPerRegistry = 4;
 
   struct Request {
     ImageReference reference;
@@ -47,7 +48,8 @@ class ImageStore {
 
   // The references outlive the store.
   ImageStore(io::Environment& environment, io::Images& backend,
-             ImageOptions options);
+             ImageOptions options,
+             io::Duration stall_timeout = FetcherOptions().stall_timeout);
 
   // Protects the layers of a container that survived an agent restart. Call it
   // before Open.
@@ -61,6 +63,10 @@ class ImageStore {
   void Acquire(const std::string& container_id, Request request, OnImage done);
   // Also abandons a pending Acquire. A pull without a container stops.
   void Release(const std::string& container_id);
+
+  // A sentence on the pull that the container waits for; empty if there is
+  // none.
+  std::string Progress(const std::string& container_id) const;
 
   std::string LayerPath(const std::string& hex) const {
     return files_.Layer(hex);
@@ -88,10 +94,16 @@ class ImageStore {
   void CollectIfDue();
   bool IsGarbage(const Entry& entry, bool disk_is_low) const;
   void Collect(bool disk_is_low);
+  // Removes the files of all images but `images`. `layers` are in use, and
+  // `unused_layers` belonged to the images that were just dropped.
+  void Prune(const std::set<std::string>& images,
+             const std::set<std::string>& layers,
+             const std::set<std::string>& unused_layers);
 
   io::Environment& environment_;
   io::Images& backend_;
   const ImageOptions options_;
+  const io::Duration stall_timeout_;
   std::set<std::string> excluded_;  // References that are never collected.
   bool open_ = false;
   uint64_t last_sequence_ = 0;

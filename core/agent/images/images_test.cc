@@ -71,6 +71,19 @@ TEST(DockerConfig, OnlyTheOperatorMayNameHelpers) {
                    .ok());
 }
 
+TEST(DockerConfig, OnlyTheEntriesOfARegistryApplyToIt) {
+  const char* config = R"({"auths": {
+      "a.test": {"auth": "YTpi"}, "a.test:5000/team": {"auth": "team"},
+      "https://index.docker.io/v1/": {"auth": "hub"}},
+      "credHelpers": {"b.test": "ecr"}})";
+  EXPECT_EQ(CredentialsForRegistry(config, "a.test"),
+            DockerConfigFor("a.test", "a", "b"));
+  EXPECT_THAT(CredentialsForRegistry(config, "a.test:5000"), HasSubstr("team"));
+  EXPECT_THAT(CredentialsForRegistry(config, "docker.io"), HasSubstr("hub"));
+  EXPECT_THAT(CredentialsForRegistry(config, "b.test"), HasSubstr("ecr"));
+  EXPECT_EQ(CredentialsForRegistry(config, "c.test"), "");
+}
+
 TEST(DockerConfig, ErrorsDoNotQuoteTheText) {
   const auto parsed = ParseDockerConfig("{hunter2", CredentialSource::kTask);
   ASSERT_FALSE(parsed.ok());

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/launch_steps/annotate.h"
+#include "core/agent/launch_steps/disk_queue.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -101,6 +102,26 @@ absl::Status StoreFiles::Prune(io::Disk& disk,
   RETURN_IF_ERROR(RemoveOthers(disk, root_ + "/layers", layers, discard));
   RETURN_IF_ERROR(RemoveOthers(disk, Blobs() + "/sha256", layers, remove));
   return RemoveOthers(disk, root_ + "/staging", {}, discard);
+}
+
+absl::Status StoreFiles::PruneDuringPulls(
+    io::Disk& disk, const std::set<std::string>& images,
+    const std::set<std::string>& unused_layers,
+    const std::set<std::string>& staging, const std::string& trash_name) const {
+  const auto remove = [&](const std::string& path, const std::string&) {
+    return disk.RemoveTree(path);
+  };
+  const auto discard = [&](const std::string& path, const std::string& name) {
+    return disk.Rename(path,
+                       absl::StrCat(root_, "/trash/", trash_name, "-", name));
+  };
+  RETURN_IF_ERROR(RemoveOthers(disk, root_ + "/images", images, remove));
+  for (const std::string& hex : unused_layers) {
+    const absl::Status discarded = discard(Layer(hex), hex);
+    if (!discarded.ok() && !absl::IsNotFound(discarded)) return discarded;
+    RETURN_IF_ERROR(RemoveIfPresent(disk, Blob(hex)));
+  }
+  return RemoveOthers(disk, root_ + "/staging", staging, discard);
 }
 
 absl::Status StoreFiles::EmptyTrash(io::Disk& disk) const {

@@ -62,6 +62,14 @@ class StoreFiles {
   absl::Status Prune(io::Disk& disk, const std::set<std::string>& images,
                      const std::set<std::string>& layers,
                      const std::string& trash_name) const;
+  // As Prune, while pulls are downloading. Keeps the entries `staging` of
+  // staging/. Of layers and blobs it removes only `unused_layers`, because a
+  // pull may have added the others.
+  absl::Status PruneDuringPulls(io::Disk& disk,
+                                const std::set<std::string>& images,
+                                const std::set<std::string>& unused_layers,
+                                const std::set<std::string>& staging,
+                                const std::string& trash_name) const;
   // Deletes what Prune has moved. It can take long, and may run on another work
   // queue.
   absl::Status EmptyTrash(io::Disk& disk) const;

@@ -170,7 +170,8 @@ void ProvisioningFlags::AddFetcherFlags(flags::FlagSet* flags) {
       });
   flags
       ->Add(&options_.fetcher.stall_timeout, "fetcher_stall_timeout",
-            "A download fails if no data arrives for this long.")
+            "A download or the pull of an image fails if no data arrives for "
+            "this long.")
       .Check(CheckPositive);
   flags
       ->Add(&frameworks_home_, "frameworks_home",
@@ -376,6 +377,11 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
   backends.runtime = [loop, programs, runtime = oci_runtime_](auto&) {
     return prod::NewRunc(loop, runtime, programs);
   };
+  absl::Status images = prod::NewSkopeoImages(loop, programs)->CheckAvailable();
+  images.Update(prod::NewRunc(loop, oci_runtime_, programs)->Host().status());
+  LOG_IF(WARNING, !images.ok())
+      << "this agent cannot run images: " << images.message()
+      << "; it needs root, and the packages runc and skopeo";
   agent::AddProvisioningSteps(ToOptions(*agent), backends,
                               &agent->launch_steps);
 }

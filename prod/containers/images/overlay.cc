@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "io/images.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -34,7 +35,7 @@ class ShortNames {
 
 absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& bundle) {
-  for (const char* name : {"/rootfs", "/upper", "/work"}) {
+  for (const char* name : {"/rootfs", io::kRootChangesDirectory, "/work"}) {
     const std::string path = bundle + name;
     // The mode of "upper" becomes that of the container's root directory.
     if (mkdir(path.c_str(), 0755) != 0 || chmod(path.c_str(), 0755) != 0) {
@@ -50,7 +51,7 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
   // the whole underlying file system.
   const std::string options =
       absl::StrCat("volatile,index=off,lowerdir=", absl::StrJoin(lower, ":"),
-                   ",upperdir=", names.Of(bundle + "/upper"),
+                   ",upperdir=", names.Of(bundle + io::kRootChangesDirectory),
                    ",workdir=", names.Of(bundle + "/work"));
   if (!names.status().ok()) return names.status();
   const std::string root = bundle + "/rootfs";

@@ -2,6 +2,9 @@
 
 #include <unistd.h>
 
+#include <cstdint>
+#include <functional>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +16,22 @@
 
 namespace quorate::prod {
 namespace {
+
+// Go's runtime writes a few bytes to itself even while it is idle.
+constexpr uint64_t kMinProgressBytes = 512;
+
+// skopeo prints its progress only on a terminal. Nearly all that it writes is
+// the blobs that it receives.
+ToolCall::OnWritten ProgressOf(std::function<void(uint64_t)> on_progress) {
+  if (on_progress == nullptr) return nullptr;
+  return [on_progress = std::move(on_progress),
+          reported = std::make_shared<uint64_t>(0)](
+             const absl::StatusOr<uint64_t>& written) {
+    // If the kernel does not count, a pull must not seem to have stalled.
+    if (written.ok() && *written < *reported + kMinProgressBytes) return;
+    on_progress(*reported = written.value_or(*reported));
+  };
+}
 
 class SkopeoImages final : public io::Images {
  public:
@@ -40,7 +59,8 @@ class SkopeoImages final : public io::Images {
                       spec.credentials.empty() ? "--src-no-creds"
                                                : "--src-authfile=/dev/stdin"},
         .input = spec.credentials,
-        .directory = spec.layout_directory};
+        .directory = spec.layout_directory,
+        .on_written = ProgressOf(spec.on_progress)};
     if (spec.insecure) call.arguments.push_back("--src-tls-verify=false");
     call.arguments.push_back("docker://" + spec.reference);
     call.arguments.push_back("oci:.:image");

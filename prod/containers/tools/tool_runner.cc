@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <utility>
@@ -16,8 +17,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 
@@ -27,6 +30,7 @@ namespace {
 constexpr off_t kMaxOutputBytes = 1 << 20;
 constexpr size_t kMaxMessageBytes = 2000;
 constexpr int kCannotExecute = 127;
+constexpr io::Duration kWrittenInterval = std::chrono::milliseconds(500);
 constexpr const char* kInheritedVariables[] = {
     "HOME",       "SSL_CERT_FILE", "SSL_CERT_DIR", "http_proxy",
     "HTTP_PROXY", "https_proxy",   "HTTPS_PROXY",  "ftp_proxy",
@@ -109,6 +113,19 @@ absl::Status StatusOf(const std::string& program, int wait_status,
       absl::StrCat(program, " exited with status ", WEXITSTATUS(wait_status)));
 }
 
+absl::StatusOr<uint64_t> WrittenBytes(pid_t pid) {
+  const auto counters = ReadSmallFile(absl::StrCat("/proc/", pid, "/io"));
+  if (!counters.ok()) return counters.status();
+  for (absl::string_view line : absl::StrSplit(*counters, '\n')) {
+    uint64_t bytes = 0;
+    if (absl::ConsumePrefix(&line, "wchar:") &&
+        absl::SimpleAtoi(line, &bytes)) {
+      return bytes;
+    }
+  }
+  return absl::NotFoundError("the kernel does not count written bytes");
+}
+
 struct TimerJob final : io::Job {
   io::Timer timer;
 };
@@ -179,6 +196,7 @@ class ToolRunner::ToolJob final : public io::Job {
     }
     watch_ = std::make_unique<FdWatch>(runner_.loop_, process_.get(), EPOLLIN,
                                        [this](uint32_t) { OnExit(); });
+    if (call.on_written != nullptr) ReportWrittenLater(call.on_written);
     return absl::OkStatus();
   }
 
@@ -194,7 +212,15 @@ class ToolRunner::ToolJob final : public io::Job {
     kill(-pid_, SIGKILL);
   }
 
+  void ReportWrittenLater(const ToolCall::OnWritten& report) {
+    written_ = runner_.loop_->RunAfter(kWrittenInterval, [this, report] {
+      report(WrittenBytes(pid_));
+      ReportWrittenLater(report);
+    });
+  }
+
   void OnExit() {
+    written_.Cancel();
     watch_.reset();
     ToolResult result;
     int wait_status = 0;
@@ -217,6 +243,7 @@ class ToolRunner::ToolJob final : public io::Job {
   UniqueFd process_;
   std::unique_ptr<FdWatch> watch_;  // Null unless the tool runs.
   io::Timer failure_;
+  io::Timer written_;
 };
 
 std::unique_ptr<io::Job> ToolRunner::Run(const ToolCall& call, Done done) {

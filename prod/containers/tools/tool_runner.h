@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -28,6 +29,10 @@ struct ToolCall {
   // arguments, other users cannot see it.
   std::string input;
   std::string directory = "/";
+  // Called twice a second with the bytes that the tool has written to any
+  // descriptor. It must not destroy the job. May be null.
+  using OnWritten = std::function<void(const absl::StatusOr<uint64_t>&)>;
+  OnWritten on_written;
 };
 
 struct ToolResult {

@@ -1,0 +1,70 @@
+#include "core/agent/images/pull_messages.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+
+namespace quorate::agent {
+namespace {
+
+constexpr char kWhereCredentialsGo[] =
+    "the agent's --docker_config, or the task's own Docker configuration";
+
+std::string AdviceFor(absl::string_view error, const ImageReference& image,
+                      bool has_credentials) {
+  const auto says = [error](std::initializer_list<absl::string_view> texts) {
+    return std::ranges::any_of(texts, [error](absl::string_view text) {
+      return absl::StrContains(error, text);
+    });
+  };
+  if (says({"manifest unknown", "name unknown", "StatusCode: 404"})) {
+    return "the registry has no such image; check its name and tag, or push it";
+  }
+  // Some registries give this answer for a repository that does not exist.
+  if (says({"access to the resource is denied"})) {
+    return absl::StrCat(
+        "the image does not exist, or access to it is denied; check its name, "
+        "and the credentials for ",
+        image.registry, " in ", kWhereCredentialsGo);
+  }
+  if (says({"unauthorized", "authentication required",
+            "invalid username/password", "StatusCode: 401"})) {
+    return absl::StrCat(
+        has_credentials
+            ? "the registry refused the login; correct the credentials for "
+            : "the registry requires a login; add credentials for ",
+        image.registry, has_credentials ? " in " : " to ", kWhereCredentialsGo);
+  }
+  if (says({"x509:", "HTTP response to HTTPS client"})) {
+    return "the registry has no trusted certificate; install its certificate "
+           "authority on the agent, or add it to --insecure_registries";
+  }
+  if (says({"connection refused", "no such host", "i/o timeout",
+            "no route to host", "network is unreachable"})) {
+    return "the agent cannot reach the registry; check its address and that "
+           "it is running";
+  }
+  return "";
+}
+
+}  // namespace
+
+absl::Status ExplainPullError(const ImageReference& image, bool has_credentials,
+                              const absl::Status& error) {
+  const std::string advice = AdviceFor(error.message(), image, has_credentials);
+  return absl::Status(
+      error.code(),
+      absl::StrCat("Failed to pull image '", image.ToString(), "': ",
+                   advice.empty()
+                       ? std::string(error.message())
+                       : absl::StrCat(advice, " (", error.message(), ")")));
+}
+
+std::string DownloadSizeText(uint64_t bytes) {
+  if (bytes < (1 << 20)) return absl::StrCat(bytes >> 10, " KB");
+  return absl::StrCat(bytes >> 20, ".", (bytes % (1 << 20) * 10) >> 20, " MB");
+}
+
+}  // namespace quorate::agent
