@@ -74,6 +74,10 @@ class StdioProvider {
   // system has none left.
   virtual absl::StatusOr<std::unique_ptr<Stdio>> Open(
       std::optional<WindowSize> terminal) = 0;
+
+  // Whether another container can consume Stdio::output_ends, also after this
+  // process has ended.
+  virtual bool CanHandOverOutput() const { return true; }
 };
 
 }  // namespace quorate::io

@@ -275,7 +275,10 @@ void ReportMainPid(const ForkPlan& plan) {
   const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
   bool ready = null >= 0 && chdir("/") == 0;
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) {
-    ready = ready && dup2(null, fd) >= 0;
+    // An executor's task writes to the pipes of the executor's log relay.
+    const bool relayed = plan.command.nested && fd != STDIN_FILENO &&
+                         plan.isolation.stdio[fd] == fd;
+    if (!relayed) ready = ready && dup2(null, fd) >= 0;
   }
   if (plan.owner) ready &= dup2(plan.owner.get(), kSupervisorOwnerFd) >= 0;
   if (!pid_file.empty()) ready &= dup2(plan.report, kSupervisorReportFd) >= 0;

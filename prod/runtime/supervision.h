@@ -10,6 +10,10 @@
 // When the main process ends, the supervisor kills its remaining descendants,
 // writes the wait status to EXIT_FILE in decimal, and ends in the same way.
 // After SIGTERM it waits for those descendants instead of killing them.
+//
+// If its own standard output or error is a pipe, the supervisor waits a few
+// seconds for that to be empty before it ends. The log of a task is then
+// complete when its executor reports the end.
 
 #ifndef QUORATE_PROD_RUNTIME_SUPERVISION_H_
 #define QUORATE_PROD_RUNTIME_SUPERVISION_H_

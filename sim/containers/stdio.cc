@@ -107,6 +107,9 @@ class HostStdio::Provider final : public io::StdioProvider {
         std::move(channel), descriptor));
   }
 
+  // A channel belongs to the process that opened it.
+  bool CanHandOverOutput() const override { return false; }
+
  private:
   HostStdio& host_;
   Process& process_;

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/launches.h"
+#include "core/agent/stdio/log_plan.h"
 
 namespace quorate::agent {
 namespace {
@@ -40,6 +42,10 @@ class StdioStep final : public LaunchStep {
   Stage stage() const override { return Stage::kStdio; }
   std::set<Feature> features() const override { return {Feature::kTerminal}; }
 
+  absl::Status Check(const ContainerConfig& config) const override {
+    return Plan(config).status();
+  }
+
   void Prepare(Launch& launch, Done done) override {
     const ContainerConfig& config = launch.config;
     const bool terminal = config.container.has_tty_info();
@@ -51,7 +57,12 @@ class StdioStep final : public LaunchStep {
       }
       return done(absl::OkStatus());
     }
-    if (!terminal && options_.max_log_bytes == 0) return done(absl::OkStatus());
+    const absl::StatusOr<LogPlan> plan = Plan(config);
+    if (!plan.ok()) return done(plan.status());
+    if (!terminal && plan->discard) {
+      launch.spec.stdout_path = launch.spec.stderr_path = "/dev/null";
+    }
+    if (!terminal && !NeedsPipes(config, *plan)) return done(absl::OkStatus());
     auto console = OpenConsole(environment_.containers(), config.container);
     if (!console.ok()) return done(console.status());
     launch.isolation.stdio = (*console)->stdio().container_ends();
@@ -64,7 +75,7 @@ class StdioStep final : public LaunchStep {
     // ended with its input.
     environment_.containers().Wait(
         RelayId(config.id),
-        [this, spec = RelaySpec(launch, (*console)->stdio()),
+        [this, spec = RelaySpec(launch, *plan, (*console)->stdio()),
          alive = std::weak_ptr<bool>(alive_),
          done = std::move(done)](const io::ContainerExit&) {
           if (!alive.expired()) StartRelay(spec, done);
@@ -114,6 +125,18 @@ class StdioStep final : public LaunchStep {
     io::Timer timeout;
   };
 
+  absl::StatusOr<LogPlan> Plan(const ContainerConfig& config) const {
+    return PlanLogs(config, {.max_bytes = options_.max_log_bytes,
+                             .max_files = options_.max_log_files});
+  }
+
+  bool NeedsPipes(const ContainerConfig& config, const LogPlan& plan) const {
+    if (plan.discard || config.tasks_are_nested) return false;
+    const io::StdioProvider* provider = environment_.containers().stdio();
+    if (provider == nullptr || !provider->CanHandOverOutput()) return false;
+    return plan.max_bytes > 0 || HasImage(config.container);
+  }
+
   void StartRelay(const io::ContainerSpec& spec, const Done& done) {
     environment_.containers().Launch(
         spec, [alive = std::weak_ptr<bool>(alive_), done](const auto& info) {
@@ -125,7 +148,7 @@ class StdioStep final : public LaunchStep {
         });
   }
 
-  io::ContainerSpec RelaySpec(const Launch& launch,
+  io::ContainerSpec RelaySpec(const Launch& launch, const LogPlan& plan,
                               const io::Stdio& stdio) const {
     const auto [out, err] = stdio.output_ends();
     io::ContainerSpec spec;
@@ -134,17 +157,16 @@ class StdioStep final : public LaunchStep {
     spec.arguments = {"mesos-executor",
                       "relay",
                       err < 0 ? "1" : "2",
-                      absl::StrCat(options_.max_log_bytes),
-                      absl::StrCat(options_.max_log_files),
+                      absl::StrCat(plan.max_bytes),
+                      absl::StrCat(plan.max_files),
                       SandboxSuffix(launch.config)};
+    spec.arguments.insert(spec.arguments.end(), plan.driver.begin(),
+                          plan.driver.end());
     spec.directory = launch.spec.directory;
     spec.stdout_path = spec.stderr_path = "/dev/null";
     // The sandbox of a container with an image passes to the image's user, who
     // is not known yet. Its relay keeps the agent's rights.
-    const mesos::v1::ContainerInfo& container = launch.config.container;
-    if (!container.has_docker() && !container.mesos().has_image()) {
-      spec.user = launch.config.user;
-    }
+    if (!HasImage(launch.config.container)) spec.user = launch.config.user;
     spec.isolation =
         std::make_shared<io::Isolation>(io::Isolation{.stdio = {out, err, -1}});
     return spec;

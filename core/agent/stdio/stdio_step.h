@@ -2,12 +2,16 @@
 //
 // * A session gets the console that was registered for it.
 // * A container with `tty_info` gets a terminal.
-// * If logs are rotated, every other container gets pipes.
-// * Otherwise the container appends directly to the files in its sandbox.
+// * A container with the log driver `none` writes to /dev/null.
+// * A container with an image gets pipes, so that it can open /dev/stdout. If
+//   logs are rotated, so does every other container.
+// * Otherwise the container appends directly to the files in its sandbox. So
+//   does a built-in executor whose tasks have containers of their own, which
+//   leaves one relay for each task.
 //
-// In the second and third case a relay (`mesos-executor relay`) copies the
-// output to the sandbox. It is a container of its own, so that it outlives the
-// agent.
+// A relay (`mesos-executor relay`) copies the output from a terminal or from
+// pipes to the sandbox and to the log driver. It is a container of its own, so
+// that it outlives the agent and is not killed together with the task.
 
 #ifndef QUORATE_CORE_AGENT_STDIO_STDIO_STEP_H_
 #define QUORATE_CORE_AGENT_STDIO_STDIO_STEP_H_

@@ -13,7 +13,7 @@ namespace quorate::options {
 
 struct TaskFlags {
   std::string secrets_dir;
-  flags::Bytes container_log_max_size;
+  flags::Bytes container_log_max_size{10 << 20};
   int32_t container_log_max_files = 5;
 
   void AddTo(flags::FlagSet* flags);

@@ -6,8 +6,10 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,6 +28,7 @@ namespace {
 constexpr int kNoStatus = -1;
 // A child that is adopted raises no signal, so killing also has to poll.
 constexpr int kKillIntervalMs = 100;
+constexpr int kDrainTimeoutMs = 2000;  // For each pipe.
 
 // Empty if the file cannot be read.
 template <size_t kSize>
@@ -153,6 +156,19 @@ void WriteStatus(const char* path, int status) {
   close(fd);
 }
 
+void AwaitEmptyPipe(int fd) {
+  struct stat info;
+  if (fstat(fd, &info) != 0 || !S_ISFIFO(info.st_mode)) return;
+  for (int ms = 0; ms < kDrainTimeoutMs; ++ms) {
+    int bytes = 0;
+    pollfd no_reader = {fd, 0, 0};
+    if (ioctl(fd, FIONREAD, &bytes) != 0 || bytes == 0 ||
+        poll(&no_reader, 1, 1) > 0) {
+      return;
+    }
+  }
+}
+
 int EndLike(int status) {
   if (WIFEXITED(status)) return WEXITSTATUS(status);
   const rlimit no_core = {0, 0};
@@ -182,5 +198,7 @@ int main(int argc, char** argv) {
   const int status = supervisor.Run();
   if (status == kNoStatus) return EXIT_FAILURE;
   WriteStatus(argv[2], status);
+  AwaitEmptyPipe(STDOUT_FILENO);
+  AwaitEmptyPipe(STDERR_FILENO);
   return EndLike(status);
 }

@@ -6,11 +6,14 @@
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
+#include <memory>
 #include <system_error>
 
 #include "absl/strings/numbers.h"
 #include "core/executor/checks/probe.h"
 #include "io/environment.h"
+#include "prod/containers/stdio/log_daemon.h"
+#include "prod/containers/stdio/log_forwarder.h"
 #include "prod/containers/stdio/log_relay.h"
 #include "prod/event_loop.h"
 #include "prod/network/network.h"
@@ -45,11 +48,11 @@ int ProbeMain(const std::vector<std::string>& arguments) {
 
 int RelayMain(const std::vector<std::string>& arguments) {
   Rotation rotation;
-  if (arguments.size() != 4 ||
+  if (arguments.size() < 4 ||
       !absl::SimpleAtoi(arguments[1], &rotation.max_bytes) ||
       !absl::SimpleAtoi(arguments[2], &rotation.max_files) ||
       rotation.max_files < 1) {
-    return Usage("relay STREAMS MAX_BYTES MAX_FILES SUFFIX");
+    return Usage("relay STREAMS MAX_BYTES MAX_FILES SUFFIX [DRIVER...]");
   }
   std::error_code error;
   if (!std::filesystem::current_path(error).string().ends_with(arguments[3])) {
@@ -58,8 +61,19 @@ int RelayMain(const std::vector<std::string>& arguments) {
   }
   // The relay ends with its input, so that the last output is kept.
   std::signal(SIGTERM, SIG_IGN);
+  const std::vector<std::string> driver(arguments.begin() + 4, arguments.end());
+  if (!driver.empty() && driver[0] == "none") {
+    DiscardLogs(STDIN_FILENO);
+    return io::kExitOk;
+  }
+  std::unique_ptr<LogForwarder> forwarder;
+  if (!driver.empty()) {
+    const absl::StatusOr<LogDaemon> daemon = ParseLogDaemon(driver);
+    if (!daemon.ok()) return Usage("relay ... [none|syslog ...|journald ...]");
+    forwarder = std::make_unique<LogForwarder>(*daemon);
+  }
   RelayLogs(STDIN_FILENO, arguments[0] == "2" ? STDOUT_FILENO : -1, ".",
-            rotation);
+            rotation, forwarder.get());
   return io::kExitOk;
 }
 

@@ -17,7 +17,8 @@ int ProbeMain(const std::vector<std::string>& arguments);
 // `mesos-executor relay STREAMS MAX_BYTES MAX_FILES SUFFIX` copies descriptor 0
 // to the file stdout in the working directory and, if STREAMS is 2, descriptor
 // 1 to the file stderr. The real path of that directory must end with SUFFIX,
-// which proves that no link of a task's has redirected it.
+// which proves that no link of a task's has redirected it. Further arguments
+// name a log driver: `none`, or those of ParseLogDaemon.
 int RelayMain(const std::vector<std::string>& arguments);
 
 }  // namespace quorate::prod

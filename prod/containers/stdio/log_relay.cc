@@ -6,34 +6,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "core/files/log_index.h"
+#include "prod/containers/stdio/log_forwarder.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
 
 constexpr size_t kReadBytes = 64 << 10;
-
-absl::Status Rotate(const std::string& path, int max_files) {
-  const auto numbered = [&](int n) {
-    return n == 0 ? path : absl::StrCat(path, ".", n);
-  };
-  if (max_files == 1 && unlink(path.c_str()) != 0) {
-    return ErrnoStatus(errno, path);
-  }
-  for (int n = max_files - 1; n > 0; --n) {
-    if (rename(numbered(n - 1).c_str(), numbered(n).c_str()) != 0 &&
-        errno != ENOENT) {
-      return ErrnoStatus(errno, numbered(n));
-    }
-  }
-  return absl::OkStatus();
-}
 
 // The task controls the directory and may have fewer rights than the relay, so
 // only a regular file with no other name is accepted. The file is locked.
@@ -49,6 +36,99 @@ absl::StatusOr<UniqueFd> OpenLog(const std::string& path, struct stat* info) {
   return absl::FailedPreconditionError(
       absl::StrCat(path, " is not a regular file with a single name"));
 }
+
+files::LogIndex LoadIndex(const std::string& log) {
+  const UniqueFd file(open(files::LogIndexPath(log).c_str(),
+                           O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  std::string text(files::kMaxLogIndexBytes, '\0');
+  const ssize_t n = file ? read(file.get(), text.data(), text.size()) : 0;
+  text.resize(std::max<ssize_t>(n, 0));
+  return files::LogIndex::Parse(text);
+}
+
+// If the index cannot be written, as on a full disk, it is removed. Readers
+// then start over, which is better than a log that is no longer rotated.
+void StoreIndex(const std::string& log, const files::LogIndex& index) {
+  const std::string path = files::LogIndexPath(log);
+  const std::string temporary = path + ".new";
+  const std::string text = index.ToString();
+  unlink(temporary.c_str());
+  const UniqueFd file(
+      open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  if (!file ||
+      write(file.get(), text.data(), text.size()) != std::ssize(text) ||
+      rename(temporary.c_str(), path.c_str()) != 0) {
+    unlink(path.c_str());
+  }
+}
+
+absl::Status ShiftFiles(const std::string& path, size_t max_files) {
+  if (max_files == 1 && unlink(path.c_str()) != 0) {
+    return ErrnoStatus(errno, path);
+  }
+  for (size_t age = max_files - 1; age > 0; --age) {
+    const std::string older = files::RotatedLogPath(path, age);
+    // Unlike a rename onto it, this does not make ext4 flush the newer file.
+    if (age == max_files - 1) unlink(older.c_str());
+    if (rename(files::RotatedLogPath(path, age - 1).c_str(), older.c_str()) !=
+            0 &&
+        errno != ENOENT) {
+      return ErrnoStatus(errno, older);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// `full` describes the file at `path`, which the caller has locked.
+absl::Status Rotate(const std::string& path, const struct stat& full,
+                    size_t max_files) {
+  files::LogIndex index = LoadIndex(path);
+  index.rotating = true;
+  StoreIndex(path, index);
+  const absl::Status shifted = ShiftFiles(path, max_files);
+  if (shifted.ok()) {
+    index.starts.insert(index.starts.begin(),
+                        index.starts.front() + full.st_size);
+    index.starts.resize(std::min(index.starts.size(), max_files));
+    // The next write meets any error again. Only root can keep another owner.
+    const UniqueFd next(
+        open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+    if (next) (void)!fchown(next.get(), full.st_uid, full.st_gid);
+  }
+  index.rotating = false;
+  StoreIndex(path, index);
+  return shifted;
+}
+
+// Reads a descriptor in two steps. A pipe keeps its bytes until the second.
+class PeekingReader {
+ public:
+  PeekingReader() {
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) != 0) return;
+    copy_out_.reset(ends[0]);
+    copy_in_.reset(ends[1]);
+  }
+
+  // Returns as read(2) does.
+  ssize_t Peek(int fd) {
+    const ssize_t n = tee(fd, copy_in_.get(), kReadBytes, SPLICE_F_NONBLOCK);
+    if (n < 0 && errno == EAGAIN) return n;
+    // A terminal cannot be copied, so it is read at once.
+    peeked_ = n > 0;
+    return read(peeked_ ? copy_out_.get() : fd, buffer_, kReadBytes);
+  }
+  const char* data() const { return buffer_; }
+  void Consume(int fd, size_t size) {
+    if (peeked_) (void)!Retry([&] { return read(fd, buffer_, size); });
+  }
+
+ private:
+  UniqueFd copy_in_;
+  UniqueFd copy_out_;
+  bool peeked_ = false;
+  char buffer_[kReadBytes];  // Not initialized: a quiet task touches one page.
+};
 
 // One stream, and what was lost of it since the last successful write.
 struct Log {
@@ -93,7 +173,7 @@ absl::Status AppendRotating(const std::string& directory,
     if (size < rotation.max_bytes) {
       part = bytes.substr(0, rotation.max_bytes - size);
     } else if (rotation.max_bytes > 0 &&
-               Rotate(path, rotation.max_files).ok()) {
+               Rotate(path, opened, rotation.max_files).ok()) {
       continue;
     }
     const ssize_t n =
@@ -105,7 +185,7 @@ absl::Status AppendRotating(const std::string& directory,
 }
 
 void RelayLogs(int out, int err, const std::string& directory,
-               const Rotation& rotation) {
+               const Rotation& rotation, LogForwarder* forwarder) {
   std::array<pollfd, 2> inputs = {
       {{.fd = out, .events = POLLIN}, {.fd = err, .events = POLLIN}}};
   std::array<Log, 2> logs = {{{.name = "stdout"}, {.name = "stderr"}}};
@@ -114,19 +194,42 @@ void RelayLogs(int out, int err, const std::string& directory,
     struct stat info;
     OpenLog(absl::StrCat(directory, "/", log.name), &info).IgnoreError();
   }
-  std::string buffer(kReadBytes, '\0');
+  const auto report_losses = [&] {
+    const std::string report = forwarder->TakeLossReport();
+    if (report.empty()) return;
+    logs[1].Append(directory, rotation, absl::StrCat("\n[", report, "]\n"));
+  };
+  PeekingReader reader;
   while (inputs[0].fd >= 0 || inputs[1].fd >= 0) {
     if (poll(inputs.data(), inputs.size(), -1) < 0) continue;
     for (size_t i = 0; i < inputs.size(); ++i) {
       if (inputs[i].revents == 0) continue;
-      const ssize_t n = read(inputs[i].fd, buffer.data(), buffer.size());
-      if (n > 0) {
-        logs[i].Append(directory, rotation,
-                       {buffer.data(), static_cast<size_t>(n)});
-      } else if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
+      const ssize_t n = reader.Peek(inputs[i].fd);
+      if (n < 0 && (errno == EAGAIN || errno == EINTR)) continue;
+      if (n <= 0) {
         inputs[i].fd = -1;
+        continue;
       }
+      const absl::string_view bytes(reader.data(), static_cast<size_t>(n));
+      logs[i].Append(directory, rotation, bytes);
+      if (forwarder != nullptr) {
+        forwarder->Add(/*error_stream=*/i == 1, bytes);
+        report_losses();
+      }
+      reader.Consume(inputs[i].fd, bytes.size());
     }
+  }
+  if (forwarder == nullptr) return;
+  forwarder->Flush();
+  report_losses();
+}
+
+void DiscardLogs(int out) {
+  char buffer[kReadBytes];
+  for (pollfd input = {.fd = out, .events = POLLIN};;) {
+    if (poll(&input, 1, -1) < 0) continue;
+    const ssize_t n = read(out, buffer, sizeof(buffer));
+    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) return;
   }
 }
 

@@ -1,0 +1,30 @@
+// Decides where the output of a container goes, from the agent's flags and the
+// Docker parameters `log-driver` and `log-opt`.
+
+#ifndef QUORATE_CORE_AGENT_STDIO_LOG_PLAN_H_
+#define QUORATE_CORE_AGENT_STDIO_LOG_PLAN_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/agent/containerizer/launch_step.h"
+
+namespace quorate::agent {
+
+struct LogPlan {
+  uint64_t max_bytes = 0;  // Of one file; 0 turns rotation off.
+  int max_files = 1;       // Of one stream, including the current file.
+  bool discard = false;    // The output is not kept.
+  // The last arguments of `mesos-executor relay`, which name the log driver.
+  std::vector<std::string> driver;
+};
+
+// `defaults` has the agent's limits.
+absl::StatusOr<LogPlan> PlanLogs(const ContainerConfig& config,
+                                 LogPlan defaults);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_STDIO_LOG_PLAN_H_

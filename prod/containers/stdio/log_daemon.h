@@ -1,0 +1,45 @@
+// The protocols of syslog and journald, as Docker's log drivers speak them.
+
+#ifndef QUORATE_PROD_CONTAINERS_STDIO_LOG_DAEMON_H_
+#define QUORATE_PROD_CONTAINERS_STDIO_LOG_DAEMON_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+
+struct LogDaemon {
+  bool journal = false;  // Otherwise it is syslog.
+  // "unixgram", "unix", "udp" or "tcp".
+  std::string transport = "unixgram";
+  std::string location = "/run/systemd/journal/socket";  // A path or a host.
+  std::string port;
+  std::string tag;
+  int facility = 0;
+  std::vector<std::string> fields;  // NAME=VALUE, for each journal entry.
+};
+
+// Parses one of:
+//
+//   syslog TRANSPORT LOCATION PORT FACILITY TAG
+//   journald NAME=VALUE...
+absl::StatusOr<LogDaemon> ParseLogDaemon(const std::vector<std::string>& words);
+
+// Returns a blocking socket. Blocks.
+absl::StatusOr<UniqueFd> Connect(const LogDaemon& daemon);
+
+// A message that is sent on a closed connection would be lost without an error.
+bool PeerHasClosed(const UniqueFd& socket);
+
+// The bytes to send for one line, which has no newline. Its severity is "err"
+// for the error stream, and otherwise "info".
+std::string FormatLogMessage(const LogDaemon& daemon, bool error_stream,
+                             absl::string_view line);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CONTAINERS_STDIO_LOG_DAEMON_H_

@@ -1,0 +1,229 @@
+"""The output of containers: pipes, rotation and Docker's log drivers."""
+import base64
+import pathlib
+import re
+import socket
+import subprocess
+import unittest
+import urllib.parse
+
+from prod.e2e.harness.framework import get_json
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true
+from prod.e2e.images.registry import Registry, busybox_layer
+from prod.e2e.images.single_agent import SingleAgent, docker, isolate, mesos
+
+AWAIT_GO = "until [ -e $MESOS_SANDBOX/go ]; do sleep 0.02; done; "
+REOPEN = ("echo one; echo two > /dev/stdout; echo three | tee /dev/stderr; "
+          "echo four > /dev/stderr")
+
+
+def numbers(first, last):
+    return "".join("%d\n" % n for n in range(first, last + 1))
+
+
+def setUpModule():
+    global AGENT, ROOT, APP
+    if not isolate():
+        raise unittest.SkipTest("images need root")
+    AGENT = SingleAgent()
+    unittest.addModuleCleanup(AGENT.stop)
+    registry = Registry(AGENT.folder / "registry")
+    unittest.addModuleCleanup(registry.stop)
+    layer = busybox_layer()
+    ROOT = registry.push("root", [layer])
+    APP = registry.push("app", [layer], User="app")
+    AGENT.start("--containerizers=docker,mesos")
+
+
+def logs(*arguments):
+    return [str(RUNFILES / "prod/mesos"), "logs",
+            "--master=%s:%d" % AGENT.master, *arguments]
+
+
+class Streams(unittest.TestCase):
+    def check_reopening(self, agent, **fields):
+        result = agent.run(REOPEN, **fields)
+        self.assertEqual(result.state, "TASK_FINISHED", result.read("stderr"))
+        self.assertEqual(result.read("stdout"), "one\ntwo\nthree\n")
+        self.assertRegex(result.read("stderr"), "(?ms)^three$.*^four$")
+
+    def test_opening_dev_stdout_keeps_the_log(self):
+        self.check_reopening(AGENT)
+        for container in docker(ROOT), docker(APP), mesos(APP):
+            self.check_reopening(AGENT, container=container)
+
+    def test_rotation_can_be_turned_off(self):
+        agent = SingleAgent()
+        self.addCleanup(agent.stop)
+        agent.start("--containerizers=docker,mesos",
+                    "--container_log_max_size=0B")
+        self.check_reopening(agent, container=docker(APP))
+        for fields in {}, {"container": docker(APP)}:
+            result = agent.run("head -c 11000000 /dev/zero", **fields)
+            self.assertEqual((result.sandbox / "stdout").stat().st_size,
+                             11000000)
+
+    def test_logs_are_rotated_by_default_and_complete_at_the_end(self):
+        result = AGENT.run("head -c 11000000 /dev/zero")
+        self.assertEqual([(result.sandbox / name).stat().st_size
+                          for name in ("stdout.1", "stdout")],
+                         [10 << 20, 11000000 - (10 << 20)])
+
+    def test_a_task_has_one_relay(self):
+        for fields in {}, {"container": docker(APP)}:
+            task = AGENT.launch("sleep 1000", **fields)
+            AGENT.await_running(task)
+            self.addCleanup(AGENT.kill, task)
+            relays = 0
+            for process in pathlib.Path("/proc").glob("[0-9]*"):
+                try:
+                    relays += ((process / "cwd").samefile(AGENT.sandbox(task))
+                               and b"\0relay\0"
+                               in (process / "cmdline").read_bytes())
+                except OSError:
+                    pass  # It has ended.
+            self.assertEqual(relays, 1)
+
+
+class Rotation(unittest.TestCase):
+    def test_readers_follow_many_rotations_and_an_agent_restart(self):
+        task = AGENT.launch(
+            "seq 3000; " + AWAIT_GO + "seq 3001 20000; printf '\\377\\n'",
+            container=docker(APP, "log-opt=max-size=4k", "log-opt=max-file=99"))
+        AGENT.await_running(task)
+        sandbox = AGENT.sandbox(task)
+        expected = numbers(1, 20000).encode() + b"\xff\n"
+        with subprocess.Popen(logs("-f", task), stdout=subprocess.PIPE,
+                              stderr=subprocess.DEVNULL) as follower:
+            seen = follower.stdout.read(len(numbers(1, 3000)))
+            AGENT.kill_agent()
+            (sandbox / "go").touch()
+            await_true("the output", (sandbox / "stdout.27").exists)
+            AGENT.start_agent()
+            seen += follower.stdout.read()
+        self.assertEqual((follower.returncode, seen), (0, expected))
+        self.assertEqual(subprocess.run(logs(task), capture_output=True).stdout,
+                         expected)
+        self.assertEqual(
+            subprocess.run(logs("--tail=5001", task),
+                           capture_output=True).stdout,
+            numbers(15001, 20000).encode() + b"\xff\n")
+
+    def test_the_options_bound_the_logs(self):
+        text = numbers(1, 5000)
+        for driver, options, files in (
+            ("json-file", ["log-opt=max-file=3"], 3),
+            ("json-file", [], 1),
+            ("local", [], 5),
+        ):
+            result = AGENT.run("seq 5000", container=docker(
+                APP, "log-driver=" + driver, "log-opt=max-size=2k", *options))
+            paths = sorted(result.sandbox.glob("stdout*"), reverse=True)
+            self.assertEqual(len(paths), files)
+            kept = "".join(path.read_text() for path in paths)
+            self.assertEqual(kept, text[(len(text) // 2000 - files + 1)
+                                        * 2000:])
+            query = urllib.parse.urlencode({
+                "path": result.sandbox.resolve() / "stdout", "offset": 0,
+                "rotated": "true", "base64": "true"})
+            reply = get_json(AGENT.address, "/files/read?" + query)
+            self.assertEqual(base64.b64decode(reply["base64"]).decode(), kept)
+            self.assertEqual((reply["offset"], reply["end"]),
+                             (len(text) - len(kept), len(text)))
+
+    def test_a_tiny_size_is_refused(self):
+        self.assertIn("at least 1k", AGENT.refusal(
+            "true", container=docker(APP, "log-opt=max-size=10")))
+
+
+class Drivers(unittest.TestCase):
+    def bind(self, family, kind, address):
+        server = socket.socket(family, kind)
+        self.addCleanup(server.close)
+        server.settimeout(30)
+        server.bind(address)
+        if kind == socket.SOCK_STREAM:
+            server.listen()
+        return server
+
+    def syslog(self, address, *options):
+        return docker(APP, "log-driver=syslog",
+                      "log-opt=syslog-address=" + address, *options)
+
+    def test_none_keeps_nothing(self):
+        result = AGENT.run(REOPEN, container=docker(APP, "log-driver=none"))
+        self.assertEqual(result.state, "TASK_FINISHED")
+        self.assertEqual(result.read("stdout"), "")
+        self.assertNotIn("four", result.read("stderr"))
+
+    def test_syslog_over_each_transport(self):
+        for scheme, family, kind in (
+            ("unixgram", socket.AF_UNIX, socket.SOCK_DGRAM),
+            ("unix", socket.AF_UNIX, socket.SOCK_STREAM),
+            ("udp", socket.AF_INET, socket.SOCK_DGRAM),
+            ("tcp", socket.AF_INET, socket.SOCK_STREAM),
+        ):
+            local = family == socket.AF_UNIX
+            server = self.bind(family, kind, str(AGENT.folder / scheme)
+                               if local else (HOST, 0))
+            name = server.getsockname()
+            result = AGENT.run(
+                "echo out; printf err >&2", container=self.syslog(
+                    scheme + "://" + (name if local else "%s:%d" % name),
+                    "log-opt=tag=web", "log-opt=syslog-facility=local0"))
+            if kind == socket.SOCK_STREAM:
+                with server.accept()[0] as peer, peer.makefile("rb") as stream:
+                    received = stream.read()
+            else:
+                received = server.recv(999) + server.recv(999)
+            origin = (r"\w{3} [ \d]\d [\d:]{8}" if local
+                      else r"[\d-]{10}T[\d:]{8}[+-]\d\d:\d\d \S+")
+            self.assertRegex(received.decode(), (
+                r"^<134>{0} web\[\d+\]: out\n<131>{0} web\[\d+\]: err\n$"
+            ).format(origin))
+            self.assertEqual(result.read("stdout"), "out\n")
+
+    def test_journald(self):
+        # This /run is private to the test.
+        path = pathlib.Path("/run/systemd/journal/socket")
+        path.parent.mkdir(parents=True)
+        server = self.bind(socket.AF_UNIX, socket.SOCK_DGRAM, str(path))
+        AGENT.output("echo a=b >&2", container=docker(
+            APP, "log-driver=journald", "name=shop", "log-opt=tag={{.Name}}"))
+        entry = dict(line.split("=", 1)
+                     for line in server.recv(9999).decode().splitlines())
+        self.assertEqual(
+            [entry[key] for key in ("MESSAGE", "PRIORITY", "SYSLOG_IDENTIFIER",
+                                    "CONTAINER_NAME", "IMAGE_NAME")],
+            ["a=b", "3", "shop", "shop", APP])
+
+    def test_a_dead_or_stuck_daemon_does_not_block_the_task(self):
+        self.bind(socket.AF_UNIX, socket.SOCK_DGRAM,
+                  str(AGENT.folder / "stuck"))
+        tasks = {
+            AGENT.launch("seq 200000", container=self.syslog(
+                "unixgram://%s/%s" % (AGENT.folder, name))): cause
+            for name, cause in (("stuck", "does not keep up"),
+                                ("dead", "No such file"))}
+        for task, cause in tasks.items():
+            result = AGENT.await_end(task)
+            self.assertEqual(result.state, "TASK_FINISHED")
+            self.assertEqual(result.read("stdout"), numbers(1, 200000))
+            reports = re.findall(r"\[(\d+) lines were not sent to syslog: (.*)",
+                                 result.read("stderr"))
+            self.assertGreater(sum(int(n) for n, _ in reports), 199000)
+            self.assertIn(cause, reports[-1][1])
+
+    def test_lines_wait_for_a_daemon_that_starts_late(self):
+        path = str(AGENT.folder / "late")
+        task = AGENT.launch("echo early; sleep 1000",
+                            container=self.syslog("unixgram://" + path))
+        AGENT.await_running(task)
+        self.addCleanup(AGENT.kill, task)
+        await_true("the line", (AGENT.sandbox(task) / "stdout").read_text)
+        server = self.bind(socket.AF_UNIX, socket.SOCK_DGRAM, path)
+        self.assertRegex(server.recv(999), b"^<30>.*: early\n$")
+
+
+if __name__ == "__main__":
+    unittest.main()
