@@ -287,16 +287,17 @@ TEST_P(IsolationTest, ExitOfADestroyedChildIsKept) {
 
 TEST_P(IsolationTest, RuntimeHandsOverItsMainProcess) {
   const io::Isolation runtime = {.runtime = true,
-                                 .pid_file = directory_ + "/pid"};
+                                 .pid_file = directory_ + "/pid",
+                                 .runtime_log = directory_ + "/log"};
   const pid_t main = Start(
       "a", absl::StrCat("(", kAwaitGo, "exit 5) & echo $! > pid"), runtime);
   EXPECT_EQ(absl::StrCat(main, "\n"), Read("pid"));
   Touch("go");
   EXPECT_EQ(Wait("a").wait_status, 5 << 8);
 
-  const auto failed = Launch(Spec("b", "echo no bundle >&2; exit 1", runtime));
-  EXPECT_EQ(failed.status().message(),
-            "/bin/sh exited with status 1: no bundle");
+  const auto failed = Launch(Spec(
+      "b", R"(echo 'level=error msg="no bundle"' > log; exit 1)", runtime));
+  EXPECT_EQ(failed.status().message(), "no bundle");
 }
 
 TEST_P(IsolationTest, OtherOwnersContainersAreLeftAlone) {

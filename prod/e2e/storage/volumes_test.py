@@ -159,7 +159,7 @@ class Containers(unittest.TestCase):
         runtime = AGENT.folder / "swapping-runc"
         runtime.write_text(
             '#!/bin/sh\n'
-            'if [ "$3" = run ]; then mv shared moved; ln -s %s shared; fi\n'
+            'if [ "$5" = run ]; then mv shared moved; ln -s %s shared; fi\n'
             'exec runc "$@"\n' % outside)
         runtime.chmod(0o755)
         flags = AGENT.flags
