@@ -116,8 +116,15 @@ class ApiTest(MarathonTest):
             self.call("DELETE", "/v2/apps", status=405).headers["Allow"],
             "GET, PATCH, POST, PUT",
         )
+        self.call("GET", "/v2/apps/%7B", status=400)
+        self.call("DELETE", "/v2/pods/a%20b", status=400)
+        for versions in "apps/z/", "groups/z/", "groups/", "pods/z::":
+            self.call("GET", "/v2/%sversions/20:39:32.972Z" % versions,
+                      status=422)
         for target in (
             "apps/a",
+            "apps/Not_Valid",
+            "apps/a/versions/2015-04-02T09:37:00.596Z",
             "apps/a/tasks",
             "groups/a",
             "pods/a::status",
@@ -267,7 +274,7 @@ class ApiTest(MarathonTest):
                     "name": name,
                     "resources": {"cpus": 0.01, "mem": 16},
                     "exec": {"command": {"shell": "exec sleep 600"}},
-                    "endpoints": [{"name": name, "hostPort": 0}],
+                    "endpoints": [{"name": name}],
                 }
                 for name in "ab"
             ],
@@ -341,6 +348,48 @@ class ApiTest(MarathonTest):
         self.assertEqual(gauges["marathon.apps.active.gauge"], {"value": 1})
         text = self.call("GET", "/metrics/prometheus").text
         self.assertIn("\nmarathon_apps_active_gauge 1\n", text)
+
+    def test_metrics_follow_requests_launches_and_time(self):
+        def read():
+            return {
+                name.removeprefix("marathon."): each.get("value", each)
+                for section in self.get("/metrics").values()
+                if isinstance(section, dict) for name, each in section.items()}
+
+        before = read()
+        self.subscribe()
+        self.deploy("POST", "/v2/apps", sleeper("a", instances=2))
+        self.deploy("POST", "/v2/pods", {"id": "p", "containers": [
+            {"name": name, "resources": {"cpus": 0.01, "mem": 16},
+             "exec": {"command": {"shell": "exec sleep 600"}}}
+            for name in "abc"]})
+        self.call("GET", "/v2/apps/none", status=404)
+        after = read()
+        for name, growth in {
+                "tasks.launched.counter": 5,
+                "mesos.offer-operations.launch.counter": 2,
+                "mesos.offer-operations.launch-group.counter": 1,
+                "mesos.offer-operations.reserve.counter": 0,
+                "http.responses.4xx.rate.meter": 1,
+                "http.requests.post.duration.timer.seconds": 2}.items():
+            self.assertEqual(
+                after[name]["count"] - before[name]["count"], growth, name)
+        for name in ("http.requests.size.counter.bytes",
+                     "http.responses.size.counter.bytes",
+                     "http.event-streams.responses.size.counter.bytes"):
+            self.assertGreater(after[name]["count"], before[name]["count"])
+        for name in "uptime.gauge.seconds", "leadership.duration.gauge.seconds":
+            self.assertGreater(after[name], before[name])
+        for name in "http.requests.active", "instances.launch-overdue":
+            self.assertEqual(after[name + ".gauge"], 0)
+        for name in "revive", "suppress":
+            await_true("a call is counted", lambda: read()[
+                "mesos.calls.%s.counter" % name]["count"] > 0)
+        self.assertGreater(
+            after["http.requests.duration.timer.seconds"]["p99"], 0)
+        self.assertRegex(
+            self.call("GET", "/metrics/prometheus").text,
+            r'\nmarathon_http_requests_duration_timer_seconds{quantile="0.5"} ')
 
     def test_definitions_survive_abdication(self):
         self.deploy("POST", "/v2/apps", sleeper("a"))

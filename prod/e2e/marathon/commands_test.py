@@ -1,37 +1,18 @@
 """`mesos apps` and `mesos deploy`, on real processes."""
 import json
-import os
-import subprocess
 import unittest
 
-from prod.e2e.harness.harness import HOST, RUNFILES, free_base_port
-from prod.e2e.marathon.fixture import MarathonTest, sleeper
-
-OK, ERROR, USAGE, FAILED = range(4)
+from prod.e2e.harness.harness import HOST, free_base_port
+from prod.e2e.marathon.fixture import (
+    ERROR,
+    FAILED,
+    USAGE,
+    MarathonTest,
+    sleeper,
+)
 
 
 class CommandsTest(MarathonTest):
-    def mesos(self, *arguments, definition=None, status=OK):
-        """Returns standard output, followed by standard error."""
-        done = subprocess.run(
-            [RUNFILES / "prod/mesos", *arguments],
-            input=json.dumps(definition),
-            capture_output=True,
-            text=True,
-            timeout=90,
-            env={
-                **os.environ,
-                "MARATHON_URL": "http://%s:%d/" % (HOST, self.port),
-            },
-        )
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        return done.stdout + done.stderr
-
-    def deploy_file(self, definition, *flags, status=OK):
-        return self.mesos(
-            "deploy", "-", *flags, definition=definition, status=status
-        )
-
     def test_deploy_waits_and_is_idempotent(self):
         app = sleeper("/shop/web", instances=2)
         self.assertRegex(

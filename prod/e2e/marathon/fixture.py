@@ -1,6 +1,8 @@
 """A master, two agents and Marathon for the tests of one class."""
 
+import json
 import os
+import subprocess
 import tempfile
 import unittest
 from typing import Any
@@ -8,6 +10,9 @@ from typing import Any
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.local import cluster as local
 from prod.local import http_client
+
+# The exit statuses of `mesos apps` and `mesos deploy`.
+OK, ERROR, USAGE, FAILED = range(4)
 
 
 def sleeper(app_id: str, **fields: Any) -> dict[str, Any]:
@@ -19,6 +24,8 @@ def sleeper(app_id: str, **fields: Any) -> dict[str, Any]:
 class MarathonTest(unittest.TestCase):
     """Each test starts and ends with no apps."""
 
+    MASTER_FLAGS: tuple[str, ...] = ()
+    AGENT_FLAGS: tuple[str, ...] = ()
     cluster: local.LocalCluster
     port: int
 
@@ -31,8 +38,9 @@ class MarathonTest(unittest.TestCase):
             RUNFILES / "prod",
             local.Layout(
                 masters=1, base_port=base, marathon_port=cls.port,
-                master_flags=("--allocation_interval=50ms",),
-                agent_flags=("--executor_reregistration_timeout=15secs",)),
+                master_flags=("--allocation_interval=50ms", *cls.MASTER_FLAGS),
+                agent_flags=("--executor_reregistration_timeout=15secs",
+                             *cls.AGENT_FLAGS)),
             with_frameworks=("marathon",))
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()
@@ -53,6 +61,22 @@ class MarathonTest(unittest.TestCase):
 
     def get(self, target: str) -> Any:
         return self.call("GET", target, status=200).json
+
+    def mesos(self, *arguments: str, definition: Any = None,
+              status: int = OK) -> str:
+        """Returns standard output, followed by standard error."""
+        done = subprocess.run(
+            [RUNFILES / "prod/mesos", *arguments], input=json.dumps(definition),
+            capture_output=True, text=True, timeout=90,
+            env={**os.environ,
+                 "MARATHON_URL": "http://%s:%d/" % (HOST, self.port)})
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def deploy_file(self, definition: Any, *flags: str,
+                    status: int = OK) -> str:
+        return self.mesos(
+            "deploy", "-", *flags, definition=definition, status=status)
 
     def task_ids(self, app_id: str) -> set[str]:
         tasks = self.get("/v2/apps/%s/tasks?status=running" % app_id)["tasks"]
