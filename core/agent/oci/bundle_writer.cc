@@ -117,8 +117,15 @@ absl::Status BundleWriter::AddDockerDefaults(const StoredImage& image,
 
 absl::Status BundleWriter::AddUser(const StoredImage& image,
                                    ContainerPlan* plan) {
-  const auto user = Resolve(ChooseUser(*plan, image), plan->parameters.groups);
+  const UserChoice choice = ChooseUser(*plan, image);
+  const auto user = Resolve(choice, plan->parameters.groups);
   if (!user.ok()) return user.status();
+  // An ACL that has approved this name has not approved root.
+  if (user->uid == 0 && choice.on_host && !plan->config.image_user.empty()) {
+    return absl::PermissionDeniedError(
+        absl::StrCat("The task's user '", choice.name,
+                     "' has uid 0 in the image; name the user root instead"));
+  }
   plan->oci.user = *user;
   plan->oci.environment.emplace("HOME", user->home);
   if (user->uid == 0) {

@@ -153,10 +153,11 @@ class Users(unittest.TestCase):
         command = {"value": READY + " && id -u", "user": "app"}
         for container in (mesos(BUSYBOX), docker(APP)):
             self.assertEqual("1234", AGENT.output(command, container=container))
-        command["user"] = "nemo"
-        self.assertIn(
-            "no user 'nemo'", AGENT.refusal(command, container=mesos(BUSYBOX))
-        )
+        for user, expected in (("nemo", "no user 'nemo'"), ("0", "uid 0")):
+            command["user"] = user
+            self.assertIn(
+                expected, AGENT.refusal(command, container=mesos(BUSYBOX))
+            )
 
     def test_an_agent_can_enforce_the_tasks_user(self):
         agent = SingleAgent()

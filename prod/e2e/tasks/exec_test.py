@@ -55,6 +55,8 @@ class CommandTest(TaskTest):
         self.assertTrue(
             self.mesos("exec", "-i", "web", "cat", stdin=data).stdout == data)
         self.mesos("exec", "-i", "web", "true", stdin=data)
+        # The end of the input also reaches a command with a terminal.
+        self.mesos("exec", "-it", "web", "cat", stdin=b"line\n")
         # None of this reached the task's own files.
         logs = self.mesos("logs", "web")
         self.assertEqual(logs.stdout, b"out\n")
