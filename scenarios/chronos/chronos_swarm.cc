@@ -1,6 +1,8 @@
 // Swarm.Chronos: drawn jobs run under every kind of fault in Chronos, its
-// store and Mesos, and users run, kill, repost and delete jobs. After healing,
-// every due time must be accounted for and no deleted job may run.
+// store and Mesos, and users run, kill, repost and delete jobs while an
+// operator drains agents. After healing, every due time must be accounted for,
+// no deleted job may run, and the runs that are due from then on must be
+// launched.
 
 #include <memory>
 #include <set>
@@ -8,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "core/chronos/chronos.h"
 #include "scenarios/chronos/chronos_user.h"
 #include "scenarios/scenario.h"
@@ -21,6 +24,9 @@ using sim::Plan;
 // The last due time, ten minutes in which an agent may register again or resend
 // an update, and a reconciliation after that.
 constexpr io::Duration kFinishBound = 45min;
+// A job that is due forever, and whose runs nothing may hold back.
+constexpr char kPulse[] = "pulse";
+constexpr io::Duration kPulsePeriod = 61s;
 
 Plan DrawChronosPlan(uint64_t seed) {
   io::SeededRandom random(seed);
@@ -30,6 +36,9 @@ Plan DrawChronosPlan(uint64_t seed) {
     const uint64_t rate = random.Below(200);
     plan.Add({knob, Plan::Kind::kWork, rate * random.Below(2), 0, 10000});
   }
+  const uint64_t drains = random.Below(100);
+  plan.Add({"drain", Plan::Kind::kWork, drains * random.Below(2), 0, 10000});
+  plan.Add({"joins", Plan::Kind::kOption, random.Below(3), 0, 100});
   return plan;
 }
 
@@ -59,6 +68,7 @@ class ChronosSwarm {
     AddWork();
     swarm_.InjectFaults();
     swarm_.Heal();
+    ReactivateAgents();
     // An unanswered request may or may not have deleted a job.
     for (const std::string& name : deletable_) {
       if (user_.Call("DELETE", "/job/" + name).status == 204 &&
@@ -68,6 +78,7 @@ class ChronosSwarm {
     }
     user_.Verify(kFinishBound);
     VerifyDeletedJobs();
+    VerifyPulse();
   }
 
  private:
@@ -81,6 +92,15 @@ class ChronosSwarm {
       if (random->Below(2) == 0) continue;
       user_.AddDependent(name + "-child", name, DrawFields(*random));
     }
+    for (uint64_t i = 0; i < plan_.at("joins") && jobs_.size() > 1; ++i) {
+      std::set<std::string> parents;
+      while (parents.size() < 2 || random->Below(3) == 0) {
+        parents.insert(Any(jobs_, *random));
+      }
+      user_.AddJoin(absl::StrCat("join", i), {parents.begin(), parents.end()},
+                    DrawFields(*random));
+    }
+    AddPulse();
     if (plan_.at("delete-job") == 0) return;
     for (const char* name : {"deleted0", "deleted1"}) {
       user_.AddPeriodic(name, 9999, 7s, "'command':'sleep 99999'");
@@ -89,7 +109,26 @@ class ChronosSwarm {
     }
   }
 
+  void AddPulse() {
+    user_.AddPeriodic(kPulse, 9999, kPulsePeriod,
+                      "'command':'true','concurrent':true");
+    user_.Forget(kPulse);
+  }
+
   void AddWork() {
+    swarm_.Recur("drain", [this](io::Random& random) {
+      const sim::MasterNode* leader = swarm_.cluster().Leader();
+      if (leader == nullptr) return;
+      const auto& agents = swarm_.cluster().agents();
+      const std::string& id = agents[random.Below(agents.size())]->id();
+      swarm_.client().Send(
+          leader->address(), "POST", "/api/v1",
+          random.Below(3) == 0 ? DrainCall(id) : ReactivateCall(id),
+          [](const http::Response&) {});
+    });
+    if (plan_.at("kill-job") > 0) {
+      for (const std::string& name : jobs_) user_.NoteKill(name);
+    }
     Recur("run-now", "PUT", "/job/");
     Recur("kill-job", "DELETE", "/task/kill/");
     swarm_.Recur("repost", [this](io::Random& random) {
@@ -138,6 +177,67 @@ class ChronosSwarm {
         return world_.Fail(absl::StrCat("deleted job ", name, " ran"));
       }
     }
+  }
+
+  // An agent can be reactivated only when its drain has ended.
+  void ReactivateAgents() {
+    if (plan_.at("drain") == 0) return;
+    const io::Instant deadline = world_.now() + kFinishBound;
+    while (!world_.failure() && !RequestReactivation()) {
+      if (world_.now() > deadline)
+        return world_.FailStuck("a drain has not ended");
+      world_.RunFor(20s);
+    }
+  }
+
+  // Returns true if no agent needed it.
+  bool RequestReactivation() {
+    const io::Endpoint leader =
+        swarm_.cluster().AwaitLeader(sim::Cluster::kLeaderBound).address();
+    const http::Response response =
+        swarm_.client().Call(leader, "GET", "/slaves");
+    const absl::StatusOr<json::Value> agents = json::Parse(response.body);
+    if (response.status != 200 || !agents.ok()) return false;
+    const auto& listed = (*agents)["slaves"].items();
+    bool all_active = listed.size() >= swarm_.cluster().agents().size();
+    for (const json::Value& agent : listed) {
+      if (!agent["deactivated"].AsBool()) continue;
+      all_active = false;
+      swarm_.client().Call(leader, "POST", "/api/v1",
+                           ReactivateCall(std::string(agent["id"].AsString())));
+    }
+    return all_active;
+  }
+
+  std::set<int64_t> NextPulses() {
+    std::set<int64_t> due_ms;
+    const auto answer = json::Parse(
+        user_.Call("GET", absl::StrCat("/job/", kPulse, "/next?limit=3")).body);
+    if (!answer.ok()) return due_ms;
+    for (const json::Value& text : (*answer)["next"].items()) {
+      absl::Time time;
+      if (absl::ParseTime(absl::RFC3339_full, text.AsString(), &time,
+                          nullptr)) {
+        due_ms.insert(absl::ToUnixMillis(time));
+      }
+    }
+    return due_ms;
+  }
+
+  void VerifyPulse() {
+    world_.RunFor(sim::Cluster::kLaunchBound);
+    std::set<int64_t> due_ms = NextPulses();
+    // A clock that jumped forward has consumed due times. The manual's remedy
+    // is to post another schedule.
+    if (!due_ms.empty() && io::WallTime(*due_ms.begin() * 1ms) >
+                               world_.wall_now() + 2 * kPulsePeriod) {
+      user_.Call("DELETE", absl::StrCat("/job/", kPulse));
+      AddPulse();
+      due_ms = NextPulses();
+    }
+    if (world_.failure()) return;
+    if (due_ms.size() != 3) return world_.Fail("job pulse is no longer due");
+    user_.runs().AwaitLaunches(kPulse, due_ms, 6 * kPulsePeriod);
   }
 
   sim::World& world_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "core/chronos/chronos.h"
@@ -98,9 +99,16 @@ void ChronosUser::AddScheduled(const std::string& name,
 void ChronosUser::AddDependent(const std::string& name,
                                const std::string& parent,
                                const std::string& fields) {
+  AddJoin(name, {parent}, fields);
+}
+
+void ChronosUser::AddJoin(const std::string& name,
+                          const std::vector<std::string>& parents,
+                          const std::string& fields) {
   Post("/dependency", name,
-       absl::StrCat("'parents':['", parent, "'],", fields));
-  parents_[name] = parent;
+       absl::StrCat("'parents':['", absl::StrJoin(parents, "','"), "'],",
+                    fields));
+  parents_[name] = parents;
 }
 
 void ChronosUser::Forget(const std::string& name) {
@@ -149,14 +157,45 @@ void ChronosUser::Verify(io::Duration at_most) {
     world_.RunFor(std::min(pause, deadline - world_.now()));
   }
   for (const auto& [name, due_ms] : due_ms_) {
-    const json::Value history = History(name);
+    const json::Value history = VerifyPolicy(name);
     if (!world_.failure()) runs_.Verify(history, due_ms);
   }
-  for (const auto& [name, parent] : parents_) {
-    const json::Value history = History(name);
-    const json::Value parent_history = History(parent);
-    if (!world_.failure()) runs_.VerifyDependent(history, parent_history);
+  for (const auto& [name, parents] : parents_) {
+    const json::Value history = VerifyPolicy(name);
+    std::vector<json::Value> histories;
+    for (const std::string& parent : parents)
+      histories.push_back(History(parent));
+    if (world_.failure()) return;
+    if (histories.size() == 1) {
+      runs_.VerifyDependent(history, histories.front());
+    } else {
+      runs_.VerifyJoin(history, histories);
+    }
   }
+}
+
+json::Value ChronosUser::VerifyPolicy(const std::string& name) {
+  constexpr int64_t kDefaultRetries = 2;
+  json::Value history = History(name);
+  const json::Value job = json::Parse(bodies_.at(name)).value();
+  if (world_.failure()) return history;
+  runs_.VerifyPolicy(history, {.concurrent = job["concurrent"].AsBool() ||
+                                             job["concurrent"].AsInt() != 0,
+                               .retries = job["retries"].AsInt(kDefaultRetries),
+                               .killed_by_user = killed_.contains(name)});
+  return history;
+}
+
+std::string DrainCall(const std::string& agent_id) {
+  return absl::StrCat(
+      R"({"type":"DRAIN_AGENT","drain_agent":{"agent_id":{"value":")", agent_id,
+      R"("}}})");
+}
+
+std::string ReactivateCall(const std::string& agent_id) {
+  return absl::StrCat(
+      R"({"type":"REACTIVATE_AGENT","reactivate_agent":{"agent_id":{"value":")",
+      agent_id, R"("}}})");
 }
 
 ChronosCluster::ChronosCluster(sim::World& world,

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/chronos/options.h"
 #include "core/json/value.h"
@@ -41,6 +42,10 @@ class ChronosUser {
                     std::set<int64_t> due_ms);
   void AddDependent(const std::string& name, const std::string& parent,
                     const std::string& fields);
+  void AddJoin(const std::string& name, const std::vector<std::string>& parents,
+               const std::string& fields);
+  // Declares that the job's runs may end as killed.
+  void NoteKill(const std::string& name) { killed_.insert(name); }
   // Leaves the job out of Verify.
   void Forget(const std::string& name);
 
@@ -61,6 +66,8 @@ class ChronosUser {
   void Post(const std::string& endpoint, const std::string& name,
             const std::string& fields);
   bool AllRunsHaveEnded();
+  // Returns the job's history, after checking it against the posted definition.
+  json::Value VerifyPolicy(const std::string& name);
 
   sim::World& world_;
   sim::FrameworkHostGroup& group_;
@@ -69,8 +76,13 @@ class ChronosUser {
   sim::RunAccounting runs_;
   std::map<std::string, std::string> bodies_;
   std::map<std::string, std::set<int64_t>> due_ms_;
-  std::map<std::string, std::string> parents_;
+  std::map<std::string, std::vector<std::string>> parents_;
+  std::set<std::string> killed_;
 };
+
+// The bodies of the operator calls DRAIN_AGENT and REACTIVATE_AGENT.
+std::string DrainCall(const std::string& agent_id);
+std::string ReactivateCall(const std::string& agent_id);
 
 // A cluster with three instances of Chronos, on the store that the seed picks.
 struct ChronosCluster {

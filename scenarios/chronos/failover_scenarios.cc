@@ -98,22 +98,51 @@ SCENARIO(Chronos, MasterFailoverMissesNoRun) {
   EXPECT_NOW(c.user.Count("job", "succeeded") == 3);
 }
 
+// Waits until the job's first command runs, and returns its agent.
+sim::AgentNode& AwaitAgentOf(sim::World& world, ChronosCluster& c,
+                             const std::string& job) {
+  world.RunUntil([&] { return c.user.runs().Running(job) == 1; }, 60s);
+  const std::string id(
+      c.user.History(job)["runs"][0]["attempts"][0]["agentId"].AsString());
+  if (sim::AgentNode* agent = c.cluster.AgentWithId(id)) return *agent;
+  world.FailStuck("job " + job + " has not started");
+  return *c.cluster.agents().front();
+}
+
 // A task on a partitioned agent may still be running, so its run is recorded as
 // lost instead of being retried, and the task is killed when the agent returns.
 SCENARIO(Chronos, UnreachableTaskIsLostAndNotRetried) {
   ChronosCluster c(world);
   c.user.AddPeriodic("job", 1, 60s, "'command':'sleep 9999','retries':5");
-  EXPECT_SOON(c.user.runs().Running("job") == 1, 60s);
-  const std::string id(
-      c.user.History("job")["runs"][0]["attempts"][0]["agentId"].AsString());
-  sim::AgentNode* const agent = c.cluster.AgentWithId(id);
-  EXPECT_NOW(agent != nullptr);
-  c.cluster.Cut({*agent}, c.cluster.Others(*agent));
+  sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
+  c.cluster.Cut({agent}, c.cluster.Others(agent));
   c.user.Verify(10min);
   EXPECT_NOW(c.user.Count("job", "lost") == 1);
   c.cluster.Heal();
   EXPECT_SOON(c.user.runs().Running("job") == 0, 15min);
   EXPECT_NOW(c.user.runs().starts("job").size() == 1);
+}
+
+// A run that a drain interrupts is retried elsewhere, and its dependent runs.
+SCENARIO(Chronos, DrainedRunIsRetried) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 1, 60s, "'command':'sleep 30','retries':1");
+  c.user.AddDependent("child", "job", "'command':'true'");
+  const std::string drain = DrainCall(AwaitAgentOf(world, c, "job").id());
+  const io::Endpoint master = c.cluster.AwaitLeader(60s).address();
+  EXPECT_NOW(c.client.Call(master, "POST", "/api/v1", drain).status == 200);
+  c.user.Verify(10min);
+  EXPECT_NOW(c.user.runs().starts("job").size() == 2);
+  EXPECT_NOW(c.user.Count("child", "succeeded") == 1);
+}
+
+// The machine that holds all instances is stalled. They keep their leader.
+SCENARIO(Chronos, StallOfAllInstancesKeepsTheLeader) {
+  ChronosCluster c(world);
+  world.RunFor(10s);
+  const FrameworkHostNode* const leader = &c.group.AwaitLeader();
+  for (FrameworkHostNode* node : c.group.instances()) node->PauseFor(4s);
+  EXPECT_NOW(!world.RunUntil([&] { return c.group.Leader() != leader; }, 20s));
 }
 
 // The leader dies right after it has acknowledged the deletion.

@@ -26,6 +26,20 @@ std::string NameOf(const json::Value& history) {
   return std::string(history["name"].AsString());
 }
 
+int64_t CountSuccesses(const json::Value& history) {
+  return std::ranges::count_if(history["runs"].items(), [](const auto& run) {
+    return run["outcome"].AsString() == "succeeded";
+  });
+}
+
+// Counts the runs that the job's parents have allowed to start.
+int64_t CountReleased(const json::Value& history) {
+  return std::ranges::count_if(history["runs"].items(), [](const auto& run) {
+    return run["trigger"].AsString() == "parents" &&
+           !absl::StartsWith(run["reason"].AsString(), "a parent");
+  });
+}
+
 }  // namespace
 
 void RunAccounting::Watch(Host& agent) {
@@ -40,7 +54,7 @@ void RunAccounting::Watch(Host& agent) {
       [this, alive = alive_, other = std::move(containers.on_command_ended)](
           const std::string& id, std::optional<int> wait_status) {
         if (other) other(id, wait_status);
-        if (*alive) running_.erase(id);
+        if (*alive) OnCommandEnded(id, wait_status);
       };
 }
 
@@ -54,14 +68,35 @@ void RunAccounting::OnCommand(const io::ContainerSpec& spec) {
   if (!task_ids_.insert(start.task_id).second) {
     Fail(job, absl::StrCat("ran twice as task ", start.task_id));
   }
-  running_[spec.id] = job;
-  starts_[job].push_back(std::move(start));
+  std::vector<Start>& starts = starts_[job];
+  for (const auto& [id, other] : running_) {
+    if (other.first == job)
+      start.overlaps.push_back(starts[other.second].task_id);
+  }
+  running_[spec.id] = {job, starts.size()};
+  starts.push_back(std::move(start));
+}
+
+void RunAccounting::OnCommandEnded(const std::string& id,
+                                   std::optional<int> wait_status) {
+  const auto ended = running_.extract(id);
+  if (ended.empty()) return;
+  const auto& [job, index] = ended.mapped();
+  starts_[job][index].wait_status = wait_status;
+}
+
+const RunAccounting::Start* RunAccounting::FindStart(
+    const std::string& job, const json::Value& attempt) {
+  for (const Start& start : starts_[job]) {
+    if (start.task_id == attempt["taskId"].AsString()) return &start;
+  }
+  return nullptr;
 }
 
 int RunAccounting::Running(const std::string& job) const {
-  return static_cast<int>(
-      std::count_if(running_.begin(), running_.end(),
-                    [&](const auto& entry) { return entry.second == job; }));
+  return static_cast<int>(std::count_if(
+      running_.begin(), running_.end(),
+      [&](const auto& entry) { return entry.second.first == job; }));
 }
 
 void RunAccounting::Verify(const json::Value& history,
@@ -108,7 +143,9 @@ void RunAccounting::VerifyRun(const std::string& job, const json::Value& run,
   const std::string which = absl::StrCat("its run for ", run["due"].AsString());
   const absl::string_view outcome = run["outcome"].AsString();
   std::set<int64_t> started;
+  const Start* last = nullptr;
   for (const json::Value& attempt : run["attempts"].items()) {
+    last = FindStart(job, attempt);
     if (unclaimed.erase(std::string(attempt["taskId"].AsString())) > 0 &&
         !started.insert(attempt["attempt"].AsInt()).second) {
       Fail(job, absl::StrCat("ran twice in one attempt of ", which));
@@ -116,6 +153,10 @@ void RunAccounting::VerifyRun(const std::string& job, const json::Value& run,
   }
   if (outcome == "succeeded" && started.empty()) {
     Fail(job, absl::StrCat("reports success for ", which, ", which never ran"));
+  } else if (outcome == "succeeded" &&
+             (last == nullptr || last->wait_status != 0)) {
+    Fail(job, absl::StrCat("reports success for ", which,
+                           ", whose command did not exit with 0"));
   } else if (outcome == "missed" && !started.empty()) {
     Fail(job, absl::StrCat("reports ", which, " as missed, but it ran"));
   } else if (outcome != "succeeded" && run["reason"].AsString().empty()) {
@@ -126,18 +167,83 @@ void RunAccounting::VerifyRun(const std::string& job, const json::Value& run,
 void RunAccounting::VerifyDependent(const json::Value& history,
                                     const json::Value& parent) {
   Verify(history, {});
-  const auto successes = std::ranges::count_if(
-      parent["runs"].items(),
-      [](const auto& run) { return run["outcome"].AsString() == "succeeded"; });
-  const auto released =
-      std::ranges::count_if(history["runs"].items(), [](const auto& run) {
-        return run["trigger"].AsString() == "parents" &&
-               !absl::StartsWith(run["reason"].AsString(), "a parent");
-      });
+  const int64_t successes = CountSuccesses(parent);
+  const int64_t released = CountReleased(history);
   if (released != successes) {
     Fail(NameOf(history), absl::StrCat("has ", released, " runs for ",
                                        successes, " successes of its parent"));
   }
+}
+
+void RunAccounting::VerifyJoin(const json::Value& history,
+                               const std::vector<json::Value>& parents) {
+  Verify(history, {});
+  const int64_t released = CountReleased(history);
+  bool all_succeeded = true;
+  for (const json::Value& parent : parents) {
+    const int64_t successes = CountSuccesses(parent);
+    if (released > successes) {
+      return Fail(NameOf(history),
+                  absl::StrCat("has ", released, " runs for ", successes,
+                               " successes of its parent ", NameOf(parent)));
+    }
+    all_succeeded &=
+        successes > 0 && successes == std::ssize(parent["runs"].items());
+  }
+  if (all_succeeded && released == 0) {
+    Fail(NameOf(history), "has no run although its parents always succeeded");
+  }
+}
+
+void RunAccounting::VerifyPolicy(const json::Value& history,
+                                 const Policy& policy) {
+  const std::string job = NameOf(history);
+  std::set<std::string> lost;
+  for (const json::Value& run : history["runs"].items()) {
+    const std::string which =
+        absl::StrCat("its run for ", run["due"].AsString());
+    int64_t commands = 0;
+    std::string last_task;
+    for (const json::Value& attempt : run["attempts"].items()) {
+      commands += FindStart(job, attempt) != nullptr;
+      last_task = std::string(attempt["taskId"].AsString());
+    }
+    if (run["outcome"].AsString() == "lost") lost.insert(last_task);
+    if (commands > policy.retries + 1) {
+      Fail(job, absl::StrCat("started ", commands, " commands for ", which,
+                             ", but has ", policy.retries, " retries"));
+    }
+    if (run["outcome"].AsString() == "killed" && !policy.killed_by_user) {
+      Fail(job, absl::StrCat("reports ", which,
+                             " as killed, but no user asked for that"));
+    }
+  }
+  if (policy.concurrent) return;
+  for (const Start& start : starts_[job]) {
+    for (const std::string& earlier : start.overlaps) {
+      if (lost.contains(earlier)) continue;
+      Fail(job, absl::StrCat("is not concurrent, but started ", start.task_id,
+                             " while ", earlier, " was running"));
+    }
+  }
+}
+
+void RunAccounting::AwaitLaunches(const std::string& job,
+                                  const std::set<int64_t>& due_ms,
+                                  io::Duration at_most) {
+  std::set<int64_t> awaited = due_ms;
+  size_t seen = 0;
+  const std::vector<Start>& starts = starts_[job];
+  const auto all_started = [&] {
+    for (; seen < starts.size(); ++seen) awaited.erase(starts[seen].due_ms);
+    return awaited.empty();
+  };
+  if (world_.RunUntil(all_started, at_most) || world_.failure()) return;
+  Fail(job,
+       absl::StrCat("did not launch its run for ",
+                    absl::FormatTime(absl::FromUnixMillis(*awaited.begin()),
+                                     absl::UTCTimeZone()),
+                    ", although nothing was in its way"));
 }
 
 void RunAccounting::Fail(const std::string& job, const std::string& what) {
