@@ -4,6 +4,7 @@
 #include "core/resources/resources.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
+#include "sim/containers/containers.h"
 #include "sim/storage/storage_cluster.h"
 #include "sim/storage/storage_swarm.h"
 
@@ -147,6 +148,36 @@ SCENARIO(Draining, KillsTasksAndStopsOffers) {
   s.operator_client().Reactivate(s.agent(0));
   EXPECT_SOON(volume.finished_jobs > 0, 120s);
   s.AwaitSettled();
+}
+
+// The executor is the newest process on the agent's host.
+void FreezeExecutor(AgentNode& agent) { agent.processes().back()->Pause(); }
+
+// The agent destroys an executor that does not act on the drain's kill.
+SCENARIO(Draining, EndsDespiteAFrozenExecutor) {
+  StorageCluster s(world, AnyElection(world));
+  const Volume& volume = StubbornService(s);
+  EXPECT_SOON(volume.Find(mesos::v1::TASK_RUNNING) != nullptr, 120s);
+  FreezeExecutor(s.agent(0));
+  s.operator_client().Drain(s.agent(0), 2s);
+  EXPECT_SOON(s.DrainState(s.agent(0)) == mesos::v1::DRAINED, 12s);
+  const TaskStatus* killed = volume.Find(mesos::v1::TASK_KILLED);
+  REQUIRE_NOW(killed != nullptr);
+  EXPECT_NOW(killed->reason() == TaskStatus::REASON_AGENT_DRAINING);
+  EXPECT_NOW(killed->source() == TaskStatus::SOURCE_AGENT);
+  EXPECT_NOW(s.agent(0).containers().Running().empty());
+}
+
+// The same holds for a framework's kill.
+SCENARIO(Killing, EndsDespiteAFrozenExecutor) {
+  sim::Cluster c(world, AnyElection(world));
+  c.AwaitRegistered(60s);
+  c.framework().Launch("t", "sleep 9999");
+  c.AwaitTask("t", "TASK_RUNNING", 60s);
+  FreezeExecutor(*c.agents()[0]);
+  c.framework().KillTask("t");
+  c.AwaitTask("t", "TASK_KILLED", 15s);
+  EXPECT_NOW(c.agents()[0]->containers().Running().empty());
 }
 
 // A drain continues after the agent and the leader have restarted.

@@ -112,7 +112,7 @@ void Drain::ShutDownExecutors(bool overdue) {
   for (const auto& [framework_id, framework] :
        executors_.workload().frameworks()) {
     for (const auto& [id, executor] : framework->executors) {
-      // A built-in executor enforces the grace period itself.
+      // The kill itself has a deadline for a built-in executor.
       if (executor->HasLiveTasks() && (!overdue || IsBuiltIn(*executor)))
         continue;
       ids.emplace_back(framework_id, id);

@@ -13,6 +13,7 @@
 
 namespace quorate::agent {
 
+using mesos::v1::KillPolicy;
 using mesos::v1::TaskStatus;
 using mesos::v1::executor::Call;
 using mesos::v1::executor::Event;
@@ -104,10 +105,14 @@ void ExecutorSubscriptions::CompareTasks(Executor& executor,
   bool any_missing = false;
   for (auto& [task_id, task] : executor.tasks) {
     if (task.phase != Task::Phase::kLaunched) continue;
+    // An earlier kill may not have arrived, so its grace period begins anew.
+    task.kill_started.reset();
+    task.kill_deadline.Cancel();
+    task.kill_overdue = false;
     task.missing = task.statuses.empty() && listed.count(task_id) == 0;
     any_missing |= task.missing;
     if (!task.missing && task.kill.has_value()) {
-      SendKill(executor, task, *task.kill);
+      context_.terminator.KillTask(executor, task, KillPolicy(*task.kill));
     }
   }
   executor.comparison.Cancel();
@@ -132,7 +137,7 @@ void ExecutorSubscriptions::DropLost(Executor& executor) {
           {DroppedState(framework.info), TaskStatus::REASON_AGENT_RESTARTED,
            "Task was lost on its way to the executor"});
     } else if (task.phase == Task::Phase::kLaunched && task.kill.has_value()) {
-      SendKill(executor, task, *task.kill);
+      context_.terminator.KillTask(executor, task, KillPolicy(*task.kill));
     }
   }
   if (IsBuiltIn(executor) && !executor.HasLiveTasks())

@@ -2,17 +2,32 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/launching.h"
+#include "core/agent/executors/task_groups.h"
 #include "core/base/logging.h"
 
 namespace quorate::agent {
 
 using mesos::v1::TaskStatus;
+
+namespace {
+
+// After the grace period of a kill, the executor has this long to report.
+constexpr io::Duration kKillReportTime = std::chrono::seconds(4);
+// The agent then waits once more. If it was stalled itself, it thus reads the
+// executor's report before it acts.
+constexpr io::Duration kKillReadTime = std::chrono::seconds(1);
+// A longer grace period could overflow a point in time.
+constexpr io::Duration kMaxKillGrace = std::chrono::hours(24 * 3650);
+
+}  // namespace
 
 ExecutorTerminator::ExecutorTerminator(Context context,
                                        metrics::Metrics& metrics)
@@ -87,6 +102,50 @@ void ExecutorTerminator::ArmDeadline(Executor& executor, io::Duration delay,
       });
 }
 
+void ExecutorTerminator::KillTask(Executor& executor, Task& task,
+                                  const mesos::v1::KillPolicy& policy) {
+  SendKill(executor, task, policy);
+  if (!IsBuiltIn(executor)) return;
+  const io::Duration grace =
+      policy.has_grace_period()
+          ? std::clamp(io::Duration(policy.grace_period().nanoseconds()),
+                       io::Duration::zero(), kMaxKillGrace)
+          : ShutdownDeadline(context_.options, executor);
+  // As in the executor, a later kill replaces the period but not its start.
+  const io::Instant now = context_.clock.Now();
+  if (!task.kill_started) task.kill_started = now;
+  const io::Duration left = *task.kill_started + grace + kKillReportTime - now;
+  // Repeated kills must not postpone the last wait.
+  if (left <= io::Duration::zero()) return OnKillOverdue(executor, task);
+  task.kill_overdue = false;
+  task.kill_deadline = context_.clock.RunAfter(
+      left, [this, &executor, &task] { OnKillOverdue(executor, task); });
+}
+
+void ExecutorTerminator::OnKillOverdue(Executor& executor, Task& task) {
+  if (std::exchange(task.kill_overdue, true)) return;
+  task.kill_deadline = context_.clock.RunAfter(
+      kKillReadTime,
+      [this, &executor, &task] { DestroyForKill(executor, task); });
+}
+
+void ExecutorTerminator::DestroyForKill(Executor& executor, const Task& task) {
+  for (const auto& [id, other] : executor.tasks) {
+    // The end of one task of a group ends the others.
+    const bool ends = other.phase == Task::Phase::kTerminated ||
+                      other.kill_overdue ||
+                      (!other.kill_started && InSameGroup(task, other));
+    if (!ends) return;
+  }
+  LOG(WARNING) << "executor '" << executor.id() << "' has not ended task '"
+               << task.id() << "' within its grace period; destroying it";
+  Terminate(executor,
+            executor.cause.value_or(Executor::Cause{
+                TaskStatus::REASON_EXECUTOR_TERMINATED,
+                "The executor did not end a task within the grace period of "
+                "its kill, and was destroyed"}));
+}
+
 void ExecutorTerminator::End(Executor& executor,
                              std::optional<int> wait_status) {
   LOG_IF(INFO, LogsInfo()) << "executor '" << executor.id() << "' has ended";
@@ -122,9 +181,11 @@ void ExecutorTerminator::EndTasks(Executor& executor) {
     const bool live = task.phase != Task::Phase::kTerminated;
     if (!framework_removed) {
       if (live) {
-        context_.reporter.Report(executor, task,
-                                 {mesos::v1::TASK_FAILED, cause.reason,
-                                  cause.message, cause.limitation});
+        context_.reporter.Report(
+            executor, task,
+            {task.kill_overdue ? mesos::v1::TASK_KILLED
+                               : mesos::v1::TASK_FAILED,
+             cause.reason, cause.message, cause.limitation});
       }
       continue;
     }

@@ -3,8 +3,8 @@
 // An executor is asked to shut down, is killed after a deadline, and has ended
 // when its container is gone. It moves to its framework's completed executors
 // when all of its tasks are acknowledged, and the framework completes with its
-// last executor. Any method except ArmDeadline may complete both, so a caller
-// looks them up again afterwards.
+// last executor. Any method except ArmDeadline and KillTask may complete both,
+// so a caller looks them up again afterwards.
 
 #ifndef QUORATE_CORE_AGENT_EXECUTORS_EXECUTOR_TERMINATOR_H_
 #define QUORATE_CORE_AGENT_EXECUTORS_EXECUTOR_TERMINATOR_H_
@@ -58,6 +58,12 @@ class ExecutorTerminator {
   void ArmDeadline(Executor& executor, io::Duration delay,
                    std::optional<Executor::Cause> cause);
 
+  // Passes a kill on to the executor. A built-in executor that has not ended
+  // the task soon after the grace period is destroyed, unless that would also
+  // end tasks that are meant to run. A custom executor decides for itself.
+  void KillTask(Executor& executor, Task& task,
+                const mesos::v1::KillPolicy& policy);
+
   // Records that the executor's container is gone or never started, reports the
   // exit to the master, and ends the executor's live tasks.
   void End(Executor& executor, std::optional<int> wait_status);
@@ -68,6 +74,8 @@ class ExecutorTerminator {
   void CompleteIfDone(Framework& framework);
 
  private:
+  void OnKillOverdue(Executor& executor, Task& task);
+  void DestroyForKill(Executor& executor, const Task& task);
   void EndTasks(Executor& executor);
   // Cleans up after a framework that has left the list of completed ones.
   void Forget(const Framework& framework);

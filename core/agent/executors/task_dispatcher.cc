@@ -161,10 +161,10 @@ void TaskDispatcher::KillTask(const wire::KillTask& message) {
           {mesos::v1::TASK_KILLED, TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH,
            "Killed before delivery to the executor"});
     case Task::Phase::kLaunched:
-      return SendKill(executor, *place.task,
-                      message.has_kill_policy()
-                          ? message.kill_policy()
-                          : place.task->info.kill_policy());
+      return context_.terminator.KillTask(executor, *place.task,
+                                          message.has_kill_policy()
+                                              ? message.kill_policy()
+                                              : place.task->info.kill_policy());
     case Task::Phase::kTerminated:
       return;
   }

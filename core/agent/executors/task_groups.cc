@@ -23,6 +23,10 @@ std::vector<wire::RunTask> GroupAssembler::Add(wire::RunTask message) {
   return std::exchange(partial_, {});
 }
 
+bool InSameGroup(const Task& a, const Task& b) {
+  return a.launch.group_size() > 0 && GroupKey(a.launch) == GroupKey(b.launch);
+}
+
 std::vector<std::string> QueuedGroupOf(const Executor& executor,
                                        const Task& task) {
   if (task.launch.group_size() == 0) return {task.id()};

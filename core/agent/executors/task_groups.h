@@ -25,6 +25,9 @@ class GroupAssembler {
   std::vector<wire::RunTask> partial_;
 };
 
+// True if both tasks were launched in one group.
+bool InSameGroup(const Task& a, const Task& b);
+
 // The ids of the queued tasks of the group of `task`, including its own, in
 // order. A task without a group is alone.
 std::vector<std::string> QueuedGroupOf(const Executor& executor,

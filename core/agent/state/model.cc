@@ -20,7 +20,10 @@ mesos::v1::TaskState DroppedState(const mesos::v1::FrameworkInfo& framework) {
 
 void Task::Add(std::shared_ptr<const TaskStatus> status) {
   state = status->state();
-  if (api::IsTerminal(state)) phase = Phase::kTerminated;
+  if (api::IsTerminal(state)) {
+    phase = Phase::kTerminated;
+    kill_deadline.Cancel();
+  }
   const bool repeated = !statuses.empty() && statuses.back()->state() == state;
   if (repeated) statuses.pop_back();
   if (statuses.size() >= kMaxStatuses) statuses.erase(statuses.begin());

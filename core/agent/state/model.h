@@ -58,6 +58,11 @@ struct Task {
   bool missing = false;
   // A kill that has not been sent, because the executor has no stream.
   std::optional<mesos::v1::KillPolicy> kill;
+  // When a built-in executor was first told to kill the task, and the timer
+  // that destroys the executor if the task outlasts its grace period.
+  std::optional<io::Instant> kill_started;
+  io::Timer kill_deadline;
+  bool kill_overdue = false;
   // Its persistent volumes are in the sandbox of its custom executor.
   bool has_volumes_attached = false;
 
