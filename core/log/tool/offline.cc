@@ -1,6 +1,8 @@
 #include "core/log/tool/offline.h"
 
 #include <algorithm>
+#include <chrono>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -132,8 +134,20 @@ log::Config Alone(const std::string& member_id) {
   return config;
 }
 
-uint32_t NextGeneration(uint32_t generation, const std::string& member_id) {
-  return (generation / kGenerationStep + 1) * kGenerationStep +
+constexpr uint32_t kMaxGeneration = std::numeric_limits<uint32_t>::max();
+
+absl::Status CheckRoomAbove(uint32_t generation, const GenerationFloor& floor) {
+  const uint32_t newest = std::max(generation, floor.after);
+  if (newest < kMaxGeneration - 2 * kGenerationStep) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "there is no generation after ", newest, "; check --after_generation"));
+}
+
+uint32_t NextGeneration(uint32_t generation, const GenerationFloor& floor,
+                        const std::string& member_id) {
+  const uint32_t newest = std::max(generation, floor.after);
+  if (floor.preferred > newest) return floor.preferred;
+  return (newest / kGenerationStep + 1) * kGenerationStep +
          Crc32c(member_id) % kGenerationStep;
 }
 
@@ -471,7 +485,15 @@ absl::StatusOr<log::BackupHeader> VerifyBackup(io::Disk& disk,
   return header;
 }
 
-absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory) {
+uint32_t GenerationAt(io::WallTime now, absl::string_view host) {
+  const int64_t seconds = now.time_since_epoch() / std::chrono::seconds(1);
+  // Room is left for later generations.
+  if (seconds < 0 || seconds > kMaxGeneration - 100 * kGenerationStep) return 0;
+  return static_cast<uint32_t>(seconds) + Crc32c(host) % kGenerationOffsets;
+}
+
+absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
+                             const GenerationFloor& floor) {
   // Open as for a start, which detects lost votes and records their loss.
   auto storage = OpenReplica(disk, directory, false);
   if (!storage.ok()) return storage.status();
@@ -492,9 +514,11 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory) {
   Forced forced;
   forced.member_id = identity.member_id();
   forced.cluster_id = identity.cluster_id();
+  RETURN_IF_ERROR(CheckRoomAbove(identity.generation(), floor));
   forced.generation =
-      interrupted ? identity.generation()
-                  : NextGeneration(identity.generation(), forced.member_id);
+      interrupted && identity.generation() > floor.after
+          ? identity.generation()
+          : NextGeneration(identity.generation(), floor, forced.member_id);
   forced.end = WholeUpto(state);
   forced.vouched = interrupted.value_or(forced.end);
   identity.set_generation(forced.generation);
@@ -520,19 +544,22 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory) {
 
 absl::StatusOr<Forced> Restore(io::Disk& disk, const std::string& file,
                                const std::string& directory, io::Random& random,
-                               const Storage::Options& sizes) {
+                               const Storage::Options& sizes,
+                               const GenerationFloor& floor) {
   auto verified = VerifyBackup(disk, file);
   if (!verified.ok()) return verified.status();
   auto reader = BackupReader::Open(disk, file);
   if (!reader.ok()) return reader.status();
   auto header = (*reader)->Header();
   if (!header.ok()) return header.status();
+  RETURN_IF_ERROR(CheckRoomAbove(header->generation(), floor));
   auto storage = OpenFresh(disk, directory, random, sizes);
   if (!storage.ok()) return storage.status();
   Forced forced;
   forced.member_id = (*storage)->identity().member_id();
   forced.cluster_id = header->cluster_id();
-  forced.generation = NextGeneration(header->generation(), forced.member_id);
+  forced.generation =
+      NextGeneration(header->generation(), floor, forced.member_id);
   forced.vouched = header->end();
   log::SuperblockProto identity = (*storage)->identity();
   identity.set_cluster_id(header->cluster_id());

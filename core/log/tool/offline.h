@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "core/log/paxos/log.pb.h"
 #include "core/log/storage/storage.h"
+#include "io/clock.h"
 #include "io/disk.h"
 #include "io/random.h"
 
@@ -87,6 +88,22 @@ absl::StatusOr<log::BackupHeader> VerifyBackup(io::Disk& disk,
 // learns of the higher one.
 inline constexpr uint32_t kGenerationStep = 1'000'000;
 
+// Agents and frameworks refuse a generation below one that they have accepted,
+// which a backup or a survivor may not know of. These values raise the new one.
+struct GenerationFloor {
+  // A generation that is known to have been in use; the new one is higher.
+  uint32_t after = 0;
+  // The new generation, if it is above both `after` and the old one.
+  uint32_t preferred = 0;
+};
+
+// Returns a generation that grows with each second, so that a later restore of
+// a backup outranks an earlier one. It is the Unix time plus an offset below
+// kGenerationOffsets that depends on `host`, so that simultaneous restores on
+// different hosts differ. Returns 0 if `now` is out of range.
+inline constexpr uint32_t kGenerationOffsets = 1000;
+uint32_t GenerationAt(io::WallTime now, absl::string_view host);
+
 struct Forced {
   std::string member_id;
   std::string cluster_id;
@@ -101,11 +118,14 @@ struct Forced {
 // one. Acknowledged entries that had not reached it are lost. Restore does the
 // same from a backup, into an empty directory. After an interruption the
 // directory is quarantined; repeat Force, or Restore into another directory.
-// Only the file sizes in `sizes` are used.
-absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory);
+// Only the file sizes in `sizes` are used. Both return InvalidArgument if no
+// higher generation exists.
+absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
+                             const GenerationFloor& floor = {});
 absl::StatusOr<Forced> Restore(io::Disk& disk, const std::string& file,
                                const std::string& directory, io::Random& random,
-                               const log::Storage::Options& sizes = {});
+                               const log::Storage::Options& sizes = {},
+                               const GenerationFloor& floor = {});
 
 }  // namespace quorate::log_tool
 

@@ -52,6 +52,15 @@ void AddPath(Flags& flags, flags::FlagSet& set, bool required) {
   });
 }
 
+void AddGenerationFlags(Flags& flags, flags::FlagSet& set) {
+  set.Add(
+      &flags.confirm, "confirm",
+      "The value that the command prints when it is run without this flag.");
+  set.Add(&flags.after_generation, "after_generation",
+          "Makes the new generation higher than this one, which agents or "
+          "frameworks have already accepted.");
+}
+
 // A flag's check.
 template <typename Number>
 absl::Status AtLeastOne(const Number& value) {
@@ -163,17 +172,13 @@ std::vector<Command> DirectoryCommands() {
        [](Flags& f, flags::FlagSet& s) {
          AddPath(f, s, true);
          s.Add(&f.from, "from", "The backup.").Required();
-         s.Add(&f.confirm, "confirm",
-               "The value that the command prints when it is run without this "
-               "flag.");
+         AddGenerationFlags(f, s);
        },
        RunRestore},
       {"force", "Begins a new generation from the only survivor",
        [path](Flags& f, flags::FlagSet& s) {
          path(f, s);
-         s.Add(&f.confirm, "confirm",
-               "The value that the command prints when it is run without this "
-               "flag.");
+         AddGenerationFlags(f, s);
        },
        RunForce},
   };

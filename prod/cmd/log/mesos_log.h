@@ -33,6 +33,7 @@ struct Flags {
   std::string join_token;
   std::string logging_level = "WARNING";
   int32_t quorum = 1;
+  uint32_t after_generation = 0;
   uint64_t first = 0;
   uint64_t last = ~uint64_t{0};
   uint64_t size = 128;

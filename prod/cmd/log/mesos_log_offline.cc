@@ -1,7 +1,11 @@
 // mesos-log's commands for stopped replicas.
 
+#include <sys/utsname.h>
+
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <thread>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -335,7 +339,8 @@ absl::Status RunForce(const Flags& flags) {
   auto summary = log_tool::Summarize(disk, flags.path);
   if (!summary.ok()) return summary.status();
   RETURN_IF_ERROR(Confirmed(flags, summary->identity.cluster_id()));
-  auto forced = log_tool::Force(disk, flags.path);
+  auto forced =
+      log_tool::Force(disk, flags.path, {.after = flags.after_generation});
   if (!forced.ok()) return forced.status();
   ShowForced(flags, *forced);
   return absl::OkStatus();
@@ -347,8 +352,20 @@ absl::Status RunRestore(const Flags& flags) {
   auto header = log_tool::VerifyBackup(disk, flags.from);
   if (!header.ok()) return header.status();
   RETURN_IF_ERROR(Confirmed(flags, header->cluster_id()));
-  auto forced = log_tool::Restore(disk, flags.from, flags.path, random);
+  utsname machine = {};
+  if (uname(&machine) != 0) {
+    return absl::InternalError("cannot read the name of this host");
+  }
+  const auto now = std::chrono::system_clock::now();
+  auto forced = log_tool::Restore(
+      disk, flags.from, flags.path, random, {},
+      {.after = flags.after_generation,
+       .preferred = log_tool::GenerationAt(io::WallTime(now.time_since_epoch()),
+                                           machine.nodename)});
   if (!forced.ok()) return forced.status();
+  // The next restore on this host must fall into a later second.
+  std::this_thread::sleep_until(std::chrono::floor<std::chrono::seconds>(now) +
+                                std::chrono::seconds(1));
   ShowForced(flags, *forced);
   return absl::OkStatus();
 }

@@ -306,6 +306,35 @@ TEST(Restore, AnInterruptedOneIsNone) {
   }
 }
 
+TEST(Restore, ALaterOneHasAHigherGeneration) {
+  const std::unique_ptr<FileSystem> stopped = Stopped();
+  WatchedDisk disk(*stopped);
+  ASSERT_TRUE(Backup(disk.disk(), kLogDirectory, kBackup).ok());
+  io::SeededRandom random(1);
+  int restores = 0;
+  const auto restore = [&](const GenerationFloor& floor) {
+    return Restore(disk.disk(), kBackup, absl::StrCat("/var/lib/", ++restores),
+                   random, log::SmallOptions(), floor);
+  };
+  // The first release restored without a floor.
+  uint32_t newest = restore({}).value().generation;
+  io::WallTime now(std::chrono::seconds(1'800'000'000));
+  for (int i = 0; i < 5; ++i, now += std::chrono::seconds(1)) {
+    const uint32_t next =
+        restore({.preferred = GenerationAt(now, "a")}).value().generation;
+    EXPECT_GT(next, newest);
+    newest = next;
+  }
+  EXPECT_NE(GenerationAt(now, "a"), GenerationAt(now, "b"));
+  // The clock is behind, so the operator names the generation to exceed.
+  EXPECT_GT(restore({.after = newest, .preferred = 7}).value().generation,
+            newest);
+  EXPECT_GT(
+      Force(disk.disk(), kLogDirectory, {.after = newest}).value().generation,
+      newest);
+  EXPECT_TRUE(absl::IsInvalidArgument(restore({.after = ~0u}).status()));
+}
+
 TEST(Inspection, SaysWhatIsInTheWay) {
   std::unique_ptr<FileSystem> files = Stopped();
   WatchedDisk disk(*files);
