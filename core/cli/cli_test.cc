@@ -154,6 +154,16 @@ TEST_F(SurveyTest, FindsTheOthersThroughOne) {
             "healthy");
 }
 
+TEST_F(SurveyTest, AStaleGenerationIsShownWithTheAgents) {
+  Serve(1, 200,
+        Quorum(1, 1, 7,
+               Problem(1, "note") +
+                   R"(,{"severity":"critical","kind":"stale generation",)"
+                   R"("master":"m","what":"is refused","remedy":"force it"})"));
+  EXPECT_EQ(Joined(AgentProblemLines(Ask({At(1)}).front())),
+            "critical: m is refused\n  -> force it");
+}
+
 TEST_F(SurveyTest, StopsAtTheLeaderWithUntilLeader) {
   Hang(1);
   Serve(2, 200, Quorum(2, 2, 7));

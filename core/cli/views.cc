@@ -256,6 +256,14 @@ Health HealthOf(const std::vector<StatusReport>& reports) {
                                            : Health::kHealthy;
 }
 
+Lines AgentProblemLines(const StatusReport& leader) {
+  const Problems problems({leader});
+  for (const Problem& problem : problems.all()) {
+    if (problem.kind == "stale generation") return LinesOf(problem);
+  }
+  return {};
+}
+
 Lines QuorumLines(const std::vector<StatusReport>& reports) {
   const StatusReport* best = BestOf(reports);
   if (best == nullptr) return {};

@@ -35,6 +35,8 @@ std::string AgentsJson(const State& state);
 std::string TasksJson(const State& state);
 std::string FrameworksJson(const State& state);
 
+// The problems of the leader that keep agents from running tasks.
+Lines AgentProblemLines(const StatusReport& leader);
 Lines AgentsLines(const State& state, io::WallTime now);
 // `ended` includes the tasks or frameworks that have ended.
 Lines TasksLines(const State& state, bool ended, io::WallTime now);

@@ -142,11 +142,30 @@ struct MasterComponents {
         return leadership.log().status().metrics.at(name);
       });
     }
+    AddQueueMetrics(leadership);
+  }
+
+  // Mesos' master is an actor with a queue of events. These are the queues that
+  // grow instead when this master is overloaded.
+  void AddQueueMetrics(Leadership& leadership) {
+    context.metrics.AddGauge(
+        "master/event_queue_messages",
+        "Agents whose registration waits to be processed.",
+        [this] { return static_cast<double>(registrations.waiting_links()); });
+    context.metrics.AddGauge(
+        "master/event_queue_dispatches",
+        "Mesos' nearest name for registrar/queued_operations.", [&leadership] {
+          return static_cast<double>(leadership.registrar().queued());
+        });
   }
 
   QuorumReport Report(Leadership& leadership) const {
-    return MakeQuorumReport(leadership.log().status(),
-                            leadership.leadership_state(), context.info);
+    QuorumReport report = MakeQuorumReport(
+        leadership.log().status(), leadership.leadership_state(), context.info);
+    if (const std::optional<uint32_t> newer = agents.NewerGeneration()) {
+      AddStaleGeneration(*newer, report);
+    }
+    return report;
   }
 
   ui::Backend::AddRoute UiRoutes(Scope scope) {

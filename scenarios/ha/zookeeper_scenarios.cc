@@ -36,6 +36,41 @@ SCENARIO(ZooKeeper, ALeaderThatCannotReachItStepsDown) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
+// A leader that was stalled has not asked its peers, so their silence says
+// nothing. Only a stall that outlasts its session ends its term.
+SCENARIO(ZooKeeper, AStallWithinTheSessionKeepsTheLeader) {
+  Cluster c(world, {.masters = 3, .quorum = 2, .agents = 1});
+  MasterNode& leader = c.AwaitLeader(60s);
+  c.AwaitRegistered(leader, 60s);
+  const uint64_t epoch = leader.epoch();
+  for (const io::Duration stall : {2s, 3s, 5s}) {
+    leader.PauseFor(stall);
+    world.RunFor(stall + 10s);
+    EXPECT_NOW(leader.leads() && leader.epoch() == epoch);
+  }
+  c.AwaitService();
+  // Without a peer to ask, it still gives up as soon as it wakes.
+  leader.Pause();
+  c.Cut({leader}, c.Others(leader));
+  world.RunFor(2 * kSession);
+  leader.Resume();
+  c.AwaitExit(leader, io::kExitLostLeadership, 1ms);
+}
+
+// The machine that holds all masters is stalled. None takes the others for
+// dead.
+SCENARIO(Quorum, AStallOfAllMastersKeepsTheLeader) {
+  Cluster c(world, AnyElection(world));
+  MasterNode& leader = c.AwaitLeader(60s);
+  c.AwaitRegistered(leader, 60s);
+  world.RunFor(10s);
+  const uint64_t epoch = leader.epoch();
+  for (MasterNode* master : c.masters()) master->PauseFor(4s);
+  world.RunFor(15s);
+  EXPECT_NOW(leader.leads() && leader.epoch() == epoch);
+  c.AwaitService();
+}
+
 // S24. The session of a healthy, connected leader expires. It exits at once,
 // and its successor completes its work.
 SCENARIO(ZooKeeper, TheLeadersSessionExpires) {

@@ -2,9 +2,12 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/base/mutation.h"
 #include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
@@ -14,6 +17,20 @@ namespace {
 
 absl::Status UnknownAgent(const std::string& id) {
   return absl::NotFoundError(absl::StrCat("No agent has the id ", id));
+}
+
+// True if `id` has the form "<master id>-S<number>" of the ids that masters
+// assign. The ids of all masters have the same length.
+bool IsAssignedId(absl::string_view id, absl::string_view master_id) {
+  constexpr size_t kMaxDigits = 20;
+  const absl::string_view prefix = id.substr(0, master_id.size());
+  id.remove_prefix(prefix.size());
+  return std::ranges::all_of(
+             prefix,
+             [](char c) { return absl::ascii_isalnum(c) || c == '-'; }) &&
+         absl::ConsumePrefix(&id, "-S") && !id.empty() &&
+         id.size() <= kMaxDigits &&
+         std::ranges::all_of(id, absl::ascii_isdigit);
 }
 
 mesos::v1::OperationState OperationStateOf(mesos::v1::TaskState loss) {
@@ -115,7 +132,9 @@ void AgentRemoval::OnMarkedUnreachable(const std::string& id,
 void AgentRemoval::MarkGone(const std::string& id, OnMarked done) {
   const registry::RegistryState& registry = context_.registry->state();
   if (registry.gone().count(id) > 0) return done(absl::OkStatus());
-  if (registry.admitted().count(id) + registry.unreachable().count(id) == 0) {
+  const bool listed =
+      registry.admitted().contains(id) || registry.unreachable().contains(id);
+  if (!listed && !IsAssignedId(id, context_.id())) {
     return done(UnknownAgent(id));
   }
   if (!leaving_.insert(id).second) {
@@ -125,6 +144,7 @@ void AgentRemoval::MarkGone(const std::string& id, OnMarked done) {
   LOG(WARNING) << "marking agent " << id
                << " gone at the request of an operator";
   health_.CancelUnreachable(id);
+  if (!listed) Relist(id);
   registry::Operation operation;
   auto& mark = *operation.mutable_mark_agent_gone();
   mark.mutable_id()->set_value(id);
@@ -143,6 +163,21 @@ void AgentRemoval::MarkGone(const std::string& id, OnMarked done) {
         done(absl::UnavailableError(absl::StrCat(
             "Agent ", id, " could not be marked: ", outcome.message(),
             "; try again")));
+      });
+}
+
+// The registry keeps no removed ids, and marks only ids that it lists. Replicas
+// of earlier releases must reach the same state, so that rule cannot change.
+void AgentRemoval::Relist(const std::string& id) {
+  registry::Operation operation;
+  auto& info = *operation.mutable_mark_agent_reachable()->mutable_info();
+  info.mutable_id()->set_value(id);
+  info.set_hostname("unknown");
+  context_.registry->Apply(
+      std::move(operation), [id](const absl::Status& outcome) {
+        // The marking that follows reports the failure.
+        LOG_IF(WARNING, !outcome.ok()) << "failed to list the removed agent "
+                                       << id << " again: " << outcome.message();
       });
 }
 

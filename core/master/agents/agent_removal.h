@@ -55,6 +55,8 @@ class AgentRemoval {
 
  private:
   void OnMarkedUnreachable(const std::string& id, mesos::v1::TimeInfo time);
+  // Puts a removed id back into the registry, so that it can be marked gone.
+  void Relist(const std::string& id);
   void OnMarkedGone(const std::string& id);
   void OnRemoved(const std::string& id, Cause cause);
   void RemoveRecovered(const std::string& id);

@@ -106,6 +106,48 @@ TEST_F(GoneTest, TheRegistryComesFirst) {
   EXPECT_EQ(Mark("nobody"), 404);
 }
 
+// The agent has lost its disk, and its volumes with it.
+TEST_F(GoneTest, AnIdThatWasReplacedCanBeMarkedAfterAFailover) {
+  aware_.agent.Break();
+  TestAgent anew(master_, "10.0.0.2");
+  anew.Register("cpus:1");
+  ASSERT_FALSE(registry().admitted().contains(id_));
+
+  Harness next({}, registry());
+  TestFramework framework(next);
+  framework.info = aware_.framework.info;
+  framework.Subscribe();
+  framework.Take();
+  EXPECT_EQ(next.Ask(MarkGone(id_))->response->status, 200);
+  EXPECT_EQ(framework.Take().at(0).failure().agent_id().value(), id_);
+  framework.Send(Reconcile("t", id_));
+  EXPECT_EQ(framework.TakeUpdates().at(0).state(),
+            mesos::v1::TASK_GONE_BY_OPERATOR);
+  EXPECT_EQ(next.registry().state().admitted().size(), 1);
+  for (const std::string& other :
+       {id_.substr(1), id_ + "x", id_.substr(0, 4)}) {
+    EXPECT_EQ(next.Ask(MarkGone(other))->response->status, 404) << other;
+  }
+}
+
+TEST(Generations, AnAgentOfANewerGenerationIsReportedAndNotOffered) {
+  Harness first;
+  TestAgent earlier(first, "10.0.0.2");
+  earlier.Register("cpus:1");
+  Harness restored({}, first.registry().state());
+  TestAgent agent(restored, "10.0.0.2");
+  agent.info = earlier.info;
+  wire::LeaderTerm& newest = *agent.listing.mutable_newest_term();
+  newest = restored.context().term;
+  newest.set_generation(newest.generation() + 5);
+  agent.Reregister();
+  EXPECT_TRUE(agent.Next(AgentMessage::kAgentReregistered));
+  EXPECT_TRUE(restored.context().cluster.agents().empty());
+  EXPECT_EQ(restored.agents().NewerGeneration(), newest.generation());
+  restored.Run(minutes(4));
+  EXPECT_FALSE(restored.agents().NewerGeneration());
+}
+
 TEST_F(GoneTest, TheAgentIsShutDown) {
   Mark(id_);
   const auto shutdown = aware_.agent.Next(AgentMessage::kShutdownAgent);

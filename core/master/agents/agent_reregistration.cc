@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,8 +11,15 @@
 #include "core/master/state/limits.h"
 #include "core/master/tasks/validation.h"
 #include "core/resources/operations.h"
+#include "core/wire/leader_term.h"
 
 namespace quorate::master {
+namespace {
+
+// An agent that is not answered repeats its request at least once a minute.
+constexpr io::Duration kRefusalLifetime = std::chrono::minutes(3);
+
+}  // namespace
 
 AgentReregistration::AgentReregistration(Context& context, Offers& offers,
                                          Tasks& tasks, Frameworks& frameworks,
@@ -36,6 +44,10 @@ void AgentReregistration::OnReregister(AgentConnection& connection,
   ++context_.metrics.AddCounter("master/messages_reregister_slave");
   const wire::ReregisterAgent& wanted = message.reregister_agent();
   const std::string id = wanted.agent_info().id().value();
+  // The answer only shows the agent the term, so that it logs why it refuses.
+  if (HasNewerGeneration(wanted)) {
+    return connection.Send(ReregisteredMessage(id));
+  }
   if (Reject(connection, wanted) || !connection.Claim(id)) return;
   // The agent will retry, and by then the pending write has settled its state.
   if (removal_.IsLeaving(id) || registration_.IsUndelivered(id)) return;
@@ -53,6 +65,28 @@ void AgentReregistration::OnReregister(AgentConnection& connection,
   health_.CancelUnreachable(id);
   recovery_.StopExpecting(id);
   Write(id);
+}
+
+bool AgentReregistration::HasNewerGeneration(
+    const wire::ReregisterAgent& message) {
+  const wire::LeaderTerm& newest = message.newest_term();
+  if (newest.generation() <= context_.term.generation() ||
+      !wire::IsOlder(context_.term, newest)) {
+    return false;
+  }
+  if (newest.generation() >= NewerGeneration().value_or(0)) {
+    newer_generation_ = newest.generation();
+    newer_generation_expiry_ = context_.clock().Now() + kRefusalLifetime;
+  }
+  return true;
+}
+
+std::optional<uint32_t> AgentReregistration::NewerGeneration() const {
+  if (newer_generation_ == 0 ||
+      context_.clock().Now() >= newer_generation_expiry_) {
+    return std::nullopt;
+  }
+  return newer_generation_;
 }
 
 bool AgentReregistration::AnswerAgain(AgentConnection& connection) {
@@ -224,12 +258,17 @@ void AgentReregistration::RecoverFrameworks(
 }
 
 void AgentReregistration::SendReregistered(Agent& agent) {
+  agent.peer->Send(ReregisteredMessage(agent.id));
+}
+
+wire::AgentMessage AgentReregistration::ReregisteredMessage(
+    const std::string& id) const {
   wire::AgentMessage message;
   wire::AgentReregistered& registered = *message.mutable_agent_reregistered();
-  registered.mutable_agent_id()->set_value(agent.id);
+  registered.mutable_agent_id()->set_value(id);
   *registered.mutable_term() = context_.term;
   registered.set_ping_timeout_ns(admission_.PingTimeoutNs());
-  agent.peer->Send(message);
+  return message;
 }
 
 }  // namespace quorate::master

@@ -9,7 +9,9 @@
 #ifndef QUORATE_CORE_MASTER_AGENTS_AGENT_REREGISTRATION_H_
 #define QUORATE_CORE_MASTER_AGENTS_AGENT_REREGISTRATION_H_
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "core/master/agents/agent_admission.h"
@@ -49,12 +51,17 @@ class AgentReregistration {
   // True while a request of the agent waits for the registry.
   bool IsPending(const std::string& id) const { return pending_.count(id) > 0; }
 
+  // Agents documents this method.
+  std::optional<uint32_t> NewerGeneration() const;
+
  private:
   using Entry = registry::Registry::Agent;
 
   // Returns true if the agent has been shut down or is ignored.
   bool Reject(AgentConnection& connection,
               const wire::ReregisterAgent& message);
+  // Returns true, and records it, if the agent would refuse this master's term.
+  bool HasNewerGeneration(const wire::ReregisterAgent& message);
   // Writes until the registry holds what the newest request says.
   void Write(const std::string& id);
   void OnWritten(const std::string& id, const Entry& written,
@@ -67,6 +74,7 @@ class AgentReregistration {
                bool is_first);
   void RecoverFrameworks(Agent& agent, const wire::ReregisterAgent& message);
   void SendReregistered(Agent& agent);
+  wire::AgentMessage ReregisteredMessage(const std::string& id) const;
 
   Context& context_;
   Offers& offers_;
@@ -80,6 +88,8 @@ class AgentReregistration {
   const AgentRegistration& registration_;
 
   std::map<std::string, RegistrationRequest> pending_;  // By agent id.
+  uint32_t newer_generation_ = 0;
+  io::Instant newer_generation_expiry_;
 };
 
 }  // namespace quorate::master

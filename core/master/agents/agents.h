@@ -21,6 +21,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/master/agents/agent_admission.h"
@@ -54,9 +55,9 @@ class Agents : private AgentConnection::Handler, private AgentHealth::Delegate {
 
   // Records that the agent will never come back. The agent is shut down and
   // rejected from then on, and its tasks are gone. `done` gets OK once that is
-  // durable, even if it was before; NotFound if the agent is neither admitted
-  // nor unreachable; and Unavailable if the agent is already being removed or
-  // marked, or the registry could not be written.
+  // durable, even if it was before; NotFound if no master can have assigned the
+  // id (that of a removed agent is accepted); and Unavailable if the agent is
+  // already being removed or marked, or the registry could not be written.
   using OnMarked = AgentRemoval::OnMarked;
   void MarkGone(const std::string& id, OnMarked done);
 
@@ -66,6 +67,12 @@ class Agents : private AgentConnection::Handler, private AgentHealth::Delegate {
   // `listener` outlives all registrations.
   void AddListener(AgentListener* listener) {
     admission_.AddListener(listener);
+  }
+
+  // The highest generation above this master's that an agent has recently
+  // reported as accepted. Such an agent refuses this master.
+  std::optional<uint32_t> NewerGeneration() const {
+    return reregistration_.NewerGeneration();
   }
 
   // Takes over a link whose handshake has Purpose::kAgent.

@@ -37,6 +37,7 @@ class RegistrationQueue {
   std::unique_ptr<wire::Link> Wrap(std::unique_ptr<wire::Link> link);
 
   size_t bytes() const { return bytes_; }
+  size_t waiting_links() const { return waiting_.size(); }
 
  private:
   class QueuedLink;

@@ -18,6 +18,7 @@ namespace {
 constexpr io::Duration kRecordInterval = std::chrono::seconds(5);
 // The delay before a leader is announced again.
 constexpr io::Duration kAnnounceDelay = std::chrono::seconds(1);
+constexpr io::Duration kStallCheckInterval = std::chrono::seconds(1);
 
 // The prefix of a replica's address in ZooKeeper.
 constexpr absl::string_view kReplicaPrefix = "log-replica(1)@";
@@ -71,6 +72,7 @@ Leadership::~Leadership() = default;
 
 void Leadership::Start() {
   leadership_state_.url_prefix = io::UrlPrefix(environment_.network());
+  started_ = environment_.clock().Now();
   registrar_.log().Start();
   if (!options_.master_names.empty()) {
     names_ = std::make_unique<election::MasterNames>(
@@ -249,6 +251,8 @@ void Leadership::Contend(const mesos::v1::MasterInfo& me) {
 // a call of the log or the contender.
 void Leadership::OnVoting(bool voting) {
   votes_ = voting;
+  if (voting && !fetch_time_)
+    fetch_time_ = environment_.clock().Now() - started_;
   candidacy_timer_ = environment_.clock().RunAfter(
       io::Duration::zero(), [this] { UpdateCandidacy(); });
 }
@@ -400,7 +404,21 @@ void Leadership::BeginToLead(uint64_t epoch) {
   leadership_state_.epoch = epoch;
   LOG(INFO) << "leading, in epoch " << epoch;
   if (elects_itself() && options_.zk) Announce();
+  if (!elects_itself() && options_.zk && options_.quorum > 1) WatchForStalls();
   listener_->OnLeading(epoch);
+}
+
+void Leadership::WatchForStalls() {
+  io::Clock& clock = environment_.clock();
+  const io::Instant due = clock.Now() + kStallCheckInterval;
+  stall_timer_ = clock.RunAfter(kStallCheckInterval, [this, &clock, due] {
+    if (clock.Now() - due <= options_.zk_session_timeout) {
+      return WatchForStalls();
+    }
+    OnLost(
+        "lost leadership: this process was stalled for longer than "
+        "--zk_session_timeout");
+  });
 }
 
 void Leadership::OnDeposed(const absl::Status& reason) {
@@ -411,6 +429,7 @@ void Leadership::OnLost(absl::string_view reason) {
   if (leadership_state_.phase == LeadershipState::Phase::kFollowing) return;
   leadership_state_.phase = LeadershipState::Phase::kFollowing;
   leadership_state_.epoch = 0;
+  stall_timer_.Cancel();
   record_.reset();
   claim_timer_.Cancel();
   SetProblem(&record_problem_, "");

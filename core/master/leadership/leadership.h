@@ -74,6 +74,9 @@ class Leadership final : public RegistryWriter,
   // The generation in this master's terms.
   uint32_t Generation();
 
+  // The time from Start until the replica had read its log and first voted.
+  std::optional<io::Duration> fetch_time() const { return fetch_time_; }
+
   const registry::Registrar& registrar() const { return registrar_; }
 
   void Apply(registry::Operation operation, OnApplied done) override;
@@ -116,6 +119,9 @@ class Leadership final : public RegistryWriter,
   void UpdateCandidacy();
   void StopRecovering();
   void BeginToLead(uint64_t epoch);
+  // Ends the term when the process wakes from a stall that has outlasted its
+  // ZooKeeper session, before it serves another request.
+  void WatchForStalls();
   bool in_memory() const { return options_.in_memory_disk != nullptr; }
   bool elects_itself() const { return !options_.masters.empty(); }
   void Recover();
@@ -139,7 +145,10 @@ class Leadership final : public RegistryWriter,
   // Null unless --masters has host names.
   std::unique_ptr<election::MasterNames> names_;
   io::Timer names_timer_;
+  io::Timer stall_timer_;
   uint32_t in_memory_generation_ = 0;
+  io::Instant started_;
+  std::optional<io::Duration> fetch_time_;
   // The replicas that are registered in ZooKeeper.
   std::vector<io::Endpoint> found_replicas_;
   std::unique_ptr<election::Group> replicas_;

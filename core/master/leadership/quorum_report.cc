@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/version.h"
 #include "core/json/writer.h"
+#include "core/wire/leader_term.h"
 
 namespace quorate::master {
 namespace {
@@ -229,6 +230,14 @@ class Reporter {
            static_cast<size_t>(member.declared_quorum) != report_.quorum;
   }
 
+  // True if every voter expects more members, as after a restore or a force.
+  bool LacksMembers() const {
+    return std::ranges::all_of(report_.members, [this](const Member& member) {
+      return !member.votes ||
+             static_cast<size_t>(member.declared_quorum) > report_.quorum;
+    });
+  }
+
   void Judge(const Member& member) {
     const Meaning* meaning = MeaningOf(member.state);
     if (meaning == nullptr) return;
@@ -274,10 +283,17 @@ class Reporter {
           absl::StrCat("runs with --quorum=", member.declared_quorum, ", for ",
                        2 * member.declared_quorum - 1, " masters; the log has ",
                        report_.voters);
-      problem->remedy = absl::StrCat(
-          "start it again with --quorum=", right,
-          ", unless the number of masters is being changed: then start all of "
-          "them with the new one");
+      problem->remedy =
+          LacksMembers()
+              ? absl::StrCat(
+                    "start the other masters with an empty --work_dir, and "
+                    "give "
+                    "each a vote with 'mesos-log members add ID'; to stay at ",
+                    report_.voters, ", start it again with --quorum=", right)
+              : absl::StrCat("start it again with --quorum=", right,
+                             ", unless the number of masters is being changed: "
+                             "then start all of "
+                             "them with the new one");
     } else if (const auto* refusal = RefusalAt(member.address);
                state == "foreign" && refusal != nullptr) {
       problem->what = refusal->reason;
@@ -533,6 +549,19 @@ QuorumReport MakeQuorumReport(const LogStatus& log,
                               const LeadershipState& leadership_state,
                               const mesos::v1::MasterInfo& me) {
   return Reporter(log, leadership_state, me).Make();
+}
+
+void AddStaleGeneration(uint32_t accepted, QuorumReport& report) {
+  report.health = Health::kUnavailable;
+  report.problems.insert(
+      report.problems.begin(),
+      {.severity = Severity::kCritical,
+       .kind = "stale generation",
+       .master = AddressOf(report.me),
+       .what = absl::StrCat(
+           "is refused by agents that have accepted generation ", accepted,
+           "; its log has generation ", report.generation),
+       .remedy = wire::StaleGenerationRemedy(accepted)});
 }
 
 std::string QuorumJson(const QuorumReport& report) {

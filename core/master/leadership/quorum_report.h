@@ -80,6 +80,10 @@ QuorumReport MakeQuorumReport(const log::LogStatus& log,
                               const LeadershipState& leadership_state,
                               const mesos::v1::MasterInfo& me);
 
+// Adds the problem that agents refuse this master, because they have accepted
+// the newer generation `accepted`.
+void AddStaleGeneration(uint32_t accepted, QuorumReport& report);
+
 // Returns the body of a response to /quorum.
 std::string QuorumJson(const QuorumReport& report);
 

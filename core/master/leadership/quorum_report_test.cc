@@ -250,6 +250,13 @@ TEST(QuorumReport, OfALeaderAboutItself) {
          {[](Seen& seen) { seen.log.declared_quorum = 1; },
           "degraded/1: warning misconfigured 10.0.0.1:5050,", "--quorum=1",
           "again with --quorum=2"},
+         // The log was restored, and its other members are yet to be added.
+         {[](Seen& seen) {
+            seen.log.members = {seen.log.member_id};
+            seen.log.peers.clear();
+          },
+          "degraded/0: warning misconfigured 10.0.0.1:5050,", "the log has 1",
+          "mesos-log members add"},
          {[](Seen& seen) { seen.log.explanation = "a change waits"; },
           "healthy/1: note log 10.0.0.1:5050,", "a change waits",
           "mesos-log status"},

@@ -235,6 +235,9 @@ class Command {
       Fail(flags_, cli::NoLeader(reports).message());
     }
     Warn(reports, *leader);
+    for (const std::string& line : cli::AgentProblemLines(*leader)) {
+      std::fprintf(stderr, "mesos: %s\n", line.c_str());
+    }
     connection_ = std::make_unique<http::ClientConnection>(
         environment_.clock(), environment_.network(), leader->master,
         http::ClientOptions{.connect_timeout = flags_.timeout,
