@@ -18,7 +18,6 @@ namespace {
 
 using api::MediaType;
 
-constexpr size_t kMaxWriteBytes = 64 << 10;
 // Relative to encoding a byte.
 constexpr size_t kEventCost = 16;
 constexpr size_t kWriteCost = 2048;
@@ -262,16 +261,17 @@ void EventStream::Deliver() {
 void EventStream::DeliverTo(Listener& listener, Budget& budget) {
   if (listener.stream == nullptr) return;
   uint64_t& position = *listener.position;
-  std::string records;
+  std::string record;
+  bool wrote = false;
   while (position < end() && !listener.blocked && !budget.exhausted()) {
-    records.clear();
-    while (position < end() && records.size() < kMaxWriteBytes &&
-           !budget.exhausted()) {
-      AppendRecord(listener, log_[position++ - first_], budget, &records);
-    }
-    if (records.empty()) continue;
-    budget.Spend(kWriteCost + records.size());
-    listener.blocked = !listener.stream->Write(records);
+    record.clear();
+    AppendRecord(listener, log_[position++ - first_], budget, &record);
+    if (record.empty()) continue;
+    // The connection sends the writes of one turn together.
+    if (!std::exchange(wrote, true)) budget.Spend(kWriteCost);
+    budget.Spend(record.size());
+    // Each write is an HTTP chunk, and some clients expect one record in each.
+    listener.blocked = !listener.stream->Write(record);
   }
 }
 

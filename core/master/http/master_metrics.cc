@@ -348,6 +348,16 @@ void RegisterMetrics(Context& context, std::function<bool()> leads) {
   for (const auto& [name, help] : kCounters) {
     metrics.AddCounter(absl::StrCat("master/", name), help);
   }
+  // Exporters read these names, from the time when Mesos shut such agents down.
+  for (const std::string stage : {"scheduled", "canceled", "completed"}) {
+    const std::string source = "master/slave_unreachable_" + stage;
+    metrics.AddFamily(
+        "master/slave_shutdowns_" + stage, Kind::kCounter,
+        "The former name of " + source + ".",
+        [&counter = metrics.AddCounter(source)](const Emit& emit) {
+          emit({}, static_cast<double>(counter.value()));
+        });
+  }
   for (const auto& [name, help] : kDescriptions) metrics.Describe(name, help);
   metrics.AddGauge("master/elected", "1 on the leader, otherwise 0.",
                    [leads = std::move(leads)] { return leads() ? 1 : 0; });

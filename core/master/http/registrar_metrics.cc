@@ -5,6 +5,27 @@
 #include "core/master/leadership/leadership.h"
 
 namespace quorate::master {
+namespace {
+
+// Copies nothing, unlike RegistryState::ToProto.
+size_t SizeOf(const registry::RegistryState& state) {
+  size_t bytes = 0;
+  const auto add = [&bytes](const auto& entries) {
+    for (const auto& [id, entry] : entries) {
+      bytes += id.size() + entry.ByteSizeLong();
+    }
+  };
+  add(state.admitted());
+  add(state.unreachable());
+  add(state.gone());
+  add(state.frameworks());
+  for (const auto& ended : state.ended_frameworks()) {
+    bytes += ended.ByteSizeLong();
+  }
+  return bytes;
+}
+
+}  // namespace
 
 RegistrarMetrics::RegistrarMetrics(Context& context, Leadership& leadership)
     : registry_(leadership),
@@ -17,6 +38,21 @@ RegistrarMetrics::RegistrarMetrics(Context& context, Leadership& leadership)
       "registrar/queued_operations",
       "Changes of the registry that wait to be written.", [&leadership] {
         return static_cast<double>(leadership.registrar().queued());
+      });
+  context.metrics.AddGauge(
+      "registrar/state_fetch_ms",
+      "Time from the start until this master had read its log and voted; 0 "
+      "before that.",
+      [&leadership] {
+        return std::chrono::duration<double, std::milli>(
+                   leadership.fetch_time().value_or(io::Duration::zero()))
+            .count();
+      });
+  context.metrics.AddGauge(
+      "registrar/registry_size_bytes",
+      "The size of the registry's agents and frameworks in a snapshot.",
+      [&leadership] {
+        return static_cast<double>(SizeOf(leadership.state()));
       });
   for (const std::string name : {"log/ensemble_size", "log/recovered"}) {
     context.metrics.AddGauge(

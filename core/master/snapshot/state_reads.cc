@@ -63,6 +63,9 @@ StateReads::StateReads(Context& context)
   context.metrics.AddGauge("master/state_reads",
                            "Reads of the state that are under way.",
                            [this] { return static_cast<double>(reads()); });
+  context.metrics.AddGauge("master/event_queue_http_requests",
+                           "Mesos' nearest name for master/state_reads.",
+                           [this] { return static_cast<double>(reads()); });
   context.metrics.AddGauge(
       "master/state_read_bytes",
       "Estimated memory of the cache and the snapshots behind these reads.",
@@ -216,9 +219,15 @@ bool StateReads::Send(Read& read) {
   while (!document.at_end()) {
     if (budget_.exhausted()) return true;
     chunk.clear();
-    document.Read(
-        std::min(kMaxChunkBytes, 1 + budget_.left() / read.cost_per_byte),
-        &chunk);
+    // The first record of an event stream is one HTTP chunk if it fits.
+    const bool whole =
+        read.handover &&
+        document.size() <=
+            std::min(kMaxChunkBytes, context_.options.read_slice_bytes);
+    document.Read(whole ? kMaxChunkBytes
+                        : std::min(kMaxChunkBytes,
+                                   1 + budget_.left() / read.cost_per_byte),
+                  &chunk);
     budget_.Spend(chunk.size() * read.cost_per_byte);
     if (read.stream->Write(chunk) || document.at_end()) continue;
     read.blocked = true;

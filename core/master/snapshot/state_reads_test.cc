@@ -419,6 +419,17 @@ TEST_F(EventStreamTest, ReportsAgentsFrameworksAndTasksInOrder) {
   EXPECT_EQ(Types(next()), "HEARTBEAT");
 }
 
+TEST_F(EventStreamTest, EachRecordIsAChunk) {
+  SlowClient client = Begin(Call("SUBSCRIBE"));
+  Turns(50);
+  client.Read();
+  const size_t before = client.chunks();
+  AddHidden();
+  Turns(20);
+  EXPECT_EQ(Events(client.Read()).size(), 5);
+  EXPECT_EQ(client.chunks() - before, 5);
+}
+
 TEST_F(EventStreamTest, AclsHideEvents) {
   SlowClient all = Begin(Call("SUBSCRIBE"));
   SlowClient guest = Begin(Restricted(Call("SUBSCRIBE")));

@@ -56,7 +56,12 @@ class MonitoringTest(unittest.TestCase):
                      framework + "tasks/terminal/task_failed",
                      framework + "operations/launch"):
             self.assertEqual(metrics[name], 1, name)
-        self.assertGreater(metrics["registrar/state_store_ms/count"], 0)
+        for name in ("state_store_ms/count", "state_fetch_ms",
+                     "registry_size_bytes"):
+            self.assertGreater(metrics["registrar/" + name], 0, name)
+        for name in ("event_queue_messages", "event_queue_dispatches",
+                     "event_queue_http_requests", "slave_shutdowns_completed"):
+            self.assertEqual(metrics["master/" + name], 0, name)
         self.assertGreater(metrics["allocator/mesos/allocation_runs"], 0)
 
     def test_system_statistics_are_those_of_the_machine(self):

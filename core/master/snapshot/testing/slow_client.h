@@ -32,6 +32,8 @@ class SlowClient {
   bool complete() const { return state_->complete; }
   bool cut_off() const { return state_->released && !state_->complete; }
   size_t unread() const { return state_->unread.size(); }
+  // The number of writes to the stream, each of which is an HTTP chunk.
+  size_t chunks() const { return state_->chunks; }
 
   // Takes what has arrived.
   std::string Read() {
@@ -48,6 +50,7 @@ class SlowClient {
     size_t window = 0;
     int status = 0;
     std::string unread;
+    size_t chunks = 0;
     bool complete = false;
     bool released = false;
     std::function<void()> on_writable;
@@ -62,6 +65,7 @@ class SlowClient {
       state_->on_writable = state_->on_closed = nullptr;
     }
     bool Write(absl::string_view bytes) override {
+      ++state_->chunks;
       state_->unread.append(bytes.data(), bytes.size());
       return state_->unread.size() <= state_->window;
     }
