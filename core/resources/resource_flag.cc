@@ -65,6 +65,10 @@ absl::Status CheckMeaning(const Resource& resource) {
                    "a name cannot contain quotes, '#', '=' or ','; write "
                    "resources like cpus:4;mem:8192");
   }
+  if (resource.has_revocable()) {
+    return Invalid(resource,
+                   "revocable resources are not supported; remove 'revocable'");
+  }
   for (const Standard& standard : kStandard) {
     if (name == standard.name && resource.type() != standard.type) {
       return Invalid(resource, absl::StrCat("expected ", standard.example));

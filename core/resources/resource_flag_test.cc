@@ -73,6 +73,10 @@ TEST(ResourceFlagTest, RefusesWhatNoTaskCouldUse) {
             "resource 'cpus': expected a number, as in cpus:4");
   EXPECT_EQ(Offered("ports:[1-70000]"),
             "resource 'ports': the highest port is 65535");
+  EXPECT_EQ(Offered(R"([{"name":"cpus","type":"SCALAR","scalar":{"value":1},
+                         "revocable":{}}])"),
+            "resource 'cpus': revocable resources are not supported; remove "
+            "'revocable'");
   EXPECT_EQ(Offered("ports:[5-1]"), "resource 'ports': range 5-1 is backwards");
   EXPECT_FALSE(NormalizeResourceFlag("#cpus:4").ok());
 }
