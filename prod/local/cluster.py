@@ -96,6 +96,21 @@ def say(text):
     print(text, flush=True)
 
 
+def task_ports(index, folder):
+    """The first and the last port that the agent in `folder` offers.
+
+    The ranges count down, because from 32768 on the kernel picks the source
+    ports of connections. An agent refuses to change its resources, so one that
+    an earlier release has started keeps its range.
+    """
+    marker = folder / "low-ports"
+    if index == 0 or ((folder / "work").exists() and not marker.exists()):
+        return 31000 + 1000 * index, 31999 + 1000 * index
+    folder.mkdir(parents=True, exist_ok=True)
+    marker.touch()
+    return 31000 - 250 * index, 31249 - 250 * index
+
+
 def port_is_free(port):
     with socket.socket() as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -265,7 +280,6 @@ class LocalCluster:
     def start_agent(self, index):
         process, port = self.agents[index], self.layout.agent_port(index)
         if not process.running():
-            first = 31000 + 1000 * index
             process.start(
                 [
                     str(self.bin / "mesos-agent"),
@@ -277,7 +291,7 @@ class LocalCluster:
                     "--runtime_dir=%s" % (process.folder / "run"),
                     "--launcher_dir=%s" % self.bin,
                     "--resources=cpus:2;mem:1024;disk:4096;ports:[%d-%d]"
-                    % (first, first + 999),
+                    % task_ports(index, process.folder),
                     "--attributes=rack:r%d" % (index + 1),
                     *self.access.flags("agent"),
                     *self.layout.agent_flags,

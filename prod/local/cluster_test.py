@@ -28,6 +28,18 @@ class LayoutTest(unittest.TestCase):
         self.assertEqual(layout.quorum, 2)
         self.assertEqual(cluster.Layout(masters=5).quorum, 3)
 
+    def test_task_ports_are_not_ephemeral(self):
+        folder = pathlib.Path(self.folder)
+        ports = []
+        for index in range(10):
+            first, last = cluster.task_ports(index, folder / str(index))
+            ports += range(first, last + 1)
+        self.assertEqual(len(ports), len(set(ports)))
+        self.assertLess(max(ports), 32768)
+        for name, expected in (("1", 30750), ("of-a-release", 32000)):
+            (folder / name / "work").mkdir(parents=True)
+            self.assertEqual(cluster.task_ports(1, folder / name)[0], expected)
+
     def test_remembers_what_was_chosen(self):
         self.assertEqual(self.choose(), cluster.Layout())
         chosen = self.choose("--zookeeper", "--zk-port=2182", "--agents=1")
