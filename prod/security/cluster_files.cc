@@ -14,6 +14,7 @@ using auth::Action;
 
 constexpr const char* kPrograms[] = {"master", "agent", "marathon", "chronos"};
 constexpr const char* kFrameworks[] = {"marathon", "chronos"};
+constexpr char kBalancer[] = "marathon-haproxy";
 constexpr size_t kSaltBytes = 16;
 constexpr char kAny[] = R"({"type": "ANY"})";
 
@@ -154,6 +155,12 @@ ClusterFiles MakeSharedFiles(const Identity& authority) {
     files[framework + "/http_credentials.json"] = ListFile({admin_entry});
     files[framework + "/replica_credential.json"] = replicas();
   }
+  const std::string balancer = NewSecret();
+  files["marathon/http_credentials.json"] =
+      ListFile({admin_entry, HashedEntry(kBalancer, balancer)});
+  files[absl::StrCat(kBalancer, "/credential.json")] =
+      ClearFile(kBalancer, balancer);
+  files[absl::StrCat(kBalancer, "/ca.pem")] = authority.certificate;
   files["master/credentials.json"] = ListFile(known);
   for (const char* program : kPrograms) {
     files[absl::StrCat(program, "/ca.pem")] = authority.certificate;
@@ -188,6 +195,12 @@ std::vector<std::pair<std::string, std::vector<std::string>>> ProgramFlags(
     }
     programs.emplace_back(program, std::move(flags));
   }
+  // The load balancer is only a client, so it has no certificate.
+  const std::string own = absl::StrCat(directory, "/", kBalancer, "/");
+  programs.push_back(
+      {kBalancer,
+       {absl::StrCat("--marathon_credentials=file://", own, "credential.json"),
+        absl::StrCat("--marathon_ca_file=", own, "ca.pem")}});
   return programs;
 }
 
