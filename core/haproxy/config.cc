@@ -2,11 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/syntax.h"
@@ -16,62 +15,136 @@ namespace {
 
 constexpr size_t kMaxNameBytes = 200;
 
-// The port makes the name unique.
-std::string ProxyName(absl::string_view app_id, uint16_t port) {
-  std::string name(absl::StripPrefix(app_id, "/").substr(0, kMaxNameBytes));
+using CanListen = std::function<absl::Status(const io::Endpoint&)>;
+
+// The name of a proxy with a port is unique by that port.
+std::string ProxyName(const PortRequest& port, const Exposure& exposure,
+                      const Config& config) {
+  const std::string& group = port.deployment.group;
+  std::string stem(absl::StripPrefix(group.empty() ? port.id : group, "/")
+                       .substr(0, kMaxNameBytes));
   std::ranges::replace_if(
-      name,
+      stem,
       [](char c) { return !absl::ascii_isalnum(c) && c != '-' && c != '.'; },
       '_');
-  return absl::StrCat(name, "_", port);
+  if (exposure.bind.port != 0)
+    return absl::StrCat(stem, "_", exposure.bind.port);
+  for (size_t number = port.index;; ++number) {
+    std::string name = absl::StrCat(stem, "_hosts", number);
+    if (!config.contains(name)) return name;
+  }
 }
 
-// The ports, and the pairs of a host and a path, that are taken.
-class Claims {
- public:
-  explicit Claims(const Settings& settings) {
-    owners_.emplace(PortClaim(settings.http_port), "--http_port");
-    owners_.emplace(PortClaim(settings.stats_port), "--stats_port");
-    if (settings.serves_https()) {
-      owners_.emplace(PortClaim(settings.https_port), "--https_port");
+// The servers of all apps of a deployment group. If the newest app names a
+// target, each of its servers beyond that number displaces an older one.
+std::set<io::Endpoint> ServersOf(const Grant& grant) {
+  const auto servers_of = [](const PortRequest* port) -> const auto& {
+    return port->service->ports[port->index].servers;
+  };
+  const PortRequest* newest = grant.members.back();
+  const std::set<io::Endpoint>& fresh = servers_of(newest);
+  std::set<io::Endpoint> servers;
+  for (const PortRequest* port : grant.members) {
+    if (port == newest) continue;
+    servers.insert(servers_of(port).begin(), servers_of(port).end());
+  }
+  if (const auto& target = newest->deployment.target_instances) {
+    for (size_t displaced = 0; displaced < fresh.size() && !servers.empty() &&
+                               servers.size() + fresh.size() > *target;
+         ++displaced) {
+      servers.erase(servers.begin());
     }
   }
+  servers.insert(fresh.begin(), fresh.end());
+  return servers;
+}
 
-  absl::Status Check(const Exposure& exposure) const {
-    for (const std::string& claim : ClaimsOf(exposure)) {
-      const auto owner = owners_.find(claim);
-      if (owner == owners_.end()) continue;
-      return absl::AlreadyExistsError(
-          absl::StrCat(claim, " already belongs to ", owner->second,
-                       "; change one of them"));
+// Why the app cannot have its port on this load balancer. Empty if it can.
+std::string PortObstacle(const Grant& grant, const Settings& settings,
+                         const CanListen& can_listen) {
+  const Exposure& exposure = grant.exposure;
+  const uint16_t port = exposure.bind.port;
+  if (port == settings.stats_port) return "it belongs to --stats_port";
+  if (!settings.is_virtual_host_port(port)) {
+    return std::string(can_listen(exposure.bind).message());
+  }
+  const bool needs_own_listener =
+      grant.members.front()->needs_tcp ||
+      exposure.bind.ip != settings.bind_address ||
+      (!exposure.certificate.empty() && port == settings.http_port) ||
+      std::ranges::any_of(exposure.templates, [](const auto& entry) {
+        return !entry.first.starts_with("BACKEND_");
+      });
+  return needs_own_listener ? "the virtual hosts use it, and the app's labels "
+                              "need a listener of its own"
+                            : "";
+}
+
+// Takes from the grant what this load balancer cannot provide.
+void Restrict(Grant& grant, const Settings& settings,
+              const CanListen& can_listen, Problems& problems) {
+  Exposure& exposure = grant.exposure;
+  const auto note = [&](absl::string_view what, absl::string_view reason) {
+    for (const PortRequest* port : grant.members) {
+      problems[port->id].insert(
+          absl::StrCat("not serving ", what, " for ",
+                       DescribePort(port->id, port->index), ": ", reason));
     }
-    return absl::OkStatus();
+  };
+  const std::string obstacle =
+      exposure.bind.port == 0 ? "" : PortObstacle(grant, settings, can_listen);
+  if (!obstacle.empty()) {
+    note(absl::StrCat("port ", std::exchange(exposure.bind.port, 0)),
+         obstacle + "; free that port, or choose another");
   }
-
-  void Add(const Exposure& exposure, const std::string& owner) {
-    for (std::string& claim : ClaimsOf(exposure)) {
-      owners_.emplace(std::move(claim), owner);
-    }
+  exposure.http |= settings.is_virtual_host_port(exposure.bind.port);
+  if (exposure.hosts.empty() || settings.serves_https()) return;
+  if (settings.http_port == 0) {
+    note("the virtual hosts", "it runs without --http_port");
+  } else if (exposure.redirect_to_https) {
+    note("the virtual hosts",
+         "the label REDIRECT_TO_HTTPS needs --ssl_certs and --https_port");
+  } else {
+    return;
   }
+  exposure.hosts.clear();
+  if (exposure.bind.port == settings.http_port) exposure.bind.port = 0;
+}
 
- private:
-  static std::string PortClaim(uint16_t port) {
-    return absl::StrCat("port ", port);
+void AddProxies(const Grant& grant, Config& config) {
+  const PortRequest& first = *grant.members.front();
+  Proxy proxy{.exposure = grant.exposure,
+              .servers = ServersOf(grant),
+              .port_index = first.index};
+  for (const PortRequest* port : grant.members) proxy.apps.insert(port->id);
+  Exposure& exposure = proxy.exposure;
+  // Virtual hosts need HTTP, so beside a port in TCP mode they get a backend of
+  // their own.
+  if (!exposure.http && exposure.bind.port != 0) {
+    Proxy& tcp = config[ProxyName(first, exposure, config)] = proxy;
+    tcp.exposure.hosts.clear();
+    tcp.exposure.sticky = false;
+    if (exposure.balance == "uri") tcp.exposure.balance = "roundrobin";
+    exposure.bind.port = 0;
   }
+  if (exposure.bind.port == 0 && exposure.hosts.empty()) return;
+  exposure.http = true;
+  const std::string name = ProxyName(first, exposure, config);
+  config[name] = std::move(proxy);
+}
 
-  static std::vector<std::string> ClaimsOf(const Exposure& exposure) {
-    std::vector<std::string> claims = {PortClaim(exposure.bind.port)};
-    for (const std::string& host : exposure.hosts) {
-      if (exposure.paths.empty()) claims.push_back(host + "/");
-      for (const std::string& path : exposure.paths) {
-        claims.push_back(host + path);
-      }
-    }
-    return claims;
-  }
-
-  std::map<std::string, std::string> owners_;
-};
+// The servers of `wanted` that the running proxy can have without a reload. It
+// keeps its old ones rather than be left with none.
+std::set<io::Endpoint> AttainableServers(const std::set<io::Endpoint>& wanted,
+                                         const Proxy& proxy) {
+  if (proxy.exposure.templates.empty() || wanted.empty()) return wanted;
+  std::set<io::Endpoint> known;
+  std::ranges::copy_if(
+      wanted, std::inserter(known, known.end()), [&](const auto& server) {
+        return proxy.servers.contains(server) || proxy.retired.contains(server);
+      });
+  return known.empty() ? proxy.servers : known;
+}
 
 void UpdateServers(const std::string& name,
                    const std::set<io::Endpoint>& wanted, Proxy& proxy,
@@ -100,30 +173,29 @@ void UpdateServers(const std::string& name,
 
 }  // namespace
 
-BuiltConfig BuildConfig(
-    const Services& services, const Settings& settings,
-    const std::function<absl::Status(const io::Endpoint&)>& can_listen) {
-  BuiltConfig built;
-  Claims claims(settings);
-  for (const auto& [raw_id, service] : services) {
-    const std::string id = absl::CHexEscape(raw_id);
-    for (size_t index = 0; index < service.ports.size(); ++index) {
-      auto parsed = ExposureOf(service, index, settings);
-      if (parsed.ok() && !parsed->has_value()) continue;
-      absl::Status status =
-          parsed.ok() ? claims.Check(**parsed) : parsed.status();
-      if (status.ok()) status = can_listen((*parsed)->bind);
-      if (!status.ok()) {
-        built.problems.insert(absl::StrCat("not serving port ", index, " of ",
-                                           id, ": ", status.message()));
-        continue;
-      }
-      Exposure& exposure = **parsed;
-      claims.Add(exposure, id);
-      Proxy& proxy = built.config[ProxyName(raw_id, exposure.bind.port)];
-      proxy.exposure = std::move(exposure);
-      proxy.servers = service.ports[index].servers;
+BuiltConfig BuildConfig(const Services& services, const Settings& settings,
+                        const CanListen& can_listen, Holders holders) {
+  BuiltConfig built{.holders = std::move(holders)};
+  std::vector<PortRequest> ports;
+  for (const auto& [id, service] : services) {
+    AppRequest app = ReadLabels(id, service);
+    for (PortRequest& port : app.ports) {
+      if (!ApplySettings(settings, port)) continue;
+      port.problems.merge(app.problems);
+      if (!port.problems.empty()) built.by_app[id].merge(port.problems);
+      ports.push_back(std::move(port));
     }
+  }
+  std::vector<const PortRequest*> requests;
+  requests.reserve(ports.size());
+  for (const PortRequest& port : ports) requests.push_back(&port);
+  for (Grant& grant :
+       GrantClaims(requests, settings, built.holders, built.by_app)) {
+    Restrict(grant, settings, can_listen, built.by_app);
+    AddProxies(grant, built.config);
+  }
+  for (const auto& [id, lines] : built.by_app) {
+    built.problems.insert(lines.begin(), lines.end());
   }
   return built;
 }
@@ -141,7 +213,8 @@ std::vector<std::string> UpdateServers(const Config& wanted, Config& running) {
     if (namesake == wanted.end()) {
       UpdateServers(name, {}, proxy, commands);
     } else if (namesake->second.servers != proxy.servers) {
-      UpdateServers(name, namesake->second.servers, proxy, commands);
+      UpdateServers(name, AttainableServers(namesake->second.servers, proxy),
+                    proxy, commands);
     }
   }
   return commands;

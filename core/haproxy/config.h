@@ -12,7 +12,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/haproxy/claims.h"
 #include "core/haproxy/labels.h"
+#include "core/haproxy/problems.h"
 #include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
 #include "io/network.h"
@@ -25,22 +28,27 @@ struct Proxy {
   std::set<io::Endpoint> servers;
   // Servers that the running HAProxy still has, in maintenance mode.
   std::set<io::Endpoint> retired;
+  // The apps whose instances are the servers, and the index of their port.
+  std::set<std::string> apps;
+  size_t port_index = 0;
 };
 
 using Config = std::map<std::string, Proxy>;  // By name: "shop_web_10000".
 
 struct BuiltConfig {
   Config config;
-  // One sentence for each port that is left out although it should be served.
+  // What is not served as the labels ask: all lines, and the same by app.
   std::set<std::string> problems;
+  Problems by_app;
+  Holders holders;
 };
 
-// A port whose labels are invalid, or that `can_listen` refuses, is left out
-// and does not affect any other. If two apps claim one port, or one host and
-// path, the app with the lower id gets it, on every load balancer alike.
+// A problem of one port, such as an address that `can_listen` refuses, affects
+// no other. `holders` are those of the previous result, and keep their claims.
 BuiltConfig BuildConfig(
     const Services& services, const Settings& settings,
-    const std::function<absl::Status(const io::Endpoint&)>& can_listen);
+    const std::function<absl::Status(const io::Endpoint&)>& can_listen,
+    Holders holders = {});
 
 // True if the two differ at most in their servers.
 bool HaveSameProxies(const Config& a, const Config& b);
@@ -50,12 +58,22 @@ bool HaveSameProxies(const Config& a, const Config& b);
 //
 // A server is put into maintenance rather than deleted, because HAProxy cannot
 // delete a server that has connections. The next reload drops it.
+//
+// The runtime API cannot add a server as a template describes it, so a proxy
+// with templates gets new servers only from a reload.
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running);
 
 size_t CountRetired(const Config& config);
 
 // The text of haproxy.cfg.
 std::string Render(const Config& config, const Settings& settings);
+
+// Comments for haproxy.cfg that keep the holders through a restart.
+std::string RenderHolders(const Holders& holders);
+Holders ParseHolders(absl::string_view config);
+
+// The end of the name of a frontend that is separate from its backend.
+inline constexpr char kFrontendSuffix[] = ".frontend";
 
 }  // namespace quorate::haproxy
 

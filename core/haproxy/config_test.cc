@@ -5,9 +5,11 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
 namespace quorate::haproxy {
@@ -21,17 +23,29 @@ Service App(Labels labels,
   return {labels, ports};
 }
 
-BuiltConfig Build(const Services& services, const Settings& settings = {}) {
-  return BuildConfig(services, settings, [](const io::Endpoint& address) {
-    return address.port == 22 ? absl::AlreadyExistsError("in use")
-                              : absl::OkStatus();
-  });
+BuiltConfig Build(const Services& services, const Settings& settings = {},
+                  const Holders& holders = {}) {
+  return BuildConfig(
+      services, settings,
+      [](const io::Endpoint& address) {
+        return address.port == 22 ? absl::AlreadyExistsError("in use")
+                                  : absl::OkStatus();
+      },
+      holders);
 }
 
 std::string Names(const BuiltConfig& built) {
   return absl::StrJoin(
       built.config, " ",
       [](std::string* out, const auto& proxy) { *out += proxy.first; });
+}
+
+std::string Log(const BuiltConfig& built) {
+  return absl::StrJoin(built.problems, " | ");
+}
+
+bool Has(const BuiltConfig& built, const std::string& text) {
+  return absl::StrContains(Render(built.config, {}), text);
 }
 
 TEST(ServicesTest, OnlyServingEndpointsWithAnAddressAreServers) {
@@ -84,35 +98,81 @@ TEST(ConfigTest, NoLabelCanAddSyntax) {
     for (const char* attack : {"\nx", "\rx", "\tx", " }", " -f", "#", "'", "\"",
                                "\\", "$HOME", "%[src]", ";x", "(", "\xff"}) {
       Labels labels = valid;
-      labels[name] += attack;
+      const std::string marked = absl::StrCat(attack, "!mark");
+      labels[name] += marked;
       const BuiltConfig built = Build({{"/a", App(labels)}}, settings);
-      EXPECT_EQ(Names(built), "") << name << attack;
-      ASSERT_EQ(built.problems.size(), 1) << name << attack;
-      EXPECT_TRUE(absl::StrContains(*built.problems.begin(), name));
-      EXPECT_FALSE(absl::StrContains(*built.problems.begin(), '\n'));
+      EXPECT_FALSE(absl::StrContains(Render(built.config, settings), "mark"))
+          << name << attack;
+      EXPECT_TRUE(absl::StrContains(Log(built), name)) << name << attack;
+      EXPECT_FALSE(absl::StrContains(Log(built), '\n'));
     }
   }
   EXPECT_EQ(Names(Build({{"/a b\nc", App({})}})), "a_b_c_10000");
 }
 
-TEST(ConfigTest, APortWithALabelThatCannotBeHonouredIsLeftOut) {
+TEST(ConfigTest, APortThatMayLoseAnAccessRuleIsLeftOut) {
   for (const Labels& labels : std::vector<Labels>{
            {{"HAPROXY_0_AUTH", "user:hash"}},
-           {{"HAPROXY_DEPLOYMENT_GROUP", "web"}},
-           {{"HAPROXY_1_VHOST", "a.test"}},
-           {{"HAPROXY_0_PATH", "/p"}},
-           {{"HAPROXY_0_VHOST", "a.test"}, {"HAPROXY_0_MODE", "tcp"}},
-           {{"HAPROXY_0_VHOST", "a.test"},
-            {"HAPROXY_0_REDIRECT_TO_HTTPS", "true"}},
+           {{"HAPROXY_0_AUHT", "user:hash"}},
+           {{"HAPROXY_0_ENABLE", "false"}},
+           {{"HAPROXY_0_ENABLED", "never"}},
+           {{"HAPROXY_0_HTTP_FRONTEND_ACL", "acl a src 10.0.0.1"}},
+           {{"HAPROXY_0_BACKEND_HEAD", "tcp-request content reject"}},
+           {{"HAPROXY_BACKEND_NETWORK_ALLOWED_ACL", "10.0.0.0/8"}},
            {{"HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL", ""}},
+           {{"HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL", "10.0.0.0/33"}},
+           {{"HAPROXY_0_SSL_CERT", "/missing.pem"}},
            {{"HAPROXY_0_BIND_ADDR", "0.0.0.0"}},
-           {{"HAPROXY_0_PORT", "80"}},
+           {{"HAPROXY_0_PORT", "9090"}},
            {{"HAPROXY_0_PORT", "22"}}}) {
-    const BuiltConfig built = Build({{"/bad", App(labels)}, {"/good", App({})}},
-                                    {.bind_address = "127.0.0.1"});
-    EXPECT_EQ(Names(built), "good_10000") << labels.begin()->first;
+    const BuiltConfig built =
+        Build({{"/bad", App(labels)}, {"/good", App({}, {{.number = 1}})}},
+              {.bind_address = "127.0.0.1"});
+    EXPECT_EQ(Names(built), "good_1") << labels.begin()->first;
     EXPECT_EQ(built.problems.size(), 1) << labels.begin()->first;
   }
+}
+
+TEST(ConfigTest, AnyOtherLabelThatCannotBeHonouredLeavesThePortServed) {
+  for (const Labels& labels : std::vector<Labels>{
+           {{"HAPROXY_0_STICKEY", "true"}},
+           {{"HAPROXY_0_STICKY", "very"}},
+           {{"HAPROXY_0_MODE", "htp"}},
+           {{"HAPROXY_0_BALANCE", "first"}},
+           {{"HAPROXY_0_HTTP_BACKEND_REVPROXY_PATH", "/p"}},
+           {{"HAPROXY_0_VHOST", "{{host}}"}},
+           {{"HAPROXY_1_ENABLED", "false"}},
+           {{"HAPROXY_VHOST", "a.test"}},
+           {{"HAPROXY_0_PATH", "/p"}},
+           {{"HAPROXY_0_VHOST", "a.test"}, {"HAPROXY_0_PATH", "p"}},
+           {{"HAPROXY_0_VHOST", "a.test"},
+            {"HAPROXY_0_REDIRECT_TO_HTTPS", "true"}}}) {
+    const BuiltConfig built = Build({{"/a", App(labels)}});
+    EXPECT_EQ(Names(built), "a_10000") << labels.begin()->first;
+    EXPECT_EQ(built.problems.size(), 1) << Log(built);
+    EXPECT_FALSE(Has(built, "use_backend"));
+  }
+}
+
+TEST(ConfigTest, AnEmptyHostIsNone) {
+  const BuiltConfig built =
+      Build({{"/a", App({{"HAPROXY_0_VHOST", ""},
+                         {"HAPROXY_0_REDIRECT_TO_HTTPS", "true"}})}});
+  EXPECT_EQ(Names(built) + Log(built), "a_10000");
+  EXPECT_FALSE(Has(built, "redirect"));
+}
+
+TEST(ConfigTest, AnHttpHealthCheckSelectsHttpMode) {
+  const auto is_http = [](const char* protocol, const Labels& labels = {}) {
+    const Service app =
+        App(labels, {{.number = 1, .check = HealthCheck{protocol}}});
+    return ExposureOf(app, 0, {}).value().value().http;
+  };
+  EXPECT_TRUE(is_http("HTTP"));
+  EXPECT_TRUE(is_http("MESOS_HTTP"));
+  EXPECT_FALSE(is_http("MESOS_TCP"));
+  EXPECT_FALSE(is_http("HTTPS"));
+  EXPECT_FALSE(is_http("HTTP", {{"HAPROXY_0_MODE", "tcp"}}));
 }
 
 TEST(ConfigTest, TheLowerIdWinsAConflictAndTheLongerPathARequest) {
@@ -124,12 +184,86 @@ TEST(ConfigTest, TheLowerIdWinsAConflictAndTheLongerPathARequest) {
                                    {"/b", at(2, "/x/y")},
                                    {"/c", at(3, "/x")},
                                    {"/d", at(1, "/z")}});
-  EXPECT_EQ(Names(built), "a_1 b_2");
+  EXPECT_EQ(Names(built), "a_1 b_2 c_3 d_hosts0");
   EXPECT_EQ(*built.problems.begin(),
-            "not serving port 0 of /c: a.test/x already belongs to /a; change "
-            "one of them");
+            "not serving a.test/x for port 0 of /c: it already belongs to port "
+            "0 of /a; change one of them");
   const std::string text = Render(built.config, {});
   EXPECT_LT(text.find("use_backend b_2"), text.find("use_backend a_1"));
+  EXPECT_FALSE(Has(built, "use_backend c_3"));
+}
+
+TEST(ConfigTest, AServedAppKeepsItsClaimsThroughARestartAndABadLabel) {
+  const Service shop = App({{"HAPROXY_0_VHOST", "shop.test"}});
+  Services services = {{"/shop", shop}};
+  const Holders saved = ParseHolders(RenderHolders(Build(services).holders));
+  services["/new"] = shop;
+  EXPECT_EQ(Names(Build(services)), "new_10000");
+  EXPECT_EQ(Names(Build(services, {}, saved)), "shop_10000");
+
+  services["/shop"].labels["HAPROXY_0_AUTH"] = "x";
+  const BuiltConfig refused = Build(services, {}, saved);
+  EXPECT_EQ(Names(refused), "");
+  EXPECT_EQ(refused.holders, saved);
+
+  services.erase("/shop");
+  EXPECT_EQ(Names(Build(services, {}, saved)), "new_10000");
+}
+
+TEST(ConfigTest, TheAppsOfADeploymentGroupShareABackend) {
+  const auto colour = [](const char* started_at, int service_port,
+                         std::set<io::Endpoint> servers) {
+    return App({{"HAPROXY_DEPLOYMENT_GROUP", "web"},
+                {"HAPROXY_DEPLOYMENT_STARTED_AT", started_at},
+                {"HAPROXY_APP_ID", "/web"},
+                {"HAPROXY_0_PORT", "81"}},
+               {{.number = service_port, .servers = std::move(servers)}});
+  };
+  Services services = {
+      {"/old", colour("2026-01-01", 1, {{"10.0.0.1", 1}, {"10.0.0.1", 2}})},
+      {"/new", colour("2026-02-01", 2, {{"10.0.0.2", 1}})}};
+  const auto servers = [&] {
+    const BuiltConfig built = Build(services);
+    EXPECT_EQ(Names(built) + Log(built), "web_81");
+    return built.config.at("web_81").servers;
+  };
+  EXPECT_EQ(servers().size(), 3);
+  services["/new"].labels["HAPROXY_DEPLOYMENT_TARGET_INSTANCES"] = "2";
+  EXPECT_EQ(servers(),
+            (std::set<io::Endpoint>{{"10.0.0.1", 2}, {"10.0.0.2", 1}}));
+  services["/new"].ports[0].servers.clear();
+  EXPECT_EQ(servers().size(), 2);
+}
+
+TEST(ConfigTest, ATemplateCannotLeaveItsProxy) {
+  for (const auto& [key, text] : std::multimap<std::string, std::string>{
+           {"BACKEND_HEAD", "backend {backend}\nglobal\n  maxconn 1"},
+           {"BACKEND_HEAD", "\"global\""},
+           {"BACKEND_HEAD", ".if 0"},
+           {"BACKEND_HEAD", "mode {mood}"},
+           {"BACKEND_HEAD", std::string(17 << 10, 'a')},
+           {"BACKEND_HTTP_OPTIONS", "backend other"},
+           {"BACKEND_SERVER_OPTIONS", "check inter 1s"},
+           {"FRONTEND_BACKEND_GLUE", "bind {bindAddr}:{servicePort}"},
+           {"FRONTEND_HEAD", "bind {bindAddr}:22"}}) {
+    const BuiltConfig built = Build({{"/a", App({{"HAPROXY_0_" + key, text}})}},
+                                    {.allow_templates = true});
+    EXPECT_EQ(Names(built), "") << text;
+    EXPECT_TRUE(absl::StrContains(Log(built), key)) << text;
+  }
+}
+
+TEST(ConfigTest, AProxyWithTemplatesKeepsItsServersUntilTheReload) {
+  const Exposure exposure{.templates = {{"BACKEND_HEAD", "balance first"}}};
+  Config running = {{"a", {exposure, {{"10.0.0.1", 1}, {"10.0.0.2", 1}}}}};
+  const auto update = [&](const std::set<io::Endpoint>& servers) {
+    return absl::StrJoin(UpdateServers({{"a", {exposure, servers}}}, running),
+                         "; ");
+  };
+  EXPECT_EQ(update({{"10.0.0.2", 1}, {"10.0.0.3", 1}}),
+            "disable server a/10.0.0.1_1");
+  EXPECT_EQ(update({{"10.0.0.3", 1}}), "");
+  EXPECT_EQ(update({}), "disable server a/10.0.0.2_1");
 }
 
 TEST(ConfigTest, ServersAreAddedBeforeOthersAreRetired) {

@@ -28,6 +28,9 @@ class Haproxy {
   // unchanged; after another error, either one may run.
   virtual void Load(std::string config, Done done) = 0;
 
+  // Only checks `config`. One check may be in progress beside the other calls.
+  virtual void Check(std::string config, Done done) = 0;
+
   // Runs commands of the runtime API in order. After an error, any of them may
   // have taken effect.
   virtual void Execute(std::vector<std::string> commands, Done done) = 0;

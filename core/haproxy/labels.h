@@ -1,29 +1,25 @@
-// The HAPROXY_* labels of marathon-lb.
-//
-// Anyone who can create an app chooses its labels, so no label is copied into
-// the configuration. Each is parsed into a number, a choice from a list, or a
-// string from a small alphabet that has no meaning to HAProxy's parser.
+// Applies one load balancer's flags to what the labels of a port ask for.
 
 #ifndef QUORATE_CORE_HAPROXY_LABELS_H_
 #define QUORATE_CORE_HAPROXY_LABELS_H_
 
 #include <cstddef>
 #include <optional>
-#include <set>
-#include <string>
 
 #include "absl/status/statusor.h"
 #include "core/haproxy/exposure.h"
+#include "core/haproxy/port_request.h"
 #include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
-#include "io/network.h"
 
 namespace quorate::haproxy {
 
+// Returns false if the port is for other load balancers. Otherwise fills in its
+// address, and refuses it if it needs something that the flags do not allow.
+bool ApplySettings(const Settings& settings, PortRequest& port);
+
 // No value if the port is in another group, is disabled, or is not TCP.
-// InvalidArgument if a label of the port or of the whole app is malformed or
-// unsupported: such a label may be meant to restrict access, so the port must
-// not be exposed without it.
+// InvalidArgument if the port is refused.
 absl::StatusOr<std::optional<Exposure>> ExposureOf(const Service& service,
                                                    size_t port_index,
                                                    const Settings& settings);

@@ -1,13 +1,18 @@
 #include <algorithm>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/syntax.h"
+#include "core/haproxy/templates.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -29,6 +34,28 @@ void Line(std::string& text, const Words&... words) {
   absl::StrAppend(&text, "  ", words..., "\n");
 }
 
+constexpr char kHolderComment[] = "# holder\t";
+
+// ApplySettings has refused any template that cannot be expanded.
+std::vector<std::string> LinesOf(const std::string& key,
+                                 const TemplateContext& context) {
+  return ExpandTemplate(key, context).value_or(std::vector<std::string>());
+}
+
+// Returns false if the proxy lacks that template.
+bool RenderTemplate(const std::string& key, const TemplateContext& context,
+                    std::string& text) {
+  for (const std::string& line : LinesOf(key, context)) Line(text, line);
+  return context.exposure.templates.contains(key);
+}
+
+void RenderMode(bool http, const Settings& settings, std::string& text) {
+  Line(text, "mode ", http ? "http" : "tcp");
+  if (settings.request_log.empty()) return;
+  Line(text, "log global");
+  Line(text, "option ", http ? "httplog" : "tcplog");
+}
+
 void RenderStats(const Settings& settings, std::string& text) {
   if (settings.stats_port == 0) return;
   text += "\nfrontend stats\n";
@@ -36,6 +63,10 @@ void RenderStats(const Settings& settings, std::string& text) {
   Line(text, "mode http");
   Line(text, "monitor-uri /_haproxy_health_check");
   Line(text, "stats enable");
+  Line(text, ".if feature(PROMEX)");
+  Line(text,
+       "http-request use-service prometheus-exporter if { path /metrics }");
+  Line(text, ".endif");
 }
 
 void RenderRoutes(const Config& config, std::string& text) {
@@ -46,21 +77,26 @@ void RenderRoutes(const Config& config, std::string& text) {
   };
   std::vector<Route> routes;
   for (const auto& [name, proxy] : config) {
-    if (proxy.exposure.hosts.empty()) continue;
-    const std::string hosts = absl::StrJoin(proxy.exposure.hosts, " ");
-    if (proxy.exposure.paths.empty()) routes.push_back({"", hosts, &name});
-    for (const std::string& path : proxy.exposure.paths) {
-      routes.push_back({path, hosts, &name});
-    }
+    const Exposure& exposure = proxy.exposure;
+    const auto add = [&](const std::string& path) {
+      std::string hosts;
+      for (const std::string& host : exposure.hosts) {
+        if (exposure.lost_routes.contains(host + path)) continue;
+        absl::StrAppend(&hosts, " ", host);
+      }
+      if (!hosts.empty()) routes.push_back({path, hosts, &name});
+    };
+    if (exposure.paths.empty()) add("/");
+    for (const std::string& path : exposure.paths) add(path);
   }
   // The first rule that matches wins.
   std::ranges::stable_sort(routes, std::greater<>(), [](const Route& route) {
     return route.path.size();
   });
   for (const Route& route : routes) {
-    Line(text, "use_backend ", *route.backend, " if { var(txn.host) -m str ",
+    Line(text, "use_backend ", *route.backend, " if { var(txn.host) -m str",
          route.hosts, " }",
-         route.path.empty() ? "" : " { path_beg " + route.path + " }");
+         route.path == "/" ? "" : " { path_beg " + route.path + " }");
   }
 }
 
@@ -73,15 +109,25 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   }
   if (settings.serves_https()) {
     Line(text, "bind ", settings.bind_address, ":", settings.https_port,
-         " ssl crt '", absl::StrJoin(settings.certificates, "' crt '"), "'");
+         " ssl ",
+         settings.certificate_list.empty()
+             ? "crt '" + absl::StrJoin(settings.certificates, "' crt '") + "'"
+             : "crt-list " + QuotedPath(settings.certificate_list));
   }
-  Line(text, "mode http");
+  RenderMode(/*http=*/true, settings, text);
   Line(text, "http-request set-var(txn.host) req.hdr(host),field(1,:),lower");
   RenderRoutes(config, text);
+  // An app that has one of these ports gets the requests for all other hosts.
+  for (const auto& [name, proxy] : config) {
+    const uint16_t port = proxy.exposure.bind.port;
+    if (!settings.is_virtual_host_port(port)) continue;
+    Line(text, "use_backend ", name, " if { dst_port ", port, " }");
+  }
 }
 
-void RenderHttp(const std::string& name, const Exposure& exposure,
-                const Settings& settings, std::string& text) {
+void RenderHttp(const TemplateContext& context, const Settings& settings,
+                std::string& text) {
+  const Exposure& exposure = context.exposure;
   if (exposure.redirect_to_https) {
     // Only the frontend of the virtual hosts sets the variable.
     Line(text, "http-request redirect prefix https://%[var(txn.host)]",
@@ -89,10 +135,12 @@ void RenderHttp(const std::string& name, const Exposure& exposure,
                                     : absl::StrCat(":", settings.https_port),
          " code 301 if { var(txn.host) -m found } !{ ssl_fc }");
   }
-  Line(text, "option forwardfor");
-  Line(text, "http-request set-header X-Forwarded-Port %[dst_port]");
-  Line(text, "http-request set-header X-Forwarded-Proto ",
-       "%[ssl_fc,iif(https,http)]");
+  if (!RenderTemplate("BACKEND_HTTP_OPTIONS", context, text)) {
+    Line(text, "option forwardfor");
+    Line(text, "http-request set-header X-Forwarded-Port %[dst_port]");
+    Line(text, "http-request set-header X-Forwarded-Proto ",
+         "%[ssl_fc,iif(https,http)]");
+  }
   // A request that has reached a server is repeated only if that is harmless.
   Line(text, "retry-on conn-failure empty-response");
   Line(text, "http-request disable-l7-retry unless METH_GET");
@@ -101,25 +149,74 @@ void RenderHttp(const std::string& name, const Exposure& exposure,
          absl::StrReplaceAll(exposure.strip_prefix, {{".", "[.]"}}),
          "(/|$)(.*)' '/\\2'");
   }
-  if (exposure.hsts) {
+  if (exposure.hsts && !RenderTemplate("BACKEND_HSTS_OPTIONS", context, text)) {
     Line(text, "http-response set-header Strict-Transport-Security ",
          "max-age=15768000 if { ssl_fc }");
   }
-  if (exposure.sticky) {
-    Line(text, "cookie mesosphere_server_id insert indirect nocache dynamic");
-    Line(text, "dynamic-cookie-key ", name);
+  if (!exposure.sticky) return;
+  std::vector<std::string> sticky = LinesOf("BACKEND_STICKY_OPTIONS", context);
+  if (sticky.empty()) {
+    sticky = {"cookie mesosphere_server_id insert indirect nocache"};
+  }
+  for (const std::string& line : sticky) {
+    Line(text, line, line.starts_with("cookie ") ? " dynamic" : "");
+  }
+  Line(text, "dynamic-cookie-key ", context.name);
+}
+
+// The `bind` line comes first: a start without Marathon looks for it there.
+void RenderListener(const TemplateContext& context, const Settings& settings,
+                    std::string& text) {
+  std::string bind = absl::StrCat("bind ", context.exposure.bind.ToString(),
+                                  BindOptions(context));
+  std::string head;
+  for (const std::string& line : LinesOf("FRONTEND_HEAD", context)) {
+    line.starts_with("bind ") ? void(bind = line) : Line(head, line);
+  }
+  Line(text, bind);
+  RenderMode(context.exposure.http, settings, text);
+  text += head;
+}
+
+// Opens the section that holds the servers. Templates expect that the frontend
+// is a section of its own.
+void RenderHeads(const TemplateContext& context, const Settings& settings,
+                 std::string& text) {
+  const Exposure& exposure = context.exposure;
+  const bool listens = exposure.bind.port != 0 &&
+                       !settings.is_virtual_host_port(exposure.bind.port);
+  if (listens && exposure.templates.empty()) {
+    absl::StrAppend(&text, "\nlisten ", context.name, "\n");
+    return RenderListener(context, settings, text);
+  }
+  if (listens) {
+    absl::StrAppend(&text, "\nfrontend ", context.name, kFrontendSuffix, "\n");
+    RenderListener(context, settings, text);
+    if (!RenderTemplate("FRONTEND_BACKEND_GLUE", context, text)) {
+      Line(text, "use_backend ", context.name);
+    }
+  }
+  absl::StrAppend(&text, "\nbackend ", context.name, "\n");
+  Line(text, "mode ", exposure.http ? "http" : "tcp");
+}
+
+void RenderServers(TemplateContext context, const Proxy& proxy,
+                   std::string& text) {
+  RenderTemplate(HealthCheckKey("BACKEND", proxy.exposure), context, text);
+  for (const io::Endpoint& server : proxy.servers) {
+    context.server = server;
+    if (!RenderTemplate("BACKEND_SERVER_OPTIONS", context, text)) {
+      Line(text, "server ", ServerDefinition(server, CheckOptions(context)));
+    }
+    ++context.server_number;
   }
 }
 
 void RenderProxy(const std::string& name, const Proxy& proxy,
                  const Settings& settings, std::string& text) {
   const Exposure& exposure = proxy.exposure;
-  absl::StrAppend(&text, "\nlisten ", name, "\n");
-  Line(text, "bind ", exposure.bind.ToString(),
-       exposure.certificate.empty()
-           ? ""
-           : absl::StrCat(" ssl crt '", exposure.certificate, "'"));
-  Line(text, "mode ", exposure.http ? "http" : "tcp");
+  const TemplateContext context{name, exposure};
+  RenderHeads(context, settings, text);
   Line(text, "balance ", exposure.balance);
   // Servers can be added at run time only to a consistent hash.
   if (exposure.balance == "source" || exposure.balance == "uri") {
@@ -130,10 +227,9 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
          exposure.http ? "http-request deny" : "tcp-request content reject",
          " unless { src ", absl::StrJoin(exposure.allowed_networks, " "), " }");
   }
-  if (exposure.http) RenderHttp(name, exposure, settings, text);
-  for (const io::Endpoint& server : proxy.servers) {
-    Line(text, "server ", ServerDefinition(server));
-  }
+  RenderTemplate("BACKEND_HEAD", context, text);
+  if (exposure.http) RenderHttp(context, settings, text);
+  RenderServers(context, proxy, text);
 }
 
 }  // namespace
@@ -147,6 +243,15 @@ std::string Render(const Config& config, const Settings& settings) {
   Line(text, "noreuseport");
   Line(text, "spread-checks 5");
   Line(text, "ssl-default-bind-options ssl-min-ver TLSv1.2");
+  if (!settings.request_log.empty()) {
+    Line(text, "log ", settings.request_log,
+         settings.request_log == "stdout" ? " format raw" : "", " local0");
+  }
+  // HAProxy's check fails a configuration without any listener.
+  if (settings.stats_port == 0 && settings.http_port == 0 &&
+      !settings.serves_https()) {
+    Line(text, "stats socket unix@stats.sock mode 600 level user");
+  }
   text += kDefaults;
   RenderStats(settings, text);
   RenderVirtualHosts(config, settings, text);
@@ -154,6 +259,29 @@ std::string Render(const Config& config, const Settings& settings) {
     RenderProxy(name, proxy, settings, text);
   }
   return text;
+}
+
+std::string RenderHolders(const Holders& holders) {
+  std::string text = "\n";
+  for (const auto& [claim, ids] : holders) {
+    for (const std::string& id : ids) {
+      absl::StrAppend(&text, kHolderComment, claim, "\t", absl::CHexEscape(id),
+                      "\n");
+    }
+  }
+  return text;
+}
+
+Holders ParseHolders(absl::string_view config) {
+  Holders holders;
+  for (absl::string_view line : absl::StrSplit(config, '\n')) {
+    if (!absl::ConsumePrefix(&line, kHolderComment)) continue;
+    const std::pair<std::string, std::string> fields =
+        absl::StrSplit(line, '\t');
+    std::string id;
+    if (absl::CUnescape(fields.second, &id)) holders[fields.first].insert(id);
+  }
+  return holders;
 }
 
 }  // namespace quorate::haproxy

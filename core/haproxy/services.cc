@@ -20,6 +20,18 @@ ServicePort ParsePort(const json::Value& json) {
   ServicePort port{
       .number = PortOf(json["servicePort"]),
       .tcp = absl::StrContains(json["protocol"].AsString(), "tcp")};
+  if (const json::Value& check = json["healthCheck"]; check.is_object()) {
+    const auto number = [&](const char* name) {
+      return static_cast<int>(
+          std::min<uint64_t>(check[name].AsUint(), 1 << 30));
+    };
+    port.check = {.protocol = std::string(check["protocol"].AsString()),
+                  .path = std::string(check["path"].AsString()),
+                  .grace_period_seconds = number("gracePeriodSeconds"),
+                  .interval_seconds = number("intervalSeconds"),
+                  .timeout_seconds = number("timeoutSeconds"),
+                  .max_failures = number("maxConsecutiveFailures")};
+  }
   for (const json::Value& endpoint : json["endpoints"].items()) {
     const absl::string_view state = endpoint["state"].AsString();
     const bool serves =
@@ -45,6 +57,7 @@ absl::StatusOr<Services> ParseServices(absl::string_view body) {
   Services services;
   for (const json::Value& app : (*json)["services"].items()) {
     Service& service = services[std::string(app["id"].AsString())];
+    service.since = static_cast<int64_t>(app["claimsSince"].AsUint());
     for (const auto& [name, value] : app["labels"].members()) {
       service.labels.emplace(name, value.AsString());
     }

@@ -29,6 +29,10 @@ struct Settings {
   std::string request_log = "stdout";
 
   bool serves_https() const { return https_port != 0 && !certificates.empty(); }
+  bool is_virtual_host_port(uint16_t port) const {
+    return port != 0 &&
+           (port == http_port || (port == https_port && serves_https()));
+  }
 };
 
 }  // namespace quorate::haproxy

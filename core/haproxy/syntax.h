@@ -6,6 +6,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/string_view.h"
 #include "io/network.h"
 
 namespace quorate::haproxy {
@@ -14,11 +16,19 @@ inline std::string ServerName(const io::Endpoint& server) {
   return absl::StrCat(server.ip, "_", server.port);
 }
 
-// The name, address and options of a server. HAProxy's own TCP check notices a
-// dead machine within seconds; Marathon may need more than a minute.
-inline std::string ServerDefinition(const io::Endpoint& server) {
-  return absl::StrCat(ServerName(server), " ", server.ToString(),
-                      " check inter 2s fall 3 rise 1");
+// HAProxy's own TCP check notices a dead machine within seconds; Marathon may
+// need more than a minute.
+inline constexpr char kDefaultCheckOptions[] = " check inter 2s fall 3 rise 1";
+
+// The name, address and options of a server.
+inline std::string ServerDefinition(
+    const io::Endpoint& server,
+    absl::string_view options = kDefaultCheckOptions) {
+  return absl::StrCat(ServerName(server), " ", server.ToString(), options);
+}
+
+inline std::string QuotedPath(absl::string_view path) {
+  return absl::StrCat("'", absl::StrReplaceAll(path, {{"'", R"('\'')"}}), "'");
 }
 
 }  // namespace quorate::haproxy

@@ -2,13 +2,40 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+
 namespace quorate::haproxy {
+namespace {
+
+void NoteUnloaded(const Config& running, BuiltConfig& wanted) {
+  for (const auto& [name, proxy] : wanted.config) {
+    const auto loaded = running.find(name);
+    if (loaded != running.end() && loaded->second.exposure == proxy.exposure) {
+      continue;
+    }
+    for (const std::string& id : proxy.apps) {
+      wanted.by_app[id].insert(absl::StrCat(
+          "not applying the labels of ", DescribePort(id, proxy.port_index),
+          ": HAProxy failed to reload; see the log of marathon-haproxy"));
+    }
+  }
+}
+
+}  // namespace
 
 Updater::Updater(io::Clock& clock, Haproxy& haproxy, Settings settings)
-    : clock_(clock), haproxy_(haproxy), settings_(std::move(settings)) {}
+    : clock_(clock),
+      haproxy_(haproxy),
+      settings_(std::move(settings)),
+      templates_(haproxy, settings_, [this] { Step(); }) {}
+
+void Updater::RestoreHolders(absl::string_view saved_config) {
+  holders_ = ParseHolders(saved_config);
+}
 
 void Updater::Update(const Services& services) {
   services_ = &services;
@@ -19,32 +46,60 @@ void Updater::Step() {
   if (busy_) return;
   if (running_ && save_at_ && clock_.Now() >= *save_at_) {
     save_at_.reset();
-    haproxy_.Save(Render(*running_, settings_));
+    haproxy_.Save(TextOf(*running_));
   }
   BuiltConfig wanted = BuildConfig(
       *services_, settings_,
-      [this](const io::Endpoint& at) { return haproxy_.CanListen(at); });
-  Report(std::move(wanted.problems));
+      [this](const io::Endpoint& at) { return haproxy_.CanListen(at); },
+      holders_);
+  if (wanted.holders != holders_) {
+    holders_ = std::move(wanted.holders);
+    SaveLater();
+  }
+  const Config none;
+  const bool checked = templates_.Filter(running_ ? *running_ : none, wanted);
+  // The unknown configuration may serve the proxies that are not checked yet.
+  if (!checked && !running_) return;
+  if (reload_failed_) NoteUnloaded(running_ ? *running_ : none, wanted);
+  Report(std::move(wanted.by_app));
   // Servers come first: they must not wait for a reload, which may even fail.
   if (running_) {
     std::vector<std::string> commands = UpdateServers(wanted.config, *running_);
     if (!commands.empty()) return Execute(std::move(commands));
   }
-  const bool needs_reload = !running_ ||
-                            !HaveSameProxies(*running_, wanted.config) ||
-                            CountRetired(*running_) > kMaxRetired;
+  const auto same_servers = [](const auto& a, const auto& b) {
+    return a.second.servers == b.second.servers;
+  };
+  const bool needs_reload =
+      !running_ || !HaveSameProxies(*running_, wanted.config) ||
+      !std::ranges::equal(*running_, wanted.config, same_servers) ||
+      CountRetired(*running_) > kMaxRetired;
   if (needs_reload && !reload_paused_) Reload(std::move(wanted.config));
 }
 
-void Updater::Report(std::set<std::string> problems) {
-  for (const std::string& problem : problems) {
-    LOG_IF(WARNING, !problems_.contains(problem)) << problem;
-  }
-  problems_ = std::move(problems);
+void Updater::Report(Problems problems) {
   // Another program may release a port at any time.
-  if (!problems_.empty()) {
+  if (!problems.empty()) {
     retry_ = clock_.RunAfter(kRetryPause, [this] { Step(); });
   }
+  if (problems == problems_) return;
+  Problems before = std::exchange(problems_, problems).value_or(Problems());
+  for (const auto& [id, lines] : problems) {
+    for (const std::string& line : lines) {
+      LOG_IF(WARNING, !before[id].contains(line)) << line;
+    }
+  }
+  if (on_problems) on_problems(*services_, problems);
+}
+
+void Updater::SaveLater() {
+  if (save_at_) return;
+  save_at_ = clock_.Now() + kSaveDelay;
+  save_ = clock_.RunAfter(kSaveDelay, [this] { Step(); });
+}
+
+std::string Updater::TextOf(const Config& config) const {
+  return Render(config, settings_) + RenderHolders(holders_);
 }
 
 void Updater::Execute(std::vector<std::string> commands) {
@@ -55,9 +110,8 @@ void Updater::Execute(std::vector<std::string> commands) {
       LOG(WARNING) << "failed to change the servers of the running HAProxy; "
                    << "reloading it instead: " << status.message();
       running_.reset();
-    } else if (!save_at_) {
-      save_at_ = clock_.Now() + kSaveDelay;
-      save_ = clock_.RunAfter(kSaveDelay, [this] { Step(); });
+    } else {
+      SaveLater();
     }
     Step();
   });
@@ -65,10 +119,11 @@ void Updater::Execute(std::vector<std::string> commands) {
 
 void Updater::Reload(Config wanted) {
   busy_ = true;
-  std::string text = Render(wanted, settings_);
+  std::string text = TextOf(wanted);
   haproxy_.Load(std::move(text), [this, wanted = std::move(wanted)](
                                      const absl::Status& status) mutable {
     busy_ = false;
+    reload_failed_ = !status.ok();
     if (status.ok()) {
       LOG(INFO) << "reloaded HAProxy with " << wanted.size()
                 << " service ports";
@@ -78,6 +133,7 @@ void Updater::Reload(Config wanted) {
       LOG(ERROR) << "failed to reload HAProxy; it keeps its configuration "
                  << "until the next attempt: " << status.message();
       if (!absl::IsInvalidArgument(status)) running_.reset();
+      templates_.ForgetResults();
     }
     reload_paused_ = true;
     reload_pause_ =

@@ -9,15 +9,17 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/haproxy.h"
 #include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
+#include "core/haproxy/template_checks.h"
 #include "io/clock.h"
 
 namespace quorate::haproxy {
@@ -36,12 +38,21 @@ class Updater {
   // back after the updater is destroyed.
   Updater(io::Clock& clock, Haproxy& haproxy, Settings settings);
 
+  // Lets the apps that `saved_config` served keep their ports and host names.
+  // Call it before the first Update.
+  void RestoreHolders(absl::string_view saved_config);
+
+  // Called after the first Update, and whenever the problems change.
+  std::function<void(const Services&, const Problems&)> on_problems;
+
   // `services` must stay valid; call this again after each change to it.
   void Update(const Services& services);
 
  private:
   void Step();
-  void Report(std::set<std::string> problems);
+  void Report(Problems problems);
+  void SaveLater();
+  std::string TextOf(const Config& config) const;
   void Execute(std::vector<std::string> commands);
   void Reload(Config wanted);
 
@@ -50,7 +61,10 @@ class Updater {
   const Settings settings_;
   const Services* services_ = nullptr;
   std::optional<Config> running_;  // No value while it is not known.
-  std::set<std::string> problems_;
+  TemplateChecks templates_;
+  Holders holders_;
+  std::optional<Problems> problems_;
+  bool reload_failed_ = false;
   bool busy_ = false;
   bool reload_paused_ = false;
   std::optional<io::Instant> save_at_;  // Set while the file is out of date.

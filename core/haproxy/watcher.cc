@@ -18,7 +18,8 @@ namespace {
 constexpr char kEventsTarget[] =
     "/v2/events?event_type=instance_changed_event"
     "&event_type=instance_health_changed_event"
-    "&event_type=group_change_success";
+    "&event_type=group_change_success&event_type=pod_created_event"
+    "&event_type=pod_updated_event&event_type=pod_deleted_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
 // A longer query is replaced by a read of all services.
@@ -43,17 +44,41 @@ absl::Status StatusOf(const http::Response& response) {
 // One attempt to follow one instance. Watcher::OnFailure destroys it.
 class Watcher::Session {
  public:
-  Session(Watcher& watcher, const MarathonAddress& address)
-      : watcher_(watcher), clock_(watcher.clock_), address_(address) {
+  Session(Watcher& watcher, size_t attempt)
+      : watcher_(watcher),
+        clock_(watcher.clock_),
+        index_(attempt % watcher.errors_.size()),
+        address_(watcher.options_.marathons[index_]) {
     ExpectData();
-    // One name may stand for several instances.
-    const size_t round = watcher.attempts_ / watcher.errors_.size();
+    // One name may stand for several instances. The lookup may end at once, and
+    // a failure must not destroy a session that is being constructed.
     lookup_ = http::ResolveEndpoint(
-        *address.network, address.host, address.port, round,
+        *address_.network, address_.host, address_.port,
+        attempt / watcher.errors_.size(),
         [this](const absl::StatusOr<io::Endpoint>& server) {
-          server.ok() ? Subscribe(*server)
-                      : watcher_.OnFailure(server.status());
+          next_read_ = clock_.RunAfter(io::Duration::zero(), [this, server] {
+            server.ok() ? Subscribe(*server) : Fail(server.status());
+          });
         });
+  }
+
+  size_t index() const { return index_; }
+  // True once the instance has opened its event stream.
+  bool subscribed() const { return subscribed_; }
+
+  void SendPut() {
+    if (!following_ || !watcher_.put_) return;
+    http::Request request =
+        RequestFor(watcher_.put_->target, "application/json");
+    request.method = "PUT";
+    request.headers.Set("Content-Type", "application/json");
+    request.body = watcher_.put_->body;
+    // A new connection drops the callback of a document that is replaced.
+    puts_ = NewConnection(reads_->server());
+    puts_->Send(std::move(request), [this](const auto& response) {
+      if (!response.ok() || response->status >= 500) return;
+      std::exchange(watcher_.put_, std::nullopt)->on_answer(response->status);
+    });
   }
 
  private:
@@ -69,33 +94,39 @@ class Watcher::Session {
     return request;
   }
 
+  void Fail(const absl::Status& status) { watcher_.OnFailure(*this, status); }
+
+  std::unique_ptr<http::ClientConnection> NewConnection(
+      const io::Endpoint& server) const {
+    return std::make_unique<http::ClientConnection>(
+        clock_, *address_.network, server,
+        http::ClientOptions{.connect_timeout = kConnectTimeout,
+                            .response_timeout = kResponseTimeout});
+  }
+
   void Subscribe(const io::Endpoint& server) {
-    for (auto* connection : {&events_, &reads_}) {
-      *connection = std::make_unique<http::ClientConnection>(
-          clock_, *address_.network, server,
-          http::ClientOptions{.connect_timeout = kProbeInterval,
-                              .response_timeout = kResponseTimeout});
-    }
+    events_ = NewConnection(server);
+    reads_ = NewConnection(server);
     events_->SendForStream(
         RequestFor(kEventsTarget, "text/event-stream"),
         {.on_head =
              [this](const http::Response& head) {
-               if (head.status != 200)
-                 return watcher_.OnFailure(StatusOf(head));
+               if (head.status != 200) return Fail(StatusOf(head));
+               subscribed_ = true;
                Read();
              },
          .on_data = [this](absl::string_view bytes) { OnData(bytes); },
          .on_closed =
              [this](const absl::Status& status) {
-               watcher_.OnFailure(status.ok() ? absl::UnavailableError(
-                                                    "its event stream ended")
-                                              : status);
+               Fail(status.ok()
+                        ? absl::UnavailableError("its event stream ended")
+                        : status);
              }});
   }
 
   void ExpectData() {
     silence_ = clock_.RunAfter(kSilenceTimeout, [this] {
-      watcher_.OnFailure(absl::DeadlineExceededError("it has been silent"));
+      Fail(absl::DeadlineExceededError("it has been silent"));
     });
   }
 
@@ -110,7 +141,7 @@ class Watcher::Session {
     }
     partial_line_ = std::string(rest);
     if (partial_line_.size() > kMaxEventBytes) {
-      return watcher_.OnFailure(
+      return Fail(
           absl::ResourceExhaustedError("it sent an event of more than 1 MiB"));
     }
     if (idle_ && HasWork()) Read();
@@ -131,6 +162,10 @@ class Watcher::Session {
   void Read() {
     idle_ = false;
     next_read_.Cancel();
+    if (following_) {
+      watcher_.patience_ = clock_.RunAfter(
+          kPatience, [&watcher = watcher_] { watcher.OnSilence(); });
+    }
     std::set<std::string> ids = std::exchange(changed_, {});
     // No app has the id "/", so without further ids the answer is empty.
     std::string target = absl::StrCat(kServicesPath, "?id=/");
@@ -144,7 +179,7 @@ class Watcher::Session {
                      const absl::StatusOr<http::Response>& response) {
                    const absl::Status status =
                        response.ok() ? StatusOf(*response) : response.status();
-                   if (!status.ok()) return watcher_.OnFailure(status);
+                   if (!status.ok()) return Fail(status);
                    OnResponse(response->body, all, ids);
                  });
   }
@@ -152,7 +187,8 @@ class Watcher::Session {
   void OnResponse(absl::string_view body, bool all,
                   const std::set<std::string>& ids) {
     absl::StatusOr<Services> read = ParseServices(body);
-    if (!read.ok()) return watcher_.OnFailure(read.status());
+    if (!read.ok()) return Fail(read.status());
+    watcher_.OnAnswer(*this);
     Services& services = watcher_.services_;
     bool changed = all;
     if (all) {
@@ -171,6 +207,7 @@ class Watcher::Session {
                 << address_.port << ", which has " << services.size()
                 << " apps";
       std::ranges::fill(watcher_.errors_, absl::OkStatus());
+      SendPut();
     }
     next_read_ = clock_.RunAfter(kReadPause, [this] { OnPauseEnded(); });
     if (changed) watcher_.on_change_(services);
@@ -184,15 +221,18 @@ class Watcher::Session {
 
   Watcher& watcher_;
   io::Clock& clock_;
+  const size_t index_;  // In WatcherOptions::marathons.
   const MarathonAddress& address_;
   std::unique_ptr<io::Connector> lookup_;
   std::unique_ptr<http::ClientConnection> events_;
   std::unique_ptr<http::ClientConnection> reads_;
+  std::unique_ptr<http::ClientConnection> puts_;
   std::string partial_line_;
   // What events have named since the last read began.
   bool all_changed_ = true;
   std::set<std::string> changed_;
   bool idle_ = false;  // Neither reading nor pausing.
+  bool subscribed_ = false;
   bool following_ = false;
   io::Timer next_read_;
   io::Timer silence_;
@@ -208,18 +248,55 @@ Watcher::Watcher(io::Clock& clock, WatcherOptions options, OnChange on_change)
 
 Watcher::~Watcher() = default;
 
-void Watcher::Connect() {
-  session_ = std::make_unique<Session>(*this, options_.marathons.at(current_));
+void Watcher::SetAuthorization(std::string authorization) {
+  options_.authorization = std::move(authorization);
 }
 
-void Watcher::OnFailure(const absl::Status& status) {
-  const MarathonAddress& address = options_.marathons[current_];
-  LOG_IF(WARNING, std::exchange(errors_[current_], status) != status)
+void Watcher::Put(std::string target, std::string body,
+                  std::function<void(int status)> on_answer) {
+  put_ = {std::move(target), std::move(body), std::move(on_answer)};
+  if (session_) session_->SendPut();
+}
+
+std::unique_ptr<Watcher::Session> Watcher::NewSession() {
+  const size_t count = options_.marathons.size();
+  if (session_ && count > 1 && attempts_ % count == session_->index()) {
+    ++attempts_;
+  }
+  return std::make_unique<Session>(*this, attempts_++);
+}
+
+void Watcher::Connect() {
+  session_ = NewSession();
+  patience_ = clock_.RunAfter(kPatience, [this] { OnSilence(); });
+}
+
+void Watcher::OnSilence() {
+  if (options_.marathons.size() == 1 &&
+      IsIpv4Address(options_.marathons.front().host)) {
+    return;
+  }
+  // A rival that has subscribed is reading all services, which may take long.
+  if (!rival_ || !rival_->subscribed()) rival_ = NewSession();
+  patience_ = clock_.RunAfter(kPatience, [this] { OnSilence(); });
+}
+
+void Watcher::OnAnswer(Session& session) {
+  patience_.Cancel();
+  if (&session == rival_.get()) session_ = std::move(rival_);
+  rival_.reset();
+}
+
+void Watcher::OnFailure(Session& session, const absl::Status& status) {
+  const MarathonAddress& address = options_.marathons[session.index()];
+  LOG_IF(WARNING, std::exchange(errors_[session.index()], status) != status)
       << "cannot follow Marathon at " << address.host << ":" << address.port
       << ", so HAProxy keeps its configuration: " << status.message();
-  current_ = ++attempts_ % options_.marathons.size();
+  if (&session == rival_.get()) return rival_.reset();
+  session_ = std::move(rival_);
+  if (session_) return;
+  patience_.Cancel();
   reconnect_ = clock_.RunAfter(kReconnectPause, [this] { Connect(); });
-  session_.reset();
 }
 
 }  // namespace quorate::haproxy

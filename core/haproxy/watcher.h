@@ -3,6 +3,10 @@
 // The watcher opens the event stream first and then reads all services, so it
 // misses no change. An event only says which app to read again. After any
 // error, it starts over with the next instance and keeps its last copy.
+//
+// Marathon kills an instance 3 s after withdrawing it, so the watcher cannot
+// wait for a silent instance to time out. It soon tries the others beside it,
+// and follows whichever answers first.
 
 #ifndef QUORATE_CORE_HAPROXY_WATCHER_H_
 #define QUORATE_CORE_HAPROXY_WATCHER_H_
@@ -12,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,7 +45,10 @@ class Watcher {
   static constexpr io::Duration kReadPause = std::chrono::milliseconds(20);
   // An idle watcher sends an empty query this often. That finds a dead instance
   // long before the event stream's heartbeat would.
-  static constexpr io::Duration kProbeInterval = std::chrono::seconds(2);
+  static constexpr io::Duration kProbeInterval = std::chrono::milliseconds(500);
+  // After this time without an answer, another instance is tried as well.
+  static constexpr io::Duration kPatience = std::chrono::milliseconds(500);
+  static constexpr io::Duration kConnectTimeout = std::chrono::seconds(2);
   static constexpr io::Duration kResponseTimeout = std::chrono::seconds(5);
   // Marathon sends a heartbeat every 10 s.
   static constexpr io::Duration kSilenceTimeout = std::chrono::seconds(25);
@@ -54,22 +62,41 @@ class Watcher {
   Watcher(io::Clock& clock, WatcherOptions options, OnChange on_change);
   ~Watcher();
 
+  // Replaces WatcherOptions::authorization for all later requests.
+  void SetAuthorization(std::string authorization);
+
+  // Sends a JSON document through the followed instance, or through the next
+  // one that is followed, until Marathon answers. A later call replaces it.
+  void Put(std::string target, std::string body,
+           std::function<void(int status)> on_answer);
+
  private:
   class Session;
 
+  struct PendingPut {
+    std::string target;
+    std::string body;
+    std::function<void(int status)> on_answer;
+  };
+
+  std::unique_ptr<Session> NewSession();
   void Connect();
-  void OnFailure(const absl::Status& status);
+  void OnSilence();
+  void OnAnswer(Session& session);
+  void OnFailure(Session& session, const absl::Status& status);
 
   io::Clock& clock_;
-  const WatcherOptions options_;
+  WatcherOptions options_;
   const OnChange on_change_;
   Services services_;
-  size_t current_ = 0;
   size_t attempts_ = 0;
   // The last error of each instance, so that the log does not repeat it.
   std::vector<absl::Status> errors_;
   std::unique_ptr<Session> session_;
+  std::unique_ptr<Session> rival_;  // Only while `session_` is silent.
+  std::optional<PendingPut> put_;
   io::Timer reconnect_;
+  io::Timer patience_;
 };
 
 }  // namespace quorate::haproxy

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
 #include "core/haproxy/watcher.h"
 
@@ -39,11 +40,21 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
         updater_(clock_, *this, {}),
         watcher_(
             clock_, OptionsFor(node.marathons_, environment.network()),
-            [this](const haproxy::Services& all) { updater_.Update(all); }) {}
+            [this](const haproxy::Services& all) { updater_.Update(all); }),
+        reporter_(clock_, watcher_, node.name()) {
+    updater_.RestoreHolders(node.saved_);
+    updater_.on_problems = [this](const auto& services, const auto& problems) {
+      reporter_.Update(services, problems);
+    };
+  }
 
  private:
   absl::Status CanListen(const io::Endpoint&) override {
     return absl::OkStatus();
+  }
+
+  void Check(std::string, Done) override {
+    node_.world().Fail("the bridge has checked a template without the flag");
   }
 
   void Load(std::string config, Done done) override {
@@ -95,6 +106,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   io::Timer timer_;
   haproxy::Updater updater_;
   haproxy::Watcher watcher_;
+  haproxy::Reporter reporter_;
 };
 
 HaproxyNode::HaproxyNode(World& world, Network& network, Ensemble& ensemble,
@@ -127,7 +139,8 @@ void HaproxyNode::Load(absl::string_view config) {
   for (absl::string_view line : absl::StrSplit(config, '\n')) {
     const Words words = absl::StrSplit(line, ' ', absl::SkipEmpty());
     if (words.size() < 2) continue;
-    if (words[0] == "listen") backend = &backends_[words[1]];
+    if (words[0] == "listen" || words[0] == "backend")
+      backend = &backends_[words[1]];
     if (backend == nullptr) continue;
     if (words[0] == "bind") backend->port = EndpointOf(words[1]).port;
     if (words[0] == "server") {

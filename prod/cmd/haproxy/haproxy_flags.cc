@@ -2,6 +2,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <climits>
+#include <functional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -9,9 +15,12 @@
 #include "core/haproxy/services.h"
 #include "core/http/url.h"
 #include "prod/runtime/posix.h"
+#include "prod/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {
+
+constexpr size_t kMaxNameBytes = 200;
 
 std::vector<std::string> Items(absl::string_view list) {
   return absl::StrSplit(list, absl::ByAnyChar(", \n"), absl::SkipEmpty());
@@ -60,11 +69,41 @@ absl::Status CheckCertificates(const std::string& list) {
   return absl::OkStatus();
 }
 
+// The error does not name the file: the value may be a mistyped password.
+absl::StatusOr<auth::Source> ReadCredential(const std::string& value) {
+  if (!value.starts_with('/')) return auth::Source{value};
+  absl::StatusOr<std::string> text = ReadSecretFile(value);
+  if (text.ok()) return auth::Source{*std::move(text), value};
+  return absl::InvalidArgumentError(
+      absl::StrCat("is neither USER:PASSWORD nor a file that can be read (",
+                   absl::StatusCodeToString(text.status().code()), ")"));
+}
+
+bool IsNameCharacter(char c) {
+  return absl::ascii_isalnum(c) || absl::StrContains(".-_", c);
+}
+
+absl::Status CheckRequestLog(const std::string& target) {
+  const bool is_socket =
+      target.starts_with('/') && std::ranges::all_of(target, [](char c) {
+        return c == '/' || IsNameCharacter(c);
+      });
+  return Require(target == "stdout" || target == "none" || is_socket ||
+                     io::ParseEndpoint(target).ok(),
+                 "must be stdout, none, a syslog socket such as /dev/log, or "
+                 "the IP:PORT of a syslog server");
+}
+
 }  // namespace
 
 void HaproxyFlags::AddTo(flags::FlagSet* flags) {
   AddMarathonFlags(flags);
   AddListenerFlags(flags);
+  AddReportingFlags(flags);
+  flags->Add(&settings_.allow_templates, "allow_template_labels",
+             "Serves apps with labels such as HAPROXY_0_BACKEND_HEAD. Anyone "
+             "who can create an app can then write HAProxy directives, and so "
+             "read any file that this program can read.");
   flags
       ->Add(&work_dir_, "work_dir",
             "The directory for HAProxy's configuration and master socket.")
@@ -91,10 +130,15 @@ void HaproxyFlags::AddMarathonFlags(flags::FlagSet* flags) {
   flags
       ->Add(&credentials_, "marathon_credentials",
             "USER:PASSWORD for a Marathon with --http_credentials. Use "
-            "file:///path to keep it off the command line.")
+            "file:///path to keep it off the command line; the file is read "
+            "again when it changes.")
+      .ValueName("LOGIN")
+      .FileOrText()
       .Secret()
-      .Check([](const std::string& text) {
-        return auth::ParseCredential(text).status();
+      .Check([](const std::string& value) {
+        const absl::StatusOr<auth::Source> source = ReadCredential(value);
+        return source.ok() ? auth::ParseCredential(source->text).status()
+                           : source.status();
       });
   flags
       ->Add(&ca_file_, "marathon_ca_file",
@@ -133,8 +177,29 @@ void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
       .ValueName("IP")
       .Check(CheckAddress);
   flags->Add(&settings_.stats_port, "stats_port",
-             "The port of /haproxy?stats and /_haproxy_health_check. 0 turns "
-             "it off.");
+             "The port of /haproxy?stats, /metrics and /_haproxy_health_check. "
+             "0 turns it off.");
+}
+
+void HaproxyFlags::AddReportingFlags(flags::FlagSet* flags) {
+  flags
+      ->Add(&settings_.request_log, "request_log",
+            "Where HAProxy logs each request: stdout, none, a syslog socket "
+            "such as /dev/log, or the IP:PORT of a syslog server.")
+      .ValueName("TARGET")
+      .Check(CheckRequestLog);
+  flags
+      ->Add(&name_, "name",
+            "The name under which this load balancer reports problems to "
+            "Marathon. The default is made of the host name and --group.")
+      .ValueName("NAME")
+      .Check([](const std::string& name) {
+        return Require(!name.empty() && name.size() <= kMaxNameBytes &&
+                           absl::ascii_isalnum(name.front()) &&
+                           std::ranges::all_of(name, IsNameCharacter),
+                       "must be 1 to 200 letters, digits and '.-_', beginning "
+                       "with a letter or digit");
+      });
 }
 
 std::vector<MarathonUrl> HaproxyFlags::marathons() const {
@@ -145,15 +210,28 @@ std::vector<MarathonUrl> HaproxyFlags::marathons() const {
   return urls;
 }
 
-std::string HaproxyFlags::authorization() const {
-  if (!credentials_) return "";
-  return auth::BasicAuthorization(auth::ParseCredential(*credentials_).value());
+absl::StatusOr<auth::Config> HaproxyFlags::security() const {
+  if (!credentials_) return auth::Config();
+  absl::StatusOr<auth::Source> source = ReadCredential(*credentials_);
+  if (!source.ok()) return source.status();
+  return auth::Config{.credential = *std::move(source)};
+}
+
+std::string HaproxyFlags::name() const {
+  if (name_) return *name_;
+  char host[HOST_NAME_MAX + 1] = {};
+  std::string name = absl::StrCat(
+      gethostname(host, HOST_NAME_MAX) == 0 ? host : "localhost", "-", groups_);
+  std::ranges::replace_if(name, std::not_fn(IsNameCharacter), '_');
+  return name.substr(0, kMaxNameBytes);
 }
 
 haproxy::Settings HaproxyFlags::settings() const {
   haproxy::Settings settings = settings_;
   settings.groups = Items(groups_);
   settings.certificates = Items(certificates_.value_or(""));
+  settings.certificate_list = work_dir_ + "/crt-list";
+  if (settings.request_log == "none") settings.request_log.clear();
   return settings;
 }
 

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "core/auth/config.h"
 #include "core/flags/flags.h"
 #include "core/haproxy/settings.h"
 
@@ -25,8 +27,9 @@ class HaproxyFlags {
   void AddTo(flags::FlagSet* flags);
 
   std::vector<MarathonUrl> marathons() const;
-  // The value of the Authorization header, or empty.
-  std::string authorization() const;
+  // Its `credential` is --marathon_credentials.
+  absl::StatusOr<auth::Config> security() const;
+  std::string name() const;
   std::string ca_file() const { return ca_file_.value_or(""); }
   haproxy::Settings settings() const;
   const std::string& program() const { return program_; }
@@ -35,10 +38,12 @@ class HaproxyFlags {
  private:
   void AddMarathonFlags(flags::FlagSet* flags);
   void AddListenerFlags(flags::FlagSet* flags);
+  void AddReportingFlags(flags::FlagSet* flags);
 
   std::string marathons_ = "http://127.0.0.1:8080";
   std::optional<std::string> credentials_;
   std::optional<std::string> ca_file_;
+  std::optional<std::string> name_;
   std::string groups_ = "external";
   std::optional<std::string> certificates_;
   std::string program_ = "haproxy";

@@ -10,12 +10,17 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/auth/credentials.h"
+#include "core/auth/settings.h"
 #include "core/base/version.h"
 #include "core/haproxy/config.h"
+#include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
 #include "core/haproxy/watcher.h"
 #include "io/transport/transport.h"
@@ -111,7 +116,7 @@ haproxy::WatcherOptions WatcherOptionsOf(const HaproxyFlags& values,
                                          Environment& environment,
                                          std::unique_ptr<io::Network>& tls) {
   io::Network& plain = io::WithoutTls(environment.network());
-  haproxy::WatcherOptions options{.authorization = values.authorization()};
+  haproxy::WatcherOptions options;
   for (const MarathonUrl& url : values.marathons()) {
     if (url.https && !tls) {
       tls = ValueOrFail(
@@ -136,6 +141,52 @@ std::unique_ptr<io::FileLock> LockWorkDir(io::Disk& disk,
     lock = absl::FailedPreconditionError("another marathon-haproxy uses it");
   }
   return ValueOrFail(std::move(lock), "--work_dir=" + path);
+}
+
+// Follows Marathon once HAProxy serves.
+class Bridge {
+ public:
+  Bridge(Environment& environment, const HaproxyFlags& values,
+         haproxy::WatcherOptions marathon, haproxy::Updater& updater)
+      : config_(ValueOrFail(values.security(), "--marathon_credentials")),
+        security_(config_),
+        watcher_(environment.clock(), std::move(marathon),
+                 [&updater](const auto& all) { updater.Update(all); }),
+        reporter_(environment.clock(), watcher_, values.name()) {
+    if (const absl::Status loaded = security_.Load(); !loaded.ok()) {
+      FailUsage(kName, std::string(loaded.message()));
+    }
+    Authorize();
+    security_.Watch(environment, [this] { Authorize(); });
+    updater.on_problems = [this](const auto& services, const auto& problems) {
+      reporter_.Update(services, problems);
+    };
+  }
+
+ private:
+  void Authorize() {
+    if (!security_.credential()) return;
+    watcher_.SetAuthorization(
+        auth::BasicAuthorization(*security_.credential()));
+  }
+
+  const auth::Config config_;
+  auth::Settings security_;
+  haproxy::Watcher watcher_;
+  haproxy::Reporter reporter_;
+};
+
+// Writes the files that the configuration names. Returns the configuration of
+// the previous run, or an empty one.
+std::string PrepareWorkDir(io::Disk& disk, const HaproxyFlags& values) {
+  const haproxy::Settings settings = values.settings();
+  const absl::Status written =
+      disk.WriteFileDurably(settings.certificate_list,
+                            absl::StrJoin(settings.certificates, "\n") + "\n");
+  auto saved = written.ok() ? disk.ReadFile(values.work_dir() + "/haproxy.cfg")
+                            : written;
+  if (written.ok() && absl::IsNotFound(saved.status())) return "";
+  return ValueOrFail(std::move(saved), "--work_dir=" + values.work_dir());
 }
 
 [[noreturn]] void Run(int argc, char** argv) {
@@ -169,14 +220,16 @@ std::unique_ptr<io::FileLock> LockWorkDir(io::Disk& disk,
   systemd.emplace(&loop, EnvironmentVariables());
   process.emplace(&loop, environment, program, values.work_dir());
 
+  const std::string saved = PrepareWorkDir(environment.disk(), values);
   haproxy::Updater updater(loop, *process, values.settings());
-  std::optional<haproxy::Watcher> watcher;
-  process->Start(haproxy::Render({}, values.settings()), [&] {
-    systemd->Ready();
-    watcher.emplace(loop, marathon, [&](const haproxy::Services& services) {
-      updater.Update(services);
-    });
-  });
+  updater.RestoreHolders(saved);
+  std::optional<Bridge> bridge;
+  process->Start(haproxy::Render({}, values.settings()) +
+                     haproxy::RenderHolders(haproxy::ParseHolders(saved)),
+                 [&] {
+                   systemd->Ready();
+                   bridge.emplace(environment, values, marathon, updater);
+                 });
   environment.Run();
 }
 

@@ -9,16 +9,19 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/haproxy/config.h"
 
 namespace quorate::prod {
 namespace {
 
 constexpr io::Duration kPollInterval = std::chrono::milliseconds(10);
 constexpr io::Duration kLoadTimeout = std::chrono::seconds(60);
+constexpr io::Duration kCheckTimeout = std::chrono::seconds(30);
 constexpr io::Duration kStopTimeout = std::chrono::seconds(5);
 constexpr size_t kCommandLineBytes = 4096;
 constexpr std::string_view kListen = "listen ";
@@ -42,6 +45,21 @@ absl::Status CheckOutput(absl::string_view output, int commands) {
   }
   return commands < 0 ? absl::OkStatus()
                       : absl::UnavailableError("HAProxy's answer is cut off");
+}
+
+// The first complaint of `haproxy -c`, without the process id and the position
+// in a file that users never see.
+absl::Status FirstAlert(const ToolResult& result) {
+  if (result.status.ok()) return result.status;
+  for (absl::string_view line : absl::StrSplit(result.errors, '\n')) {
+    if (!absl::StartsWith(line, "[ALERT]")) continue;
+    for (const absl::string_view mark : {" : config : ", "] : "}) {
+      const size_t at = line.find(mark);
+      if (at != line.npos) line.remove_prefix(at + mark.size());
+    }
+    return absl::InvalidArgumentError(absl::StripSuffix(line, "."));
+  }
+  return absl::InvalidArgumentError(result.status.message());
 }
 
 }  // namespace
@@ -84,13 +102,15 @@ void ManagedHaproxy::Start(std::string fallback,
 }
 
 // A `listen` section without its address becomes a `backend`, so that the
-// virtual hosts that refer to it stay valid.
+// virtual hosts that refer to it stay valid. A separate frontend only loses its
+// address.
 std::string ManagedHaproxy::UsablePartOfSaved() {
   std::vector<std::string> lines;
   for (absl::string_view line : absl::StrSplit(saved_, '\n')) {
     const std::optional<io::Endpoint> address = BoundAddress(line);
-    const bool is_service =
-        address && !lines.empty() && lines.back().starts_with(kListen);
+    const bool is_service = address && !lines.empty() &&
+                            (lines.back().starts_with(kListen) ||
+                             lines.back().ends_with(haproxy::kFrontendSuffix));
     const absl::Status usable =
         is_service ? CanListen(*address) : absl::OkStatus();
     if (usable.ok()) {
@@ -99,7 +119,9 @@ std::string ManagedHaproxy::UsablePartOfSaved() {
     }
     LOG(WARNING) << "not serving " << address->ToString()
                  << " of the saved configuration: " << usable.message();
-    lines.back().replace(0, kListen.size(), "backend ");
+    if (lines.back().starts_with(kListen)) {
+      lines.back().replace(0, kListen.size(), "backend ");
+    }
   }
   return absl::StrJoin(lines, "\n");
 }
@@ -220,6 +242,20 @@ void ManagedHaproxy::Load(std::string config, Done done) {
       done(absl::InvalidArgumentError(status.message()));
     });
   });
+}
+
+// A template can name a host, which HAProxy then tries to resolve.
+void ManagedHaproxy::Check(std::string config, Done done) {
+  check_timeout_ = loop_->RunAfter(kCheckTimeout, [this, done] {
+    check_.reset();
+    done(absl::DeadlineExceededError("the check did not end within 30 s"));
+  });
+  check_ = tools_.Run({.arguments = {program_, "-c", "-f", "/dev/stdin"},
+                       .input = std::move(config)},
+                      [this, done = std::move(done)](const ToolResult& result) {
+                        check_timeout_.Cancel();
+                        done(FirstAlert(result));
+                      });
 }
 
 // A signal sent during a reload may be lost, so this uses the master CLI, and

@@ -1,6 +1,7 @@
 // Runs HAProxy in master-worker mode, with its files in one directory:
 //
 //   haproxy.cfg   the last configuration that was loaded
+//   crt-list      the paths of the certificates
 //   haproxy.pid   the master process
 //   master.sock   the master CLI
 
@@ -42,6 +43,7 @@ class ManagedHaproxy final : public haproxy::Haproxy {
 
   absl::Status CanListen(const io::Endpoint& address) override;
   void Load(std::string config, Done done) override;
+  void Check(std::string config, Done done) override;
   void Execute(std::vector<std::string> commands, Done done) override;
   void Save(std::string config) override;
 
@@ -84,6 +86,8 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   std::deque<std::string> commands_;
   std::unique_ptr<MasterProcess> master_;
   std::unique_ptr<io::Job> job_;
+  std::unique_ptr<io::Job> check_;
+  io::Timer check_timeout_;
   io::Timer poll_;
   io::Timer hard_stop_;
   std::unique_ptr<io::WorkQueue> work_queue_;

@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 #include <spawn.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdint>
@@ -18,9 +19,11 @@
 namespace quorate::prod {
 namespace {
 
-// The environment is empty: this program's may hold Marathon's password.
+// The environment is empty: this program's may hold Marathon's password. The
+// process gets `descriptor` as its descriptor `number`.
 absl::StatusOr<pid_t> StartSession(const std::string& directory,
-                                   std::vector<std::string>& arguments) {
+                                   std::vector<std::string> arguments,
+                                   const UniqueFd& descriptor, int number) {
   std::vector<char*> argv;
   argv.reserve(arguments.size() + 1);
   for (std::string& argument : arguments) argv.push_back(argument.data());
@@ -36,6 +39,7 @@ absl::StatusOr<pid_t> StartSession(const std::string& directory,
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
   posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
+  posix_spawn_file_actions_adddup2(&files, descriptor.get(), number);
   posix_spawn_file_actions_addchdir_np(&files, directory.c_str());
   posix_spawn_file_actions_addclosefrom_np(&files, 3);
   pid_t pid = 0;
@@ -45,6 +49,20 @@ absl::StatusOr<pid_t> StartSession(const std::string& directory,
   posix_spawnattr_destroy(&attributes);
   if (error != 0) return ErrnoStatus(error, "cannot start " + arguments[0]);
   return pid;
+}
+
+// Returns a pipe that leads to our standard output. HAProxy replaces the flags
+// of the descriptor that it logs to, so ours would lose O_APPEND and become
+// non-blocking. The copying process outlives this program as HAProxy does, and
+// ends with the pipe.
+absl::StatusOr<UniqueFd> OpenLogPipe() {
+  int ends[2] = {};
+  if (pipe2(ends, O_CLOEXEC) != 0) return ErrnoStatus(errno, "pipe2");
+  const UniqueFd reader(ends[0]);
+  UniqueFd writer(ends[1]);
+  RETURN_IF_ERROR(
+      StartSession("/", {"/bin/cat"}, reader, STDIN_FILENO).status());
+  return writer;
 }
 
 // A pid may be reused; with the start time and the boot it names one process.
@@ -63,7 +81,10 @@ absl::StatusOr<std::unique_ptr<MasterProcess>> MasterProcess::Spawn(
     EventLoop* loop, io::Disk& disk, const std::string& pid_file,
     const std::string& directory, std::vector<std::string> arguments,
     std::function<void()> on_exit) {
-  const absl::StatusOr<pid_t> pid = StartSession(directory, arguments);
+  const absl::StatusOr<UniqueFd> log = OpenLogPipe();
+  if (!log.ok()) return log.status();
+  const absl::StatusOr<pid_t> pid =
+      StartSession(directory, std::move(arguments), *log, STDOUT_FILENO);
   if (!pid.ok()) return pid.status();
   absl::StatusOr<UniqueFd> process = Record(*pid, disk, pid_file);
   if (!process.ok()) {

@@ -1,78 +1,20 @@
 """marathon-haproxy with Marathon, real tasks and Debian's HAProxy."""
 
-import pathlib
 import signal
 import socket
 import ssl
 import subprocess
-import sys
-import tempfile
 import unittest
 
-from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
-from prod.e2e.marathon import fixture
-from prod.e2e.marathon_haproxy.bridge import Bridge, Load, fetch
-
-WEB = RUNFILES / "prod/e2e/marathon_haproxy/web.py"
+from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.marathon_haproxy.bridge import Load, fetch
+from prod.e2e.marathon_haproxy.fixture import BridgeTest
 
 
-def make_certificate(folder):
-    pem = folder / "site.pem"
-    subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=site", "-addext",
-         "subjectAltName=IP:" + HOST, "-keyout", pem, "-out", pem],
-        check=True, capture_output=True)
-    return pem
-
-
-class HaproxyTest(fixture.MarathonTest):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.cluster.folder))
-        self.certificate = make_certificate(self.folder)
-        base = free_base_port(8)
-        self.ports = list(range(base + 4, base + 8))
-        # Nothing listens at the first address.
-        self.bridge = Bridge(
-            self.folder / "bridge", base, "--ssl_certs=%s" % self.certificate,
-            "--marathon=%s:%d,http://localhost:%d"
-            % (HOST, base + 3, self.port))
-        self.addCleanup(self.bridge.shut_down)
-        self.bridge.launch()
-
-    def put(self, name, port, revision="1", instances=1, drain="0", **labels):
-        labels = {"HAPROXY_0_" + key: value for key, value in labels.items()}
-        labels["HAPROXY_GROUP"] = "external"
-        if drain is not None:
-            labels["QUORATE_DRAIN_SECONDS"] = drain
-        answer = self.call("PUT", "/v2/apps/%s?force=true" % name, {
-            "cmd": "exec %s %s %s %s" % (sys.executable, WEB.resolve(),
-                                         self.folder, revision),
-            "cpus": 0.01, "mem": 64, "instances": instances, "labels": labels,
-            "portDefinitions": [{"port": port}],
-            "healthChecks": [{"path": "/health", "intervalSeconds": 1,
-                              "maxConsecutiveFailures": 0}]})
-        self.assertLess(answer.status, 300, answer.text)
-
-    def await_service(self, port, instances=1):
-        """Returns the ports of the instances that answer."""
-        seen = set()
-
-        def all_answer():
-            seen.clear()
-            for _ in range(2 * instances + 2):
-                reply = fetch(port)
-                if reply.status != 200:
-                    return False
-                seen.add(reply.json["port"])
-            return len(seen) == instances
-
-        await_true("%d instances answer" % instances, all_answer)
-        return seen
-
+class HaproxyTest(BridgeTest):
     def test_an_upgrade_under_load_loses_no_request(self):
         def deploy(revision):
-            self.put("one", self.ports[0], revision, drain=None)
+            self.put("one", self.ports[0], revision, drain=None, MODE="tcp")
             self.put("two", self.ports[1], revision, 2, None, MODE="http")
             self.await_deployments()
 
@@ -149,9 +91,9 @@ class HaproxyTest(fixture.MarathonTest):
             self.put("late", self.ports[2])
             for number, labels in enumerate(bad):
                 self.put("x%d" % number, self.ports[1], instances=0, **labels)
-            self.bridge.await_log("not serving port 0 of", len(bad) + 1)
+                self.bridge.await_log("port 0 of /x%d: " % number)
+            self.bridge.await_log("port 0 of /late: ")
         self.await_service(self.ports[2])
-        self.assertEqual(fetch(self.ports[1]).status, 0)
         self.assertEqual(fetch(self.ports[3]).status, 0)
         self.assertEqual(fetch(self.bridge.http_port, Host="a.test").status,
                          200)
@@ -168,7 +110,7 @@ class HaproxyTest(fixture.MarathonTest):
         self.put("web", self.ports[0], BIND_ADDR=HOST)
         self.await_service(self.ports[0])
         self.put("web", self.ports[0], BIND_ADDR="192.0.2.1")
-        self.bridge.await_log("not serving port 0 of")
+        self.bridge.await_log("not serving port %d" % self.ports[0])
         self.put("new", self.ports[1], BIND_ADDR=HOST)
         self.await_service(self.ports[1])
         self.assertEqual(self.bridge.count_in_log("failed to reload"), 0)
@@ -199,6 +141,8 @@ class HaproxyTest(fixture.MarathonTest):
             self.bridge.await_log("reloaded HAProxy", reloads + 2)
         self.assertEqual(load.failures(), [])
         self.assertEqual(self.bridge.count_in_log("started HAProxy"), 1)
+        # The request log has not overwritten the lines of the later runs.
+        self.assertEqual(self.bridge.count_in_log("adopting the running"), 2)
         second = subprocess.run(self.bridge.command, capture_output=True,
                                 text=True, timeout=60)
         self.assertIn("another marathon-haproxy uses it", second.stderr)

@@ -42,7 +42,9 @@ class SecureTest(unittest.TestCase):
              "-K", cluster.folder / "security/admin/curlrc",
              "-H", "Content-Type: application/json", "-d", json.dumps(app),
              url + "/v2/apps"], check=True)
-        login, authority = cluster.access.flags("marathon-haproxy")
+        files = cluster.folder / "security"
+        login, authority = json.loads(
+            (files / "flags.json").read_text())["marathon-haproxy"]
         marathon = "--marathon=" + url
 
         self.start_bridge("untrusted", marathon, login).await_log("certificate")
@@ -51,8 +53,18 @@ class SecureTest(unittest.TestCase):
         wrong.await_log("check --marathon_credentials")
         self.assertEqual(wrong.count_in_log("not-the-secret"), 0)
         self.assertEqual(fetch(base + 3).status, 0)
-        self.start_bridge("right", marathon, login, authority)
+        right = self.start_bridge("right", marathon, login, authority)
         await_true("HAProxy has the app", lambda: fetch(base + 3).status == 503)
+
+        # The password is replaced, which ends the event stream.
+        known = files / "marathon/http_credentials.json"
+        admin = json.loads(known.read_text())["credentials"][0]
+        new = {"principal": "marathon-haproxy", "secret": "second"}
+        known.write_text(json.dumps({"credentials": [admin, new]}))
+        right.await_log("check --marathon_credentials")
+        followed = right.count_in_log("following Marathon")
+        (files / "marathon-haproxy/credential.json").write_text(json.dumps(new))
+        right.await_log("following Marathon", followed + 1)
 
     def test_bad_flags_are_refused_with_a_remedy(self):
         for flag, message in (
@@ -61,6 +73,9 @@ class SecureTest(unittest.TestCase):
                 ("--marathon=127.0.0.1:99999", "HOST[:PORT]"),
                 ("--marathon_ca_file=/dev/null", "needs an https:// URL"),
                 ("--bind_address=localhost", "IPv4 address"),
+                ("--marathon_credentials=secret", "USER:PASSWORD"),
+                ("--request_log=a b", "syslog socket"),
+                ("--name=a/b", "letters, digits"),
                 ("--ssl_certs=site.pem", "absolute path"),
                 ("--haproxy=%s/none" % self.folder, "install the package")):
             with self.subTest(flag):

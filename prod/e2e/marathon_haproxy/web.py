@@ -13,7 +13,7 @@ import pathlib
 import sys
 import time
 
-PORT = os.environ["PORT0"]
+PORT = os.environ.get("ENDPOINT_HTTP") or os.environ["PORT0"]
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -26,6 +26,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = json.dumps({
             "revision": sys.argv[2], "port": int(PORT), "path": self.path,
             "scheme": self.headers.get("X-Forwarded-Proto"),
+            "client": self.headers.get("X-Forwarded-For"),
         }).encode()
         self.send_response(500 if sick and self.path == "/health" else 200)
         self.send_header("Content-Length", str(len(body)))

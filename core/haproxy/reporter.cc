@@ -1,0 +1,51 @@
+#include "core/haproxy/reporter.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/haproxy/lint.h"
+#include "core/http/message.h"
+#include "core/json/writer.h"
+
+namespace quorate::haproxy {
+
+Reporter::Reporter(io::Clock& clock, Watcher& watcher, const std::string& name)
+    : clock_(clock),
+      watcher_(watcher),
+      target_("/v2/quorate/balancers/" + http::PercentEncode(name)) {}
+
+void Reporter::Update(const Services& services, const Problems& problems) {
+  auto known = Lint(services);
+  std::string body;
+  json::JsonWriter out(&body);
+  out.StartObject().Key("problems").StartArray();
+  size_t count = 0;
+  for (const auto& [id, messages] : AsSentences(problems, kMaxProblemsPerApp)) {
+    for (const std::string& message : messages) {
+      if (std::ranges::count(known[id], message) > 0) continue;
+      if (++count > kMaxProblems) break;
+      out.StartObject().Key("id").String(id);
+      out.Key("message").String(message).EndObject();
+    }
+  }
+  out.EndArray().EndObject();
+  if (body == body_) return;
+  body_ = std::move(body);
+  if (std::exchange(changed_, true)) return;
+  next_ = clock_.RunAfter(kDelay, [this] { Send(); });
+}
+
+void Reporter::Send() {
+  changed_ = false;
+  next_ = clock_.RunAfter(kRepeatInterval, [this] { Send(); });
+  watcher_.Put(target_, *body_, [this](int status) {
+    if (std::exchange(last_status_, status) == status || status < 300) return;
+    LOG(WARNING) << "Marathon answered " << status << " to PUT " << target_
+                 << ", so this load balancer's problems are only in this log";
+  });
+}
+
+}  // namespace quorate::haproxy

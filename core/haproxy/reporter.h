@@ -1,0 +1,47 @@
+// Sends Marathon the problems that only this load balancer can know, so that
+// users see them beside their apps.
+
+#ifndef QUORATE_CORE_HAPROXY_REPORTER_H_
+#define QUORATE_CORE_HAPROXY_REPORTER_H_
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "core/haproxy/problems.h"
+#include "core/haproxy/service.h"
+#include "core/haproxy/watcher.h"
+#include "io/clock.h"
+
+namespace quorate::haproxy {
+
+class Reporter {
+ public:
+  // Marathon forgets a report after 60 s.
+  static constexpr io::Duration kRepeatInterval = std::chrono::seconds(20);
+  // Joins a burst of changes into one report.
+  static constexpr io::Duration kDelay = std::chrono::milliseconds(200);
+  static constexpr size_t kMaxProblems = 1000;
+
+  // `watcher` outlives the reporter. Nothing is sent until the first Update.
+  Reporter(io::Clock& clock, Watcher& watcher, const std::string& name);
+
+  // Leaves out the problems that Marathon finds in `services` by itself.
+  void Update(const Services& services, const Problems& problems);
+
+ private:
+  void Send();
+
+  io::Clock& clock_;
+  Watcher& watcher_;
+  const std::string target_;
+  std::optional<std::string> body_;
+  bool changed_ = false;  // Since the last report.
+  int last_status_ = 200;
+  io::Timer next_;
+};
+
+}  // namespace quorate::haproxy
+
+#endif  // QUORATE_CORE_HAPROXY_REPORTER_H_

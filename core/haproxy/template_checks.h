@@ -1,0 +1,49 @@
+// Has HAProxy check each proxy that has templates by itself, before it goes
+// into a configuration. The checks run beside reloads and delay none.
+
+#ifndef QUORATE_CORE_HAPROXY_TEMPLATE_CHECKS_H_
+#define QUORATE_CORE_HAPROXY_TEMPLATE_CHECKS_H_
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/haproxy/config.h"
+#include "core/haproxy/haproxy.h"
+#include "core/haproxy/settings.h"
+
+namespace quorate::haproxy {
+
+class TemplateChecks {
+ public:
+  // Calls `on_result` after each check. The references outlive the object.
+  TemplateChecks(Haproxy& haproxy, const Settings& settings,
+                 std::function<void()> on_result);
+
+  // Removes the proxies that have failed from `wanted`, and notes why. One that
+  // is not checked yet keeps the labels that it has in `running`, or is left
+  // out. Returns true if there is no such proxy.
+  bool Filter(const Config& running, BuiltConfig& wanted);
+
+  // For when a result may be out of date: a template can name a file.
+  void ForgetResults() { results_.clear(); }
+
+ private:
+  struct Result {
+    Exposure exposure;
+    absl::Status status;
+  };
+
+  void Start(const std::string& name, const Exposure& exposure);
+
+  Haproxy& haproxy_;
+  const Settings& settings_;
+  const std::function<void()> on_result_;
+  std::map<std::string, Result> results_;  // By the proxy's name.
+  bool checking_ = false;
+};
+
+}  // namespace quorate::haproxy
+
+#endif  // QUORATE_CORE_HAPROXY_TEMPLATE_CHECKS_H_
