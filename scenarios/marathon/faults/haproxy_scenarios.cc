@@ -19,6 +19,37 @@ struct HaproxySetup : MarathonSetup {
 
   size_t servers() const { return haproxy.Servers()[10000].size(); }
 
+  // Whether a request succeeds now, whichever server HAProxy picks, and even
+  // one that it may not repeat.
+  bool AnyRequestSucceeds() {
+    const auto picks = haproxy.Servers()[10000];
+    const auto tasks = marathon.truth().Of(app.id);
+    return !picks.empty() &&
+           std::ranges::all_of(picks, [&](const io::Endpoint& server) {
+             return std::ranges::count(tasks, server,
+                                       &sim::RunningTasks::Task::address) > 0;
+           });
+  }
+
+  // Pauses `node` at any moment up to the withdrawal of the first instance.
+  void UpgradeWithAPauseOf(sim::FrameworkHostNode& node) {
+    ++app.revision;
+    Put(app);
+    const auto fails = [this] { return !AnyRequestSucceeds(); };
+    const auto has_withdrawn = [this] {
+      return marathon.state() != nullptr &&
+             std::ranges::any_of(
+                 marathon.state()->FindWorkload(app.id)->instances.all(),
+                 [](const auto& entry) { return entry.second.decommissioned; });
+    };
+    world.RunUntil([&] { return fails() || has_withdrawn(); },
+                   random->Between(1s, 6s));
+    node.PauseFor(random->Between(2s, 20s));
+    EXPECT_NOW(!fails() && !world.RunUntil(fails, 90s));
+    marathon.AwaitSettled(1min);
+    EXPECT_NOW(Runs(app));
+  }
+
   sim::HaproxyNode& haproxy;
   TestApp app{.health_check = true, .balanced = true};
 };
@@ -28,18 +59,28 @@ SCENARIO(MarathonHaproxy, AnUpgradeNeverLeavesADeadServerOrNone) {
   const int reloads = s.haproxy.reloads();
   ++s.app.revision;
   s.Put(s.app);
-  const auto is_safe = [&] {
-    const auto servers = s.haproxy.Servers()[10000];
-    const auto tasks = s.marathon.truth().Of(s.app.id);
-    return std::ssize(servers) >= s.app.instances &&
-           std::ranges::all_of(servers, [&](const io::Endpoint& server) {
-             return std::ranges::count(tasks, server,
-                                       &sim::RunningTasks::Task::address) > 0;
-           });
-  };
-  EXPECT_NOW(!world.RunUntil([&] { return !is_safe(); }, 1min));
+  EXPECT_NOW(!world.RunUntil(
+      [&] {
+        return !s.AnyRequestSucceeds() ||
+               std::cmp_less(s.servers(), s.app.instances);
+      },
+      1min));
   s.marathon.AwaitSettled(1min);
   EXPECT_NOW(s.Runs(s.app) && s.haproxy.reloads() == reloads);
+}
+
+SCENARIO(MarathonHaproxy, NoRequestFailsInAnUpgradeWhileAStandbyIsPaused) {
+  HaproxySetup s(world, 2);
+  // One of them is the instance that the load balancer follows, unless that is
+  // the leader.
+  for (sim::FrameworkHostNode* node : s.group.instances()) {
+    if (node != &s.group.AwaitLeader()) s.UpgradeWithAPauseOf(*node);
+  }
+}
+
+SCENARIO(MarathonHaproxy, NoRequestFailsInAnUpgradeWhileTheLeaderIsPaused) {
+  HaproxySetup s(world, 2);
+  s.UpgradeWithAPauseOf(s.group.AwaitLeader());
 }
 
 SCENARIO(MarathonHaproxy, AnUnhealthyInstanceIsWithdrawnWithinASecond) {
