@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
 #include "core/api/json.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
@@ -105,6 +106,29 @@ TEST_F(SchedulerTest, EachCallNeedsItsBody) {
                  R"("task_id":{"value":"t"},"uuid":"YWJj"}})"),
             "400 Failed to validate scheduler::Call: Expecting 'uuid' to hold "
             "16 bytes, not 3");
+}
+
+TEST_F(SchedulerTest, ADelayedSubscribeDoesNotEvictItsSuccessor) {
+  TestFramework framework(master_);
+  framework.info.set_failover_timeout(1000);
+  framework.Subscribe();
+  const std::string body = absl::Substitute(
+      R"({"type":"SUBSCRIBE","framework_id":{"value":"$0"},"subscribe":)"
+      R"({"framework_info":{"user":"u","name":"n","failover_timeout":1000,)"
+      R"("id":{"value":"$0"}}}})",
+      framework.id());
+  const auto subscribe = [&](const char* attempt) {
+    return master_
+        .Post(kPath, body,
+              {{"Content-Type", "application/json"},
+               {"Quorate-Attempt", attempt}})
+        .status;
+  };
+  EXPECT_EQ(subscribe("7/200"), 200);
+  EXPECT_EQ(subscribe("7/100"), 503);
+  EXPECT_EQ(subscribe("7/300"), 200);
+  EXPECT_EQ(subscribe("8/100"), 200);  // Another process may take over.
+  EXPECT_EQ(subscribe("nonsense"), 200);
 }
 
 TEST_F(SchedulerTest, SubscribeIsChecked) {

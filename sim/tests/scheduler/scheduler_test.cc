@@ -17,6 +17,7 @@
 #include "core/http/recordio.h"
 #include "core/http/server.h"
 #include "core/scheduler/execute.h"
+#include "core/wire/subscribe_attempt.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
 #include "sim/world/world.h"
@@ -39,11 +40,13 @@ struct MasterScript {
   std::string location;  // The target of a redirect.
   bool heartbeats = true;
   bool answers_calls = true;  // Calls other than SUBSCRIBE.
+  int call_status = 202;
   std::string term;
   std::string framework_id = "framework-1";
 
   std::vector<Call> calls;  // SUBSCRIBE as well.
   std::vector<std::string> stream_ids;
+  std::vector<std::string> attempts;
   std::set<std::string> content_types;
   int streams_left = 0;  // By the framework, and not for a newer one.
 };
@@ -113,6 +116,8 @@ class SchedulerMaster final : public Program {
     ASSERT_TRUE(api::ParseBody(*negotiation.type, request.body, &call).ok());
     script_.calls.push_back(call);
     if (call.type() == Call::SUBSCRIBE) {
+      script_.attempts.push_back(
+          request.headers.Get(wire::kAttemptHeader).value_or(""));
       return Subscribe(*negotiation.type, std::move(responder));
     }
     script_.stream_ids.push_back(
@@ -121,9 +126,7 @@ class SchedulerMaster final : public Program {
       unanswered_.push_back(std::move(responder));
       return;
     }
-    http::Response response;
-    response.status = 202;
-    responder.Send(response);
+    responder.Send(http::Response::Text(script_.call_status, script_.text));
     if (call.type() == Call::TEARDOWN) stream_.reset();
   }
 
@@ -197,6 +200,10 @@ class Recorder final : public Program, public scheduler::Scheduler {
   void OnDisconnected() override { callbacks_.log.push_back("disconnected"); }
   void OnError(const std::string& message) override {
     callbacks_.log.push_back("error " + message);
+  }
+  void OnCallRefused(Call::Type type, const absl::Status& reason) override {
+    callbacks_.log.push_back(
+        absl::StrCat(Call::Type_Name(type), " ", reason.ToString()));
   }
 
  private:
@@ -409,23 +416,71 @@ TEST_F(SchedulerTest, ARefusalIsFinal) {
   script_.subscribe_status = 400;
   script_.text = "no user";
   StartMaster(first_, &script_);
-  StartRecorder();
+  Recorder& recorder = StartRecorder();
   ASSERT_TRUE(AwaitCallback("error 400 no user"));
+  EXPECT_EQ(recorder.driver.failure(), scheduler::Failure::kRefused);
   world_.RunFor(seconds(60));
   EXPECT_EQ(script_.calls.size(), 1u);
 }
 
 TEST_F(SchedulerTest, AnErrorEventIsFinal) {
   SchedulerMaster& master = StartMaster(first_, &script_);
-  StartRecorder();
+  Recorder& recorder = StartRecorder();
   ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
   Event event;
   event.set_type(Event::ERROR);
   event.mutable_error()->set_message("Framework failed over");
   master.Send(event);
   ASSERT_TRUE(AwaitCallback("error Framework failed over"));
+  EXPECT_EQ(recorder.driver.failure(), scheduler::Failure::kReplaced);
   world_.RunFor(seconds(60));
   EXPECT_EQ(script_.calls.size(), 1u);
+}
+
+TEST_F(SchedulerTest, ARefusedCallReachesTheFramework) {
+  script_.call_status = 403;
+  script_.text = "no";
+  StartMaster(first_, &script_);
+  Recorder& recorder = StartRecorder();
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
+  Call call;
+  call.set_type(Call::REVIVE);
+  std::optional<absl::Status> answer;
+  ASSERT_TRUE(
+      recorder.driver
+          .Send(call, [&](const absl::Status& status) { answer = status; })
+          .ok());
+  ASSERT_TRUE(recorder.driver.Send(call).ok());
+  ASSERT_TRUE(AwaitCallback("REVIVE PERMISSION_DENIED: no"));
+  EXPECT_EQ(answer, absl::PermissionDeniedError("no"));
+  EXPECT_EQ(callbacks_.log.size(), 2u);
+}
+
+TEST_F(SchedulerTest, EachSubscribeIsMarkedAsLaterThanTheLast) {
+  script_.subscribe_status = 503;
+  StartMaster(first_, &script_);
+  StartRecorder();
+  ASSERT_TRUE(world_.RunUntil([&] { return script_.attempts.size() == 2; },
+                              seconds(30)));
+  const auto first = wire::SubscribeAttempt::Parse(script_.attempts[0]);
+  const auto second = wire::SubscribeAttempt::Parse(script_.attempts[1]);
+  ASSERT_TRUE(first && second);
+  EXPECT_TRUE(first->Precedes(*second));
+}
+
+TEST_F(SchedulerTest, AStallMissesNeitherHeartbeatsNorAnswers) {
+  StartMaster(first_, &script_);
+  Recorder& recorder = StartRecorder();
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
+  ASSERT_TRUE(recorder.driver.Send(Call()).ok());
+  ASSERT_TRUE(
+      world_.RunUntil([&] { return script_.calls.size() == 2; }, seconds(5)));
+  Process& client = *host_.processes().back();
+  client.Pause();
+  world_.RunFor(seconds(100));
+  client.Resume();
+  world_.RunFor(seconds(100));
+  EXPECT_EQ(callbacks_.log, std::vector<std::string>{"subscribed framework-1"});
 }
 
 TEST_F(SchedulerTest, WithoutHeartbeatsItSubscribesAnew) {
