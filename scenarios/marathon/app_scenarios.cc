@@ -179,6 +179,17 @@ SCENARIO(Marathon, LaunchesBackOffUntilTheDelayIsReset) {
   EXPECT_SOON(c.Starts("/crash").size() == 5, 5s);
 }
 
+SCENARIO(Marathon, InstancesThatFailTogetherRaiseTheDelayOnce) {
+  MarathonCluster c(world);
+  c.Put("/crash",
+        "'cmd': 'sleep 5; exit 1', 'instances': 10, 'backoffSeconds': 10, "
+        "'backoffFactor': 2");
+  REQUIRE_SOON(c.Starts("/crash").size() == 30, 1min);
+  const std::vector<io::Instant> at = c.Starts("/crash");
+  EXPECT_NOW(at[10] - at[0] > 15s && at[19] - at[0] < 20s);
+  EXPECT_NOW(at[20] - at[10] > 25s && at[29] - at[10] < 30s);
+}
+
 SCENARIO(Marathon, ACrashLoopIsSuspendedAndStaysSoAfterAFailover) {
   MarathonCluster c(world);
   c.Put("/crash", "'cmd': 'exit 7', 'labels': {'QUORATE_MAX_FAILURES': '3'}");
@@ -259,6 +270,28 @@ SCENARIO(Marathon, AnUnhealthyInstanceIsReplaced) {
   EXPECT_NOW(
       StrContains(c.workload("/web").last_failure->message, "HTTP status 500"));
   EXPECT_NOW(StrContains(events->received, "unhealthy_instance_kill_event"));
+}
+
+SCENARIO(Marathon, AStallOfMarathonFailsNoProbe) {
+  MarathonCluster c(world);
+  const std::string first =
+      c.Put("/web",
+            "'instances': 2, 'env': {'STATUS': '200'}, 'healthChecks': [{"
+            "'intervalSeconds': 10, 'timeoutSeconds': 1, "
+            "'maxConsecutiveFailures': 1}]");
+  REQUIRE_SOON(c.Succeeded(first), 20s);
+  int stalls = 0;
+  for (const io::Duration stall : {1200ms, 3000ms}) {
+    sim::FrameworkHostNode& leader = c.marathon.AwaitLeader();
+    c.on_request = [&, before = stalls] {
+      if (stalls != before) return;
+      ++stalls;
+      leader.PauseFor(stall);
+    };
+    world.RunFor(1min);
+  }
+  c.on_request = nullptr;
+  EXPECT_NOW(stalls == 2 && c.Starts("/web").size() == 2);
 }
 
 SCENARIO(Marathon, AnUnreachableInstanceIsReplacedAsItsStrategySays) {

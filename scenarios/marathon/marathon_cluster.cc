@@ -80,7 +80,9 @@ void MarathonCluster::OnCommand(sim::AgentNode& agent,
     sim::Process& process = *servers_.at(agent.name());
     command.server = std::make_unique<http::Server>(
         process.clock(), http::ServerOptions{},
-        [&command](const http::Request& request, http::Responder responder) {
+        [this, &command](const http::Request& request,
+                         http::Responder responder) {
+          if (on_request) on_request();
           const char* name = request.path == "/ready" ? "READY" : "STATUS";
           responder.Send(
               http::Response::Text(std::stoi(command.env.at(name)), name));

@@ -70,6 +70,8 @@ class MarathonCluster {
 
   // Called after each start and end of a command.
   std::function<void()> on_change;
+  // Called before a task answers a request.
+  std::function<void()> on_request;
 
   sim::Cluster cluster;
   sim::FrameworkHostGroup marathon;

@@ -2,6 +2,7 @@
 
 import os
 import signal
+import stat
 import time
 import unittest
 
@@ -38,12 +39,12 @@ class VolumesTest(fixture.MarathonTest):
         master = HOST, self.cluster.layout.master_port(0)
         http_client.request(master, "POST", path, body).check()
 
-    def await_volumes(self, expected):
+    def await_volumes(self, expected, file="starts"):
         """`expected` has the starts on each volume, sorted."""
         def starts():
             try:
                 return sorted(
-                    "".join((volume / "starts").read_text().split())
+                    "".join((volume / file).read_text().split())
                     for volume in self.cluster.folder.glob(
                         "agent*/work/volumes/roles/db/*"))
             except FileNotFoundError:
@@ -97,6 +98,44 @@ class VolumesTest(fixture.MarathonTest):
             {"containerPath": "mnt/db", "hostPath": "data", "mode": "RW"})
         self.deploy("PUT", APP, app)
         self.await_volumes(["a"])
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can mount a volume")
+    def test_the_containers_of_a_pod_share_a_volume_and_return_to_it(self):
+        # Another user can run only if it can reach its sandbox.
+        self.cluster.folder.chmod(0o755)
+        reachable = all(parent.stat().st_mode & stat.S_IXOTH
+                        for parent in self.cluster.folder.parents)
+
+        def container(name, shell):
+            return {"name": name, "resources": {"cpus": 0.1, "mem": 32},
+                    "exec": {"command": {"shell": shell + "; exec sleep 600"}},
+                    "endpoints": [{"name": name, "hostPort": 0}],
+                    "volumeMounts": [{"name": "data", "mountPath": name}]}
+
+        def pod(revision):
+            return {"id": "/db/pod", "role": "db",
+                    "user": "nobody" if reachable else "root",
+                    "volumes": [{"name": "data", "persistent": {"size": 8}}],
+                    "containers": [
+                        container("one", "touch one/" + revision),
+                        container("two", "until test -e two/%s; do sleep 0.1; "
+                                  "done; echo %s >> two/starts"
+                                  % (revision, revision))]}
+
+        def instance():
+            (only,) = self.get("/v2/pods/db/pod::status")["instances"]
+            return (only["id"], only["localVolumes"],
+                    [each["endpoints"] for each in only["containers"]])
+
+        self.call("POST", "/v2/pods", pod("a"), 201)
+        self.await_volumes(["a"], "content/starts")
+        first = instance()
+        self.call("PUT", "/v2/pods/db/pod?force=true", pod("b"), 200)
+        self.await_volumes(["ab"], "content/starts")
+        self.assertEqual(instance(), first)
+        self.call("DELETE", "/v2/pods/db/pod::instances/%s?wipe=true"
+                  % first[0], status=200)
+        self.await_volumes(["b"], "content/starts")
 
     def test_instances_leave_a_drained_agent(self):
         self.deploy("POST", "/v2/apps", fixture.sleeper("web", instances=4))

@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
 #include "core/json/value.h"
 #include "core/marathon/engine/engine.h"
@@ -11,6 +13,71 @@
 #include "sim/provisioning/steps.h"
 
 namespace quorate::scenarios {
+namespace {
+
+constexpr char kCheckTiming[] =
+    R"("delaySeconds":1,"intervalSeconds":5,"timeoutSeconds":4,)"
+    R"("gracePeriodSeconds":60)";
+constexpr char kDeadlineLabel[] = R"("QUORATE_DEPLOY_DEADLINE_SECONDS":"20")";
+
+std::string UnreachableStrategyOf(const TestApp& app) {
+  return absl::Substitute(
+      R"("unreachableStrategy":)"
+      R"({"inactiveAfterSeconds":$0,"expungeAfterSeconds":$1})",
+      app.inactive_after_seconds, app.expunge_after_seconds);
+}
+
+std::string HealthChecksOf(const TestApp& app) {
+  std::vector<std::string> checks;
+  if (app.health_check || app.crashes) {
+    checks.push_back(absl::StrCat(
+        R"({"protocol":"COMMAND","command":{"value":"test -e ready"},)",
+        kCheckTiming, "}"));
+  }
+  if (app.probed) {
+    checks.push_back(absl::StrCat(R"({"protocol":"HTTP",)", kCheckTiming, "}"));
+  }
+  return absl::StrJoin(checks, ",");
+}
+
+std::string PodContainersOf(const TestApp& pod) {
+  const std::string common = absl::StrCat(
+      R"("resources":{"cpus":0.01,"mem":16},)",
+      R"("endpoints":[{"name":"NAME","hostPort":0}],"name":"NAME",)",
+      pod.resident() ? R"("volumeMounts":[{"name":"data","mountPath":"data"}],)"
+                     : "");
+  const std::string check = absl::StrCat(
+      R"("healthCheck":{"exec":{"command":{"shell":"test -e ready"}},)",
+      kCheckTiming, "},");
+  return absl::Substitute(R"({$0$1"exec":{"command":{"shell":"$2"}}},)"
+                          R"({$3"exec":{"command":{"shell":"sleep 1000000"}}})",
+                          absl::StrReplaceAll(common, {{"NAME", "main"}}),
+                          pod.health_check || pod.crashes ? check : "",
+                          pod.Command(),
+                          absl::StrReplaceAll(common, {{"NAME", "side"}}));
+}
+
+std::string PodJson(const TestApp& pod) {
+  const std::string constraint = absl::StrCat(
+      R"({"fieldName":"hostname","operator":)",
+      absl::StrReplaceAll(pod.constraint, {{",", R"(,"value":)"}}), "}");
+  return absl::Substitute(
+      R"({"id":"$0","scaling":{"kind":"fixed","instances":$1},$2)"
+      R"("executorResources":{"cpus":0.01,"mem":32},"labels":{$3},)"
+      R"("containers":[$4],"scheduling":{"backoff":{"maxLaunchDelay":10},$5)"
+      R"("upgrade":{"minimumHealthCapacity":$6,"maximumOverCapacity":$7},)"
+      R"("placement":{"constraints":[$8]}}})",
+      pod.id, pod.instances,
+      pod.resident()
+          ? R"("role":"db","volumes":[{"name":"data","persistent":{"size":8}}],)"
+          : "",
+      pod.crashes ? kDeadlineLabel : "", PodContainersOf(pod),
+      pod.resident() ? "" : UnreachableStrategyOf(pod) + ",",
+      pod.minimum_health, pod.resident() ? 0 : pod.over_capacity,
+      pod.constraint.empty() ? "" : constraint);
+}
+
+}  // namespace
 
 std::string TestApp::Command() const {
   return absl::StrCat(
@@ -19,6 +86,7 @@ std::string TestApp::Command() const {
 }
 
 std::string TestApp::ToJson() const {
+  if (IsPod(id)) return PodJson(*this);
   std::string json = absl::Substitute(
       R"({"id":"$0","cmd":"$1","instances":$2,"cpus":0.01,"mem":32,)"
       R"("maxLaunchDelaySeconds":10,"upgradeStrategy":)"
@@ -28,23 +96,16 @@ std::string TestApp::ToJson() const {
       resident()
           ? R"("role":"db","container":{"type":"MESOS","volumes":[)"
             R"({"containerPath":"data","mode":"RW","persistent":{"size":8}}]})"
-          : absl::Substitute(
-                R"("unreachableStrategy":)"
-                R"({"inactiveAfterSeconds":$0,"expungeAfterSeconds":$1})",
-                inactive_after_seconds, expunge_after_seconds);
+          : UnreachableStrategyOf(*this);
+  if (!dependency.empty()) {
+    absl::StrAppend(&json, R"(,"dependencies":[")", dependency, "\"]");
+  }
   absl::StrAppend(
       &json, R"(,"constraints":[)",
       constraint.empty() ? ""
                          : absl::StrCat(R"(["hostname",)", constraint, "]"),
-      R"(],"healthChecks":[)",
-      health_check || crashes
-          ? R"({"protocol":"COMMAND","command":{"value":"test -e ready"},)"
-            R"("delaySeconds":1,"intervalSeconds":5,"timeoutSeconds":4,)"
-            R"("gracePeriodSeconds":60})"
-          : "",
-      R"(],"labels":{)",
-      crashes ? R"("QUORATE_DEPLOY_DEADLINE_SECONDS":"20")" : "",
-      crashes && balanced ? "," : "",
+      R"(],"healthChecks":[)", HealthChecksOf(*this), R"(],"labels":{)",
+      crashes ? kDeadlineLabel : "", crashes && balanced ? "," : "",
       balanced ? R"("HAPROXY_GROUP":"external")" : "", "}}");
   return json;
 }
@@ -96,6 +157,12 @@ void CheckedMarathon::EnableVolumes() {
   cluster_.AwaitRegistered(sim::Cluster::kAgentsBound);
 }
 
+void CheckedMarathon::ServeHttp() {
+  for (sim::AgentNode* agent : cluster_.agents()) {
+    servers_.emplace_back(*agent, truth_);
+  }
+}
+
 sim::HaproxyNode& CheckedMarathon::AddHaproxy() {
   std::vector<io::Endpoint> marathons;
   for (const sim::FrameworkHostNode* node : group_.instances())
@@ -144,33 +211,61 @@ CheckedMarathon::Outcome CheckedMarathon::Change(
   const auto outcome = std::make_shared<std::optional<int>>();
   const auto on_response = [=, this](const http::Response& response) {
     *outcome = response.status;
-    if (response.status == 400 || response.status == 422 ||
-        response.status == 500) {
-      return world_.Fail(absl::StrCat("a valid change of ", app, " got ",
-                                      response.status, ": ", response.body));
-    }
-    if (response.status != 200 && response.status != 201) return;
-    const absl::StatusOr<json::Value> body = json::Parse(response.body);
-    const auto version = marathon::ParseTimestamp(
-        body.ok() ? (*body)["version"].AsString() : "");
-    if (!version) return world_.Fail("no version in " + response.body);
-    acknowledged_.OnAcknowledged(app, *version, wanted);
-    if (state() != nullptr) acknowledged_.Check(*state());
+    OnResponse({{app, wanted}}, response);
   };
   client_.Send(via.address(), definition ? "PUT" : "DELETE",
-               absl::StrCat("/v2/apps", app, force ? "?force=true" : ""),
+               absl::StrCat(TestApp::IsPod(app) ? "/v2/pods" : "/v2/apps", app,
+                            force ? "?force=true" : ""),
                definition ? definition->ToJson() : "", on_response);
   return outcome;
+}
+
+void CheckedMarathon::PutGroup(const sim::FrameworkHostNode& via,
+                               const std::string& id,
+                               const std::vector<TestApp>& apps, bool force) {
+  Definitions wanted;
+  std::vector<std::string> members;
+  for (const TestApp& app : apps) {
+    wanted[app.id] = {app.Command(), app.instances};
+    members.push_back(app.ToJson());
+  }
+  client_.Send(via.address(), "PUT",
+               absl::StrCat("/v2/groups", id, force ? "?force=true" : ""),
+               absl::StrCat(R"({"apps":[)", absl::StrJoin(members, ","), "]}"),
+               [this, wanted](const http::Response& response) {
+                 OnResponse(wanted, response);
+               });
+}
+
+void CheckedMarathon::OnResponse(const Definitions& wanted,
+                                 const http::Response& response) {
+  if (response.status == 400 || response.status == 422 ||
+      response.status == 500) {
+    return world_.Fail(absl::StrCat("a valid change got ", response.status,
+                                    ": ", response.body));
+  }
+  if (response.status != 200 && response.status != 201) return;
+  const absl::StatusOr<json::Value> body = json::Parse(response.body);
+  const auto version =
+      marathon::ParseTimestamp(body.ok() ? (*body)["version"].AsString() : "");
+  if (!version) return world_.Fail("no version in " + response.body);
+  for (const auto& [app, definition] : wanted) {
+    acknowledged_.OnAcknowledged(app, *version, definition);
+  }
+  if (state() != nullptr) acknowledged_.Check(*state());
 }
 
 void CheckedMarathon::KillTask(const sim::FrameworkHostNode& via,
                                const sim::RunningTasks::Task& task, bool wipe) {
   requested_kills_.insert(task.id);
-  if (wipe) volumes_.MayRelease(task.id.substr(0, task.id.rfind("._app.")));
-  client_.Send(via.address(), "DELETE",
-               absl::StrCat("/v2/apps", task.app, "/tasks/", task.id,
-                            wipe ? "?wipe=true" : ""),
-               "", [](const http::Response&) {});
+  const std::string instance = sim::RunningTasks::InstanceOf(task.id);
+  if (wipe) volumes_.MayRelease(instance);
+  const std::string path =
+      TestApp::IsPod(task.app)
+          ? absl::StrCat("/v2/pods", task.app, "::instances/", instance)
+          : absl::StrCat("/v2/apps", task.app, "/tasks/", task.id);
+  client_.Send(via.address(), "DELETE", path + (wipe ? "?wipe=true" : ""), "",
+               [](const http::Response&) {});
 }
 
 std::string CheckedMarathon::Unsettled() {

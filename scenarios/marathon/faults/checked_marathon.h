@@ -5,12 +5,15 @@
 #define QUORATE_SCENARIOS_MARATHON_FAULTS_CHECKED_MARATHON_H_
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "scenarios/marathon/faults/task_servers.h"
 #include "sim/checkers/marathon/acknowledged_changes.h"
 #include "sim/checkers/marathon/backends.h"
 #include "sim/checkers/marathon/decisions.h"
@@ -37,10 +40,18 @@ struct TestApp {
   int inactive_after_seconds = 0;
   int expunge_after_seconds = 0;
   bool balanced = false;  // HAProxy serves it.
+  // Marathon probes it over HTTP. This needs CheckedMarathon::ServeHttp.
+  bool probed = false;
+  std::string dependency = "";
 
   // Apps in the group /db have a persistent volume. They ignore `over_capacity`
   // and the two timeouts.
   bool resident() const { return id.starts_with("/db/"); }
+  // An id with "/pod" is a pod with a second container. It ignores the three
+  // fields above.
+  static bool IsPod(const std::string& id) {
+    return id.find("/pod") != id.npos;
+  }
 
   std::string Command() const;
   std::string ToJson() const;
@@ -63,11 +74,16 @@ class CheckedMarathon {
               bool force = false);
   Outcome Delete(const sim::FrameworkHostNode& via, const std::string& app,
                  bool force);
+  // Makes `apps` the only members of the group `id`.
+  void PutGroup(const sim::FrameworkHostNode& via, const std::string& id,
+                const std::vector<TestApp>& apps, bool force);
   void KillTask(const sim::FrameworkHostNode& via,
                 const sim::RunningTasks::Task& task, bool wipe = false);
 
   // Restarts the agents with the launch steps that persistent volumes need.
   void EnableVolumes();
+  // From now on each task answers HTTP requests on its first port.
+  void ServeHttp();
   // Starts a load balancer, whose servers must settle too.
   sim::HaproxyNode& AddHaproxy();
 
@@ -89,6 +105,11 @@ class CheckedMarathon {
   void Check(sim::FrameworkHostNode& node);
   Outcome Change(const sim::FrameworkHostNode& via, const std::string& app,
                  bool force, const TestApp* definition);
+  // By app. No value stands for a deletion.
+  using Definitions =
+      std::map<std::string,
+               std::optional<sim::AcknowledgedChanges::Definition>>;
+  void OnResponse(const Definitions& wanted, const http::Response& response);
 
   sim::World& world_;
   sim::Cluster& cluster_;
@@ -97,6 +118,7 @@ class CheckedMarathon {
   sim::RunningTasks truth_;
   // Destroyed before `truth_`, because both chain the hooks of the hosts.
   sim::ResidentVolumes volumes_;
+  std::deque<TaskServers> servers_;
   sim::Backends backends_;
   sim::HaproxyNode* haproxy_ = nullptr;
   sim::AcknowledgedChanges acknowledged_;

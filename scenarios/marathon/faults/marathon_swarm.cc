@@ -1,5 +1,5 @@
-// Random changes of a few apps through any Marathon instance, while random
-// faults hit Marathon, its store, the masters and the agents.
+// Random changes of a few apps, pods and a group through any Marathon instance,
+// while random faults hit Marathon, its store, the masters and the agents.
 
 #include <map>
 #include <set>
@@ -39,6 +39,14 @@ sim::Plan DrawPlan(uint64_t seed) {
     const uint64_t rate = 1 + random->Below(60);
     plan.Add({work, Kind::kWork, random->Below(3) == 0 ? rate : 0, 0, 100000});
   }
+  // Bit i makes app i a pod.
+  const uint64_t pods = random->Below(16);
+  plan.Add({"pods", Kind::kOption, random->Below(2) == 0 ? pods : 0, 0, 15});
+  plan.Add({"http-probes", Kind::kOption, random->Below(2), 0, 1});
+  for (const char* work : {"deploy-group", "leader-pause"}) {
+    const uint64_t rate = 1 + random->Below(100);
+    plan.Add({work, Kind::kWork, random->Below(2) == 0 ? rate : 0, 0, 100000});
+  }
   return plan;
 }
 
@@ -54,7 +62,9 @@ class MarathonSwarm {
   void Run() {
     if (plan_.at("residents") != 0) marathon_.EnableVolumes();
     if (plan_.at("haproxy") != 0) AddHaproxy();
+    if (plan_.at("http-probes") != 0) marathon_.ServeHttp();
     AddChanges();
+    AddGroupChanges();
     AddOtherRequests();
     AddOperations();
     swarm_.InjectFaults();
@@ -75,7 +85,8 @@ class MarathonSwarm {
 
   std::string AppId(uint64_t number) const {
     const bool resident = number % 2 == 0 && plan_.at("residents") != 0;
-    return absl::StrCat(resident ? "/db/app" : "/app", number);
+    const bool pod = (plan_.at("pods") >> number % 4 & 1) != 0;
+    return absl::StrCat(resident ? "/db" : "", pod ? "/pod" : "/app", number);
   }
   std::string AnyApp(io::Random& random) const {
     return AppId(random.Below(plan_.at("apps")));
@@ -114,6 +125,7 @@ class MarathonSwarm {
     app.expunge_after_seconds =
         app.inactive_after_seconds + OneOf<int>(random, {0, 20, 120});
     app.instances = DrawInstances(app, random);
+    app.probed = plan_.at("http-probes") != 0 && random.Below(2) == 0;
     return app;
   }
 
@@ -141,6 +153,18 @@ class MarathonSwarm {
       const std::string id = AnyApp(random);
       const bool force = Force(random);
       marathon_.Delete(Via(random), id, force);
+    });
+  }
+
+  // The group has no app, one, or a second one that depends on the first.
+  void AddGroupChanges() {
+    swarm_.Recur("deploy-group", [this](io::Random& random) {
+      std::vector<TestApp> apps = {DrawApp("/shop/cache", random),
+                                   DrawApp("/shop/web", random)};
+      apps[1].dependency = apps[0].id;
+      apps.resize(OneOf<size_t>(random, {0, 1, 2, 2, 2}));
+      const bool force = Force(random);
+      marathon_.PutGroup(Via(random), "/shop", apps, force);
     });
   }
 
@@ -176,6 +200,11 @@ class MarathonSwarm {
   }
 
   void AddOperations() {
+    swarm_.Recur("leader-pause", [this](io::Random& random) {
+      sim::FrameworkHostNode* leader = swarm_.group().Leader();
+      if (leader == nullptr || leader->paused()) return;
+      leader->PauseFor(random.Between(100ms, 6s));
+    });
     swarm_.Recur("wipe-task", [this](io::Random& random) {
       const auto tasks = marathon_.truth().Of(AnyApp(random));
       if (tasks.empty()) return;
@@ -227,7 +256,9 @@ class MarathonSwarm {
       const std::string id = AppId(i);
       EXPECT_SOON(marathon_.state() != nullptr, 60s);
       const auto spec = marathon_.state()->catalog.FindSpec(id);
-      if (!spec || !absl::EndsWith(spec->app()->cmd, "exit 1")) continue;
+      if (!spec ||
+          !absl::EndsWith(sim::RunningTasks::CommandOf(*spec), "exit 1"))
+        continue;
       const auto outcome = marathon_.Put(swarm_.group().AwaitLeader(),
                                          DrawApp(id, *random), /*force=*/true);
       EXPECT_SOON(outcome->has_value(), 60s);

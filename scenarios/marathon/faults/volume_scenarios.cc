@@ -3,13 +3,19 @@
 #include <set>
 #include <string>
 
+#include "absl/strings/match.h"
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/marathon.h"
 #include "scenarios/marathon/faults/setup.h"
 
 namespace quorate::scenarios {
 namespace {
 
 struct VolumeSetup : MarathonSetup {
-  VolumeSetup(sim::World& world, int instances) : MarathonSetup(world) {
+  VolumeSetup(sim::World& world, int instances,
+              const std::string& id = "/db/store")
+      : MarathonSetup(world) {
+    app.id = id;
     marathon.EnableVolumes();
     app.instances = instances;
     Deploy(app);
@@ -19,7 +25,7 @@ struct VolumeSetup : MarathonSetup {
   std::set<std::string> Running() {
     std::set<std::string> ids;
     for (const auto& task : marathon.truth().Of(app.id)) {
-      ids.insert(task.id.substr(0, task.id.rfind("._app.")));
+      ids.insert(sim::RunningTasks::InstanceOf(task.id));
     }
     return ids;
   }
@@ -53,6 +59,77 @@ SCENARIO(MarathonVolumes, InstancesReturnToTheirData) {
   EXPECT_NOW(s.Runs(s.app) && s.Running() == instances);
   EXPECT_NOW(s.marathon.truth().started() == 10);
   EXPECT_NOW(s.master.ReservedInstances() == instances);
+}
+
+SCENARIO(MarathonVolumes, APodReturnsToItsDataUntilItIsWipedOrDeleted) {
+  VolumeSetup s(world, 2, "/db/pod");
+  const std::set<std::string> instances = s.Running();
+  s.Kill();
+  ++s.app.revision;
+  s.Deploy(s.app);
+  s.group.AwaitLeader().Kill();
+  for (sim::AgentNode* agent : s.cluster.agents()) agent->LosePower();
+  s.cluster.EndDisturbances();
+  s.marathon.AwaitSettled(5min);
+  EXPECT_NOW(s.Runs(s.app) && s.Running() == instances);
+  s.Kill(/*wipe=*/true);
+  EXPECT_NOW(s.marathon.volumes().used() == 3);
+
+  const auto tasks = s.marathon.truth().Of(s.app.id);
+  REQUIRE_NOW(tasks.size() == 2);
+  s.app.instances = 0;
+  s.Deploy(s.app);
+  s.marathon.KillTask(s.group.AwaitLeader(), tasks.front(), /*wipe=*/true);
+  world.RunFor(10s);
+  EXPECT_NOW(s.master.ReservedInstances().size() == 1);
+  s.marathon.Delete(s.group.AwaitLeader(), s.app.id, /*force=*/false);
+  world.RunFor(10s);
+  s.marathon.AwaitSettled(1min);
+  EXPECT_NOW(s.master.ReservedInstances().empty());
+}
+
+SCENARIO(MarathonVolumes, ARecordInAnotherReleasesFormatKeepsItsVolume) {
+  VolumeSetup s(world, 1);
+  const std::set<std::string> first = s.Running();
+  REQUIRE_NOW(s.marathon.state() != nullptr && first.size() == 1);
+  const_cast<marathon::State*>(s.marathon.state())
+      ->reservations.at(*first.begin())
+      .shape = "another format";
+  s.Kill();  // The next launch stores the record.
+  s.group.AwaitLeader().Kill();
+  ++s.app.revision;
+  s.Deploy(s.app);
+  EXPECT_NOW(s.Runs(s.app) && s.Running() == first);
+}
+
+SCENARIO(MarathonVolumes, TheWaitReasonNamesTheWaysOutAfterADiskIsLost) {
+  VolumeSetup s(world, 1);
+  sim::AgentNode* agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  const std::string old_id = agent->id();
+  const sim::RunningTasks::Task task = s.marathon.truth().Of(s.app.id).front();
+  s.marathon.volumes().MayRelease(*s.Running().begin());
+  agent->LosePower();
+  const auto parent = agent->files().Find("/var/lib", true);
+  REQUIRE_NOW(parent.ok());
+  agent->files().Link(**parent, "mesos", nullptr);
+  agent->Restart();
+  REQUIRE_SOON(!agent->id().empty() && agent->id() != old_id, 2min);
+  world.RunFor(2min);
+  EXPECT_NOW(s.Running().empty());
+  const marathon::Engine& engine =
+      marathon::EngineOf(*s.group.AwaitLeader().leader());
+  const std::string reason =
+      engine.WaitReason(*engine.state().FindWorkload(s.app.id));
+  EXPECT_NOW(absl::StrContains(reason, "marking agent " + old_id + " as gone"));
+  EXPECT_NOW(absl::StrContains(
+      reason, "DELETE /v2/apps/db/store/tasks/" + task.id + "?wipe=true"));
+  if (world.seed() % 2 == 0) {
+    s.marathon.KillTask(s.group.AwaitLeader(), task, /*wipe=*/true);
+  } else {
+    s.cluster.console().MarkGone(old_id);
+  }
+  EXPECT_SOON(s.Running().size() == 1, 30s);
 }
 
 SCENARIO(MarathonVolumes, ScalingDownKeepsVolumesUntilTheyAreWiped) {

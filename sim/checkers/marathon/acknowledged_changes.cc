@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/checkers/marathon/running_tasks.h"
 
 namespace quorate::sim {
 namespace {
@@ -31,7 +32,8 @@ void AcknowledgedChanges::Check(const marathon::State& state) {
   for (const auto& [app, acknowledged] : newest_) {
     const marathon::RunSpecPtr spec = state.catalog.FindSpec(app);
     std::optional<Definition> stored;
-    if (spec) stored = Definition{spec->app()->cmd, spec->instances};
+    if (spec)
+      stored = Definition{RunningTasks::CommandOf(*spec), spec->instances};
     const bool superseded =
         spec ? spec->version > acknowledged.version
              : MayBeDeletedAfter(state, app, acknowledged.version);

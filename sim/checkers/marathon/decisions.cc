@@ -31,15 +31,33 @@ int MaximumCapacity(const RunSpec& spec) {
   return std::max(maximum, MinimumHealthy(spec) + 1);
 }
 
+// A pod is killed as a whole when one of its containers has failed.
 bool Serves(const Instance& instance) {
-  return instance.condition() == marathon::Condition::kRunning &&
+  const auto has_failed = [](const marathon::Task& task) {
+    return task.condition > marathon::Condition::kFinished;
+  };
+  return std::ranges::none_of(instance.tasks, has_failed) &&
+         instance.condition() == marathon::Condition::kRunning &&
          (!marathon::HasHealthChecks(*instance.spec) ||
           instance.healthy().value_or(false));
 }
 
+// True if `instances` can still be spread evenly over `hosts` without moving
+// one.
+bool CanEndUpEven(const std::map<std::string, int>& per_host, int hosts,
+                  int instances) {
+  int needed = 0;
+  int most = 0;
+  for (const auto& [host, count] : per_host) most = std::max(most, count);
+  for (const auto& [host, count] : per_host)
+    needed += std::max(count, most - 1);
+  needed += std::max(0, hosts - static_cast<int>(per_host.size())) * (most - 1);
+  return needed <= instances;
+}
+
 // `per_host` includes the new instance on `host`. Patterns are taken literally.
 bool Holds(const Constraint& constraint, const std::string& host,
-           const std::map<std::string, int>& per_host) {
+           const std::map<std::string, int>& per_host, int instances) {
   const std::string value = constraint.value.value_or("");
   int number = 0;
   const bool has_number = absl::SimpleAtoi(value, &number);
@@ -49,7 +67,12 @@ bool Holds(const Constraint& constraint, const std::string& host,
     case Constraint::Op::kMaxPer:
       return per_host.at(host) <= number;
     case Constraint::Op::kCluster:
-      return value.empty() ? per_host.size() == 1 : host == value;
+      if (!value.empty()) return host == value;
+      // Maintenance and partitions can leave instances on several hosts. The
+      // host that had the most of them must get the new one.
+      return std::ranges::all_of(per_host, [&](const auto& other) {
+        return other.first == host || other.second < per_host.at(host);
+      });
     case Constraint::Op::kIs:
     case Constraint::Op::kLike:
       return host == value;
@@ -61,7 +84,10 @@ bool Holds(const Constraint& constraint, const std::string& host,
   int fewest = per_host.at(host);
   for (const auto& [other, count] : per_host) fewest = std::min(fewest, count);
   if (has_number && std::cmp_less(per_host.size(), number)) fewest = 0;
-  return per_host.at(host) <= fewest + 1;
+  // A host may also be filled up to its even share ahead of the others.
+  return per_host.at(host) <= fewest + 1 ||
+         (has_number && (per_host.at(host) * number <= instances ||
+                         CanEndUpEven(per_host, number, instances)));
 }
 
 }  // namespace
@@ -151,7 +177,8 @@ void Decisions::CheckConstraints(const Workload& workload,
   }
   const std::string& host = launched.agent->hostname;
   for (const Constraint& constraint : launched.spec->constraints) {
-    if (constraint.field != "hostname" || Holds(constraint, host, per_host)) {
+    if (constraint.field != "hostname" ||
+        Holds(constraint, host, per_host, launched.spec->instances)) {
       continue;
     }
     world_.Fail(absl::StrCat("launching ", launched.id, " on ", host,

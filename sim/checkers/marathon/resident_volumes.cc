@@ -48,14 +48,17 @@ void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
     return;
   }
   const std::string& task = spec.environment.at("MESOS_TASK_ID");
-  const absl::StatusOr<std::string> path =
-      host.files().RealPath(spec.directory + "/data");
+  // Simulated containers have no mounts, so a pod's volume is looked up in the
+  // sandbox of its executor.
+  const bool pod = spec.environment.contains("MARATHON_CONTAINER_ID");
+  const absl::StatusOr<std::string> path = host.files().RealPath(
+      spec.directory + (pod ? "/../../volumes/data" : "/data"));
   if (!path.ok() || !absl::StartsWith(*path, kVolumesDirectory)) {
     return world_.Fail(absl::StrCat("task ", task, " has no volume"));
   }
   const FileSystem::NodePtr directory = *host.files().Find(*path, true);
   Volume& volume = volumes_
-                       .try_emplace(task.substr(0, task.rfind("._app.")),
+                       .try_emplace(RunningTasks::InstanceOf(task),
                                     Volume{&host, *path, directory})
                        .first->second;
   if (volume.directory != directory) {

@@ -6,7 +6,7 @@
 //   deletion of its app;
 // * once all is quiet, every such volume that Marathon does not keep is gone.
 //
-// The apps have the role "db", and one volume that is named "data".
+// The apps and pods have the role "db", and one volume that is named "data".
 
 #ifndef QUORATE_SIM_CHECKERS_MARATHON_RESIDENT_VOLUMES_H_
 #define QUORATE_SIM_CHECKERS_MARATHON_RESIDENT_VOLUMES_H_

@@ -25,9 +25,14 @@ class RunningTasks {
     std::string app;
     std::string command;
     std::string host;
-    io::Endpoint address;  // Of its first port.
+    io::Endpoint address;  // Of its first port; port 0 for a pod.
     std::string sandbox;
   };
+
+  // The command of an app, or of a pod's first container. The commands of the
+  // other containers must not have kCommandPrefix.
+  static const std::string& CommandOf(const marathon::RunSpec& spec);
+  static std::string InstanceOf(const std::string& task_id);
 
   // Fails the run if a task starts twice.
   explicit RunningTasks(World& world) : world_(world) {}
@@ -41,14 +46,16 @@ class RunningTasks {
   std::function<void()> on_change;
 
   std::vector<Task> Of(const std::string& app) const;
+  std::vector<Task> On(const Host& host) const;
   bool HasStarted(const std::string& task) const {
     return started_.contains(task);
   }
   size_t started() const { return started_.size(); }
 
   // How the hosts and the leader's `state` fall short of the definitions: a
-  // deployment has not ended, a task is an orphan, or an app has too few or too
-  // many instances. Empty if they do not.
+  // deployment has not ended, a task is an orphan, an app has too few or too
+  // many instances, or an upgrade has succeeded and left an old task. Empty if
+  // they do not.
   std::string Unsettled(const marathon::State& state) const;
 
  private:
