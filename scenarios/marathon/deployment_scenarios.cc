@@ -62,6 +62,30 @@ SCENARIO(Deployment, ASingleInstanceAppNeverRunsTwice) {
   EXPECT_NOW(extremes.most == 1 && c.Count("/web", "2") == 1);
 }
 
+// The old instance returns while a new one is unhealthy, and must not take its
+// place.
+SCENARIO(Deployment, AnUnreachableInstanceDoesNotOutlastAnUpgrade) {
+  MarathonCluster c(world, 2);
+  const std::string first =
+      c.Put("/web",
+            "'env': {'V': '1', 'STATUS': '200'}, 'healthChecks': "
+            "[{'intervalSeconds': 5, "
+            "'maxConsecutiveFailures': 0}], 'unreachableStrategy': "
+            "{'inactiveAfterSeconds': 1, 'expungeAfterSeconds': 3600}");
+  REQUIRE_SOON(c.Succeeded(first), 30s);
+  sim::AgentNode& lost = *c.Running("/web")[0]->agent;
+  c.cluster.Cut({lost}, c.cluster.Others(lost));
+  REQUIRE_SOON(c.Count("/web") == 2, 3min);
+  const std::string upgrade =
+      c.Put("/web", "'env': {'V': '2', 'STATUS': '200'}");
+  REQUIRE_SOON(c.Succeeded(upgrade), 1min);
+  c.Running("/web", "2")[0]->env["STATUS"] = "500";
+  world.RunFor(10s);
+  c.cluster.Heal();
+  EXPECT_SOON(c.Count("/web", "1") == 0, 3min);
+  EXPECT_NOW(c.Count("/web", "2") == 1);
+}
+
 SCENARIO(Deployment, AnUpgradeResumesAfterAFailover) {
   MarathonCluster c(world);
   const std::string first = c.Put("/web", Web(6, 1, 200));

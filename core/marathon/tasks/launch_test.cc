@@ -156,6 +156,8 @@ TEST_F(LaunchTest, EvaluatesConstraints) {
   EXPECT_TRUE(Allows("'CLUSTER'", "rack:a"));
   EXPECT_FALSE(Allows("'CLUSTER'", "rack:a", {{"b", 1}}));
   EXPECT_FALSE(Allows("'CLUSTER', 'b'", "rack:a"));
+  EXPECT_TRUE(Allows("'CLUSTER'", "rack:a", {{"a", 2}, {"b", 1}}));
+  EXPECT_FALSE(Allows("'CLUSTER'", "rack:b", {{"a", 2}, {"b", 1}}));
   EXPECT_TRUE(Allows("'GROUP_BY'", "rack:a", {{"a", 1}, {"b", 1}}));
   EXPECT_FALSE(Allows("'GROUP_BY'", "rack:a", {{"a", 2}, {"b", 1}}));
   EXPECT_FALSE(Allows("'GROUP_BY', '3'", "rack:a", {{"a", 1}, {"b", 1}}));
