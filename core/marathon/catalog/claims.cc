@@ -9,6 +9,7 @@
 #include "core/haproxy/claims.h"
 #include "core/haproxy/port_request.h"
 #include "core/haproxy/service.h"
+#include "core/haproxy/settings.h"
 
 namespace quorate::marathon {
 namespace {
@@ -39,6 +40,24 @@ std::vector<haproxy::ServicePort> BalancedPorts(const RunSpec& spec) {
   return ports;
 }
 
+std::set<std::string> CollectClaims(const RunSpec& spec, bool only_exclusive) {
+  const haproxy::Service service = ServiceOf(spec);
+  const haproxy::Settings usual;
+  std::set<std::string> claims;
+  for (auto& port : haproxy::ReadLabels(spec.id, service).ports) {
+    auto& number = port.exposure.bind.port;
+    if (only_exclusive && !port.exposure.hosts.empty() &&
+        (number == usual.http_port || number == usual.https_port)) {
+      number = 0;
+    }
+    claims.merge(haproxy::ClaimsOf(port.exposure));
+    if (!port.deployment.group.empty()) {
+      claims.insert(absl::StrCat("group ", port.deployment.group));
+    }
+  }
+  return claims;
+}
+
 }  // namespace
 
 haproxy::Service ServiceOf(const RunSpec& spec) {
@@ -65,15 +84,11 @@ size_t CountRoutes(const RunSpec& spec) {
 }
 
 std::set<std::string> ClaimsOf(const RunSpec& spec) {
-  const haproxy::Service service = ServiceOf(spec);
-  std::set<std::string> claims;
-  for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
-    claims.merge(haproxy::ClaimsOf(port.exposure));
-    if (!port.deployment.group.empty()) {
-      claims.insert(absl::StrCat("group ", port.deployment.group));
-    }
-  }
-  return claims;
+  return CollectClaims(spec, /*only_exclusive=*/false);
+}
+
+std::set<std::string> ExclusiveClaimsOf(const RunSpec& spec) {
+  return CollectClaims(spec, /*only_exclusive=*/true);
 }
 
 void ClaimIndex::Replace(const RunSpecPtr& before, const RunSpecPtr& after) {

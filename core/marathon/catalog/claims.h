@@ -29,6 +29,10 @@ size_t CountRoutes(const RunSpec& spec);
 // none of these in common do not affect each other at a load balancer.
 std::set<std::string> ClaimsOf(const RunSpec& spec);
 
+// The same without the usual HTTP and HTTPS ports where it has virtual hosts,
+// because any number of definitions are served there.
+std::set<std::string> ExclusiveClaimsOf(const RunSpec& spec);
+
 class ClaimIndex {
  public:
   // Either may be null. If both are set, they have the same id.

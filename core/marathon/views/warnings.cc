@@ -85,7 +85,7 @@ haproxy::Services WithRivals(const Catalog& catalog, const Change& pending,
     haproxy::Service service = ServiceOf(*spec);
     if (service.labels.empty()) continue;
     services.emplace(spec->id, std::move(service));
-    for (const std::string& claim : ClaimsOf(*spec)) {
+    for (const std::string& claim : ExclusiveClaimsOf(*spec)) {
       if (!seen_claims.insert(claim).second) continue;
       const std::set<std::string>& rivals = catalog.claims().Claimants(claim);
       ids.insert(ids.end(), rivals.begin(), rivals.end());

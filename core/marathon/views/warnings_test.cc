@@ -94,6 +94,15 @@ TEST_F(WarningsTest, TheAppsOfADeploymentGroupShareTheirHost) {
   }
 }
 
+TEST_F(WarningsTest, OnlyAnAppWithoutAHostCanLoseTheHttpPort) {
+  Expose("/b", "b.test", ",'HAPROXY_0_PORT':'80'");
+  Expose("/c", "c.test", ",'HAPROXY_0_PORT':'80'");
+  EXPECT_EQ(Of("/c"), "");
+  Expose("/a", "", ",'HAPROXY_0_PORT':'80'");
+  EXPECT_TRUE(StrContains(Of("/a"), "already belongs to port 0 of /b"));
+  EXPECT_EQ(Of("/b"), "");
+}
+
 TEST_F(WarningsTest, CoversPodsAndTheMembersOfOneGroup) {
   const std::string labels =
       "'labels':{'HAPROXY_GROUP':'external','HAPROXY_0_VHOST':'g.test'}";
