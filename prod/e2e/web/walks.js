@@ -164,6 +164,19 @@ const walks = {
     await card("/picky").waitFor({ state: "detached" });
   },
 
+  async warnedApp({ marathon, markup }) {
+    await newApp(marathon, "warned", "true");
+    const labels = { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: markup };
+    await fill("JSON", JSON.stringify({ ...(await draft()), instances: 0, labels }));
+    await press("Create");
+    await see("The definition is not served as written");
+    await see(/HAPROXY_0_VHOST.*<img/);
+    await go("Apps");
+    await see(/\d warnings/, row("warned"));
+    await follow("warned");
+    await confirm("Destroy");
+  },
+
   async jobs({ chronos }) {
     await newJob(chronos, "extract", "echo extracted");
     await fill("Cron expression", "61 * * * *");

@@ -31,6 +31,9 @@ class WebTest(fixture.BrowserTest):
     def test_a_waiting_app_names_its_constraint_and_resource(self):
         self.walk("waitingApp", marathon=self.marathon)
 
+    def test_an_app_that_is_not_served_as_written_has_a_warning(self):
+        self.walk("warnedApp", marathon=self.marathon, markup=MARKUP)
+
     def test_a_job_is_previewed_run_and_followed_by_its_child(self):
         self.walk("jobs", chronos=self.chronos)
 
