@@ -29,7 +29,10 @@ class Haproxy {
   virtual void Load(std::string config, Done done) = 0;
 
   // Only checks `config`. One check may be in progress beside the other calls.
-  virtual void Check(std::string config, Done done) = 0;
+  // The default fails at once, so ports with templates are not served.
+  virtual void Check(const std::string& /*config*/, const Done& done) {
+    done(absl::UnimplementedError("this HAProxy cannot check templates"));
+  }
 
   // Runs commands of the runtime API in order. After an error, any of them may
   // have taken effect.

@@ -53,7 +53,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
     return absl::OkStatus();
   }
 
-  void Check(std::string, Done) override {
+  void Check(const std::string&, const Done&) override {
     node_.world().Fail("the bridge has checked a template without the flag");
   }
 

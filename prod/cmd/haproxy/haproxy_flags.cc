@@ -217,6 +217,13 @@ absl::StatusOr<auth::Config> HaproxyFlags::security() const {
   return auth::Config{.credential = *std::move(source)};
 }
 
+std::string HaproxyFlags::authorization() const {
+  if (!credentials_) return "";
+  return auth::BasicAuthorization(
+      auth::ParseCredential(ReadCredential(*credentials_).value().text)
+          .value());
+}
+
 std::string HaproxyFlags::name() const {
   if (name_) return *name_;
   char host[HOST_NAME_MAX + 1] = {};

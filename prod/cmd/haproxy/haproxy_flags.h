@@ -29,6 +29,8 @@ class HaproxyFlags {
   std::vector<MarathonUrl> marathons() const;
   // Its `credential` is --marathon_credentials.
   absl::StatusOr<auth::Config> security() const;
+  // The Authorization header for that credential as it is now, or empty.
+  [[deprecated]] std::string authorization() const;
   std::string name() const;
   std::string ca_file() const { return ca_file_.value_or(""); }
   haproxy::Settings settings() const;

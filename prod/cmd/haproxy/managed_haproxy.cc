@@ -245,17 +245,17 @@ void ManagedHaproxy::Load(std::string config, Done done) {
 }
 
 // A template can name a host, which HAProxy then tries to resolve.
-void ManagedHaproxy::Check(std::string config, Done done) {
+void ManagedHaproxy::Check(const std::string& config, const Done& done) {
   check_timeout_ = loop_->RunAfter(kCheckTimeout, [this, done] {
     check_.reset();
     done(absl::DeadlineExceededError("the check did not end within 30 s"));
   });
-  check_ = tools_.Run({.arguments = {program_, "-c", "-f", "/dev/stdin"},
-                       .input = std::move(config)},
-                      [this, done = std::move(done)](const ToolResult& result) {
-                        check_timeout_.Cancel();
-                        done(FirstAlert(result));
-                      });
+  check_ = tools_.Run(
+      {.arguments = {program_, "-c", "-f", "/dev/stdin"}, .input = config},
+      [this, done](const ToolResult& result) {
+        check_timeout_.Cancel();
+        done(FirstAlert(result));
+      });
 }
 
 // A signal sent during a reload may be lost, so this uses the master CLI, and

@@ -43,7 +43,7 @@ class ManagedHaproxy final : public haproxy::Haproxy {
 
   absl::Status CanListen(const io::Endpoint& address) override;
   void Load(std::string config, Done done) override;
-  void Check(std::string config, Done done) override;
+  void Check(const std::string& config, const Done& done) override;
   void Execute(std::vector<std::string> commands, Done done) override;
   void Save(std::string config) override;
 

@@ -93,13 +93,15 @@ Arguments ParseArguments(const std::vector<std::string>& words) {
 }
 
 io::Endpoint Locate(absl::string_view where) {
-  const auto url = http::ParseUrl(flags::Trim(where));
+  const std::vector<std::string> items = flags::SplitList(where, ",\n");
+  const auto url = items.size() == 1 ? http::ParseUrl(items[0]) : std::nullopt;
   if (!url || !url->is_origin()) {
     Fail(kUsageError, "--chronos: expected one host:port, like 127.0.0.1:4400");
   }
   const absl::StatusOr<std::string> ip = options::ResolveIp(url->host);
-  if (!ip.ok())
+  if (!ip.ok()) {
     Fail(kError, absl::StrCat("--chronos: ", ip.status().message()));
+  }
   // Existing command lines rely on this default even with a scheme.
   return {*ip, url->port.value_or(4400)};
 }
