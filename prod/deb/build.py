@@ -22,7 +22,7 @@ from prod.manual import formats, help_text
 # Package to the files that it takes from prod/deb/systemd.
 _SERVICES = {
     "quorate": ("mesos-master.*", "mesos-agent.*", "mesos-containers.service",
-                "mesos.default"),
+                "mesos.default", "system-slice.conf"),
     "quorate-marathon": ("marathon.*",),
     "quorate-chronos": ("chronos.*",),
     "quorate-haproxy": ("marathon-haproxy.*",),
@@ -31,6 +31,7 @@ _DESTINATIONS = {
     ".service": "lib/systemd/system/{}.service",
     ".default": "etc/default/{}",
     ".sysusers": "usr/lib/sysusers.d/{}.conf",
+    ".conf": "lib/systemd/system/system.slice.d/50-quorate.conf",
 }
 _CHANGELOG = """\
 quorate ({number}) bookworm; urgency=medium

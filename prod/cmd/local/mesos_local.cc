@@ -246,6 +246,7 @@ class Planner {
         absl::StrCat("--runtime_dir=", work_dir_, "/", name, "/run"));
     flags.push_back(absl::StrCat("--launcher_dir=", programs_));
     flags.push_back(absl::StrCat("--resources=", flags_.resources));
+    flags.push_back("--containerizers=docker,mesos");
     // With this signal an agent ends its tasks and unregisters.
     Add(name, "mesos-agent", std::move(flags), SIGUSR1);
   }

@@ -54,6 +54,15 @@ void RequestController(const std::string& unified, absl::string_view name) {
       .IgnoreError();
 }
 
+// On v2, a container's memory.low counts only up to that of its parent. Some of
+// the memory stays unprotected, because the kernel shares out the protection
+// that requests leave over, and protecting everything would protect nothing.
+absl::Status ProtectRequests(const CgroupPaths& root) {
+  if (root.memory.empty() || !root.IsV2(root.memory)) return absl::OkStatus();
+  const int64_t bytes = sysconf(_SC_PHYS_PAGES) / 4 * 3 * sysconf(_SC_PAGESIZE);
+  return WriteCgroupFile(root.memory, "memory.low", absl::StrCat(bytes));
+}
+
 }  // namespace
 
 CgroupRoot::CgroupRoot(EventLoop* loop, const CgroupOptions& options,
@@ -151,12 +160,13 @@ absl::Status CgroupRoot::Create() {
     const int error = errno;
     return ErrnoStatus(error, absl::StrCat("creating cgroup ", directory));
   }
-  if (EnableControllers(paths_).ok()) return absl::OkStatus();
+  if (EnableControllers(paths_).ok()) return ProtectRequests(paths_);
   // The cgroup above may be new, as after a restart of its systemd unit.
   CgroupPaths above = paths_;
   for (std::string* path : above.Fields()) *path = ParentOf(*path);
-  const absl::Status enabled = EnableControllers(above);
-  return enabled.ok() ? EnableControllers(paths_) : enabled;
+  RETURN_IF_ERROR(EnableControllers(above));
+  RETURN_IF_ERROR(EnableControllers(paths_));
+  return ProtectRequests(paths_);
 }
 
 void CgroupRoot::RemoveIfEmpty() {

@@ -20,6 +20,7 @@ MESOS_MASTER=127.0.0.1:5050
 MESOS_IP=127.0.0.1
 MESOS_HOSTNAME=localhost
 MESOS_EXECUTOR_REREGISTRATION_TIMEOUT=15secs
+MESOS_CGROUPS_ENABLE_CFS=true
 MESOS_DOCKER_REGISTRY=http://127.0.0.1:5000
 """
 REGISTRY = """
@@ -72,6 +73,8 @@ class CgroupV2Test(unittest.TestCase):
                         "/test/prod/mesos-containerizer")
         for unit in UNITS.glob("*.service"):
             machine.write("/etc/systemd/system/" + unit.name, unit.read_text())
+        machine.write("/etc/systemd/system/system.slice.d/quorate.conf",
+                      (UNITS / "system-slice.conf").read_text())
         machine.write("/etc/default/mesos-agent",
                       (UNITS / "mesos-agent.default").read_text() + FLAGS)
         machine.write("/etc/default/mesos-master",
