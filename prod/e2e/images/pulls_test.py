@@ -1,4 +1,5 @@
 """Pulls from registries that hang or refuse, and the quota of an image."""
+import ctypes
 import http.server
 import json
 import random
@@ -68,6 +69,18 @@ def config(**passwords):
         for registry, password in passwords.items()}}))
 
 
+def released_key(image, credentials):
+    """The first release hashed the credentials of all registries."""
+    class Hash(ctypes.Structure):
+        _fields_ = [("low", ctypes.c_uint64), ("high", ctypes.c_uint64)]
+
+    function = ctypes.CDLL("libxxhash.so.0").XXH3_128bits
+    function.restype = Hash
+    text = ("%s %s" % (image, credentials)).encode()
+    result = function(text, ctypes.c_size_t(len(text)))
+    return "%016x%016x" % (result.high, result.low)
+
+
 class Pulls(unittest.TestCase):
     def test_a_stalled_pull_reports_progress_fails_and_blocks_no_other(self):
         mirror = http.server.ThreadingHTTPServer((HOST, 0), StallingMirror)
@@ -122,6 +135,23 @@ class Pulls(unittest.TestCase):
             private.stop()
         self.assertIn("cannot reach the registry",
                       AGENT.refusal("true", container=wrong))
+
+    def test_an_image_that_the_first_release_stored_stays_cached(self):
+        registry = Registry(AGENT.folder / "former")
+        self.addCleanup(registry.stop)
+        image = registry.push("app:1", [BASE])
+        credentials = '{"auths":{"127.0.0.1:1":{"auth":"YTpi"}}}'
+        container = mesos(image, config=secret(credentials))
+        AGENT.output("true", container=container)
+        registry.stop()
+        AGENT.kill_agent()
+        old, new = released_key(image, credentials), released_key(image, "")
+        [record] = AGENT.work.glob("provisioner/store/images/%s-*" % new)
+        record.write_bytes(
+            record.read_bytes().replace(new.encode(), old.encode()))
+        record.rename(record.with_name(record.name.replace(new, old)))
+        AGENT.start_agent()
+        self.assertEqual(AGENT.output("echo ok", container=container), "ok")
 
 
 class Quota(unittest.TestCase):

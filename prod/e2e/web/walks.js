@@ -67,6 +67,19 @@ const walks = {
     await confirm("Destroy");
   },
 
+  /** The log is rotated at 10 MB, which is within the last line. */
+  async rotatedLog({ marathon }) {
+    const filler = "yes filler | head -c 10485750";
+    await newApp(marathon, "noisy", `${filler}; printf '\\nbefore\\nafter\\n'; exec sleep 600`);
+    await press("Create");
+    await seeStatus("Running");
+    await follow("Sandbox");
+    await follow("stdout");
+    await seeOutput(/^before\nafter$/m);
+    await page.goto(`${marathon}ui/#/apps/%2Fnoisy`);
+    await confirm("Destroy");
+  },
+
   async scaleAndRollBack({ marathon }) {
     await newApp(marathon, "Shop/web", "exec sleep 600");
     await press("Create");

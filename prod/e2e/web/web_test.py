@@ -16,6 +16,9 @@ class WebTest(fixture.BrowserTest):
     def test_the_tutorial_runs_an_app_and_reads_its_output(self):
         self.walk("tutorial", marathon=self.marathon)
 
+    def test_the_log_viewer_reads_across_a_rotation(self):
+        self.walk("rotatedLog", marathon=self.marathon)
+
     def test_an_app_is_corrected_scaled_and_rolled_back(self):
         self.walk("scaleAndRollBack", marathon=self.marathon)
 
