@@ -87,6 +87,9 @@ std::vector<std::string> LockingDeployments(const absl::Status& status) {
 }
 
 void Deployer::Recover() {
+  for (const DeploymentOutcome& outcome : context_.state.outcomes) {
+    last_version_ = std::max(last_version_, outcome.version);
+  }
   for (auto& [id, deployment] : context_.state.deployments) {
     LOG(INFO) << "resuming deployment " << id << " at step "
               << deployment.step + 1;
@@ -96,8 +99,9 @@ void Deployer::Recover() {
 }
 
 Version Deployer::NextVersion() const {
-  return marathon::NextVersion(context_.state.catalog.version(),
-                               context_.clock.WallNow());
+  return marathon::NextVersion(
+      std::max(context_.state.catalog.version(), last_version_),
+      context_.clock.WallNow());
 }
 
 absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force) {
@@ -153,6 +157,7 @@ Submitted Deployer::Start(Change change, const std::string& id,
             << plan->change->specs.size() << " apps and pods in "
             << plan->steps.size() << " steps";
   ++counters_.started;
+  last_version_ = std::max(last_version_, plan->change->version);
   ApplyChange(context_, plan->change);
   context_.journal.Save(*plan);
   context_.Emit({.type = Type::kGroupChangeSuccess, .plan = plan});

@@ -71,6 +71,9 @@ class Deployer {
 
   Context& context_;
   std::map<std::string, Progress> progress_;  // By deployment id.
+  // That of the latest deployment. The catalog's is older if it changed
+  // nothing.
+  Version last_version_;
   Counters counters_;
 };
 
