@@ -624,6 +624,27 @@ SCENARIO(Members, OnlyOneOfTwoForcedSurvivorsContinues) {
   EXPECT_NOW(!log.status(lower).voting);
 }
 
+// The survivor is recorded without an address. A new replica must still list it
+// under the address that it leads from, or /quorum reports a missing leader.
+SCENARIO(Members, ALearnerKnowsTheAddressOfAForcedSurvivor) {
+  sim::LogCluster log(world, Electing(3));
+  EXPECT_NOW(Acknowledges(world, log, 30s));
+  world.RunFor(10s);
+  EXPECT_SOON(log.disks().HasAll(0), 60s);
+  world.RunFor(10s);
+  for (int i = 0; i < 3; ++i) log.Retire(i);
+  REQUIRE_NOW(log.Force(0).ok());
+  log.Wipe(1);
+  log.Start(0);
+  log.Start(1);
+  EXPECT_SOON(log.up(1) && !log.status(1).leader_id.empty(), 60s);
+  const log::LogStatus learner = log.status(1);
+  EXPECT_NOW(std::ranges::any_of(learner.peers, [&](const auto& peer) {
+    return peer.id == learner.leader_id &&
+           peer.address == learner.leader_address;
+  }));
+}
+
 // Elections without a coordination service.
 
 // B reaches A and C, which cannot reach each other. A stable leader is elected.
