@@ -34,9 +34,14 @@ std::vector<Members> JoinDeploymentGroups(Members ports) {
     joined[position].push_back(port);
   }
   for (Members& members : joined) {
-    std::ranges::stable_sort(members, {}, [](const PortRequest* port) {
-      return std::tie(port->refused, port->deployment.started_at);
-    });
+    // A newcomer that lacks the time must not count as the oldest app.
+    const auto started_at = [](const PortRequest* port) -> const std::string& {
+      return port->deployment.started_at;
+    };
+    if (std::ranges::none_of(members, &std::string::empty, started_at)) {
+      std::ranges::stable_sort(members, {}, started_at);
+    }
+    std::ranges::stable_sort(members, {}, &PortRequest::refused);
   }
   return joined;
 }
@@ -48,6 +53,34 @@ bool Holds(const Holders& holders, const std::string& claim,
          std::ranges::any_of(members, [&](const PortRequest* port) {
            return ids->second.contains(port->id);
          });
+}
+
+// Leaves out the apps that would lose an access rule to the oldest app's
+// labels.
+void DropUnprotected(const Settings& settings, Grant& grant,
+                     Problems& problems) {
+  const Exposure& applied = grant.exposure;
+  const std::string oldest = Escaped(grant.members.front()->id);
+  const auto is_lost = [](const auto& own, const auto& used) {
+    return !own.empty() && own != used;
+  };
+  std::erase_if(grant.members, [&](const PortRequest* port) {
+    const Exposure& own = port->exposure;
+    const bool loses_rule =
+        is_lost(own.allowed_networks, applied.allowed_networks) ||
+        is_lost(own.certificate, applied.certificate) ||
+        is_lost(own.templates, applied.templates) ||
+        (own.bind.ip != settings.bind_address &&
+         is_lost(own.bind.ip, applied.bind.ip));
+    if (!loses_rule) return false;
+    problems[port->id].insert(NotServing(
+        port->id, port->index,
+        absl::StrCat("its access rules or templates differ from those of ",
+                     oldest,
+                     ", the oldest app of its HAPROXY_DEPLOYMENT_GROUP; "
+                     "give both the same, or remove that app")));
+    return true;
+  });
 }
 
 void NoteOverriddenLabels(const Members& members, Problems& problems) {
@@ -76,6 +109,8 @@ void Lose(const std::string& claim, const PortRequest& winner,
     }
   } else {
     exposure.lost_routes.insert(claim);
+    // Each note is repeated for every app of a deployment group.
+    if (exposure.lost_routes.size() > kMaxListItems) return;
   }
   for (const PortRequest* port : grant.members) {
     problems[port->id].insert(absl::StrCat(
@@ -112,6 +147,7 @@ std::vector<Grant> GrantClaims(const std::vector<const PortRequest*>& ports,
     if (members.front()->refused) continue;
     Grant grant{members, members.front()->exposure};
     std::erase_if(grant.members, [](auto* port) { return port->refused; });
+    DropUnprotected(settings, grant, problems);
     NoteOverriddenLabels(grant.members, problems);
     size_t won = 0;
     for (const std::string& claim : ClaimsOf(grant.exposure)) {

@@ -114,6 +114,8 @@ TEST(ConfigTest, APortThatMayLoseAnAccessRuleIsLeftOut) {
   for (const Labels& labels : std::vector<Labels>{
            {{"HAPROXY_0_AUTH", "user:hash"}},
            {{"HAPROXY_0_AUHT", "user:hash"}},
+           {{"HAPROXY_1_AUTH", "user:hash"}},
+           {{"HAPROXY_1_BACKEND_NETWORK_ALLOWED_ACL", "10.0.0.0/8"}},
            {{"HAPROXY_0_ENABLE", "false"}},
            {{"HAPROXY_0_ENABLED", "never"}},
            {{"HAPROXY_0_HTTP_FRONTEND_ACL", "acl a src 10.0.0.1"}},
@@ -233,6 +235,41 @@ TEST(ConfigTest, TheAppsOfADeploymentGroupShareABackend) {
             (std::set<io::Endpoint>{{"10.0.0.1", 2}, {"10.0.0.2", 1}}));
   services["/new"].ports[0].servers.clear();
   EXPECT_EQ(servers().size(), 2);
+}
+
+TEST(ConfigTest, ADeploymentGroupDropsNoAccessRule) {
+  const std::string acl = "HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL";
+  const Service member = App({{"HAPROXY_DEPLOYMENT_GROUP", "web"}});
+  Services services = {{"/old", member}, {"/new", member}};
+  services["/old"].labels["HAPROXY_DEPLOYMENT_STARTED_AT"] = "2026-01-01";
+  services["/old"].labels[acl] = "10.0.0.0/8";
+  services["/new"].since = 1;
+  EXPECT_TRUE(Has(Build(services), "unless { src 10.0.0.0/8 }"));
+
+  services["/new"].labels[acl] = "10.1.0.0/16";
+  const BuiltConfig built = Build(services);
+  EXPECT_EQ(built.config.at("web_10000").apps, std::set<std::string>{"/old"});
+  EXPECT_TRUE(absl::StrContains(Log(built), "not serving port 0 of /new"));
+}
+
+TEST(ConfigTest, AnAppThatTheFirstReleaseServedKeepsItsClaims) {
+  const Holders saved = ParseHolders(R"(
+frontend virtual_hosts
+  use_backend z_api_2 if { var(txn.host) -m str a.test } { path_beg /v1 }
+  use_backend shop_10000 if { var(txn.host) -m str a.test b.test }
+
+listen shop_10000
+  bind 0.0.0.0:10000
+)");
+  EXPECT_EQ(saved, (Holders{{"a.test/v1", {"/z/api"}},
+                            {"a.test/", {"/shop"}},
+                            {"b.test/", {"/shop"}},
+                            {"port 10000", {"/shop"}}}));
+  // That release did not serve an app with an unknown label.
+  const Services services = {
+      {"/a", App({{"HAPROXY_0_VHOST", "a.test"}, {"HAPROXY_0_STICKEY", "1"}})},
+      {"/shop", App({{"HAPROXY_0_VHOST", "a.test"}})}};
+  EXPECT_EQ(Names(Build(services, {}, saved)), "shop_10000");
 }
 
 TEST(ConfigTest, ATemplateCannotLeaveItsProxy) {

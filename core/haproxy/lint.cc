@@ -1,5 +1,7 @@
 #include "core/haproxy/lint.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +12,15 @@
 
 namespace quorate::haproxy {
 namespace {
+
+// Each group repeats the claims of its ports. The conflicts in the groups
+// beyond this number are left to the reports of their load balancers.
+constexpr size_t kMaxComparedClaims = 250'000;
+
+size_t CountClaims(const PortRequest& port) {
+  return 1 + port.exposure.hosts.size() *
+                 std::max<size_t>(port.exposure.paths.size(), 1);
+}
 
 // The problems that depend on flags which few load balancers have.
 void NoteUnusualNeeds(const PortRequest& port, Problems& problems) {
@@ -53,10 +64,13 @@ std::map<std::string, std::vector<std::string>> Lint(const Services& services) {
     for (const std::string& group : port.groups) groups[group].push_back(&port);
   }
   const std::vector<const PortRequest*> everywhere = groups["*"];
+  size_t compared = 0;
   for (auto& [name, members] : groups) {
+    if (compared > kMaxComparedClaims) break;
     if (name != "*") {
       members.insert(members.end(), everywhere.begin(), everywhere.end());
     }
+    for (const PortRequest* port : members) compared += CountClaims(*port);
     Holders holders;
     GrantClaims(members, Settings{}, holders, problems);
   }

@@ -64,6 +64,20 @@ TEST(LintTest, TheNewcomerLosesAConflictWithinAGroup) {
             (std::set<std::string>{"a.test/", "port 1"}));
 }
 
+TEST(LintTest, TheLabelsThatAreCopiedToEachPortHaveLimits) {
+  std::string groups;
+  for (int i = 0; i < 51; ++i) absl::StrAppend(&groups, "g", i, ",");
+  for (const char* name : {"HAPROXY_GROUP", "HAPROXY_0_GROUP"}) {
+    EXPECT_TRUE(absl::StrContains(LintOne(name, groups), "1 to 50")) << name;
+  }
+  for (const char* name : {"HAPROXY_GROUP", "HAPROXY_DEPLOYMENT_GROUP",
+                           "HAPROXY_DEPLOYMENT_STARTED_AT"}) {
+    EXPECT_TRUE(
+        absl::StrContains(LintOne(name, std::string(254, 'x')), "253 bytes"))
+        << name;
+  }
+}
+
 TEST(LintTest, TheProblemsOfAnAppAreFewAndBeginWithTheWorst) {
   Service app = InGroup("external", 1, 0);
   for (int i = 0; i < 5000; ++i) app.labels[absl::StrCat("HAPROXY_X", i)] = "";

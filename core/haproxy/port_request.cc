@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -67,6 +68,9 @@ bool IsNetwork(absl::string_view text) {
 std::set<std::string> ItemsOf(absl::string_view text) {
   return absl::StrSplit(text, absl::ByAnyChar(", "), absl::SkipEmpty());
 }
+
+// An app's group names are copied to each of its ports.
+bool IsShort(absl::string_view text) { return text.size() <= kMaxItemBytes; }
 
 // What becomes of a port if one of its labels is not valid.
 enum class IfInvalid { kIgnoreLabel, kRefusePort };
@@ -229,7 +233,10 @@ bool ReadPort(const LabelValues& values, PortRequest& port) {
                    !labels.Has("ENABLED") || !labels.Text("ENABLED").empty())) {
     return false;
   }
-  if (labels.Has("GROUP")) port.groups = ItemsOf(labels.Text("GROUP"));
+  if (labels.Has("GROUP")) {
+    port.groups = labels.List("GROUP", IfInvalid::kIgnoreLabel, IsShort,
+                              "names of at most 253 bytes");
+  }
   Exposure& exposure = port.exposure;
   exposure.bind.port = static_cast<uint16_t>(declared.number);
   ReadListener(labels, exposure);
@@ -258,6 +265,14 @@ struct SortedLabels {
   size_t unknown = 0;
 };
 
+// True if a label of a port that the app lacks may be a misnumbered access
+// rule.
+bool MayBeMisnumberedRule(absl::string_view prefix, absl::string_view key) {
+  return key != "ENABLED" && key != "GROUP" && key != "PATH" &&
+         key != "REDIRECT_TO_HTTPS" &&
+         JudgeUnknownLabel(prefix, key).may_restrict_access;
+}
+
 void SortLabel(const std::string& id, size_t ports, const std::string& name,
                const std::string& value, SortedLabels& sorted) {
   absl::string_view key = name;
@@ -269,17 +284,22 @@ void SortLabel(const std::string& id, size_t ports, const std::string& name,
     sorted.problems.insert(absl::StrCat("ignoring the label ", Quoted(name),
                                         " of ", Escaped(id), ": ", reason));
   };
-  if (index >= ports) {
-    ignore(absl::StrCat("there is no port ", *index,
-                        ", and the first port is 0; renumber or remove it"));
-  } else if (index ? IsPortKey(key) : IsAppKey(key)) {
+  const std::string prefix = name.substr(0, name.size() - key.size());
+  if (index ? index < ports && IsPortKey(key) : IsAppKey(key)) {
     (index ? sorted.of_ports[*index] : sorted.of_app).emplace(key, value);
   } else if (++sorted.unknown > kMaxUnknownLabels) {
     sorted.refusals[std::nullopt] =
         absl::StrCat("it has more than ", kMaxUnknownLabels,
                      " unknown HAPROXY_* labels; remove them");
-  } else if (const UnknownLabel label = JudgeUnknownLabel(
-                 name.substr(0, name.size() - key.size()), key);
+  } else if (index >= ports) {
+    const std::string reason =
+        absl::StrCat("there is no port ", *index,
+                     ", and the first port is 0; renumber or remove it");
+    if (!MayBeMisnumberedRule(prefix, key)) return ignore(reason);
+    sorted.refusals.emplace(std::nullopt,
+                            absl::StrCat("the label ", Quoted(name),
+                                         " may restrict access, but ", reason));
+  } else if (const UnknownLabel label = JudgeUnknownLabel(prefix, key);
              label.may_restrict_access) {
     sorted.refusals.emplace(
         index,
@@ -290,9 +310,29 @@ void SortLabel(const std::string& id, size_t ports, const std::string& name,
   }
 }
 
+std::set<std::string> ReadGroups(const std::string& id, SortedLabels& sorted) {
+  std::set<std::string> groups = ItemsOf(sorted.of_app["GROUP"]);
+  const size_t named = groups.size();
+  std::erase_if(groups, std::not_fn(IsShort));
+  while (groups.size() > kMaxListItems) groups.erase(std::prev(groups.end()));
+  if (groups.size() < named) {
+    sorted.problems.insert(
+        absl::StrCat("ignoring a part of the label HAPROXY_GROUP of ",
+                     Escaped(id), ": it must be a list of 1 to ", kMaxListItems,
+                     " names of at most 253 bytes"));
+  }
+  return groups;
+}
+
 DeploymentLabels ReadDeployment(const std::string& id, SortedLabels& sorted) {
   const auto text = [&](const char* key) {
-    return absl::StripAsciiWhitespace(sorted.of_app[key]);
+    const absl::string_view value =
+        absl::StripAsciiWhitespace(sorted.of_app[key]);
+    if (IsShort(value)) return value;
+    sorted.problems.insert(absl::StrCat("ignoring the label HAPROXY_", key,
+                                        " of ", Escaped(id),
+                                        ": it must have at most 253 bytes"));
+    return absl::string_view();
   };
   const absl::string_view target = text("DEPLOYMENT_TARGET_INSTANCES");
   DeploymentLabels deployment{
@@ -315,7 +355,7 @@ AppRequest ReadLabels(const std::string& id, const Service& service) {
     SortLabel(id, service.ports.size(), name, value, sorted);
   }
   const DeploymentLabels deployment = ReadDeployment(id, sorted);
-  const std::set<std::string> groups = ItemsOf(sorted.of_app["GROUP"]);
+  const std::set<std::string> groups = ReadGroups(id, sorted);
   AppRequest app{.problems = std::move(sorted.problems)};
   bool has_tcp = false;
   for (size_t index = 0; index < service.ports.size(); ++index) {

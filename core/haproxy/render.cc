@@ -232,6 +232,34 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   RenderServers(context, proxy, text);
 }
 
+// The first release wrote no holders. Its proxies are named "<id>_<port>", with
+// '_' for each '/', and no valid id contains '_'.
+Holders InferHolders(absl::string_view config) {
+  // The positions in "use_backend NAME if { var(txn.host) -m str HOST... }".
+  constexpr size_t kName = 1;
+  constexpr size_t kFirstHost = 7;
+  Holders holders;
+  for (absl::string_view line : absl::StrSplit(config, '\n')) {
+    const std::vector<std::string> words =
+        absl::StrSplit(line, ' ', absl::SkipEmpty());
+    if (words.size() <= kName) continue;
+    const std::string& name = words[kName];
+    const size_t end = name.rfind('_');
+    const std::string id =
+        "/" + absl::StrReplaceAll(name.substr(0, end), {{"_", "/"}});
+    if (words.front() == "listen") {
+      holders["port " + name.substr(end + 1)].insert(id);
+    }
+    if (words.front() != "use_backend") continue;
+    const std::string& last = words[words.size() - 2];
+    const std::string path = last.starts_with('/') ? last : "/";
+    for (size_t i = kFirstHost; i < words.size() && words[i] != "}"; ++i) {
+      holders[words[i] + path].insert(id);
+    }
+  }
+  return holders;
+}
+
 }  // namespace
 
 std::string Render(const Config& config, const Settings& settings) {
@@ -281,7 +309,7 @@ Holders ParseHolders(absl::string_view config) {
     std::string id;
     if (absl::CUnescape(fields.second, &id)) holders[fields.first].insert(id);
   }
-  return holders;
+  return holders.empty() ? InferHolders(config) : holders;
 }
 
 }  // namespace quorate::haproxy
