@@ -290,6 +290,17 @@ TEST(ConfigTest, ATemplateCannotLeaveItsProxy) {
   }
 }
 
+// The template may hold an access rule, which a TCP port would bypass.
+TEST(ConfigTest, AnHttpTemplateIsNotSkippedOnATcpPort) {
+  const BuiltConfig built = Build(
+      {{"/a", App({{"HAPROXY_0_MODE", "tcp"},
+                   {"HAPROXY_0_VHOST", "a.test"},
+                   {"HAPROXY_0_BACKEND_HTTP_OPTIONS", "http-request deny"}})}},
+      {.allow_templates = true});
+  EXPECT_EQ(Names(built), "");
+  EXPECT_TRUE(absl::StrContains(Log(built), "needs HTTP mode"));
+}
+
 TEST(ConfigTest, AProxyWithTemplatesKeepsItsServersUntilTheReload) {
   const Exposure exposure{.templates = {{"BACKEND_HEAD", "balance first"}}};
   Config running = {{"a", {exposure, {{"10.0.0.1", 1}, {"10.0.0.2", 1}}}}};

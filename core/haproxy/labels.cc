@@ -44,7 +44,7 @@ bool ApplySettings(const Settings& settings, PortRequest& port) {
   } else if (const absl::Status status = CheckTemplates({"proxy", exposure});
              !status.ok()) {
     refuse(status.message());
-  } else if (!exposure.http && exposure.hosts.empty() &&
+  } else if (!exposure.http &&
              exposure.templates.contains("BACKEND_HTTP_OPTIONS")) {
     refuse("BACKEND_HTTP_OPTIONS needs HTTP mode; set the MODE label to http");
   }
