@@ -12,6 +12,7 @@
 #include "scenarios/tasks/task_framework.h"
 #include "sim/cluster.h"
 #include "sim/containers/containers.h"
+#include "sim/disk/process_disk.h"
 #include "sim/provisioning/images.h"
 #include "sim/provisioning/steps.h"
 
@@ -326,7 +327,14 @@ SCENARIO(Provisioning, TheFetcherCacheKeepsToItsCapacity) {
 // each restart, every /etc/hosts lists exactly the aliases of running tasks.
 SCENARIO(Provisioning, NetworkAliasesSurviveCrashes) {
   auto random = world.NewRandom(kScenarioStream);
-  Site site(world);
+  Site site(world, {.networks = {.cni_config_dir = "/etc/cni"}});
+  sim::ProcessDisk disk(
+      site.agent.files(), [](io::Duration) { return absl::OkStatus(); },
+      [] { return io::WallTime(); });
+  EXPECT_NOW(disk.MakeDirectories("/etc/cni").ok());
+  EXPECT_NOW(disk.WriteFileDurably("/etc/cni/blue.conf",
+                                   R"({"name": "blue", "type": "bridge"})")
+                 .ok());
   std::vector<std::string> ids;
   const auto settled = [&] {
     const auto directory = site.agent.files().Find("/run/mesos/networks", true);
@@ -345,8 +353,11 @@ SCENARIO(Provisioning, NetworkAliasesSurviveCrashes) {
   for (int round = 0; round < 6; ++round) {
     if (round >= 2) site.framework.KillTask(ids[round - 2]);
     const std::string& id = ids.emplace_back(absl::StrCat("alias", round));
-    TaskInfo task = OnBridge(WithImage(ScriptTask(id, kForever), kApp));
-    auto& alias = *task.mutable_container()->mutable_docker()->add_parameters();
+    TaskInfo task = WithImage(ScriptTask(id, kForever), kApp);
+    task.mutable_container()->add_network_infos()->set_name("blue");
+    auto& docker = *task.mutable_container()->mutable_docker();
+    docker.set_network(docker.USER);
+    auto& alias = *docker.add_parameters();
     alias.set_key("network-alias");
     alias.set_value(id);
     site.framework.Launch(task);
@@ -358,6 +369,7 @@ SCENARIO(Provisioning, NetworkAliasesSurviveCrashes) {
       site.cluster.AwaitRegistered(3min);
     }
     EXPECT_SOON(settled(), 15min);
+    if (round == 0) EXPECT_NOW(site.Runs(id));
   }
 }
 

@@ -77,10 +77,12 @@ absl::Status AddDockerNetwork(const DockerInfo& docker, NetworkPlan* plan) {
     return absl::InvalidArgumentError(
         "Docker network USER needs a NetworkInfo with a name");
   }
-  if (first.name().empty() && !plan->parameters.network_aliases.empty()) {
+  if ((first.name().empty() || first.name() == kBridgeNetwork) &&
+      !plan->parameters.network_aliases.empty()) {
     return absl::InvalidArgumentError(
-        "Docker parameter 'network-alias' needs the BRIDGE network or a named "
-        "network");
+        "Docker parameter 'network-alias' needs a named network other than the "
+        "default bridge; use network USER with the name of a CNI network, or "
+        "remove the parameter");
   }
   for (const std::string& address : plan->parameters.addresses) {
     first.add_ip_addresses()->set_ip_address(address);

@@ -115,6 +115,9 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
     }
     if (i > 0) continue;
     added.first_result = result;
+    // All frameworks share the default bridge, so no task may define names
+    // there.
+    if (network.name() == kBridgeNetwork) continue;
     std::vector<std::string> names = plan.parameters.network_aliases;
     if (!plan.parameters.name.empty()) names.push_back(plan.parameters.name);
     for (const std::string& address : addresses) {

@@ -43,6 +43,21 @@ TEST(NetworkPlan, RefusesWhatItCannotProvide) {
             1);
 }
 
+TEST(NetworkPlan, AnAliasNeedsANamedNetwork) {
+  ContainerConfig config = Bridged("tcp");
+  auto& docker = *config.container.mutable_docker();
+  auto& alias = *docker.add_parameters();
+  alias.set_key("network-alias");
+  alias.set_value("db");
+  EXPECT_THAT(PlanNetworks(config).status().ToString(), HasSubstr("USER"));
+  docker.set_network(docker.USER);
+  config.container.add_network_infos()->set_name(kBridgeNetwork);
+  EXPECT_THAT(PlanNetworks(config).status().ToString(),
+              HasSubstr("default bridge"));
+  config.container.mutable_network_infos(0)->set_name("blue");
+  EXPECT_TRUE(PlanNetworks(config).ok());
+}
+
 TEST(Cni, AppendsPortmapUnlessAPluginMapsPorts) {
   const auto request = PlanNetworks(Bridged("UDP,tcp")).value().networks.at(0);
   const auto added =
