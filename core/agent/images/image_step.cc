@@ -17,6 +17,9 @@ using mesos::v1::ContainerInfo;
 using mesos::v1::Image;
 
 constexpr char kImageFile[] = "/image";
+// Marks a container that was launched with its root file system in its disk
+// quota. One that an older agent launched may hold more, and stays exempt.
+constexpr char kRootQuotaMarker[] = "/root-quota";
 constexpr size_t kMaxDockerConfigBytes = 1 << 20;
 // Each report becomes a status update, which is checkpointed.
 constexpr io::Duration kFirstProgressDelay = std::chrono::seconds(3);
@@ -157,16 +160,19 @@ void ImageStep::FindRootChanges(std::vector<Launch*> launches,
     return !HasImage(container) || IsDockerType(container);
   });
   if (launches.empty()) return done();
-  std::vector<std::string> paths;
+  std::vector<std::string> bundles;
   for (const Launch* launch : launches) {
-    paths.push_back(options_.BundleDir(launch->config.id) +
-                    io::kRootChangesDirectory);
+    bundles.push_back(options_.BundleDir(launch->config.id));
   }
   queue_.Run(
-      [paths](io::Disk& disk) {
-        std::vector<std::string> found = paths;
-        for (std::string& path : found) {
-          if (absl::IsNotFound(disk.Stat(path).status())) path.clear();
+      [bundles](io::Disk& disk) {
+        std::vector<std::string> found;
+        for (const std::string& bundle : bundles) {
+          const std::string changes = bundle + io::kRootChangesDirectory;
+          const bool exempt =
+              absl::IsNotFound(disk.Stat(bundle + kRootQuotaMarker).status()) ||
+              absl::IsNotFound(disk.Stat(changes).status());
+          found.push_back(exempt ? "" : changes);
         }
         return found;
       },
@@ -215,6 +221,8 @@ void ImageStep::Mount(const std::string& id, const StoredImage& image) {
        record = image.SerializeAsString()](io::Disk& disk) {
         absl::Status status = backend_->MakePrivateDirectory(bundle);
         if (status.ok()) status = WriteFile(disk, bundle + kImageFile, record);
+        if (status.ok())
+          status = WriteFile(disk, bundle + kRootQuotaMarker, "");
         if (status.ok()) status = backend_->MountRoot(layers, bundle);
         return Annotate("Cannot provide the root file system", status);
       },

@@ -2,7 +2,9 @@
 import ctypes
 import http.server
 import json
+import pathlib
 import random
+import subprocess
 import threading
 import unittest
 
@@ -136,16 +138,36 @@ class Pulls(unittest.TestCase):
         self.assertIn("cannot reach the registry",
                       AGENT.refusal("true", container=wrong))
 
+    def test_a_pull_with_the_login_of_a_mirror_is_not_anonymous(self):
+        mirror = Registry(AGENT.folder / "mirror", private=True)
+        self.addCleanup(mirror.stop)
+        image = PUBLIC.address + "/mirrored"
+        # The mount is private to the test.
+        settings = pathlib.Path("/etc/containers/registries.conf.d")
+        subprocess.run(["mount", "-n", "-t", "tmpfs", "tmpfs", settings],
+                       check=True)
+        self.addCleanup(subprocess.run, ["umount", "-n", settings], check=True)
+        (settings / "mirror.conf").write_text(
+            '[[registry]]\nlocation = "%s"\n'
+            '[[registry.mirror]]\nlocation = "%s"\n'
+            % (image, mirror.push("mirrored", [BASE])))
+        member = mesos(image, config=config(**{mirror.address: PASSWORD}))
+        AGENT.output("true", container=member)
+        AGENT.refusal("true", container=mesos(image))
+        mirror.stop()
+        AGENT.output("true", container=member)
+
     def test_an_image_that_the_first_release_stored_stays_cached(self):
         registry = Registry(AGENT.folder / "former")
         self.addCleanup(registry.stop)
         image = registry.push("app:1", [BASE])
-        credentials = '{"auths":{"127.0.0.1:1":{"auth":"YTpi"}}}'
+        own = '{"auths":{"%s":{"auth":"YTpi"}}}' % registry.address
+        credentials = own[:-2] + ',"127.0.0.1:1":{"auth":"YTpi"}}}'
         container = mesos(image, config=secret(credentials))
         AGENT.output("true", container=container)
         registry.stop()
         AGENT.kill_agent()
-        old, new = released_key(image, credentials), released_key(image, "")
+        old, new = released_key(image, credentials), released_key(image, own)
         [record] = AGENT.work.glob("provisioner/store/images/%s-*" % new)
         record.write_bytes(
             record.read_bytes().replace(new.encode(), old.encode()))
@@ -181,6 +203,27 @@ class Quota(unittest.TestCase):
             self.assertEqual(AGENT.await_end(task).reason,
                              "REASON_CONTAINER_LIMITATION_DISK")
         self.assertEqual(AGENT.kill(exempt).state, "TASK_KILLED")
+
+    def test_a_container_of_the_first_release_stays_exempt(self):
+        fill = "head -c 20000000 /dev/zero > /tmp/file; echo full; sleep 1000"
+        old = self.launch(
+            "until [ -e $MESOS_SANDBOX/go ]; do sleep 0.02; done; " + fill,
+            mesos(BUSYBOX))
+        AGENT.kill_agent()
+        container = AGENT.sandbox(old).resolve().name
+        [marker] = AGENT.work.glob(
+            "provisioner/bundles/%s*/root-quota" % container)
+        marker.unlink()  # The first release did not write it.
+        (AGENT.sandbox(old) / "go").touch()
+        await_true("the file", (AGENT.sandbox(old) / "stdout").read_text)
+        AGENT.start_agent()
+        new = self.launch(
+            "until [ -e $MESOS_SANDBOX/go ]; do sleep 0.02; done; " + fill,
+            mesos(BUSYBOX))
+        (AGENT.sandbox(new) / "go").touch()
+        self.assertEqual(AGENT.await_end(new).reason,
+                         "REASON_CONTAINER_LIMITATION_DISK")
+        self.assertEqual(AGENT.kill(old).state, "TASK_KILLED")
 
 
 class Unavailable(unittest.TestCase):
