@@ -90,6 +90,12 @@ TEST(Lint, GivesARemedyForEachProblem) {
               ElementsAre(HasSubstr("log-driver=syslog")));
 }
 
+TEST(Lint, RefusesLogFilesThatAreTooSmall) {
+  EXPECT_THAT(LintDockerParameters({{"log-opt", "max-size=500"}}),
+              ElementsAre(HasSubstr("at least 1k")));
+  EXPECT_THAT(LintDockerParameters({{"log-opt", "max-size=1k"}}), IsEmpty());
+}
+
 TEST(Lint, AcceptsTheUrisThatSomeAgentCanFetch) {
   EXPECT_THAT(LintUri("https://host/a.tgz"), IsEmpty());
   EXPECT_THAT(LintUri("relative/a"), IsEmpty());

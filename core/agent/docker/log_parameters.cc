@@ -17,6 +17,8 @@ namespace {
 using Driver = LogParameters::Driver;
 using Transport = SyslogAddress::Transport;
 
+// Smaller files would keep the relay busy with renaming them.
+constexpr uint64_t kMinLogBytes = 1000;
 constexpr int kMaxLogFiles = 1000;
 constexpr size_t kMaxTagBytes = 256;
 constexpr size_t kMaxSocketPathBytes = 107;  // Of sockaddr_un.
@@ -125,6 +127,10 @@ bool AddLogOption(absl::string_view assignment, LogParameters* log) {
 }
 
 absl::Status CheckLogOptions(const LogParameters& log) {
+  if (log.max_bytes.value_or(kMinLogBytes) < kMinLogBytes) {
+    return absl::InvalidArgumentError(
+        "The Docker parameter log-opt=max-size must be at least 1k");
+  }
   if (log.driver == Driver::kNone) return absl::OkStatus();
   if (log.driver != Driver::kSyslog &&
       (log.syslog_address || log.syslog_facility)) {
