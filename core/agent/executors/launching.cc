@@ -186,6 +186,14 @@ absl::Status CheckLaunchable(const AgentOptions& options,
   }
   const absl::Status checked = containerizer.Check(ConfigOf(task, executor));
   if (!checked.ok() || !is_new || !task.has_executor()) return checked;
+  // The containerizer reports malformed parameters.
+  const auto parameters = ParseDockerParameters(executor.container());
+  if (parameters.ok() && parameters->stop_timeout_seconds.has_value()) {
+    return absl::InvalidArgumentError(
+        "Docker parameter 'stop-timeout' does not apply to an executor, which "
+        "is stopped by a SHUTDOWN event; set "
+        "ExecutorInfo.shutdown_grace_period instead");
+  }
   return containerizer.Check(ConfigOf(options, executor, /*generated=*/false));
 }
 

@@ -228,7 +228,8 @@ void IsolationFlags::AddTo(flags::FlagSet* flags) {
              "Time between the stop signal and SIGKILL for a task of type "
              "DOCKER that has neither a kill policy nor the parameter "
              "stop-timeout. Zero stands for the 3 seconds that other tasks "
-             "have.");
+             "have. It does not apply to custom executors; see "
+             "--executor_shutdown_grace_period.");
 }
 
 absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
