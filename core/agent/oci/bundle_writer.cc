@@ -50,6 +50,23 @@ absl::Status MakeMountPoint(io::Disk& disk, const io::Mount& pin) {
   return made.ok() ? WriteFile(disk, pin.target, "") : made;
 }
 
+// An ACL that has approved `name` has not approved root or its group.
+absl::Status CheckImageOnlyUser(const std::string& name,
+                                const io::UserIds& ids) {
+  if (ids.uid == 0) {
+    return absl::PermissionDeniedError(
+        absl::StrCat("The user '", name,
+                     "' has uid 0 in the image; name the user root instead"));
+  }
+  if (ids.gid == 0 || std::ranges::count(ids.groups, 0U) > 0) {
+    return absl::PermissionDeniedError(absl::StrCat(
+        "The user '", name,
+        "' has no account on the agent and would be in group 0; give it other "
+        "groups in the image, or name a user that the agent has"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
@@ -106,6 +123,13 @@ absl::Status BundleWriter::AddDockerDefaults(const StoredImage& image,
     if (!path.ok()) return Annotate(context, path.status());
     if (*path == "/" || IsMounted(oci, *path)) continue;
     const auto directory = runtime_.MakeImageDirectory(bundle_, *path);
+    if (absl::IsNotFound(directory.status())) {
+      LOG(WARNING) << "container " << plan->config.id << " runs without a "
+                   << "VOLUME of image " << image.reference()
+                   << ", whose path has a dangling link: "
+                   << directory.status();
+      continue;
+    }
     if (!directory.ok()) return Annotate(context, directory.status());
     // A mount of its own keeps the directory writable.
     if (oci.read_only_root) oci.mounts.push_back({*directory, *path});
@@ -120,12 +144,6 @@ absl::Status BundleWriter::AddUser(const StoredImage& image,
   const UserChoice choice = ChooseUser(*plan, image);
   const auto user = Resolve(choice, plan->parameters.groups);
   if (!user.ok()) return user.status();
-  // An ACL that has approved this name has not approved root.
-  if (user->uid == 0 && choice.on_host && !plan->config.image_user.empty()) {
-    return absl::PermissionDeniedError(
-        absl::StrCat("The task's user '", choice.name,
-                     "' has uid 0 in the image; name the user root instead"));
-  }
   plan->oci.user = *user;
   plan->oci.environment.emplace("HOME", user->home);
   if (user->uid == 0) {
@@ -167,12 +185,16 @@ absl::StatusOr<io::UserIds> BundleWriter::Resolve(
   }
   absl::StatusOr<io::UserIds> ids = absl::NotFoundError("");
   if (user.on_host) ids = runtime_.FindHostUser(user.name);
-  if (absl::IsNotFound(ids.status())) ids = ResolveImageUser(user.name, files);
+  const bool from_image = absl::IsNotFound(ids.status());
+  if (from_image) ids = ResolveImageUser(user.name, files);
   if (!ids.ok()) return ids;
   for (const std::string& group : groups) {
     const absl::StatusOr<uint32_t> gid = ResolveImageGroup(group, files);
     if (!gid.ok()) return gid.status();
     ids->groups.push_back(*gid);
+  }
+  if (user.on_host && from_image) {
+    RETURN_IF_ERROR(CheckImageOnlyUser(user.name, *ids));
   }
   return ids;
 }

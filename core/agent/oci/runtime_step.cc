@@ -8,6 +8,7 @@
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/oci/bundle_writer.h"
 #include "core/agent/oci/container_plan.h"
+#include "core/agent/volumes/volume_plan.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -27,6 +28,29 @@ const Launch* JoinedContainer(const Launch& launch) {
   const bool joins =
       container != &launch && HasImage(container->config.container);
   return joins ? container : nullptr;
+}
+
+// The image chooses the ids of a user that the host lacks. In a host volume of
+// `container`, they would grant the file access of a host user that no ACL has
+// approved.
+absl::Status CheckHostVolumes(const std::string& image_user,
+                              const ContainerConfig& container) {
+  if (image_user.empty()) return absl::OkStatus();
+  const auto volumes = PlanVolumes(container);
+  if (!volumes.ok()) return volumes.status();
+  for (const VolumePlan& volume : *volumes) {
+    if (volume.kind != VolumePlan::Source::kHost &&
+        volume.kind != VolumePlan::Source::kHostOrCreate) {
+      continue;
+    }
+    return absl::PermissionDeniedError(absl::StrCat(
+        "The user '", image_user,
+        "' has no account on the agent, and so cannot use the host volume '",
+        volume.source,
+        "'; name a user that the agent has, or use a sandbox path or a "
+        "persistent volume"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -70,6 +94,13 @@ void RuntimeStep::Prepare(Launch& launch, Done done) {
 void RuntimeStep::Run(Launch& launch, Done done) {
   const absl::StatusOr<io::RuntimeHost> host = runtime_->Host();
   if (!host.ok()) return done(host.status());
+  // Otherwise the task's user does not apply inside the container.
+  if (!IsDockerType(launch.config.container) ||
+      options_.runtime.docker_enforce_task_user) {
+    const absl::Status allowed =
+        CheckHostVolumes(launch.config.image_user, launch.config);
+    if (!allowed.ok()) return done(allowed);
+  }
   auto plan = PlanContainer(launch, options_.runtime, *host);
   if (!plan.ok()) return done(plan.status());
   const std::string bundle = options_.BundleDir(launch.config.id);
@@ -104,6 +135,11 @@ void RuntimeStep::Join(Launch& launch, const Launch& container, Done done) {
   const std::string user = launch.config.command.user().empty()
                                ? ""
                                : launch.config.requested_user();
+  if (!user.empty()) {
+    const absl::Status allowed =
+        CheckHostVolumes(launch.config.image_user, container.config);
+    if (!allowed.ok()) return done(allowed);
+  }
   queue_.Run(
       [this, bundle, directory, exec, user](io::Disk& disk) {
         RETURN_IF_ERROR(disk.MakeDirectories(directory));

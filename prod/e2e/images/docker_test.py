@@ -19,6 +19,7 @@ from prod.e2e.images.registry import (
     tar,
 )
 from prod.e2e.images.single_agent import SingleAgent, docker, isolate, mesos
+from prod.local import http_client
 
 READY = "touch $MESOS_SANDBOX/ready"
 IDLE = READY + "; while :; do sleep 0.05; done"
@@ -27,6 +28,17 @@ DNS = {
     "docker": [
         {"network_mode": "BRIDGE", "dns": {"nameservers": ["10.77.0.53"]}}
     ]
+}
+BLUE = {
+    "cniVersion": "1.0.0",
+    "name": "blue",
+    "type": "bridge",
+    "bridge": "blue0",
+    "ipam": {
+        "type": "host-local",
+        "subnet": "10.88.0.0/24",
+        "dataDir": "/run/cni/networks",
+    },
 }
 
 
@@ -48,8 +60,11 @@ def setUpModule():
         StopSignal="SIGUSR1",
         Volumes={"/data/data": {}, "/cache/new": {}},
     )
+    (AGENT.folder / "cni").mkdir()
+    (AGENT.folder / "cni/blue.conf").write_text(json.dumps(BLUE))
     AGENT.start(
         "--containerizers=docker,mesos",
+        "--network_cni_config_dir=%s/cni" % AGENT.folder,
         "--cgroups_enable_cfs",
         "--docker_stop_timeout=1mins",
         "--network_bridge_subnet=10.77.0.0/24",
@@ -67,6 +82,31 @@ def start(command, **fields):
     AGENT.await_running(task)
     await_true("the task is ready", (AGENT.sandbox(task) / "ready").exists)
     return task
+
+
+def volume(host_path):
+    fields = {"host_path": host_path, "container_path": "/v", "mode": "RO"}
+    return {"volumes": [fields]}
+
+
+def session(task, user):
+    """The agent's reply to a session of `user` in the task's container."""
+    parent = AGENT.await_running(task)["container_status"]["container_id"]
+    call = {
+        "type": "LAUNCH_NESTED_CONTAINER_SESSION",
+        "launch_nested_container_session": {
+            "container_id": {"value": "session", "parent": parent},
+            "command": {"value": "true", "user": user},
+        },
+    }
+    reply = http_client.request(
+        AGENT.address,
+        "POST",
+        "/api/v1",
+        body=json.dumps(call).encode(),
+        headers={"Content-Type": "application/json"},
+    )
+    return reply.body.decode()
 
 
 def printed(result):
@@ -159,6 +199,41 @@ class Users(unittest.TestCase):
                 expected, AGENT.refusal(command, container=mesos(BUSYBOX))
             )
 
+    def test_a_user_that_only_the_image_has_is_not_in_group_0(self):
+        image = REGISTRY.push(
+            "wheel", [BASE, tar(Entry("etc/group", b"root:x:0:app\n"))]
+        )
+        for user, name in (("app", image), ("app:0", BUSYBOX), ("4321", APP)):
+            command = {"value": "true", "user": user}
+            self.assertIn(
+                "group 0", AGENT.refusal(command, container=mesos(name))
+            )
+
+    def test_a_user_that_only_the_image_has_gets_no_host_volume(self):
+        command = {"value": "true", "user": "app"}
+        host = volume(str(AGENT.folder / "cni"))
+        self.assertIn(
+            "cannot use the host volume",
+            AGENT.refusal(command, container={**mesos(BUSYBOX), **host}),
+        )
+        AGENT.output(command, container={**mesos(BUSYBOX), **volume("own")})
+        AGENT.output(command, container={**docker(APP), **host})
+
+    def test_a_session_has_the_same_limits_on_its_user(self):
+        host = volume(str(AGENT.folder / "cni"))
+        for user, volumes, expected in (
+            ("0", {}, "'0' has uid 0"),
+            ("app:root", {}, "'app:root' has no account"),
+            ("app", host, "cannot use the host volume"),
+        ):
+            with self.subTest(expected):
+                task = start(
+                    {"value": IDLE, "user": user},
+                    container={**docker(APP), **volumes},
+                )
+                self.addCleanup(AGENT.kill, task)
+                self.assertIn(expected, session(task, user))
+
     def test_an_agent_can_enforce_the_tasks_user(self):
         agent = SingleAgent()
         self.addCleanup(agent.stop)
@@ -221,6 +296,20 @@ class Stopping(unittest.TestCase):
         self.assertIn("signal Killed", AGENT.kill(task).message)
         self.assertLess(time.monotonic() - began, 50)
 
+    def test_a_custom_executor_cannot_have_the_parameter(self):
+        task = AGENT.task("true")
+        task["executor"] = {
+            "executor_id": task["task_id"],
+            "command": task.pop("command"),
+            "container": docker(BUSYBOX, "stop-timeout=9"),
+        }
+        AGENT.accept(
+            {"type": "LAUNCH", "launch": {"task_infos": [task]}}, [task]
+        )
+        self.assertIn(
+            "shutdown_grace_period", AGENT.await_end(task["name"]).message
+        )
+
 
 class Defaults(unittest.TestCase):
     def test_names_marker_and_open_files(self):
@@ -249,6 +338,15 @@ class Defaults(unittest.TestCase):
                 ),
             ),
         )
+
+    def test_a_volume_on_a_dangling_link_is_skipped(self):
+        image = REGISTRY.push(
+            "dangling",
+            [BASE, tar(symlink("logs", "/absent/logs"))],
+            Volumes={"/logs": {}, "/logs/old": {}, "/spool": {}},
+        )
+        for parameter in ("rm=", "read-only="):
+            AGENT.output("touch /spool/a", container=docker(image, parameter))
 
     def test_new_namespaces_need_sys_admin(self):
         script = "unshare -U true 2>/dev/null; echo $?"
@@ -326,6 +424,19 @@ class Networks(unittest.TestCase):
             ).split(),
         )
 
+    def test_the_default_bridge_has_no_names(self):
+        named = start(
+            IDLE, container=docker(BUSYBOX, "name=store", network="BRIDGE")
+        )
+        hosts = AGENT.output(
+            "cat /etc/hosts", container=docker(BUSYBOX, network="BRIDGE")
+        )
+        AGENT.kill(named)
+        self.assertIn("localhost", hosts)
+        self.assertNotIn("store", hosts)
+        aliased = docker(BUSYBOX, "network-alias=db", network="BRIDGE")
+        self.assertIn("network USER", AGENT.refusal("true", container=aliased))
+
     def test_aliases_follow_their_containers(self):
         client = start(
             "echo 10.1.1.1 own >> /etc/hosts; cd $MESOS_SANDBOX; touch ready; "
@@ -333,7 +444,7 @@ class Networks(unittest.TestCase):
             "wget -qO page store/passwd; do sleep 0.1; done; touch served; "
             "while grep -q db /etc/hosts; do sleep 0.1; done; "
             "grep -q own /etc/hosts",
-            container=docker(BUSYBOX, "hostname=client", network="BRIDGE"),
+            container=docker(BUSYBOX, "hostname=client", "network=blue"),
         )
         server = AGENT.launch(
             "exec httpd -f -h /etc",
@@ -341,14 +452,14 @@ class Networks(unittest.TestCase):
                 BUSYBOX,
                 "net-alias=db",
                 "name=store",
-                "ip=10.77.0.99",
-                network="BRIDGE",
+                "ip=10.88.0.99",
+                "network=blue",
             ),
         )
         [network] = AGENT.await_running(server)["container_status"][
             "network_infos"
         ]
-        self.assertEqual("10.77.0.99", network["ip_addresses"][0]["ip_address"])
+        self.assertEqual("10.88.0.99", network["ip_addresses"][0]["ip_address"])
         served = AGENT.sandbox(client) / "served"
         await_true("the client reaches the server by name", served.exists)
         AGENT.kill_agent()
