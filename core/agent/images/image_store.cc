@@ -78,11 +78,16 @@ void ImageStore::Open(std::function<void(absl::Status)> done) {
 void ImageStore::Acquire(const std::string& container_id, Request request,
                          OnImage done) {
   CHECK(open_);
-  const std::string key = KeyOf(request.reference, OwnCredentials(request));
+  // Without a login for its registry, the image may come from a mirror with any
+  // of the other logins, so it must not be stored as an anonymous pull.
+  const std::string own = OwnCredentials(request);
+  const std::string& all = request.credentials;
+  const std::string key = KeyOf(request.reference, own.empty() ? all : own);
   const Entry* cached = Find(key);
-  // Earlier versions put the credentials of all registries into the key.
+  // An anonymous pull serves such a request too. Earlier versions always put
+  // the credentials of all registries into the key.
   if (cached == nullptr)
-    cached = Find(KeyOf(request.reference, request.credentials));
+    cached = Find(KeyOf(request.reference, own.empty() ? own : all));
   if (cached != nullptr && !request.force_pull) {
     return done(in_use_[container_id] = cached->image);
   }

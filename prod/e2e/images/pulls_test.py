@@ -162,7 +162,7 @@ class Pulls(unittest.TestCase):
         self.addCleanup(registry.stop)
         image = registry.push("app:1", [BASE])
         own = '{"auths":{"%s":{"auth":"YTpi"}}}' % registry.address
-        credentials = own[:-2] + ',"127.0.0.1:1":{"auth":"YTpi"}}}'
+        credentials = own.replace(":{", ':{"127.0.0.1:1":{"auth":"YTpi"},', 1)
         container = mesos(image, config=secret(credentials))
         AGENT.output("true", container=container)
         registry.stop()
