@@ -51,12 +51,20 @@ std::vector<std::string> DaemonArguments(const ContainerConfig& config,
             "IMAGE_NAME=" + image};
   }
   const SyslogAddress address = log.syslog_address.value_or(SyslogAddress());
-  return {"syslog",
-          TransportName(address.transport),
-          address.location,
-          absl::StrCat(address.port),
-          absl::StrCat(log.syslog_facility.value_or(kDaemonFacility)),
-          tag};
+  std::vector<std::string> words = {
+      "syslog",
+      TransportName(address.transport),
+      address.location,
+      absl::StrCat(address.port),
+      absl::StrCat(log.syslog_facility.value_or(kDaemonFacility)),
+      tag};
+  // A socket that the task names is reached with the rights of the task's user.
+  if (log.syslog_address.has_value() &&
+      (address.transport == SyslogAddress::Transport::kUnix ||
+       address.transport == SyslogAddress::Transport::kUnixDatagram)) {
+    words.push_back(config.user);
+  }
+  return words;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "core/agent/stdio/stdio_step.h"
 
 #include <glog/logging.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <chrono>
@@ -75,10 +76,11 @@ class StdioStep final : public LaunchStep {
     // ended with its input.
     environment_.containers().Wait(
         RelayId(config.id),
-        [this, spec = RelaySpec(launch, *plan, (*console)->stdio()),
+        [this, id = config.id,
+         spec = RelaySpec(launch, *plan, (*console)->stdio()),
          alive = std::weak_ptr<bool>(alive_),
          done = std::move(done)](const io::ContainerExit&) {
-          if (!alive.expired()) StartRelay(spec, done);
+          if (!alive.expired()) StartRelay(id, spec, done);
         });
   }
 
@@ -98,30 +100,35 @@ class StdioStep final : public LaunchStep {
     if (it == relays_.end()) return done(absl::OkStatus());
     it->second.starting.reset();
     if (const auto node = consoles_.extract(id)) node.mapped()->Close();
+    if (it->second.ended) {
+      relays_.erase(it);
+      return done(absl::OkStatus());
+    }
+    it->second.cleaned_up = std::move(done);
     it->second.timeout =
         environment_.clock().RunAfter(kRelayTimeout, [this, id] {
           LOG(WARNING) << "killing the log relay of container " << id;
           environment_.containers().Destroy(RelayId(id));
         });
-    environment_.containers().Wait(
-        RelayId(id), [this, id, alive = std::weak_ptr<bool>(alive_),
-                      done = std::move(done)](const io::ContainerExit&) {
-          if (alive.expired()) return;
-          relays_.erase(id);
-          done(absl::OkStatus());
-        });
+    if (!it->second.watched) WatchRelay(id);
   }
 
   // The previous agent may have had other flags. Waiting for a relay that does
   // not exist returns at once.
   void Recover(const std::vector<Launch*>& live, Done done) override {
-    for (const Launch* launch : live) relays_[launch->config.id];
+    for (const Launch* launch : live) {
+      relays_[launch->config.id];
+      if (CanRelayPipes()) WatchRelay(launch->config.id);
+    }
     done(absl::OkStatus());
   }
 
  private:
   struct Relay {
     std::shared_ptr<Console> starting;  // Until the container has started.
+    bool watched = false;
+    bool ended = false;
+    Done cleaned_up;  // Set while Cleanup waits for the end.
     io::Timer timeout;
   };
 
@@ -130,18 +137,52 @@ class StdioStep final : public LaunchStep {
                              .max_files = options_.max_log_files});
   }
 
-  bool NeedsPipes(const ContainerConfig& config, const LogPlan& plan) const {
-    if (plan.discard || config.tasks_are_nested) return false;
+  bool CanRelayPipes() const {
     const io::StdioProvider* provider = environment_.containers().stdio();
-    if (provider == nullptr || !provider->CanHandOverOutput()) return false;
+    return provider != nullptr && provider->CanHandOverOutput();
+  }
+
+  bool NeedsPipes(const ContainerConfig& config, const LogPlan& plan) const {
+    if (plan.discard || config.tasks_are_nested || !CanRelayPipes())
+      return false;
     return plan.max_bytes > 0 || HasImage(config.container);
   }
 
-  void StartRelay(const io::ContainerSpec& spec, const Done& done) {
+  void WatchRelay(const std::string& id) {
+    relays_.at(id).watched = true;
+    environment_.containers().Wait(
+        RelayId(id), [this, id, alive = std::weak_ptr<bool>(alive_)](
+                         const io::ContainerExit& exit) {
+          if (!alive.expired()) OnRelayEnded(id, exit.wait_status.value_or(0));
+        });
+  }
+
+  // A relay exits with 0 when the container has closed its output.
+  void OnRelayEnded(const std::string& id, int wait_status) {
+    LOG_IF(WARNING, wait_status != 0)
+        << "the log relay of container " << id << " "
+        << (WIFSIGNALED(wait_status)
+                ? absl::StrCat("was killed by signal ", WTERMSIG(wait_status))
+                : absl::StrCat("exited with status ", WEXITSTATUS(wait_status)))
+        << "; further output is lost, and writing it raises SIGPIPE";
+    Relay& relay = relays_.at(id);
+    relay.ended = true;
+    const Done done = std::exchange(relay.cleaned_up, nullptr);
+    if (done == nullptr) return;
+    relays_.erase(id);
+    done(absl::OkStatus());
+  }
+
+  void StartRelay(const std::string& id, const io::ContainerSpec& spec,
+                  const Done& done) {
     environment_.containers().Launch(
-        spec, [alive = std::weak_ptr<bool>(alive_), done](const auto& info) {
+        spec, [this, id, alive = std::weak_ptr<bool>(alive_),
+               done](const auto& info) {
           if (alive.expired()) return;
-          if (info.ok()) return done(absl::OkStatus());
+          if (info.ok()) {
+            WatchRelay(id);
+            return done(absl::OkStatus());
+          }
           done(absl::Status(info.status().code(),
                             absl::StrCat("cannot start the log relay: ",
                                          info.status().message())));

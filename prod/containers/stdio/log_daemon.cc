@@ -2,7 +2,9 @@
 
 #include <netdb.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -14,6 +16,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "prod/containers/tools/files.h"
 
 namespace quorate::prod {
 namespace {
@@ -29,6 +32,21 @@ std::string OneLine(absl::string_view text) {
 
 bool IsLocal(const LogDaemon& daemon) {
   return absl::StartsWith(daemon.transport, "unix");
+}
+
+// The wrappers of glibc would change every thread.
+absl::Status SwitchThreadToUser(const std::string& name) {
+  const auto found = FindOtherUser(name);
+  if (!found.ok() || !found->has_value()) return found.status();
+  const io::UserIds& user = **found;
+  // The user must not trace this thread, which shares its memory with root.
+  if (syscall(SYS_setgroups, user.groups.size(), user.groups.data()) != 0 ||
+      syscall(SYS_setresgid, user.gid, user.gid, user.gid) != 0 ||
+      syscall(SYS_setresuid, user.uid, user.uid, user.uid) != 0 ||
+      prctl(PR_SET_DUMPABLE, 0) != 0) {
+    return ErrnoStatus(errno, absl::StrCat("switching to user '", name, "'"));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<UniqueFd> ConnectTo(const sockaddr* address, socklen_t size,
@@ -84,7 +102,7 @@ absl::StatusOr<LogDaemon> ParseLogDaemon(
     }
     return daemon;
   }
-  if (words.size() != 6 || words[0] != "syslog" ||
+  if (words.size() < 6 || words.size() > 7 || words[0] != "syslog" ||
       !absl::SimpleAtoi(words[4], &daemon.facility)) {
     return absl::InvalidArgumentError("malformed description of a log daemon");
   }
@@ -92,10 +110,13 @@ absl::StatusOr<LogDaemon> ParseLogDaemon(
   daemon.location = words[2];
   daemon.port = words[3];
   daemon.tag = OneLine(words[5]);
+  if (words.size() == 7) daemon.user = words[6];
   return daemon;
 }
 
 absl::StatusOr<UniqueFd> Connect(const LogDaemon& daemon) {
+  const absl::Status switched = SwitchThreadToUser(daemon.user);
+  if (!switched.ok()) return switched;
   if (IsLocal(daemon)) return ConnectLocally(daemon.location);
   const addrinfo hints = {
       .ai_socktype = daemon.transport == "udp" ? SOCK_DGRAM : SOCK_STREAM};

@@ -20,16 +20,18 @@ struct LogDaemon {
   std::string port;
   std::string tag;
   int facility = 0;
+  std::string user;  // Connects and sends. Empty: the user of this process.
   std::vector<std::string> fields;  // NAME=VALUE, for each journal entry.
 };
 
 // Parses one of:
 //
-//   syslog TRANSPORT LOCATION PORT FACILITY TAG
+//   syslog TRANSPORT LOCATION PORT FACILITY TAG [USER]
 //   journald NAME=VALUE...
 absl::StatusOr<LogDaemon> ParseLogDaemon(const std::vector<std::string>& words);
 
-// Returns a blocking socket. Blocks.
+// Returns a blocking socket. Blocks. The calling thread becomes `daemon.user`
+// permanently, because the peer can ask for the sender of each message.
 absl::StatusOr<UniqueFd> Connect(const LogDaemon& daemon);
 
 // A message that is sent on a closed connection would be lost without an error.

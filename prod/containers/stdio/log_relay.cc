@@ -8,7 +8,9 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdio>
+#include <thread>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -21,27 +23,62 @@ namespace quorate::prod {
 namespace {
 
 constexpr size_t kReadBytes = 64 << 10;
+constexpr int kLockRetries = 50;
+constexpr std::chrono::milliseconds kLockRetryInterval{2};
 
-// The task controls the directory and may have fewer rights than the relay, so
-// only a regular file with no other name is accepted. The file is locked.
-absl::StatusOr<UniqueFd> OpenLog(const std::string& path, struct stat* info) {
-  constexpr int kFlags =
-      O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
-  UniqueFd file(open(path.c_str(), kFlags, 0644));
-  if (!file || Retry([&] { return flock(file.get(), LOCK_EX); }) != 0 ||
-      fstat(file.get(), info) != 0) {
+// The task controls the directory and may have fewer rights than the relay.
+// Opening a device or a FIFO has effects, so the type is checked first.
+absl::StatusOr<UniqueFd> OpenRegularFile(const std::string& path, int flags) {
+  const UniqueFd handle(open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  struct stat info;
+  if (!handle || fstat(handle.get(), &info) != 0) {
     return ErrnoStatus(errno, path);
   }
-  if (S_ISREG(info->st_mode) && info->st_nlink <= 1) return file;
-  return absl::FailedPreconditionError(
-      absl::StrCat(path, " is not a regular file with a single name"));
+  if (!S_ISREG(info.st_mode)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path, " is not a regular file"));
+  }
+  // Without O_NONBLOCK, a lease on the file would hold up the call.
+  UniqueFd file(open(absl::StrCat("/proc/self/fd/", handle.get()).c_str(),
+                     flags | O_CLOEXEC | O_NONBLOCK));
+  if (!file) return ErrnoStatus(errno, path);
+  return file;
 }
 
+// Fails if the name exists, even as a link.
+UniqueFd CreateNewFile(const std::string& path) {
+  return UniqueFd(open(
+      path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+}
+
+absl::StatusOr<UniqueFd> OpenLog(const std::string& path) {
+  absl::StatusOr<UniqueFd> file = OpenRegularFile(path, O_WRONLY | O_APPEND);
+  if (!absl::IsNotFound(file.status())) return file;
+  if (UniqueFd created = CreateNewFile(path)) return created;
+  if (errno != EEXIST) return ErrnoStatus(errno, path);
+  return OpenRegularFile(path, O_WRONLY | O_APPEND);
+}
+
+// Any reader of a log can hold its lock, so the wait is short. After a failure
+// there is no wait until the lock has been free again.
+class LogLocker {
+ public:
+  bool Lock(const UniqueFd& file) {
+    for (int retries = failed_ ? 0 : kLockRetries;; --retries) {
+      failed_ = flock(file.get(), LOCK_EX | LOCK_NB) != 0;
+      if (!failed_ || retries == 0) return !failed_;
+      std::this_thread::sleep_for(kLockRetryInterval);
+    }
+  }
+
+ private:
+  bool failed_ = false;
+};
+
 files::LogIndex LoadIndex(const std::string& log) {
-  const UniqueFd file(open(files::LogIndexPath(log).c_str(),
-                           O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  const auto file = OpenRegularFile(files::LogIndexPath(log), O_RDONLY);
   std::string text(files::kMaxLogIndexBytes, '\0');
-  const ssize_t n = file ? read(file.get(), text.data(), text.size()) : 0;
+  const ssize_t n = file.ok() ? read(file->get(), text.data(), text.size()) : 0;
   text.resize(std::max<ssize_t>(n, 0));
   return files::LogIndex::Parse(text);
 }
@@ -53,8 +90,7 @@ void StoreIndex(const std::string& log, const files::LogIndex& index) {
   const std::string temporary = path + ".new";
   const std::string text = index.ToString();
   unlink(temporary.c_str());
-  const UniqueFd file(
-      open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  const UniqueFd file = CreateNewFile(temporary);
   if (!file ||
       write(file.get(), text.data(), text.size()) != std::ssize(text) ||
       rename(temporary.c_str(), path.c_str()) != 0) {
@@ -79,7 +115,7 @@ absl::Status ShiftFiles(const std::string& path, size_t max_files) {
   return absl::OkStatus();
 }
 
-// `full` describes the file at `path`, which the caller has locked.
+// `full` describes the file at `path`.
 absl::Status Rotate(const std::string& path, const struct stat& full,
                     size_t max_files) {
   files::LogIndex index = LoadIndex(path);
@@ -91,13 +127,47 @@ absl::Status Rotate(const std::string& path, const struct stat& full,
                         index.starts.front() + full.st_size);
     index.starts.resize(std::min(index.starts.size(), max_files));
     // The next write meets any error again. Only root can keep another owner.
-    const UniqueFd next(
-        open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+    const UniqueFd next = CreateNewFile(path);
     if (next) (void)!fchown(next.get(), full.st_uid, full.st_gid);
   }
   index.rotating = false;
   StoreIndex(path, index);
   return shifted;
+}
+
+absl::Status AppendToLog(const std::string& path, const Rotation& rotation,
+                         LogLocker& locker, absl::string_view bytes) {
+  while (!bytes.empty()) {
+    const absl::StatusOr<UniqueFd> file = OpenLog(path);
+    if (!file.ok()) return file.status();
+    const bool locked = locker.Lock(*file);
+    struct stat opened;
+    if (fstat(file->get(), &opened) != 0) return ErrnoStatus(errno, path);
+    // Another writer may have rotated the file while this one waited.
+    struct stat current;
+    if (lstat(path.c_str(), &current) != 0 || current.st_ino != opened.st_ino) {
+      continue;
+    }
+    // The other name may be that of a file which the task must not write to.
+    if (current.st_nlink > 1 && geteuid() == 0) {
+      const absl::Status replaced = Rotate(path, current, rotation.max_files);
+      if (!replaced.ok()) return replaced;
+      continue;
+    }
+    absl::string_view part = bytes;
+    const auto size = static_cast<uint64_t>(current.st_size);
+    if (size < rotation.max_bytes) {
+      part = bytes.substr(0, rotation.max_bytes - size);
+    } else if (locked && rotation.max_bytes > 0 &&
+               Rotate(path, current, rotation.max_files).ok()) {
+      continue;
+    }
+    const ssize_t n =
+        Retry([&] { return write(file->get(), part.data(), part.size()); });
+    if (n < 0) return ErrnoStatus(errno, path);
+    bytes.remove_prefix(static_cast<size_t>(n));
+  }
+  return absl::OkStatus();
 }
 
 // Reads a descriptor in two steps. A pipe keeps its bytes until the second.
@@ -134,15 +204,16 @@ class PeekingReader {
 struct Log {
   void Append(const std::string& directory, const Rotation& rotation,
               absl::string_view bytes) {
+    const std::string path = absl::StrCat(directory, "/", name);
     absl::Status status;
     if (lost_bytes > 0) {
-      status = AppendRotating(
-          directory, name, rotation,
+      status = AppendToLog(
+          path, rotation, locker,
           absl::StrCat("\n[up to ", lost_bytes,
                        " bytes of output were lost: ", error, "]\n"));
       if (status.ok()) lost_bytes = 0;
     }
-    if (status.ok()) status = AppendRotating(directory, name, rotation, bytes);
+    if (status.ok()) status = AppendToLog(path, rotation, locker, bytes);
     if (status.ok()) return;
     lost_bytes += bytes.size();
     error = std::string(status.message());
@@ -151,6 +222,7 @@ struct Log {
   std::string name;
   uint64_t lost_bytes = 0;
   std::string error;
+  LogLocker locker;
 };
 
 }  // namespace
@@ -158,30 +230,9 @@ struct Log {
 absl::Status AppendRotating(const std::string& directory,
                             const std::string& name, const Rotation& rotation,
                             absl::string_view bytes) {
-  const std::string path = absl::StrCat(directory, "/", name);
-  while (!bytes.empty()) {
-    struct stat opened;
-    const absl::StatusOr<UniqueFd> file = OpenLog(path, &opened);
-    if (!file.ok()) return file.status();
-    // Another writer may have rotated the file while this one waited.
-    struct stat current;
-    if (lstat(path.c_str(), &current) != 0 || current.st_ino != opened.st_ino) {
-      continue;
-    }
-    absl::string_view part = bytes;
-    const auto size = static_cast<uint64_t>(opened.st_size);
-    if (size < rotation.max_bytes) {
-      part = bytes.substr(0, rotation.max_bytes - size);
-    } else if (rotation.max_bytes > 0 &&
-               Rotate(path, opened, rotation.max_files).ok()) {
-      continue;
-    }
-    const ssize_t n =
-        Retry([&] { return write(file->get(), part.data(), part.size()); });
-    if (n < 0) return ErrnoStatus(errno, path);
-    bytes.remove_prefix(static_cast<size_t>(n));
-  }
-  return absl::OkStatus();
+  LogLocker locker;
+  return AppendToLog(absl::StrCat(directory, "/", name), rotation, locker,
+                     bytes);
 }
 
 void RelayLogs(int out, int err, const std::string& directory,
@@ -191,8 +242,7 @@ void RelayLogs(int out, int err, const std::string& directory,
   std::array<Log, 2> logs = {{{.name = "stdout"}, {.name = "stderr"}}};
   for (const Log& log : logs) {
     // A silent task has empty files. The first write meets any error again.
-    struct stat info;
-    OpenLog(absl::StrCat(directory, "/", log.name), &info).IgnoreError();
+    CreateNewFile(absl::StrCat(directory, "/", log.name));
   }
   const auto report_losses = [&] {
     const std::string report = forwarder->TakeLossReport();

@@ -21,8 +21,10 @@ struct Rotation {
 // Appends `bytes` to the file `name` in `directory`. A full file becomes
 // NAME.1, the former NAME.1 becomes NAME.2, and so on; the oldest is deleted.
 // The log's index (core/files/log_index.h) is kept up to date.
-// If the rotation fails, the file grows on. Several processes may append to the
-// same file. Links are refused.
+// If the rotation fails, or another process keeps the file locked, the file
+// grows on. Several processes may append to the same file. Anything but a
+// regular file is refused without being opened. Root does not write to a file
+// that has a second name, and rotates it early instead.
 absl::Status AppendRotating(const std::string& directory,
                             const std::string& name, const Rotation& rotation,
                             absl::string_view bytes);

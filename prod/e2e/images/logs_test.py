@@ -1,8 +1,14 @@
 """The output of containers: pipes, rotation and Docker's log drivers."""
 import base64
+import ctypes
+import fcntl
+import os
 import pathlib
+import pwd
 import re
+import signal
 import socket
+import struct
 import subprocess
 import unittest
 import urllib.parse
@@ -40,6 +46,22 @@ def logs(*arguments):
             "--master=%s:%d" % AGENT.master, *arguments]
 
 
+def relays_of(task):
+    pids = []
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        try:
+            if ((process / "cwd").samefile(AGENT.sandbox(task))
+                    and b"\0relay\0" in (process / "cmdline").read_bytes()):
+                pids.append(int(process.name))
+        except OSError:
+            pass  # It has ended.
+    return pids
+
+
+def as_nobody(script):
+    return {"value": script, "user": "nobody"}
+
+
 class Streams(unittest.TestCase):
     def check_reopening(self, agent, **fields):
         result = agent.run(REOPEN, **fields)
@@ -74,15 +96,82 @@ class Streams(unittest.TestCase):
             task = AGENT.launch("sleep 1000", **fields)
             AGENT.await_running(task)
             self.addCleanup(AGENT.kill, task)
-            relays = 0
-            for process in pathlib.Path("/proc").glob("[0-9]*"):
-                try:
-                    relays += ((process / "cwd").samefile(AGENT.sandbox(task))
-                               and b"\0relay\0"
-                               in (process / "cmdline").read_bytes())
-                except OSError:
-                    pass  # It has ended.
-            self.assertEqual(relays, 1)
+            self.assertEqual(len(relays_of(task)), 1)
+
+    def test_the_agent_logs_the_death_of_a_relay(self):
+        for restart in False, True:
+            task = AGENT.launch(AWAIT_GO + "echo late", container=docker(APP))
+            AGENT.await_running(task)
+            if restart:
+                AGENT.kill_agent()
+                AGENT.start_agent()
+            [relay] = relays_of(task)
+            os.kill(relay, signal.SIGKILL)
+            line = (r"log relay of container %s\S* was killed by signal 9"
+                    % AGENT.sandbox(task).resolve().name)
+            await_true("the warning",
+                       lambda: re.search(line, AGENT.agent.log.read_text()))
+            (AGENT.sandbox(task) / "go").touch()
+            self.assertEqual(AGENT.await_end(task).state, "TASK_FAILED")
+
+
+class ChangedFiles(unittest.TestCase):
+    def start(self, script, *options):
+        """The task prints a line, and runs `script` when `finish` is called."""
+        task = AGENT.launch("echo first; " + AWAIT_GO + script,
+                            container=docker(APP, *options))
+        AGENT.await_running(task)
+        await_true("the line", (AGENT.sandbox(task) / "stdout").read_text)
+        return task, AGENT.sandbox(task)
+
+    def finish(self, task):
+        (AGENT.sandbox(task) / "go").touch()
+        result = AGENT.await_end(task)
+        self.assertEqual(result.state, "TASK_FINISHED")
+        return result
+
+    def test_a_fifo_is_not_opened(self):
+        libc = ctypes.CDLL(None)
+        in_close = 0x18  # Older kernels report O_PATH as an open.
+        for name in "stdout", ".stdout.index":
+            task, sandbox = self.start("seq 1000", "log-opt=max-size=1k")
+            fifo = sandbox / name
+            fifo.unlink(missing_ok=True)
+            os.mkfifo(fifo)
+            self.addCleanup(os.close, os.open(fifo, os.O_RDWR))
+            events = libc.inotify_init1(os.O_NONBLOCK)
+            self.addCleanup(os.close, events)
+            self.assertGreater(
+                libc.inotify_add_watch(events, bytes(fifo), in_close), 0)
+            self.finish(task)
+            with self.assertRaises(BlockingIOError, msg=name):
+                os.read(events, 4096)
+
+    def test_a_link_to_another_file_is_not_written_to(self):
+        other = AGENT.folder / "other"
+        other.write_text("kept")
+        for link in os.symlink, os.link:
+            task, sandbox = self.start("echo second")
+            (sandbox / "stdout").unlink()
+            link(other, sandbox / "stdout")
+            self.finish(task)
+            self.assertEqual(other.read_text(), "kept")
+
+    def test_a_lock_does_not_block_the_task(self):
+        task, sandbox = self.start("seq 100000", "log-opt=max-size=1k")
+        with open(sandbox / "stdout") as log:
+            fcntl.flock(log, fcntl.LOCK_SH)
+            self.assertEqual(self.finish(task).read("stdout"),
+                             "first\n" + numbers(1, 100000))
+
+    def test_a_hard_link_loses_no_output(self):
+        task, sandbox = self.start("echo second")
+        os.link(sandbox / "stdout", sandbox / "copy")
+        self.assertEqual(self.finish(task).read("copy"), "first\n")
+        self.assertEqual(subprocess.run(logs(task), capture_output=True).stdout,
+                         b"first\nsecond\n")
+        self.assertEqual(
+            AGENT.output(as_nobody("ln stdout copy && echo linked")), "linked")
 
 
 class Rotation(unittest.TestCase):
@@ -182,6 +271,26 @@ class Drivers(unittest.TestCase):
                 r"^<134>{0} web\[\d+\]: out\n<131>{0} web\[\d+\]: err\n$"
             ).format(origin))
             self.assertEqual(result.read("stdout"), "out\n")
+
+    def test_a_named_socket_is_reached_as_the_tasks_user(self):
+        nobody = pwd.getpwnam("nobody")
+        path = AGENT.folder / "guarded"
+        server = self.bind(socket.AF_UNIX, socket.SOCK_STREAM, str(path))
+        server.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+        container = self.syslog("unix://%s" % path)
+        path.chmod(0o660)
+        result = AGENT.run(as_nobody("echo refused"), container=container)
+        self.assertRegex(result.read("stderr"),
+                         "not sent to syslog: .*Permission denied")
+        path.chmod(0o666)
+        AGENT.output(as_nobody("echo sent"), container=container)
+        with server.accept()[0] as peer:
+            line, [(_, _, sender)], _, _ = peer.recvmsg(999, 99)
+            client = peer.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
+        self.assertRegex(line, b": sent\n$")
+        for credentials in sender, client:
+            self.assertEqual(struct.unpack("3i", credentials)[1:],
+                             (nobody.pw_uid, nobody.pw_gid))
 
     def test_journald(self):
         # This /run is private to the test.
