@@ -12,7 +12,6 @@ namespace {
 using Driver = LogParameters::Driver;
 
 // Smaller files would keep the relay busy with renaming them.
-constexpr uint64_t kMinLogFileBytes = 1000;
 // Docker's defaults.
 constexpr uint64_t kLocalDriverBytes = 20'000'000;
 constexpr int kLocalDriverFiles = 5;
@@ -74,10 +73,6 @@ absl::StatusOr<LogPlan> PlanLogs(const ContainerConfig& config,
   const auto parameters = ParseDockerParameters(config.container);
   if (!parameters.ok()) return parameters.status();
   const LogParameters& log = parameters->log;
-  if (log.max_bytes.value_or(kMinLogFileBytes) < kMinLogFileBytes) {
-    return absl::InvalidArgumentError(
-        "The Docker parameter log-opt=max-size must be at least 1k");
-  }
   LogPlan plan = std::move(defaults);
   switch (log.driver) {
     case Driver::kJsonFile:
