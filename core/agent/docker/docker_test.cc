@@ -115,5 +115,13 @@ TEST(EnvFile, ValuesAreLiteral) {
               AllOf(HasSubstr("line 2"), Not(HasSubstr("secret"))));
 }
 
+TEST(EnvFile, OtherEncodingsAndLineEndsAreRefused) {
+  std::map<std::string, std::string> variables;
+  EXPECT_THAT(ParseEnvFile("# c\rA=1\r", &variables).ToString(),
+              HasSubstr("carriage return"));
+  const std::string utf16 = {'A', 0, '=', 0, '1', 0};
+  EXPECT_THAT(ParseEnvFile(utf16, &variables).ToString(), HasSubstr("UTF-16"));
+}
+
 }  // namespace
 }  // namespace quorate::agent
