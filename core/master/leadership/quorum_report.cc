@@ -270,7 +270,7 @@ class Reporter {
     const std::string& state = member.state;
     if (state == "missing" && member.silent) {
       absl::StrAppend(
-          &problem->what, "; its last message arrived ",
+          &problem->what, "; it was last seen ",
           std::chrono::duration_cast<std::chrono::seconds>(*member.silent)
               .count(),
           " s ago");
