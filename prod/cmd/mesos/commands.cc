@@ -16,6 +16,7 @@
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/exec_command.h"
 #include "prod/cmd/mesos/logs_command.h"
+#include "prod/cmd/mesos/migrate/migrate_command.h"
 #include "prod/cmd/mesos/names.h"
 #include "prod/cmd/mesos/promote_command.h"
 #include "prod/cmd/mesos/rebalance_command.h"
@@ -70,6 +71,7 @@ constexpr Command kCommands[] = {
     {"log", "the masters' replicated log", ShowReplicatedLog},
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
+    {"migrate", "moves a Mesos installation to this cluster", Migrate},
     {"version", "the versions of this program and of the masters", ShowVersion},
 };
 // clang-format on

@@ -1,0 +1,55 @@
+#include "prod/cmd/mesos/migrate/migrate_command.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "core/flags/text.h"
+
+namespace quorate::prod {
+namespace {
+
+struct MigrationStep {
+  const char* name;
+  const char* summary;
+  void (*run)(Session&);
+};
+
+// In the order of a migration.
+// clang-format off
+const std::vector<MigrationStep> kSteps = {
+};
+// clang-format on
+
+std::string MigrateUsage() {
+  std::string text = R"(usage: mesos migrate STEP [arguments] [flags]
+
+Moves a Mesos, Marathon and Chronos installation to this cluster, one agent at a
+time. Begin with 'mesos export FILE' against the old cluster.
+
+steps
+)";
+  for (const MigrationStep& step : kSteps) {
+    absl::StrAppendFormat(&text, "  %-15s  %s\n", step.name, step.summary);
+  }
+  return text + "\n'mesos migrate STEP --help' explains one step.";
+}
+
+}  // namespace
+
+void Migrate(Session& session) {
+  for (const std::string& argument : session.arguments()) {
+    for (const MigrationStep& step : kSteps) {
+      if (argument == step.name) return step.run(session);
+    }
+  }
+  const std::string usage = MigrateUsage();
+  const std::vector<std::string> words =
+      session.Parse({usage.c_str(), 1, SIZE_MAX});
+  session.FailUsage(
+      absl::StrCat("there is no step '", flags::Printable(words[0]), "'"));
+}
+
+}  // namespace quorate::prod
