@@ -9,30 +9,17 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/json/value.h"
+#include "core/json/writer.h"
 
 namespace quorate::haproxy {
 namespace {
-
-// 0 unless `value` is a port number.
-uint16_t PortOf(const json::Value& value) {
-  return value.AsUint() <= 65535 ? static_cast<uint16_t>(value.AsUint()) : 0;
-}
 
 ServicePort ParsePort(const json::Value& json) {
   ServicePort port{
       .number = PortOf(json["servicePort"]),
       .tcp = absl::StrContains(json["protocol"].AsString(), "tcp")};
   if (const json::Value& check = json["healthCheck"]; check.is_object()) {
-    const auto number = [&](const char* name) {
-      return static_cast<int>(
-          std::min<uint64_t>(check[name].AsUint(), 1 << 30));
-    };
-    port.check = {.protocol = std::string(check["protocol"].AsString()),
-                  .path = std::string(check["path"].AsString()),
-                  .grace_period_seconds = number("gracePeriodSeconds"),
-                  .interval_seconds = number("intervalSeconds"),
-                  .timeout_seconds = number("timeoutSeconds"),
-                  .max_failures = number("maxConsecutiveFailures")};
+    port.check = ParseHealthCheck(check);
   }
   for (const json::Value& endpoint : json["endpoints"].items()) {
     const absl::string_view state = endpoint["state"].AsString();
@@ -73,7 +60,62 @@ void AddIfServing(const json::Value& json, Service& service) {
   service.instances.push_back(std::move(instance));
 }
 
+void EncodePort(const ServicePort& port, json::JsonWriter& out) {
+  out.StartObject().Key("servicePort").Int(port.number);
+  out.Key("protocol").String(port.tcp ? "tcp" : "udp");
+  if (const auto& check = port.check) {
+    out.Key("healthCheck").StartObject();
+    out.Key("protocol").String(check->protocol).Key("path").String(check->path);
+    out.Key("gracePeriodSeconds").Int(check->grace_period_seconds);
+    out.Key("intervalSeconds").Int(check->interval_seconds);
+    out.Key("timeoutSeconds").Int(check->timeout_seconds);
+    out.Key("maxConsecutiveFailures").Int(check->max_failures).EndObject();
+  }
+  out.Key("endpoints").StartArray();
+  for (const io::Endpoint& server : port.servers) {
+    out.StartObject().Key("ip").String(server.ip).Key("port").Int(server.port);
+    out.Key("state").String("serving").EndObject();
+  }
+  out.EndArray().EndObject();
+}
+
 }  // namespace
+
+uint16_t PortOf(const json::Value& value) {
+  return value.AsUint() <= 65535 ? static_cast<uint16_t>(value.AsUint()) : 0;
+}
+
+HealthCheck ParseHealthCheck(const json::Value& check) {
+  const auto number = [&](const char* name) {
+    return static_cast<int>(std::min<uint64_t>(check[name].AsUint(), 1 << 30));
+  };
+  return {.protocol = std::string(check["protocol"].AsString()),
+          .path = std::string(check["path"].AsString()),
+          .grace_period_seconds = number("gracePeriodSeconds"),
+          .interval_seconds = number("intervalSeconds"),
+          .timeout_seconds = number("timeoutSeconds"),
+          .max_failures = number("maxConsecutiveFailures")};
+}
+
+std::string EncodeServices(const Services& services) {
+  std::string text;
+  json::JsonWriter out(&text);
+  out.StartObject().Key("services").StartArray();
+  for (const auto& [id, service] : services) {
+    out.StartObject().Key("id").String(id);
+    out.Key("claimsSince").Int(service.since).Key("labels").StartObject();
+    for (const auto& [name, value] : service.labels) {
+      if (absl::StartsWithIgnoreCase(name, "HAPROXY")) {
+        out.Key(name).String(value);
+      }
+    }
+    out.EndObject().Key("ports").StartArray();
+    for (const ServicePort& port : service.ports) EncodePort(port, out);
+    out.EndArray().EndObject();
+  }
+  out.EndArray().EndObject();
+  return text;
+}
 
 absl::StatusOr<Services> ParseServices(absl::string_view body) {
   MarathonInfo unused;

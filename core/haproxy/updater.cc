@@ -39,6 +39,7 @@ void Updater::RestoreHolders(absl::string_view saved_config) {
 
 void Updater::Update(const Services& services) {
   services_ = &services;
+  if (comments) SaveLater();
   Step();
 }
 
@@ -99,7 +100,8 @@ void Updater::SaveLater() {
 }
 
 std::string Updater::TextOf(const Config& config) const {
-  return Render(config, settings_) + RenderHolders(holders_);
+  return Render(config, settings_) + RenderHolders(holders_) +
+         (comments ? comments() : "");
 }
 
 void Updater::Execute(std::vector<std::string> commands) {
@@ -129,7 +131,8 @@ void Updater::Reload(Config wanted) {
       LOG(INFO) << "reloaded HAProxy with " << wanted.size()
                 << " service ports";
       running_ = std::move(wanted);
-      save_at_.reset();
+      // The comments may have changed during the reload.
+      if (!comments) save_at_.reset();
     } else {
       LOG(ERROR) << "failed to reload HAProxy; it keeps its configuration "
                  << "until the next attempt: " << status.message();

@@ -46,6 +46,10 @@ class Updater {
   // Called after the first Update, and whenever the problems change.
   std::function<void(const Services&, const Problems&)> on_problems;
 
+  // If set, returns comment lines that are saved with the configuration. They
+  // may change only before an Update.
+  std::function<std::string()> comments;
+
   // `services` must stay valid; call this again after each change to it.
   void Update(const Services& services);
 

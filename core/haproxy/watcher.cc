@@ -20,19 +20,25 @@ constexpr char kEventsTarget[] =
     "&event_type=instance_health_changed_event"
     "&event_type=group_change_success&event_type=pod_created_event"
     "&event_type=pod_updated_event&event_type=pod_deleted_event";
+// An original Marathon reports its own health checks only in the second.
+constexpr char kOriginalEvents[] =
+    "&event_type=status_update_event&event_type=health_status_changed_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
 // A longer query is replaced by a read of all services.
 constexpr size_t kMaxTargetBytes = 4000;
 constexpr size_t kMaxEventBytes = 1 << 20;
 
-absl::Status StatusOf(const http::Response& response) {
+absl::Status StatusOf(const http::Response& response, bool is_old_cluster) {
   if (response.status == 200) return absl::OkStatus();
   absl::string_view remedy;
   if (response.status == 401 || response.status == 403) {
-    remedy = "; check --marathon_credentials";
+    remedy = is_old_cluster ? "; check --old_marathon_credentials"
+                            : "; check --marathon_credentials";
   } else if (response.status < 500) {
-    remedy = "; check that --marathon names Quorate's Marathon";
+    remedy = is_old_cluster
+                 ? "; check that --old_marathon names a Marathon"
+                 : "; check that --marathon names Quorate's Marathon";
   }
   return absl::UnavailableError(
       absl::StrCat("it answered ", response.status, " ",
@@ -95,6 +101,8 @@ class Watcher::Session {
     return request;
   }
 
+  bool is_old_cluster() const { return watcher_.options_.is_old_cluster; }
+
   void Fail(const absl::Status& status) { watcher_.OnFailure(*this, status); }
 
   std::unique_ptr<http::ClientConnection> NewConnection(
@@ -102,17 +110,23 @@ class Watcher::Session {
     return std::make_unique<http::ClientConnection>(
         clock_, *address_.network, server,
         http::ClientOptions{.connect_timeout = kConnectTimeout,
-                            .response_timeout = kResponseTimeout});
+                            .response_timeout = original_
+                                                    ? kOriginalResponseTimeout
+                                                    : kResponseTimeout});
   }
 
   void Subscribe(const io::Endpoint& server) {
     events_ = NewConnection(server);
     reads_ = NewConnection(server);
     events_->SendForStream(
-        RequestFor(kEventsTarget, "text/event-stream"),
+        RequestFor(absl::StrCat(kEventsTarget,
+                                is_old_cluster() ? kOriginalEvents : ""),
+                   "text/event-stream"),
         {.on_head =
              [this](const http::Response& head) {
-               if (head.status != 200) return Fail(StatusOf(head));
+               if (head.status != 200) {
+                 return Fail(StatusOf(head, is_old_cluster()));
+               }
                subscribed_ = true;
                Read();
              },
@@ -150,7 +164,8 @@ class Watcher::Session {
 
   void OnEvent(absl::string_view data) {
     const json::Value event = json::Parse(data).value_or(json::Value());
-    const absl::string_view id = event["runSpecId"].AsString();
+    const absl::string_view id =
+        event["runSpecId"].AsString(event["appId"].AsString());
     if (id.empty()) {
       all_changed_ = true;
     } else {
@@ -164,8 +179,9 @@ class Watcher::Session {
     idle_ = false;
     next_read_.Cancel();
     if (following_) {
-      watcher_.patience_ = clock_.RunAfter(
-          kPatience, [&watcher = watcher_] { watcher.OnSilence(); });
+      watcher_.patience_ =
+          clock_.RunAfter(original_ ? kResponseTimeout : kPatience,
+                          [&watcher = watcher_] { watcher.OnSilence(); });
     }
     std::set<std::string> ids = std::exchange(changed_, {});
     // No app has the id "/", so without further ids the answer is empty.
@@ -179,14 +195,41 @@ class Watcher::Session {
     if (watcher_.options_.with_instances) {
       absl::StrAppend(&target, all ? "?" : "&", "embed=instances");
     }
-    reads_->Send(RequestFor(std::move(target), "application/json"),
-                 [this, all, ids = std::move(ids)](
-                     const absl::StatusOr<http::Response>& response) {
-                   const absl::Status status =
-                       response.ok() ? StatusOf(*response) : response.status();
-                   if (!status.ok()) return Fail(status);
-                   OnResponse(response->body, all, ids);
-                 });
+    if (original_) target = kOriginalAppsTarget;
+    reads_->Send(
+        RequestFor(std::move(target), "application/json"),
+        [this, all,
+         ids = std::move(ids)](const absl::StatusOr<http::Response>& response) {
+          if (!response.ok()) return Fail(response.status());
+          if (response->status == 404 && is_old_cluster() && !original_) {
+            return TurnToOriginal();
+          }
+          const absl::Status status = StatusOf(*response, is_old_cluster());
+          if (!status.ok()) return Fail(status);
+          original_ ? OnOriginalApps(response->body)
+                    : OnResponse(response->body, all, ids);
+        });
+  }
+
+  void TurnToOriginal() {
+    original_ = true;
+    reads_ = NewConnection(reads_->server());
+    Read();
+  }
+
+  void OnOriginalApps(absl::string_view body) {
+    absl::StatusOr<Services> read =
+        ParseOriginalApps(body, watcher_.serving_tasks_);
+    if (!read.ok()) return Fail(read.status());
+    watcher_.OnAnswer(*this);
+    resolver_ = std::make_unique<ServerResolver>(
+        clock_, *address_.network, watcher_.addresses_, *std::move(read),
+        [this](absl::StatusOr<Services> services) {
+          if (!services.ok()) return Fail(services.status());
+          const bool changed = !following_ || *services != watcher_.services_;
+          watcher_.services_ = *std::move(services);
+          OnRead(changed);
+        });
   }
 
   void OnResponse(absl::string_view body, bool all,
@@ -210,6 +253,11 @@ class Watcher::Session {
         services.insert(std::move(after));
       }
     }
+    OnRead(changed);
+  }
+
+  void OnRead(bool changed) {
+    const Services& services = watcher_.services_;
     if (!std::exchange(following_, true)) {
       LOG(INFO) << "following Marathon at " << address_.host << ":"
                 << address_.port << ", which has " << services.size()
@@ -217,14 +265,17 @@ class Watcher::Session {
       std::ranges::fill(watcher_.errors_, absl::OkStatus());
       SendPut();
     }
-    next_read_ = clock_.RunAfter(kReadPause, [this] { OnPauseEnded(); });
+    next_read_ = clock_.RunAfter(original_ ? kOriginalReadPause : kReadPause,
+                                 [this] { OnPauseEnded(); });
     if (changed) watcher_.on_change_(services);
   }
 
   void OnPauseEnded() {
     if (HasWork()) return Read();
     idle_ = true;
-    next_read_ = clock_.RunAfter(kProbeInterval, [this] { Read(); });
+    next_read_ =
+        clock_.RunAfter(original_ ? kOriginalProbeInterval : kProbeInterval,
+                        [this] { Read(); });
   }
 
   Watcher& watcher_;
@@ -235,11 +286,13 @@ class Watcher::Session {
   std::unique_ptr<http::ClientConnection> events_;
   std::unique_ptr<http::ClientConnection> reads_;
   std::unique_ptr<http::ClientConnection> puts_;
+  std::unique_ptr<ServerResolver> resolver_;
   std::string partial_line_;
   // What events have named since the last read began.
   bool all_changed_ = true;
   std::set<std::string> changed_;
-  bool idle_ = false;  // Neither reading nor pausing.
+  bool idle_ = false;      // Neither reading nor pausing.
+  bool original_ = false;  // The instance lacks kServicesPath.
   bool subscribed_ = false;
   bool following_ = false;
   io::Timer next_read_;

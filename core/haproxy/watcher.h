@@ -7,6 +7,9 @@
 // Marathon kills an instance 3 s after withdrawing it, so the watcher cannot
 // wait for a silent instance to time out. It soon tries the others beside it,
 // and follows whichever answers first.
+//
+// The Marathon of an old cluster may be the original, without Quorate's route
+// for services. The watcher then reads all apps after each event.
 
 #ifndef QUORATE_CORE_HAPROXY_WATCHER_H_
 #define QUORATE_CORE_HAPROXY_WATCHER_H_
@@ -17,10 +20,12 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/haproxy/original_apps.h"
 #include "core/haproxy/services.h"
 #include "io/clock.h"
 #include "io/network.h"
@@ -38,6 +43,8 @@ struct WatcherOptions {
   std::vector<MarathonAddress> marathons;  // At least one.
   std::string authorization;               // The header's value, or empty.
   bool with_instances = false;  // Whether to fill Service::instances.
+  // Whether this is --old_marathon, which may be an original Marathon.
+  bool is_old_cluster = false;
 };
 
 class Watcher {
@@ -55,6 +62,15 @@ class Watcher {
   static constexpr io::Duration kSilenceTimeout = std::chrono::seconds(25);
   static constexpr io::Duration kReconnectPause =
       std::chrono::milliseconds(250);
+
+  // All apps of an original Marathon take longer to read. It sends no event for
+  // a readiness check, so they are also read when nothing has happened.
+  static constexpr io::Duration kOriginalReadPause =
+      std::chrono::milliseconds(250);
+  static constexpr io::Duration kOriginalProbeInterval =
+      std::chrono::seconds(5);
+  static constexpr io::Duration kOriginalResponseTimeout =
+      std::chrono::seconds(30);
 
   // The argument stays valid as long as the watcher.
   using OnChange = std::function<void(const Services&)>;
@@ -97,6 +113,9 @@ class Watcher {
   const OnChange on_change_;
   Services services_;
   MarathonInfo info_;
+  // What reads of an original Marathon remember.
+  std::set<std::string> serving_tasks_;
+  ServerResolver::Cache addresses_;
   size_t attempts_ = 0;
   // The last error of each instance, so that the log does not repeat it.
   std::vector<absl::Status> errors_;

@@ -16,7 +16,8 @@ namespace {
 absl::StatusOr<MarathonUrl> ParseMarathonUrl(absl::string_view text) {
   if (absl::StrContains(text, '@')) {
     return absl::InvalidArgumentError(
-        "a URL must not hold a password; use --marathon_credentials");
+        "a URL must not hold a password; use --marathon_credentials or "
+        "--old_marathon_credentials");
   }
   const std::optional<http::Url> url = http::ParseUrl(text);
   if (!url || !url->is_origin()) {
@@ -46,6 +47,12 @@ absl::StatusOr<auth::Source> ReadCredential(const std::string& value) {
                    absl::StatusCodeToString(text.status().code()), ")"));
 }
 
+absl::Status CheckCredential(const std::string& value) {
+  const absl::StatusOr<auth::Source> source = ReadCredential(value);
+  return source.ok() ? auth::ParseLogin(source->text).status()
+                     : source.status();
+}
+
 }  // namespace
 
 void Flags::AddTo(flags::FlagSet* flags) {
@@ -64,11 +71,7 @@ void Flags::AddTo(flags::FlagSet* flags) {
       .ValueName("LOGIN")
       .FileOrText()
       .Secret()
-      .Check([](const std::string& value) {
-        const absl::StatusOr<auth::Source> source = ReadCredential(value);
-        return source.ok() ? auth::ParseLogin(source->text).status()
-                           : source.status();
-      });
+      .Check(CheckCredential);
   flags
       ->Add(&ca_file_, "marathon_ca_file",
             "The CA certificates that verify https:// URLs. The default is the "
@@ -84,9 +87,32 @@ void Flags::AddTo(flags::FlagSet* flags) {
       });
 }
 
+void Flags::AddForOldCluster(flags::FlagSet* flags) {
+  is_old_cluster_ = true;
+  flags
+      ->Add(&old_marathons_, "old_marathon",
+            "During a migration, the URLs of the old cluster's Marathon, which "
+            "may be the original. An app has the servers of both clusters, and "
+            "its labels from --marathon if it exists there.")
+      .ValueName("URLS")
+      .Check(CheckUrls);
+  flags
+      ->Add(&credentials_, "old_marathon_credentials",
+            "As --marathon_credentials, for --old_marathon.")
+      .ValueName("LOGIN")
+      .FileOrText()
+      .Secret()
+      .Check(CheckCredential);
+  flags
+      ->Add(&ca_file_, "old_marathon_ca_file",
+            "As --marathon_ca_file, for --old_marathon.")
+      .FileName();
+}
+
 std::vector<MarathonUrl> Flags::marathons() const {
   std::vector<MarathonUrl> urls;
-  for (const std::string& url : Items(marathons_)) {
+  for (const std::string& url :
+       Items(is_old_cluster_ ? old_marathons_.value_or("") : marathons_)) {
     urls.push_back(ParseMarathonUrl(url).value());
   }
   return urls;

@@ -28,6 +28,15 @@ namespace bridge {
 class Flags {
  public:
   void AddTo(flags::FlagSet* flags);
+  // Instead of AddTo: only the flags of the connection, as --old_marathon and
+  // so on. marathons() is empty unless that flag is given.
+  void AddForOldCluster(flags::FlagSet* flags);
+
+  bool is_old_cluster() const { return is_old_cluster_; }
+  // "--marathon" or "--old_marathon". The other flags' names begin with it.
+  std::string marathon_flag() const {
+    return is_old_cluster_ ? "--old_marathon" : "--marathon";
+  }
 
   std::vector<MarathonUrl> marathons() const;
   // Its `credential` is --marathon_credentials.
@@ -39,7 +48,9 @@ class Flags {
   }
 
  private:
+  bool is_old_cluster_ = false;
   std::string marathons_ = "http://127.0.0.1:8080";
+  std::optional<std::string> old_marathons_;
   std::optional<std::string> credentials_;
   std::optional<std::string> ca_file_;
   std::optional<std::string> metrics_address_;

@@ -14,8 +14,11 @@ MarathonLink::MarathonLink(const char* name, io::Environment& environment,
                            const Flags& flags)
     : name_(name),
       environment_(environment),
-      config_(ValueOrFail(name, flags.security(), "--marathon_credentials")),
+      config_(ValueOrFail(name, flags.security(),
+                          flags.marathon_flag() + "_credentials")),
       security_(config_) {
+  const std::string flag = flags.marathon_flag();
+  options_.is_old_cluster = flags.is_old_cluster();
   io::Network& plain = io::WithoutTls(environment.network());
   for (const MarathonUrl& url : flags.marathons()) {
     if (url.https && !tls_) {
@@ -23,13 +26,16 @@ MarathonLink::MarathonLink(const char* name, io::Environment& environment,
           name,
           NewTlsNetwork(environment.clock(), plain,
                         {.enabled = true, .ca_file = flags.ca_file()}),
-          "--marathon_ca_file");
+          flag + "_ca_file");
     }
     options_.marathons.push_back(
         {url.host, url.port, url.https ? tls_.get() : &plain});
   }
   if (!tls_ && !flags.ca_file().empty()) {
-    FailUsage(name, "--marathon_ca_file needs an https:// URL in --marathon");
+    FailUsage(name, flag + "_ca_file needs an https:// URL in " + flag);
+  }
+  if (!has_marathon() && config_.credential) {
+    FailUsage(name, flag + "_credentials needs " + flag);
   }
 }
 

@@ -21,6 +21,9 @@ class MarathonLink {
   MarathonLink(const char* name, io::Environment& environment,
                const Flags& flags);
 
+  // False for the flags of an old cluster, if there is none.
+  bool has_marathon() const { return !options_.marathons.empty(); }
+
   // Connects; call it once. A changed password file takes effect by itself.
   haproxy::Watcher& Follow(haproxy::Watcher::OnChange on_change,
                            bool with_instances = false);

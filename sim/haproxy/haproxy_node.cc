@@ -2,10 +2,12 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/haproxy/cluster_union.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
 #include "core/haproxy/watcher.h"
@@ -13,6 +15,7 @@
 namespace quorate::sim {
 namespace {
 
+using haproxy::ClusterUnion;
 using std::chrono::milliseconds;
 using Words = std::vector<std::string>;
 
@@ -37,18 +40,35 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
       : node_(node),
         clock_(environment.clock()),
         random_(environment.random()),
+        clusters_(node.saved_),
         updater_(clock_, *this, {}),
-        watcher_(
-            clock_, OptionsFor(node.marathons_, environment.network()),
-            [this](const haproxy::Services& all) { updater_.Update(all); }),
+        watcher_(clock_, OptionsFor(node.marathons_, environment.network()),
+                 [this](const haproxy::Services& all) {
+                   Update(ClusterUnion::kCurrent, all);
+                 }),
         reporter_(clock_, watcher_, node.name()) {
     updater_.RestoreHolders(node.saved_);
-    updater_.on_problems = [this](const auto& services, const auto& problems) {
-      reporter_.Update(services, problems);
+    updater_.on_problems = [this](const auto&, const auto& problems) {
+      reporter_.Update(watcher_.services(), problems);
     };
+    if (node.old_marathons.empty()) return;
+    updater_.comments = [this] { return clusters_.Comments(); };
+    haproxy::WatcherOptions options =
+        OptionsFor(node.old_marathons, environment.network());
+    options.is_old_cluster = true;
+    old_watcher_.emplace(clock_, std::move(options),
+                         [this](const haproxy::Services& all) {
+                           Update(ClusterUnion::kOld, all);
+                         });
   }
 
  private:
+  void Update(ClusterUnion::Cluster cluster, const haproxy::Services& all) {
+    const haproxy::Services* served =
+        old_watcher_ ? clusters_.Update(cluster, all) : &all;
+    if (served != nullptr) updater_.Update(*served);
+  }
+
   absl::Status CanListen(const io::Endpoint&) override {
     return absl::OkStatus();
   }
@@ -104,8 +124,10 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   io::Random& random_;
   bool busy_ = false;
   io::Timer timer_;
+  ClusterUnion clusters_;
   haproxy::Updater updater_;
   haproxy::Watcher watcher_;
+  std::optional<haproxy::Watcher> old_watcher_;
   haproxy::Reporter reporter_;
 };
 

@@ -29,6 +29,8 @@ class HaproxyNode final : public Node {
   std::map<int, std::set<io::Endpoint>> Servers() const;
   int reloads() const { return reloads_; }
 
+  // The value of --old_marathon from the next start on. It may be empty.
+  std::vector<io::Endpoint> old_marathons;
   // How likely a reload or a list of commands fails, before, while or after it
   // takes effect.
   double failure_chance = 0;

@@ -77,6 +77,7 @@ void HaproxyFlags::AddTo(flags::FlagSet* flags) {
 
 void HaproxyFlags::AddMarathonFlags(flags::FlagSet* flags) {
   bridge_.AddTo(flags);
+  old_cluster_.AddForOldCluster(flags);
   flags
       ->Add(&groups_, "group",
             "Serves the apps whose label HAPROXY_GROUP has one of these "

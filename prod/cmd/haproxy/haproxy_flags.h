@@ -21,6 +21,7 @@ class HaproxyFlags {
   void AddTo(flags::FlagSet* flags);
 
   const bridge::Flags& bridge() const { return bridge_; }
+  const bridge::Flags& old_cluster() const { return old_cluster_; }
   std::vector<MarathonUrl> marathons() const { return bridge_.marathons(); }
   // Its `credential` is --marathon_credentials.
   absl::StatusOr<auth::Config> security() const { return bridge_.security(); }
@@ -38,6 +39,7 @@ class HaproxyFlags {
   void AddReportingFlags(flags::FlagSet* flags);
 
   bridge::Flags bridge_;
+  bridge::Flags old_cluster_;
   std::optional<std::string> name_;
   std::string groups_ = "external";
   std::optional<std::string> certificates_;

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_join.h"
 #include "core/base/version.h"
+#include "core/haproxy/cluster_union.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
@@ -57,7 +58,11 @@ std::string PrepareWorkDir(io::Disk& disk, const HaproxyFlags& values) {
                              "--work_dir=" + values.work_dir());
 }
 
-void AddMetrics(const haproxy::Updater& updater, monitoring::Exposition& out) {
+void AddMetrics(const haproxy::Updater& updater,
+                const bridge::MarathonLink& old, monitoring::Exposition& out) {
+  out.Add("marathon_haproxy_old_marathon_silent", "gauge",
+          "1 while --old_marathon is set and does not answer.",
+          old.watcher() != nullptr && !old.watcher()->following());
   out.Add("marathon_haproxy_reloads_total", "counter",
           "Reloads of HAProxy that succeeded.",
           static_cast<double>(updater.counters().reloads));
@@ -69,6 +74,25 @@ void AddMetrics(const haproxy::Updater& updater, monitoring::Exposition& out) {
   out.Add("marathon_haproxy_problems", "gauge",
           "Apps that are not served as their labels ask.",
           static_cast<double>(updater.apps_with_problems()));
+}
+
+// Returns the watcher of --marathon.
+haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
+                                 bridge::MarathonLink& old,
+                                 haproxy::ClusterUnion& clusters,
+                                 haproxy::Updater& updater) {
+  if (!old.has_marathon()) {
+    return current.Follow([&](const auto& all) { updater.Update(all); });
+  }
+  updater.comments = [&] { return clusters.Comments(); };
+  const auto update = [&](haproxy::ClusterUnion::Cluster cluster) {
+    return [&, cluster](const haproxy::Services& all) {
+      if (const auto* both = clusters.Update(cluster, all))
+        updater.Update(*both);
+    };
+  };
+  old.Follow(update(haproxy::ClusterUnion::kOld));
+  return current.Follow(update(haproxy::ClusterUnion::kCurrent));
 }
 
 [[noreturn]] void Run(int argc, char** argv) {
@@ -94,6 +118,7 @@ void AddMetrics(const haproxy::Updater& updater, monitoring::Exposition& out) {
   });
   Environment environment(&loop, {});
   bridge::MarathonLink marathon(kName, environment, values.bridge());
+  bridge::MarathonLink old(kName, environment, values.old_cluster());
   ExitIfCheckingConfig(flags);
   InitLogging(kName, logging);
   const auto lock =
@@ -104,20 +129,21 @@ void AddMetrics(const haproxy::Updater& updater, monitoring::Exposition& out) {
   const std::string saved = PrepareWorkDir(environment.disk(), values);
   haproxy::Updater updater(loop, *process, values.settings());
   updater.RestoreHolders(saved);
+  haproxy::ClusterUnion clusters(saved);
   const bridge::MetricsPort metrics(
       kName, environment, values.bridge(), marathon,
-      [&](auto& out) { AddMetrics(updater, out); });
+      [&](auto& out) { AddMetrics(updater, old, out); });
   std::optional<haproxy::Reporter> reporter;
-  updater.on_problems = [&](const auto& services, const auto& problems) {
-    reporter->Update(services, problems);
+  updater.on_problems = [&](const auto&, const auto& problems) {
+    reporter->Update(marathon.watcher()->services(), problems);
   };
   process->Start(haproxy::Render({}, values.settings()) +
                      haproxy::RenderHolders(haproxy::ParseHolders(saved)),
                  [&] {
                    systemd->Ready();
-                   haproxy::Watcher& watcher = marathon.Follow(
-                       [&](const auto& all) { updater.Update(all); });
-                   reporter.emplace(loop, watcher, values.name());
+                   reporter.emplace(
+                       loop, FollowClusters(marathon, old, clusters, updater),
+                       values.name());
                  });
   environment.Run();
 }
