@@ -209,26 +209,29 @@ void EventStream::OnTaskUpdated(const Task& task) {
   api::LocalMessage<Event> event;
   event->set_type(Event::TASK_UPDATED);
   Event::TaskUpdated& update = *event->mutable_task_updated();
-  *update.mutable_framework_id() = task.info.framework_id();
-  update.set_state(task.info.state());
+  api::LocalMessage<mesos::v1::Task> info;
+  task.info.Unpack(info.get());
+  *update.mutable_framework_id() = info->framework_id();
+  update.set_state(info->state());
   mesos::v1::TaskStatus& status = *update.mutable_status();
-  if (task.info.statuses().empty()) {
-    status.set_state(task.info.state());
+  if (info->statuses().empty()) {
+    status.set_state(info->state());
   } else {
-    status = *task.info.statuses().rbegin();
+    status = *info->statuses().rbegin();
   }
-  *status.mutable_task_id() = task.info.task_id();
-  *status.mutable_agent_id() = task.info.agent_id();
+  *status.mutable_task_id() = info->task_id();
+  *status.mutable_agent_id() = info->agent_id();
   AppendTaskEvent(task, *event);
 }
 
 void EventStream::AppendTaskEvent(const Task& task, const Event& event) {
   const Framework& framework =
-      *context_.cluster.frameworks().at(task.info.framework_id().value());
+      *context_.cluster.frameworks().at(task.framework_id());
+  api::LocalMessage<mesos::v1::Task> info;
+  task.info.Unpack(info.get());
   Entry& entry = Append(event.type());
   entry.framework_user = framework.info.user();
-  entry.task_user =
-      task.info.user().empty() ? framework.info.user() : task.info.user();
+  entry.task_user = info->user().empty() ? framework.info.user() : info->user();
   Encode(event, entry);
 }
 

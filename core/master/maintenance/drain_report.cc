@@ -126,13 +126,15 @@ class Report {
   }
 
   void WriteTask(const Framework& framework, const Task& task) {
-    if (!filter_.Task(task.info, framework.info)) return;
+    mesos::v1::Task info;
+    task.info.Unpack(&info);
+    if (!filter_.Task(info, framework.info)) return;
     ++listed_;
     writer_.StartObject();
     writer_.Key("framework_id").String(framework.id);
     writer_.Key("framework_connected").Bool(framework.connected());
     writer_.Key("task_id").String(task.id());
-    writer_.Key("name").String(task.info.name());
+    writer_.Key("name").String(info.name());
     writer_.Key("state").String(mesos::v1::TaskState_Name(task.info.state()));
     writer_.EndObject();
   }

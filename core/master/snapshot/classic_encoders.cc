@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
 #include "core/build/git_sha.h"
+#include "core/build/release.h"
 #include "core/json/writer.h"
 #include "core/master/snapshot/encoders.h"
 #include "core/master/state/events.h"
@@ -236,11 +237,17 @@ void WriteClusterName(JsonWriter& writer, const MasterOptions& options) {
 
 }  // namespace
 
-// Most of /state is made here, so the members that every task has bypass the
-// writer's bookkeeping.
 void TaskEncoder::Append(const Task& task, const TaskIds& ids,
                          std::string* out) {
-  const mesos::v1::Task& info = task.info;
+  mesos::v1::Task info;
+  task.info.Unpack(&info);
+  Append(task, info, ids, out);
+}
+
+// Most of /state is made here, so the members that every task has bypass the
+// writer's bookkeeping.
+void TaskEncoder::Append(const Task& task, const mesos::v1::Task& info,
+                         const TaskIds& ids, std::string* out) {
   JsonWriter writer(out);
   const auto text = [&](absl::string_view before, absl::string_view value) {
     out->append(before.data(), before.size());
@@ -481,6 +488,7 @@ std::string VersionObject() {
   writer.StartObject();
   WriteBuild(writer);
   writer.Key("version").String(kVersion);
+  writer.Key("quorate_version").String(kRelease);
   writer.EndObject();
   return text;
 }

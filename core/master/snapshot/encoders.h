@@ -33,6 +33,9 @@ struct TaskIds {
 class TaskEncoder {
  public:
   void Append(const Task& task, const TaskIds& ids, std::string* out);
+  // For a caller that has unpacked the task into `info`.
+  void Append(const Task& task, const mesos::v1::Task& info, const TaskIds& ids,
+              std::string* out);
 
  private:
   // Of the previous task: most tasks in a row have the same.

@@ -150,10 +150,6 @@ void Recorder::AddTasks(const Agent& agent, const std::set<std::string>& ids,
     tasks.push_back(&framework.tasks.at(id));
     Prefetch(*tasks.back());
   }
-  for (const Task* task : tasks) {
-    Prefetch(task->info.name());
-    for (const auto& status : task->info.statuses()) Prefetch(status);
-  }
   workload.tasks.elements.reserve(ids.size());
   if (format_.detail == Detail::kTasks) {
     workload.tasks.text.reserve(ids.size() * kTypicalTaskBytes);
@@ -169,19 +165,19 @@ void Recorder::AddTasks(const Agent& agent, const std::set<std::string>& ids,
 
 void Recorder::AddTask(const Task& task, const classic::TaskIds& ids, int field,
                        Elements& list) const {
+  task.info.Unpack(&unpacked_);
   if (format_.detail == Detail::kTasks) {
     if (format_.encoding == Encoding::kClassic) {
-      task_encoder_.Append(task, ids, &list.text);
+      task_encoder_.Append(task, unpacked_, ids, &list.text);
     } else {
-      api::LocalMessage<mesos::v1::Task> message;
-      task.ToProto(message.get());
-      v1::AppendElement(format_.encoding, field, *message, &list.text);
+      task.resources.ToProto(unpacked_.mutable_resources());
+      v1::AppendElement(format_.encoding, field, unpacked_, &list.text);
     }
   }
-  const auto& statuses = task.info.statuses();
+  const auto& statuses = unpacked_.statuses();
   list.elements.push_back(
       {.end = list.text.size(),
-       .user = task.info.user(),
+       .user = unpacked_.user(),
        .state = task.info.state(),
        .start_time = statuses.empty() ? 0 : statuses.Get(0).timestamp()});
 }
@@ -249,8 +245,8 @@ std::shared_ptr<const PastTaskRecord> Recorder::OfPastTask(
     const Task& task, int field, Budget& budget) const {
   auto record = std::make_shared<PastTaskRecord>();
   record->serial = task.serial;
-  AddTask(task, {task.id(), task.info.framework_id().value(), task.agent_id()},
-          field, record->task);
+  AddTask(task, {task.id(), task.framework_id(), task.agent_id()}, field,
+          record->task);
   record->task.text.shrink_to_fit();
   record->charge.Add(meter_, sizeof(PastTaskRecord) + record->task.bytes());
   budget.Spend(Budget::kPerObject + record->charge.bytes());

@@ -59,6 +59,7 @@ class Recorder {
   const Format format_;
   const Meter meter_;
   mutable classic::TaskEncoder task_encoder_;
+  mutable mesos::v1::Task unpacked_;  // Reused, to save allocations.
 };
 
 }  // namespace quorate::master

@@ -33,7 +33,7 @@ bool Agent::Has(absl::string_view capability) const {
 }
 
 void Task::ToProto(mesos::v1::Task* out) const {
-  *out = info;
+  info.Unpack(out);
   out->clear_resources();
   resources.ToProto(out->mutable_resources());
 }
@@ -127,6 +127,7 @@ Offer* Cluster::FindOffer(const std::string& id) {
 Agent& Cluster::AddAgent(std::unique_ptr<Agent> agent) {
   Agent& added = *agent;
   CHECK(agents_.emplace(added.id, std::move(agent)).second) << added.id;
+  added.shared_id = std::make_shared<std::string>(added.id);
   agents_by_address_[added.address] = added.id;
   added.place = agents_by_change_.insert(agents_by_change_.end(), &added);
   Notify(&ClusterObserver::OnAgentAdded, added);
@@ -204,6 +205,7 @@ void Cluster::SetTotal(Agent& agent, Resources total) {
 Framework& Cluster::AddFramework(std::unique_ptr<Framework> framework) {
   Framework& added = *framework;
   CHECK(frameworks_.emplace(added.id, std::move(framework)).second) << added.id;
+  added.shared_id = std::make_shared<std::string>(added.id);
   ++changes_;
   Notify(&ClusterObserver::OnFrameworkAdded, added);
   return added;
@@ -224,24 +226,22 @@ void Cluster::AddCompleted(std::unique_ptr<Framework> framework,
 }
 
 Task& Cluster::AddTask(Task task) {
-  const std::string framework_id = task.info.framework_id().value();
-  const std::string id = task.id();
   Agent& agent = *CHECK_NOTNULL(FindAgent(task.agent_id()));
-  Framework& framework = *CHECK_NOTNULL(FindFramework(framework_id));
+  Framework& framework = *CHECK_NOTNULL(FindFramework(task.framework_id()));
+  const std::string& id = *agent.tasks[framework.id].insert(task.id()).first;
   auto [it, added] = framework.tasks.emplace(id, std::move(task));
-  CHECK(added) << framework_id << " " << id;
-  agent.tasks[framework_id].insert(id);
+  CHECK(added) << framework.id << " " << id;
   Task& made = it->second;
   ++framework.task_counts[made.info.state()];
   if (!IsTerminal(made.info.state())) {
-    Use(agent, framework_id, made.role, made.resources);
+    Use(agent, framework.id, made.role, made.resources);
   }
   return made;
 }
 
 void Cluster::SetTaskState(Task& task, TaskState state) {
   if (state == task.info.state()) return;
-  const std::string& framework_id = task.info.framework_id().value();
+  const std::string& framework_id = task.framework_id();
   Framework& framework = *CHECK_NOTNULL(FindFramework(framework_id));
   --framework.task_counts[task.info.state()];
   ++framework.task_counts[state];
@@ -259,7 +259,7 @@ void Cluster::SetTaskState(Task& task, TaskState state) {
 void Cluster::Detach(Framework& framework, const Task& task) {
   --framework.task_counts[task.info.state()];
   Agent& agent = *CHECK_NOTNULL(FindAgent(task.agent_id()));
-  const std::string& framework_id = task.info.framework_id().value();
+  const std::string& framework_id = task.framework_id();
   auto it = agent.tasks.find(framework_id);
   CHECK(it != agent.tasks.end()) << task.id();
   it->second.erase(task.id());

@@ -26,6 +26,7 @@
 #include "core/api/mesos.pb.h"
 #include "core/api/task_state.h"
 #include "core/master/state/observer.h"
+#include "core/master/state/packed_task.h"
 #include "core/resources/resources.h"
 #include "core/wire/agent.pb.h"
 #include "io/clock.h"
@@ -71,7 +72,7 @@ class AgentPeer {
 struct Task {
   // The field `resources` is left empty to save memory. `state` is the newest
   // known state, and `status_update_state` that of the newest forwarded update.
-  mesos::v1::Task info;
+  PackedTask info;
   Resources resources;  // Allocated to a role.
   std::string role;
   wire::Launch launch;
@@ -81,8 +82,9 @@ struct Task {
   // Writes the task as the operator API shows it.
   void ToProto(mesos::v1::Task* out) const;
 
-  const std::string& id() const { return info.task_id().value(); }
-  const std::string& agent_id() const { return info.agent_id().value(); }
+  const std::string& id() const { return info.id(); }
+  const std::string& framework_id() const { return info.framework(); }
+  const std::string& agent_id() const { return info.agent(); }
 };
 
 // A list of completed or unreachable tasks, oldest first, with unique ids.
@@ -175,6 +177,8 @@ struct Agent {
   // Set if the agent's machine is in the maintenance schedule.
   std::optional<mesos::v1::Unavailability> unavailability;
 
+  SharedId shared_id;  // Equal to `id`; set by Cluster.
+
   bool Has(absl::string_view capability) const;
 };
 
@@ -214,6 +218,7 @@ struct Framework {
   std::shared_ptr<const mesos::v1::scheduler::OfferConstraints>
       offer_constraints;
   std::map<std::string, mesos::v1::InverseOffer> inverse_offers;  // By id.
+  SharedId shared_id;  // Equal to `id`; set by Cluster.
 
   Framework();
   ~Framework();

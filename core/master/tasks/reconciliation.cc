@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/local_message.h"
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
 
@@ -16,20 +17,22 @@ using mesos::v1::scheduler::Call;
 
 // The newest state that was forwarded, if one was: the framework must not
 // learn here of an update that it has yet to acknowledge.
-TaskState KnownState(const Task& task) {
-  return task.info.has_status_update_state() ? task.info.status_update_state()
-                                             : task.info.state();
+TaskState KnownState(const mesos::v1::Task& task) {
+  return task.has_status_update_state() ? task.status_update_state()
+                                        : task.state();
 }
 
 void SendKnown(Context& context, Framework& framework, const Task& task) {
+  api::LocalMessage<mesos::v1::Task> record;
+  task.info.Unpack(record.get());
   mesos::v1::TaskStatus status =
       MakeStatus(context, {.task_id = task.id(),
                            .agent_id = task.agent_id(),
-                           .state = KnownState(task),
+                           .state = KnownState(*record),
                            .message = "Reconciliation: Latest task state"});
   // Copy the other fields from the newest status with that state.
-  for (auto it = task.info.statuses().rbegin();
-       it != task.info.statuses().rend(); ++it) {
+  for (auto it = record->statuses().rbegin(); it != record->statuses().rend();
+       ++it) {
     if (it->state() != status.state()) continue;
     if (it->has_healthy()) status.set_healthy(it->healthy());
     if (it->has_check_status()) {
@@ -134,7 +137,9 @@ void ReconcileAll(Context& context, Framework& framework) {
         const auto next = framework.tasks.upper_bound(last);
         if (next == framework.tasks.end()) return false;
         last = next->first;
-        if (!IsTerminal(KnownState(next->second))) {
+        api::LocalMessage<mesos::v1::Task> task;
+        next->second.info.Unpack(task.get());
+        if (!IsTerminal(KnownState(*task))) {
           SendKnown(context, framework, next->second);
         }
         return true;

@@ -27,23 +27,23 @@ using mesos::v1::scheduler::Event;
 // What executors give a task without a kill policy.
 constexpr io::Duration kDefaultGracePeriod = std::chrono::seconds(3);
 
-Task NewTask(const std::string& framework_id, const TaskInfo& info,
-             Resources resources, const std::string& role) {
-  Task task;
-  task.role = role;
-  task.resources = std::move(resources);
-  mesos::v1::Task& record = task.info;
+// Fills in what the master keeps of `info`, except for the ids and resources.
+// `record` is a LocalMessage, and borrows from `info`.
+void Describe(const TaskInfo& info, mesos::v1::Task& record) {
   record.set_name(info.name());
-  *record.mutable_task_id() = info.task_id();
-  record.mutable_framework_id()->set_value(framework_id);
+  record.set_state(mesos::v1::TASK_STAGING);
   if (info.has_executor()) {
     *record.mutable_executor_id() = info.executor().executor_id();
   }
-  *record.mutable_agent_id() = info.agent_id();
-  record.set_state(mesos::v1::TASK_STAGING);
-  if (info.has_labels()) *record.mutable_labels() = info.labels();
-  if (info.has_discovery()) *record.mutable_discovery() = info.discovery();
-  if (info.has_container()) *record.mutable_container() = info.container();
+  if (info.has_labels()) {
+    record.unsafe_arena_set_allocated_labels(api::Borrow(info.labels()));
+  }
+  if (info.has_discovery()) {
+    record.unsafe_arena_set_allocated_discovery(api::Borrow(info.discovery()));
+  }
+  if (info.has_container()) {
+    record.unsafe_arena_set_allocated_container(api::Borrow(info.container()));
+  }
   if (info.has_health_check()) {
     *record.mutable_health_check() = info.health_check();
   }
@@ -53,8 +53,32 @@ Task NewTask(const std::string& framework_id, const TaskInfo& info,
   const mesos::v1::CommandInfo& command =
       info.has_command() ? info.command() : info.executor().command();
   if (command.has_user()) record.set_user(command.user());
-  *record.mutable_limits() = info.limits();
-  return task;
+  if (!info.limits().empty()) *record.mutable_limits() = info.limits();
+}
+
+void KeepStatus(mesos::v1::Task& task, const TaskStatus& status) {
+  auto& statuses = *task.mutable_statuses();
+  if (!statuses.empty() && statuses.rbegin()->state() == status.state()) {
+    statuses.RemoveLast();
+  }
+  if (statuses.size() >= kMaxStatusesPerTask) {
+    statuses.DeleteSubrange(0, statuses.size() - kMaxStatusesPerTask + 1);
+  }
+  // The data may have any size, and is of no use to operators.
+  (*statuses.Add() = status).clear_data();
+}
+
+void KeepStatus(Task& task, const TaskStatus& status) {
+  task.info.Edit([&](mesos::v1::Task& record) { KeepStatus(record, status); });
+}
+
+void KeepListedStatuses(mesos::v1::Task& task, const wire::AgentTask& listed) {
+  if (listed.statuses_size() > 0) task.clear_statuses();
+  for (const TaskStatus& status : listed.statuses()) KeepStatus(task, status);
+  if (listed.has_status_update_state()) {
+    task.set_status_update_state(listed.status_update_state());
+    task.set_status_update_uuid(listed.status_update_uuid());
+  }
 }
 
 // Returns the role to which an agent reports these resources as allocated, or a
@@ -82,6 +106,20 @@ Resources ResourcesOf(const Resources::Protos& protos,
   }
   resources->Allocate(role);
   return *std::move(resources);
+}
+
+Task ListedTask(const Framework& framework, const Agent& agent,
+                const wire::AgentTask& listed) {
+  const TaskInfo& info = listed.task_info();
+  api::LocalMessage<mesos::v1::Task> record;
+  Describe(info, *record);
+  KeepListedStatuses(*record, listed);
+  const std::string role = RoleOf(info.resources(), framework);
+  return {.info = {info.task_id().value(), framework.shared_id, agent.shared_id,
+                   record.get()},
+          .resources = ResourcesOf(info.resources(), role),
+          .role = role,
+          .launch = listed.launch()};
 }
 
 // True if the framework has since launched another task with this id. `last` is
@@ -142,16 +180,7 @@ std::vector<Task*> LaunchesWithoutResources(
 }  // namespace
 
 void RecordStatus(mesos::v1::Task& task, TaskStatus status) {
-  auto& statuses = *task.mutable_statuses();
-  if (!statuses.empty() && statuses.rbegin()->state() == status.state()) {
-    statuses.RemoveLast();
-  }
-  if (statuses.size() >= kMaxStatusesPerTask) {
-    statuses.DeleteSubrange(0, statuses.size() - kMaxStatusesPerTask + 1);
-  }
-  // The data may have any size, and is of no use to operators.
-  status.clear_data();
-  *statuses.Add() = std::move(status);
+  KeepStatus(task, status);
 }
 
 Tasks::Tasks(Context& context) : context_(context) {}
@@ -195,8 +224,13 @@ void Tasks::Run(Framework& framework, Agent& agent, const TaskInfo& task,
                                     .role = role});
     }
   }
-  Task added = NewTask(framework.id, task, std::move(demand.task), role);
-  added.launch = launch;
+  api::LocalMessage<mesos::v1::Task> record;
+  Describe(task, *record);
+  Task added{.info = {task.task_id().value(), framework.shared_id,
+                      agent.shared_id, record.get()},
+             .resources = std::move(demand.task),
+             .role = role,
+             .launch = launch};
   context_.cluster.Notify(&ClusterObserver::OnTaskAdded,
                           context_.cluster.AddTask(std::move(added)));
   LOG_IF(INFO, LogsInfo()) << "launching task " << task.task_id().value()
@@ -235,7 +269,8 @@ void Tasks::KillAllOn(Agent& agent, const mesos::v1::DrainConfig& config) {
   for (const auto& [framework_id, ids] : agent.tasks) {
     const Framework& framework = *context_.cluster.FindFramework(framework_id);
     for (const std::string& id : ids) {
-      const mesos::v1::Task& task = framework.tasks.at(id).info;
+      mesos::v1::Task task;
+      framework.tasks.at(id).info.Unpack(&task);
       if (IsTerminal(task.state())) continue;
       const int64_t grace =
           task.kill_policy().has_grace_period()
@@ -293,9 +328,11 @@ void Tasks::Acknowledge(Framework& framework, const Call::Acknowledge& call) {
   auto it = framework.tasks.find(call.task_id().value());
   if (it == framework.tasks.end()) return;
   Task& task = it->second;
-  if (task.agent_id() == agent->id &&
-      IsTerminal(task.info.status_update_state()) &&
-      task.info.status_update_uuid() == call.uuid()) {
+  if (task.agent_id() != agent->id) return;
+  api::LocalMessage<mesos::v1::Task> record;
+  task.info.Unpack(record.get());
+  if (IsTerminal(record->status_update_state()) &&
+      record->status_update_uuid() == call.uuid()) {
     Complete(framework, task);
   }
 }
@@ -360,9 +397,11 @@ void Tasks::OnStatusUpdate(Agent& agent, wire::StatusUpdate update) {
     if (IsTerminal(latest)) CountTerminal(*framework, latest, status);
     context_.cluster.SetTaskState(task, latest);
   }
-  task.info.set_status_update_state(status.state());
-  task.info.set_status_update_uuid(status.uuid());
-  RecordStatus(task.info, std::move(status));
+  task.info.Edit([&status](mesos::v1::Task& record) {
+    record.set_status_update_state(status.state());
+    record.set_status_update_uuid(status.uuid());
+    KeepStatus(record, status);
+  });
   context_.cluster.Notify(&ClusterObserver::OnTaskUpdated, task);
 }
 
@@ -407,7 +446,7 @@ void Tasks::End(Framework& framework, Task& task, TaskStatus::Reason reason,
                                               .message = message});
     CountTerminal(framework, mesos::v1::TASK_KILLED, status);
     context_.cluster.SetTaskState(task, mesos::v1::TASK_KILLED);
-    RecordStatus(task.info, std::move(status));
+    KeepStatus(task, status);
     context_.cluster.Notify(&ClusterObserver::OnTaskUpdated, task);
   }
   Complete(framework, task);
@@ -437,7 +476,7 @@ void Tasks::LoseTask(Framework& framework, Task& task, const Loss& loss) {
                << loss.message;
   CountTerminal(framework, state, status);
   context_.cluster.SetTaskState(task, state);
-  RecordStatus(task.info, status);
+  KeepStatus(task, status);
   context_.cluster.Notify(&ClusterObserver::OnTaskUpdated, task);
   SendUpdate(framework, std::move(status));
   if (loss.state == mesos::v1::TASK_UNREACHABLE) {
@@ -488,8 +527,7 @@ void Tasks::OnReregistered(Agent& agent, const wire::ReregisterAgent& message) {
                                .message = "Agent registered again without it",
                                .state = mesos::v1::TASK_GONE});
   for (Task* task : LaunchesWithoutResources(context_.cluster, agent, listed)) {
-    LoseTask(*context_.cluster.FindFramework(task->info.framework_id().value()),
-             *task,
+    LoseTask(*context_.cluster.FindFramework(task->framework_id()), *task,
              {.reason = TaskStatus::REASON_RESOURCES_UNKNOWN,
               .message = "The launch was lost on its way to the agent, which "
                          "does not have the task's resources",
@@ -514,25 +552,14 @@ void Tasks::Readmit(Agent& agent, Framework& framework,
     it = framework.tasks.end();
   }
   const bool is_new = it == framework.tasks.end();
-  if (is_new) {
-    const std::string role = RoleOf(listed.task_info().resources(), framework);
-    Task task =
-        NewTask(framework.id, listed.task_info(),
-                ResourcesOf(listed.task_info().resources(), role), role);
-    task.info.mutable_agent_id()->set_value(agent.id);
-    task.launch = listed.launch();
-    it = framework.tasks.find(context_.cluster.AddTask(std::move(task)).id());
+  Task& task =
+      is_new ? context_.cluster.AddTask(ListedTask(framework, agent, listed))
+             : it->second;
+  if (!is_new) {
+    task.info.Edit(
+        [&](mesos::v1::Task& record) { KeepListedStatuses(record, listed); });
   }
-  Task& task = it->second;
   context_.cluster.SetTaskState(task, listed.state());
-  if (listed.statuses_size() > 0) task.info.clear_statuses();
-  for (const TaskStatus& status : listed.statuses()) {
-    RecordStatus(task.info, status);
-  }
-  if (listed.has_status_update_state()) {
-    task.info.set_status_update_state(listed.status_update_state());
-    task.info.set_status_update_uuid(listed.status_update_uuid());
-  }
   context_.cluster.Notify(
       is_new ? &ClusterObserver::OnTaskAdded : &ClusterObserver::OnTaskUpdated,
       task);

@@ -112,7 +112,9 @@ TEST_F(TasksTest, FromLaunchToCompletion) {
   framework_.Acknowledge(events[0].update().status());
   EXPECT_TRUE(framework().tasks.empty());
   ASSERT_EQ(framework().completed_tasks.size(), 1);
-  EXPECT_EQ(framework().completed_tasks.front().info.statuses_size(), 2);
+  mesos::v1::Task completed;
+  framework().completed_tasks.front().ToProto(&completed);
+  EXPECT_EQ(completed.statuses_size(), 2);
 }
 
 TEST_F(TasksTest, OldAcknowledgementsDoNotComplete) {
@@ -433,7 +435,8 @@ TEST_F(TasksTest, TeardownKillsEverything) {
   const Framework& completed =
       *master_.context().cluster.FindCompleted(framework_.id());
   ASSERT_EQ(completed.completed_tasks.size(), 1);
-  const mesos::v1::Task& task = completed.completed_tasks.front().info;
+  mesos::v1::Task task;
+  completed.completed_tasks.front().ToProto(&task);
   EXPECT_EQ(task.state(), mesos::v1::TASK_KILLED);
   EXPECT_EQ(task.statuses().rbegin()->message(), "Framework M1-0000 removed");
   EXPECT_TRUE(master_.context().cluster.FindAgent(agent_.id())->used.empty());

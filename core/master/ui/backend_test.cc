@@ -51,13 +51,14 @@ class BackendTest : public ::testing::Test {
   void AddTasks(absl::string_view prefix, size_t count,
                 const std::string& user = "") {
     for (size_t i = 0; i < count; ++i) {
-      Task task{.role = "*"};
-      task.info.mutable_task_id()->set_value(StrCat(prefix, i));
-      task.info.mutable_framework_id()->set_value(framework_.id());
-      task.info.mutable_agent_id()->set_value(agent_.id());
-      task.info.set_state(mesos::v1::TASK_RUNNING);
-      if (!user.empty()) task.info.set_user(user);
-      cluster_.AddTask(std::move(task));
+      mesos::v1::Task info;
+      info.set_state(mesos::v1::TASK_RUNNING);
+      if (!user.empty()) info.set_user(user);
+      cluster_.AddTask(
+          {.info = {StrCat(prefix, i),
+                    cluster_.FindFramework(framework_.id())->shared_id,
+                    cluster_.FindAgent(agent_.id())->shared_id, &info},
+           .role = "*"});
     }
   }
 

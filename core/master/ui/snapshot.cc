@@ -226,7 +226,8 @@ class SnapshotBuilder::Core {
   }
 
   void AddTask(const Task& task, const Framework& framework) {
-    const mesos::v1::Task& info = task.info;
+    task.info.Unpack(&unpacked_);
+    const mesos::v1::Task& info = unpacked_;
     const auto& statuses = info.statuses();
     const mesos::v1::TaskStatus& last =
         statuses.empty() ? mesos::v1::TaskStatus::default_instance()
@@ -264,6 +265,7 @@ class SnapshotBuilder::Core {
   const Cluster& cluster_;
   std::shared_ptr<Snapshot> snapshot_ = std::make_shared<Snapshot>();
 
+  mesos::v1::Task unpacked_;  // Reused, to save allocations.
   Phase phase_ = kAgents;
   std::optional<std::string> cursor_;  // The last key visited in this scan.
   std::vector<std::string> framework_ids_;

@@ -144,15 +144,15 @@ Response TaskView(const Context& context, const http::Request& request) {
   const Task* task = framework == nullptr
                          ? nullptr
                          : FindAnyTask(*framework, Parameter(request, "id"));
+  mesos::v1::Task proto;
+  if (task != nullptr) task->ToProto(&proto);
   if (task == nullptr ||
-      !auth::ViewFilter(request).Task(task->info, framework->info)) {
+      !auth::ViewFilter(request).Task(proto, framework->info)) {
     return Response::Text(404,
                           "The master knows no task with this ID. It keeps "
                           "only the most recently ended tasks, and a new "
                           "leader may not know those.");
   }
-  mesos::v1::Task proto;
-  task->ToProto(&proto);
   std::string text;
   JsonWriter out(&text);
   out.StartObject().Key("framework").String(framework->info.name());
