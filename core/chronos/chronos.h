@@ -3,7 +3,7 @@
 //   framework_host::FrameworkHost host(environment, {.name = "Chronos", ...});
 //   absl::Status started = host.Start(chronos::NewFactory(options));
 //
-// docs/frameworks/chronos.md describes its API and its guarantees.
+// docs/using/jobs.md describes its API and its guarantees.
 
 #ifndef QUORATE_CORE_CHRONOS_CHRONOS_H_
 #define QUORATE_CORE_CHRONOS_CHRONOS_H_

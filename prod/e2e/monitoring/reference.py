@@ -1,4 +1,4 @@
-"""Regenerates the tables of docs/reference/metrics.md and http-api.md.
+"""Regenerates the tables of docs/reference/metrics.md and routes.md.
 
     python3 -m prod.e2e.monitoring.reference DIRECTORY_OF_THE_PROGRAMS
 
@@ -18,7 +18,7 @@ from prod.local import http_client
 
 Address = tuple[str, int]
 PAGES = [pathlib.Path("docs/reference/metrics.md"),
-         pathlib.Path("docs/reference/http-api.md")]
+         pathlib.Path("docs/reference/routes.md")]
 BLOCK = re.compile(r"(<!-- begin ([a-z ]+) -->\n).*?(<!-- end -->)", re.DOTALL)
 HEADER = re.compile(r"^# HELP (\w+) (\S+): (.*)\n# TYPE \1 (\w+)$",
                     re.MULTILINE)
