@@ -300,6 +300,15 @@ absl::StatusOr<Submitted> Engine::KillAndScale(
   return submitted;
 }
 
+absl::StatusOr<Reservation> Engine::Adopt(const Adoption& adoption,
+                                          bool dry_run) {
+  return core_->reservations.Adopt(adoption, dry_run);
+}
+
+absl::Status Engine::Detach(const std::string& instance_id, bool dry_run) {
+  return core_->reservations.Detach(instance_id, dry_run);
+}
+
 absl::Status Engine::ResetDelay(const std::string& id) {
   Workload* workload = core_->state->FindWorkload(id);
   if (workload == nullptr || !workload->queue) {

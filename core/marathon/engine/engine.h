@@ -39,6 +39,8 @@ class Store;
 
 namespace quorate::marathon {
 
+struct Adoption;
+
 struct Submitted {
   std::string deployment_id;
   ChangePtr change;
@@ -106,6 +108,18 @@ class Engine {
   // Like Kill, but scales their apps and pods down. Errors as for Submit.
   absl::StatusOr<Submitted> KillAndScale(
       const std::vector<const Instance*>& instances, bool force);
+
+  // Adds the record of a reservation from another cluster, and returns it. It
+  // launches nothing unless `instances` asks for more than runs. A repeated
+  // call changes nothing, except that a record that is away gets its agent.
+  // Errors: NotFound without the app or pod; FailedPrecondition while it is
+  // being created; InvalidArgument if the resources do not fit it;
+  // AlreadyExists if the instance is known with other volumes.
+  absl::StatusOr<Reservation> Adopt(const Adoption& adoption, bool dry_run);
+  // Notes that the agent of a reservation is outside this cluster, and takes
+  // back a decision to destroy its volumes. An unknown id is no error.
+  // FailedPrecondition while the instance has a task.
+  absl::Status Detach(const std::string& instance_id, bool dry_run);
 
   // Ends the back-off delay and a suspension. NotFound unless `id` is queued.
   absl::Status ResetDelay(const std::string& id);

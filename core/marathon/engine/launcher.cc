@@ -220,9 +220,10 @@ Rejections Launcher::TryResident(Candidate& candidate, Slot& slot,
   reasons.set(static_cast<size_t>(Rejection::kNoCorrespondingReservationFound));
   for (const auto& [id, resources] : slot.offer.reserved()) {
     if (!reservations_.IsWaiting(*candidate.workload, id)) continue;
-    reasons = matcher.CheckReserved(slot.offer, id, context);
+    const VolumeIds* ids = context_.state.reservations.at(id).volume_ids.get();
+    reasons = matcher.CheckReserved(slot.offer, id, context, ids);
     if (reasons.any()) continue;
-    Launch(candidate, slot, id, matcher.TakeReserved(slot.offer, id));
+    Launch(candidate, slot, id, matcher.TakeReserved(slot.offer, id, ids));
     return {};
   }
   // Beside canaries, an old instance waits for its volumes even if the upgrade
@@ -252,6 +253,10 @@ void Launcher::Launch(Candidate& candidate, Slot& slot, std::string id,
       allocation.volumes.empty() ? 1 : reservations_.OnLaunch(*spec, id, agent);
   Instance instance =
       NewInstance(spec, agent, allocation, std::move(id), now, incarnation);
+  if (!allocation.volumes.empty()) {
+    instance.volume_ids =
+        context_.state.reservations.at(instance.id).volume_ids;
+  }
   instance.awaits_readiness = AwaitsReadiness(workload, *spec);
   std::vector<std::string>& destinations = workload.destinations;
   if (const auto reached = std::ranges::find(destinations, agent->id);

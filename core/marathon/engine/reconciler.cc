@@ -32,6 +32,7 @@ void VisitAllTasks(State& state, const TaskVisitor& visit) {
   VisitInstanceTasks(state, /*only_unconfirmed=*/false, visit);
   // Only this tells Marathon that the agent of an idle reservation is gone.
   for (const auto& [id, reservation] : state.reservations) {
+    if (reservation.away()) continue;
     const std::string task_id = LastTaskIdOf(reservation);
     if (!state.FindByTask(task_id)) visit(task_id, reservation.agent->id);
   }
@@ -41,8 +42,8 @@ void VisitWaitingVolumes(State& state, const TaskVisitor& visit) {
   int visited = 0;
   for (const auto& [id, reservation] : state.reservations) {
     const Workload* workload = state.FindWorkload(reservation.spec_id);
-    if (reservation.goal != Reservation::Goal::kRun || workload == nullptr ||
-        workload->instances.Find(id) != nullptr) {
+    if (reservation.goal != Reservation::Goal::kRun || reservation.away() ||
+        workload == nullptr || workload->instances.Find(id) != nullptr) {
       continue;
     }
     visit(LastTaskIdOf(reservation), reservation.agent->id);

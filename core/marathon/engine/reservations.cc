@@ -3,9 +3,12 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <memory>
 #include <ranges>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/status.h"
 #include "core/marathon/spec/residency.h"
@@ -21,8 +24,14 @@ bool HasStarted(Condition condition) {
          condition == Condition::kRunning || condition == Condition::kFinished;
 }
 
+// An agent that registers with a new id keeps its address and its volumes.
+bool IsSameAgent(const Agent& a, const Agent& b) {
+  return a.id == b.id ||
+         (a.hostname == b.hostname && a.ip == b.ip && a.port == b.port);
+}
+
 bool IsFor(const OpenOffer& offer, const Reservation& reservation) {
-  return offer.agent()->id == reservation.agent->id &&
+  return IsSameAgent(*offer.agent(), *reservation.agent) &&
          offer.offer()->allocation_info().role() == reservation.role;
 }
 
@@ -49,11 +58,12 @@ bool WasDeleted(const Reservation& reservation, const RunSpecPtr& active) {
 void Reservations::Recover() {
   State& state = context_.state;
   for (auto& [id, reservation] : state.reservations) {
-    if (reservation.goal == Goal::kRelease) {
-      TrackReleased(reservation);
-    } else if (const Workload* workload =
-                   state.FindWorkload(reservation.spec_id)) {
-      reservation.spec = workload->active;
+    if (reservation.goal == Goal::kRelease) TrackReleased(reservation);
+    Workload* workload = state.FindWorkload(reservation.spec_id);
+    if (workload == nullptr) continue;
+    if (reservation.goal != Goal::kRelease) reservation.spec = workload->active;
+    if (Instance* instance = workload->instances.Find(id)) {
+      instance->volume_ids = reservation.volume_ids;
     }
   }
 }
@@ -74,6 +84,7 @@ void Reservations::Evaluate(const Workload& workload) {
   }
   if (!workload.active) return;
   reservations = state.ReservationsOf(workload.id);
+  std::ranges::stable_sort(reservations, {}, &Reservation::spare);
   int64_t excess =
       std::ranges::count(reservations, Goal::kRun, &Reservation::goal) -
       workload.active->instances;
@@ -138,6 +149,7 @@ int Reservations::OnLaunch(const RunSpec& spec, const std::string& id,
   reservation.agent = agent;
   // A later launch has found the volumes in its offer.
   reservation.has_data = !added;
+  reservation.spare = false;
   doubtful_.erase(id);
   ++reservation.incarnation;
   context_.journal.Save(reservation);
@@ -152,6 +164,7 @@ void Reservations::OnStatus(const TaskStatus& status) {
   if (it == all.end()) return;
   Reservation& reservation = it->second;
   if (status.state() == mesos::v1::TASK_GONE_BY_OPERATOR &&
+      !reservation.away() &&
       status.agent_id().value() == reservation.agent->id) {
     LOG(WARNING) << "giving up the volumes of " << reservation.id
                  << ": their agent " << reservation.agent->hostname
@@ -162,7 +175,7 @@ void Reservations::OnStatus(const TaskStatus& status) {
   if (reservation.goal == Goal::kRelease) {
     // Resources that a task uses are not offered.
     if (!IsTerminal(condition)) {
-      released_[reservation.agent->id][reservation.id].reset();
+      released_[reservation.agent->hostname][reservation.id].reset();
     }
   } else if (reservation.has_data) {
     return;
@@ -182,7 +195,10 @@ void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
     const auto known = state.reservations.find(id);
     if (known != state.reservations.end()) {
       Reservation& reservation = known->second;
-      if (reservation.goal != Goal::kRelease) continue;
+      if (reservation.goal != Goal::kRelease) {
+        OnOffered(reservation, offer.agent());
+        continue;
+      }
       BuildRelease(resources, operations);
       if (reservation.agent->id != offer.agent()->id) {
         // The agent has registered with a new id and kept its volumes.
@@ -194,15 +210,32 @@ void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
     } else if (ReservationLabel(resources[0], kFrameworkIdLabel) ==
                    state.framework_id &&
                reported_.insert(id).second) {
-      LOG(WARNING)
-          << offer.agent()->hostname
-          << " has resources reserved for the unknown instance " << id
-          << "; if its data is not needed, free them with the master's "
-          << "/destroy-volumes and /unreserve";
+      LOG(WARNING) << offer.agent()->hostname
+                   << " has resources reserved for the unknown instance " << id
+                   << "; use them with 'mesos migrate adopt-instances' or, if "
+                      "the data is not needed, free them with the master's "
+                      "/destroy-volumes and /unreserve";
     }
   }
   CheckDoubtful(offer);
   CheckReleased(offer);
+}
+
+// The agents of a migration arrive in any order, so a reservation that is here
+// runs in place of one that is still away.
+void Reservations::OnOffered(Reservation& reservation, const AgentPtr& agent) {
+  if (reservation.away()) {
+    reservation.agent = agent;
+    context_.journal.Save(reservation);
+  }
+  if (reservation.goal != Goal::kKeep || reservation.spare) return;
+  const Workload* workload = context_.state.FindWorkload(reservation.spec_id);
+  if (workload == nullptr || !workload->queue) return;
+  for (const Reservation* other : context_.state.ReservationsOf(workload->id)) {
+    if (other->goal != Goal::kRun || !other->away()) continue;
+    SetGoal(other->id, Goal::kKeep);
+    return SetGoal(reservation.id, Goal::kRun);
+  }
 }
 
 void Reservations::CheckDoubtful(const OpenOffer& offer) {
@@ -227,7 +260,7 @@ void Reservations::CheckDoubtful(const OpenOffer& offer) {
 }
 
 void Reservations::CheckReleased(const OpenOffer& offer) {
-  const auto here = released_.find(offer.agent()->id);
+  const auto here = released_.find(offer.agent()->hostname);
   if (here == released_.end()) return;
   const io::Instant now = context_.clock.Now();
   std::vector<const Reservation*> gone;
@@ -250,12 +283,60 @@ void Reservations::Release(const std::string& id, absl::string_view reason) {
   if (it == context_.state.reservations.end() ||
       it->second.goal == Goal::kRelease)
     return;
+  if (it->second.away()) {
+    LOG(INFO) << "forgetting " << id << " and leaving its volumes on "
+              << it->second.agent->hostname << ": " << reason;
+    return Forget(it->second);
+  }
   LOG(INFO) << "releasing the resources and volumes of " << id << " on "
             << it->second.agent->hostname << ": " << reason;
   SetGoal(id, Goal::kRelease);
   doubtful_.erase(id);
   TrackReleased(it->second);
   Touch(it->second);
+}
+
+absl::StatusOr<Reservation> Reservations::Adopt(const Adoption& adoption,
+                                                bool dry_run) {
+  State& state = context_.state;
+  absl::StatusOr<Reservation> record =
+      RecordFor(adoption, state, context_.clock.WallNow());
+  if (!record.ok() || dry_run || record->goal == Goal::kRelease) return record;
+  const auto [stored, added] =
+      state.reservations.insert_or_assign(record->id, *record);
+  LOG_IF(INFO, added) << "adopted " << record->id << " on "
+                      << adoption.hostname;
+  context_.journal.Save(stored->second);
+  // Its offer may have been declined while it was unknown.
+  demand_.Revive(record->role);
+  Touch(*record);
+  return record;
+}
+
+absl::Status Reservations::Detach(const std::string& id, bool dry_run) {
+  const auto it = context_.state.reservations.find(id);
+  if (it == context_.state.reservations.end()) return absl::OkStatus();
+  Reservation& reservation = it->second;
+  if (InstanceOn(reservation) != nullptr) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(id, " has a task on ", reservation.agent->hostname,
+                     "; stop it with scale=true and without wipe, and wait "
+                     "until it has ended"));
+  }
+  if (dry_run) return absl::OkStatus();
+  if (reservation.goal == Goal::kRelease) {
+    LOG(INFO) << "no longer releasing " << id << ": its agent has left";
+    Forget(reservation);
+    return absl::OkStatus();
+  }
+  Agent agent = *reservation.agent;
+  agent.id.clear();
+  reservation.agent = std::make_shared<const Agent>(std::move(agent));
+  // The caller has seen the volumes on the agent's disk.
+  reservation.has_data = true;
+  doubtful_.erase(id);
+  context_.journal.Save(reservation);
+  return absl::OkStatus();
 }
 
 void Reservations::SetGoal(const std::string& id, Goal goal) {
@@ -265,12 +346,12 @@ void Reservations::SetGoal(const std::string& id, Goal goal) {
 }
 
 void Reservations::TrackReleased(const Reservation& reservation) {
-  released_[reservation.agent->id].try_emplace(reservation.id);
+  released_[reservation.agent->hostname].try_emplace(reservation.id);
   demand_.Add(reservation.role);
 }
 
 void Reservations::UntrackReleased(const Reservation& reservation) {
-  const auto here = released_.find(reservation.agent->id);
+  const auto here = released_.find(reservation.agent->hostname);
   here->second.erase(reservation.id);
   if (here->second.empty()) released_.erase(here);
   demand_.Remove(reservation.role);

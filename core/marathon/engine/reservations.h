@@ -3,6 +3,10 @@
 // A volume is destroyed only if the store has a record that says so. Resources
 // with Marathon's labels but without a record, as after restoring an old
 // backup, are reported and left alone.
+//
+// During a migration, a record may be *away*: its agent belongs to the other
+// cluster. Its instance waits instead of starting with empty volumes, and the
+// record never becomes a permission to destroy them.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_RESERVATIONS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_RESERVATIONS_H_
@@ -13,7 +17,10 @@
 #include <set>
 #include <string>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/api/mesos.pb.h"
+#include "core/marathon/engine/adoption.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/offer_demand.h"
 #include "core/marathon/placement/open_offer.h"
@@ -55,12 +62,18 @@ class Reservations {
   // Appends the operations that free the released reservations in `offer`.
   void OnOffer(const OpenOffer& offer, Operations* operations);
 
-  // The volumes are destroyed once no task uses them.
+  // The volumes are destroyed once no task uses them. A reservation that is
+  // away is only forgotten.
   void Release(const std::string& id, absl::string_view reason);
+
+  // See Engine::Adopt and Engine::Detach.
+  absl::StatusOr<Reservation> Adopt(const Adoption& adoption, bool dry_run);
+  absl::Status Detach(const std::string& id, bool dry_run);
 
  private:
   using Goal = Reservation::Goal;
 
+  void OnOffered(Reservation& reservation, const AgentPtr& agent);
   void CheckDoubtful(const OpenOffer& offer);
   void CheckReleased(const OpenOffer& offer);
   void SetGoal(const std::string& id, Goal goal);
@@ -72,7 +85,7 @@ class Reservations {
 
   Context& context_;
   OfferDemand& demand_;
-  // The released reservations by agent id and id, each with the time since
+  // The released reservations by host name and id, each with the time since
   // which offers have lacked it.
   std::map<std::string, std::map<std::string, std::optional<io::Instant>>>
       released_;

@@ -73,6 +73,11 @@ std::string VolumeReason(const State& state, const Workload& workload,
   if (first == nullptr) return "";
   const std::string places =
       StrCat("their volumes are on ", absl::StrJoin(hosts, ", "));
+  if (first->away()) {
+    return StrCat(
+        places, "; ", first->agent->hostname,
+        " has not moved to this cluster (see 'mesos migrate adopt-agent')");
+  }
   // The way out destroys data, so it is named only if the agent may be at
   // fault.
   if (state.refused_roles.contains(first->role) || workload.suspended ||

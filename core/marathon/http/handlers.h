@@ -31,7 +31,11 @@ http::Response KillTasks(const Call& call);
 http::Response KillAppTasks(const Call& call);
 http::Response KillAppTask(const Call& call);
 http::Response ListServices(const Call& call);
+
+// reservations.cc
 http::Response ListReservations(const Call& call);
+http::Response PutReservation(const Call& call);
+http::Response DetachReservation(const Call& call);
 
 // groups.cc
 http::Response GetGroup(const Call& call);

@@ -99,6 +99,10 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/v2/quorate/drains/{name}", h::DeleteDrain, kAdministerAll},
     {"GET", "/v2/quorate/services", h::ListServices, kMonitorSome},
     {"GET", "/v2/quorate/reservations", h::ListReservations, kReadSome},
+    {"PUT", "/v2/quorate/reservations/{name}", h::PutReservation,
+     kAdministerAll, kEdit},
+    {"POST", "/v2/quorate/detach/{name}", h::DetachReservation, kAdministerAll,
+     kDryRun},
     {"GET", "/v2/quorate/balancers", h::ListBalancers, kMonitorAll},
     {"PUT", "/v2/quorate/balancers/{name}", h::PutBalancer, kMonitorAll, kBody},
 

@@ -16,7 +16,6 @@
 #include "core/marathon/json/field.h"
 #include "core/marathon/requests/group_edits.h"
 #include "core/marathon/spec/id.h"
-#include "core/marathon/spec/names.h"
 #include "core/marathon/tasks/ids.h"
 #include "core/marathon/views/services.h"
 
@@ -135,22 +134,6 @@ class Targets {
   std::deque<Instance> stopped_;
 };
 
-void WriteReservation(const State& state, const Reservation& reservation,
-                      ObjectWriter& out) {
-  constexpr absl::string_view kGoalNames[] = {"run", "keep", "release"};
-  const std::string task_id = LastTaskIdOf(reservation);
-  out.Put("instanceId", reservation.id).Put("appId", reservation.spec_id);
-  out.Put("taskId", task_id).Put("inUse", state.FindByTask(task_id) != nullptr);
-  out.Put("host", reservation.agent->hostname)
-      .Put("slaveId", reservation.agent->id);
-  out.Put("role", reservation.role).Put("createdAt", reservation.created_at);
-  out.Put("goal", NameOf(reservation.goal, kGoalNames));
-  const RunSpecPtr spec = state.catalog.FindSpec(reservation.spec_id);
-  if (spec && reservation.goal != Reservation::Goal::kRelease) {
-    PutLocalVolumes(*spec, reservation.id, out);
-  }
-}
-
 }  // namespace
 
 http::Response ListTasks(const Call& call) {
@@ -248,19 +231,6 @@ http::Response ListServices(const Call& call) {
                   WriteService(call.state(), *app, item);
                   if (!with_instances) return;
                   PutServiceInstances(call.state(), *app, item);
-                });
-  });
-}
-
-http::Response ListReservations(const Call& call) {
-  std::vector<const Reservation*> reservations;
-  for (const auto& [id, reservation] : call.state().reservations) {
-    if (call.Reads(reservation.spec_id)) reservations.push_back(&reservation);
-  }
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("reservations", reservations,
-                [&](const Reservation* one, ObjectWriter& item) {
-                  WriteReservation(call.state(), *one, item);
                 });
   });
 }

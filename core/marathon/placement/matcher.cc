@@ -28,8 +28,9 @@ Rejections If(bool applies, Rejection reason) {
 
 const mesos::v1::Resource* FindVolume(const OpenOffer& offer,
                                       const std::string& instance_id,
-                                      const VolumeSpec& volume) {
-  const std::string id = VolumeId(instance_id, volume);
+                                      const VolumeSpec& volume,
+                                      const VolumeIds* adopted) {
+  const std::string id = VolumeId(instance_id, volume, adopted);
   for (const mesos::v1::Resource& resource : offer.reserved().at(instance_id)) {
     if (resource.disk().persistence().id() == id) return &resource;
   }
@@ -111,11 +112,12 @@ Rejections Matcher::Check(const OpenOffer& offer, const Spread& spread,
 
 Rejections Matcher::CheckReserved(const OpenOffer& offer,
                                   const std::string& instance_id,
-                                  const MatchContext& context) const {
+                                  const MatchContext& context,
+                                  const VolumeIds* adopted) const {
   const bool complete =
       CheckAmounts(offer.ReservedFor(instance_id)).none() &&
       std::ranges::all_of(PersistentVolumesOf(*spec_), [&](const auto* volume) {
-        return FindVolume(offer, instance_id, *volume) != nullptr;
+        return FindVolume(offer, instance_id, *volume, adopted) != nullptr;
       });
   return CheckAgent(offer, {}, context) |
          If(!complete || !launchable_,
@@ -179,11 +181,13 @@ Allocation Matcher::Take(OpenOffer& offer) const {
 }
 
 Allocation Matcher::TakeReserved(const OpenOffer& offer,
-                                 const std::string& instance_id) const {
+                                 const std::string& instance_id,
+                                 const VolumeIds* adopted) const {
   OpenOffer part = offer.ReservedFor(instance_id);
   Allocation allocation = TakeAmounts(part);
   for (const VolumeSpec* volume : PersistentVolumesOf(*spec_)) {
-    *allocation.volumes.Add() = *FindVolume(offer, instance_id, *volume);
+    *allocation.volumes.Add() =
+        *FindVolume(offer, instance_id, *volume, adopted);
   }
   return allocation;
 }

@@ -11,6 +11,7 @@
 #include "core/marathon/placement/constraints.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/placement/volume_matcher.h"
+#include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/run_spec.h"
 #include "core/marathon/state/offer_statistics.h"
 #include "core/marathon/state/ports.h"
@@ -69,12 +70,15 @@ class Matcher {
                           const InstanceSet& instances) const;
 
   // The same for a launch on what `offer` has reserved for `instance_id`. The
-  // agent is fixed, so constraints do not count the other instances.
+  // agent is fixed, so constraints do not count the other instances. `adopted`
+  // is as in VolumeId.
   Rejections CheckReserved(const OpenOffer& offer,
                            const std::string& instance_id,
-                           const MatchContext& context) const;
+                           const MatchContext& context,
+                           const VolumeIds* adopted = nullptr) const;
   Allocation TakeReserved(const OpenOffer& offer,
-                          const std::string& instance_id) const;
+                          const std::string& instance_id,
+                          const VolumeIds* adopted = nullptr) const;
 
  private:
   struct Scalars {

@@ -40,7 +40,8 @@ AgentPtr AgentOf(const mesos::v1::Offer& offer) {
               .hostname = offer.hostname(),
               .ip = offer.url().address().ip(),
               .region = domain.region().name(),
-              .zone = domain.zone().name()};
+              .zone = domain.zone().name(),
+              .port = offer.url().address().port()};
   for (const mesos::v1::Attribute& attribute : offer.attributes()) {
     agent.attributes.emplace(attribute.name(), AttributeText(attribute));
   }

@@ -18,11 +18,6 @@ void AppendResources(const ResourceSpec& resources, std::string& shape) {
   absl::StrAppend(&shape, " ", resources.gpus);
 }
 
-// An app's volume has a path, and a pod's has a name.
-const std::string& NameOfVolume(const VolumeSpec* volume) {
-  return volume->name.empty() ? volume->container_path : volume->name;
-}
-
 void AppendApp(const RunSpec& spec, const App& app, std::string& shape) {
   AppendResources(app.resources, shape);
   if (!app.executor.empty() && app.executor != "//cmd") {
@@ -80,7 +75,16 @@ std::string SandboxPathOf(const VolumeSpec& volume) {
   return volume.name.empty() ? volume.container_path : "volumes/" + volume.name;
 }
 
-std::string VolumeId(absl::string_view instance_id, const VolumeSpec& volume) {
+const std::string& NameOfVolume(const VolumeSpec* volume) {
+  return volume->name.empty() ? volume->container_path : volume->name;
+}
+
+std::string VolumeId(absl::string_view instance_id, const VolumeSpec& volume,
+                     const VolumeIds* adopted) {
+  if (adopted != nullptr) {
+    const auto stored = adopted->find(NameOfVolume(&volume));
+    if (stored != adopted->end()) return stored->second;
+  }
   constexpr absl::string_view kMarker = ".instance-";
   const size_t marker = instance_id.rfind(kMarker);
   return absl::StrCat(

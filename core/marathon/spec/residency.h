@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_MARATHON_SPEC_RESIDENCY_H_
 #define QUORATE_CORE_MARATHON_SPEC_RESIDENCY_H_
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -23,9 +24,16 @@ std::string ReservationShape(const RunSpec& spec);
 // of the executor.
 std::string SandboxPathOf(const VolumeSpec& volume);
 
-// The Mesos persistence id of one volume of an instance, in Marathon's format:
-// "shop_db#data#<the instance's uuid>".
-std::string VolumeId(absl::string_view instance_id, const VolumeSpec& volume);
+// An app's volume is named by its path, and a pod's by its name.
+const std::string& NameOfVolume(const VolumeSpec* volume);
+
+// The persistence ids that another Marathon has chosen, by NameOfVolume.
+using VolumeIds = std::map<std::string, std::string>;
+
+// The Mesos persistence id of one volume of an instance: the one in `adopted`,
+// or else "shop_db#data#<the instance's uuid>".
+std::string VolumeId(absl::string_view instance_id, const VolumeSpec& volume,
+                     const VolumeIds* adopted = nullptr);
 
 }  // namespace quorate::marathon
 

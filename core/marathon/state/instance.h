@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/run_spec.h"
 #include "io/clock.h"
 
@@ -53,6 +54,7 @@ struct Agent {
   std::string region;  // Empty without a fault domain.
   std::string zone;
   std::map<std::string, std::string> attributes;
+  int port = 0;  // 0 in the records of earlier releases.
 
   // The value of a constraint's field: a hostname, a region, a zone or an
   // attribute. Null if the agent has none.
@@ -143,6 +145,9 @@ struct Instance {
   bool confirmed = true;
   // False until each of Marathon's own checks has run under this leader.
   bool probed = true;
+
+  // Those of its Reservation, which stores them.
+  std::shared_ptr<const VolumeIds> volume_ids;
 
   Condition condition() const;
   // True if every health check has a result that is alive, and false if one is

@@ -6,6 +6,7 @@
 #define QUORATE_CORE_MARATHON_STATE_RESERVATION_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "core/marathon/state/instance.h"
@@ -36,6 +37,15 @@ struct Reservation {
   // The latest definition that it has served. Not stored, and null for one that
   // an earlier leader has released.
   RunSpecPtr spec;
+
+  // Null unless the reservation was adopted from another cluster.
+  std::shared_ptr<const VolumeIds> volume_ids;
+  // It was not in use in that cluster, so its data may be stale, and it is the
+  // last to run. A launch clears this.
+  bool spare = false;
+
+  // True while its agent belongs to another cluster, and so has no id.
+  bool away() const { return agent->id.empty(); }
 };
 
 }  // namespace quorate::marathon

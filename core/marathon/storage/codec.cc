@@ -36,6 +36,7 @@ void Write(const Agent& agent, records::Instance::Agent* out) {
   out->set_id(agent.id);
   out->set_hostname(agent.hostname);
   out->set_ip(agent.ip);
+  if (agent.port != 0) out->set_port(agent.port);
   if (!agent.region.empty()) out->set_region(agent.region);
   if (!agent.zone.empty()) out->set_zone(agent.zone);
   for (const auto& [name, value] : agent.attributes) {
@@ -50,7 +51,8 @@ Agent Read(const records::Instance::Agent& in) {
               .hostname = in.hostname(),
               .ip = in.ip(),
               .region = in.region(),
-              .zone = in.zone()};
+              .zone = in.zone(),
+              .port = in.port()};
   for (const records::Instance::Attribute& attribute : in.attributes()) {
     agent.attributes.emplace(attribute.name(), attribute.value());
   }
@@ -277,6 +279,14 @@ std::string EncodeReservation(const Reservation& reservation) {
   record.set_goal(static_cast<uint32_t>(reservation.goal));
   record.set_incarnation(reservation.incarnation);
   record.set_has_data(reservation.has_data);
+  if (reservation.spare) record.set_spare(true);
+  if (reservation.volume_ids) {
+    for (const auto& [name, id] : *reservation.volume_ids) {
+      records::Reservation::Volume& volume = *record.add_adopted_volumes();
+      volume.set_name(name);
+      volume.set_id(id);
+    }
+  }
   return record.SerializeAsString();
 }
 
@@ -290,6 +300,10 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
       record.goal() > static_cast<uint32_t>(Goal::kRelease)) {
     return Malformed();
   }
+  VolumeIds ids;
+  for (const auto& volume : record.adopted_volumes()) {
+    ids[volume.name()] = volume.id();
+  }
   return Reservation{
       .id = std::move(id),
       .spec_id = record.spec_id(),
@@ -299,7 +313,9 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
       .created_at = Time(record.created_at()),
       .goal = static_cast<Goal>(record.goal()),
       .incarnation = record.incarnation(),
-      .has_data = record.has_data()};
+      .has_data = record.has_data(),
+      .volume_ids = ids.empty() ? nullptr : std::make_shared<VolumeIds>(ids),
+      .spare = record.spare()};
 }
 
 std::string EncodePlan(const DeploymentPlan& plan) {

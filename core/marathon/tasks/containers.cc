@@ -111,8 +111,23 @@ void SetExternalSource(const ExternalVolume& external, Volume::Source* source) {
   if (external.size) add_option("size", std::to_string(*external.size));
 }
 
+// The directory in the executor's sandbox that a pod's containers mount.
+std::string SharedPathOf(const VolumeSpec& volume,
+                         const ResourceList& volumes) {
+  if (!volume.persistent) return SandboxPathOf(volume);
+  // The original Marathon puts a volume at its name, with the data at the top.
+  for (const mesos::v1::Resource& each : volumes) {
+    if (each.disk().volume().container_path() == volume.name)
+      return volume.name;
+  }
+  // A persistent volume belongs to the executor's user. The agent creates a
+  // directory in it for the user of the first container that mounts it.
+  return SandboxPathOf(volume) + "/content";
+}
+
 void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
-               const std::string& path, bool read_only, ContainerInfo* info) {
+               const std::string& path, bool read_only, ContainerInfo* info,
+               const ResourceList& volumes = {}) {
   // An app's persistent volume is one of the task's resources instead.
   if (volume.persistent && spec.app()) return;
   Volume& out = *info->add_volumes();
@@ -130,10 +145,7 @@ void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
     out.mutable_source()->set_type(Volume::Source::SANDBOX_PATH);
     auto& shared = *out.mutable_source()->mutable_sandbox_path();
     shared.set_type(Volume::Source::SandboxPath::PARENT);
-    // A persistent volume belongs to the executor's user. The agent creates a
-    // directory in it for the user of the first container that mounts it.
-    shared.set_path(SandboxPathOf(volume) +
-                    (volume.persistent ? "/content" : ""));
+    shared.set_path(SharedPathOf(volume, volumes));
   }
 }
 
@@ -173,7 +185,7 @@ void SetPodExecutorContainer(const RunSpec& spec,
 }
 
 void SetPodContainer(const RunSpec& spec, const PodContainer& container,
-                     ContainerInfo* info) {
+                     ContainerInfo* info, const ResourceList& volumes) {
   const Pod& pod = *spec.pod();
   info->set_type(ContainerInfo::MESOS);
   if (container.tty.value_or(false)) info->mutable_tty_info();
@@ -182,7 +194,7 @@ void SetPodContainer(const RunSpec& spec, const PodContainer& container,
     const auto volume =
         std::ranges::find(pod.volumes, mount.name, &VolumeSpec::name);
     if (volume == pod.volumes.end()) continue;  // Validation rules this out.
-    AddVolume(spec, *volume, mount.mount_path, mount.read_only, info);
+    AddVolume(spec, *volume, mount.mount_path, mount.read_only, info, volumes);
   }
   if (container.linux_info) {
     SetLinux(*container.linux_info, info->mutable_linux_info());

@@ -23,8 +23,10 @@ void SetPodExecutorContainer(const RunSpec& spec,
                              const std::vector<BoundPort>& ports,
                              mesos::v1::ContainerInfo* info);
 
+// `volumes` are the persistent volumes of the pod's executor.
 void SetPodContainer(const RunSpec& spec, const PodContainer& container,
-                     mesos::v1::ContainerInfo* info);
+                     mesos::v1::ContainerInfo* info,
+                     const ResourceList& volumes = {});
 
 // `name` is a key of spec.secrets. The secret is a reference to its source,
 // which the agent resolves; Marathon never sees the value.

@@ -184,7 +184,8 @@ void BuildPodTask(const Launch& launch, size_t index, Allocation& allocation,
   SetSecretScope(spec, task);
   SetLimits(container.limits, task);
   SetGracePeriod(container.kill_grace_period_seconds, task);
-  SetPodContainer(spec, container, task->mutable_container());
+  SetPodContainer(spec, container, task->mutable_container(),
+                  allocation.volumes);
   if (container.health_check) {
     SetHealthCheck({*container.health_check}, launch.ports, task);
   }

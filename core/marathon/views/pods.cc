@@ -121,7 +121,7 @@ void WritePodInstance(const Instance* instance, ObjectWriter& out) {
                 item.Put("addresses", instance->tasks.front().ip_addresses);
               });
   out.Put("conditions", std::vector<int>());
-  PutLocalVolumes(pod, instance->id, out);
+  PutLocalVolumes(pod, instance->id, out, instance->volume_ids.get());
   out.PutEach("containers", instance->tasks,
               [&](const Task& task, ObjectWriter& item) {
                 WriteContainer(*instance, &task - instance->tasks.data(), item);

@@ -45,7 +45,7 @@ void WriteTaskWith(const Instance& instance,
                 item.PutIfSet("lastFailureCause", result.last_failure_cause);
               });
   if (task.check) PutCheckResult(*task.check, out);
-  PutLocalVolumes(*instance.spec, instance.id, out);
+  PutLocalVolumes(*instance.spec, instance.id, out, instance.volume_ids.get());
   out.Put("role", instance.spec->role);
   out.PutIfSet("region", instance.agent->region);
   out.PutIfSet("zone", instance.agent->zone);
@@ -120,10 +120,10 @@ void PutIpAddresses(const Task& task, ObjectWriter& out) {
 }
 
 void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
-                     ObjectWriter& out) {
+                     ObjectWriter& out, const VolumeIds* adopted) {
   out.PutEach("localVolumes", PersistentVolumesOf(spec),
               [&](const VolumeSpec* volume, ObjectWriter& item) {
-                const std::string id = VolumeId(instance_id, *volume);
+                const std::string id = VolumeId(instance_id, *volume, adopted);
                 item.Put("runSpecId", spec.id).Put("persistenceId", id);
                 item.Put("containerPath",
                          spec.app() ? volume->container_path : volume->name);

@@ -32,7 +32,7 @@ void WriteTask(const Instance* instance, ObjectWriter& out);
 
 void PutIpAddresses(const Task& task, ObjectWriter& out);
 void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
-                     ObjectWriter& out);
+                     ObjectWriter& out, const VolumeIds* adopted = nullptr);
 void PutLastTaskFailure(const Workload& workload, ObjectWriter& out);
 
 // Writes the member `readinessCheckResults`.

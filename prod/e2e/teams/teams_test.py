@@ -46,6 +46,7 @@ class TeamsTest(SharedClusterTest):
             "::versions": status["spec"]["version"],
             "::instances": instance, "/drains": task["slaveId"],
             "/deployments": self.app_of(team, "-stuck")["deployments"][0]["id"],
+            "/reservations": instance, "/detach": instance,
             "/balancers": "edge"}
         bodies = {
             "POST /v2/apps": {"id": team.app, "cmd": "true"},
