@@ -14,10 +14,14 @@
 #include "core/auth/security.h"
 #include "core/auth/stream_registry.h"
 #include "core/auth/tokens/token_subscriber.h"
+#include "core/base/version.h"
+#include "core/build/git_sha.h"
+#include "core/build/release.h"
 #include "core/framework_host/dispatcher.h"
 #include "core/framework_host/replica_report.h"
 #include "core/framework_host/request_audit.h"
 #include "core/framework_host/task_proxy.h"
+#include "core/json/writer.h"
 #include "core/log/log_node.h"
 #include "core/monitoring/certificate_expiry.h"
 #include "core/rights/rules.h"
@@ -93,7 +97,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         candidate_(environment, options_.store, options_.name,
                    {address_, options_.advertise}, this),
         dispatcher_(environment,
-                    {.via_header = absl::StrCat("X-", options_.name, "-Via"),
+                    {.via_header = ViaHeader(),
                      .address = address_,
                      .leader_wait = options_.leader_wait,
                      .proxy_timeout = options_.proxy_timeout},
@@ -112,6 +116,8 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
           responder.Send(http::Response::Json(CallerOf(request).ToJson()));
         },
         rights::kAnyone);
+    AddLocalRoute("GET", "/quorate/version",
+                  std::bind_front(&Core::ServeVersion, this), rights::kAnyone);
     if (options_.security != nullptr && candidate_.log() != nullptr) {
       candidate_.log()->SetAuthenticator(security_.links());
       candidate_.log()->WatchMembers(
@@ -212,6 +218,28 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     http::Handler handler;
     rights::Need need;
   };
+
+  std::string ViaHeader() const {
+    return absl::StrCat("X-", options_.name, "-Via");
+  }
+
+  void ServeVersion(const http::Request& request, http::Responder responder) {
+    // An instance that lacks this route proxies it, and must not appear to have
+    // the leader's version.
+    if (request.headers.Has(ViaHeader())) {
+      return responder.Send(
+          Error(404, "This instance does not report its version."));
+    }
+    std::string text;
+    json::JsonWriter out(&text);
+    out.StartObject().Key("version").String(kVersion);
+    out.Key("quorate_version").String(kRelease);
+    if (const std::string sha = GitSha(); !sha.empty()) {
+      out.Key("git_sha").String(sha);
+    }
+    out.EndObject();
+    responder.Send(http::Response::Json(text));
+  }
 
   absl::Status SetRules(absl::string_view text) {
     absl::StatusOr<rights::Rules> rules = rights::Rules::Parse(text);

@@ -7,6 +7,7 @@
 #include "core/api/json.h"
 #include "core/base/version.h"
 #include "core/build/git_sha.h"
+#include "core/build/release.h"
 #include "core/json/writer.h"
 #include "core/resources/attributes.h"
 #include "core/resources/operations.h"
@@ -359,6 +360,7 @@ std::string VersionJson() {
   JsonWriter writer(&text);
   writer.StartObject();
   WriteVersion(writer);
+  writer.Key("quorate_version").String(kRelease);
   writer.EndObject();
   return text;
 }

@@ -41,12 +41,14 @@ class Client {
   // NotFound for 404, Aborted if a deployment holds a lock, and InvalidArgument
   // for the rest.
 
-  // For a request that changes nothing. Tries each instance once.
+  // For a request that changes nothing. Tries each instance once. If the request
+  // accepts text/plain, the result is the body as a string.
   void Read(http::Request request, Done done);
   // Makes one attempt. After Unavailable the change may or may not be stored.
   // The answer to an accepted change is {"deploymentId": ...} on every route.
   void Write(http::Request request, Done done);
 
+  const std::vector<io::Endpoint>& servers() const { return servers_; }
   // The instance that the next request goes to.
   const io::Endpoint& server() const { return servers_[current_]; }
   // The texts of the Warning headers of the last response.

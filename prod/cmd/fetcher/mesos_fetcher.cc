@@ -7,6 +7,7 @@
 
 #include "prod/containers/fetcher/fetch.h"
 #include "prod/containers/tools/files.h"
+#include "prod/runtime/helper_version.h"
 
 namespace quorate::prod {
 namespace {
@@ -24,7 +25,8 @@ absl::Status Run() {
 }  // namespace
 }  // namespace quorate::prod
 
-int main(int argc, char**) {
+int main(int argc, char** argv) {
+  if (quorate::prod::PrintVersionIfAsked("mesos-fetcher", argc, argv)) return 0;
   if (argc > 1 || isatty(STDIN_FILENO)) {
     std::cerr
         << "mesos-fetcher is started by mesos-agent and takes no arguments\n";

@@ -290,6 +290,11 @@ int Main(int argc, char** argv) {
       if (name == command.name) Run(command, std::move(arguments));
     }
   }
+  if (name == "--version") {
+    const flags::FlagSet set({.name = "mesos-log", .version = kVersion});
+    std::fputs(set.VersionText().c_str(), stdout);
+    return io::kExitOk;
+  }
   const bool asked = name == "--help" || name == "help";
   std::fputs(kUsage, asked ? stdout : stderr);
   return asked ? io::kExitOk : io::kExitFailure;

@@ -9,8 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
 #include "core/auth/security.h"
-#include "core/base/version.h"
-#include "core/build/git_sha.h"
 #include "core/cli/disagreements.h"
 #include "core/cli/table.h"
 #include "core/json/writer.h"
@@ -67,11 +65,6 @@ Shows the masters' replicated log. 'mesos logs' shows the output of tasks.
                     if the masters' replicas authenticate
 )";
 
-constexpr char kVersionUsage[] = R"(usage: mesos version [flags]
-
-Shows the version and the commit of this program and of each master.
-)";
-
 // Scripts pass --all and --replica_credential to any of these commands.
 struct ClusterFlags {
   bool all = false;
@@ -114,31 +107,6 @@ cli::State StateToShow(Session& session) {
   cli::State state = session.Check(FetchState(session));
   WarnAboutMasters(session);
   return state;
-}
-
-// "1.12.0", or "1.12.0 (commit 04fff84c2a1b)" for a packaged program.
-std::string VersionText(absl::string_view version, absl::string_view commit) {
-  if (commit.empty()) return cli::Printable(version);
-  return cli::Printable(
-      absl::StrCat(version, " (commit ", commit.substr(0, 12),
-                   commit.size() > 40 ? commit.substr(40) : "", ")"));
-}
-
-std::string CommitOf(Session& session, const io::Endpoint& master) {
-  http::ClientConnection connection(session.loop(),
-                                    session.environment().network(), master,
-                                    {.connect_timeout = session.timeout(),
-                                     .response_timeout = session.timeout()});
-  const auto response =
-      session.Await<absl::StatusOr<http::Response>>([&](auto done) {
-        connection.Send(
-            cli::Authorized({.target = "/version"}, session.authorization()),
-            done);
-      });
-  if (!response.ok()) return "";
-  return std::string(json::Parse(response->body)
-                         .value_or(json::Value())["git_sha"]
-                         .AsString());
 }
 
 }  // namespace
@@ -265,33 +233,6 @@ void ShowReplicatedLog(Session& session) {
   writer.EndObject();
   session.Print(session.json() ? cli::Lines{text}
                                : log_tool::StatusLines(*status));
-}
-
-// Printing the program's own version needs no master.
-void ShowVersion(Session& session) {
-  ParseClusterFlags(session, kVersionUsage);
-  const absl::StatusOr<StatusReports> reports = SurveyMasters(session);
-  cli::Lines lines = {"mesos " + VersionText(kVersion, GitSha())};
-  json::Value::Object versions;
-  json::Value::Object commits;
-  for (const cli::StatusReport& report : reports.value_or(StatusReports())) {
-    const std::string address = report.master.ToString();
-    std::string text(report.status.message());
-    if (report.status.ok()) {
-      const std::string commit = CommitOf(session, report.master);
-      versions[address] = report.quorum["master"]["version"];
-      commits[address] = json::Value(commit);
-      text = VersionText(versions[address].AsString(), commit);
-    }
-    lines.push_back(absl::StrCat("master ", text, ", ", address));
-  }
-  if (!reports.ok()) session.Note(reports.status().message());
-  session.Show(json::Value(json::Value::Object{
-                   {"version", json::Value(std::string(kVersion))},
-                   {"git_sha", json::Value(GitSha())},
-                   {"masters", json::Value(versions)},
-                   {"master_git_shas", json::Value(commits)}}),
-               lines);
 }
 
 }  // namespace quorate::prod

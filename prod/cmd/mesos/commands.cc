@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/version.h"
+#include "core/flags/flags.h"
 #include "core/flags/text.h"
 #include "prod/cmd/mesos/change_commands.h"
 #include "prod/cmd/mesos/cluster_commands.h"
@@ -24,6 +25,7 @@
 #include "prod/cmd/mesos/session.h"
 #include "prod/cmd/mesos/status_commands.h"
 #include "prod/cmd/mesos/token_command.h"
+#include "prod/cmd/mesos/version_command.h"
 #include "prod/cmd/mesos/view_commands.h"
 
 namespace quorate::prod {
@@ -72,7 +74,7 @@ constexpr Command kCommands[] = {
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
     {"migrate", "moves a Mesos installation to this cluster", Migrate},
-    {"version", "the versions of this program and of the masters", ShowVersion},
+    {"version", "the versions of this program and of all daemons", ShowVersion},
 };
 // clang-format on
 
@@ -147,7 +149,9 @@ void RunCommand(const std::string& command,
   }
   Session session(command, arguments);
   if (command.empty() && has("--version")) {
-    session.Print(absl::StrCat("mesos ", kVersion));
+    session.Write(
+        STDOUT_FILENO,
+        flags::FlagSet({.name = "mesos", .version = kVersion}).VersionText());
     session.Exit(Session::kOk);
   }
   if (command.empty()) {

@@ -103,7 +103,7 @@ void Session::LoadFlags(std::vector<std::string> flags, const Syntax& syntax) {
     Exit(kOk);
   }
   if (flags_.version_requested()) {
-    Print(absl::StrCat("mesos ", kVersion));
+    Write(STDOUT_FILENO, flags_.VersionText());
     Exit(kOk);
   }
   if (timeout() <= io::Duration::zero()) {

@@ -3,8 +3,10 @@
 #include <iostream>
 
 #include "prod/containers/images/unpack.h"
+#include "prod/runtime/helper_version.h"
 
 int main(int argc, char** argv) {
+  if (quorate::prod::PrintVersionIfAsked("mesos-unpack", argc, argv)) return 0;
   if (argc != 3) {
     std::cerr << "usage: mesos-unpack LAYER NEW_DIRECTORY\n"
                  "It is started by mesos-agent.\n";

@@ -64,7 +64,7 @@ class MesosTest(unittest.TestCase):
         self.assertIn("VOTES", self.ask("log"))
         self.assertEqual(len(json.loads(self.ask("log", "--json"))["members"]),
                          3)
-        self.assertEqual(self.ask("version").count("1.12.0"), 4)
+        self.assertEqual(self.ask("version").count("1.12.0"), 6)
 
     def test_quorum_and_masters_name_all(self):
         text = self.ask("quorum")

@@ -1,0 +1,211 @@
+#include "prod/cmd/mesos/version_command.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/version.h"
+#include "core/build/git_sha.h"
+#include "core/build/release.h"
+#include "core/cli/table.h"
+#include "core/http/client.h"
+#include "core/http/url.h"
+#include "prod/cmd/mesos/cluster_commands.h"
+#include "prod/options/common.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kVersionUsage[] = R"(usage: mesos version [flags]
+
+Shows the version of Quorate, the version of Mesos that it reports, and the
+commit, for this program and for each master, agent, Marathon and Chronos. To
+see all instances of a Marathon or Chronos that uses ZooKeeper, name them with
+--marathon or --chronos.
+)";
+
+// Stays below the usual limit of 1024 open files.
+constexpr size_t kMaxVersionRequests = 256;
+// Stands for the versions that do not report their number.
+constexpr char kEarlierRelease[] = "1 or 2";
+
+struct Daemon {
+  std::string program;
+  std::string address;  // HOST:PORT.
+  io::Network* network = nullptr;
+  const char* path = "/version";
+  // An object as /version has it, or why the daemon gave none.
+  absl::StatusOr<json::Value> build = json::Value();
+};
+
+json::Value OwnBuild() {
+  return json::Value(json::Value::Object{
+      {"quorate_version", json::Value(std::string(kRelease))},
+      {"version", json::Value(std::string(kVersion))},
+      {"git_sha", json::Value(GitSha())}});
+}
+
+void ListMastersAndAgents(Session& session, std::vector<Daemon>& daemons) {
+  const auto reports = SurveyMasters(session);
+  if (!reports.ok()) return session.Note(reports.status().message());
+  io::Network* network = &session.environment().network();
+  for (const cli::StatusReport& report : *reports) {
+    daemons.push_back({"master", report.master.ToString(), network});
+  }
+  const absl::StatusOr<json::Value> agents =
+      session.MasterJson({.target = "/slaves"});
+  if (!agents.ok()) {
+    return session.Note(
+        absl::StrCat("the agents are not shown: ", agents.status().message()));
+  }
+  for (const json::Value& agent : (*agents)["slaves"].items()) {
+    const absl::string_view pid = agent["pid"].AsString();
+    daemons.push_back(
+        {"agent", std::string(pid.substr(pid.find('@') + 1)), network});
+  }
+}
+
+// The leader knows the other instances only if they share a replicated log.
+void ListInstances(Session& session, const char* program,
+                   Session::Client* client, std::vector<Daemon>& daemons) {
+  if (client == nullptr) return;
+  const absl::StatusOr<json::Value> report =
+      session.Send(*client, {.target = "/quorate/replicas"});
+  if (absl::IsUnavailable(report.status()) && session.guesses()) return;
+  std::vector<std::string> addresses;
+  if (report.ok()) {
+    for (const json::Value& replica : (*report)["replicas"].items()) {
+      addresses.emplace_back(replica["address"].AsString());
+    }
+  }
+  if (addresses.empty()) {
+    for (const io::Endpoint& server : client->servers()) {
+      addresses.push_back(server.ToString());
+    }
+  }
+  std::ranges::sort(addresses);
+  for (const std::string& address : addresses) {
+    daemons.push_back({program, address,
+                       &session.EnvironmentOf(*client).network(),
+                       "/quorate/version"});
+  }
+}
+
+absl::StatusOr<io::Endpoint> EndpointOfDaemon(const Daemon& daemon) {
+  const std::optional<http::Url> url = http::ParseUrl(daemon.address);
+  if (!url || !url->port) return absl::NotFoundError("its address is unknown");
+  const absl::StatusOr<std::string> ip = options::ResolveIp(url->host);
+  if (!ip.ok()) return ip.status();
+  return io::Endpoint{*ip, *url->port};
+}
+
+absl::StatusOr<json::Value> BuildFrom(
+    const absl::StatusOr<http::Response>& response) {
+  if (!response.ok()) return response.status();
+  // Marathon and Chronos of version 2 have no such route.
+  if (response->status == 404) return json::Value();
+  if (response->status == 200) return json::Parse(response->body);
+  return absl::UnavailableError(absl::StrCat("HTTP status ", response->status));
+}
+
+// Fills in the build of each daemon.
+void AskForBuilds(Session& session, std::vector<Daemon>& daemons) {
+  const http::ClientOptions limits = {.connect_timeout = session.timeout(),
+                                      .response_timeout = session.timeout()};
+  std::map<const Daemon*, std::unique_ptr<http::ClientConnection>> open;
+  for (Daemon& daemon : daemons) {
+    const absl::StatusOr<io::Endpoint> endpoint = EndpointOfDaemon(daemon);
+    if (!endpoint.ok()) {
+      daemon.build = endpoint.status();
+      continue;
+    }
+    while (open.size() >= kMaxVersionRequests) session.loop().RunOnce();
+    open[&daemon] = std::make_unique<http::ClientConnection>(
+        session.loop(), *daemon.network, *endpoint, limits);
+    open[&daemon]->Send(
+        cli::Authorized({.target = daemon.path}, session.authorization()),
+        [&open, &daemon](const absl::StatusOr<http::Response>& response) {
+          daemon.build = BuildFrom(response);
+          open.erase(&daemon);
+        });
+  }
+  while (!open.empty()) session.loop().RunOnce();
+}
+
+std::vector<std::string> VersionRow(const Daemon& daemon) {
+  if (!daemon.build.ok()) {
+    return {daemon.program, cli::Printable(daemon.address), "?", "?", "?"};
+  }
+  const json::Value& build = *daemon.build;
+  // A hash has 40 digits, and may be followed by "-dirty".
+  std::string commit(build["git_sha"].AsString());
+  if (commit.size() >= 40) commit.erase(12, 28);
+  return {daemon.program, cli::Printable(daemon.address),
+          cli::Printable(build["quorate_version"].AsString(kEarlierRelease)),
+          cli::Printable(build["version"].AsString()), cli::Printable(commit)};
+}
+
+json::Value VersionsJson(const std::vector<Daemon>& daemons) {
+  json::Value::Array all;
+  json::Value::Object versions;
+  json::Value::Object commits;
+  for (const Daemon& daemon : daemons) {
+    json::Value::Object entry = {{"program", json::Value(daemon.program)},
+                                 {"address", json::Value(daemon.address)}};
+    if (daemon.build.ok()) {
+      for (const char* key : {"quorate_version", "version", "git_sha"}) {
+        entry[key] = (*daemon.build)[key];
+      }
+    } else {
+      entry["error"] =
+          json::Value(std::string(daemon.build.status().message()));
+    }
+    if (daemon.program == "master" && daemon.build.ok()) {
+      versions[daemon.address] = entry["version"];
+      commits[daemon.address] =
+          json::Value(std::string(entry["git_sha"].AsString()));
+    }
+    all.emplace_back(std::move(entry));
+  }
+  json::Value::Object answer = OwnBuild().members();
+  answer["daemons"] = json::Value(std::move(all));
+  answer["masters"] = json::Value(std::move(versions));
+  answer["master_git_shas"] = json::Value(std::move(commits));
+  return json::Value(std::move(answer));
+}
+
+}  // namespace
+
+// Succeeds without a cluster, because the program's own version needs none.
+void ShowVersion(Session& session) {
+  // Scripts pass these to every command that shows the cluster.
+  bool all = false;
+  std::optional<std::string> replica_credential;
+  session.AddFlag(&all, "all");
+  session.AddFlag(&replica_credential, "replica_credential");
+  session.Parse({kVersionUsage});
+  std::vector<Daemon> daemons;
+  if (session.HasMaster()) ListMastersAndAgents(session, daemons);
+  ListInstances(session, "marathon", session.FindMarathon(), daemons);
+  ListInstances(session, "chronos", session.FindChronos(), daemons);
+  AskForBuilds(session, daemons);
+
+  cli::Table table(
+      {{"PROGRAM"}, {"ADDRESS"}, {"QUORATE"}, {"MESOS"}, {"COMMIT"}});
+  table.Add(VersionRow({.program = "mesos", .build = OwnBuild()}));
+  for (const Daemon& daemon : daemons) {
+    table.Add(VersionRow(daemon));
+    if (daemon.build.ok()) continue;
+    session.Note(cli::Printable(absl::StrCat("cannot ask the ", daemon.program,
+                                             " at ", daemon.address, ": ",
+                                             daemon.build.status().message())));
+  }
+  session.Show(VersionsJson(daemons), table.Lines());
+}
+
+}  // namespace quorate::prod
