@@ -69,7 +69,7 @@ std::vector<std::string> WarningsOf(const http::Response& response) {
 
 absl::StatusOr<json::Value> Interpret(
     const Service& service, const io::Endpoint& server,
-    const absl::StatusOr<http::Response>& response) {
+    const absl::StatusOr<http::Response>& response, bool as_text) {
   const std::string flag = "--" + absl::AsciiStrToLower(service.name);
   if (!response.ok()) {
     return absl::UnavailableError(
@@ -93,6 +93,7 @@ absl::StatusOr<json::Value> Interpret(
           absl::StrCat(server.ToString(), " is ", other.name, advice));
     }
   }
+  if (as_text && response->status == 200) return json::Value(response->body);
   absl::StatusOr<json::Value> body =
       response->body.empty() && response->status / 100 == 2
           ? json::Value()
@@ -140,24 +141,23 @@ void Client::Attempt(http::Request request, size_t attempts, Done done) {
   }
   if (!authorization_.empty())
     request.headers.Set("Authorization", authorization_);
-  request.headers.Set("Accept", "application/json");
+  const bool as_text = request.headers.Get("Accept") == "text/plain";
+  if (!as_text) request.headers.Set("Accept", "application/json");
   request.headers.Set("Content-Type", "application/json");
-  connection_->Send(request,
-                    [this, request, attempts, done = std::move(done)](
-                        const absl::StatusOr<http::Response>& response) {
-                      const absl::StatusOr<json::Value> result =
-                          Interpret(service_, servers_[current_], response);
-                      if (response.ok()) warnings_ = WarningsOf(*response);
-                      if (!absl::IsUnavailable(result.status()))
-                        return done(result);
-                      // The connection owns this closure until the end of the
-                      // call.
-                      const auto failed = std::move(connection_);
-                      current_ = (current_ + 1) % servers_.size();
-                      if (attempts > 1)
-                        return Attempt(request, attempts - 1, done);
-                      done(result);
-                    });
+  connection_->Send(
+      request, [this, request, attempts, as_text, done = std::move(done)](
+                   const absl::StatusOr<http::Response>& response) {
+        const absl::StatusOr<json::Value> result =
+            Interpret(service_, servers_[current_], response, as_text);
+        if (response.ok()) warnings_ = WarningsOf(*response);
+        if (!absl::IsUnavailable(result.status())) return done(result);
+        // The connection owns this closure until the end of the
+        // call.
+        const auto failed = std::move(connection_);
+        current_ = (current_ + 1) % servers_.size();
+        if (attempts > 1) return Attempt(request, attempts - 1, done);
+        done(result);
+      });
 }
 
 std::string IdPath(absl::string_view id) {
