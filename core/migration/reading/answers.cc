@@ -1,0 +1,189 @@
+#include "core/migration/reading/answers.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/migration/definitions/definitions.h"
+#include "core/migration/reading/large_json.h"
+#include "io/status_macros.h"
+
+namespace quorate::migration::answers {
+namespace {
+
+using json::Value;
+
+constexpr int kMaxGroupDepth = 100;
+
+// `id` is a string that the record must have, or null.
+absl::Status Append(absl::StatusOr<Value> record, const char* id,
+                    Export::Records& records) {
+  if (!record.ok()) return record.status();
+  if (!record->is_object() || (id != nullptr && !(*record)[id].is_string())) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the answer has an item without its ", id ? id : "fields"));
+  }
+  records.push_back(*std::move(record));
+  return absl::OkStatus();
+}
+
+OnItem Into(Export::Records& records, const char* id) {
+  return [&records, id](absl::string_view text) {
+    return Append(json::Parse(text), id, records);
+  };
+}
+
+absl::Status ReadList(absl::string_view object, const char* key,
+                      OnItem on_item) {
+  return ReadObject(object, {{key, std::move(on_item)}}).status();
+}
+
+absl::Status AddFramework(absl::string_view text, Export& out) {
+  return Append(
+      ReadObject(text, {{"tasks", Into(out.tasks, "id")},
+                        {"unreachable_tasks", Into(out.tasks, "id")},
+                        {"executors", Into(out.executors, "executor_id")},
+                        {"completed_tasks", nullptr},
+                        {"offers", nullptr}}),
+      "id", out.frameworks);
+}
+
+// Before Mesos 1.9, a guarantee was also a limit.
+Value ConfigOfQuotaInfo(const Value& info) {
+  Value::Object amounts;
+  for (const Value& resource : info["guarantee"].items()) {
+    amounts.emplace(resource["name"].AsString(), resource["scalar"]);
+  }
+  return Value(Value::Object{{"role", info["role"]},
+                             {"guarantees", Value(amounts)},
+                             {"limits", Value(amounts)}});
+}
+
+absl::Status AddGroup(absl::string_view text, int depth, Export& out) {
+  if (depth > kMaxGroupDepth) {
+    return absl::InvalidArgumentError("the groups are nested too deeply");
+  }
+  std::vector<absl::string_view> children;
+  const auto defer = [&children](absl::string_view child) {
+    children.push_back(child);
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(Append(ReadObject(text, {{"apps", Into(out.apps, "id")},
+                                           {"pods", Into(out.pods, "id")},
+                                           {"groups", defer}}),
+                         "id", out.groups));
+  for (const absl::string_view child : children) {
+    RETURN_IF_ERROR(AddGroup(child, depth + 1, out));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status AddState(absl::string_view body, Export& out) {
+  const auto add = [&](absl::string_view text) {
+    return AddFramework(text, out);
+  };
+  absl::StatusOr<Value> cluster =
+      ReadObject(body, {{"frameworks", add},
+                        {"orphan_tasks", Into(out.tasks, "id")},
+                        {"completed_frameworks", nullptr},
+                        {"slaves", nullptr},
+                        {"recovered_slaves", nullptr}});
+  if (!cluster.ok()) return cluster.status();
+  if (!(*cluster)["activated_slaves"].is_number()) {
+    return absl::InvalidArgumentError("the answer is not a master's state");
+  }
+  out.cluster = *std::move(cluster);
+  return absl::OkStatus();
+}
+
+absl::Status AddAgents(absl::string_view body, Export& out) {
+  return ReadObject(body,
+                    {{"slaves", Into(out.agents, "id")},
+                     {"recovered_slaves", Into(out.recovered_agents, "id")}})
+      .status();
+}
+
+absl::Status AddRoles(absl::string_view body, Export& out) {
+  return ReadList(body, "roles", Into(out.roles, "name"));
+}
+
+absl::Status AddWeights(absl::string_view body, Export& out) {
+  return ReadItems(body, Into(out.weights, "role"));
+}
+
+absl::Status AddQuotas(absl::string_view body, Export& out) {
+  Export::Records infos;
+  RETURN_IF_ERROR(ReadObject(body, {{"configs", Into(out.quotas, "role")},
+                                    {"infos", Into(infos, "role")}})
+                      .status());
+  if (!out.quotas.empty()) return absl::OkStatus();
+  for (const Value& info : infos) out.quotas.push_back(ConfigOfQuotaInfo(info));
+  return absl::OkStatus();
+}
+
+absl::Status AddSchedule(absl::string_view body, Export& out) {
+  return ReadList(body, "windows", Into(out.windows, nullptr));
+}
+
+absl::Status AddDownMachines(absl::string_view body, Export& out) {
+  return ReadList(body, "down_machines", Into(out.down_machines, nullptr));
+}
+
+absl::Status AddInfo(absl::string_view body, Export& out) {
+  absl::StatusOr<Value> info = json::Parse(body);
+  if (!info.ok() || !(*info)["marathon_config"].is_object()) {
+    return absl::InvalidArgumentError("the answer is not Marathon's");
+  }
+  out.marathon = *std::move(info);
+  return absl::OkStatus();
+}
+
+absl::Status AddPlugins(absl::string_view body, Export& out) {
+  return ReadList(body, "plugins", Into(out.plugins, "id"));
+}
+
+absl::Status AddGroups(absl::string_view body, Export& out) {
+  return AddGroup(body, 0, out);
+}
+
+absl::Status AddInstances(absl::string_view body, Export& out) {
+  return ReadList(body, "tasks", Into(out.instances, "appId"));
+}
+
+absl::Status AddPodInstances(absl::string_view body, Export& out) {
+  return ReadItems(body, [&](absl::string_view text) {
+    Export::Records instances;
+    const absl::StatusOr<Value> pod =
+        ReadObject(text, {{"instances", Into(instances, nullptr)}});
+    if (!pod.ok()) return pod.status();
+    for (const Value& instance : instances) {
+      RETURN_IF_ERROR(Append(With(instance, "podId", (*pod)["id"]), "podId",
+                             out.pod_instances));
+    }
+    return absl::OkStatus();
+  });
+}
+
+absl::Status AddDeployments(absl::string_view body, Export& out) {
+  return ReadItems(body, Into(out.deployments, "id"));
+}
+
+absl::Status AddIdleResidents(absl::string_view body, Export& out) {
+  Export::Records reservations;
+  RETURN_IF_ERROR(ReadList(body, "reservations", Into(reservations, "appId")));
+  for (const Value& each : reservations) {
+    if (each["inUse"].AsBool() || each["goal"].AsString() == "release")
+      continue;
+    out.instances.push_back(With(each, "id", each["instanceId"]));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddJobs(absl::string_view body, Export& out) {
+  return ReadItems(body, Into(out.jobs, "name"));
+}
+
+}  // namespace quorate::migration::answers

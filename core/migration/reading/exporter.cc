@@ -1,0 +1,303 @@
+#include "core/migration/reading/exporter.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/version.h"
+#include "core/marathon/client/client.h"
+#include "core/migration/definitions/definitions.h"
+#include "core/migration/reading/answers.h"
+#include "io/status_macros.h"
+
+namespace quorate::migration {
+namespace {
+
+using json::Value;
+
+constexpr size_t kMaxConnections = 64;
+
+Value Text(absl::string_view text) { return Value(std::string(text)); }
+
+Value AddressOf(const Service& service) {
+  return Value(absl::StrJoin(service.origins, ",",
+                             [](std::string* out, const Origin& origin) {
+                               out->append(origin.Url());
+                             }));
+}
+
+// Returns no origin for a text that is not an address.
+std::vector<Origin> OriginsIn(absl::string_view text, bool tls) {
+  std::vector<Origin> origins =
+      ParseOrigins(text, {.port = 80}).value_or(std::vector<Origin>());
+  for (Origin& origin : origins) origin.tls |= tls;
+  return origins;
+}
+
+}  // namespace
+
+Exporter::Exporter(Options options, Done done)
+    : options_(std::move(options)),
+      done_(std::move(done)),
+      first_client_(options_.transport, options_.cluster.masters) {
+  export_.time = io::ToUnixSeconds(options_.transport.clock->WallNow());
+  first_client_.Send(
+      {.target = "/state"},
+      [this](const absl::StatusOr<std::string>& body) { OnState(body); });
+}
+
+void Exporter::OnState(const absl::StatusOr<std::string>& body) {
+  const absl::Status read =
+      body.ok() ? answers::AddState(*body, export_) : body.status();
+  if (!read.ok()) {
+    const Done done = done_;
+    return done(absl::Status(
+        read.code(),
+        absl::StrCat("cannot read the masters' state: ", read.message())));
+  }
+  ReadMasters(first_client_.origin());
+  ReadMarathon();
+  ReadChronos();
+  StartQueues();
+}
+
+void Exporter::ReadMasters(const Origin& leader) {
+  Service masters = options_.cluster.masters;
+  std::erase_if(masters.origins,
+                [&](const Origin& each) { return each.Url() == leader.Url(); });
+  masters.origins.insert(masters.origins.begin(), leader);
+  export_.cluster = With(export_.cluster, "address", AddressOf(masters));
+  Queue& queue = NewQueue(masters);
+  Push(queue, {"the agents", "/slaves", [this](absl::string_view body) {
+                 RETURN_IF_ERROR(answers::AddAgents(body, export_));
+                 if (options_.agent_flags) ReadAgentFlags();
+                 return absl::OkStatus();
+               }});
+  Push(queue, {"the roles", "/roles", Adding(answers::AddRoles)});
+  Push(queue, {"the weights", "/weights", Adding(answers::AddWeights)});
+  Push(queue, {"the quotas", "/quota", Adding(answers::AddQuotas)});
+  Push(queue, {"the maintenance schedule", "/maintenance/schedule",
+               Adding(answers::AddSchedule)});
+  Push(queue, {"the machines that are down", "/maintenance/status",
+               Adding(answers::AddDownMachines)});
+  if (!options_.master_flags) return;
+  for (const Origin& master : masters.origins) {
+    ReadServer(master, With({}, "type", Text("master")));
+  }
+}
+
+void Exporter::ReadAgentFlags() {
+  for (const Value& agent : export_.agents) {
+    const absl::string_view pid = agent["pid"].AsString();
+    const std::vector<Origin> origins =
+        OriginsIn(pid.substr(pid.find('@') + 1), first_client_.origin().tls);
+    if (origins.empty()) {
+      Omit(absl::StrCat("the flags of agent ", agent["id"].AsString()),
+           "the master has no address for it");
+      continue;
+    }
+    ReadServer(origins[0], Value(Value::Object{{"type", Text("agent")},
+                                               {"id", agent["id"]},
+                                               {"hostname", agent["hostname"]},
+                                               {"version", agent["version"]}}));
+  }
+}
+
+// Completes `record` with the server's flags and, if it has none, its version.
+void Exporter::ReadServer(const Origin& origin, Value record) {
+  const std::string object = absl::StrCat(
+      "the flags of ", record["type"].AsString(), " ", origin.Url());
+  const auto server =
+      std::make_shared<Value>(With(record, "address", Value(origin.Url())));
+  Queue& queue = NewQueue({{origin}, options_.cluster.masters.authorization});
+  const auto take = [server](absl::string_view body, const char* key) {
+    const absl::StatusOr<Value> answer = json::Parse(body);
+    if (!answer.ok() || (*answer)[key].is_null()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the answer has no ", key));
+    }
+    *server = With(*server, key, (*answer)[key]);
+    return absl::OkStatus();
+  };
+  if (record["version"].is_null()) {
+    Push(queue, {object, "/version", [take](absl::string_view body) {
+                   return take(body, "version");
+                 }});
+  }
+  Push(queue, {object, "/flags", [this, server, take](absl::string_view body) {
+                 RETURN_IF_ERROR(take(body, "flags"));
+                 export_.servers.push_back(std::move(*server));
+                 return absl::OkStatus();
+               }});
+}
+
+// Returns the framework that has an address of `service`, or else the only one
+// whose name begins with `name`. Gives `service` its address if it has none.
+const Value* Exporter::FindFramework(absl::string_view name, Service& service) {
+  const auto origins_of = [this](const Value& framework) {
+    return OriginsIn(framework["webui_url"].AsString(),
+                     first_client_.origin().tls);
+  };
+  std::vector<const Value*> named;
+  for (const Value& framework : export_.frameworks) {
+    for (const Origin& own : origins_of(framework)) {
+      if (std::ranges::count(service.origins, own.Url(), &Origin::Url) > 0) {
+        return &framework;
+      }
+    }
+    // Chronos 2 appends its version to its name.
+    const absl::string_view given = framework["name"].AsString();
+    if (given == name || absl::StartsWith(given, absl::StrCat(name, "-2."))) {
+      named.push_back(&framework);
+    }
+  }
+  if (named.size() == 1 && service.origins.empty()) {
+    service.origins = origins_of(*named[0]);
+  }
+  if (!named.empty() && service.origins.empty()) {
+    Omit(name, absl::StrCat("its address is not known; name it with --", name));
+  }
+  return named.size() == 1 ? named[0] : nullptr;
+}
+
+void Exporter::ReadMarathon() {
+  Service& marathon = options_.cluster.marathon;
+  FindFramework("marathon", marathon);
+  if (marathon.origins.empty()) return;
+  Queue& queue = NewQueue(marathon);
+  const auto on_groups = [this, &queue](absl::string_view body) {
+    RETURN_IF_ERROR(answers::AddGroups(body, export_));
+    ReadInstances(queue);
+    return absl::OkStatus();
+  };
+  const auto on_info = [this, &queue, on_groups](absl::string_view body) {
+    RETURN_IF_ERROR(answers::AddInfo(body, export_));
+    export_.marathon =
+        With(export_.marathon, "address", AddressOf(queue.service));
+    Push(queue, {"Marathon's plugins", "/v2/plugins",
+                 Adding(answers::AddPlugins), [] {}});
+    Push(queue, {"Marathon's definitions",
+                 "/v2/groups?embed=group.groups&embed=group.apps"
+                 "&embed=group.pods",
+                 on_groups});
+    return absl::OkStatus();
+  };
+  Push(queue, {"Marathon", "/v2/info", on_info});
+}
+
+void Exporter::ReadInstances(Queue& queue) {
+  for (const Value& app : export_.apps) {
+    const absl::string_view id = app["id"].AsString();
+    Push(queue,
+         {absl::StrCat("the tasks of ", id),
+          absl::StrCat("/v2/apps", marathon::client::IdPath(id), "/tasks"),
+          Adding(answers::AddInstances)});
+  }
+  if (!export_.pods.empty()) {
+    Push(queue, {"the instances of pods", "/v2/pods/::status",
+                 Adding(answers::AddPodInstances)});
+  }
+  if (absl::StartsWith(export_.marathon["buildref"].AsString(), kBuildUser)) {
+    Push(queue, {"Marathon's reservations", "/v2/quorate/reservations",
+                 Adding(answers::AddIdleResidents)});
+  }
+  Push(queue, {"Marathon's deployments", "/v2/deployments",
+               Adding(answers::AddDeployments)});
+}
+
+void Exporter::ReadChronos() {
+  Service& chronos = options_.cluster.chronos;
+  const Value* framework = FindFramework("chronos", chronos);
+  if (chronos.origins.empty()) return;
+  const Value record =
+      With(With({}, "address", AddressOf(chronos)), "frameworkId",
+           framework ? (*framework)["id"] : Value());
+  const auto jobs_below = [this, record](const std::string& api) {
+    return Read{"Chronos", api + "/jobs",
+                [this, record, api](absl::string_view body) {
+                  RETURN_IF_ERROR(answers::AddJobs(body, export_));
+                  export_.chronos = With(record, "api", Value(api));
+                  return absl::OkStatus();
+                }};
+  };
+  Queue& queue = NewQueue(chronos);
+  Read read = jobs_below("/v1/scheduler");
+  read.if_missing = [this, &queue, jobs_below] {
+    Push(queue, jobs_below("/scheduler"));
+  };
+  Push(queue, std::move(read));
+}
+
+Exporter::Queue& Exporter::NewQueue(Service service) {
+  waiting_.push_back({std::move(service)});
+  return waiting_.back();
+}
+
+void Exporter::Push(Queue& queue, Read read) {
+  queue.reads.push_back(std::move(read));
+  ++reads_total_;
+}
+
+Exporter::Handler Exporter::Adding(absl::Status (*add)(absl::string_view,
+                                                       Export&)) {
+  return [this, add](absl::string_view body) { return add(body, export_); };
+}
+
+void Exporter::StartQueues() {
+  while (!waiting_.empty() && active_.size() < kMaxConnections) {
+    active_.splice(active_.end(), waiting_, waiting_.begin());
+    Queue& queue = active_.back();
+    queue.client =
+        std::make_unique<ServiceClient>(options_.transport, queue.service);
+    SendNext(std::prev(active_.end()));
+  }
+  if (!active_.empty()) return;
+  // The order of the answers must not show in the file.
+  std::ranges::sort(export_.servers, {}, [](const Value& server) {
+    return server["address"].AsString();
+  });
+  const Done done = done_;
+  done(std::move(export_));
+}
+
+void Exporter::SendNext(std::list<Queue>::iterator queue) {
+  queue->client->Send({.target = queue->reads.front().target},
+                      [this, queue](const absl::StatusOr<std::string>& body) {
+                        OnAnswer(*queue, body);
+                        options_.on_progress(reads_done_, reads_total_);
+                        queue->reads.empty() ? void(active_.erase(queue))
+                                             : SendNext(queue);
+                        StartQueues();
+                      });
+}
+
+void Exporter::OnAnswer(Queue& queue, const absl::StatusOr<std::string>& body) {
+  const Read read = std::move(queue.reads.front());
+  queue.reads.pop_front();
+  ++reads_done_;
+  if (absl::IsNotFound(body.status()) && read.if_missing != nullptr) {
+    return read.if_missing();
+  }
+  const absl::Status status = body.ok() ? read.handler(*body) : body.status();
+  if (status.ok()) return;
+  const std::string error =
+      absl::StrCat("GET ", read.target, ": ", status.message());
+  Omit(read.object, error);
+  if (!absl::IsUnavailable(status)) return;
+  // Each further read would wait as long for the same result.
+  for (const Read& rest : std::exchange(queue.reads, {})) {
+    if (rest.object != read.object) Omit(rest.object, error);
+    ++reads_done_;
+  }
+}
+
+void Exporter::Omit(absl::string_view object, absl::string_view error) {
+  export_.omissions.emplace_back(
+      Value::Object{{"object", Text(object)}, {"error", Text(error)}});
+}
+
+}  // namespace quorate::migration
