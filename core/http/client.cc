@@ -70,6 +70,11 @@ absl::Status ParseFailure(const Parser& parser) {
              : absl::InternalError(text);
 }
 
+absl::Status ClosedEarly(const io::Endpoint& server) {
+  return absl::UnavailableError(absl::StrCat(
+      server.ToString(), " closed the connection before the response ended"));
+}
+
 }  // namespace
 
 class ClientConnection::Core final : public io::Connection::Listener,
@@ -79,6 +84,7 @@ class ClientConnection::Core final : public io::Connection::Listener,
     std::string bytes;
     bool is_head = false;
     bool is_stream = false;
+    bool is_pipelined = false;
     OnResponse done;
     StreamCallbacks stream;
 
@@ -117,13 +123,16 @@ class ClientConnection::Core final : public io::Connection::Listener,
   void Refuse(Call call, absl::Status why);
   void OnRefused();
   void SendNext();
+  void Connect();
+  bool MaySend(const Call& call) const;
+  void AwaitResponse();
   void OnConnected(absl::StatusOr<std::unique_ptr<io::Connection>> connection);
   ParserLimits LimitsFor(const Call& call) const;
   void OnHead();
   void OnBody();
   void OnMessageEnd();
-  Call TakeActive();
-  void FailActive(const absl::Status& status);
+  void Fail(std::list<Call> calls, const absl::Status& status);
+  void FailSent(const absl::Status& status);
 
   io::Clock& clock_;
   io::Network& network_;
@@ -132,8 +141,8 @@ class ClientConnection::Core final : public io::Connection::Listener,
   bool stopped_ = false;
   bool has_connected_ = false;
 
-  std::list<Call> calls_;  // The first is being answered when `active_`.
-  bool active_ = false;
+  std::list<Call> unsent_;
+  std::list<Call> sent_;  // The first is being answered.
   std::unique_ptr<io::Connector> connector_;
   std::unique_ptr<io::Connection> connection_;
   io::Instant last_used_;
@@ -149,16 +158,18 @@ class ClientConnection::Core final : public io::Connection::Listener,
 };
 
 void ClientConnection::Core::Add(const Request& request, Call call) {
-  CHECK(calls_.empty() || (!call.is_stream && !calls_.front().is_stream))
+  const std::list<Call>& earlier = sent_.empty() ? unsent_ : sent_;
+  CHECK(earlier.empty() || (!call.is_stream && !earlier.front().is_stream))
       << "a stream takes the connection for itself";
   absl::Status status = CheckRequest(request);
-  if (status.ok() && calls_.size() >= options_.max_queued_requests) {
+  if (status.ok() &&
+      sent_.size() + unsent_.size() >= options_.max_queued_requests) {
     status = absl::ResourceExhaustedError("too many requests are queued");
   }
   if (!status.ok()) return Refuse(std::move(call), status);
   call.bytes = Serialize(request, server_);
   call.is_head = request.method == "HEAD";
-  calls_.push_back(std::move(call));
+  unsent_.push_back(std::move(call));
   SendNext();
 }
 
@@ -169,7 +180,8 @@ void ClientConnection::Core::Stop() {
   response_timer_.Cancel();
   refuse_timer_.Cancel();
   // What the callbacks hold may reach back here while it is destroyed.
-  const auto calls = std::exchange(calls_, {});
+  const auto sent = std::exchange(sent_, {});
+  const auto unsent = std::exchange(unsent_, {});
   const auto refused = std::exchange(refused_, {});
 }
 
@@ -187,25 +199,38 @@ void ClientConnection::Core::OnRefused() {
   }
 }
 
+bool ClientConnection::Core::MaySend(const Call& call) const {
+  return sent_.empty() || (call.is_pipelined && sent_.back().is_pipelined &&
+                           sent_.size() < kMaxPipelined);
+}
+
 void ClientConnection::Core::SendNext() {
-  if (stopped_ || active_ || calls_.empty() || connector_ != nullptr) return;
-  if (clock_.Now() - last_used_ > kMaxIdle) connection_ = nullptr;
-  if (connection_ == nullptr) {
-    connector_ = network_.Connect(
-        server_, options_.connect_timeout,
-        [this](absl::StatusOr<std::unique_ptr<io::Connection>> connection) {
-          OnConnected(std::move(connection));
-        });
-    return;
+  if (stopped_ || unsent_.empty() || connector_ != nullptr) return;
+  if (sent_.empty()) {
+    if (clock_.Now() - last_used_ > kMaxIdle) connection_ = nullptr;
+    if (connection_ == nullptr) return Connect();
   }
-  Call& call = calls_.front();
-  active_ = true;
+  while (!unsent_.empty() && MaySend(unsent_.front())) {
+    sent_.splice(sent_.end(), unsent_, unsent_.begin());
+    connection_->Write(std::exchange(sent_.back().bytes, std::string()));
+    if (sent_.size() == 1) AwaitResponse();
+  }
+}
+
+void ClientConnection::Core::Connect() {
+  connector_ = network_.Connect(
+      server_, options_.connect_timeout,
+      [this](absl::StatusOr<std::unique_ptr<io::Connection>> connection) {
+        OnConnected(std::move(connection));
+      });
+}
+
+void ClientConnection::Core::AwaitResponse() {
   response_ = Response();
-  parser_.emplace(Parser::Kind::kResponse, LimitsFor(call));
-  if (call.is_head) parser_->ExpectNoBody();
-  connection_->Write(std::exchange(call.bytes, std::string()));
+  parser_.emplace(Parser::Kind::kResponse, LimitsFor(sent_.front()));
+  if (sent_.front().is_head) parser_->ExpectNoBody();
   response_timer_.Start(clock_, options_.response_timeout, [this] {
-    FailActive(absl::DeadlineExceededError(
+    FailSent(absl::DeadlineExceededError(
         absl::StrCat("no response from ", server_.ToString())));
   });
 }
@@ -221,10 +246,7 @@ void ClientConnection::Core::OnConnected(
     connection_->Start(this);
     return SendNext();
   }
-  auto calls = std::exchange(calls_, {});
-  for (Call& call : calls) {
-    if (!stopped_) call.Fail(connection.status());
-  }
+  Fail(std::exchange(unsent_, {}), connection.status());
 }
 
 ParserLimits ClientConnection::Core::LimitsFor(const Call& call) const {
@@ -236,7 +258,7 @@ ParserLimits ClientConnection::Core::LimitsFor(const Call& call) const {
 
 void ClientConnection::Core::OnData(absl::string_view bytes) {
   const auto self = shared_from_this();
-  while (active_ && connection_ != nullptr) {
+  while (!sent_.empty()) {
     switch (parser_->Next(&bytes)) {
       case Parser::Event::kNeedMore:
         return;
@@ -247,78 +269,86 @@ void ClientConnection::Core::OnData(absl::string_view bytes) {
         OnBody();
         break;
       case Parser::Event::kEnd:
-        // Whatever follows a response answers no request of ours.
-        if (!bytes.empty()) keep_alive_ = false;
+        // Whatever follows the last response answers no request of ours.
+        if (!bytes.empty() && sent_.size() == 1) keep_alive_ = false;
         OnMessageEnd();
         break;
       case Parser::Event::kError:
-        return FailActive(ParseFailure(*parser_));
+        return FailSent(ParseFailure(*parser_));
     }
   }
-  if (!active_ && !bytes.empty()) connection_ = nullptr;
+  if (sent_.empty() && !bytes.empty()) connection_ = nullptr;
 }
 
 void ClientConnection::Core::OnHead() {
   Head head = parser_->TakeHead();
   if (head.status == 101) {
-    return FailActive(absl::InternalError("the server changed the protocol"));
+    return FailSent(absl::InternalError("the server changed the protocol"));
   }
   informational_ = head.status < 200;
   if (informational_) return;
   keep_alive_ = head.keep_alive;
   response_ =
       Response{.status = head.status, .headers = std::move(head.headers)};
-  if (!calls_.front().is_stream) return;
+  if (!sent_.front().is_stream) return;
   response_timer_.Cancel();
   // A copy: the callback may destroy what holds it.
-  const auto on_head = calls_.front().stream.on_head;
+  const auto on_head = sent_.front().stream.on_head;
   on_head(response_);
 }
 
 void ClientConnection::Core::OnBody() {
-  if (!calls_.front().is_stream) {
+  if (!sent_.front().is_stream) {
     response_.body.append(parser_->body().data(), parser_->body().size());
     return;
   }
-  const auto on_data = calls_.front().stream.on_data;
+  const auto on_data = sent_.front().stream.on_data;
   on_data(parser_->body());
 }
 
 void ClientConnection::Core::OnMessageEnd() {
   if (informational_) {
-    if (calls_.front().is_head) parser_->ExpectNoBody();
+    if (sent_.front().is_head) parser_->ExpectNoBody();
     return;
   }
-  Call call = TakeActive();
-  if (!keep_alive_) connection_ = nullptr;
+  Call call = std::move(sent_.front());
+  sent_.pop_front();
+  Response response = std::exchange(response_, Response());
+  last_used_ = clock_.Now();
+  response_timer_.Cancel();
+  std::list<Call> lost;
+  if (!keep_alive_) {
+    connection_ = nullptr;
+    lost.swap(sent_);
+  }
+  if (!sent_.empty()) AwaitResponse();
   if (call.is_stream) {
     call.stream.on_closed(absl::OkStatus());
   } else {
-    call.done(std::exchange(response_, Response()));
+    call.done(std::move(response));
   }
+  if (!lost.empty()) Fail(std::move(lost), ClosedEarly(server_));
   SendNext();
 }
 
-ClientConnection::Core::Call ClientConnection::Core::TakeActive() {
-  Call call = std::move(calls_.front());
-  calls_.pop_front();
-  active_ = false;
-  last_used_ = clock_.Now();
-  response_timer_.Cancel();
-  return call;
+void ClientConnection::Core::Fail(std::list<Call> calls,
+                                  const absl::Status& status) {
+  for (Call& call : calls) {
+    if (!stopped_) call.Fail(status);
+  }
 }
 
-void ClientConnection::Core::FailActive(const absl::Status& status) {
+void ClientConnection::Core::FailSent(const absl::Status& status) {
   const auto self = shared_from_this();
   connection_ = nullptr;
-  Call call = TakeActive();
-  call.Fail(status);
+  response_timer_.Cancel();
+  Fail(std::exchange(sent_, {}), status);
   SendNext();
 }
 
 void ClientConnection::Core::OnEnd() {
   const auto self = shared_from_this();
-  if (!active_) {
+  if (sent_.empty()) {
     connection_ = nullptr;
     return;
   }
@@ -326,17 +356,16 @@ void ClientConnection::Core::OnEnd() {
   if (parser_->Finish() == Parser::Event::kEnd && !informational_) {
     return OnMessageEnd();
   }
-  FailActive(absl::UnavailableError(absl::StrCat(
-      server_.ToString(), " closed the connection before the response ended")));
+  FailSent(ClosedEarly(server_));
 }
 
 void ClientConnection::Core::OnClosed(const absl::Status& reason) {
   const auto self = shared_from_this();
-  if (!active_) {
+  if (sent_.empty()) {
     connection_ = nullptr;
     return;
   }
-  FailActive(absl::UnavailableError(absl::StrCat(
+  FailSent(absl::UnavailableError(absl::StrCat(
       "lost the connection to ", server_.ToString(), ": ", reason.message())));
 }
 
@@ -349,6 +378,10 @@ ClientConnection::~ClientConnection() { core_->Stop(); }
 
 void ClientConnection::Send(Request request, OnResponse done) {
   core_->Add(request, {.done = std::move(done)});
+}
+
+void ClientConnection::SendPipelined(Request request, OnResponse done) {
+  core_->Add(request, {.is_pipelined = true, .done = std::move(done)});
 }
 
 void ClientConnection::SendForStream(Request request,

@@ -8,9 +8,9 @@
 //
 // A request that asks for a stream (SUBSCRIBE) takes the connection for itself.
 //
-// Each request is sent when the one before it is answered. A connection that
-// the server closed in between is opened anew; a request of which a byte may
-// have been sent is never repeated.
+// Each request is sent when the one before it is answered, unless both are
+// pipelined. A connection that the server closed in between is opened anew; a
+// request of which a byte may have been sent is never repeated.
 //
 // Callbacks run from the event loop, never from inside Send. Any of them may
 // destroy the ClientConnection, and none runs afterwards.
@@ -65,6 +65,11 @@ class ClientConnection {
   // the request is not. When no connection can be opened, all that are queued
   // fail. Adds Host and Content-Length.
   void Send(Request request, OnResponse done);
+  // Like Send, but does not wait for the responses to other pipelined requests,
+  // unless kMaxPipelined are outstanding. The server may work on such requests
+  // concurrently. All that were sent fail when their connection ends.
+  void SendPipelined(Request request, OnResponse done);
+  static constexpr size_t kMaxPipelined = 256;
 
   // Must be the only request of this ClientConnection. on_closed receives the
   // same errors as Send reports.

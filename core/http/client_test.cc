@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -127,6 +128,58 @@ TEST_F(ClientTest, SendsOneAfterTheOther) {
   EXPECT_TRUE(absl::StrContains(peers_[0]->Take(), "/2"));
   Answer(kOk);
   EXPECT_EQ(Outcomes(), (Strings{"503 abc", "200 ok"}));
+}
+
+class PipelineTest : public ClientTest {
+ protected:
+  void Pipeline(size_t requests) {
+    for (size_t i = 0; i < requests; ++i) {
+      client_->SendPipelined({}, [this](absl::StatusOr<Response> response) {
+        Note(response.ok() ? response->body : "failed");
+      });
+    }
+    clock_.Run();
+  }
+
+  // The number of requests that have arrived since the last call.
+  size_t Arrived() {
+    return std::ranges::count(peers_.back()->Take(), 'G');  // Of "GET".
+  }
+};
+
+TEST_F(PipelineTest, SendsAWindowOfRequestsAtOnce) {
+  Pipeline(ClientConnection::kMaxPipelined + 5);
+  EXPECT_EQ(Arrived(), ClientConnection::kMaxPipelined);
+  Answer(absl::StrCat(kOk, kOk, "HTTP/1.1 200 OK\r\nContent-Len"));
+  EXPECT_EQ(Arrived(), 2);
+  Answer("gth: 1\r\n\r\n3");
+  EXPECT_EQ(Outcomes(), (Strings{"ok", "ok", "3"}));
+}
+
+TEST_F(PipelineTest, AnOrdinaryRequestIsAloneOnTheConnection) {
+  Pipeline(2);
+  Send({});
+  Pipeline(3);
+  for (const size_t expected : {2, 0, 1, 3}) {
+    EXPECT_EQ(Arrived(), expected);
+    Answer(kOk);
+  }
+}
+
+TEST_F(PipelineTest, WhatWasSentEndsWithItsConnection) {
+  Pipeline(3);
+  Send({});
+  Answer("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 1\r\n\r\n1");
+  EXPECT_EQ(Outcomes(), (Strings{"1", "failed", "failed"}));
+  EXPECT_EQ(Arrived(), 1);
+  Answer(kOk);
+  Pipeline(2);
+  clock_.Advance(seconds(31));
+  EXPECT_EQ(Outcomes(), (Strings{"200 ok", "failed", "failed"}));
+  Pipeline(2);
+  on_outcome_ = [this] { client_ = nullptr; };
+  Answer("nonsense\r\n\r\n");
+  EXPECT_EQ(Outcomes(), Strings{"failed"});
 }
 
 TEST_F(ClientTest, SkipsInformationalAnswers) {

@@ -51,13 +51,15 @@ void CallQueue::Release(Entry entry) {
 void CallQueue::Drain() {
   constexpr io::Duration kRetry = std::chrono::milliseconds(20);
   for (; !backlog_.empty(); backlog_.pop_front()) {
-    const Entry& entry = backlog_.front();
+    Entry& entry = backlog_.front();
     if (entry.subscription != driver_.subscriptions()) continue;
-    // The only other error means that the subscription has ended.
-    if (absl::IsResourceExhausted(driver_.Send(entry.call, entry.on_answer))) {
+    if (driver_.full()) {
       retry_ = clock_.RunAfter(kRetry, [this] { Drain(); });
       return;
     }
+    // The only other error means that the subscription has ended.
+    driver_.Send(std::move(entry.call), std::move(entry.on_answer))
+        .IgnoreError();
   }
 }
 

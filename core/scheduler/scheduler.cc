@@ -56,6 +56,13 @@ Failure FailureOf(const Event::Error& error) {
   return Failure::kRefused;
 }
 
+// The master performs every other call before it reads the next one, so those
+// keep their order without waiting for each other's responses. If they waited,
+// a busy framework would send one call in two turns of its event loop.
+bool WaitsForRegistry(Call::Type type) {
+  return type == Call::UPDATE_FRAMEWORK || type == Call::TEARDOWN;
+}
+
 absl::Status OutcomeOfCall(const http::Response& answer) {
   if (answer.status == 200 || answer.status == 202) return absl::OkStatus();
   if (answer.status == 403) return absl::PermissionDeniedError(answer.body);
@@ -83,6 +90,7 @@ class Driver::Core {
   absl::Status Send(const Call& call, OnAnswer on_answer);
   std::optional<Failure> failure() const { return failure_; }
   bool subscribed() const { return subscribed_; }
+  bool full() const { return subscribed_ && unanswered_ == kMaxUnanswered; }
   uint64_t subscriptions() const { return subscriptions_; }
   const FrameworkID& framework_id() const { return options_.framework.id(); }
   std::optional<io::Endpoint> endpoint() const {
@@ -350,7 +358,7 @@ void Driver::Core::ArmLiveness(io::Duration limit) {
 
 absl::Status Driver::Core::Send(const Call& call, OnAnswer on_answer) {
   if (!subscribed_) return absl::UnavailableError("not subscribed");
-  if (unanswered_ == kMaxUnanswered) {
+  if (full()) {
     return absl::ResourceExhaustedError(absl::StrCat(
         kMaxUnanswered, " calls are already waiting for responses"));
   }
@@ -359,10 +367,15 @@ absl::Status Driver::Core::Send(const Call& call, OnAnswer on_answer) {
       ApiRequest(kPath, options_.media,
                  api::SerializeBody(options_.media, call), authorization());
   request.headers.Set("Mesos-Stream-Id", stream_id_);
-  calls_->Send(
-      std::move(request),
-      [this, type = call.type(), on_answer = std::move(on_answer)](
-          auto answer) { OnCallAnswered(type, std::move(answer), on_answer); });
+  auto done = [this, type = call.type(),
+               on_answer = std::move(on_answer)](auto answer) {
+    OnCallAnswered(type, std::move(answer), on_answer);
+  };
+  if (WaitsForRegistry(call.type())) {
+    calls_->Send(std::move(request), std::move(done));
+  } else {
+    calls_->SendPipelined(std::move(request), std::move(done));
+  }
   return absl::OkStatus();
 }
 
@@ -423,6 +436,8 @@ void Driver::Acknowledge(const mesos::v1::TaskStatus& status) {
 }
 
 bool Driver::subscribed() const { return core_->subscribed(); }
+
+bool Driver::full() const { return core_->full(); }
 
 uint64_t Driver::subscriptions() const { return core_->subscriptions(); }
 

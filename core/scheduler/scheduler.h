@@ -91,6 +91,8 @@ class Driver {
   void Acknowledge(const mesos::v1::TaskStatus& status);
 
   bool subscribed() const;
+  // True while Send would return ResourceExhausted.
+  bool full() const;
   // The number of successful subscriptions, which identifies the latest one.
   uint64_t subscriptions() const;
   // Has a value from the call of Scheduler::OnError on.
