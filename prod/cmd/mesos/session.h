@@ -79,6 +79,7 @@ class Session {
   std::vector<std::string> Parse(const Syntax& syntax);
 
   const std::vector<std::string>& arguments() const { return arguments_; }
+  const Servers& servers() const { return servers_; }
   bool json() const { return json_; }
   // For one request to a master or an agent.
   io::Duration timeout() const {
