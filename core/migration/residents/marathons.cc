@@ -1,0 +1,153 @@
+#include "core/migration/residents/marathons.h"
+
+#include <map>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "core/api/mesos.pb.h"
+#include "core/resources/operations.h"
+
+namespace quorate::migration {
+namespace {
+
+constexpr char kRecords[] = "/v2/quorate/reservations";
+
+absl::Status SuggestCounts(const Ask& marathon,
+                           const std::set<std::string>& apps, Report& report) {
+  const absl::StatusOr<json::Value> answer = marathon({.target = kRecords});
+  if (!answer.ok()) return answer.status();
+  std::map<std::string, int> counts;
+  for (const json::Value& record : (*answer)["reservations"].items()) {
+    const std::string app(record["appId"].AsString());
+    if (!apps.contains(app) || record["goal"].AsString() == "release") continue;
+    counts[app] +=
+        !record["slaveId"].AsString().empty() && !record["spare"].AsBool();
+    if (record["adopted"].AsBool()) continue;
+    report.push_back(
+        absl::StrCat("warning: ", record["instanceId"].AsString(), " on ",
+                     record["host"].AsString(),
+                     " began with empty volumes in this cluster; wipe it if ",
+                     app, " was scaled up too early"));
+  }
+  for (const auto& [app, count] : counts) {
+    if (count > 0)
+      report.push_back(absl::StrCat("next: mesos scale ", app, " ", count));
+  }
+  return absl::OkStatus();
+}
+
+void CollectVolumeIds(const json::Value& instances,
+                      std::set<std::string>& ids) {
+  for (const json::Value& instance : instances.items()) {
+    if (instance["goal"].AsString() == "release") continue;
+    for (const json::Value& volume : instance["localVolumes"].items()) {
+      ids.emplace(volume["persistenceId"].AsString());
+    }
+  }
+}
+
+// Quorate lists stopped instances apart. The original lists them with their app
+// or pod.
+absl::StatusOr<std::set<std::string>> KnownVolumeIds(
+    const Ask& marathon, const std::set<std::string>& apps) {
+  std::set<std::string> ids;
+  const auto collect = [&](const std::string& target, const char* list) {
+    const absl::StatusOr<json::Value> answer = marathon({.target = target});
+    if (answer.ok()) CollectVolumeIds((*answer)[list], ids);
+    return answer.status();
+  };
+  // The original's 404 for an unknown route need not be JSON.
+  if (collect(kRecords, "reservations").ok()) return ids;
+  for (const std::string& app : apps) {
+    const std::string path =
+        absl::StrReplaceAll(http::PercentEncode(app), {{"%2F", "/"}});
+    absl::Status status = collect("/v2/apps" + path + "/tasks", "tasks");
+    if (absl::IsNotFound(status)) {
+      status = collect("/v2/pods" + path + "::status", "instances");
+    }
+    if (!status.ok() && !absl::IsNotFound(status)) return status;
+  }
+  return ids;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> FrameworkIdOf(const Ask& marathon) {
+  const absl::StatusOr<json::Value> info = marathon({.target = "/v2/info"});
+  if (!info.ok()) return info.status();
+  const absl::string_view id = (*info)["frameworkId"].AsString();
+  if (!id.empty()) return std::string(id);
+  return absl::UnavailableError(
+      "Marathon has no framework id yet; wait until it has reached its "
+      "masters");
+}
+
+absl::Status AdoptInstances(const Ask& marathon, const Resources& total,
+                            const AdoptionOptions& options, Report& report) {
+  const absl::StatusOr<std::string> framework_id = FrameworkIdOf(marathon);
+  if (!framework_id.ok()) return framework_id.status();
+  std::set<std::string> apps;
+  absl::Status result;
+  for (const Resident& resident : ResidentsOf(total)) {
+    if (resident.framework_id != *framework_id) {
+      report.push_back(absl::StrCat(resident.id,
+                                    " belongs to another Marathon, ",
+                                    resident.framework_id));
+      continue;
+    }
+    const auto record = marathon(AdoptionRequest(resident, options));
+    result.Update(record.status());
+    if (!record.ok()) {
+      report.push_back(absl::StrCat(
+          resident.id,
+          " is refused, and keeps its volumes: ", record.status().message()));
+    } else if ((*record)["goal"].AsString() == "release") {
+      report.push_back(resident.id + " has been wiped in this cluster");
+    } else {
+      apps.insert(resident.app_id);
+      report.push_back(resident.id +
+                       (options.dry_run ? " fits" : " is adopted"));
+    }
+  }
+  if (report.empty())
+    report.push_back(options.host + " has no resident instance");
+  if (!options.dry_run) result.Update(SuggestCounts(marathon, apps, report));
+  return result;
+}
+
+absl::Status CheckKnown(const Ask& old_marathon,
+                        const std::vector<Resident>& residents) {
+  if (residents.empty()) return absl::OkStatus();
+  const absl::StatusOr<std::string> framework_id = FrameworkIdOf(old_marathon);
+  if (!framework_id.ok()) return framework_id.status();
+  std::set<std::string> apps;
+  Resources::Protos volumes;
+  for (const Resident& resident : residents) {
+    if (resident.framework_id != *framework_id) continue;
+    apps.insert(resident.app_id);
+    PersistentVolumes(resident.resources).ToProto(&volumes);
+  }
+  if (apps.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "--from_marathon is the framework ", *framework_id,
+        ", but the volumes belong to ", residents.front().framework_id));
+  }
+  const auto known = KnownVolumeIds(old_marathon, apps);
+  if (!known.ok()) return known.status();
+  std::vector<std::string> forgotten;
+  for (const mesos::v1::Resource& volume : volumes) {
+    const std::string& id = volume.disk().persistence().id();
+    if (!known->contains(id)) forgotten.push_back(id);
+  }
+  if (forgotten.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the old Marathon no longer knows these volumes, and would destroy "
+      "them: ",
+      absl::StrJoin(forgotten, ", "),
+      ". Leave the agent in Quorate, or copy their data elsewhere and wipe "
+      "their instances in Quorate first"));
+}
+
+}  // namespace quorate::migration

@@ -1,0 +1,120 @@
+#include "core/migration/residents/residents.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+#include "core/api/json.h"
+#include "core/api/mesos.pb.h"
+#include "core/json/writer.h"
+
+namespace quorate::migration {
+namespace {
+
+using mesos::v1::Resource;
+
+constexpr char kFrameworkLabel[] = "marathon_framework_id";
+constexpr char kInstanceLabel[] = "marathon_task_id";
+constexpr size_t kUuidBytes = 36;
+
+// `resource` is in the refined form.
+std::string LabelOf(const Resource& resource, absl::string_view key) {
+  if (resource.reservations().empty()) return "";
+  for (const auto& label :
+       resource.reservations().rbegin()->labels().labels()) {
+    if (label.key() == key) return label.value();
+  }
+  return "";
+}
+
+// The result has no resources.
+std::optional<Resident> OwnerOf(const Resource& resource) {
+  const std::string label = LabelOf(resource, kInstanceLabel);
+  const std::string framework_id = LabelOf(resource, kFrameworkLabel);
+  if (label.size() <= kUuidBytes || framework_id.empty()) return std::nullopt;
+  absl::string_view app(label.data(), label.size() - kUuidBytes);
+  const std::string uuid = label.substr(app.size());
+  const auto is_of_uuid = [](char c) {
+    return absl::ascii_isxdigit(c) || c == '-';
+  };
+  if (!std::ranges::all_of(uuid, is_of_uuid)) return std::nullopt;
+  for (const char* separator : {".instance-", ".marathon-", ".", "_"}) {
+    if (!absl::ConsumeSuffix(&app, separator)) continue;
+    return Resident{.id = absl::StrCat(app, ".instance-", uuid),
+                    .app_id = "/" + absl::StrReplaceAll(app, {{"_", "/"}}),
+                    .framework_id = framework_id};
+  }
+  return std::nullopt;
+}
+
+std::string Target(absl::string_view collection, const Resident& resident,
+                   bool dry_run) {
+  return absl::StrCat("/v2/quorate/", collection, "/",
+                      http::PercentEncode(resident.id),
+                      dry_run ? "?dryRun=true" : "");
+}
+
+}  // namespace
+
+std::vector<Resident> ResidentsOf(const Resources& resources) {
+  Resources::Protos all;
+  resources.ToProto(&all);
+  std::map<std::pair<std::string, std::string>, Resident> found;
+  for (const Resource& resource : all) {
+    const std::optional<Resident> owner = OwnerOf(resource);
+    if (!owner) continue;
+    Resources::Protos one;
+    *one.Add() = resource;
+    found.try_emplace({owner->id, owner->framework_id}, *owner)
+        .first->second.resources += Resources::FromProto(one).value();
+  }
+  std::vector<Resident> residents;
+  for (auto& [key, resident] : found) residents.push_back(std::move(resident));
+  return residents;
+}
+
+Resources Relabeled(const Resources& resources, const std::string& from,
+                    const std::string& to) {
+  Resources::Protos all;
+  resources.ToProto(&all);
+  for (Resource& resource : all) {
+    const std::optional<Resident> owner = OwnerOf(resource);
+    if (!owner || owner->framework_id != from) continue;
+    auto& labels = *resource.mutable_reservations()->rbegin()->mutable_labels();
+    for (mesos::v1::Label& label : *labels.mutable_labels()) {
+      if (label.key() == kFrameworkLabel) label.set_value(to);
+      if (label.key() == kInstanceLabel) label.set_value(owner->id);
+    }
+  }
+  return Resources::FromProto(all).value();
+}
+
+http::Request AdoptionRequest(const Resident& resident,
+                              const AdoptionOptions& options) {
+  http::Request request{
+      .method = "PUT",
+      .target = Target("reservations", resident, options.dry_run)};
+  Resources::Protos resources;
+  resident.resources.ToProto(&resources);
+  json::JsonWriter writer(&request.body);
+  writer.StartObject();
+  writer.Key("host").String(options.host);
+  writer.Key("slaveId").String(options.agent_id);
+  writer.Key("spare").Bool(options.spare);
+  writer.Key("resources").StartArray();
+  for (const Resource& resource : resources)
+    api::WriteMessage(resource, writer);
+  writer.EndArray().EndObject();
+  return request;
+}
+
+http::Request DetachRequest(const Resident& resident, bool dry_run) {
+  return {.method = "POST", .target = Target("detach", resident, dry_run)};
+}
+
+}  // namespace quorate::migration
