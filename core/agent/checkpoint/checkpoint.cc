@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/journal.h"
 #include "core/agent/checkpoint/records.h"
 #include "io/status_macros.h"
 
@@ -13,8 +14,6 @@ constexpr size_t kMaxIdBytes = 255;
 // Limits the cache of durable paths. A miss only costs one more sync.
 constexpr size_t kMaxDurablePaths = 4096;
 constexpr size_t kMaxDurableBytes = 8 << 20;
-// A log is considered for compaction from this size on.
-constexpr uint64_t kLongLog = 1 << 20;
 
 std::string ParentOf(const std::string& path) {
   const size_t slash = path.rfind('/');
@@ -54,6 +53,10 @@ std::string Paths::MetaRuns(absl::string_view agent_id) const {
   return MetaAgent(agent_id) + "/runs";
 }
 
+std::string Paths::MetaJournal(absl::string_view agent_id) const {
+  return MetaRuns(agent_id) + "/journal";
+}
+
 std::string Paths::MetaRun(const Run& run) const {
   return absl::StrCat(work_dir_, "/meta/slaves/", run.agent_id, "/runs/",
                       run.container_id);
@@ -71,6 +74,8 @@ std::string Paths::Sandbox(const Run& run) const {
 
 Checkpoints::Checkpoints(io::Disk& disk, std::string work_dir)
     : disk_(disk), paths_(std::move(work_dir)) {}
+
+Checkpoints::~Checkpoints() = default;
 
 absl::Status Checkpoints::MakeDirectories(const std::string& path) {
   if (path == "/" || durable_.count(path)) return absl::OkStatus();
@@ -101,6 +106,7 @@ void Checkpoints::Remember(const std::string& path, std::string content) {
 absl::Status Checkpoints::WriteFile(const std::string& directory,
                                     absl::string_view name,
                                     absl::string_view content) {
+  RETURN_IF_ERROR(CommitJournal());
   RETURN_IF_ERROR(MakeDirectories(directory));
   return disk_.WriteFileDurably(absl::StrCat(directory, "/", name), content);
 }
@@ -132,6 +138,7 @@ absl::Status Checkpoints::WriteDrain(const DrainRecord& record) {
 }
 
 absl::Status Checkpoints::RemoveDrain() {
+  RETURN_IF_ERROR(CommitJournal());
   const absl::Status removed = disk_.Remove(paths_.MetaDrain());
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
   return disk_.SyncDirectory(paths_.Meta());
@@ -167,59 +174,48 @@ absl::Status Checkpoints::WriteFramework(const Run& run,
   return status;
 }
 
+absl::Status Checkpoints::CommitJournal() {
+  return journal_ == nullptr ? absl::OkStatus() : journal_->Commit();
+}
+
+absl::Status Checkpoints::EndBatch() {
+  is_in_batch_ = false;
+  return CommitJournal();
+}
+
+template <typename Change>
+absl::Status Checkpoints::ChangeJournal(const Run& run, const Change& change) {
+  if (journal_ == nullptr || journal_agent_id_ != run.agent_id) {
+    RETURN_IF_ERROR(CommitJournal());
+    RETURN_IF_ERROR(MakeDirectories(paths_.MetaRuns(run.agent_id)));
+    journal_agent_id_ = run.agent_id;
+    journal_ =
+        std::make_unique<Journal>(disk_, paths_.MetaJournal(run.agent_id));
+  }
+  RETURN_IF_ERROR(change(*journal_));
+  return is_in_batch_ ? absl::OkStatus() : journal_->Commit();
+}
+
 absl::Status Checkpoints::BeginRun(const Run& run, absl::string_view record) {
-  return WriteFile(paths_.MetaRuns(run.agent_id), run.container_id, record);
+  return ChangeJournal(run, [&](Journal& journal) {
+    return journal.Begin(run.container_id, record);
+  });
 }
 
 absl::Status Checkpoints::Append(const Run& run, absl::string_view record) {
-  if (log_.container_id != run.container_id) {
-    std::string path = paths_.MetaRun(run);
-    auto opened = disk_.Open(path, io::Disk::Mode::kReadWrite);
-    if (!opened.ok()) return opened.status();
-    log_ = {run.container_id, std::move(path), *std::move(opened)};
-  }
-  absl::Status status = log_.file->Append(record);
-  // One record per sync: a crash can only tear the last one.
-  if (status.ok()) status = log_.file->Sync();
-  return status.ok() ? ShortenLog() : status;
-}
-
-absl::Status Checkpoints::ShortenLog() {
-  const auto size = log_.file->Size();
-  if (!size.ok()) return size.status();
-  if (*size < kLongLog) return absl::OkStatus();
-  uint64_t& shortened = shortened_[log_.path];
-  if (*size < 2 * shortened) return absl::OkStatus();
-  std::string content;
-  RETURN_IF_ERROR(log_.file->ReadAt(0, *size, &content));
-  auto shorter = ShortRunLog(content);
-  if (!shorter.ok()) {
-    return absl::DataLossError(
-        absl::StrCat(log_.path, ": ", shorter.status().message()));
-  }
-  shortened = shorter->size();
-  const std::string path = std::move(log_.path);
-  log_ = {};  // Replaced by another file.
-  const absl::Status written = disk_.WriteFileDurably(path, *shorter);
-  if (!absl::IsResourceExhausted(written)) return written;
-  // The uncompacted log is still valid. Try again when it has doubled.
-  shortened = *size;
-  const absl::Status removed = disk_.Remove(path + ".tmp");
-  if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
-  return disk_.SyncDirectory(ParentOf(path));
+  return ChangeJournal(run, [&](Journal& journal) {
+    return journal.Append(run.container_id, record);
+  });
 }
 
 absl::Status Checkpoints::EndRun(const Run& run) {
-  const std::string path = paths_.MetaRun(run);
-  shortened_.erase(path);
-  if (log_.container_id == run.container_id) log_ = {};
-  const absl::Status removed = disk_.Remove(path);
-  if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
-  return disk_.SyncDirectory(paths_.MetaRuns(run.agent_id));
+  return ChangeJournal(
+      run, [&](Journal& journal) { return journal.End(run.container_id); });
 }
 
 absl::Status Checkpoints::ForgetFramework(absl::string_view agent_id,
                                           absl::string_view framework_id) {
+  RETURN_IF_ERROR(CommitJournal());
   const std::string directory =
       absl::StrCat(paths_.MetaFrameworks(agent_id), "/", framework_id);
   durable_.erase(directory);
@@ -228,6 +224,7 @@ absl::Status Checkpoints::ForgetFramework(absl::string_view agent_id,
 }
 
 absl::Status Checkpoints::Forget() {
+  RETURN_IF_ERROR(CommitJournal());
   const absl::Status removed = disk_.Remove(paths_.MetaAgents() + "/latest");
   if (absl::IsNotFound(removed)) return absl::OkStatus();
   if (!removed.ok()) return removed;

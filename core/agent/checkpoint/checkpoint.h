@@ -10,14 +10,13 @@
 //   meta/slaves/<agent id>/slave.info
 //   meta/slaves/<agent id>/reign     the newest accepted term
 //   meta/slaves/<agent id>/frameworks/<framework id>/framework.info
-//   meta/slaves/<agent id>/runs/<container id>      until the run is over
+//   meta/slaves/<agent id>/runs/journal   the logs of the runs (journal.h)
 //   slaves/<agent id>/frameworks/.../runs/<container id>/   the sandbox
 //
 // Files hold records: little-endian u32 length, u32 CRC-32C of the payload,
-// payload. A run has a log of many records (run_log.h); every other file is one
-// record and is replaced as a whole. When a call returns OK, its data survives
-// a power loss. After an error the state on disk is unknown, and the process
-// must exit.
+// payload. Every file but the journal is one record and is replaced as a whole.
+// When a call outside a batch returns OK, its data survives a power loss. After
+// an error the state on disk is unknown, and the process must exit.
 
 #ifndef QUORATE_CORE_AGENT_CHECKPOINT_CHECKPOINT_H_
 #define QUORATE_CORE_AGENT_CHECKPOINT_CHECKPOINT_H_
@@ -37,6 +36,8 @@
 #include "io/disk.h"
 
 namespace quorate::agent {
+
+class Journal;
 
 // One run of one executor. The parts are valid ids (ValidateId).
 struct Run {
@@ -65,6 +66,8 @@ class Paths {
   std::string MetaAgent(absl::string_view agent_id) const;
   std::string MetaFrameworks(absl::string_view agent_id) const;
   std::string MetaRuns(absl::string_view agent_id) const;
+  std::string MetaJournal(absl::string_view agent_id) const;
+  // The file in which earlier versions kept the run's log.
   std::string MetaRun(const Run& run) const;
   // "<work_dir>/slaves/.../executors/<executor id>/runs".
   std::string Runs(const Run& run) const;
@@ -101,6 +104,7 @@ class Checkpoints {
  public:
   // `disk` outlives the object.
   Checkpoints(io::Disk& disk, std::string work_dir);
+  ~Checkpoints();
 
   const Paths& paths() const { return paths_; }
 
@@ -109,11 +113,11 @@ class Checkpoints {
   absl::Status Lock();
 
   // Returns nothing if no agent has registered yet, or after Forget. A torn
-  // record at the end of a run's log is truncated, which is safe because it was
+  // record at the end of the journal is truncated, which is safe because it was
   // never acknowledged. If `strict`, any other damage returns DataLoss with the
-  // file's name; otherwise the file's contents are discarded permanently and
-  // listed in `errors`. Returns FailedPrecondition if an earlier version has
-  // left tasks in its own layout.
+  // file's name; otherwise the damaged part is discarded permanently and listed
+  // in `errors`. Logs that an earlier version kept in files of their own are
+  // moved into the journal. Returns FailedPrecondition for any other layout.
   absl::StatusOr<std::optional<RecoveredAgent>> Recover(bool strict);
 
   // Damage is treated as by Recover. Giving up reservations deletes no volume.
@@ -132,6 +136,12 @@ class Checkpoints {
                                          const wire::LeaderTerm& term) {
     return WriteTerm(agent_id, term);
   }
+
+  // Between these two calls, BeginRun, Append and EndRun share one sync, and
+  // are durable only when EndBatch returns OK. All writes still reach the disk
+  // in the order of their calls.
+  void BeginBatch() { is_in_batch_ = true; }
+  absl::Status EndBatch();
 
   // The next three take the result of EncodeRecord. This one takes a
   // FrameworkInfo.
@@ -161,8 +171,10 @@ class Checkpoints {
 
  private:
   absl::Status MakeDirectories(const std::string& path);
-  // Compacts the file of `log_` if it has grown enough.
-  absl::Status ShortenLog();
+  // Applies `change` to the journal of the run's agent.
+  template <typename Change>
+  absl::Status ChangeJournal(const Run& run, const Change& change);
+  absl::Status CommitJournal();
   void Remember(const std::string& path, std::string content);
   absl::Status WriteFile(const std::string& directory, absl::string_view name,
                          absl::string_view content);
@@ -174,15 +186,10 @@ class Checkpoints {
   // A cache of the directories and framework records that this process has made
   // durable.
   std::map<std::string, std::string> durable_;
-  // The size of each long log after its last compaction.
-  std::map<std::string, uint64_t> shortened_;
-  // The log that was written last stays open, because the next write is likely
-  // to go to the same run.
-  struct {
-    std::string container_id;
-    std::string path;
-    std::unique_ptr<io::File> file;
-  } log_;
+  // The journal that was written last, and the id of its agent.
+  std::unique_ptr<Journal> journal_;
+  std::string journal_agent_id_;
+  bool is_in_batch_ = false;
   std::unique_ptr<io::FileLock> lock_;
 };
 

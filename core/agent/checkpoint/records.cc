@@ -48,18 +48,37 @@ bool IsIntact(absl::string_view bytes) {
                                    ReadU32(bytes.substr(4));
 }
 
-// True if an intact record follows the damaged first one, whose length may be
-// wrong. Also true if the search is too expensive.
-bool HidesRecord(absl::string_view bytes) {
+// Moves past the damaged first record, whose length may be wrong, to the next
+// intact one. Returns false if there is none. If the search is too expensive,
+// it returns true and moves to the end.
+bool SkipToRecord(absl::string_view* bytes) {
   size_t summed = 0;
-  while (!bytes.empty()) {
-    bytes.remove_prefix(1);
-    const std::optional<size_t> length = LengthOf(bytes);
+  while (!bytes->empty()) {
+    bytes->remove_prefix(1);
+    const std::optional<size_t> length = LengthOf(*bytes);
     if (!length.has_value()) continue;
     summed += *length;
-    if (summed > kMaxSummedBytes || IsIntact(bytes)) return true;
+    if (summed > kMaxSummedBytes) bytes->remove_prefix(bytes->size());
+    if (bytes->empty() || IsIntact(*bytes)) return true;
   }
   return false;
+}
+
+// Moves past the intact records at the front.
+void TakeIntact(absl::string_view* bytes,
+                std::vector<absl::string_view>* payloads) {
+  while (IsIntact(*bytes)) {
+    const size_t length = *LengthOf(*bytes);
+    payloads->push_back(bytes->substr(kHeaderBytes, length));
+    bytes->remove_prefix(kHeaderBytes + length);
+  }
+}
+
+// Fills in the header in front of the payload.
+void WriteHeader(std::string* record) {
+  const absl::string_view payload = PayloadOf(*record);
+  WriteU32(static_cast<uint32_t>(payload.size()), record->data());
+  WriteU32(Crc32c(payload), record->data() + 4);
 }
 
 }  // namespace
@@ -75,9 +94,18 @@ std::string EncodeRecord(const google::protobuf::Message& message) {
     output.SetSerializationDeterministic(true);
     message.SerializeWithCachedSizes(&output);
   }
-  WriteU32(static_cast<uint32_t>(size), record.data());
-  WriteU32(Crc32c({payload, size}), record.data() + 4);
+  WriteHeader(&record);
   return record;
+}
+
+std::string FrameRecord(absl::string_view payload) {
+  std::string record = absl::StrCat(std::string(kHeaderBytes, '\0'), payload);
+  WriteHeader(&record);
+  return record;
+}
+
+absl::string_view PayloadOf(absl::string_view record) {
+  return record.substr(kHeaderBytes);
 }
 
 absl::Status DecodeRecord(absl::string_view file,
@@ -96,19 +124,28 @@ absl::Status DecodeRecord(absl::string_view file,
 
 absl::Status SplitRecords(absl::string_view file, RecordLog* log) {
   absl::string_view rest = file;
-  while (IsIntact(rest)) {
-    const size_t length = *LengthOf(rest);
-    log->payloads.push_back(rest.substr(kHeaderBytes, length));
-    rest.remove_prefix(kHeaderBytes + length);
-  }
+  TakeIntact(&rest, &log->payloads);
   log->valid_bytes = file.size() - rest.size();
   // A record is appended only after the previous one is durable. An intact
   // record after a broken one therefore means damage, not a crash.
-  if (HidesRecord(rest)) {
+  if (SkipToRecord(&rest)) {
     return absl::DataLossError(
         absl::StrCat("the record at offset ", log->valid_bytes, " is damaged"));
   }
   return absl::OkStatus();
+}
+
+absl::Status SalvageRecords(absl::string_view file, RecordLog* log) {
+  absl::Status status = SplitRecords(file, log);
+  absl::string_view rest = file.substr(log->valid_bytes);
+  while (!status.ok() && SkipToRecord(&rest)) TakeIntact(&rest, &log->payloads);
+  return status;
+}
+
+std::vector<absl::string_view> IntactPayloads(absl::string_view file) {
+  std::vector<absl::string_view> payloads;
+  TakeIntact(&file, &payloads);
+  return payloads;
 }
 
 }  // namespace quorate::agent

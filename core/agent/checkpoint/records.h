@@ -22,6 +22,10 @@ inline constexpr size_t kMaxRecordBytes = 128 << 20;
 // Equal messages give equal records.
 std::string EncodeRecord(const google::protobuf::Message& message);
 
+// These convert between an encoded message, which is not empty, and its record.
+std::string FrameRecord(absl::string_view payload);
+absl::string_view PayloadOf(absl::string_view record);
+
 // Decodes a file that holds one record. DataLoss describes any damage.
 absl::Status DecodeRecord(absl::string_view file,
                           google::protobuf::Message* message);
@@ -35,6 +39,10 @@ struct RecordLog {
 };
 // Returns DataLoss if a record other than the last one is damaged.
 absl::Status SplitRecords(absl::string_view file, RecordLog* log);
+// Like SplitRecords, but `log` also gets the intact records after any damage.
+absl::Status SalvageRecords(absl::string_view file, RecordLog* log);
+// Returns the payloads before the first torn or damaged record.
+std::vector<absl::string_view> IntactPayloads(absl::string_view file);
 
 }  // namespace quorate::agent
 

@@ -2,12 +2,17 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <map>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/checkpoint.h"
+#include "core/agent/checkpoint/journal.h"
 #include "core/agent/checkpoint/records.h"
 #include "io/status_macros.h"
 
@@ -28,15 +33,24 @@ class Reader {
   absl::Status ReadRuns();
 
  private:
+  const std::string& agent_id() const {
+    return recovered_.record.info().id().value();
+  }
+
   // Rejects the layout of an earlier version. Its runs would otherwise go
   // unnoticed, and their tasks would be killed.
   absl::Status CheckLayout();
-  absl::Status ReadRun(const std::string& path, const std::string& name);
+  // These two fill in `logs_`. Earlier versions kept each log in a file.
+  absl::Status ReadJournal(const std::string& path);
+  absl::Status ReadLogFiles(const std::string& directory,
+                            const std::vector<std::string>& names);
+  // Adds the run to `runs_`, and the intact part of its log to `logs_`.
+  absl::Status ReadRun(const std::string& path, const std::string& container_id,
+                       absl::string_view log);
   absl::Status ReadFramework(const std::string& id,
                              std::vector<RecoveredExecutor> executors);
-  // Removes the runs of a discarded framework, so that the next start does not
-  // recover them.
-  absl::Status RemoveRuns(const std::vector<RecoveredExecutor>& executors);
+  // Leaves `logs_` durable in the journal, and no other file beside it.
+  absl::Status SecureRuns(const std::vector<std::string>& names);
   absl::Status Secure(const std::string& path, absl::string_view content);
 
   // Reads a file of one record that must exist. Returns false if the file is
@@ -53,6 +67,9 @@ class Reader {
   const bool strict_;
   RecoveredAgent& recovered_;
   std::map<std::string, std::vector<RecoveredExecutor>> runs_;  // by framework
+  RunLogs logs_;
+  // The journal's content without a torn record, if it holds exactly `logs_`.
+  std::optional<std::string> journal_;
 };
 
 absl::Status GiveUpDamaged(const std::string& path, const absl::Status& damage,
@@ -70,6 +87,7 @@ absl::Status GiveUpDamaged(const std::string& path, const absl::Status& damage,
 
 absl::Status Reader::GiveUp(const std::string& path,
                             const absl::Status& damage) {
+  journal_.reset();  // What is given up must not return at the next start.
   return GiveUpDamaged(path, damage, strict_, &recovered_.errors);
 }
 
@@ -108,8 +126,7 @@ absl::StatusOr<bool> Reader::ReadAgent() {
 }
 
 absl::Status Reader::CheckLayout() {
-  const std::string frameworks =
-      paths_.MetaFrameworks(recovered_.record.info().id().value());
+  const std::string frameworks = paths_.MetaFrameworks(agent_id());
   const auto ids = disk_.List(frameworks);
   if (absl::IsNotFound(ids.status())) return absl::OkStatus();
   if (!ids.ok()) return ids.status();
@@ -130,28 +147,26 @@ absl::Status Reader::CheckLayout() {
 
 absl::Status Reader::ReadRuns() {
   RETURN_IF_ERROR(CheckLayout());
-  const std::string& agent_id = recovered_.record.info().id().value();
-  const std::string directory = paths_.MetaRuns(agent_id);
+  const std::string directory = paths_.MetaRuns(agent_id());
   const auto names = disk_.List(directory);
   if (absl::IsNotFound(names.status())) return absl::OkStatus();
   if (!names.ok()) return names.status();
-  for (const std::string& name : *names) {
-    const std::string path = absl::StrCat(directory, "/", name);
-    // A temporary file was never acknowledged, so it can be removed.
-    RETURN_IF_ERROR(absl::EndsWith(name, kTemporary) ? disk_.Remove(path)
-                                                     : ReadRun(path, name));
-  }
+  // Files beside a journal remain from a conversion that was interrupted.
+  const std::string journal = paths_.MetaJournal(agent_id());
+  const bool has_journal = std::ranges::any_of(*names, [&](const auto& name) {
+    return absl::StrCat(directory, "/", name) == journal;
+  });
+  RETURN_IF_ERROR(has_journal ? ReadJournal(journal)
+                              : ReadLogFiles(directory, *names));
   for (auto& [id, executors] : runs_) {
     RETURN_IF_ERROR(ReadFramework(id, std::move(executors)));
   }
-  // For the same reason as in Secure, make the set of runs durable.
-  const absl::Status synced = disk_.SyncDirectory(directory);
-  return synced.ok() ? ForgetFrameworks() : synced;
+  RETURN_IF_ERROR(SecureRuns(*names));
+  return ForgetFrameworks();
 }
 
 absl::Status Reader::ForgetFrameworks() {
-  const std::string directory =
-      paths_.MetaFrameworks(recovered_.record.info().id().value());
+  const std::string directory = paths_.MetaFrameworks(agent_id());
   const auto ids = disk_.List(directory);
   if (!ids.ok()) return ids.status();
   for (const std::string& id : *ids) {
@@ -161,45 +176,85 @@ absl::Status Reader::ForgetFrameworks() {
   return absl::OkStatus();
 }
 
-absl::Status Reader::ReadRun(const std::string& path, const std::string& name) {
-  const auto content = disk_.ReadFile(path);
-  if (!content.ok()) return content.status();
-  RecoveredExecutor run;
-  run.container_id = name;
-  size_t valid_bytes = 0;
-  const absl::Status intact = ReadRunLog(*content, &run, &valid_bytes);
-  if (!intact.ok()) {
-    RETURN_IF_ERROR(GiveUp(path, intact));
-    if (valid_bytes == 0) return disk_.Remove(path);
+absl::Status Reader::ReadJournal(const std::string& path) {
+  const auto file = disk_.ReadFile(path);
+  if (!file.ok()) return file.status();
+  const auto contents = DecodeJournal(*file);
+  if (!contents.ok()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot read ", path, ": ", contents.status().message()));
   }
+  journal_ = file->substr(0, contents->valid_bytes);
+  if (!contents->damage.ok()) RETURN_IF_ERROR(GiveUp(path, contents->damage));
+  for (const auto& [container_id, log] : contents->logs) {
+    RETURN_IF_ERROR(ReadRun(path, container_id, log));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Reader::ReadLogFiles(const std::string& directory,
+                                  const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    // A temporary file was never acknowledged.
+    if (absl::EndsWith(name, kTemporary)) continue;
+    const std::string path = absl::StrCat(directory, "/", name);
+    const auto log = disk_.ReadFile(path);
+    if (!log.ok()) return log.status();
+    RETURN_IF_ERROR(ReadRun(path, name, *log));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Reader::ReadRun(const std::string& path,
+                             const std::string& container_id,
+                             absl::string_view log) {
+  RecoveredExecutor run;
+  run.container_id = container_id;
+  size_t valid_bytes = 0;
+  const absl::Status intact = ReadRunLog(log, &run, &valid_bytes);
+  if (!intact.ok()) RETURN_IF_ERROR(GiveUp(path, intact));
+  if (valid_bytes == 0) return absl::OkStatus();
   runs_[run.record.info().framework_id().value()].push_back(std::move(run));
-  return Secure(path, absl::string_view(*content).substr(0, valid_bytes));
+  logs_[container_id] = std::string(log.substr(0, valid_bytes));
+  return absl::OkStatus();
 }
 
 absl::Status Reader::ReadFramework(const std::string& id,
                                    std::vector<RecoveredExecutor> executors) {
-  const std::string& agent_id = recovered_.record.info().id().value();
-  const std::string path =
-      absl::StrCat(paths_.MetaFrameworks(agent_id), "/", id, "/framework.info");
+  const std::string path = absl::StrCat(paths_.MetaFrameworks(agent_id()), "/",
+                                        id, "/framework.info");
   RecoveredFramework framework;
   // The framework is written before its first run.
   const auto found = ReadRecord(path, &framework.info);
   if (!found.ok()) return found.status();
-  if (!*found) return RemoveRuns(executors);
+  if (!*found) {
+    for (const RecoveredExecutor& run : executors)
+      logs_.erase(run.container_id);
+    return absl::OkStatus();
+  }
   framework.executors = std::move(executors);
   recovered_.frameworks.push_back(std::move(framework));
   return absl::OkStatus();
 }
 
-absl::Status Reader::RemoveRuns(
-    const std::vector<RecoveredExecutor>& executors) {
-  const std::string directory =
-      paths_.MetaRuns(recovered_.record.info().id().value());
-  for (const RecoveredExecutor& run : executors) {
-    RETURN_IF_ERROR(
-        disk_.Remove(absl::StrCat(directory, "/", run.container_id)));
+absl::Status Reader::SecureRuns(const std::vector<std::string>& names) {
+  const std::string directory = paths_.MetaRuns(agent_id());
+  const std::string journal = paths_.MetaJournal(agent_id());
+  // An intact journal stays in place, which needs no free space.
+  if (journal_.has_value()) {
+    RETURN_IF_ERROR(Secure(journal, *journal_));
+    RETURN_IF_ERROR(disk_.SyncDirectory(directory));
+  } else if (!names.empty()) {
+    RETURN_IF_ERROR(disk_.WriteFileDurably(journal, EncodeJournal(logs_)));
   }
-  return absl::OkStatus();
+  for (const std::string& name : names) {
+    const std::string path = absl::StrCat(directory, "/", name);
+    if (path == journal) continue;
+    const absl::Status removed = disk_.Remove(path);
+    if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+  }
+  // An earlier version may have died between removing a log and this sync.
+  return disk_.SyncDirectory(directory);
 }
 
 // The previous process may have died between writing the last record and
@@ -248,6 +303,7 @@ absl::StatusOr<RecoveredMachine> Checkpoints::RecoverMachine(bool strict) {
 
 absl::StatusOr<std::optional<RecoveredAgent>> Checkpoints::Recover(
     bool strict) {
+  journal_.reset();  // Its file may be replaced.
   RecoveredAgent recovered;
   Reader reader(disk_, paths_, strict, &recovered);
   const auto found = reader.ReadAgent();

@@ -15,28 +15,45 @@ Store::Store(io::Environment& environment, const std::string& work_dir)
 Store::~Store() = default;
 
 void Store::Try(Work work, std::function<void(const absl::Status&)> done) {
-  auto outcome = std::make_shared<absl::Status>();
-  work_queue_->Run(
-      [this, outcome, work = std::move(work)] {
-        *outcome = failed_ ? absl::AbortedError("an earlier write has failed")
-                           : work(*checkpoints_);
-      },
-      [outcome, done = std::move(done)] { done(*outcome); });
+  Enqueue({std::move(work), /*must_succeed=*/false, std::move(done)});
 }
 
 void Store::Write(Work work, std::function<void()> done) {
-  Try(
-      [this, work = std::move(work)](Checkpoints& checkpoints) {
-        const absl::Status status = work(checkpoints);
-        failed_ = !status.ok();
-        return status;
-      },
-      [this, done = std::move(done)](const absl::Status& status) {
-        if (status.ok()) return done();
-        environment_.Exit(io::kExitDiskFailure,
-                          absl::StrCat("cannot write to ", paths_.work_dir(),
-                                       "/meta: ", status.ToString()));
-      });
+  Enqueue({std::move(work), /*must_succeed=*/true,
+           [done = std::move(done)](const absl::Status&) { done(); }});
+}
+
+void Store::Enqueue(Job job) {
+  waiting_.push_back(std::move(job));
+  if (running_.empty()) StartBatch();
+}
+
+void Store::StartBatch() {
+  running_.swap(waiting_);
+  work_queue_->Run([this] { RunBatch(); }, [this] { OnBatchDone(); });
+}
+
+void Store::RunBatch() {
+  checkpoints_->BeginBatch();
+  for (Job& job : running_) {
+    job.result = job.work(*checkpoints_);
+    if (job.must_succeed && !job.result.ok()) {
+      failure_ = job.result;
+      return;
+    }
+  }
+  failure_ = checkpoints_->EndBatch();
+}
+
+void Store::OnBatchDone() {
+  if (!failure_.ok()) {
+    return environment_.Exit(io::kExitDiskFailure,
+                             absl::StrCat("cannot write to ", paths_.work_dir(),
+                                          "/meta: ", failure_.ToString()));
+  }
+  for (const Job& job : running_) job.done(job.result);
+  running_.clear();
+  if (!waiting_.empty()) StartBatch();
 }
 
 }  // namespace quorate::agent

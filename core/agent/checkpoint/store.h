@@ -1,4 +1,5 @@
-// Runs the agent's disk work in order, off the event loop.
+// Runs the agent's disk work in order, off the event loop. The work that
+// arrives while a batch is running forms the next batch, and shares one sync.
 
 #ifndef QUORATE_CORE_AGENT_CHECKPOINT_STORE_H_
 #define QUORATE_CORE_AGENT_CHECKPOINT_STORE_H_
@@ -6,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/agent/checkpoint/checkpoint.h"
@@ -34,11 +36,25 @@ class Store {
   const Paths& paths() const { return paths_; }
 
  private:
+  struct Job {
+    Work work;
+    bool must_succeed;
+    std::function<void(const absl::Status&)> done;
+    absl::Status result;
+  };
+
+  void Enqueue(Job job);
+  void StartBatch();
+  void RunBatch();
+  void OnBatchDone();
+
   io::Environment& environment_;
   const Paths paths_;
-  // These two are used only on the work queue.
+  std::vector<Job> waiting_;
+  // While `running_` is not empty, only the work queue changes these three.
+  std::vector<Job> running_;
   std::unique_ptr<Checkpoints> checkpoints_;
-  bool failed_ = false;
+  absl::Status failure_;
   std::unique_ptr<io::WorkQueue> work_queue_;
 };
 

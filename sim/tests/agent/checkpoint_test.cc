@@ -9,7 +9,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/journal.h"
 #include "core/agent/checkpoint/records.h"
+#include "core/agent/checkpoint/store.h"
 #include "io/status_macros.h"
 #include "sim/disk/file_system.h"
 #include "sim/disk/process_disk.h"
@@ -21,7 +23,7 @@ namespace quorate::agent {
 namespace {
 
 constexpr char kRuns[] = "/work/meta/slaves/S0/runs";
-constexpr char kLog[] = "/work/meta/slaves/S0/runs/c";
+constexpr char kLog[] = "/work/meta/slaves/S0/runs/journal";
 constexpr char kFrameworks[] = "/work/meta/slaves/S0/frameworks";
 
 class Idle final : public sim::Program {};
@@ -99,6 +101,14 @@ class CheckpointTest : public testing::Test {
     record.set_task_id("t");
     record.mutable_update()->set_acknowledged_uuid(uuid);
     return record;
+  }
+  // The bytes that appending the record adds to the journal.
+  static std::string InJournal(const RunRecord& record, uint32_t version = 1) {
+    JournalRecord outer;
+    outer.set_version(version);
+    outer.add_changes()->set_container_id("c");
+    outer.mutable_changes(0)->set_payload(record.SerializeAsString());
+    return FrameRecord(outer.SerializeAsString());
   }
   void WriteAll() { ASSERT_TRUE(WriteTo(disk_).ok()); }
   void Append(const RunRecord& record) {
@@ -190,7 +200,7 @@ TEST_F(CheckpointTest, ARunThatIsOverIsNotFound) {
   const auto recovered = Checkpoints(after, "/work").Recover(true);
   ASSERT_TRUE(recovered.ok());
   EXPECT_TRUE((*recovered)->frameworks.empty());
-  EXPECT_TRUE(after.List(kRuns)->empty());
+  EXPECT_EQ(*after.List(kRuns), std::vector<std::string>{"journal"});
   EXPECT_TRUE(after.List(kFrameworks)->empty());
 }
 
@@ -214,7 +224,7 @@ TEST_F(CheckpointTest, ARunThatHasHardlyBegunIsNotFound) {
   const auto recovered = Recover(true);
   ASSERT_TRUE(recovered.ok()) << recovered.status();
   EXPECT_EQ((*recovered)->frameworks.at(0).executors.size(), 1u);
-  EXPECT_EQ(*disk_.List(kRuns), std::vector<std::string>{"c"});
+  EXPECT_EQ(*disk_.List(kRuns), std::vector<std::string>{"journal"});
 }
 
 TEST_F(CheckpointTest, ATaskMayHaveTheIdOfOneThatIsOver) {
@@ -302,8 +312,7 @@ TEST_F(CheckpointTest, ForgetsItsIdentity) {
 TEST_F(CheckpointTest, ATornLastRecordIsCutOff) {
   WriteAll();
   const std::string whole = *disk_.ReadFile(kLog);
-  const size_t third =
-      whole.size() - EncodeRecord(Acknowledged("third")).size();
+  const size_t third = whole.size() - InJournal(Acknowledged("third")).size();
   for (size_t size = third; size < whole.size(); ++size) {
     for (const size_t zeros : {0, 1, 8, 100}) {
       SCOPED_TRACE(testing::Message() << size << " bytes, " << zeros);
@@ -324,7 +333,7 @@ TEST_F(CheckpointTest, DamageBeforeAnIntactRecordIsNoTornRecord) {
   for (int i = 0; i < 10; ++i) Append(std::string(100, 'x'));
   Append("last");
   const std::string whole = *disk_.ReadFile(kLog);
-  const size_t last = whole.size() - EncodeRecord(Acknowledged("last")).size();
+  const size_t last = whole.size() - InJournal(Acknowledged("last")).size();
   const auto expect_refused = [this](const std::string& damaged) {
     Overwrite(kLog, damaged);
     EXPECT_TRUE(absl::IsDataLoss(Recover(true).status()));
@@ -335,7 +344,7 @@ TEST_F(CheckpointTest, DamageBeforeAnIntactRecordIsNoTornRecord) {
     std::string damaged = whole;
     expect_refused(damaged.replace(at, kSector, kSector, '\0'));
   }
-  const size_t second = whole.find(EncodeRecord(Acknowledged("second")));
+  const size_t second = whole.find(InJournal(Acknowledged("second")));
   for (size_t bit = 0; bit < 32; ++bit) {
     SCOPED_TRACE(testing::Message() << "length, bit " << bit);
     std::string damaged = whole;
@@ -364,7 +373,7 @@ TEST_F(CheckpointTest, OtherDamageIsRefusedOrGivenUp) {
     if (whole) {
       EXPECT_TRUE((*recovered)->frameworks.empty());
     } else {
-      EXPECT_TRUE(Updates(**recovered).empty());
+      EXPECT_EQ(Updates(**recovered), (Uuids{"second", "third"}));
     }
   }
 }
@@ -441,20 +450,106 @@ TEST_F(CheckpointTest, NoCallOfARecoveryMayFail) {
   const agent::Run over = {"S0", "over", "e", "over"};
   uint64_t call = 0;
   for (bool failed = true; failed;) {
-    // The recovery has to cut this off, and to remove the others.
-    Append("torn");
-    const std::string whole = *disk_.ReadFile(kLog);
-    Overwrite(kLog, whole.substr(0, whole.size() - 1));
-    Overwrite(absl::StrCat(kRuns, "/d.tmp"), "half a rec");
+    ASSERT_TRUE(Recover(true).ok());
+    // The recovery has to remove these, and to cut off the last record.
     Checkpoints checkpoints(disk_, "/work");
     ASSERT_TRUE(Begin(checkpoints, over).ok());
     ASSERT_TRUE(checkpoints.EndRun(over).ok());
+    Overwrite(absl::StrCat(kRuns, "/d.tmp"), "half a rec");
+    Append("torn");
+    const std::string whole = *disk_.ReadFile(kLog);
+    Overwrite(kLog, whole.substr(0, whole.size() - 1));
     FailingDisk failing(host_.files(), ++call);
     const auto recovered = Checkpoints(failing.disk, "/work").Recover(true);
     failed = failing.calls >= call;
     EXPECT_EQ(recovered.ok(), !failed) << "call " << call;
   }
   EXPECT_GT(call, 20u);
+}
+
+// A power loss at any call leaves the released layout or the journal.
+TEST_F(CheckpointTest, LogsInFilesOfTheirOwnMoveIntoTheJournal) {
+  WriteAll();
+  const std::string log = DecodeJournal(*disk_.ReadFile(kLog))->logs.at("c");
+  io::Disk* disk = &disk_;
+  uint64_t call = 0;
+  for (bool failed = true; failed;) {
+    ASSERT_TRUE(disk->Remove(kLog).ok());
+    ASSERT_TRUE(
+        disk->WriteFileDurably(Paths("/work").MetaRun(run_), log + "torn")
+            .ok());
+    {
+      FailingDisk failing(host_.files(), ++call);
+      failed = !Checkpoints(failing.disk, "/work").Recover(true).ok();
+      EXPECT_EQ(failed, failing.calls >= call) << "call " << call;
+    }
+    disk = &LosePower();
+    const auto recovered = Checkpoints(*disk, "/work").Recover(true);
+    ASSERT_TRUE(recovered.ok()) << recovered.status();
+    EXPECT_EQ(Updates(**recovered), (Uuids{"first", "second", "third"}));
+    EXPECT_EQ(*disk->List(kRuns), std::vector<std::string>{"journal"});
+  }
+  EXPECT_GT(call, 20u);
+}
+
+TEST_F(CheckpointTest, AJournalOfALaterVersionIsLeftAlone) {
+  WriteAll();
+  const std::string later = InJournal(Acknowledged("x"), /*version=*/2);
+  Overwrite(kLog, later);
+  EXPECT_TRUE(absl::IsFailedPrecondition(Recover(false).status()));
+  EXPECT_EQ(*disk_.ReadFile(kLog), later);
+}
+
+// Each record of the journal is one sync.
+TEST_F(CheckpointTest, ConcurrentLaunchesShareASyncAndFinishInOrder) {
+  WriteAll();
+  const size_t before = IntactPayloads(*disk_.ReadFile(kLog)).size();
+  Store store(process_, "/work");
+  size_t done = 0;
+  for (size_t i = 0; i < 100; ++i) {
+    const agent::Run run = {"S0", "f", absl::StrCat(i), absl::StrCat(i)};
+    store.Write([run](Checkpoints& files) { return Begin(files, run); },
+                [&done, i] { EXPECT_EQ(done++, i); });
+  }
+  ASSERT_TRUE(
+      world_.RunUntil([&] { return done == 100; }, std::chrono::hours(1)));
+  EXPECT_EQ(IntactPayloads(*disk_.ReadFile(kLog)).size(), before + 2);
+}
+
+// Recovery would take a run without its framework for damage.
+TEST_F(CheckpointTest, ABatchEndsARunBeforeItForgetsTheFramework) {
+  WriteAll();
+  Checkpoints checkpoints(disk_, "/work");
+  checkpoints.BeginBatch();
+  ASSERT_TRUE(checkpoints.EndRun(run_).ok());
+  ASSERT_TRUE(checkpoints.ForgetFramework("S0", "f").ok());
+  const auto recovered = Recover(true);
+  ASSERT_TRUE(recovered.ok()) << recovered.status();
+  EXPECT_TRUE((*recovered)->frameworks.empty());
+}
+
+// The caller of ForgetFramework tolerates its failure.
+TEST_F(CheckpointTest, AFailedSyncInsideABatchFailsTheBatch) {
+  WriteAll();
+  Checkpoints checkpoints(disk_, "/work");
+  checkpoints.BeginBatch();
+  ASSERT_TRUE(checkpoints.EndRun(run_).ok());
+  host_.files().failing_syncs = 1;
+  EXPECT_FALSE(checkpoints.ForgetFramework("S0", "f").ok());
+  EXPECT_FALSE(checkpoints.EndBatch().ok());
+}
+
+TEST_F(CheckpointTest, TheJournalDropsRunsThatHaveEnded) {
+  WriteAll();
+  Checkpoints checkpoints(disk_, "/work");
+  for (int i = 0; i < 10; ++i) {
+    const agent::Run run = {"S0", "f", "other", absl::StrCat(i)};
+    ASSERT_TRUE(Begin(checkpoints, run).ok());
+    ASSERT_TRUE(checkpoints.Append(run, EncodeRecord(LargeTask())).ok());
+    ASSERT_TRUE(checkpoints.EndRun(run).ok());
+  }
+  EXPECT_LT(disk_.Stat(kLog)->size, uint64_t{5} << 20);
+  EXPECT_EQ(Updates(**Recover(true)), (Uuids{"first", "second", "third"}));
 }
 
 // Runs that are given up must not return at the next start.
@@ -516,12 +611,10 @@ TEST_F(CheckpointTest, NoCallMayFailThatShortensALog) {
 // Its last record was synced, and is not what it was when it is read again.
 TEST_F(CheckpointTest, ADamagedLogIsNotShortened) {
   WriteAll();
-  int calls = 0;
   sim::ProcessDisk disk(
       host_.files(),
       [&](io::Duration) {
-        // After Open, Append and Sync.
-        if (++calls == 4) {
+        if (disk_.Stat(kLog)->size > (2 << 20)) {
           auto log = disk_.Open(kLog, io::Disk::Mode::kReadWrite);
           EXPECT_TRUE((*log)->WriteAt(*(*log)->Size() - 1, "!").ok());
         }
@@ -537,7 +630,7 @@ TEST_F(CheckpointTest, AFullDiskLeavesALogLong) {
   host_.files().capacity = host_.files().used() + (3 << 20);
   Checkpoints checkpoints(disk_, "/work");
   ASSERT_TRUE(checkpoints.Append(run_, EncodeRecord(LargeTask())).ok());
-  EXPECT_EQ(*disk_.List(kRuns), std::vector<std::string>{"c"});
+  EXPECT_EQ(*disk_.List(kRuns), std::vector<std::string>{"journal"});
   ASSERT_TRUE(checkpoints.Append(run_, EncodeRecord(WithTask("next"))).ok());
   const auto recovered = Checkpoints(LosePower(), "/work").Recover(true);
   ASSERT_TRUE(recovered.ok()) << recovered.status();
