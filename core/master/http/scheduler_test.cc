@@ -524,6 +524,70 @@ TEST_F(SchedulerTest, DeclineAndRevive) {
   EXPECT_EQ(framework.TakeOffers().size(), 1);
 }
 
+// Returns the offers at once, without a filter.
+void GiveBack(TestFramework& framework, Call::Type type,
+              const std::vector<mesos::v1::Offer>& offers) {
+  Call call;
+  call.set_type(type);
+  const auto fill = [&](auto& body) {
+    for (const auto& offer : offers) *body.add_offer_ids() = offer.id();
+    body.mutable_filters()->set_refuse_seconds(0);
+  };
+  if (type == Call::ACCEPT) fill(*call.mutable_accept());
+  if (type == Call::DECLINE) fill(*call.mutable_decline());
+  EXPECT_EQ(framework.Send(call).status, 202);
+}
+
+TEST_F(SchedulerTest, DecliningWithoutAFilterDoesNotSpin) {
+  TestAgent agent(master_, "10.0.0.2");
+  agent.Register("cpus:2");
+  for (const Call::Type type : {Call::DECLINE, Call::ACCEPT}) {
+    TestFramework framework(master_);
+    framework.Subscribe();
+    int rounds = 0;
+    const io::Instant end = master_.context().clock().Now() + seconds(10);
+    while (master_.context().clock().Now() < end) {
+      master_.Run();
+      const std::vector<mesos::v1::Offer> offers = framework.TakeOffers();
+      if (offers.empty()) continue;
+      ++rounds;
+      GiveBack(framework, type, offers);
+    }
+    // One for each interval, and a few while the delay grows.
+    EXPECT_GE(rounds, 10);
+    EXPECT_LE(rounds, 20);
+    Call revive;
+    revive.set_type(Call::REVIVE);
+    framework.Send(revive);
+    EXPECT_EQ(framework.TakeOffers().size(), 1);
+    Call teardown;
+    teardown.set_type(Call::TEARDOWN);
+    framework.Send(teardown);
+  }
+}
+
+TEST_F(SchedulerTest, AFewChangesAreOfferedAtOnceAndManyTogether) {
+  TestAgent agent(master_, "10.0.0.2");
+  agent.Register("cpus:2");
+  master_.Run(std::chrono::milliseconds(100));
+  Context& context = master_.context();
+  const auto runs = [&] {
+    return context.metrics.AddCounter("allocator/mesos/allocation_runs")
+        .value();
+  };
+  const auto change = [&](int times, io::Duration pause) {
+    const auto before = runs();
+    for (int i = 0; i < times; ++i) {
+      Agent& changed = *context.cluster.FindAgent(agent.id());
+      context.cluster.SetTotal(changed, changed.total);
+      master_.Run(pause);
+    }
+    return runs() - before;
+  };
+  EXPECT_EQ(change(5, std::chrono::microseconds(1)), 5);
+  EXPECT_NEAR(change(1000, std::chrono::microseconds(100)), 23, 2);
+}
+
 TEST_F(SchedulerTest, SuppressedRolesGetNothing) {
   TestFramework framework(master_);
   framework.suppressed_roles = {"*"};

@@ -23,9 +23,11 @@ using mesos::v1::FrameworkInfo;
 using mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 
-// The minimum pause between allocations. Resources that become available at
-// nearly the same time, as when many tasks end, are offered together.
+// A sustained stream of changes causes one allocation per kRest, so that the
+// resources of many tasks that end together are offered together. The few
+// allocations that a single launch needs do not wait.
 constexpr io::Duration kRest = std::chrono::milliseconds(5);
+constexpr int kBurst = 8;
 
 constexpr char kRuns[] = "allocator/mesos/allocation_runs";
 constexpr char kRunTime[] = "allocator/mesos/allocation_run_ms";
@@ -71,9 +73,12 @@ Offers::Offers(Context& context)
       allocator_(
           std::make_unique<allocator::Allocator>(allocator::Allocator::Options{
               .interval = context.options.allocation_interval,
-              .minimums = MinimumsOf(context.options)})) {
+              .minimums = MinimumsOf(context.options)})),
+      reoffer_backoff_(kRest, context.options.allocation_interval) {
   AddMetrics();
-  context_.cluster.OnAvailable([this] { Poke(); });
+  context_.cluster.OnAvailable([this] {
+    if (!is_declining_unfiltered_) Poke();
+  });
   if (context.options.whitelist.empty()) return;
   whitelist_ = std::make_unique<Whitelist>(
       context.environment, context.options.whitelist, [this] {
@@ -106,10 +111,18 @@ void Offers::Start() {
 }
 
 void Offers::Poke() {
-  if (!started_ || std::exchange(poked_, true)) return;
-  poke_time_ = context_.clock().Now();
-  poke_timer_ = context_.clock().RunAfter(
-      last_run_ + kRest - context_.clock().Now(), [this] { Run(); });
+  if (!started_) return;
+  if (!poke_time_) poke_time_ = context_.clock().Now();
+  reoffer_backoff_.Reset();
+  RunWithin(io::Duration::zero());
+}
+
+void Offers::RunWithin(io::Duration delay) {
+  const io::Instant now = context_.clock().Now();
+  const io::Instant due = std::max(now + delay, rested_ - (kBurst - 1) * kRest);
+  if (due >= next_run_) return;
+  next_run_ = due;
+  timer_ = context_.clock().RunAfter(due - now, [this] { Run(); });
 }
 
 void Offers::SetWeight(const std::string& role, double weight) {
@@ -123,12 +136,13 @@ void Offers::SetQuota(const std::string& role, const allocator::Quota& quota) {
 }
 
 void Offers::Run() {
-  last_run_ = context_.clock().Now();
+  const io::Instant start = context_.clock().Now();
+  rested_ = std::max(rested_, start) + kRest;
   ++context_.metrics.AddCounter(kRuns);
   context_.metrics.AddTimer(kRunLatency)
-      .Record(std::exchange(poked_, false)
-                  ? ToMilliseconds(last_run_ - poke_time_)
-                  : 0);
+      .Record(ToMilliseconds(start - poke_time_.value_or(start)));
+  poke_time_.reset();
+  next_run_ = io::Instant::max();
   std::map<std::string, std::vector<const Offer*>> made;  // By framework.
   UpdateSupplies();
   for (allocator::Grant& grant :
@@ -142,9 +156,8 @@ void Offers::Run() {
     Send(*context_.cluster.FindFramework(framework_id), offers);
   }
   context_.metrics.AddTimer(kRunTime).Record(
-      ToMilliseconds(context_.clock().Now() - last_run_));
-  interval_timer_ = context_.clock().RunAfter(
-      context_.options.allocation_interval, [this] { Run(); });
+      ToMilliseconds(context_.clock().Now() - start));
+  RunWithin(context_.options.allocation_interval);
 }
 
 void Offers::Send(Framework& framework,
@@ -303,11 +316,17 @@ void Offers::Describe(const Offer& offer, const Framework& framework,
 }
 
 void Offers::Decline(Framework& framework, const Call::Decline& call) {
+  const double seconds = call.filters().refuse_seconds();
+  is_declining_unfiltered_ =
+      allocator::FilterDuration(seconds) == io::Duration::zero();
   for (const mesos::v1::OfferID& id : call.offer_ids()) {
     const Offer* offer = context_.cluster.FindOffer(id.value());
     if (offer == nullptr || offer->framework_id != framework.id) continue;
-    Refuse(*offer, offer->resources, call.filters().refuse_seconds());
+    Refuse(*offer, offer->resources, seconds);
     Discard(id.value());
+  }
+  if (std::exchange(is_declining_unfiltered_, false) && started_) {
+    RunWithin(reoffer_backoff_.Next());
   }
 }
 

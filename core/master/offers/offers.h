@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/allocator/quota.h"
 #include "core/api/scheduler.pb.h"
+#include "core/base/backoff.h"
 #include "core/master/state/context.h"
 
 namespace quorate::allocator {
@@ -33,15 +35,18 @@ class Offers {
   // Makes offers from now on: each allocation interval, and soon after
   // resources have become available.
   void Start();
-  // Schedules an allocation for the next turn of the event loop, but no sooner
-  // than a few milliseconds after the previous one.
+  // Schedules an allocation for the next turn of the event loop. After a short
+  // burst, allocations are a few milliseconds apart.
   void Poke();
 
   // These are passed on to allocator::Allocator.
   void SetWeight(const std::string& role, double weight);
   void SetQuota(const std::string& role, const allocator::Quota& quota);
 
-  // Ignores unknown offers and the offers of other frameworks.
+  // Ignores unknown offers and the offers of other frameworks. Resources that
+  // are declined without a filter would come straight back, so while nothing
+  // else happens, their next offer is delayed longer each time, up to the
+  // allocation interval.
   void Decline(Framework& framework,
                const mesos::v1::scheduler::Call::Decline& call);
   // No roles means all of the framework's.
@@ -93,6 +98,8 @@ class Offers {
 
  private:
   void AddMetrics();
+  // Schedules an allocation within `delay`, if the rate limit allows.
+  void RunWithin(io::Duration delay);
   void Run();
   void UpdateSupplies();
   std::vector<allocator::Demand> Demands() const;
@@ -114,11 +121,14 @@ class Offers {
   // The value of Cluster::changes when the allocator was last updated.
   uint64_t seen_changes_ = 0;
   bool started_ = false;
-  io::Instant last_run_;
-  io::Timer interval_timer_;
-  bool poked_ = false;
-  io::Instant poke_time_;
-  io::Timer poke_timer_;
+  // Each allocation incurs a pause. This is when all of them will have passed.
+  io::Instant rested_;
+  Backoff reoffer_backoff_;
+  bool is_declining_unfiltered_ = false;
+  // The time of the first change since the last allocation.
+  std::optional<io::Instant> poke_time_;
+  io::Instant next_run_ = io::Instant::max();
+  io::Timer timer_;
 };
 
 }  // namespace quorate::master

@@ -298,6 +298,12 @@ class Acceptance {
 
 void Accept(Context& context, Offers& offers, Tasks& tasks,
             Framework& framework, Call::Accept& call) {
+  if (call.operations().empty()) {
+    Call::Decline decline;
+    *decline.mutable_offer_ids() = call.offer_ids();
+    *decline.mutable_filters() = call.filters();
+    return offers.Decline(framework, decline);
+  }
   Acceptance(context, offers, tasks, framework, call).Run();
 }
 
