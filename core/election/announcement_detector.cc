@@ -17,7 +17,9 @@ constexpr io::Duration kSilenceTimeout = 3 * kAnnouncementInterval;
 // but spread so that one master's detectors do not all reach the next at once.
 constexpr io::Duration kMinPause = std::chrono::milliseconds(5);
 constexpr io::Duration kMaxPause = std::chrono::milliseconds(50);
-// The pause after no master has announced a leader.
+// The pause after no master has announced a leader. Until the first leader is
+// found, it grows to this from kMinPause, because the masters may be starting
+// together with this process.
 constexpr io::Duration kLongPause = std::chrono::seconds(1);
 // The longest stay with the leader itself. It is spread out so that a new
 // leader, which is busy, does not lose all its detectors at once.
@@ -36,7 +38,8 @@ AnnouncementDetector::AnnouncementDetector(io::Environment& environment,
       on_leader_(std::move(on_leader)),
       on_failure_(std::move(on_failure)),
       random_(environment.random().Split("detector")),
-      asked_(random_->Below(location.masters.size())) {
+      asked_(random_->Below(location.masters.size())),
+      pause_(kMinPause, kLongPause) {
   Ask();
 }
 
@@ -81,7 +84,7 @@ void AnnouncementDetector::AskNext(const std::string& why) {
   asking_ = knows_leader_ = leaving_ = false;
   leave_.Cancel();
   const bool all = ++fruitless_ >= static_cast<int>(location_.masters.size());
-  const io::Duration pause = all ? random_->Between(kLongPause / 2, kLongPause)
+  const io::Duration pause = all ? pause_.NextWithJitter(*random_)
                                  : random_->Between(kMinPause, kMaxPause);
   // Ask destroys the old dialer later, because this may run inside its
   // callback.
@@ -160,6 +163,7 @@ void AnnouncementDetector::OnAnnouncement(
   knows_leader_ = true;
   if (announcement.has_epoch()) newest_ = term;
   fruitless_ = 0;
+  pause_ = Backoff(kLongPause, kLongPause);
   WaitFor(kSilenceTimeout, "is silent");
   LeaveLeader(announcement);
   std::string leader = announcement.leader().SerializeAsString();

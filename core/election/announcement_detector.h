@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/backoff.h"
 #include "core/election/election.h"
 #include "core/wire/link.h"
 #include "io/random.h"
@@ -63,6 +64,8 @@ class AnnouncementDetector final : public Detector,
   // The number of consecutive masters that announced no leader. Leaving the
   // leader subtracts one.
   int fruitless_ = 0;
+  // The pause after no master has announced a leader.
+  Backoff pause_;
   // True while the current master's latest announcement names a leader.
   bool knows_leader_ = false;
   std::unique_ptr<wire::Dialer> dialer_;

@@ -193,10 +193,13 @@ void Registration::OnUp(const wire::Handshake& master) {
   dialed_.set_id(master.node_id);
   phase_ = Phase::kRegistering;
   backoff_.Reset();
-  // The random delay spreads out the agents that see a new leader together.
-  register_ = environment_.clock().RunAfter(
-      random_->Between(io::Duration::zero(), backoff_.delay()),
-      [this] { Register(); });
+  // The random delay spreads out the agents that see a new leader together. An
+  // agent that has just started is not one of them.
+  const io::Duration delay =
+      std::exchange(has_had_link_, true)
+          ? random_->Between(io::Duration::zero(), backoff_.delay())
+          : io::Duration::zero();
+  register_ = environment_.clock().RunAfter(delay, [this] { Register(); });
 }
 
 void Registration::OnDown(const absl::Status& reason) {

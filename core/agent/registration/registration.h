@@ -124,6 +124,7 @@ class Registration final : private wire::Dialer::Listener {
   std::unique_ptr<wire::Dialer> dialer_;
 
   bool stopped_ = false;
+  bool has_had_link_ = false;
   wire::Authenticator* authenticator_ = nullptr;
   Phase phase_ = Phase::kIdle;
   // Numbers the attempts to persist an answer, so that a write that began on an

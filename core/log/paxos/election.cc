@@ -67,6 +67,12 @@ void Election::OnPromised(io::Instant now) {
 void Election::OnTransfer(Output* out) { out->stand = IsMember(me_); }
 
 void Election::OnTick(io::Instant now, Output* out) {
+  // The only member has no heartbeat to wait for. Its retries do wait.
+  if (members_.size() == 1 && IsMember(me_) && !HasLiveLeader(now) &&
+      !std::exchange(has_campaigned_alone_, true)) {
+    deadline_ = now;
+    armed_ = true;
+  }
   if (!armed_) {
     // At startup, a leader's heartbeat may be about to arrive.
     return Arm(now, options_.min_timeout, options_.max_timeout);

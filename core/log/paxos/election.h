@@ -85,6 +85,7 @@ class Election {
   Ballot ballot_;  // The leader's ballot.
   io::Instant deadline_;
   bool armed_ = false;
+  bool has_campaigned_alone_ = false;
   uint64_t asked_round_ = 0;  // 0 while no pre-vote is in progress.
   std::set<MemberId> granted_;
 };

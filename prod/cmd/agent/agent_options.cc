@@ -251,8 +251,9 @@ void AgentFlags::AddTo(flags::FlagSet* flags) {
             "The role of the --resources that name no role.")
       .Check([](const std::string& role) { return ValidateRole(role); });
   flags->Add(&registration_backoff_factor, "registration_backoff_factor",
-             "The maximum random delay before the first registration attempt. "
-             "It doubles with each retry, up to a minute.");
+             "The maximum random delay before the agent registers again after "
+             "it has lost its master. It doubles with each retry, up to a "
+             "minute. An agent that has just started does not wait.");
   AddDomainFlag(this, flags);
   AddExecutorFlags(this, flags);
   AddSandboxFlags(this, flags);

@@ -42,6 +42,19 @@ int Count(const AgentWorld& w, wire::AgentMessage::KindCase kind) {
       [kind](const auto& message) { return message.kind_case() == kind; }));
 }
 
+TEST(AgentTest, DelaysOnlyTheRegistrationsAfterItsFirstOne) {
+  AgentWorld w(1);
+  w.options.registration_backoff_factor = std::chrono::hours(1000);
+  w.StartMaster();
+  w.StartAgent();
+  ASSERT_TRUE(w.AwaitRegistered());
+  w.master_process->Kill();
+  w.StartMaster();
+  w.world.RunFor(std::chrono::seconds(30));
+  EXPECT_TRUE(w.master().connected());
+  EXPECT_EQ(Count(w, wire::AgentMessage::kReregisterAgent), 0);
+}
+
 TEST(AgentTest, RunsACommandToItsEnd) {
   AgentWorld w(1);
   w.Begin();

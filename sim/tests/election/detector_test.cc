@@ -258,6 +258,13 @@ TEST_P(DetectorTest, ReportsThatNoLeaderIsKnown) {
   EXPECT_TRUE(AwaitReported({"none", "a"}, seconds(5)));
 }
 
+TEST_P(DetectorTest, MastersThatStartAMomentLaterAreFoundSoon) {
+  StartAsker();
+  world_.RunFor(milliseconds(110));
+  for (int i = 0; i < 3; ++i) StartMaster(i, Announcement("a", 5));
+  EXPECT_TRUE(AwaitReported({"none", "a"}, milliseconds(300)));
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, DetectorTest, testing::Range<uint64_t>(1, 20));
 
 }  // namespace
