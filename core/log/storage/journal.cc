@@ -17,6 +17,8 @@ namespace {
 // is written.
 constexpr uint64_t kAllocationBytes = 4 << 20;
 constexpr uint64_t kAheadBytes = 3 << 20;
+// A step is written in pieces, because malloc would keep a larger buffer.
+constexpr uint64_t kZeroBytes = 512 << 10;
 // A write of more bytes than this is split into several frames.
 constexpr uint64_t kMaxFrameBytes = 4 << 20;
 constexpr size_t kMaxFrameVotes = 4096;
@@ -362,10 +364,16 @@ uint64_t Journal::truncation_bytes() const { return Room(Use::kTruncation); }
 absl::Status Journal::Extend(int file, uint64_t end) {
   uint64_t& allocated = allocated_[file];
   if (end <= allocated) return absl::OkStatus();
-  std::string zeros;
+  const std::string zeros(std::min(segment_bytes_, kZeroBytes), '\0');
   while (allocated < std::min(end, segment_bytes_)) {
-    zeros.resize(std::min(segment_bytes_ - allocated, kAllocationBytes), '\0');
-    absl::Status status = files_[file]->WriteAt(allocated, zeros);
+    const uint64_t next =
+        std::min(segment_bytes_, allocated + kAllocationBytes);
+    absl::Status status;
+    for (uint64_t at = allocated; at < next && status.ok();
+         at += zeros.size()) {
+      status = files_[file]->WriteAt(
+          at, absl::string_view(zeros).substr(0, next - at));
+    }
     if (status.ok()) status = Sync(file);
     disk_full_ = absl::IsResourceExhausted(status);
     if (disk_full_) {
@@ -373,7 +381,7 @@ absl::Status Journal::Extend(int file, uint64_t end) {
       RETURN_IF_ERROR(files_[file]->Truncate(allocated));
     }
     if (!status.ok()) return status;
-    allocated += zeros.size();
+    allocated = next;
   }
   return absl::OkStatus();
 }
