@@ -104,8 +104,8 @@ constexpr Row kUnsupported[] = {
     // Modules.
     {kDaemons, kRefuse, "hooks master_detector modules modules_dir",
      kNoModules},
-    {kMaster, kRefuse, "allocator=HierarchicalDRF master_contender",
-     kNoModules},
+    {kMaster, kRefuse,
+     "allocator=HierarchicalDRF|hierarchical master_contender", kNoModules},
     {kAgent, kRefuse, "disk_profile_adaptor qos_controller resource_estimator",
      kNoModules},
     {kAgent, kRefuse, "container_logger",

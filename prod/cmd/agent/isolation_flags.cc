@@ -2,20 +2,18 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "core/agent/containerizer/privileges.h"
 #include "core/agent/containerizer/requirements.h"
 #include "core/json/value.h"
 #include "io/status_macros.h"
+#include "prod/cmd/agent/isolators.h"
 
 namespace quorate::options {
 namespace {
@@ -24,69 +22,6 @@ using agent::IsolationOptions;
 
 constexpr uint64_t kMinPids = 16;       // The executor has threads too.
 constexpr uint64_t kMaxPids = 4194304;  // The kernel's PID_MAX_LIMIT.
-
-constexpr std::pair<const char*, bool IsolationOptions::*> kIsolators[] = {
-    {"cgroups/cpu", &IsolationOptions::cpu},
-    {"cgroups/mem", &IsolationOptions::memory},
-    {"cgroups/pids", &IsolationOptions::pids},
-    {"disk/du", &IsolationOptions::disk},
-    {"namespaces/pid", &IsolationOptions::pid_namespace},
-    {"namespaces/ipc", &IsolationOptions::ipc_namespace},
-    {"posix/rlimits", &IsolationOptions::rlimits},
-    {"linux/capabilities", &IsolationOptions::capabilities},
-    {"linux/nnp", &IsolationOptions::no_new_privileges},
-};
-
-// Isolators of Mesos for things that this agent does whenever a task asks.
-constexpr absl::string_view kAlwaysOn[] = {
-    "posix/cpu",        "posix/mem",           "filesystem/posix",
-    "filesystem/linux", "docker/runtime",      "network/cni",
-    "volume/host_path", "volume/sandbox_path", "volume/secret",
-    "linux/seccomp",    "environment_secret"};
-
-std::vector<std::string> Entries(const std::string& list) {
-  std::vector<std::string> entries;
-  for (absl::string_view entry :
-       absl::StrSplit(list, ',', absl::SkipWhitespace())) {
-    entries.emplace_back(absl::StripAsciiWhitespace(entry));
-  }
-  return entries;
-}
-
-absl::Status ParseIsolation(const std::string& list,
-                            const io::IsolationSupport& support,
-                            IsolationOptions* options) {
-  for (const std::string& entry : Entries(list)) {
-    const auto* const known =
-        std::find_if(std::begin(kIsolators), std::end(kIsolators),
-                     [&](const auto& each) { return entry == each.first; });
-    if (known != std::end(kIsolators)) {
-      options->*known->second = true;
-    } else if (entry == "cgroups/all") {
-      options->cpu = options->memory = options->pids = true;
-    } else if (entry == "posix/disk") {
-      options->disk = true;
-    } else if (entry == "auto") {
-      options->cpu |= support.cpu;
-      options->memory |= support.memory;
-      options->pids |= support.pids;
-      options->disk = true;
-    } else if (std::ranges::count(kAlwaysOn, entry) == 0) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "this agent does not implement the isolator '", entry,
-          "'; it has auto, cgroups/all, ",
-          absl::StrJoin(kIsolators, ", ", [](std::string* out, auto each) {
-            out->append(each.first);
-          })));
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status CheckIsolation(const std::string& list) {
-  IsolationOptions options;
-  return ParseIsolation(list, {}, &options);
-}
 
 absl::Status CheckLauncher(const std::string& launcher) {
   if (launcher == "linux" || launcher == "posix") return absl::OkStatus();
@@ -167,10 +102,7 @@ void AddCgroupFlags(IsolationFlags* values, flags::FlagSet* flags) {
 
 void LogIsolation(const IsolationOptions& options,
                   const io::IsolationSupport& support, bool has_cgroups) {
-  std::vector<absl::string_view> enabled;
-  for (const auto& [name, field] : kIsolators) {
-    if (options.*field) enabled.emplace_back(name);
-  }
+  const std::vector<std::string> enabled = IsolatorsIn(options);
   LOG(INFO) << "containers are tracked by "
             << (has_cgroups ? "cgroups" : "process trees") << "; isolators: "
             << (enabled.empty() ? "none" : absl::StrJoin(enabled, ", "));
@@ -277,7 +209,7 @@ absl::StatusOr<IsolationOptions> IsolationFlags::ToIsolationOptions(
     if (!parsed.ok()) return parsed.status();
     *mask = *parsed;
   }
-  const bool is_auto = std::ranges::count(Entries(isolation), "auto") > 0;
+  const bool is_auto = ListsIsolator(isolation, "auto");
   const std::pair<bool, const char*> conflicts[] = {
       {cgroups_enable_cfs && !options.cpu && !options.docker_cpu && !is_auto,
        "--cgroups_enable_cfs requires cgroups/cpu in --isolation"},
@@ -305,7 +237,7 @@ absl::StatusOr<IsolationOptions> IsolationFlags::Resolve(
   const io::IsolationSupport support = backend.Support();
   auto options = ToIsolationOptions(support, backend.has_cgroups());
   if (options.ok()) LogIsolation(*options, support, backend.has_cgroups());
-  LOG_IF(WARNING, std::ranges::count(Entries(isolation), "linux/seccomp") > 0)
+  LOG_IF(WARNING, ListsIsolator(isolation, "linux/seccomp"))
       << "linux/seccomp filters only containers that have an image; other "
       << "tasks run without a seccomp profile";
   return options;

@@ -1,0 +1,29 @@
+// The names of isolators, as the agent's --isolation lists them.
+
+#ifndef QUORATE_PROD_CMD_AGENT_ISOLATORS_H_
+#define QUORATE_PROD_CMD_AGENT_ISOLATORS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/agent/containerizer/isolation_options.h"
+#include "io/isolation.h"
+
+namespace quorate::options {
+
+// Turns on the isolators of `list`, where "auto" depends on `support`.
+// InvalidArgument for one that the agent does not implement.
+absl::Status ParseIsolation(const std::string& list,
+                            const io::IsolationSupport& support,
+                            agent::IsolationOptions* options);
+absl::Status CheckIsolation(const std::string& list);
+
+bool ListsIsolator(const std::string& list, const std::string& name);
+
+// The names of those that are turned on.
+std::vector<std::string> IsolatorsIn(const agent::IsolationOptions& options);
+
+}  // namespace quorate::options
+
+#endif  // QUORATE_PROD_CMD_AGENT_ISOLATORS_H_
