@@ -2,9 +2,11 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "core/marathon/spec/id.h"
 
 namespace quorate::migration {
 namespace {
@@ -56,6 +58,23 @@ Value PortablePod(const Export& file, const Value& pod) {
 
 Value PortableJob(const Value& job) {
   return job["fetch"].items().empty() ? job : With(job, "uris", Value());
+}
+
+Value PortableGroup(const Value& group) {
+  return With(With({}, "id", group["id"]), "dependencies",
+              group["dependencies"]);
+}
+
+std::vector<const Value*> GroupsToCreate(const Export& file) {
+  std::set<absl::string_view> taken = {marathon::kRootId};
+  for (const Export::Records* list : {&file.apps, &file.pods}) {
+    for (const Value& spec : *list) taken.insert(spec["id"].AsString());
+  }
+  std::vector<const Value*> groups;
+  for (const Value& group : file.groups) {
+    if (!taken.contains(group["id"].AsString())) groups.push_back(&group);
+  }
+  return groups;
 }
 
 int64_t InstancesOf(const Value& definition) {

@@ -23,6 +23,13 @@ json::Value With(const json::Value& object, const std::string& key,
 json::Value PortableApp(const Export& file, const json::Value& app);
 json::Value PortablePod(const Export& file, const json::Value& pod);
 json::Value PortableJob(const json::Value& job);
+// Has no `enforceRole`, which must be set after the members exist: they may
+// have been given another role before it was set.
+json::Value PortableGroup(const json::Value& group);
+
+// All but the root, and those that are empty and whose id an app or a pod has
+// taken since. The pointers are into `file`.
+std::vector<const json::Value*> GroupsToCreate(const Export& file);
 
 // The number of instances that an app or a pod asks for.
 int64_t InstancesOf(const json::Value& definition);

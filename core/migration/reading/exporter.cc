@@ -23,6 +23,14 @@ constexpr size_t kMaxConnections = 64;
 
 Value Text(absl::string_view text) { return Value(std::string(text)); }
 
+// Moves `origin` to the front of the instances, or adds it there.
+Service Preferring(const Origin& origin, Service service) {
+  std::erase_if(service.origins,
+                [&](const Origin& each) { return each.Url() == origin.Url(); });
+  service.origins.insert(service.origins.begin(), origin);
+  return service;
+}
+
 Value AddressOf(const Service& service) {
   return Value(absl::StrJoin(service.origins, ",",
                              [](std::string* out, const Origin& origin) {
@@ -66,10 +74,7 @@ void Exporter::OnState(const absl::StatusOr<std::string>& body) {
 }
 
 void Exporter::ReadMasters(const Origin& leader) {
-  Service masters = options_.cluster.masters;
-  std::erase_if(masters.origins,
-                [&](const Origin& each) { return each.Url() == leader.Url(); });
-  masters.origins.insert(masters.origins.begin(), leader);
+  const Service masters = Preferring(leader, options_.cluster.masters);
   export_.cluster = With(export_.cluster, "address", AddressOf(masters));
   Queue& queue = NewQueue(masters);
   Push(queue, {"the agents", "/slaves", [this](absl::string_view body) {
@@ -177,7 +182,8 @@ void Exporter::ReadMarathon() {
   const auto on_info = [this, &queue, on_groups](absl::string_view body) {
     RETURN_IF_ERROR(answers::AddInfo(body, export_));
     export_.marathon =
-        With(export_.marathon, "address", AddressOf(queue.service));
+        With(export_.marathon, "address",
+             AddressOf(Preferring(queue.client->origin(), queue.service)));
     Push(queue, {"Marathon's plugins", "/v2/plugins",
                  Adding(answers::AddPlugins), [] {}});
     Push(queue, {"Marathon's definitions",
@@ -214,17 +220,18 @@ void Exporter::ReadChronos() {
   const Value* framework = FindFramework("chronos", chronos);
   if (chronos.origins.empty()) return;
   const Value record =
-      With(With({}, "address", AddressOf(chronos)), "frameworkId",
-           framework ? (*framework)["id"] : Value());
-  const auto jobs_below = [this, record](const std::string& api) {
-    return Read{"Chronos", api + "/jobs",
-                [this, record, api](absl::string_view body) {
-                  RETURN_IF_ERROR(answers::AddJobs(body, export_));
-                  export_.chronos = With(record, "api", Value(api));
-                  return absl::OkStatus();
-                }};
-  };
+      With({}, "frameworkId", framework ? (*framework)["id"] : Value());
   Queue& queue = NewQueue(chronos);
+  const auto jobs_below = [this, &queue, record](const std::string& api) {
+    const auto on_jobs = [this, &queue, record, api](absl::string_view body) {
+      RETURN_IF_ERROR(answers::AddJobs(body, export_));
+      export_.chronos =
+          With(With(record, "api", Value(api)), "address",
+               AddressOf(Preferring(queue.client->origin(), queue.service)));
+      return absl::OkStatus();
+    };
+    return Read{"Chronos", api + "/jobs", on_jobs};
+  };
   Read read = jobs_below("/v1/scheduler");
   read.if_missing = [this, &queue, jobs_below] {
     Push(queue, jobs_below("/scheduler"));

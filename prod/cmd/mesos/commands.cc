@@ -17,6 +17,7 @@
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/exec_command.h"
 #include "prod/cmd/mesos/logs_command.h"
+#include "prod/cmd/mesos/migrate/export_command.h"
 #include "prod/cmd/mesos/migrate/migrate_command.h"
 #include "prod/cmd/mesos/names.h"
 #include "prod/cmd/mesos/promote_command.h"
@@ -73,6 +74,7 @@ constexpr Command kCommands[] = {
     {"log", "the masters' replicated log", ShowReplicatedLog},
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
+    {"export", "writes the cluster to a file", ExportCluster},
     {"migrate", "moves a Mesos installation to this cluster", Migrate},
     {"version", "the versions of this program and of all daemons", ShowVersion},
 };

@@ -31,8 +31,6 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kDefaultMaster[] = "127.0.0.1:5050";
-// A standby holds a request for up to 10 s during an election.
-constexpr io::Duration kFrameworkTimeout = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -221,7 +219,7 @@ absl::Status Session::Open(Framework& framework, const std::string& addresses) {
   framework.client = std::make_unique<Client>(
       loop_,
       (framework.uses_https ? https_environment_ : environment_)->network(),
-      std::move(endpoints), timeout_.value_or(kFrameworkTimeout),
+      std::move(endpoints), framework_timeout(),
       authorization_, service);
   return absl::OkStatus();
 }

@@ -85,6 +85,11 @@ class Session {
   io::Duration timeout() const {
     return timeout_.value_or(std::chrono::seconds(5));
   }
+  // For one request to Marathon or Chronos, whose standby may hold it for 10 s
+  // during an election.
+  io::Duration framework_timeout() const {
+    return timeout_.value_or(std::chrono::seconds(30));
+  }
   const std::string& authorization() const { return authorization_; }
 
   // ---- Requests ----

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/flags/text.h"
+#include "prod/cmd/mesos/migrate/check_command.h"
+#include "prod/cmd/mesos/migrate/import_command.h"
 
 namespace quorate::prod {
 namespace {
@@ -20,6 +22,8 @@ struct MigrationStep {
 // In the order of a migration.
 // clang-format off
 const std::vector<MigrationStep> kSteps = {
+    {"check", "lists the blockers and warnings of an export", MigrateCheck},
+    {"import", "creates its definitions here, and launches nothing", MigrateImport},
 };
 // clang-format on
 

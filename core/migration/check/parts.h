@@ -1,0 +1,26 @@
+// The parts of CheckExport. Internal to this package.
+
+#ifndef QUORATE_CORE_MIGRATION_CHECK_PARTS_H_
+#define QUORATE_CORE_MIGRATION_CHECK_PARTS_H_
+
+#include "core/base/version.h"
+#include "core/marathon/catalog/catalog.h"
+#include "core/migration/check/findings.h"
+#include "core/migration/definitions/rehearsal.h"
+#include "core/migration/file/export_file.h"
+
+namespace quorate::migration {
+
+inline bool IsFromQuorate(const Export& file) {
+  return file.cluster["build_user"].AsString() == kBuildUser;
+}
+
+// Leaves the accepted definitions in `rehearsal`.
+void CheckDefinitions(const Export& file, Rehearsal& rehearsal, Findings& out);
+void CheckVolumes(const Export& file, const marathon::Catalog& accepted,
+                  Findings& out);
+void CheckFlags(const Export& file, const FlagJudge& judge, Findings& out);
+
+}  // namespace quorate::migration
+
+#endif  // QUORATE_CORE_MIGRATION_CHECK_PARTS_H_

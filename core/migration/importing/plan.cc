@@ -1,0 +1,348 @@
+#include "core/migration/importing/plan.h"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/json/copy.h"
+#include "core/marathon/client/client.h"
+#include "core/marathon/json/read.h"
+#include "core/migration/definitions/definitions.h"
+#include "core/migration/definitions/rehearsal.h"
+#include "core/migration/file/mesos_objects.h"
+#include "core/migration/residents/residents.h"
+
+namespace quorate::migration {
+namespace {
+
+using json::Value;
+using Outcome = ImportStep::Outcome;
+using Server = ImportStep::Server;
+using Index = std::map<absl::string_view, const Value*>;
+
+Index IndexBy(const Export::Records& records, const char* key) {
+  Index index;
+  for (const Value& record : records) index[record[key].AsString()] = &record;
+  return index;
+}
+
+http::Request RequestWith(const char* method, std::string target,
+                          const Value& body) {
+  return {.method = method,
+          .target = std::move(target),
+          .body = json::ToText(body)};
+}
+
+Value AppToPost(const Export& source, const Value& app) {
+  return With(PortableApp(source, app), "instances", Value(int64_t{0}));
+}
+
+Value PodToPost(const Export& source, const Value& pod) {
+  return With(PortablePod(source, pod), "scaling",
+              Value(Value::Object{{"kind", Value(std::string("fixed"))},
+                                  {"instances", Value(int64_t{0})}}));
+}
+
+std::set<absl::string_view> DependenciesOf(const Value& group) {
+  std::set<absl::string_view> ids;
+  for (const Value& id : group["dependencies"].items())
+    ids.insert(id.AsString());
+  return ids;
+}
+
+bool SameSpec(const Value& a, const Value& b, bool is_pod) {
+  marathon::Problems ignored;
+  const auto read = is_pod ? marathon::ReadPod : marathon::ReadApp;
+  return !marathon::ConfigDiffers(read({a, ignored}, {}),
+                                  read({b, ignored}, {}));
+}
+
+// Maps the id of each persistent volume to whether a task uses it.
+std::map<absl::string_view, bool> VolumesOfInstances(const Export& source) {
+  std::map<absl::string_view, bool> volumes;
+  for (const Export::Records* list :
+       {&source.instances, &source.pod_instances}) {
+    for (const Value& instance : *list) {
+      const absl::string_view state = instance["state"].AsString();
+      const bool runs = state == "TASK_STAGING" || state == "TASK_STARTING" ||
+                        state == "TASK_RUNNING" ||
+                        instance["status"].AsString("TERMINAL") != "TERMINAL";
+      for (const Value& volume : instance["localVolumes"].items()) {
+        volumes[volume["persistenceId"].AsString()] |= runs;
+      }
+    }
+  }
+  return volumes;
+}
+
+std::string MachineName(const Value& machine) {
+  return std::string(machine["hostname"].AsString(machine["ip"].AsString()));
+}
+
+bool SameFramework(const Value& a, const Value& b) {
+  const absl::string_view id = a["frameworkId"].AsString();
+  return !id.empty() && id == b["frameworkId"].AsString();
+}
+
+class Planner {
+ public:
+  Planner(const Export& file, const Export& cluster)
+      : file_(file),
+        cluster_(cluster),
+        rehearsal_(RulesOf(cluster.marathon), cluster.time) {}
+
+  void Weights();
+  void Groups();
+  void Specs(bool pods);
+  void EnforcedRoles();
+  void Residents();
+  void Jobs();
+  void Quotas();
+  void Maintenance();
+
+  std::vector<ImportStep> Take() { return std::move(steps_); }
+
+ private:
+  void Add(const char* kind, absl::string_view name, Server server,
+           http::Request request, const absl::Status& expected = {}) {
+    steps_.push_back({kind, std::string(name),
+                      expected.ok() ? Outcome::kCreated : Outcome::kRefused,
+                      std::string(expected.message()), server,
+                      std::move(request)});
+  }
+  void Keep(const char* kind, absl::string_view name, bool same = true) {
+    steps_.push_back({kind, std::string(name), Outcome::kKept,
+                      same ? "" : "it differs from the file"});
+  }
+  void Skip(const char* kind, absl::string_view name, std::string reason) {
+    steps_.push_back(
+        {kind, std::string(name), Outcome::kSkipped, std::move(reason)});
+  }
+
+  const Export& file_;
+  const Export& cluster_;
+  Rehearsal rehearsal_;
+  std::vector<ImportStep> steps_;
+};
+
+void Planner::Weights() {
+  const Index present = IndexBy(cluster_.weights, "role");
+  for (const Value& weight : file_.weights) {
+    const absl::string_view role = weight["role"].AsString();
+    const double value = weight["weight"].AsDouble();
+    if (const auto it = present.find(role); it != present.end()) {
+      Keep("weight", role, (*it->second)["weight"].AsDouble() == value);
+    } else if (value != 1) {
+      Add("weight", role, Server::kMaster,
+          RequestWith("PUT", "/weights", Value(Value::Array{weight})));
+    }
+  }
+}
+
+void Planner::Groups() {
+  const Index present = IndexBy(cluster_.groups, "id");
+  for (const Value* group : GroupsToCreate(file_)) {
+    const absl::string_view id = (*group)["id"].AsString();
+    const Value body = PortableGroup(*group);
+    const absl::Status expected = rehearsal_.AddGroup(body);
+    if (const auto it = present.find(id); it != present.end()) {
+      Keep("group", id, DependenciesOf(*it->second) == DependenciesOf(body));
+    } else {
+      Add("group", id, Server::kMarathon,
+          RequestWith("POST", "/v2/groups", body), expected);
+    }
+  }
+}
+
+void Planner::Specs(bool pods) {
+  const char* kind = pods ? "pod" : "app";
+  const auto to_post = pods ? PodToPost : AppToPost;
+  const Index present = IndexBy(pods ? cluster_.pods : cluster_.apps, "id");
+  for (const Value& spec : pods ? file_.pods : file_.apps) {
+    const absl::string_view id = spec["id"].AsString();
+    const Value body = to_post(file_, spec);
+    const absl::Status expected =
+        pods ? rehearsal_.AddPod(body) : rehearsal_.AddApp(body);
+    if (const auto it = present.find(id); it != present.end()) {
+      Keep(kind, id, SameSpec(body, to_post(cluster_, *it->second), pods));
+    } else {
+      Add(kind, id, Server::kMarathon,
+          RequestWith("POST", pods ? "/v2/pods" : "/v2/apps", body), expected);
+    }
+  }
+}
+
+void Planner::EnforcedRoles() {
+  const Index present = IndexBy(cluster_.groups, "id");
+  for (const Value* group : GroupsToCreate(file_)) {
+    if (!(*group)["enforceRole"].AsBool()) continue;
+    const absl::string_view id = (*group)["id"].AsString();
+    const auto it = present.find(id);
+    if (it != present.end() && (*it->second)["enforceRole"].AsBool()) {
+      Keep("enforced role", id);
+    } else {
+      Add("enforced role", id, Server::kMarathon,
+          RequestWith("PATCH", "/v2/groups" + marathon::client::IdPath(id),
+                      With({}, "enforceRole", Value(true))));
+    }
+  }
+}
+
+// With these records, an app that is scaled up too early waits for its volumes
+// instead of starting with empty ones.
+void Planner::Residents() {
+  const auto exported = VolumesOfInstances(file_);
+  const auto present = VolumesOfInstances(cluster_);
+  for (const Value& agent : file_.agents) {
+    if (agent["reserved_resources_full"].members().empty()) continue;
+    const std::string host(agent["hostname"].AsString());
+    const absl::StatusOr<Resources> total = TotalResourcesOf(agent);
+    if (!total.ok()) {
+      Skip("agent", host, std::string(total.status().message()));
+      continue;
+    }
+    for (const Resident& resident : ResidentsOf(*total)) {
+      if (resident.framework_id != file_.marathon["frameworkId"].AsString()) {
+        continue;
+      }
+      Resources::Protos protos;
+      resident.resources.ToProto(&protos);
+      bool has_volume = false, is_present = false, runs = false;
+      for (const mesos::v1::Resource& resource : protos) {
+        const std::string& id = resource.disk().persistence().id();
+        has_volume |= !id.empty();
+        is_present |= present.contains(id);
+        runs |= exported.contains(id) && exported.at(id);
+      }
+      if (is_present) {
+        Keep("resident instance", resident.id);
+      } else if (!has_volume ||
+                 !rehearsal_.state().catalog.FindSpec(resident.app_id)) {
+        Skip("resident instance", resident.id,
+             has_volume ? "its app is missing or refused" : "it has no volume");
+      } else {
+        Add("resident instance", resident.id, Server::kMarathon,
+            AdoptionRequest(resident, {.host = host, .spare = !runs}));
+      }
+    }
+  }
+}
+
+void Planner::Jobs() {
+  const Index present = IndexBy(cluster_.jobs, "name");
+  for (const Value* job : JobsParentsFirst(file_)) {
+    const absl::string_view name = (*job)["name"].AsString();
+    const Value body = With(PortableJob(*job), "disabled", Value(true));
+    const absl::Status expected = rehearsal_.AddJob(body).status();
+    if (present.contains(name)) {
+      Keep("job", name);
+    } else {
+      Add("job", name, Server::kChronos,
+          RequestWith("POST",
+                      body["parents"].items().empty()
+                          ? "/v1/scheduler/iso8601"
+                          : "/v1/scheduler/dependency",
+                      body),
+          expected);
+    }
+  }
+}
+
+void Planner::Quotas() {
+  const Index present = IndexBy(cluster_.quotas, "role");
+  // The order of names puts a role before its children.
+  for (const auto& [role, quota] : IndexBy(file_.quotas, "role")) {
+    if (const auto it = present.find(role); it != present.end()) {
+      const auto same = [&, quota = quota](const char* key) {
+        return json::ToText(Value((*it->second)[key].members())) ==
+               json::ToText(Value((*quota)[key].members()));
+      };
+      Keep("quota", role, same("guarantees") && same("limits"));
+      continue;
+    }
+    // The old cluster may have held a quota that exceeds its size, too.
+    const Value update(
+        Value::Object{{"force", Value(true)},
+                      {"quota_configs", Value(Value::Array{*quota})}});
+    Add("quota", role, Server::kMaster,
+        RequestWith("POST", "/api/v1",
+                    With(With({}, "type", Value(std::string("UPDATE_QUOTA"))),
+                         "update_quota", update)));
+  }
+}
+
+// A schedule is posted as a whole, so this is a single step.
+void Planner::Maintenance() {
+  std::set<std::string> scheduled;
+  for (const Value& window : cluster_.windows) {
+    for (const Value& machine : window["machine_ids"].items()) {
+      scheduled.insert(MachineName(machine));
+    }
+  }
+  Value::Array windows = cluster_.windows;
+  std::vector<std::string> added;
+  for (const Value& window : file_.windows) {
+    const double start =
+        window["unavailability"]["start"]["nanoseconds"].AsDouble() / 1e9;
+    Value::Array machines;
+    for (const Value& machine : window["machine_ids"].items()) {
+      const std::string name = MachineName(machine);
+      if (scheduled.contains(name)) {
+        Keep("maintenance", name);
+      } else if (start <= cluster_.time) {
+        // It may have been made for the move, and would drain the agent again.
+        Skip("maintenance", name, "its window has begun or is over");
+      } else {
+        machines.push_back(machine);
+        added.push_back(name);
+      }
+    }
+    if (machines.empty()) continue;
+    windows.push_back(With(window, "machine_ids", Value(std::move(machines))));
+  }
+  if (added.empty()) return;
+  Add("maintenance", absl::StrJoin(added, ","), Server::kMaster,
+      RequestWith("POST", "/maintenance/schedule",
+                  With({}, "windows", Value(std::move(windows)))));
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<ImportStep>> PlanImport(const Export& file,
+                                                   const Export& cluster,
+                                                   Phase phase) {
+  if (SameFramework(file.marathon, cluster.marathon) ||
+      SameFramework(file.chronos, cluster.chronos)) {
+    return absl::FailedPreconditionError(
+        "this is the cluster that the file was exported from; name the new one "
+        "with --master, --marathon and --chronos");
+  }
+  Planner planner(file, cluster);
+  if (phase == Phase::kFinal) {
+    planner.Quotas();
+    planner.Maintenance();
+    return planner.Take();
+  }
+  if (cluster.marathon.is_null() && (!file.apps.empty() || !file.pods.empty() ||
+                                     !GroupsToCreate(file).empty())) {
+    return absl::FailedPreconditionError(
+        "this cluster has no Marathon; start it, or name it with --marathon");
+  }
+  if (cluster.chronos.is_null() && !file.jobs.empty()) {
+    return absl::FailedPreconditionError(
+        "this cluster has no Chronos; start it, or name it with --chronos");
+  }
+  planner.Weights();
+  planner.Groups();
+  planner.Specs(/*pods=*/false);
+  planner.Specs(/*pods=*/true);
+  planner.Residents();
+  planner.EnforcedRoles();
+  planner.Jobs();
+  return planner.Take();
+}
+
+}  // namespace quorate::migration

@@ -1,0 +1,39 @@
+#include "prod/cmd/mesos/migrate/check_command.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "core/migration/check/check.h"
+#include "core/migration/check/report.h"
+#include "prod/cmd/mesos/migrate/clusters.h"
+#include "prod/cmd/mesos/migrate/flag_verdicts.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kCheckUsage[] = R"(usage: mesos migrate check FILE
+
+Lists what in an export would not work in Quorate (blockers), and what to expect
+of the move (warnings), each with its remedy. It reads only the file. The exit
+status is 3 if there is a blocker.
+)";
+
+}  // namespace
+
+void MigrateCheck(Session& session) {
+  const std::string path = session.Parse({kCheckUsage, 2, 2})[1];
+  const migration::Export file = LoadExport(session, path);
+  const std::vector<migration::Finding> findings =
+      migration::CheckExport(file, JudgeMesosFlag);
+  if (session.json()) {
+    session.Print(migration::FindingsAsJson(findings));
+  } else {
+    session.Print(migration::FindingsAsLines(findings));
+  }
+  session.Exit(std::ranges::any_of(findings, &migration::Finding::blocks)
+                   ? Session::kFailed
+                   : Session::kOk);
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,197 @@
+#include "prod/cmd/mesos/migrate/clusters.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/text/text.h"
+#include "prod/cmd/mesos/migrate/progress_bar.h"
+#include "prod/environment.h"
+#include "prod/options/common.h"
+#include "prod/runtime/posix.h"
+#include "prod/security/secret_files.h"
+#include "prod/tls/flags.h"
+
+namespace quorate::prod {
+namespace {
+
+using migration::Origin;
+
+// Reads a pipe too. Stops once there are more bytes than an export may have.
+absl::StatusOr<std::string> ReadExportBytes(const std::string& path) {
+  const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return ErrnoStatus(errno, "cannot open it");
+  std::string bytes;
+  std::vector<char> buffer(1 << 20);
+  while (bytes.size() <= migration::kMaxExportBytes) {
+    const ssize_t count =
+        Retry([&] { return read(file.get(), buffer.data(), buffer.size()); });
+    if (count < 0) return ErrnoStatus(errno, "cannot read it");
+    if (count == 0) break;
+    bytes.append(buffer.data(), static_cast<size_t>(count));
+  }
+  return bytes;
+}
+
+std::vector<Origin> OriginsOf(Session& session, absl::string_view flag,
+                              absl::string_view text, uint16_t port) {
+  const bool tls = session.Check(TlsOptionsFromEnvironment()).enabled;
+  const absl::StatusOr<std::vector<Origin>> origins =
+      migration::ParseOrigins(text, {.tls = tls, .port = port});
+  if (origins.ok()) return *origins;
+  session.FailUsage(absl::StrCat(flag, ": ", origins.status().message()));
+}
+
+}  // namespace
+
+migration::Export LoadExport(Session& session, const std::string& path) {
+  const absl::StatusOr<std::string> bytes = ReadExportBytes(path);
+  absl::StatusOr<migration::Export> file =
+      bytes.ok() ? migration::ParseExport(*bytes) : bytes.status();
+  if (file.ok()) return *std::move(file);
+  session.Fail(
+      absl::StrCat(text::Escaped(path), ": ", file.status().message()));
+}
+
+migration::Transport TransportOf(Session& session) {
+  const auto environments = std::make_shared<std::map<bool, Environment>>();
+  return {.clock = &session.loop(),
+          .network = [&session, environments](bool tls) -> io::Network& {
+            auto found = environments->find(tls);
+            if (found != environments->end()) return found->second.network();
+            TlsOptions options = session.Check(TlsOptionsFromEnvironment());
+            options.enabled = tls;
+            return environments
+                ->try_emplace(tls, &session.loop(),
+                              EnvironmentOptions{.tls = options})
+                .first->second.network();
+          },
+          .timeout = session.framework_timeout()};
+}
+
+migration::ClusterAddress AddressOfThisCluster(Session& session) {
+  const Servers& named = session.servers();
+  const bool tls = absl::StrContains(named.master, "https://") ||
+                   session.Check(TlsOptionsFromEnvironment()).enabled;
+  std::vector<Origin> masters;
+  for (const io::Endpoint& master : session.Check(session.MasterEndpoints())) {
+    masters.push_back({tls, master.ip, master.port});
+  }
+  const std::string& authorization = session.authorization();
+  return {{masters, authorization},
+          {OriginsOf(session, "--marathon", named.marathon,
+                     marathon::client::kMarathon.port),
+           authorization},
+          {OriginsOf(session, "--chronos", named.chronos,
+                     marathon::client::kChronos.port),
+           authorization}};
+}
+
+absl::StatusOr<migration::Export> ReadCluster(
+    Session& session, migration::Exporter::Options options) {
+  ProgressBar bar(session, "reading");
+  options.on_progress = std::bind_front(&ProgressBar::Update, &bar);
+  std::optional<migration::Exporter> exporter;
+  return session.Await<absl::StatusOr<migration::Export>>(
+      [&](auto done) { exporter.emplace(std::move(options), done); });
+}
+
+void FailWithHint(Session& session, const absl::Status& error) {
+  const absl::Status escaped(
+      error.code(), absl::StrCat(text::Escaped(error.message()),
+                                 absl::IsUnauthenticated(error)
+                                     ? "; set MESOS_CREDENTIAL or --credential"
+                                     : ""));
+  session.Fail(session.WithMasterHint(escaped).message());
+}
+
+migration::Export ReadThisCluster(Session& session) {
+  absl::StatusOr<migration::Export> cluster =
+      ReadCluster(session, {.transport = TransportOf(session),
+                            .cluster = AddressOfThisCluster(session),
+                            .agent_flags = false});
+  if (!cluster.ok()) FailWithHint(session, cluster.status());
+  return *std::move(cluster);
+}
+
+OldCluster::OldCluster(Session& session) : session_(session) {
+  session.AddFlag(&master_flag_, "from_master");
+  session.AddFlag(&marathon_flag_, "from_marathon");
+  session.AddFlag(&chronos_flag_, "from_chronos");
+  session.AddFlag(&credential_flag_, "from_credential");
+}
+
+void OldCluster::Open(const migration::Export& file) {
+  transport_ = TransportOf(session_);
+  const std::string authorization =
+      credential_flag_ ? session_.Check(ClientAuthorization(credential_flag_))
+                       : session_.authorization();
+  const auto service = [&](const char* name,
+                           const std::optional<std::string>& flag,
+                           const json::Value& record, uint16_t port) {
+    return migration::Service{
+        OriginsOf(session_, name, flag ? *flag : record["address"].AsString(),
+                  port),
+        authorization};
+  };
+  address_ = {service("--from_master", master_flag_, file.cluster, 5050),
+              service("--from_marathon", marathon_flag_, file.marathon,
+                      marathon::client::kMarathon.port),
+              service("--from_chronos", chronos_flag_, file.chronos,
+                      marathon::client::kChronos.port)};
+}
+
+migration::Export OldCluster::Read() {
+  if (address_.masters.origins.empty()) {
+    session_.FailUsage("name the old masters with --from_master");
+  }
+  absl::StatusOr<migration::Export> cluster = ReadCluster(
+      session_,
+      {.transport = transport_, .cluster = address_, .agent_flags = false});
+  if (cluster.ok()) return *std::move(cluster);
+  session_.Fail(absl::StrCat(
+      "the old cluster: ", text::Escaped(cluster.status().message()),
+      "; check --from_master and --from_credential"));
+}
+
+Session::Client& OldCluster::marathon() {
+  return ClientOf(address_.marathon, marathon::client::kMarathon);
+}
+
+Session::Client& OldCluster::chronos() {
+  return ClientOf(address_.chronos, marathon::client::kChronos);
+}
+
+Session::Client& OldCluster::ClientOf(
+    const migration::Service& instances,
+    const marathon::client::Service& service) {
+  const auto found = clients_.find(service.name);
+  if (found != clients_.end()) return found->second;
+  std::vector<io::Endpoint> endpoints;
+  for (const Origin& origin : instances.origins) {
+    const absl::StatusOr<std::string> ip = options::ResolveIp(origin.host);
+    if (ip.ok()) endpoints.push_back({*ip, origin.port});
+  }
+  if (endpoints.empty()) {
+    session_.Fail(absl::StrCat("the old ", service.name,
+                               " has no address that resolves; name it with "
+                               "--from_",
+                               absl::AsciiStrToLower(service.name)));
+  }
+  return clients_
+      .try_emplace(service.name, session_.loop(),
+                   transport_.network(instances.origins[0].tls), endpoints,
+                   transport_.timeout, instances.authorization, service)
+      .first->second;
+}
+
+}  // namespace quorate::prod

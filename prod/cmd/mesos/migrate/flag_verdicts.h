@@ -1,0 +1,19 @@
+// What Quorate's master and agent do with a flag of Mesos.
+
+#ifndef QUORATE_PROD_CMD_MESOS_MIGRATE_FLAG_VERDICTS_H_
+#define QUORATE_PROD_CMD_MESOS_MIGRATE_FLAG_VERDICTS_H_
+
+#include <string>
+
+#include "core/migration/check/findings.h"
+
+namespace quorate::prod {
+
+// A migration::FlagJudge. Of the flags that are implemented, it checks only the
+// values that name a feature; others may name files on another host.
+migration::FlagVerdict JudgeMesosFlag(bool of_agent, const std::string& name,
+                                      const std::string& value);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_MIGRATE_FLAG_VERDICTS_H_

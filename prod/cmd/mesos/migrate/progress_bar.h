@@ -1,0 +1,33 @@
+// One line on standard error that shows how far a command has come. It appears
+// only on a terminal, and only for work that takes a while.
+
+#ifndef QUORATE_PROD_CMD_MESOS_MIGRATE_PROGRESS_BAR_H_
+#define QUORATE_PROD_CMD_MESOS_MIGRATE_PROGRESS_BAR_H_
+
+#include <cstddef>
+#include <string>
+
+#include "io/clock.h"
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+class ProgressBar {
+ public:
+  ProgressBar(Session& session, std::string label);
+  // Erases the line.
+  ~ProgressBar();
+
+  void Update(size_t done, size_t total);
+
+ private:
+  Session& session_;
+  const std::string label_;
+  const bool on_terminal_;
+  io::Instant next_drawing_;
+  bool drawn_ = false;
+};
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_MIGRATE_PROGRESS_BAR_H_
