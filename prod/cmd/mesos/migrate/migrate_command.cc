@@ -9,6 +9,7 @@
 #include "core/flags/text.h"
 #include "prod/cmd/mesos/migrate/check_command.h"
 #include "prod/cmd/mesos/migrate/import_command.h"
+#include "prod/cmd/mesos/migrate/move_commands.h"
 
 namespace quorate::prod {
 namespace {
@@ -24,6 +25,8 @@ struct MigrationStep {
 const std::vector<MigrationStep> kSteps = {
     {"check", "lists the blockers and warnings of an export", MigrateCheck},
     {"import", "creates its definitions here, and launches nothing", MigrateImport},
+    {"status", "shows what has moved, and prints the next commands", MigrateStatus},
+    {"jobs", "switches jobs from one Chronos to the other", MigrateJobs},
 };
 // clang-format on
 

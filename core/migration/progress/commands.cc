@@ -1,0 +1,256 @@
+#include "core/migration/progress/commands.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "core/json/copy.h"
+#include "core/marathon/client/client.h"
+#include "core/migration/definitions/definitions.h"
+
+namespace quorate::migration {
+namespace {
+
+using json::Value;
+
+// It follows a master's redirect, and takes passwords from ~/.netrc.
+constexpr char kCurl[] = "curl -fsSL --netrc-optional";
+// Linux limits one argument of a program to 128 KiB.
+constexpr size_t kMaxArgumentBytes = 100'000;
+
+std::string ShellWords(const std::vector<std::string>& words) {
+  return absl::StrJoin(words, " ", [](std::string* out, const auto& word) {
+    out->append(ShellWord(word));
+  });
+}
+
+// The first address is the one that answered.
+std::string UrlOf(const Value& service, absl::string_view path) {
+  const absl::string_view list = service["address"].AsString();
+  return ShellWord(absl::StrCat(list.substr(0, list.find(',')), path));
+}
+
+std::string CurlJson(const char* method, const std::string& url,
+                     absl::string_view data) {
+  return absl::StrCat(kCurl, " -X ", method,
+                      " -H 'Content-Type: application/json' ", url, " -d ",
+                      ShellWord(data));
+}
+
+std::string SendJson(const char* method, const std::string& url,
+                     const Value& body) {
+  const std::string text = json::ToText(body);
+  return text.size() <= kMaxArgumentBytes
+             ? CurlJson(method, url, text)
+             : absl::StrCat("printf %s ", ShellWord(text), " | ",
+                            CurlJson(method, url, "@-"));
+}
+
+Value ObjectOf(const char* key, Value::Data data) {
+  return Value(Value::Object{{key, Value(std::move(data))}});
+}
+
+// The --master of an agent. A password in --zk is not repeated.
+std::string MastersOf(const Export& cluster) {
+  for (const char* flag : {"masters", "zk"}) {
+    const absl::string_view value = cluster.cluster["flags"][flag].AsString();
+    if (!value.empty() && !absl::StrContains(value, '@') &&
+        !absl::StartsWith(value, "file:") && absl::StrContains(value, ':')) {
+      return std::string(value);
+    }
+  }
+  return absl::StrReplaceAll(cluster.cluster["address"].AsString(),
+                             {{"http://", ""}, {"https://", ""}});
+}
+
+// Nothing if the cluster has no Marathon.
+std::string MarathonFlag(const char* flag, const ClusterIndex& index) {
+  const absl::string_view address =
+      index.cluster.marathon["address"].AsString();
+  return address.empty() ? "" : " " + ShellWord(absl::StrCat(flag, address));
+}
+
+}  // namespace
+
+std::string ShellWord(absl::string_view text) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(c) || absl::StrContains("%+,-./:=@_", c);
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) {
+    return std::string(text);
+  }
+  if (std::ranges::all_of(text, absl::ascii_isprint)) {
+    return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
+  }
+  std::string word = "$'";
+  for (const char c : text) {
+    word += is_plain(c)
+                ? std::string(1, c)
+                : absl::StrFormat("\\x%02x", static_cast<unsigned char>(c));
+  }
+  return word + "'";
+}
+
+std::string Commands::Mesos(std::vector<std::string> words) const {
+  words.insert(words.end(), line_.flags.begin(), line_.flags.end());
+  return "mesos " + ShellWords(words);
+}
+
+std::string Commands::Import(bool is_final) const {
+  return Mesos({"migrate", "import", line_.file}) +
+         (is_final ? " --final" : "");
+}
+
+std::string Commands::Scale(const std::string& app, int64_t count) const {
+  return Mesos({"scale", app, absl::StrCat(count)});
+}
+
+std::string Commands::AdoptInstances(const std::string& host) const {
+  const Value& agent = *migration_.current.agents.at(host);
+  return Mesos(
+      {"migrate", "adopt-instances", std::string(agent["id"].AsString())});
+}
+
+std::string Commands::Drain(const std::string& host) const {
+  const Value& agent = *migration_.current.agents.at(host);
+  return Mesos({"drain", std::string(agent["id"].AsString())});
+}
+
+std::string Commands::SwitchJobs(bool back) const {
+  std::vector<std::string> words = {"migrate", "jobs", line_.file};
+  if (back) words.emplace_back("--back");
+  words.insert(words.end(), line_.old_flags.begin(), line_.old_flags.end());
+  return Mesos(std::move(words));
+}
+
+std::string Commands::StopTasks(const ClusterIndex& cluster,
+                                const std::vector<std::string>& ids) const {
+  Value::Array list;
+  for (const std::string& id : ids) list.emplace_back(id);
+  return SendJson(
+      "POST", UrlOf(cluster.cluster.marathon, "/v2/tasks/delete?scale=true"),
+      ObjectOf("ids", std::move(list)));
+}
+
+std::string Commands::ScaleOld(const std::string& app, int64_t count) const {
+  const bool is_pod = migration_.old.App(app).is_pod;
+  const std::string url =
+      UrlOf(migration_.old.cluster.marathon,
+            (is_pod ? "/v2/pods" : "/v2/apps") + marathon::client::IdPath(app));
+  if (!is_pod) return SendJson("PUT", url, ObjectOf("instances", count));
+  // A pod is replaced as a whole, and its definition may hold secrets.
+  return absl::StrCat(kCurl, " ", url, " | jq '.scaling.instances = ", count,
+                      "' | ", CurlJson("PUT", url, "@-"));
+}
+
+std::string Commands::PostToOldMaster(const char* path,
+                                      const Value& body) const {
+  return SendJson("POST", UrlOf(migration_.old.cluster.cluster, path), body);
+}
+
+std::string Commands::SetActive(const std::string& host, bool active) const {
+  const std::string call = active ? "reactivate_agent" : "deactivate_agent";
+  const Value id = With({}, "value", (*migration_.old.agents.at(host))["id"]);
+  return PostToOldMaster(
+      "/api/v1", With(ObjectOf("type", absl::AsciiStrToUpper(call)), call,
+                      With({}, "agent_id", id)));
+}
+
+Value Commands::MachineOf(const std::string& host) const {
+  // "slave(1)@10.0.0.1:5051"
+  absl::string_view ip = (*migration_.old.agents.at(host))["pid"].AsString();
+  ip.remove_prefix(ip.find('@') + 1);
+  return With(ObjectOf("hostname", host), "ip",
+              Value(std::string(ip.substr(0, ip.rfind(':')))));
+}
+
+std::string Commands::Schedule(const std::string& host, bool from_now) const {
+  Value::Array windows;
+  for (const Value& window : migration_.old.cluster.windows) {
+    Value::Array machines = window["machine_ids"].items();
+    std::erase_if(machines, [&](const Value& machine) {
+      return absl::EqualsIgnoreCase(machine["hostname"].AsString(), host);
+    });
+    if (machines.empty()) continue;
+    windows.push_back(With(window, "machine_ids", Value(std::move(machines))));
+  }
+  if (from_now) {
+    const int64_t start =
+        static_cast<int64_t>(migration_.old.cluster.time) * 1'000'000'000;
+    windows.push_back(With(
+        ObjectOf("machine_ids", Value::Array{MachineOf(host)}),
+        "unavailability", With({}, "start", ObjectOf("nanoseconds", start))));
+  }
+  return PostToOldMaster("/maintenance/schedule",
+                         ObjectOf("windows", std::move(windows)));
+}
+
+std::string Commands::MachineDown(const std::string& host) const {
+  return PostToOldMaster("/machine/down", Value(Value::Array{MachineOf(host)}));
+}
+
+const Value& Commands::AgentFlags(const std::string& host) const {
+  static const auto* const kUnknown = new Value;
+  const auto agent = migration_.file.agents.find(host);
+  if (agent == migration_.file.agents.end()) return *kUnknown;
+  for (const Value& server : migration_.file.cluster.servers) {
+    if (server["id"].AsString() == (*agent->second)["id"].AsString()) {
+      return server["flags"];
+    }
+  }
+  return *kUnknown;
+}
+
+std::string Commands::WorkDirFlag(const std::string& host) const {
+  const absl::string_view path = AgentFlags(host)["work_dir"].AsString();
+  return path.empty()
+             ? R"(--work_dir="${WORK_DIR:?set it to the work_dir of the agent}")"
+             : ShellWord(absl::StrCat("--work_dir=", path));
+}
+
+std::vector<std::string> Commands::AdoptAgent(const std::string& host) const {
+  std::string adopt = "mesos migrate adopt-agent " + WorkDirFlag(host);
+  for (const char* flag : {"resources", "default_role"}) {
+    const absl::string_view value = AgentFlags(host)[flag].AsString();
+    if (value.empty()) continue;
+    absl::StrAppend(&adopt, " ",
+                    ShellWord(absl::StrCat("--", flag, "=", value)));
+  }
+  // Mesos does not read /etc/mesos-agent, so its settings stay as they are.
+  return {
+      "systemctl disable --now mesos-slave", "apt-get install ./quorate_*.deb",
+      absl::StrCat("echo ", ShellWord(MastersOf(migration_.current.cluster)),
+                   " | install -D -m 644 /dev/stdin /etc/mesos-agent/master"),
+      adopt + MarathonFlag("--marathon=", migration_.current),
+      "systemctl enable --now mesos-agent"};
+}
+
+std::vector<std::string> Commands::ReturnAgent(const std::string& host) const {
+  std::vector<std::string> commands;
+  if (migration_.current.Serves(host)) {
+    // The agent leaves its cluster; systemd would restart it a second later.
+    commands = {"systemctl kill --kill-whom=main --signal=USR1 mesos-agent",
+                "sleep 0.5"};
+  }
+  commands.insert(
+      commands.end(),
+      {"systemctl disable --now mesos-agent",
+       absl::StrCat("mesos migrate return-agent ", WorkDirFlag(host),
+                    MarathonFlag("--from_marathon=", migration_.old),
+                    MarathonFlag("--marathon=", migration_.current)),
+       "apt-get remove quorate", "apt-get install --reinstall mesos"});
+  const auto& down = migration_.old.down_machines;
+  if (const auto machine = down.find(host); machine != down.end()) {
+    commands.push_back(
+        PostToOldMaster("/machine/up", Value(Value::Array{*machine->second})));
+  }
+  commands.emplace_back("systemctl enable --now mesos-slave");
+  return commands;
+}
+
+}  // namespace quorate::migration

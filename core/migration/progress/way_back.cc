@@ -1,0 +1,170 @@
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/migration/progress/next_step.h"
+
+namespace quorate::migration {
+namespace {
+
+// An agent returns first, and its instances follow, so the old cluster always
+// has the room that it had for them. Each method returns no step if its part of
+// the work is done.
+class WayBack {
+ public:
+  using Step = std::optional<NextStep>;
+
+  WayBack(const Migration& migration, const Commands& commands,
+          const StepOptions& options)
+      : migration_(migration),
+        file_(migration.file),
+        old_(migration.old),
+        current_(migration.current),
+        commands_(commands),
+        options_(options),
+        apps_(MovingApps(migration, options)) {}
+
+  NextStep Next() const {
+    std::optional<std::string> moved;
+    std::vector<std::string> missing;
+    for (const auto& [host, agent] : file_.agents) {
+      if (options_.host.value_or(host) != host) continue;
+      if (old_.agents.contains(host)) {
+        if (Step step = ResumeLaunches(host, *agent)) return *step;
+      } else if (IsBetweenClusters(migration_, host)) {
+        return ReturnAgent(host);
+      } else if (!current_.Serves(host)) {
+        missing.push_back(host);
+      } else if (!moved) {
+        moved = host;
+      }
+    }
+    if (Step step = ShiftInstances()) return *step;
+    // Before the new cluster's last agents go.
+    if (!options_.host && !old_.agents.empty() &&
+        HasJobsToSwitch(current_, old_)) {
+      return {"Switch the jobs back.", {commands_.SwitchJobs(/*back=*/true)}};
+    }
+    if (moved) return EmptyHost(*moved);
+    if (!missing.empty()) {
+      return {absl::StrCat("Wait for the old cluster to register ",
+                           ListSome(missing), ".")};
+    }
+    return {.description = options_.host
+                               ? *options_.host + " is in the old cluster."
+                               : "Everything is back in the old cluster.",
+            .done = true};
+  }
+
+ private:
+  // Undoes only what the export does not show.
+  Step ResumeLaunches(const std::string& host,
+                      const json::Value& exported) const {
+    NextStep step{absl::StrCat("Allow launches on ", host, " again.")};
+    if ((*old_.agents.at(host))["deactivated"].AsBool() &&
+        !exported["deactivated"].AsBool()) {
+      step.commands.push_back(commands_.SetActive(host, true));
+    }
+    if (IsInMaintenance(old_, host) && !IsInMaintenance(file_, host)) {
+      step.commands.push_back(commands_.Schedule(host, /*from_now=*/false));
+    }
+    return step.commands.empty() ? Step() : step;
+  }
+
+  NextStep ReturnAgent(const std::string& host) const {
+    return {"Give the agent back to Mesos. Its volumes stay in place.",
+            commands_.ReturnAgent(host), host};
+  }
+
+  // The exported instances of the hosts that are not in the old cluster.
+  int64_t CountAway(const std::string& id) const {
+    const IndexedApp& exported = file_.App(id);
+    if (old_.agents.empty()) return exported.count;
+    return std::min<int64_t>(
+        exported.count,
+        std::ranges::count_if(exported.instances, [&](const auto& instance) {
+          return !old_.agents.contains(instance.host);
+        }));
+  }
+
+  Step ShiftInstances() const {
+    NextStep raise{"Start instances in the old cluster."};
+    NextStep lower{"Stop instances in the new cluster."};
+    Step wait;
+    for (const std::string& id : apps_) {
+      const IndexedApp& old = old_.App(id);
+      const IndexedApp& current = current_.App(id);
+      const int64_t away = CountAway(id);
+      const int64_t home = file_.App(id).count - away;
+      const bool must_raise = old.count < home;
+      const bool must_lower = current.count > away;
+      if (!must_raise && !must_lower) continue;
+      const bool stops_first = file_.App(id).stops_first;
+      const bool can_raise =
+          !stops_first ||
+          (!must_lower && std::ssize(current.instances) <= away);
+      const bool can_lower = stops_first || old.healthy >= home;
+      if (must_raise && can_raise && !old.deploying) {
+        raise.commands.push_back(commands_.ScaleOld(id, home));
+      } else if (must_lower && can_lower && !old.deploying &&
+                 !current.deploying) {
+        lower.commands.push_back(commands_.Scale(id, away));
+      } else {
+        wait = {absl::StrCat("Wait for ", id, ": the old cluster has ",
+                             old.healthy, " of ", home,
+                             " healthy instances, and the new one runs ",
+                             current.instances.size(), ".")};
+      }
+    }
+    if (!raise.commands.empty()) return raise;
+    return lower.commands.empty() ? wait : lower;
+  }
+
+  NextStep EmptyHost(const std::string& host) const {
+    NextStep step{
+        absl::StrCat("Stop the instances on ", host,
+                     " that have volumes, which stay. Their outage begins.")};
+    std::vector<std::string> tasks;
+    for (const auto& [id, app] : current_.apps) {
+      if (!app.resident || app.CountOn(host) == 0) continue;
+      if (app.deploying || std::ssize(app.instances) > app.count) {
+        return {absl::StrCat("Wait for the deployment of ", id,
+                             " in the new cluster.")};
+      }
+      if (app.is_pod) step.commands.push_back(commands_.Scale(id, 0));
+      for (const IndexedApp::Instance& instance : app.instances) {
+        if (!app.is_pod && instance.host == host) tasks.push_back(instance.id);
+      }
+    }
+    if (!tasks.empty())
+      step.commands.push_back(commands_.StopTasks(current_, tasks));
+    if (!step.commands.empty()) return step;
+    if (current_.TasksOn(host).empty() &&
+        !(*current_.agents.at(host))["active"].AsBool()) {
+      return ReturnAgent(host);
+    }
+    return {absl::StrCat("Move the tasks on ", host,
+                         " to other agents of the new cluster."),
+            {commands_.Drain(host)}};
+  }
+
+  const Migration& migration_;
+  const ClusterIndex& file_;
+  const ClusterIndex& old_;
+  const ClusterIndex& current_;
+  const Commands& commands_;
+  const StepOptions& options_;
+  const std::vector<std::string> apps_;
+};
+
+}  // namespace
+
+NextStep StepBack(const Migration& migration, const Commands& commands,
+                  const StepOptions& options) {
+  return WayBack(migration, commands, options).Next();
+}
+
+}  // namespace quorate::migration
