@@ -22,10 +22,11 @@ STUBS = {
 
 
 class ServicesTest(unittest.TestCase):
-    def run_dev(self, installed="", unit=""):
+    def run_dev(self, installed="", unit="", command="fmt", stubs=None):
         """Returns the result, and the commands that changed the machine."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        files = {name: "#!/bin/sh\n%s\n" % text for name, text in STUBS.items()}
+        files = {name: "#!/bin/sh\n%s\n" % text
+                 for name, text in {**STUBS, **(stubs or {})}.items()}
         files["third_party/debian-packages.txt"] = (
             "lint prometheus a\nlint unbound b\n")
         files["calls"] = ""
@@ -34,7 +35,7 @@ class ServicesTest(unittest.TestCase):
             (root / name).write_text(text)
             (root / name).chmod(0o755)
         done = subprocess.run(
-            [shutil.copy(DEV, root), "fmt"], capture_output=True, text=True,
+            [shutil.copy(DEV, root), command], capture_output=True, text=True,
             cwd=root, env={"PATH": "%s/bin:%s" % (root, os.defpath),
                            "HOME": str(root), "INSTALLED": installed,
                            "UNIT": unit})
@@ -51,6 +52,14 @@ class ServicesTest(unittest.TestCase):
         self.assertEqual(calls, [])
         self.assertEqual(done.returncode, 1)
         self.assertIn("install the package yourself", done.stderr)
+
+    def test_another_system_is_told_where_to_build(self):
+        another = {"bin/grep": "exit 1",  # Of /etc/os-release.
+                   "bin/apt-get": "case $* in *install*) exit 100; esac"}
+        for command in "fmt", "package":
+            done, _ = self.run_dev(command=command, stubs=another)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("Run ./dev in Debian 12", done.stderr)
 
 
 if __name__ == "__main__":

@@ -1,11 +1,12 @@
-"""Builds the Debian packages from programs that Bazel has built.
+"""./dev package: packs the programs that Bazel has built.
 
-This script lays out each package's files in stage/PACKAGE of a temporary
-directory. debhelper does the rest, as debian/rules directs: dependencies,
-maintainer scripts, conffiles and checksums.
+stage.py lays out each package's files. For the Debian packages, debhelper does
+the rest, as debian/rules directs: dependencies, maintainer scripts, conffiles
+and checksums. The tarball and the image have the same files.
 """
 
 import argparse
+import dataclasses
 import email.utils
 import os
 import pathlib
@@ -14,34 +15,12 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 
-from prod.deb import programs, version
-from prod.manual import formats, help_text
+from prod.deb import image, libraries, repository, stage, tarball, version
+from prod.manual import help_text
 
-# Package to the files that it takes from prod/deb/systemd.
-_SERVICES = {
-    "quorate": ("mesos-master.*", "mesos-agent.*", "mesos-containers.service",
-                "mesos.default", "system-slice.conf"),
-    "quorate-marathon": ("marathon.*",),
-    "quorate-chronos": ("chronos.*",),
-    "quorate-haproxy": ("marathon-haproxy.*",),
-    "quorate-dns": ("marathon-dns.*",),
-}
-# The files of prod/monitoring, by their directory in quorate-monitoring.
-_MONITORING = {
-    "etc/quorate/monitoring": ("prometheus.yml", "targets.yml", "rules.yml",
-                               "rules_test.yml"),
-    "usr/share/quorate/monitoring": ("dashboard.json",),
-}
-_DESTINATIONS = {
-    ".service": "lib/systemd/system/{}.service",
-    ".default": "etc/default/{}",
-    ".sysusers": "usr/lib/sysusers.d/{}.conf",
-    ".conf": "lib/systemd/system/system.slice.d/50-quorate.conf",
-}
 _CHANGELOG = """\
-quorate ({number}) bookworm; urgency=medium
+quorate ({number}) stable; urgency=medium
 
   * Built from {origin}.
 
@@ -53,54 +32,6 @@ class BuildError(Exception):
     """The packages could not be built."""
 
 
-def _new_file(path: pathlib.Path) -> pathlib.Path:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    return path
-
-
-def _stage_program(program: programs.Program, binaries: pathlib.Path,
-                   root: pathlib.Path, built: version.Version) -> None:
-    name = program.name
-    programs.copy_with_git_sha(
-        binaries / name, _new_file(root / programs.DIRECTORY / name),
-        built.git_sha)
-    if not program.path:
-        return
-    page = help_text.read(binaries / name)
-    section = program.manual_section
-    manual = root / ("usr/share/man/man%d/%s.%d" % (section, name, section))
-    _new_file(manual).write_text(formats.manual_page(
-        page, page.summary or program.summary, section, built.number,
-        time.strftime("%Y-%m-%d", time.gmtime(built.time))))
-    completion = root / "usr/share/bash-completion/completions" / name
-    _new_file(completion).write_text(
-        formats.bash_completion(page, program.aliases))
-    _new_file(root / "usr/share/zsh/vendor-completions" / ("_" + name)
-              ).write_text(formats.zsh_completion(page, program.aliases))
-    for command in (name, *program.aliases):
-        # dh_link makes the link relative.
-        _new_file(root / "usr" / program.path / command).symlink_to(
-            pathlib.Path("/", programs.DIRECTORY, name))
-    for alias in program.aliases:
-        manual.with_stem(alias).symlink_to(manual.name)
-        completion.with_name(alias).symlink_to(name)
-
-
-def _stage_files(source: pathlib.Path, stage: pathlib.Path) -> None:
-    for package, patterns in _SERVICES.items():
-        for pattern in patterns:
-            for file in (source / "prod/deb/systemd").glob(pattern):
-                path = _DESTINATIONS[file.suffix].format(file.stem)
-                shutil.copyfile(file, _new_file(stage / package / path))
-    for path, names in _MONITORING.items():
-        for name in names:
-            shutil.copyfile(
-                source / "prod/monitoring" / name,
-                _new_file(stage / "quorate-monitoring" / path / name))
-    shutil.copytree(source / "docs", stage / "quorate/usr/share/doc/quorate",
-                    ignore=shutil.ignore_patterns("BUILD.bazel"))
-
-
 def _write_changelog(debian: pathlib.Path, built: version.Version) -> None:
     control = (debian / "control").read_text()
     (debian / "changelog").write_text(_CHANGELOG.format(
@@ -110,54 +41,111 @@ def _write_changelog(debian: pathlib.Path, built: version.Version) -> None:
         date=email.utils.formatdate(built.time).replace("-0000", "+0000")))
 
 
-def build(source: pathlib.Path, binaries: pathlib.Path, output: pathlib.Path,
-          built: version.Version) -> list[pathlib.Path]:
-    """Returns the packages, which replace those of earlier builds in
-    `output`. `source` is the root of the repository."""
+def debian_packages(source: pathlib.Path, staged: pathlib.Path,
+                    output: pathlib.Path, built: version.Version,
+                    fast: bool = False) -> list[pathlib.Path]:
+    """Returns the packages, which replace those of earlier builds in `output`.
+    `fast` compresses less."""
     with tempfile.TemporaryDirectory() as directory:
         tree = pathlib.Path(directory, "quorate")
         shutil.copytree(source / "prod/deb/debian", tree / "debian")
         _write_changelog(tree / "debian", built)
-        for program in programs.PROGRAMS:
-            _stage_program(program, binaries, tree / "stage" / program.package,
-                           built)
-        _stage_files(source, tree / "stage")
+        (tree / "stage").symlink_to(staged.resolve())
         done = subprocess.run(
             ["make", "-f", "debian/rules", "binary"], cwd=tree, text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, umask=0o022,
             env={"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8",
+                 "COMPRESSOR": "gzip" if fast else "xz",
                  "DEB_RULES_REQUIRES_ROOT": "no",
                  "SOURCE_DATE_EPOCH": str(built.time)})
         if done.returncode != 0:
             raise BuildError("debian/rules failed:\n" + done.stdout)
         output.mkdir(parents=True, exist_ok=True)
-        for package in (*_SERVICES, "quorate-cluster", "quorate-monitoring"):
-            for earlier in output.glob(package + "_*.deb"):
+        packages = sorted(tree.parent.glob("*.deb"))
+        for package in packages:
+            for earlier in output.glob(package.name.split("_")[0] + "_*.deb"):
                 earlier.unlink()
-        return [pathlib.Path(shutil.move(package, output))
-                for package in sorted(tree.parent.glob("*.deb"))]
+        return [pathlib.Path(shutil.move(file, output)) for file in packages]
+
+
+def build(source: pathlib.Path, binaries: pathlib.Path, output: pathlib.Path,
+          built: version.Version) -> list[pathlib.Path]:
+    """Builds only the Debian packages. `source` is the repository's root."""
+    with tempfile.TemporaryDirectory() as staged:
+        stage.lay_out(source, binaries, pathlib.Path(staged), built)
+        return debian_packages(source, pathlib.Path(staged), output, built)
 
 
 def release_of(binaries: pathlib.Path) -> str:
-    return subprocess.check_output([binaries / "mesos-master", "--version"],
-                                   text=True).split()[1]
+    """Quorate's own version, as the programs report it."""
+    text = subprocess.check_output([binaries / "mesos-master", "--version"],
+                                   text=True)
+    # Version 2 numbered its packages as the Mesos that it reports.
+    return str([*re.findall(r"\(Quorate ([\d.]+)", text), text.split()[1]][0])
 
 
-def main() -> None:
+def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        prog="./dev package", description="Builds the Debian packages.")
+        prog="./dev package", description="Builds the Debian packages, a "
+        "tarball for other distributions, and a container image.")
     parser.add_argument("--binaries", type=pathlib.Path,
                         help=argparse.SUPPRESS)
     parser.add_argument("--output", type=pathlib.Path, default="dist",
                         metavar="DIRECTORY", help="where to put them (dist)")
+    parser.add_argument(
+        "--repository", nargs="?", const="", metavar="DIRECTORY",
+        help="also add the packages to a signed apt repository (repository in "
+        "--output)")
+    parser.add_argument("--key", default="", metavar="NAME",
+                        help="the key in your GnuPG keyring that signs it")
+    parser.add_argument(
+        "--rebuild", type=int, default=0, metavar="N",
+        help="append +bN to the version, to publish a commit again with "
+        "updated libraries")
     options = parser.parse_args()
+    if options.key and options.repository is None:
+        parser.error("--key signs only a repository; add --repository")
+    if options.rebuild < 0:
+        parser.error("--rebuild takes a positive number")
+    return options
+
+
+def _package(options: argparse.Namespace, key: str) -> None:
     source = pathlib.Path.cwd()
+    built = version.of_source(source, release_of(options.binaries))
+    if options.rebuild:
+        built = dataclasses.replace(
+            built, number="%s+b%d" % (built.number, options.rebuild))
+    print("Packaging version %s" % built.number, file=sys.stderr)
+    with tempfile.TemporaryDirectory() as directory:
+        staged = pathlib.Path(directory)
+        stage.lay_out(source, options.binaries, staged, built)
+        packages = debian_packages(source, staged, options.output, built)
+        print(*packages, sep="\n", flush=True)
+        for pattern, pack in (("quorate-*-linux-*.tar.gz", tarball.build),
+                              ("quorate-*-image.tar", image.build)):
+            for earlier in options.output.glob(pattern):
+                earlier.unlink()
+            print(pack(source, staged, options.output, built), flush=True)
+    if key:
+        place = pathlib.Path(
+            options.repository or options.output / "repository")
+        repository.publish(packages, place, key)
+        print(place)
+
+
+def main() -> None:
+    """Without --binaries, only checks the arguments. ./dev does that before the
+    long build."""
+    options = _parse_arguments()
+    os.umask(0o022)
     try:
-        built = version.of_source(source, release_of(options.binaries))
-        print("Packaging version %s" % built.number, file=sys.stderr)
-        for package in build(source, options.binaries, options.output, built):
-            print(os.fspath(package))
-    except (BuildError, help_text.HelpError, OSError,
+        signs = options.repository is not None
+        key = repository.find_key(options.key) if signs else ""
+        if options.binaries:
+            _package(options, key)
+    except (BuildError, help_text.HelpError, libraries.LibraryError,
+            repository.RepositoryError, OSError,
             subprocess.CalledProcessError) as error:
         sys.exit("./dev: cannot build the packages: %s" % error)
 

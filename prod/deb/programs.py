@@ -23,6 +23,12 @@ class Program:
     aliases: tuple[str, ...] = ()
     # For the manual page, if the program's --help has no summary.
     summary: str = ""
+    # Its Bazel package, relative to //prod.
+    built_in: str = "."
+
+    def binary(self, binaries: pathlib.Path) -> pathlib.Path:
+        """`binaries` is the output directory of //prod."""
+        return binaries / self.built_in / self.name
 
     @property
     def manual_section(self) -> int:
@@ -52,7 +58,8 @@ PROGRAMS = (
 
 def copy_with_git_sha(source: pathlib.Path, target: pathlib.Path,
                       git_sha: str) -> None:
-    """Copies a program. If it reports a commit, the copy reports `git_sha`."""
+    """Copies a program without its symbols. If it reports a commit, the copy
+    reports `git_sha`."""
     sections = subprocess.check_output(
         ["readelf", "--wide", "--section-headers", source], text=True)
     with tempfile.NamedTemporaryFile() as content:
@@ -60,6 +67,7 @@ def copy_with_git_sha(source: pathlib.Path, target: pathlib.Path,
         content.flush()
         update = ["--update-section=%s=%s" % (_GIT_SHA_SECTION, content.name)]
         subprocess.run(
-            ["objcopy", *(update if _GIT_SHA_SECTION in sections else []),
+            ["objcopy", "--strip-unneeded", "--remove-section=.comment",
+             *(update if _GIT_SHA_SECTION in sections else []),
              str(source), str(target)], check=True)
     target.chmod(0o755)

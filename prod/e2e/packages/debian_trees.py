@@ -1,4 +1,4 @@
-"""Debian 12 root file systems, as layers that are cached between runs.
+"""Debian root file systems, as layers that are cached between runs.
 
 The layers hold only Debian's packages. Delete ~/.cache/quorate/debian to have
 them downloaded again.
@@ -20,6 +20,7 @@ from prod.e2e.packages import machine
 
 # Bazel points HOME to a temporary directory.
 CACHE = pathlib.Path(pwd.getpwuid(os.getuid()).pw_dir, ".cache/quorate/debian")
+DEBIAN_12, DEBIAN_13 = SUITES = "bookworm", "trixie"
 _INCLUDE = "systemd,systemd-sysv,dbus,iproute2,procps,ca-certificates"
 
 
@@ -31,16 +32,16 @@ def scratch_directory() -> Iterator[pathlib.Path]:
         yield pathlib.Path(directory)
 
 
-def fresh() -> list[pathlib.Path]:
+def fresh(suite: str = DEBIAN_12) -> list[pathlib.Path]:
     """A minimal system that boots."""
-    layer = CACHE / "bookworm"
+    layer = CACHE / suite
     if not layer.exists():
         print("Running debootstrap, once", file=sys.stderr)
         with scratch_directory() as directory:
             tree = directory / "tree"
             subprocess.run(
                 ["unshare", "--mount", "/usr/sbin/debootstrap",
-                 "--variant=minbase", "--include=" + _INCLUDE, "bookworm",
+                 "--variant=minbase", "--include=" + _INCLUDE, suite,
                  str(tree)], check=True, stdout=subprocess.DEVNULL,
                 env={**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
             # Each machine draws its own at boot.
@@ -72,7 +73,7 @@ def with_packages(layers: list[pathlib.Path],
 
 def relations_of(packages: list[pathlib.Path]) -> list[str]:
     """What our packages depend on or recommend among Debian's, without
-    versions: those vary from build to build, and bookworm satisfies them."""
+    versions: those vary from build to build, and Debian satisfies them."""
     relations: list[str] = []
     for package in packages:
         fields = subprocess.check_output(

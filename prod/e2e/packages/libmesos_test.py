@@ -5,6 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
+from prod.deb import testing
 from prod.e2e.packages import support
 
 LIBRARY = "usr/lib/libmesos.so"
@@ -13,24 +14,6 @@ SHARED = ("usr/sbin/mesos-master", "usr/sbin/mesos-slave", "usr/bin/mesos",
           "usr/bin/mesos-execute", "lib/systemd/system/mesos-master.service",
           "lib/systemd/system/mesos-slave.service")
 CONTENT = b"Apache Mesos"
-CONTROL = """\
-Package: mesos
-Version: 1.11.0
-Architecture: all
-Maintainer: Nobody <nobody@example.invalid>
-Description: stands for the package of Apache Mesos
-"""
-
-
-def build_mesos(directory):
-    files = {"DEBIAN/control": CONTROL.encode(),
-             **dict.fromkeys((LIBRARY, *SHARED), CONTENT)}
-    for name, content in files.items():
-        path = directory / "mesos" / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(content)
-    subprocess.run(["dpkg-deb", "--build", directory / "mesos"], check=True)
-    return directory / "mesos.deb"
 
 
 def dpkg(root, *arguments):
@@ -45,7 +28,9 @@ class LibmesosTest(unittest.TestCase):
         directory = pathlib.Path(
             self.enterContext(tempfile.TemporaryDirectory()))
         ours = support.build_packages(directory / "packages")
-        mesos = build_mesos(directory)
+        mesos = testing.stand_in_package(
+            directory, "mesos", "1.11.0",
+            dict.fromkeys((LIBRARY, *SHARED), CONTENT))
         orders = {"first": [mesos, *ours], "last": [*ours, mesos]}
         for name, order in orders.items():
             with self.subTest(mesos=name):

@@ -59,8 +59,10 @@ class Machine:
         self._directory = directory
         self._id = "quorate-test-" + uuid.uuid4().hex[:12]
         self._runc = ["runc", "--root", str(directory / "runc")]
-        self._variables = ["PATH=" + _PATH, "HOME=/root", "LANG=C.UTF-8",
-                           "container=oci", "DEBIAN_FRONTEND=noninteractive"]
+        self._variables = [
+            "PATH=/usr/local/sbin:/usr/local/bin:" + _PATH, "HOME=/root",
+            "LANG=C.UTF-8", "container=oci", "DEBIAN_FRONTEND=noninteractive"]
+        self._shell = "bash"
         for path in (self.disk, self.root, directory / "work"):
             path.mkdir(parents=True, mode=0o755)
         _run("mount", "-t", "overlay", "overlay", self.root, "-o",
@@ -77,6 +79,8 @@ class Machine:
         (self.root / "etc/hosts").write_text(
             "127.0.0.1 localhost\n127.0.1.1 %s\n" % self.name)
         (self.root / "etc/resolv.conf").write_text("")
+        # Debian's mirror is out of reach.
+        (self.root / "etc/apt/sources.list").write_text("")
         # Debian's own Unbound would ask the root servers for its trust anchor.
         masked = self.root / "etc/systemd/system/unbound.service"
         masked.unlink(missing_ok=True)
@@ -85,6 +89,16 @@ class Machine:
         self._start(["/sbin/init"], network_namespace)
         self.run("until [ -S /run/systemd/private ]; do sleep 0.1; done; "
                  "systemctl is-system-running --wait || true")
+
+    def start_image(self, command: list[str], variables: list[str],
+                    network_namespace: str) -> None:
+        """Starts a machine whose layers are those of a container image."""
+        self._variables = variables
+        self._shell = "sh"
+        # Container engines provide this file.
+        (self.root / "etc/hosts").write_text(
+            "127.0.0.1 localhost %s\n" % self.name)
+        self._start(command, network_namespace)
 
     def start_online(self) -> None:
         """Starts without systemd, on the real machine's network.
@@ -165,9 +179,9 @@ class Machine:
             shutil.copy(file, directory)
 
     def argv(self, script: str) -> list[str]:
-        """The command line that runs a bash script there, in /root."""
+        """The command line that runs a shell script there, in /root."""
         return [shutil.which("runc", path=_PATH) or "runc", *self._runc[1:],
-                "exec", self._id, "bash", "-euo", "pipefail", "-c", script]
+                "exec", self._id, self._shell, "-euo", "pipefail", "-c", script]
 
     def run(self, script: str, seconds: float = 600) -> str:
         """Returns the standard output, or raises CommandError."""

@@ -1,9 +1,9 @@
-"""Installs, upgrades, removes and purges the packages on one host."""
+"""Installs, upgrades and removes the packages and the tarball on one host."""
 
 import subprocess
 import unittest
 
-from prod.deb import programs
+from prod.deb import programs, repository, testing
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, machine, support, tutorial
 from prod.e2e.packages.support import eventually, get, get_json
@@ -31,47 +31,49 @@ for name in marathon chronos; do
 done
 """.replace("=IP", "=" + IP)
 SETTINGS = "grep -r . /etc/default/{mesos,marathon,chronos}* /etc/mesos-master"
-OLD, NEW, LAYERS = [], [], []
+VERSION_2 = "1.12.0+git20261226113151.04fff84"
+SOURCE = """
+echo 'deb [signed-by=/srv/quorate.gpg] file:/srv ./' > /etc/apt/sources.list
+apt-get update
+"""
+LAYERS = {}
 
 
 def setUpModule():
+    global OLD, NEW, KEY
     support.require_root()
     output = unittest.enterModuleContext(debian_trees.scratch_directory())
-    OLD.extend(support.build_packages(output / "old", 1))
-    NEW.extend(support.build_packages(output / "new", 2))
-    needed = {"busybox", *debian_trees.relations_of(NEW)} - {"zookeeperd"}
-    LAYERS.extend(debian_trees.with_packages(debian_trees.fresh(), needed))
+    OLD, NEW = (testing.Build(output / str(i), i) for i in (1, 2))
+    KEY = unittest.enterModuleContext(testing.signing_key())
+    needed = ["busybox", *debian_trees.relations_of(NEW.packages)]
+    for suite in debian_trees.SUITES:
+        LAYERS[suite] = debian_trees.with_packages(debian_trees.fresh(suite),
+                                                   needed)
     hosts.require()
 
 
-class PackagesTest(unittest.TestCase):
-    def test_lintian_finds_no_error(self):
-        self.assertEqual(sorted(p.name.split("_")[0] for p in NEW), list(NAMES))
-        done = subprocess.run(["lintian", "--allow-root", "--fail-on=error",
-                               *NEW], capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+class HostTest(unittest.TestCase):
+    """A subclass has PREFIX, install, upgrade, remove and purge."""
 
-    def test_install_upgrade_and_remove(self):
-        directory = self.enterContext(debian_trees.scratch_directory())
+    def boot(self, suite):
+        self.directory = self.enterContext(debian_trees.scratch_directory())
         network = hosts.Network()
         self.addCleanup(network.close)
-        self.host = machine.Machine("host", LAYERS, directory)
+        self.addCleanup(network.unplug_all)
+        self.host = machine.Machine("host", LAYERS[suite], self.directory)
         self.addCleanup(self.host.close)
         self.addCleanup(support.save_journal, self, self.host)
-        self.host.upload(OLD, "/root/old")
-        self.host.upload(NEW, "/root/new")
         (self.host.root / "root/web.json").write_text(
             tutorial.file_content("web.json"))
         self.host.boot(network.host("host", IP).path)
 
+    def install_upgrade_and_remove(self, suite):
+        self.boot(suite)
         self.check_installing_starts_nothing()
         self.check_commands_have_manuals()
         self.start_services()
         self.check_upgrade()
         self.check_removal_keeps_data()
-
-    def install(self, directory):
-        self.host.run("apt-get install -y ./%s/*.deb zookeeperd-" % directory)
 
     def show(self, name):
         """The values of a property, in the order of SERVICES."""
@@ -88,9 +90,11 @@ class PackagesTest(unittest.TestCase):
             self.assertEqual(
                 get_json("http://%s:%d/version" % (IP, port)).get("git_sha"),
                 str(serial) * 40)
+        self.assertEqual(
+            self.host.run("mesos version").count(str(serial) * 12), 5)
 
     def check_installing_starts_nothing(self):
-        self.install("old")
+        self.install(OLD)
         self.assertEqual(self.show("ActiveState"), ["inactive"] * len(SERVICES))
         self.assertEqual(self.show("UnitFileState"),
                          ["disabled"] * len(SERVICES))
@@ -99,9 +103,9 @@ class PackagesTest(unittest.TestCase):
         for program in programs.PROGRAMS:
             for name in (program.name, *program.aliases) * bool(program.path):
                 self.host.run(
-                    "%s --help; zgrep -q '^.TH' /usr/share/man/man?/%s.?.gz; "
-                    ". /usr/share/bash-completion/completions/%s; "
-                    "complete -p %s" % ((name,) * 4))
+                    "{0} --help; zgrep -q '^.TH' {1}/share/man/man?/{0}.*; "
+                    ". {1}/share/bash-completion/completions/{0}; "
+                    "complete -p {0}".format(name, self.PREFIX))
 
     def start_services(self):
         self.host.run(CONFIGURE)
@@ -120,13 +124,15 @@ class PackagesTest(unittest.TestCase):
         eventually(lambda: get(WEB))
         eventually(lambda: self.assertIn(IP, self.host.run(
             "busybox nslookup -type=a web.marathon.mesos 127.0.1.53")))
-        self.assert_reports_commit(1)
+        eventually(lambda: self.assert_reports_commit(1))
+        for pid in self.tasks():
+            self.assertNotIn("LD_", self.host.run("cat /proc/%s/environ" % pid))
 
     def check_upgrade(self):
         settings, tasks = self.host.run(SETTINGS), self.tasks()
         self.assertEqual(len(tasks), 3)
         with support.Load(WEB) as load:
-            self.install("new")
+            self.upgrade(NEW)
             eventually(lambda: self.assert_reports_commit(2))
             eventually(lambda: self.assertEqual(3, get_json(
                 "http://%s:8080/v2/apps/web" % IP)["app"]["tasksHealthy"]))
@@ -144,17 +150,116 @@ class PackagesTest(unittest.TestCase):
 
     def check_removal_keeps_data(self):
         settings = self.host.run(SETTINGS)
-        self.host.run("apt-get remove -y " + " ".join(NAMES))
+        self.remove()
         self.assertEqual(self.show("ActiveState"), ["inactive"] * len(SERVICES))
         self.assertRaises(OSError, get, WEB)
         self.assertEqual(self.host.run(SETTINGS), settings)
-
-        self.host.run("apt-get purge -y '~c'")  # All that left configuration.
-        self.host.run("test ! -e /etc/default/marathon; "
-                      "test ! -e /usr/libexec/quorate")
+        self.host.run("test ! -e %s/libexec/quorate; test ! -e %s/lib/quorate"
+                      % (self.PREFIX, self.PREFIX))
+        self.purge()
         self.assertEqual(
             self.host.run("find /etc/systemd/system -xtype l"), "")
-        self.install("new")
+        self.install(NEW)
         self.host.run(CONFIGURE + "systemctl start " + UNITS)
         self.assertIn("version 1", eventually(lambda: get(WEB)))
         self.assertIn("kept", eventually(lambda: self.host.run("mesos jobs")))
+
+
+class PackagesTest(HostTest):
+    PREFIX = "/usr"
+
+    def publish(self, packages):
+        repository.publish(packages, self.host.root / "srv", KEY)
+        self.host.run(SOURCE)
+
+    def install(self, build):
+        self.publish(build.packages)
+        self.host.run("apt-get install -y " + " ".join(NAMES))
+
+    def upgrade(self, build):
+        self.publish(build.packages)
+        self.host.run("apt-get install -y --only-upgrade '~n^quorate'")
+
+    def remove(self):
+        self.host.run("apt-get remove -y " + " ".join(NAMES))
+
+    def purge(self):
+        # Mesos' own unit of this name must work if its package returns.
+        self.host.run("test ! -L /etc/systemd/system/mesos-slave.service")
+        self.host.run("apt-get purge -y '~c'")  # All that left configuration.
+        self.host.run("test ! -e /etc/default/marathon")
+
+    def test_lintian_has_no_complaint(self):
+        self.assertEqual(sorted(p.name.split("_")[0] for p in NEW.packages),
+                         list(NAMES))
+        done = subprocess.run(
+            ["lintian", "--allow-root", "--fail-on=error,warning",
+             *NEW.packages], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_debian_12(self):
+        self.install_upgrade_and_remove(debian_trees.DEBIAN_12)
+        self.host.run("apt-get install -y --allow-downgrades "
+                      "quorate-{chronos,cluster}=" + OLD.version.number)
+        self.assertIn(OLD.version.git_sha, self.host.run("chronos --version"))
+
+    def test_debian_13(self):
+        self.install_upgrade_and_remove(debian_trees.DEBIAN_13)
+
+    def test_zookeeper_stays_where_it_is_and_goes_nowhere_else(self):
+        self.boot(debian_trees.DEBIAN_12)
+        self.publish([
+            testing.stand_in_package(self.directory, "zookeeperd", "3.8"),
+            testing.stand_in_package(
+                self.directory, "quorate-cluster", VERSION_2,
+                fields="Recommends: zookeeperd\n")])
+        self.host.run("apt-get install -y quorate-cluster")
+        self.publish(NEW.packages)
+        self.host.run(
+            "apt-get install -y --autoremove quorate-cluster; "
+            "apt-get autoremove -y -o APT::AutoRemove::SuggestsImportant=0; "
+            "mesos --version; dpkg -s zookeeperd")
+        self.host.run("apt-get purge -y quorate-cluster zookeeperd; "
+                      "apt-get install -y quorate-cluster; "
+                      "! dpkg -s zookeeperd")
+
+    def test_the_package_of_mesos_can_return(self):
+        self.boot(debian_trees.DEBIAN_12)
+        files = dict.fromkeys(
+            ("usr/sbin/mesos-slave", "lib/systemd/system/mesos-slave.service",
+             "usr/lib/libmesos.so"), b"# Apache Mesos\n")
+        self.publish([*NEW.packages, testing.stand_in_package(
+            self.directory, "mesos", "1.11.0", files)])
+        self.host.run("apt-get install -y mesos; apt-get install -y quorate; "
+                      "systemctl enable mesos-agent; mesos-slave --version; "
+                      "apt-get remove -y quorate; "
+                      "apt-get install -y --reinstall mesos")
+        for path, content in files.items():
+            self.assertEqual((self.host.root / path).read_bytes(), content)
+        self.assertIn("Apache", self.host.run("systemctl cat mesos-slave"))
+
+
+class TarballTest(HostTest):
+    PREFIX = "/usr/local"
+
+    def install(self, build):
+        self.host.upload([build.tarball])
+        script = "quorate-%s/install.sh" % build.version.number
+        self.host.run("tar -xf %s; %s" % (build.tarball.name, script))
+        pids = self.show("MainPID")
+        self.host.run(script)
+        self.assertEqual(self.show("MainPID"), pids)
+
+    upgrade = install
+
+    def remove(self):
+        self.host.run("/usr/local/share/quorate/install.sh --uninstall")
+
+    def purge(self):
+        """The operator's files stay."""
+
+    def test_debian_12(self):
+        self.install_upgrade_and_remove(debian_trees.DEBIAN_12)
+
+    def test_debian_13(self):
+        self.install_upgrade_and_remove(debian_trees.DEBIAN_13)

@@ -10,7 +10,7 @@ import unittest
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from prod.deb import build, version
+from prod.deb import testing
 from prod.e2e.packages import machine
 from prod.local import http_client
 
@@ -25,14 +25,7 @@ def require_root() -> None:
 
 
 def build_packages(output: pathlib.Path, serial: int = 1) -> list[pathlib.Path]:
-    """Packs the programs in the runfiles. The serial number stands in for the
-    commit, so that a test's result does not depend on Git."""
-    source = pathlib.Path.cwd()
-    number = "%s+test%d" % (build.release_of(source / "prod"), serial)
-    packages: list[pathlib.Path] = build.build(
-        source, source / "prod", output,
-        version.Version(number, str(serial) * 40, 1_700_000_000 + serial))
-    return packages
+    return testing.Build(output, serial).packages
 
 
 def save_journal(test: unittest.TestCase, host: machine.Machine) -> None:

@@ -5,7 +5,7 @@ import pathlib
 import re
 
 PAGE = pathlib.Path("docs/tutorial.md")
-PLACES = ("each master", "each agent", "any master")
+PLACES = ("each host", "each master", "each agent", "any master")
 
 
 @dataclasses.dataclass(frozen=True)

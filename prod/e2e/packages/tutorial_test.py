@@ -1,4 +1,4 @@
-"""docs/tutorial.md on six hosts with systemd, from the packages alone.
+"""docs/tutorial.md on six hosts with systemd, from the apt repository.
 
 Every command is read from the page and run in its order. The test adds only
 what a reader does between the commands: it waits, looks, and cuts the power.
@@ -6,10 +6,12 @@ what a reader does between the commands: it waits, looks, and cuts the power.
 
 import concurrent.futures
 import re
+import subprocess
 import sys
 import time
 import unittest
 
+from prod.deb import repository, testing
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, machine, support, tutorial
 from prod.e2e.packages.support import eventually, get, get_json
@@ -17,52 +19,60 @@ from prod.e2e.packages.support import eventually, get, get_json
 MASTERS = {"master%d" % i: "10.0.0.%d" % i for i in (1, 2, 3)}
 AGENTS = {"agent%d" % i: "10.0.1.%d" % i for i in (1, 2, 3)}
 ADDRESSES = {**MASTERS, **AGENTS}
-WITH, WITHOUT = "With ZooKeeper", "Without ZooKeeper"
-PACKAGES = []
+WITH, WITHOUT = "With ZooKeeper", "2. Connect the hosts"
+ON_DEBIAN_13 = ("master1", "agent1", "agent2")
 LAYERS = {}
 
 
 def setUpModule():
+    global SERVED
     support.require_root()
     output = unittest.enterModuleContext(debian_trees.scratch_directory())
-    PACKAGES.extend(support.build_packages(output))
+    packages = support.build_packages(output)
+    SERVED = output / "served"
+    with testing.signing_key() as key:
+        repository.publish(packages, SERVED / "quorate", key)
     # The hosts have no Internet, so Debian's packages are there beforehand.
-    needed = {"busybox", *debian_trees.relations_of(PACKAGES)} - {"zookeeperd"}
-    fresh = debian_trees.fresh()
-    LAYERS[WITHOUT] = debian_trees.with_packages(fresh, needed)
+    needed = ["busybox", *debian_trees.relations_of(packages)]
+    assert "zookeeperd" not in needed
+    for suite in debian_trees.SUITES:
+        LAYERS[suite] = debian_trees.with_packages(debian_trees.fresh(suite),
+                                                   needed)
     LAYERS[WITH] = debian_trees.with_packages(
-        debian_trees.with_packages(fresh, ["zookeeperd"]), needed)
+        debian_trees.with_packages(debian_trees.fresh(), ["zookeeperd"]),
+        needed)
     hosts.require()
 
 
 class TutorialTest(unittest.TestCase):
     def test_with_zookeeper(self):
-        self.boot(WITH, skipped=WITHOUT)
-        for _ in range(4):
-            self.step(WITH)
-        self.follow_the_rest()
+        self.boot(dict.fromkeys(MASTERS, WITH))
+        self.follow(WITH, skipped=WITHOUT)
 
     def test_without_zookeeper(self):
-        self.boot(WITHOUT, skipped=WITH)
-        for _ in range(3):
-            self.step(WITHOUT)
-        self.follow_the_rest()
+        self.boot(dict.fromkeys(ON_DEBIAN_13, debian_trees.DEBIAN_13))
+        self.follow(WITHOUT, skipped=WITH)
 
-    def boot(self, variant, skipped):
+    def boot(self, layers):
+        """`layers` names those of the hosts that are not a plain Debian 12."""
         self.started = time.monotonic()
-        self.blocks = [b for b in tutorial.blocks() if b.heading != skipped]
         directory = self.enterContext(debian_trees.scratch_directory())
         self.network = hosts.Network()
         self.addCleanup(self.network.close)
         self.addCleanup(self.network.unplug_all)
+        server = self.enterContext(subprocess.Popen(
+            self.network.host("repository", "10.0.2.1").argv(
+                ["busybox", "httpd", "-f", "-h", str(SERVED)])))
+        self.addCleanup(server.kill)
         self.machines = {}
         for name, ip in ADDRESSES.items():
-            layers = LAYERS[variant if name in MASTERS else WITHOUT]
-            host = machine.Machine(name, layers, directory / name)
+            host = machine.Machine(
+                name, LAYERS[layers.get(name, debian_trees.DEBIAN_12)],
+                directory / name)
             self.addCleanup(host.close)
             self.addCleanup(support.save_journal, self, host)
             self.machines[name] = host
-            host.upload(PACKAGES)
+            host.upload([SERVED / "quorate" / repository.PUBLIC_KEY])
             host.boot(self.network.host(name, ip).path)
 
     def say(self, text):
@@ -73,7 +83,8 @@ class TutorialTest(unittest.TestCase):
         return [name for name in names if self.machines[name].running]
 
     def run_block(self, block):
-        names = {"each master": MASTERS, "each agent": AGENTS,
+        names = {"each host": ADDRESSES, "each master": MASTERS,
+                 "each agent": AGENTS,
                  "any master": self.running(MASTERS)[:1]}[block.place]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             return "".join(pool.map(
@@ -116,7 +127,12 @@ class TutorialTest(unittest.TestCase):
         for url in self.urls(10000, "/"):
             self.assertEqual({get(url) for _ in range(30)}, expected, url)
 
-    def follow_the_rest(self):
+    def follow(self, variant, skipped):
+        first, *rest = (b for b in tutorial.blocks() if b.heading != skipped)
+        self.blocks = [first, *sorted(rest, key=lambda b: b.heading != variant)]
+        self.step("Add the repository")
+        self.step(variant)
+        self.step(variant)
         self.start_the_cluster()
         self.run_an_app_and_a_job()
         self.balance_and_upgrade()
@@ -124,11 +140,14 @@ class TutorialTest(unittest.TestCase):
         self.assertEqual(self.blocks, [], "the test skips these commands")
 
     def start_the_cluster(self):
-        self.step("Start the masters")
-        self.step("Start the masters", lambda o: self.assertIn("healthy", o))
-        self.step("Start the agents")
-        self.step("Start the agents", lambda o: self.assertEqual(
-            set(re.findall(r"10\.0\.1\.\d", o)), set(AGENTS.values())))
+        def is_whole(output):
+            self.assertIn("healthy", output)
+            self.assertEqual(set(re.findall(r"10\.0\.1\.\d", output)),
+                             set(AGENTS.values()))
+
+        self.step("Start the cluster")
+        self.step("Start the cluster")
+        self.step("Start the cluster", is_whole)
         self.assert_agents(AGENTS)
         for url in (self.urls(8080, "/v2/apps")
                     + self.urls(4400, "/v1/scheduler/jobs")):

@@ -1,0 +1,158 @@
+#!/bin/sh
+# Installs, upgrades or removes Quorate on a Linux without Debian's packages.
+set -eu
+umask 022
+
+ROOT=${DESTDIR:-}
+# The installed files, without those in /etc, which belong to the operator.
+MANIFEST=$ROOT/usr/local/share/quorate/files
+PROGRAMS=usr/local/libexec/quorate
+# Restarting the load balancer or the name server would drop requests, and
+# restarting mesos-containers would kill every task.
+RESTARTED="mesos-master mesos-agent marathon chronos"
+RELOADED="marathon-haproxy marathon-dns"
+
+usage() {
+  cat <<'HELP'
+usage: install.sh [--uninstall]
+
+Installs Quorate in /usr/local, or replaces the version that is there and
+restarts the services that run. Tasks keep running. It neither enables nor starts
+a service, and never changes a file in /etc that exists.
+
+--uninstall stops the services and removes the programs. Configuration, users and
+data stay. With DESTDIR=DIRECTORY, only files below that directory change.
+HELP
+}
+
+die() {
+  echo "install.sh: $*" >&2
+  exit 1
+}
+
+has_systemd() {
+  [ -z "$ROOT" ] && [ -d /run/systemd/system ]
+}
+
+check_glibc() {
+  glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || glibc="another C library"
+  case $glibc in
+    "glibc "*)
+      oldest=$(printf '%s\n' "glibc 2.36" "$glibc" | sort -V | head -n 1)
+      [ "$oldest" != "glibc 2.36" ] || return 0
+      ;;
+  esac
+  die "Quorate needs glibc 2.36 or later, and this system has $glibc." \
+    "Upgrade the system, or use the container image."
+}
+
+check_system() {
+  check_glibc
+  [ ! -e "$ROOT/usr/libexec/quorate" ] ||
+    die "Quorate's Debian packages are installed. Upgrade those, or remove" \
+      "them first."
+  missing=$(LC_ALL=C ldd "$PROGRAMS"/* 2>/dev/null |
+    sed -n 's/^[[:space:]]*\(.*\) => not found$/\1/p' | sort -u | tr '\n' ' ')
+  [ -z "$missing" ] ||
+    die "install the packages that have these libraries, and try again: $missing"
+  "$PROGRAMS/mesos-master" --version >/dev/null ||
+    die "the programs do not run on this $(uname -m) system, or not from $PWD"
+}
+
+# Renames each file into place, so that running programs keep the old one.
+place() {
+  mkdir -p "$ROOT/${1%/*}"
+  rm -f "$ROOT/$1.new"
+  cp -P "$1" "$ROOT/$1.new"
+  # The umask of whoever unpacked the tarball does not count.
+  [ -L "$1" ] || chmod a+rX,go-w "$ROOT/$1.new"
+  mv -fT "$ROOT/$1.new" "$ROOT/$1"
+}
+
+is_installed() {
+  if [ -L "$1" ]; then
+    [ "$(readlink "$1")" = "$(readlink "$ROOT/$1")" ]
+  else
+    cmp -s "$1" "$ROOT/$1" 2>/dev/null
+  fi
+}
+
+# Removes the files named on standard input, and our directories once empty.
+remove_files() {
+  while read -r file; do
+    rm -f "$ROOT/$file"
+    directory=${file%/*}
+    while case $directory in */quorate*) true ;; *) false ;; esac &&
+      rmdir "$ROOT/$directory" 2>/dev/null; do
+      directory=${directory%/*}
+    done
+  done
+}
+
+restart_services() {
+  systemctl daemon-reload
+  # shellcheck disable=SC2086 # one word for each unit
+  systemctl try-restart $RESTARTED
+  for unit in $RELOADED; do
+    if systemctl --quiet is-active "$unit"; then systemctl reload "$unit"; fi
+  done
+}
+
+install_files() {
+  find etc -type d | while read -r directory; do
+    mkdir -p "$ROOT/$directory"
+  done
+  for file in $(find etc -type f | sort); do
+    [ -e "$ROOT/$file" ] || [ -L "$ROOT/$file" ] || place "$file"
+  done
+  # In this order, libraries precede the programs that need them.
+  files=$(find usr ! -type d | LC_ALL=C sort)
+  # Until the end, MANIFEST.new records that the services need a restart, and
+  # the manifest covers both versions. An interrupted run can be repeated.
+  mkdir -p "${MANIFEST%/*}"
+  echo "$files" >>"$MANIFEST"
+  for file in $files; do
+    is_installed "$file" && continue
+    : >"$MANIFEST.new"
+    place "$file"
+  done
+  grep -vxF "$files" "$MANIFEST" | remove_files
+}
+
+install_quorate() {
+  cd "$(dirname "$0")"
+  [ -d "$PROGRAMS" ] || die "run the install.sh of an unpacked tarball"
+  check_system
+  install_files
+  if [ -z "$ROOT" ] && command -v systemd-sysusers >/dev/null; then
+    systemd-sysusers /usr/local/lib/sysusers.d/*.conf
+  fi
+  if [ -e "$MANIFEST.new" ] && has_systemd; then restart_services; fi
+  echo "$files" >"$MANIFEST.new"
+  mv -f "$MANIFEST.new" "$MANIFEST"
+  echo "Installed $("$PROGRAMS/mesos" --version) in $ROOT/usr/local."
+}
+
+uninstall_quorate() {
+  [ -e "$MANIFEST" ] || die "Quorate is not installed in $ROOT/usr/local"
+  # shellcheck disable=SC2086 # one word for each unit
+  if has_systemd; then systemctl disable --now $RESTARTED $RELOADED; fi
+  remove_files <"$MANIFEST"
+  rm -f "$MANIFEST.new"
+  echo "${MANIFEST#"$ROOT"/}" | remove_files
+  if has_systemd; then systemctl daemon-reload; fi
+  echo "Removed Quorate. Its configuration in /etc and data in /var/lib remain."
+}
+
+case $* in
+  "") action=install_quorate ;;
+  --uninstall) action=uninstall_quorate ;;
+  -h | --help) usage && exit ;;
+  *) usage >&2 && exit 2 ;;
+esac
+case $ROOT in
+  "") [ "$(id -u)" = 0 ] || die "run this as root" ;;
+  /*) ;;
+  *) ROOT=$PWD/$ROOT MANIFEST=$PWD/$MANIFEST ;;
+esac
+$action

@@ -1,0 +1,111 @@
+"""Lays out the files of each package, as they are installed on Debian."""
+
+import pathlib
+import shutil
+import time
+
+from prod.deb import libraries, programs, version
+from prod.manual import formats, help_text
+
+# Package to the files that it takes from prod/deb/systemd.
+_SERVICES = {
+    "quorate": ("mesos-master.*", "mesos-agent.*", "mesos-containers.service",
+                "mesos.default", "system-slice.conf"),
+    "quorate-marathon": ("marathon.*",),
+    "quorate-chronos": ("chronos.*",),
+    "quorate-haproxy": ("marathon-haproxy.*",),
+    "quorate-dns": ("marathon-dns.*",),
+}
+_DESTINATIONS = {
+    ".service": "lib/systemd/system/{}.service",
+    ".default": "etc/default/{}",
+    ".sysusers": "usr/lib/sysusers.d/{}.conf",
+    ".conf": "lib/systemd/system/system.slice.d/50-quorate.conf",
+}
+# Package to its empty directories in /etc, for files of flags.
+_SETTINGS = {
+    "quorate": ("mesos", "mesos-agent", "mesos-master", "mesos-slave"),
+    "quorate-marathon": ("marathon/conf",),
+    "quorate-chronos": ("chronos/conf",),
+    "quorate-haproxy": ("marathon-haproxy/conf",),
+    "quorate-dns": ("marathon-dns/conf",),
+}
+# The files of prod/monitoring, by their directory in quorate-monitoring.
+_MONITORING = {
+    "etc/quorate/monitoring": ("prometheus.yml", "targets.yml", "rules.yml",
+                               "rules_test.yml"),
+    "usr/share/quorate/monitoring": ("dashboard.json",),
+}
+# Linked statically into mesos-init and mesos-executor.
+_LINKED_IN = {"quorate": ("libc6", "libstdc++6")}
+
+
+def new_file(path: pathlib.Path) -> pathlib.Path:
+    """Makes the directory of `path`."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    return path
+
+
+def _add_command(program: programs.Program, binary: pathlib.Path,
+                 root: pathlib.Path, built: version.Version) -> None:
+    name = program.name
+    page = help_text.read(binary)
+    section = program.manual_section
+    manual = root / ("usr/share/man/man%d/%s.%d" % (section, name, section))
+    new_file(manual).write_text(formats.manual_page(
+        page, page.summary or program.summary, section, built.number,
+        time.strftime("%Y-%m-%d", time.gmtime(built.time))))
+    completion = root / "usr/share/bash-completion/completions" / name
+    new_file(completion).write_text(
+        formats.bash_completion(page, program.aliases))
+    new_file(root / "usr/share/zsh/vendor-completions" / ("_" + name)
+             ).write_text(formats.zsh_completion(page, program.aliases))
+    for command in (name, *program.aliases):
+        new_file(root / "usr" / program.path / command).symlink_to(
+            pathlib.Path("..", programs.DIRECTORY.removeprefix("usr/"), name))
+    for alias in program.aliases:
+        manual.with_stem(alias).symlink_to(manual.name)
+        completion.with_name(alias).symlink_to(name)
+
+
+def _add_programs(package: str, binaries: pathlib.Path, root: pathlib.Path,
+                  built: version.Version) -> None:
+    """Each package has its own copy of the libraries, so that it can be
+    installed, upgraded and downgraded alone."""
+    bundled = []
+    for program in programs.PROGRAMS:
+        if program.package != package:
+            continue
+        binary = program.binary(binaries)
+        copy = new_file(root / programs.DIRECTORY / program.name)
+        programs.copy_with_git_sha(binary, copy, built.git_sha)
+        bundled += libraries.bundle(copy, root / "usr/lib" / package,
+                                    "$ORIGIN/../../lib/" + package)
+        if program.path:
+            _add_command(program, binary, root, built)
+    names = [*libraries.owners(bundled), *_LINKED_IN.get(package, ())]
+    libraries.write_notices(libraries.describe(names),
+                            root / "usr/share/doc" / package / "bundled")
+
+
+def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
+            built: version.Version) -> None:
+    """Fills stage/PACKAGE. `source` is the root of the repository."""
+    shutil.copytree(source / "docs", stage / "quorate/usr/share/doc/quorate",
+                    ignore=shutil.ignore_patterns("BUILD.bazel"),
+                    copy_function=shutil.copyfile)
+    for package, patterns in _SERVICES.items():
+        _add_programs(package, binaries, stage / package, built)
+        for pattern in patterns:
+            for file in (source / "prod/deb/systemd").glob(pattern):
+                path = _DESTINATIONS[file.suffix].format(file.stem)
+                shutil.copyfile(file, new_file(stage / package / path))
+        for path in _SETTINGS[package]:
+            (stage / package / "etc" / path).mkdir(parents=True)
+    (stage / "quorate/lib/systemd/system/mesos-slave.service").symlink_to(
+        "mesos-agent.service")
+    for path, names in _MONITORING.items():
+        for name in names:
+            shutil.copyfile(
+                source / "prod/monitoring" / name,
+                new_file(stage / "quorate-monitoring" / path / name))

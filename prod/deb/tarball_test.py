@@ -1,0 +1,99 @@
+"""install.sh below a directory of the test's, and the programs that it places.
+
+//prod/e2e/packages has the same on hosts with systemd.
+"""
+
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from prod.deb import libraries, programs, testing
+
+
+class TarballTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        output = pathlib.Path(
+            cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.build = testing.Build(output)
+        subprocess.run(["tar", "-xf", cls.build.tarball], cwd=output,
+                       check=True)
+        cls.unpacked = output / ("quorate-" + cls.build.version.number)
+
+    def setUp(self):
+        self.directory = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.root = self.directory / "root"
+        self.prefix = self.root / "usr/local"
+
+    def run_script(self, *flags, status=0, place=None):
+        done = subprocess.run(
+            [(place or self.unpacked) / "install.sh", *flags], text=True,
+            capture_output=True,
+            env={"PATH": "%s:%s" % (self.directory, os.defpath),
+                 "DESTDIR": str(self.root)})
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done.stderr
+
+    def stub(self, command, output):
+        (self.directory / command).write_text("#!/bin/sh\necho '%s'\n" % output)
+        (self.directory / command).chmod(0o755)
+
+    def files(self):
+        return {path for path in self.root.rglob("*")
+                if path.is_symlink() or path.is_file()}
+
+    def test_programs_use_their_own_libraries_and_know_their_version(self):
+        self.run_script()
+        listed = self.prefix / "share/doc/quorate/bundled/versions"
+        self.assertIn("\nlibprotobuf", listed.read_text())
+        for program in programs.PROGRAMS:
+            with self.subTest(program.name):
+                file = self.prefix / "libexec/quorate" / program.name
+                self.assertIn(
+                    "(Quorate " + self.build.release, subprocess.check_output(
+                        [file, "--version"], env={}, text=True,
+                        stdin=subprocess.DEVNULL))
+                for name, path in libraries.loaded_by(file).items():
+                    ours = path.resolve().is_relative_to(self.prefix)
+                    if name.startswith(("libabsl", "libglog", "libprotobuf")):
+                        self.assertTrue(ours, path)
+                    if name.startswith(("libc.", "libcrypto", "libssl")):
+                        self.assertFalse(ours, path)
+
+    def test_upgrade_repeat_and_uninstall(self):
+        earlier = self.unpacked / "usr/local/lib/quorate/libearlier.so"
+        earlier.touch()
+        self.run_script()
+        earlier.unlink()
+        edited = self.root / "etc/default/mesos"
+        edited.write_text("edited")
+        master = self.prefix / "libexec/quorate/mesos-master"
+        master.write_text("an earlier version")
+
+        self.run_script()
+        self.assertFalse((self.prefix / "lib/quorate/libearlier.so").exists())
+        subprocess.check_call([self.prefix / "sbin/mesos-master", "--version"])
+        inode = master.stat().st_ino
+        self.run_script()
+        self.assertEqual(master.stat().st_ino, inode)
+
+        settings = self.files() - set(self.prefix.rglob("*"))
+        self.run_script("--uninstall", place=self.prefix / "share/quorate")
+        self.assertEqual(self.files(), settings)
+        self.assertEqual(list(self.prefix.rglob("quorate*")), [])
+        self.assertEqual(edited.read_text(), "edited")
+
+    def test_an_unsuitable_system_is_left_unchanged(self):
+        self.stub("ldd", "\tlibarchive.so.13 => not found")
+        for glibc, message in (("glibc 2.4", "this system has glibc 2.4"),
+                               ("glibc 2.35", "needs glibc 2.36 or later"),
+                               ("glibc 2.41", "libarchive.so.13")):
+            self.stub("getconf", glibc)
+            self.assertIn(message, self.run_script(status=1))
+        self.assertIn("not installed", self.run_script("--uninstall", status=1))
+        self.assertFalse(self.root.exists())
+        (self.root / "usr/libexec/quorate").mkdir(parents=True)
+        self.assertIn("Debian packages", self.run_script(status=1))

@@ -1,0 +1,81 @@
+"""Builds, keys and stand-ins for the tests of packaging."""
+
+import contextlib
+import functools
+import os
+import pathlib
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from unittest import mock
+
+from prod.deb import build, image, repository, stage, tarball, version
+
+_CONTROL = """\
+Package: %s
+Version: %s
+Architecture: all
+Maintainer: Nobody <nobody@example.invalid>
+Description: stands for the real package
+"""
+
+
+class Build:
+    """Packs the programs in the runfiles, each form on its first use. The
+    serial number stands in for the commit, so results do not depend on Git."""
+
+    def __init__(self, output: pathlib.Path, serial: int = 1) -> None:
+        source = pathlib.Path.cwd()
+        self.release = build.release_of(source / "prod")
+        self.version = version.Version("%s+test%d" % (self.release, serial),
+                                       str(serial) * 40, 1_700_000_000 + serial)
+        self._arguments = (source, output / "stage", output, self.version)
+        stage.lay_out(source, source / "prod", output / "stage", self.version)
+
+    @functools.cached_property
+    def packages(self) -> list[pathlib.Path]:
+        return build.debian_packages(*self._arguments, fast=True)
+
+    @functools.cached_property
+    def tarball(self) -> pathlib.Path:
+        return tarball.build(*self._arguments, fast=True)
+
+    @functools.cached_property
+    def image(self) -> pathlib.Path:
+        return image.build(*self._arguments, fast=True)
+
+
+@contextlib.contextmanager
+def signing_key() -> Iterator[str]:
+    """Points GnuPG to a new keyring, and yields the fingerprint of its key."""
+    # Not below TEST_TMPDIR, whose path is too long for the agent's socket.
+    with tempfile.TemporaryDirectory(dir="/tmp") as home, mock.patch.dict(
+            os.environ, GNUPGHOME=home):
+        try:
+            subprocess.run(
+                ["gpg", "--batch", "--passphrase=", "--quick-generate-key",
+                 "Test", "ed25519", "sign", "never"], check=True,
+                capture_output=True)
+            yield repository.find_key("Test")
+        finally:
+            subprocess.run(
+                ["gpgconf", "--homedir", home, "--kill", "gpg-agent"],
+                check=True)
+
+
+def stand_in_package(directory: pathlib.Path, name: str, number: str,
+                     files: dict[str, bytes] | None = None,
+                     fields: str = "") -> pathlib.Path:
+    """`fields` are further lines of its control file."""
+    package = directory / ("%s_%s_all.deb" % (name, number))
+    control = (_CONTROL % (name, number) + fields).encode()
+    files = {"DEBIAN/control": control, **(files or {})}
+    with tempfile.TemporaryDirectory() as tree:
+        for path, content in files.items():
+            stage.new_file(pathlib.Path(tree, path)).write_bytes(content)
+        for path in "", "DEBIAN":
+            pathlib.Path(tree, path).chmod(0o755)
+        subprocess.run(["dpkg-deb", "--build", tree, package], check=True,
+                       stdout=subprocess.DEVNULL,
+                       env={**os.environ, "SOURCE_DATE_EPOCH": "1700000000"})
+    return package
