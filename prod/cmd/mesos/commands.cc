@@ -24,6 +24,7 @@
 #include "prod/cmd/mesos/rebalance_command.h"
 #include "prod/cmd/mesos/secret_command.h"
 #include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/simulate_command.h"
 #include "prod/cmd/mesos/status_commands.h"
 #include "prod/cmd/mesos/token_command.h"
 #include "prod/cmd/mesos/version_command.h"
@@ -75,6 +76,7 @@ constexpr Command kCommands[] = {
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
     {"export", "writes the cluster to a file", ExportCluster},
+    {"simulate", "rehearses a failure or a change on such a file", Simulate},
     {"migrate", "moves a Mesos installation to this cluster", Migrate},
     {"version", "the versions of this program and of all daemons", ShowVersion},
 };
