@@ -7,16 +7,24 @@ import subprocess
 import tempfile
 import unittest
 
+from prod.e2e.formats import write_fixture
 from prod.e2e.formats.write_fixture import BASE_PORT, ZK_PORT, agent_ids, send
 from prod.e2e.harness.framework import Framework
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
+from prod.e2e.images import single_agent
 from prod.local import cluster as local
 
 
+def setUpModule():
+    global ISOLATED
+    ISOLATED = single_agent.isolate()
+
+
 class Format1Test(unittest.TestCase):
-    """A later format is a subclass with its own fixture."""
+    """Written by commit fceb72f. A later format is a subclass."""
 
     FIXTURE = "format1.tar.xz"
+    AGENTS = ("agent",)
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -29,7 +37,7 @@ class Format1Test(unittest.TestCase):
 
     def start_masters(self, folder, masters=3, zookeeper=False):
         """Returns the cluster, without agents, and its leader's port."""
-        layout = local.Layout(masters=masters, agents=1, zookeeper=zookeeper,
+        layout = local.Layout(masters=masters, agents=3, zookeeper=zookeeper,
                               base_port=BASE_PORT, zk_port=ZK_PORT)
         cluster = local.LocalCluster(folder, None, layout, report=print)
         cluster.bin = RUNFILES / "prod"
@@ -45,8 +53,8 @@ class Format1Test(unittest.TestCase):
             return send(port, "POST", "/api/v1", {"type": call})[call.lower()]
 
         self.assertEqual(
-            [a["id"]["value"] for a in get("GET_AGENTS")["recovered_agents"]],
-            [self.stored["agent"]])
+            {a["id"]["value"] for a in get("GET_AGENTS")["recovered_agents"]},
+            {self.stored[key] for key in self.AGENTS})
         frameworks = get("GET_FRAMEWORKS")["frameworks"]
         self.assertEqual(
             [(f["framework_info"]["id"]["value"], f["framework_info"]["name"])
@@ -95,6 +103,10 @@ class Format1Test(unittest.TestCase):
         await_true("the end of the running task is reported",
                    lambda: {"TASK_GONE", "TASK_FAILED", "TASK_LOST"}
                    & set(framework.states("running")))
+        self.expect_agents(cluster, port)
+
+    def expect_agents(self, cluster, port):
+        """What later formats add on agents."""
 
     def test_backup(self):
         restored = self.folder / "restored"
@@ -110,3 +122,37 @@ class Format1Test(unittest.TestCase):
         _, port = self.start_masters(restored, masters=1)
         self.expect_registry(port)
         self.expect_gone_agent(self.subscribe(port))
+
+
+class Format2Test(Format1Test):
+    """Written by commit 04fff84."""
+
+    FIXTURE = "format2.tar.xz"
+    AGENTS = ("agent", "drained_agent")
+
+    def expect_registry(self, port):
+        super().expect_registry(port)
+        self.assertEqual(send(port, "GET", "/maintenance/schedule", None),
+                         write_fixture.SCHEDULE)
+
+    def expect_agents(self, cluster, port):
+        agent, = local.get_json(port, "/slaves")["slaves"]
+        self.assertCountEqual(
+            [(r["scalar"]["value"], r.get("disk"))
+             for r in agent["reserved_resources_full"]["db"]],
+            [(20, None), (10, write_fixture.VOLUME["disk"])])
+        self.assertEqual((self.folder / write_fixture.VOLUME_FILE).read_text(),
+                         "kept")
+        (self.folder / "agent3/low-ports").touch()  # See local.task_ports.
+        cluster.start_agent(2)
+        await_true("the drained agent returns as such",
+                   lambda: write_fixture.drain_states(port)
+                   == {self.stored["drained_agent"]: "DRAINED"})
+
+    def test_an_image_runs_without_its_registry(self):
+        if not ISOLATED:
+            self.skipTest("images need root")
+        self.assertEqual(
+            write_fixture.read_in_image(RUNFILES / "prod",
+                                        self.folder / "images",
+                                        self.stored["image"]), "upper layer")

@@ -2,9 +2,9 @@
 
     python3 -m prod.e2e.formats.write_fixture BINARIES OUTPUT.tar.xz
 
-The archive holds the work directories of three masters and an agent, the data
-of ZooKeeper, a backup of the log, and contents.json, which lists what a later
-release has to find in them.
+The archive holds the work directories of three masters and two agents, the data
+of ZooKeeper, a backup of the log, an image store, and contents.json, which
+lists what a later release has to find in them. Writing it needs root.
 """
 
 import json
@@ -17,7 +17,8 @@ import time
 from typing import Any
 
 from prod.e2e.harness.framework import Framework
-from prod.e2e.harness.harness import HOST
+from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.images import registry, single_agent
 from prod.local import cluster as local
 from prod.local import http_client
 
@@ -30,8 +31,18 @@ QUOTA = {
     "guarantees": {"cpus": {"value": 0.5}},
     "limits": {"cpus": {"value": 1.5}, "mem": {"value": 512.0}},
 }
+DISK: dict[str, Any] = {
+    "name": "disk", "type": "SCALAR", "scalar": {"value": 10.0},
+    "reservations": [{"type": "DYNAMIC", "role": "db"}]}
+VOLUME = {**DISK, "disk": {"persistence": {"id": "data"},
+                           "volume": {"container_path": "data", "mode": "RW"}}}
+VOLUME_FILE = "agent1/work/volumes/roles/db/data/file"
+SCHEDULE = {"windows": [{
+    "machine_ids": [{"hostname": "spare.example.com"}],
+    "unavailability": {"start": {"nanoseconds": 4 * 10**18}}}]}
 ARCHIVED = ("master1/work", "master2/work", "master3/work", "agent1/work",
-            "zookeeper/data", "backup", "contents.json")
+            "agent3/work", "zookeeper/data", "backup", "images",
+            "contents.json")
 
 
 def send(port: int, method: str, path: str, body: object) -> Any:
@@ -63,15 +74,65 @@ def run_tasks(port: int, gate: pathlib.Path) -> str:
     return str(framework.id)
 
 
+def operate(port: int, call: str, agent: str, **fields: object) -> None:
+    send(port, "POST", "/api/v1", {
+        "type": call, call.lower(): dict(fields, agent_id={"value": agent})})
+
+
+def drain_states(port: int) -> dict[str, str]:
+    """By agent id, for the registered agents that have one."""
+    return {agent["id"]: agent["drain_info"]["state"]
+            for agent in local.get_json(port, "/slaves")["slaves"]
+            if "drain_info" in agent}
+
+
+def read_in_image(programs: pathlib.Path, store: pathlib.Path,
+                  image: str) -> str:
+    """Has an agent with this image store print the image's file /marker."""
+    agent = single_agent.SingleAgent(programs)
+    try:
+        agent.start("--containerizers=docker,mesos",
+                    "--docker_store_dir=%s" % store)
+        # BusyBox is mounted, to keep it out of the fixture.
+        return str(agent.output(
+            {"shell": False, "value": "/busybox",
+             "arguments": ["cat", "/marker"]},
+            container={**single_agent.docker(image), "volumes": [{
+                "host_path": "/bin/busybox", "container_path": "/busybox",
+                "mode": "RO"}]}))
+    finally:
+        agent.stop()
+
+
+def pull_image(programs: pathlib.Path, folder: pathlib.Path) -> str:
+    server = registry.Registry(folder / "registry")
+    try:
+        image: str = server.push("kept", [
+            registry.tar(registry.Entry("marker", content))
+            for content in (b"lower layer", b"upper layer")])
+        assert read_in_image(programs, folder / "images", image)
+        return image
+    finally:
+        server.stop()
+
+
 def populate(cluster: Any) -> dict[str, object]:
     """Gives the cluster one of everything that it stores."""
     layout = cluster.layout
     port = layout.master_port(cluster.up())
     ids = agent_ids(port)
-    kept, gone = ids[layout.agent_port(0)], ids[layout.agent_port(1)]
-    send(port, "POST", "/api/v1", {
-        "type": "MARK_AGENT_GONE",
-        "mark_agent_gone": {"agent_id": {"value": gone}}})
+    kept, gone, drained = (ids[layout.agent_port(i)] for i in range(3))
+    operate(port, "MARK_AGENT_GONE", gone)
+    operate(port, "DRAIN_AGENT", drained)
+    await_true("it is drained",
+               lambda: drain_states(port) == {drained: "DRAINED"})
+    send(port, "POST", "/maintenance/schedule", SCHEDULE)
+    operate(port, "RESERVE_RESOURCES", kept,
+            resources=[{**DISK, "scalar": {"value": 30.0}}])
+    operate(port, "CREATE_VOLUMES", kept, volumes=[VOLUME])
+    file = cluster.folder / VOLUME_FILE
+    await_true("the volume exists", file.parent.exists)
+    file.write_text("kept")
     removed = Framework([(HOST, port)], "removed")
     removed.subscribe()
     removed.call({"type": "TEARDOWN"})
@@ -83,11 +144,14 @@ def populate(cluster: Any) -> dict[str, object]:
     time.sleep(1)  # The followers learn the last entry.
     return {"agent": kept, "gone_agent": gone, "framework": framework_id,
             "removed_framework": removed.id, "weights": WEIGHTS,
-            "quota": QUOTA}
+            "quota": QUOTA, "drained_agent": drained}
 
 
 def main(binaries: str, output: str) -> None:
-    layout = local.Layout(zookeeper=True, base_port=BASE_PORT, zk_port=ZK_PORT)
+    if not single_agent.isolate():
+        sys.exit("pulling an image needs root")
+    layout = local.Layout(agents=3, zookeeper=True, base_port=BASE_PORT,
+                          zk_port=ZK_PORT)
     with tempfile.TemporaryDirectory(prefix="fixture") as name:
         folder = pathlib.Path(name)
         cluster = local.LocalCluster(folder, binaries, layout)
@@ -95,6 +159,7 @@ def main(binaries: str, output: str) -> None:
             contents = populate(cluster)
         finally:
             cluster.down()
+        contents["image"] = pull_image(cluster.bin, folder)
         (folder / "contents.json").write_text(json.dumps(contents, indent=2))
         subprocess.run(
             [cluster.bin / "mesos-log", "backup", "--to=%s/backup" % folder,

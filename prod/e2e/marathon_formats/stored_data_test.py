@@ -8,8 +8,8 @@ import tempfile
 import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
-from prod.e2e.marathon_formats.write_fixture import call
-from prod.local import frameworks
+from prod.e2e.marathon_formats.write_fixture import call, zookeeper_flags
+from prod.local import frameworks, zookeeper
 
 
 def like(actual, expected):
@@ -37,12 +37,16 @@ class Format1Test(unittest.TestCase):
              RUNFILES / "prod/e2e/marathon_formats" / self.FIXTURE], check=True)
         self.stored = json.loads((self.folder / "contents.json").read_text())
 
-    def expect_contents(self, name):
+    def expect_contents(self, name, store=()):
         """Without a master, nothing changes the state after it is loaded."""
         port = free_base_port(2)
         framework = frameworks.Framework(name, self.folder / name, port)
         self.addCleanup(framework.stop, 5)
-        framework.launch(RUNFILES / "prod", "%s:%d" % (HOST, port + 1))
+        framework.start([
+            str(RUNFILES / "prod" / name), "--config_dir=",
+            "--master=%s:%d" % (HOST, port + 1), "--http_address=" + HOST,
+            "--http_port=%d" % port,
+            *(store or ["--work_dir=%s/work" % framework.folder])])
         await_true(name + " serves", framework.serves)
         for path, expected in self.stored[name].items():
             self.assertEqual(like(call(port, "GET", path), expected), expected)
@@ -59,6 +63,21 @@ class Format1Test(unittest.TestCase):
                 [RUNFILES / "prod" / name, "restore", work.with_name("backup"),
                  "--config_dir=", "--work_dir=%s" % work], check=True)
             self.expect_contents(name)
+
+
+class Format2Test(Format1Test):
+    """Written by commit 04fff84."""
+
+    FIXTURE = "format2.tar.xz"
+
+    def test_zookeeper(self):
+        server = zookeeper.Server("zookeeper", self.folder / "zookeeper",
+                                  free_base_port(1))
+        self.addCleanup(server.stop, 0)
+        server.launch()
+        await_true("ZooKeeper serves", server.serves)
+        for name in self.stored:
+            self.expect_contents(name, zookeeper_flags(name, server.port))
 
 
 if __name__ == "__main__":

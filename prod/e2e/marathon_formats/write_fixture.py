@@ -2,8 +2,8 @@
 
     python3 -m prod.e2e.marathon_formats.write_fixture PROGRAMS OUTPUT.tar.xz
 
-The archive has each framework's work directory and backup, and in contents.json
-the answers that a later release must still give.
+The archive has each framework's work directory and backup, a ZooKeeper with the
+same state, and in contents.json the answers that a later release must give.
 """
 
 import json
@@ -16,7 +16,7 @@ from typing import Any
 
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.local import cluster as local
-from prod.local import http_client
+from prod.local import http_client, zookeeper
 
 SMALL = {"cpus": 0.01, "mem": 16}
 READS = {
@@ -29,6 +29,27 @@ READS = {
 
 def call(port: int, method: str, path: str, body: Any = None) -> Any:
     return http_client.call((HOST, port), method, path, body)
+
+
+def zookeeper_flags(program: str, port: int) -> list[str]:
+    if program == "marathon":
+        return ["--zk=zk://%s:%d/marathon" % (HOST, port)]
+    return ["--zk_hosts=%s:%d" % (HOST, port)]
+
+
+def copy_to_zookeeper(programs: pathlib.Path, folder: pathlib.Path) -> None:
+    server = zookeeper.Server("zookeeper", folder / "zookeeper",
+                              free_base_port(1))
+    server.launch()
+    try:
+        await_true("ZooKeeper serves", server.serves)
+        for program in READS:
+            subprocess.run(
+                [programs / program, "restore", folder / program / "backup",
+                 "--config_dir=", *zookeeper_flags(program, server.port)],
+                check=True)
+    finally:
+        server.stop(10)
 
 
 def populate_marathon(port: int) -> None:
@@ -92,6 +113,8 @@ def main(programs: str, output: str) -> None:
                      "--config_dir=", "--work_dir=%s/work" % own], check=True)
                 for part in program + "/work", program + "/backup":
                     archive.add(folder / part, part)
+            copy_to_zookeeper(cluster.bin, folder)
+            archive.add(folder / "zookeeper/data", "zookeeper/data")
 
 
 if __name__ == "__main__":
