@@ -1,0 +1,256 @@
+#include "sim/whatif/operator.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/api/json.h"
+#include "core/api/quota.pb.h"
+#include "core/flags/text.h"
+#include "core/json/copy.h"
+#include "core/marathon/engine/engine.h"
+#include "core/resources/attributes.h"
+#include "core/resources/operations.h"
+#include "io/status_macros.h"
+
+namespace quorate::whatif {
+namespace {
+
+using absl::StrCat;
+
+bool Matches(const Selector& selector, const marathon::Agent& agent) {
+  if (selector.field.empty()) {
+    return selector.value == agent.hostname || selector.value == agent.id;
+  }
+  const std::string* value = agent.Field(selector.field);
+  return value != nullptr && *value == selector.value;
+}
+
+std::string Suggestion(absl::string_view word,
+                       const std::vector<std::string>& known) {
+  const auto near = flags::Nearest(word, known, 2);
+  return near ? StrCat("; did you mean '", *near, "'?") : "";
+}
+
+absl::Status Change(const Selector& change, mesos::v1::AgentInfo& info) {
+  if (change.field == "@zone" || change.field == "@region") {
+    if (!info.has_domain()) {
+      return absl::InvalidArgumentError("the agent has no fault domain");
+    }
+    auto& domain = *info.mutable_domain()->mutable_fault_domain();
+    change.field == "@zone" ? domain.mutable_zone()->set_name(change.value)
+                            : domain.mutable_region()->set_name(change.value);
+    return absl::OkStatus();
+  }
+  Attributes& all = *info.mutable_attributes();
+  all.erase(
+      std::remove_if(all.begin(), all.end(),
+                     [&](auto& old) { return old.name() == change.field; }),
+      all.end());
+  return ParseAttributes(change.ToText(), &all);
+}
+
+}  // namespace
+
+absl::StatusOr<Operator::Agents> Operator::Select(
+    const std::vector<Selector>& selectors, bool with_lost) {
+  Agents agents;
+  std::set<std::string> ids;
+  for (const Selector& selector : selectors) {
+    bool matched = false;
+    for (SimulatedCluster::Agent& agent : cluster_.agents()) {
+      if (!Matches(selector, *agent.seed.fields) ||
+          (agent.program == nullptr && !with_lost)) {
+        continue;
+      }
+      matched = true;
+      if (ids.insert(agent.seed.fields->id).second) agents.push_back(&agent);
+    }
+    if (!matched) return NoMatch(selector);
+  }
+  return agents;
+}
+
+absl::Status Operator::NoMatch(const Selector& selector) {
+  std::vector<std::string> known;
+  for (const SimulatedCluster::Agent& agent : cluster_.agents()) {
+    const marathon::Agent& fields = *agent.seed.fields;
+    if (Matches(selector, fields)) {
+      return absl::InvalidArgumentError(
+          StrCat("'", selector.ToText(), "' is already lost"));
+    }
+    known.push_back(fields.hostname);
+    if (!fields.zone.empty()) known.push_back("@zone:" + fields.zone);
+    for (const auto& [name, value] : fields.attributes) {
+      known.push_back(StrCat(name, ":", value));
+    }
+  }
+  return absl::InvalidArgumentError(
+      StrCat("no connected agent matches '", selector.ToText(), "'",
+             Suggestion(selector.ToText(), known)));
+}
+
+Operator::Result Operator::Do(const Event::Lose& event) {
+  const absl::StatusOr<Agents> agents = Select(event.agents);
+  RETURN_IF_ERROR(agents.status());
+  for (SimulatedCluster::Agent* agent : *agents) cluster_.Lose(*agent);
+  return static_cast<int>(agents->size());
+}
+
+// All agents are deactivated first, so that no instance moves twice.
+Operator::Result Operator::Do(const Event::Drain& event) {
+  const absl::StatusOr<Agents> agents = Select(event.agents);
+  RETURN_IF_ERROR(agents.status());
+  for (const SimulatedCluster::Agent* agent : *agents) {
+    if (agent->drained) continue;
+    const http::Request request =
+        cli::ChangeRequest({.agent = agent->seed.fields->id,
+                            .action = cli::DrainClient::Action::kDeactivate});
+    RETURN_IF_ERROR(cluster_.CallMaster(request).status());
+  }
+  for (SimulatedCluster::Agent* agent : *agents) {
+    if (std::exchange(agent->drained, true)) continue;
+    RunningDrain& drain = drains_.emplace_back(
+        *agent, cluster_.NewMasterClient(), cluster_.NewMarathonClient());
+    const auto on_done = [this, &drain](const auto& outcome) {
+      using State = cli::ServiceMover::Outcome::State;
+      if (!outcome.ok()) {
+        drain.obstacle = std::string(outcome.status().message());
+      } else if (outcome->state == State::kDone) {
+        KillTheRest(drain);
+      }
+    };
+    drain.mover.emplace(
+        cluster_.console().clock(), *drain.master, drain.marathon.get(),
+        cli::ServiceMover::Options{.agent = agent->seed.fields->id},
+        cli::ServiceMover::Callbacks{
+            [&drain](const std::string& line) { drain.obstacle = line; },
+            on_done});
+  }
+  return static_cast<int>(agents->size());
+}
+
+void Operator::KillTheRest(RunningDrain& drain) {
+  drain.killer.emplace(
+      cluster_.console().clock(), *drain.master,
+      cli::DrainClient::Options{.agent = drain.agent.seed.fields->id,
+                                .wait = false},
+      cli::DrainClient::Callbacks{[](const std::string&) {},
+                                  [&drain](const auto& report) {
+                                    drain.obstacle =
+                                        std::string(report.status().message());
+                                  }});
+}
+
+std::vector<std::string> Operator::UnfinishedDrains() const {
+  std::vector<std::string> sentences;
+  for (const RunningDrain& drain : drains_) {
+    if (drain.obstacle.empty()) continue;
+    sentences.push_back(StrCat("the drain of ",
+                               drain.agent.seed.fields->hostname,
+                               " does not finish (", drain.obstacle, ")"));
+  }
+  return sentences;
+}
+
+Operator::Result Operator::Do(const Event::LoseMasters& event) {
+  if (event.count > cluster_.live_masters()) {
+    return absl::InvalidArgumentError(
+        StrCat("the cluster has only ", cluster_.live_masters()));
+  }
+  for (int i = 0; i < event.count; ++i) cluster_.LoseMaster();
+  return 0;
+}
+
+Operator::Result Operator::Do(const Event::Add& event) {
+  const absl::StatusOr<Agents> like = Select({event.like}, /*with_lost=*/true);
+  RETURN_IF_ERROR(like.status());
+  const AgentSeed& model = like->front()->seed;
+  AgentSeed seed{.info = model.info, .total = WithoutOperations(model.total)};
+  for (const Selector& change : event.changes) {
+    RETURN_IF_ERROR(Change(change, seed.info));
+  }
+  for (int i = 0; i < event.count; ++i) {
+    const std::string name = StrCat("added-", cluster_.agents().size() + 1);
+    seed.info.set_hostname(name);
+    seed.info.mutable_id()->set_value(name);
+    cluster_.AddAgent(seed);
+  }
+  return event.count;
+}
+
+Operator::Result Operator::Do(const Event::Deploy& event) {
+  for (const marathon::client::DefinitionFile& file : event.plan.deployments) {
+    RETURN_IF_ERROR(
+        cluster_.CallMarathon({.method = file.method,
+                               .target = file.target + "force=false",
+                               .body = file.body}));
+  }
+  for (const cli::Definition& job : event.plan.jobs) {
+    const bool scheduled = job.value["parents"].items().empty();
+    RETURN_IF_ERROR(
+        cluster_.CallChronos({.method = "POST",
+                              .target = scheduled ? "/v1/scheduler/iso8601"
+                                                  : "/v1/scheduler/dependency",
+                              .body = json::ToText(job.value)}));
+  }
+  return 0;
+}
+
+Operator::Result Operator::Do(const Event::Scale& event) {
+  marathon::Engine& engine = cluster_.marathon();
+  if (!engine.state().catalog.FindSpec(event.id)) {
+    std::vector<std::string> ids;
+    for (const auto& [id, spec] : engine.state().catalog.specs()) {
+      ids.push_back(id);
+    }
+    return absl::InvalidArgumentError(
+        StrCat("there is no such app or pod", Suggestion(event.id, ids)));
+  }
+  const auto edit = [&](const marathon::Catalog& catalog, auto version) {
+    return marathon::Scale(catalog, {{event.id, event.instances}}, version);
+  };
+  RETURN_IF_ERROR(engine.Submit(edit, /*force=*/false).status());
+  return 0;
+}
+
+// The role keeps its guarantees, as far as the new limits allow them.
+Operator::Result Operator::Do(const Event::Quota& event) {
+  const auto body = cluster_.CallMaster({.target = "/roles"});
+  RETURN_IF_ERROR(body.status());
+  const absl::StatusOr<json::Value> roles = json::Parse(*body);
+  RETURN_IF_ERROR(roles.status());
+  mesos::v1::quota::QuotaConfig config;
+  config.set_role(event.role);
+  for (const auto& [name, limit] : event.limits) {
+    (*config.mutable_limits())[name].set_value(limit);
+  }
+  std::vector<std::string> known;
+  for (const json::Value& role : (*roles)["roles"].items()) {
+    known.emplace_back(role["name"].AsString());
+    if (known.back() != event.role) continue;
+    for (const auto& [name, amount] : role["quota"]["guarantee"].members()) {
+      const auto limit = event.limits.find(name);
+      if (amount.AsDouble() == 0) continue;
+      (*config.mutable_guarantees())[name].set_value(
+          limit == event.limits.end()
+              ? amount.AsDouble()
+              : std::min(amount.AsDouble(), limit->second));
+    }
+  }
+  for (const auto& [id, spec] : cluster_.marathon().state().catalog.specs()) {
+    known.push_back(spec->role);
+  }
+  if (std::ranges::count(known, event.role) == 0) {
+    return absl::InvalidArgumentError(
+        StrCat("nothing uses this role", Suggestion(event.role, known)));
+  }
+  RETURN_IF_ERROR(cluster_.CallOperatorApi(StrCat(
+      R"({"type":"UPDATE_QUOTA","update_quota":{"force":true,"quota_configs":[)",
+      api::MessageToJson(config), "]}}")));
+  return 0;
+}
+
+}  // namespace quorate::whatif

@@ -1,0 +1,62 @@
+// Carries out events with the requests that the `mesos` command would send.
+
+#ifndef QUORATE_SIM_WHATIF_OPERATOR_H_
+#define QUORATE_SIM_WHATIF_OPERATOR_H_
+
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/cli/drain/drain_client.h"
+#include "core/cli/drain/service_mover.h"
+#include "sim/whatif/cluster/simulated_cluster.h"
+#include "sim/whatif/events.h"
+
+namespace quorate::whatif {
+
+class Operator {
+ public:
+  using Agents = std::vector<SimulatedCluster::Agent*>;
+  // The number of agents that an event concerns, or zero.
+  using Result = absl::StatusOr<int>;
+
+  // `cluster` outlives the operator.
+  explicit Operator(SimulatedCluster& cluster) : cluster_(cluster) {}
+
+  // An event that matches nothing or is refused is an error.
+  Result Do(const Event::Lose& event);
+  Result Do(const Event::Drain& event);
+  Result Do(const Event::LoseMasters& event);
+  Result Do(const Event::Add& event);
+  Result Do(const Event::Deploy& event);
+  Result Do(const Event::Scale& event);
+  Result Do(const Event::Quota& event);
+
+  // One sentence for each drain that still waits or has failed.
+  std::vector<std::string> UnfinishedDrains() const;
+
+ private:
+  struct RunningDrain {
+    SimulatedCluster::Agent& agent;
+    std::unique_ptr<cli::LeaderClient> master;
+    std::unique_ptr<marathon::client::Client> marathon;
+    std::string obstacle = "it has not begun";  // Empty when it is done.
+    std::optional<cli::ServiceMover> mover = {};
+    std::optional<cli::DrainClient> killer = {};
+  };
+
+  // Lost agents match only if `with_lost` is set.
+  absl::StatusOr<Agents> Select(const std::vector<Selector>& selectors,
+                                bool with_lost = false);
+  absl::Status NoMatch(const Selector& selector);
+  void KillTheRest(RunningDrain& drain);
+
+  SimulatedCluster& cluster_;
+  std::list<RunningDrain> drains_;
+};
+
+}  // namespace quorate::whatif
+
+#endif  // QUORATE_SIM_WHATIF_OPERATOR_H_

@@ -1,0 +1,337 @@
+#include "sim/whatif/snapshot/marathon_seeder.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "core/marathon/json/stored.h"
+#include "core/marathon/placement/open_offer.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/residency.h"
+#include "core/marathon/state/ports.h"
+#include "core/marathon/storage/codec.h"
+#include "core/marathon/storage/keys.h"
+#include "core/marathon/tasks/ids.h"
+#include "core/migration/definitions/definitions.h"
+
+namespace quorate::whatif {
+namespace {
+
+using marathon::Condition;
+using marathon::RunSpec;
+using Health = TaskSeed::Health;
+
+// Longer than the grace periods of most health checks.
+constexpr io::Duration kAgeOfSeeds = std::chrono::hours(1);
+
+void SetLabel(absl::string_view key, const std::string& value,
+              mesos::v1::Resource& resource) {
+  auto& labels = *resource.mutable_reservations()->rbegin()->mutable_labels();
+  for (mesos::v1::Label& label : *labels.mutable_labels()) {
+    if (label.key() == key) label.set_value(value);
+  }
+}
+
+// A persistence id is "APP#VOLUME#UUID".
+void RenameVolume(const RunSpec& spec, const std::string& instance_id,
+                  mesos::v1::Resource::DiskInfo::Persistence& persistence) {
+  const std::vector<std::string> parts = absl::StrSplit(persistence.id(), '#');
+  for (const auto* volume : marathon::PersistentVolumesOf(spec)) {
+    const std::string& name =
+        spec.pod() ? volume->name : volume->container_path;
+    if (parts.size() == 3 && parts[1] == name) {
+      persistence.set_id(marathon::VolumeId(instance_id, *volume));
+    }
+  }
+}
+
+size_t HealthCheckCount(const RunSpec& spec, size_t task) {
+  if (spec.app()) return spec.app()->health_checks.size();
+  return spec.pod()->containers[task].health_check ? 1 : 0;
+}
+
+bool ExecutorChecksHealth(const RunSpec& spec, size_t task) {
+  if (spec.pod()) return HealthCheckCount(spec, task) > 0;
+  return std::ranges::any_of(spec.app()->health_checks,
+                             &marathon::HealthCheckSpec::RunsOnExecutor);
+}
+
+// The index of a task in its instance. A pod's task is named after its
+// container.
+size_t IndexOfTask(const RunSpec& spec, const json::Value& task) {
+  if (spec.app()) return 0;
+  const auto& containers = spec.pod()->containers;
+  return std::ranges::find(containers, std::string(task["name"].AsString()),
+                           &marathon::PodContainer::name) -
+         containers.begin();
+}
+
+// Marathon needs as many numbers as the definition has host ports. Their order
+// has no effect on the simulation.
+void AssignPorts(const mesos::v1::TaskInfo& info, std::vector<int>& ports) {
+  auto next = ports.begin();
+  for (const mesos::v1::Resource& resource : info.resources()) {
+    if (resource.name() != "ports") continue;
+    for (const auto& range : resource.ranges().range()) {
+      for (auto port = range.begin();
+           port <= range.end() && next != ports.end(); ++port) {
+        *next++ = static_cast<int>(port);
+      }
+    }
+  }
+}
+
+}  // namespace
+
+MarathonSeeder::MarathonSeeder(const migration::Export& file,
+                               Snapshot& snapshot)
+    : file_(file),
+      snapshot_(snapshot),
+      framework_id_(file.marathon["frameworkId"].AsString()),
+      definitions_(migration::RulesOf(file.marathon), file.time) {
+  ReadOptions();
+  ReadDefinitions();
+  for (const json::Value& instance : file.instances) {
+    exported_[instance["id"].AsString()] = &instance;
+    Measure(instance);
+  }
+  for (const json::Value& deployment : file.deployments) {
+    snapshot.gaps.push_back(absl::StrCat(
+        "Deployment ", deployment["id"].AsString(),
+        " was running; its instances count as those of its target version"));
+  }
+}
+
+void MarathonSeeder::ReadOptions() {
+  snapshot_.marathon.rules = migration::RulesOf(file_.marathon);
+  marathon::EngineOptions& engine = snapshot_.marathon.engine;
+  const json::Value& config = file_.marathon["marathon_config"];
+  for (const auto& [name, value] :
+       {std::pair("decline_offer_duration", &engine.decline_offer_duration),
+        std::pair("task_launch_timeout", &engine.task_launch_timeout)}) {
+    const int64_t millis = config[name].AsInt();
+    if (millis > 0 && millis <= INT32_MAX) {
+      *value = std::chrono::milliseconds(millis);
+    }
+  }
+}
+
+void MarathonSeeder::ReadDefinitions() {
+  const auto note = [&](const json::Value& definition,
+                        const absl::Status& added) {
+    if (added.ok()) return;
+    snapshot_.gaps.push_back(absl::StrCat(
+        "Marathon refuses ", definition["id"].AsString(),
+        ", whose tasks only hold their resources: ", added.message()));
+  };
+  for (const json::Value* group : migration::GroupsToCreate(file_)) {
+    note(*group, definitions_.AddGroup(migration::PortableGroup(*group)));
+  }
+  for (const json::Value& app : file_.apps) {
+    note(app, definitions_.AddApp(migration::PortableApp(file_, app)));
+  }
+  for (const json::Value& pod : file_.pods) {
+    note(pod, definitions_.AddPod(migration::PortablePod(file_, pod)));
+  }
+}
+
+void MarathonSeeder::Measure(const json::Value& instance) {
+  const auto spec = catalog().FindSpec(instance["appId"].AsString());
+  const auto staged = marathon::ParseTimestamp(instance["stagedAt"].AsString());
+  const auto ran = marathon::ParseTimestamp(instance["startedAt"].AsString());
+  if (!spec || !spec->app() || !staged || !ran || *ran < *staged ||
+      *ran - *staged >= snapshot_.marathon.engine.task_launch_timeout) {
+    return;
+  }
+  Timings& timings = snapshot_.timings[spec->id];
+  timings.start.push_back(*ran - *staged);
+  // The original Marathon forgets first successes in a failover. A time that is
+  // later than the check would have tolerated is therefore no measurement.
+  std::chrono::seconds tolerated{};
+  for (const auto& check : spec->app()->health_checks) {
+    tolerated = std::max(
+        tolerated, std::chrono::seconds(int64_t{check.grace_period_seconds} +
+                                        check.interval_seconds));
+  }
+  std::optional<io::WallTime> healthy;
+  for (const json::Value& result : instance["healthCheckResults"].items()) {
+    healthy = std::max(
+        healthy, marathon::ParseTimestamp(result["firstSuccess"].AsString()));
+  }
+  if (healthy && *healthy >= *ran && *healthy - *ran <= tolerated) {
+    timings.health.push_back(*healthy - *ran);
+  }
+}
+
+std::optional<MarathonSeeder::Identity> MarathonSeeder::Identify(
+    absl::string_view id) const {
+  static const auto& form =
+      *new RE2(R"((.+?)[._](?:instance-|marathon-)?([0-9a-f-]{36})(?:\..*)?)");
+  std::string app, uuid;
+  if (!RE2::FullMatch({id.data(), id.size()}, form, &app, &uuid)) {
+    return std::nullopt;
+  }
+  marathon::RunSpecPtr spec =
+      catalog().FindSpec("/" + absl::StrReplaceAll(app, {{"_", "/"}}));
+  if (!spec) return std::nullopt;
+  return Identity{spec, marathon::InstanceId(spec->id, uuid)};
+}
+
+// Marathon turns kKeep into kRun while an app has too few instances.
+void MarathonSeeder::Reserve(const Identity& identity,
+                             const marathon::AgentPtr& agent) {
+  if (reservations_.contains(identity.instance_id)) return;
+  reservations_[identity.instance_id] = {
+      .id = identity.instance_id,
+      .spec_id = identity.spec->id,
+      .role = identity.spec->role,
+      .shape = marathon::ReservationShape(*identity.spec),
+      .agent = agent,
+      .created_at = snapshot_.time - kAgeOfSeeds,
+      .goal = marathon::Reservation::Goal::kKeep,
+      .incarnation = 1,
+      .has_data = true};
+}
+
+void MarathonSeeder::Relabel(const marathon::AgentPtr& agent,
+                             mesos::v1::Resource& resource) {
+  const std::string* framework =
+      FindReservationLabel(resource, marathon::kFrameworkIdLabel);
+  const std::string* label =
+      FindReservationLabel(resource, marathon::kInstanceIdLabel);
+  if (!framework || !label || *framework != framework_id_) return;
+  const std::optional<Identity> identity = Identify(*label);
+  if (!identity || !marathon::HasPersistentVolumes(*identity->spec)) return;
+  SetLabel(marathon::kFrameworkIdLabel, kMarathonId, resource);
+  SetLabel(marathon::kInstanceIdLabel, identity->instance_id, resource);
+  if (resource.disk().has_persistence()) {
+    RenameVolume(*identity->spec, identity->instance_id,
+                 *resource.mutable_disk()->mutable_persistence());
+  }
+  Reserve(*identity, agent);
+}
+
+// Its tasks count as finished until Adopt finds them.
+marathon::Instance MarathonSeeder::NewInstance(
+    const Identity& identity, const marathon::AgentPtr& agent) const {
+  const RunSpec& spec = *identity.spec;
+  marathon::Instance instance{.id = identity.instance_id,
+                              .spec = identity.spec,
+                              .agent = agent,
+                              .staged_at = snapshot_.time};
+  const size_t count = spec.pod() ? spec.pod()->containers.size() : 1;
+  for (size_t i = 0; i < count; ++i) {
+    instance.tasks.push_back(
+        {.id = marathon::TaskId(
+             instance.id, spec.pod() ? spec.pod()->containers[i].name : ""),
+         .condition = Condition::kFinished,
+         .updated_at = snapshot_.time});
+  }
+  for (const marathon::DeclaredPort& port : marathon::DeclaredPorts(spec)) {
+    if (port.host_port) instance.tasks[port.task].host_ports.push_back(1);
+  }
+  return instance;
+}
+
+Health MarathonSeeder::HealthOf(const json::Value& task,
+                                const RunSpec& spec) const {
+  if (task["state"].AsString() != "TASK_RUNNING") return Health::kStarting;
+  const json::Value::Array& statuses = task["statuses"].items();
+  if (!statuses.empty() && !statuses.back()["healthy"].AsBool(true)) {
+    return Health::kUnhealthy;
+  }
+  const auto exported = exported_.find(task["id"].AsString());
+  if (exported == exported_.end()) return Health::kHealthy;
+  const auto& results = (*exported->second)["healthCheckResults"].items();
+  for (const json::Value& result : results) {
+    if (!result["alive"].AsBool()) return Health::kUnhealthy;
+  }
+  return results.empty() && marathon::HasHealthChecks(spec) ? Health::kStarting
+                                                            : Health::kHealthy;
+}
+
+bool MarathonSeeder::Adopt(const json::Value& task, TaskPlacer& placer) {
+  if (task["framework_id"].AsString() != framework_id_) return false;
+  const std::optional<Identity> identity = Identify(task["id"].AsString());
+  if (!identity) return false;
+  const RunSpec& spec = *identity->spec;
+  const size_t index = IndexOfTask(spec, task);
+  if (spec.pod() && index == spec.pod()->containers.size()) return false;
+  const auto& agent = placer.FindAgent(task["slave_id"].AsString())->fields;
+  const auto [entry, is_first] = instances_.try_emplace(identity->instance_id);
+  marathon::Instance& instance = entry->second;
+  if (is_first) instance = NewInstance(*identity, agent);
+  marathon::Task& stored = instance.tasks[index];
+  if (stored.condition != Condition::kFinished) return false;
+
+  TaskPlacer::Owner owner{kMarathonId};
+  if (const auto it = reservations_.find(instance.id);
+      it != reservations_.end()) {
+    it->second.goal = marathon::Reservation::Goal::kRun;
+    owner.instance_id = instance.id;
+  }
+  TaskSeed& seed = placer.Place(task, stored.id, owner);
+  seed.health = HealthOf(task, spec);
+  if (is_first) seed.app = spec.id;
+  if (ExecutorChecksHealth(spec, index)) {
+    seed.listing.mutable_task_info()->mutable_health_check()->set_delay_seconds(
+        0);
+  }
+  AssignPorts(seed.listing.task_info(), stored.host_ports);
+  stored.ip_addresses = {seed.address};
+  stored.condition = Condition::kStaging;
+  if (seed.health == Health::kStarting) return true;
+  stored.condition = Condition::kRunning;
+  stored.started_at = snapshot_.time - kAgeOfSeeds;
+  for (size_t i = 0; i < HealthCheckCount(spec, index); ++i) {
+    stored.health.push_back({.check = static_cast<int>(i),
+                             .alive = seed.health == Health::kHealthy,
+                             .first_success = stored.started_at});
+  }
+  return true;
+}
+
+void MarathonSeeder::Finish() {
+  // A volume on an agent that is away still binds its instance to that agent.
+  for (const json::Value& instance : file_.instances) {
+    const std::optional<Identity> identity =
+        Identify(instance["id"].AsString());
+    if (!identity || !marathon::HasPersistentVolumes(*identity->spec)) continue;
+    Reserve(*identity,
+            std::make_shared<const marathon::Agent>(marathon::Agent{
+                .id = std::string(instance["slaveId"].AsString()),
+                .hostname = std::string(instance["host"].AsString())}));
+  }
+  namespace keys = marathon::keys;
+  using absl::StrCat;
+  store::State& store = snapshot_.marathon_store;
+  store[std::string(keys::kFramework)] = marathon::EncodeFramework(kMarathonId);
+  for (const auto& [id, group] : catalog().groups()) {
+    store[StrCat(keys::kGroup, id)] = marathon::EncodeGroup(group);
+  }
+  for (const auto& [id, spec] : catalog().specs()) {
+    store[StrCat(keys::kSpec, id, "@",
+                 marathon::FormatTimestamp(spec->version))] =
+        marathon::EncodeSpec(*spec);
+    marathon::Workload workload;
+    workload.active = spec;
+    store[StrCat(keys::kWorkload, id)] =
+        marathon::EncodeWorkload(workload, spec.get());
+  }
+  for (const auto& [id, instance] : instances_) {
+    store[StrCat(keys::kInstance, id)] = marathon::EncodeInstance(instance);
+  }
+  for (const auto& [id, reservation] : reservations_) {
+    store[StrCat(keys::kReservation, id)] =
+        marathon::EncodeReservation(reservation);
+  }
+  snapshot_.app_count = catalog().specs().size();
+}
+
+}  // namespace quorate::whatif

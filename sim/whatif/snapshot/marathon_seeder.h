@@ -1,0 +1,65 @@
+// Writes the store that our Marathon would have if it had launched the exported
+// instances itself. The ids of instances, tasks and volumes change to its
+// forms.
+
+#ifndef QUORATE_SIM_WHATIF_SNAPSHOT_MARATHON_SEEDER_H_
+#define QUORATE_SIM_WHATIF_SNAPSHOT_MARATHON_SEEDER_H_
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/json/value.h"
+#include "core/marathon/catalog/catalog.h"
+#include "core/marathon/state/reservation.h"
+#include "core/migration/definitions/rehearsal.h"
+#include "sim/whatif/snapshot/snapshot.h"
+#include "sim/whatif/snapshot/task_placer.h"
+
+namespace quorate::whatif {
+
+class MarathonSeeder {
+ public:
+  // Reads the definitions. Both arguments outlive the seeder.
+  MarathonSeeder(const migration::Export& file, Snapshot& snapshot);
+
+  // If `resource` is reserved for an instance, labels it for the simulated
+  // Marathon.
+  void Relabel(const marathon::AgentPtr& agent, mesos::v1::Resource& resource);
+  // Returns false if `task` belongs to no simulated definition.
+  bool Adopt(const json::Value& task, TaskPlacer& placer);
+  // Fills Snapshot::marathon_store.
+  void Finish();
+
+ private:
+  struct Identity {
+    marathon::RunSpecPtr spec;
+    std::string instance_id;
+  };
+
+  const marathon::Catalog& catalog() const {
+    return definitions_.state().catalog;
+  }
+  void ReadOptions();
+  void ReadDefinitions();
+  void Measure(const json::Value& instance);
+  // Takes a task id or a reservation's label, in any of Marathon's forms.
+  std::optional<Identity> Identify(absl::string_view id) const;
+  void Reserve(const Identity& identity, const marathon::AgentPtr& agent);
+  marathon::Instance NewInstance(const Identity& identity,
+                                 const marathon::AgentPtr& agent) const;
+  TaskSeed::Health HealthOf(const json::Value& task,
+                            const marathon::RunSpec& spec) const;
+
+  const migration::Export& file_;
+  Snapshot& snapshot_;
+  const std::string framework_id_;  // The exported one.
+  migration::Rehearsal definitions_;
+  std::map<absl::string_view, const json::Value*> exported_;  // By task id.
+  std::map<std::string, marathon::Instance> instances_;
+  std::map<std::string, marathon::Reservation> reservations_;
+};
+
+}  // namespace quorate::whatif
+
+#endif  // QUORATE_SIM_WHATIF_SNAPSHOT_MARATHON_SEEDER_H_

@@ -1,0 +1,188 @@
+#include "sim/whatif/snapshot/snapshot.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/api/json.h"
+#include "core/base/version.h"
+#include "core/json/copy.h"
+#include "core/marathon/placement/open_offer.h"
+#include "core/migration/file/mesos_objects.h"
+#include "core/resources/operations.h"
+#include "io/status_macros.h"
+#include "sim/whatif/snapshot/chronos_seeder.h"
+#include "sim/whatif/snapshot/marathon_seeder.h"
+#include "sim/whatif/snapshot/master_settings.h"
+#include "sim/whatif/snapshot/task_placer.h"
+
+namespace quorate::whatif {
+namespace {
+
+// The year 2200, which leaves the simulation room within io::WallTime.
+constexpr double kLatestTime = 7258118400;
+constexpr double kForeverSeconds = 10 * 365 * 86400.0;
+
+// Empty if the agent's record has no valid list of them.
+Resources UsedResourcesOf(const json::Value& agent) {
+  Resources::Protos protos;
+  for (const json::Value& resource : agent["used_resources_full"].items()) {
+    if (!api::JsonToMessage(json::ToText(resource), protos.Add()).ok()) {
+      return {};
+    }
+  }
+  Resources used = Resources::FromProto(protos).value_or(Resources());
+  used.Unallocate();
+  return used;
+}
+
+// Relabels the reservations of Marathon in `resources`, which are on `agent`.
+absl::Status Relabel(MarathonSeeder& marathon, AgentSeed& agent,
+                     Resources& resources) {
+  Resources::Protos protos;
+  resources.ToProto(&protos);
+  for (mesos::v1::Resource& resource : protos) {
+    const std::string id = resource.disk().persistence().id();
+    marathon.Relabel(agent.fields, resource);
+    if (!id.empty()) agent.volume_ids[resource.disk().persistence().id()] = id;
+  }
+  absl::StatusOr<Resources> relabelled = Resources::FromProto(protos);
+  RETURN_IF_ERROR(relabelled.status());
+  resources = *std::move(relabelled);
+  return absl::OkStatus();
+}
+
+absl::Status ReadAgent(const json::Value& record, size_t number,
+                       MarathonSeeder& marathon, TaskPlacer& placer) {
+  absl::StatusOr<mesos::v1::AgentInfo> info = migration::AgentInfoOf(record);
+  RETURN_IF_ERROR(info.status());
+  absl::StatusOr<Resources> total = migration::TotalResourcesOf(record);
+  RETURN_IF_ERROR(total.status());
+  AgentSeed agent{.info = *std::move(info),
+                  .total = *std::move(total),
+                  .deactivated = record["deactivated"].AsBool()};
+  CompleteAgent(number, agent);
+  Resources used;
+  if (agent.total.HasReservations()) {
+    used = UsedResourcesOf(record);
+    if (!agent.total.Contains(used)) used = {};
+    RETURN_IF_ERROR(Relabel(marathon, agent, agent.total));
+    RETURN_IF_ERROR(Relabel(marathon, agent, used));
+  }
+  placer.AddAgent(std::move(agent), std::move(used));
+  return absl::OkStatus();
+}
+
+void ReadAgents(const migration::Export& file, MarathonSeeder& marathon,
+                TaskPlacer& placer, Snapshot& snapshot) {
+  size_t away = file.recovered_agents.size();
+  for (const json::Value& agent : file.agents) {
+    if (!agent["active"].AsBool(true) && !agent["deactivated"].AsBool()) {
+      ++away;
+      continue;
+    }
+    const absl::Status read =
+        ReadAgent(agent, snapshot.agents.size(), marathon, placer);
+    if (read.ok()) continue;
+    snapshot.gaps.push_back(absl::StrCat("Agent ", agent["id"].AsString(),
+                                         " is left out: ", read.message()));
+  }
+  if (away == 0) return;
+  snapshot.assumptions.push_back(absl::StrCat(
+      "The agents that were not connected (", away, ") do not return"));
+}
+
+bool IsLive(const json::Value& task) {
+  const absl::string_view state = task["state"].AsString();
+  return state == "TASK_RUNNING" || state == "TASK_STARTING" ||
+         state == "TASK_STAGING";
+}
+
+// The master must never remove a framework for which no scheduler subscribes.
+void AddFramework(const std::string& id, absl::string_view name,
+                  Snapshot& snapshot) {
+  const auto [entry, added] = snapshot.frameworks.try_emplace(id);
+  if (!added) return;
+  mesos::v1::FrameworkInfo& info = entry->second;
+  info.mutable_id()->set_value(id);
+  info.set_name(std::string(name));
+  info.set_user("root");
+  info.set_checkpoint(true);
+  info.set_failover_timeout(kForeverSeconds);
+  info.add_capabilities()->set_type(
+      mesos::v1::FrameworkInfo::Capability::PARTITION_AWARE);
+}
+
+void ReadFrameworks(const migration::Export& file, Snapshot& snapshot) {
+  AddFramework(kMarathonId, "marathon", snapshot);
+  AddFramework(kChronosId, "chronos", snapshot);
+  for (const json::Value& framework : file.frameworks) {
+    AddFramework(std::string(framework["id"].AsString()),
+                 framework["name"].AsString(), snapshot);
+  }
+  for (const auto* holders : {&file.tasks, &file.executors}) {
+    for (const json::Value& holder : *holders) {
+      const std::string id(holder["framework_id"].AsString());
+      AddFramework(id, id, snapshot);
+    }
+  }
+}
+
+}  // namespace
+
+void CompleteAgent(size_t number, AgentSeed& agent) {
+  agent.info.clear_resources();
+  WithoutOperations(agent.total).ToProto(agent.info.mutable_resources());
+  auto offer = std::make_shared<mesos::v1::Offer>();
+  *offer->mutable_agent_id() = agent.info.id();
+  offer->set_hostname(agent.info.hostname());
+  *offer->mutable_attributes() = agent.info.attributes();
+  *offer->mutable_domain() = agent.info.domain();
+  offer->mutable_url()->mutable_address()->set_ip(absl::StrCat(
+      "10.", 1 + number / 65536, ".", number / 256 % 256, ".", number % 256));
+  agent.fields = marathon::OpenOffer(std::move(offer), /*seed=*/0).agent();
+}
+
+std::string TaskAddress(const std::string& agent_ip, uint64_t serial) {
+  return absl::StrCat(agent_ip, "-", serial);
+}
+
+Snapshot ReadSnapshot(const migration::Export& file) {
+  Snapshot snapshot;
+  snapshot.name = std::string(file.cluster["cluster"].AsString());
+  snapshot.time += std::chrono::duration_cast<io::Duration>(
+      std::chrono::duration<double>(std::clamp(file.time, 0.0, kLatestTime)));
+  for (const json::Value& omission : file.omissions) {
+    snapshot.gaps.push_back(absl::StrCat("The export lacks ",
+                                         omission["object"].AsString(), ": ",
+                                         omission["error"].AsString()));
+  }
+  if (const absl::string_view version = file.cluster["version"].AsString();
+      version != kVersion) {
+    snapshot.assumptions.push_back(
+        absl::StrCat("The export is of version ", version,
+                     ", but the code that runs is Quorate ", kVersion));
+  }
+  ReadFrameworks(file, snapshot);
+  MarathonSeeder marathon(file, snapshot);
+  ChronosSeeder chronos(file, snapshot);
+  TaskPlacer placer(file, snapshot);
+  ReadAgents(file, marathon, placer, snapshot);
+  for (const json::Value& task : file.tasks) {
+    if (!IsLive(task) || !placer.FindAgent(task["slave_id"].AsString()) ||
+        marathon.Adopt(task, placer) || chronos.Adopt(task, placer)) {
+      continue;
+    }
+    placer.Place(task, std::string(task["id"].AsString()),
+                 {std::string(task["framework_id"].AsString())});
+  }
+  placer.PlaceExecutorsWithoutTasks();
+  marathon.Finish();
+  chronos.Finish();
+  ReadMasterSettings(file, snapshot);
+  return snapshot;
+}
+
+}  // namespace quorate::whatif

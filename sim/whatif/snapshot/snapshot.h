@@ -1,0 +1,101 @@
+// An export in the forms from which a simulated cluster starts: what each agent
+// reports when it registers, and what Marathon and Chronos find in their
+// stores. To the master, the start looks like a failover.
+
+#ifndef QUORATE_SIM_WHATIF_SNAPSHOT_SNAPSHOT_H_
+#define QUORATE_SIM_WHATIF_SNAPSHOT_SNAPSHOT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/api/mesos.pb.h"
+#include "core/chronos/options.h"
+#include "core/marathon/marathon.h"
+#include "core/marathon/state/instance.h"
+#include "core/master/options.h"
+#include "core/migration/file/export_file.h"
+#include "core/resources/resources.h"
+#include "core/store/store.h"
+#include "core/wire/agent.pb.h"
+#include "io/clock.h"
+
+namespace quorate::whatif {
+
+// The framework ids of the simulated schedulers. A task that neither of them
+// owns keeps its exported framework id, under which no scheduler subscribes.
+inline constexpr char kMarathonId[] = "simulated-marathon";
+inline constexpr char kChronosId[] = "simulated-chronos";
+
+struct TaskSeed {
+  enum class Health { kHealthy, kStarting, kUnhealthy };
+
+  wire::AgentTask listing;
+  Health health = Health::kHealthy;
+  // The app or pod, if this task represents one of its instances. Of a pod's
+  // tasks, only one does.
+  std::string app;
+  std::string address;  // See TaskAddress.
+};
+
+struct AgentSeed {
+  mesos::v1::AgentInfo info;
+  marathon::AgentPtr fields;  // As constraints see the agent, with its address.
+  Resources total;
+  bool deactivated = false;
+  std::vector<TaskSeed> tasks;
+  std::vector<wire::ReregisterAgent::Executor> executors;
+  // From each persistence id in `total` to the exported one.
+  std::map<std::string, std::string> volume_ids;
+};
+
+// What the exported instances of one app took.
+struct Timings {
+  std::vector<io::Duration> start;   // From the launch until it ran.
+  std::vector<io::Duration> health;  // From then until it was healthy.
+};
+
+struct Snapshot {
+  std::string name;
+  io::WallTime time;
+  size_t task_count = 0;
+
+  int masters = 1;
+  master::MasterOptions master;
+  // The bodies of the operator calls that restore weights, quotas and windows.
+  std::vector<std::string> operator_calls;
+  std::vector<AgentSeed> agents;
+  std::map<std::string, mesos::v1::FrameworkInfo> frameworks;  // By id.
+
+  marathon::MarathonOptions marathon;
+  store::State marathon_store;
+  size_t app_count = 0;
+  std::map<std::string, Timings> timings;  // By app.
+
+  chronos::ChronosOptions chronos;
+  store::State chronos_store;
+  // For each job, the time between two runs, or zero if it has no schedule.
+  std::map<std::string, io::Duration> job_periods;
+
+  // Sentences for the report. A gap is a part of the cluster that is missing
+  // from the simulation, so that no result can be trusted to be complete.
+  std::vector<std::string> assumptions;
+  std::vector<std::string> gaps;
+};
+
+// Whatever cannot be converted becomes one of Snapshot::gaps.
+Snapshot ReadSnapshot(const migration::Export& file);
+
+// Sets what `agent` derives from `info` and `total`. `number` is unique among
+// the agents, and selects the address.
+void CompleteAgent(size_t number, AgentSeed& agent);
+
+// The address of the agent's task with this serial number. It begins with the
+// agent's address, and only Marathon's probes use it.
+std::string TaskAddress(const std::string& agent_ip, uint64_t serial);
+
+}  // namespace quorate::whatif
+
+#endif  // QUORATE_SIM_WHATIF_SNAPSHOT_SNAPSHOT_H_

@@ -1,0 +1,311 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "io/status_macros.h"
+#include "sim/whatif/rehearsal.h"
+#include "sim/whatif/report/verdicts.h"
+#include "sim/whatif/report/views.h"
+#include "sim/whatif/testing/sample_export.h"
+
+namespace quorate::whatif {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr char kHttpCheck[] = R"("healthChecks":[{"protocol":"HTTP"}])";
+constexpr char kUnique[] = R"("constraints":[["hostname","UNIQUE"]])";
+
+class WhatIfTest : public testing::Test {
+ protected:
+  WhatIfTest() {
+    sample_.AddAgent("node1", "a");
+    sample_.AddAgent("node2", "a");
+    sample_.AddAgent("node3", "b");
+  }
+
+  // `events` is the text of an events file.
+  absl::Status Try(const std::string& events, int seeds = 1) {
+    files_["plans/events.yaml"] = events;
+    EventReader reader(
+        [this](const std::string& path) -> absl::StatusOr<std::string> {
+          if (!files_.contains(path)) return absl::NotFoundError("no " + path);
+          return files_[path];
+        },
+        {});
+    RETURN_IF_ERROR(reader.AddFile("plans/events.yaml"));
+    const auto file = migration::ParseExport(sample_.Bytes());
+    RETURN_IF_ERROR(file.status());
+    const Snapshot snapshot = ReadSnapshot(*file);
+    std::vector<Outcome> outcomes;
+    for (int seed = 1; seed <= seeds; ++seed) {
+      Rehearsal rehearsal(snapshot, options_, seed);
+      RETURN_IF_ERROR(rehearsal.Start());
+      RETURN_IF_ERROR(rehearsal.Play(reader.events()));
+      const absl::StatusOr<Outcome> outcome = rehearsal.Judge();
+      RETURN_IF_ERROR(outcome.status());
+      outcomes.push_back(*outcome);
+    }
+    report_ = NewReport(snapshot, options_, reader.events());
+    *report_.add_outcomes() = MergeSeeds(outcomes);
+    JudgeReport(report_);
+    return absl::OkStatus();
+  }
+
+  testing::AssertionResult Gives(Verdict verdict, const std::string& events,
+                                 int seeds = 1) {
+    const absl::Status status = Try(events, seeds);
+    if (!status.ok()) return testing::AssertionFailure() << status;
+    if (report_.verdict() == verdict) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << ReportText(report_);
+  }
+
+  std::string Error(const std::string& events) {
+    return std::string(Try(events).message());
+  }
+
+  const Outcome& outcome() const { return report_.outcomes().at(0); }
+
+  const AppResult& App(const std::string& id) const {
+    for (const AppResult& app : outcome().apps()) {
+      if (app.id() == id) return app;
+    }
+    ADD_FAILURE() << id << " is unaffected:\n" << ReportText(report_);
+    return AppResult::default_instance();
+  }
+
+  SampleExport sample_;
+  RehearsalOptions options_;
+  std::map<std::string, std::string> files_;
+  Report report_;
+};
+
+TEST_F(WhatIfTest, TheCopyOfAClusterStaysAsItWasExported) {
+  sample_.AddApp("/web", {"node1", "node3"}, kHttpCheck);
+  sample_.AddApp("/api", {"node1"},
+                 R"("healthChecks":[{"protocol":"MESOS_HTTP"}])");
+  sample_.AddResidentApp("/db", "node2");
+  sample_.AddPod("/pod", "node2");
+  sample_.AddTask("spark", "worker", "node3", 2);
+  ASSERT_TRUE(Gives(FINE, "- wait: 1hrs"));
+  EXPECT_EQ(outcome().apps_size(), 0);
+  EXPECT_EQ(outcome().unaffected_apps(), 4);
+  EXPECT_EQ(outcome().room(0).total(), 13);
+  EXPECT_DOUBLE_EQ(outcome().room(0).free(), 13 - 3 - 1 - 1.1 - 2);
+  EXPECT_EQ(outcome().room(0).reserved_unused(), 0);
+}
+
+TEST_F(WhatIfTest, LostInstancesReturnAfterThePingsAndTheMeasuredTimes) {
+  sample_.AddApp("/web", {"node1", "node2", "node3"}, kHttpCheck);
+  sample_.AddApp("/other", {"node3"});
+  ASSERT_TRUE(Gives(FINE, "- lose: rack:a", /*seeds=*/4));
+  const AppResult& web = App("/web");
+  EXPECT_EQ(web.fewest().high(), 1);
+  EXPECT_EQ(web.after().low(), 3);
+  EXPECT_GE(web.recovered_at().low(), 75 + 7);
+  EXPECT_LE(web.recovered_at().high(), 90 + 7 + 2);
+  EXPECT_LT(web.recovered_at().low(), web.recovered_at().high());
+  EXPECT_EQ(outcome().unaffected_apps(), 1);
+
+  const std::string first = report_.SerializeAsString();
+  ASSERT_TRUE(Gives(FINE, "- lose: rack:a", /*seeds=*/4));
+  EXPECT_EQ(report_.SerializeAsString(), first);
+  options_.minimum = Minimum::Parse("0,/web=50%").value();
+  EXPECT_TRUE(Gives(BELOW_MINIMUM, "- lose: rack:a"));
+  EXPECT_TRUE(Gives(FINE, "- lose: node1"));
+}
+
+TEST_F(WhatIfTest, WaitsForTheUnreachableStrategy) {
+  sample_.AddApp("/web", {"node1", "node3"},
+                 R"("unreachableStrategy":)"
+                 R"({"inactiveAfterSeconds":900,"expungeAfterSeconds":1000})");
+  ASSERT_TRUE(Gives(FINE, "- lose: node1"));
+  EXPECT_GT(App("/web").recovered_at().low(), 975);
+  options_.limit = std::chrono::minutes(10);
+  EXPECT_TRUE(Gives(INCOMPLETE, "- lose: node1"));
+}
+
+TEST_F(WhatIfTest, SaysWhatCannotBePlacedUntilAgentsAreAdded) {
+  sample_.AddApp("/web", {"node1", "node2", "node3"}, kUnique);
+  ASSERT_TRUE(Gives(DEGRADED, "- lose: node1"));
+  EXPECT_THAT(App("/web").reason(), HasSubstr("UnfulfilledConstraint on 2"));
+  EXPECT_TRUE(Gives(FINE, "[lose: node1, wait: 5mins, add: node1=1]"));
+  EXPECT_GT(App("/web").recovered_at().low(), 300);
+  EXPECT_TRUE(Gives(FINE, "- add: node1=2,rack:c\n- lose: rack:c"));
+}
+
+TEST_F(WhatIfTest, OtherFrameworksHoldTheirResources) {
+  sample_.AddApp("/web", {"node1", "node2"});
+  sample_.AddTask("spark", "small", "node2", 2.5);
+  sample_.AddTask("spark", "large", "node3", 3.5);
+  ASSERT_TRUE(Gives(DEGRADED, "[wait: 30mins, lose: node1]"));
+  EXPECT_THAT(App("/web").reason(), HasSubstr("InsufficientCpus on 2 agents"));
+  ASSERT_TRUE(Gives(DEGRADED, "- drain: node3"));
+  EXPECT_THAT(outcome().problems(),
+              testing::ElementsAre(HasSubstr("spark loses 1 task")));
+}
+
+TEST_F(WhatIfTest, AResidentInstanceNeedsItsVolume) {
+  sample_.AddResidentApp("/db", "node2");
+  for (const char* event : {"- lose: node2", "- drain: node2"}) {
+    ASSERT_TRUE(Gives(BELOW_MINIMUM, event));
+    EXPECT_EQ(App("/db").after().high(), 0);
+    ASSERT_EQ(outcome().volumes_size(), 1);
+    EXPECT_EQ(outcome().volumes(0).app(), "/db");
+    EXPECT_THAT(outcome().volumes(0).id(), HasSubstr("db#data#00000002"));
+  }
+  ASSERT_TRUE(Gives(FINE, "[scale: db=0, wait: 1mins, scale: db=1]"));
+  EXPECT_EQ(outcome().room(0).free(), outcome().room(0).free_before());
+  ASSERT_TRUE(Gives(FINE, "- scale: db=2"));
+  EXPECT_EQ(outcome().room(0).free(), outcome().room(0).free_before() - 1);
+  ASSERT_TRUE(
+      Gives(BELOW_MINIMUM, "[scale: db=2, wait: 1mins, lose: 'rack:a,node3']"));
+  EXPECT_EQ(outcome().volumes_size(), 2);
+}
+
+TEST_F(WhatIfTest, ADrainMovesInstancesBeforeItKills) {
+  sample_.AddApp("/web", {"node1"}, kHttpCheck);
+  sample_.AddPod("/pod", "node2");
+  ASSERT_TRUE(Gives(FINE, "- drain: rack:a"));
+  EXPECT_EQ(App("/web").fewest().low(), 1);
+  EXPECT_EQ(App("/pod").after().high(), 1);
+  EXPECT_EQ(outcome().room(0).free(), 1.9);
+  ASSERT_TRUE(Gives(DEGRADED, "- drain: rack:a,rack:b"));
+  EXPECT_THAT(outcome().problems(0), HasSubstr("node1 does not finish"));
+}
+
+TEST_F(WhatIfTest, TasksAreReplacedOnlyWithAQuorum) {
+  sample_.AddApp("/web", {"node1", "node3"});
+  options_.all_masters = true;
+  ASSERT_TRUE(Gives(FINE, "- lose_masters: 1"));
+  EXPECT_EQ(outcome().apps_size(), 0);
+  ASSERT_TRUE(Gives(FINE, "[lose_masters: 1, lose: node1]"));
+  EXPECT_GT(App("/web").recovered_at().low(), 600);
+  ASSERT_TRUE(Gives(DEGRADED, "[lose_masters: 2, lose: node1]"));
+  EXPECT_EQ(App("/web").reason(), "no master leads");
+  EXPECT_THAT(Error("- lose_masters: 4"), HasSubstr("has only 3"));
+}
+
+TEST_F(WhatIfTest, Deployments) {
+  sample_.AddApp("/web", {"node1", "node3"});
+  files_["plans/new.yaml"] = "{id: web, cmd: new, instances: 2}";
+  files_["plans/large.yaml"] = "{id: web, cmd: new, instances: 2, cpus: 5}";
+  files_["plans/guarded.yaml"] =
+      "{id: web, cmd: new, instances: 2, cpus: 5, "
+      "labels: {QUORATE_DEPLOY_DEADLINE_SECONDS: 600}}";
+  files_["plans/bad.yaml"] = "{id: web, cmd: new, cpus: -1}";
+  ASSERT_TRUE(Gives(FINE, "- deploy: new.yaml"));
+  EXPECT_EQ(App("/web").fewest().low(), 2);
+  ASSERT_TRUE(Gives(DEGRADED, "- deploy: large.yaml"));
+  EXPECT_THAT(App("/web").reason(), HasSubstr("InsufficientCpus on 3 agents"));
+  ASSERT_TRUE(Gives(DEGRADED, "- deploy: guarded.yaml"));
+  EXPECT_THAT(outcome().problems(0), HasSubstr("rolled back"));
+  EXPECT_THAT(Error("- deploy: bad.yaml"), HasSubstr("cpus"));
+}
+
+TEST_F(WhatIfTest, QuotasLimitScaling) {
+  sample_.AddApp("/web", {"node1", "node3"});
+  sample_.AddRecord("quota",
+                    R"({"role":"shop","limits":{"cpus":{"value":3}}})");
+  ASSERT_TRUE(Gives(DEGRADED, "- scale: /web=5"));
+  EXPECT_EQ(App("/web").after().high(), 3);
+  EXPECT_THAT(App("/web").reason(), HasSubstr("shop is at its quota limit"));
+  EXPECT_TRUE(Gives(FINE, "- quota: shop=cpus:5\n- scale: /web=5"));
+}
+
+TEST_F(WhatIfTest, ADayOfJobs) {
+  sample_.AddRecord("job",
+                    R"({"name":"report","command":"run","epsilon":"PT5M",)"
+                    R"("schedule":"R/2026-03-01T00:30:00Z/PT1H",)"
+                    R"("constraints":[["rack","EQUALS","b"]]})");
+  sample_.AddRecord("job",
+                    R"({"name":"mail","command":"run","parents":["report"]})");
+  ASSERT_TRUE(Gives(FINE, "- wait: 1days"));
+  EXPECT_EQ(outcome().runs_succeeded(), 48);
+  ASSERT_TRUE(Gives(DEGRADED, "[wait: 1hrs, lose: 'rack:b', wait: 3hrs]"));
+  const JobResult& job = *outcome().jobs().rbegin();
+  EXPECT_EQ(job.name(), "report");
+  EXPECT_EQ(job.succeeded(), 1);
+  EXPECT_EQ(job.missed(), 3);
+}
+
+TEST_F(WhatIfTest, ARunIsLostWithItsAgent) {
+  sample_.AddRecord("job", R"({"name":"long","command":"run","retries":0,)"
+                           R"("schedule":"R/2026-03-02T00:00:00Z/P1D"})");
+  sample_.AddTask("chronos", "ct:1:0:long:", "node1", 1);
+  options_.times.run = std::chrono::hours(1);
+  ASSERT_TRUE(Gives(DEGRADED, "- lose: node1"));
+  ASSERT_EQ(outcome().jobs_size(), 1);
+  EXPECT_EQ(outcome().jobs(0).failed(), 1);
+}
+
+TEST_F(WhatIfTest, WhatWasAlreadyMissingIsShownButNotBlamedOnTheEvents) {
+  sample_.AddRecord("app", R"({"id":"/large","cmd":"run","cpus":9})");
+  ASSERT_TRUE(Gives(FINE, "- lose: node1"));
+  EXPECT_THAT(ReportText(report_), HasSubstr("/large, as before: "));
+}
+
+TEST_F(WhatIfTest, IsNeverFineAboutWhatItDidNotSimulate) {
+  const SampleExport empty = sample_;
+  for (const auto& [kind, record, sentence] : {
+           std::tuple("app", R"({"id":"/odd","cpus":-1})", "refuses /odd"),
+           std::tuple("job", R"({"name":"odd"})", "refuses the job odd"),
+           std::tuple("omission", R"({"object":"jobs","error":"403"})",
+                      "lacks jobs"),
+           std::tuple("deployment", R"({"id":"d1"})", "d1 was running"),
+           std::tuple("agent", R"({"id":"odd"})", "odd is left out"),
+       }) {
+    sample_ = empty;
+    sample_.AddRecord(kind, record);
+    ASSERT_TRUE(Gives(INCOMPLETE, "- lose: node1")) << kind;
+    EXPECT_THAT(report_.gaps(0), HasSubstr(sentence));
+  }
+  sample_ = empty;
+  sample_.AddTask("spark", "huge", "node2", 5);
+  EXPECT_TRUE(Gives(INCOMPLETE, "- lose: node1"));
+}
+
+TEST_F(WhatIfTest, RefusesBadEventsWithTheCause) {
+  sample_.AddApp("/web", {"node1"});
+  for (const auto& [events, cause] : std::map<std::string, std::string>{
+           {"- loose: node1",
+            "event 1: loose node1: there is no such event; did you mean "
+            "'lose'?"},
+           {"- lose: rack:c", "no connected agent matches 'rack:c'; did you"},
+           {"- lose: rack=a", "ATTRIBUTE:VALUE"},
+           {"[lose: node1, drain: node1]", "'node1' is already lost"},
+           {"- {lose: node1, wait: 1mins}", "one key"},
+           {"- lose: [node1]", "one key with a text"},
+           {"lose: node1", "one list of events"},
+           {"", "one list of events"},
+           {"- scale: wbe=2", "did you mean '/web'?"},
+           {"- scale: web=-1", "an app and its instances"},
+           {"- quota: shp=cpus:1", "did you mean 'shop'?"},
+           {"- add: node1=100000", "at most 10000"},
+           {"- wait: 32days", "at most 31days"},
+           {"- deploy: missing.json", "no plans/missing.json"},
+           {std::string(kMaxEventsFileBytes + 1, '#'), "at most 1 MiB"}}) {
+    EXPECT_THAT(Error(events), HasSubstr(cause));
+  }
+  options_.minimum = Minimum::Parse("/wbe=2").value();
+  EXPECT_THAT(Error("- wait: 1secs"), HasSubstr("no simulated app"));
+  EXPECT_FALSE(Minimum::Parse("150%").ok());
+}
+
+TEST_F(WhatIfTest, NamesStayText) {
+  sample_.AddAgent(R"(<script>\u001b[2J)", "c");
+  sample_.AddResidentApp("/db", R"(<script>\u001b[2J)");
+  ASSERT_TRUE(Gives(BELOW_MINIMUM, "- lose: rack:c"));
+  EXPECT_THAT(ReportPage(report_), HasSubstr("&lt;script&gt;\\x1b"));
+  EXPECT_THAT(ReportPage(report_), Not(HasSubstr("<script")));
+  EXPECT_THAT(ReportText(report_), Not(HasSubstr("\x1b")));
+}
+
+}  // namespace
+}  // namespace quorate::whatif
