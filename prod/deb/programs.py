@@ -18,17 +18,11 @@ _GIT_SHA_BYTES = 80
 class Program:
     name: str
     package: str
-    # "bin" or "sbin"; empty for a helper that only the agent starts.
+    # "bin" or "sbin"; empty for a helper that another program starts.
     path: str = ""
     aliases: tuple[str, ...] = ()
     # For the manual page, if the program's --help has no summary.
     summary: str = ""
-    # Its Bazel package, relative to //prod.
-    built_in: str = "."
-
-    def binary(self, binaries: pathlib.Path) -> pathlib.Path:
-        """`binaries` is the output directory of //prod."""
-        return binaries / self.built_in / self.name
 
     @property
     def manual_section(self) -> int:

@@ -76,7 +76,7 @@ def _add_programs(package: str, binaries: pathlib.Path, root: pathlib.Path,
     for program in programs.PROGRAMS:
         if program.package != package:
             continue
-        binary = program.binary(binaries)
+        binary = binaries / program.name
         copy = new_file(root / programs.DIRECTORY / program.name)
         programs.copy_with_git_sha(binary, copy, built.git_sha)
         bundled += libraries.bundle(copy, root / "usr/lib" / package,

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
 #include "core/base/version.h"
+#include "core/flags/flags.h"
 #include "core/text/text.h"
 #include "io/status_macros.h"
 #include "sim/whatif/program/command_line.h"
@@ -234,7 +235,10 @@ int Main(const std::vector<std::string>& arguments) {
   if (line->help || line->version) {
     const absl::Status written = WriteAndClose(
         stdout, "the text",
-        line->help ? kUsage : absl::StrCat("mesos-simulate ", kVersion, "\n"));
+        line->help
+            ? kUsage
+            : flags::FlagSet({.name = "mesos-simulate", .version = kVersion})
+                  .VersionText());
     return written.ok() ? 0 : Fail(written.message(), kExitError);
   }
   const absl::StatusOr<Verdict> verdict = Simulate(*line);
