@@ -152,6 +152,7 @@ absl::Status Announce(const Resident& resident,
                       const AdoptAgentOptions& options, bool dry_run,
                       Report& report) {
   RETURN_IF_ERROR(options.marathon(DetachRequest(resident, dry_run)).status());
+  if (PersistentVolumes(resident.resources).empty()) return absl::OkStatus();
   const absl::Status added =
       options
           .marathon(AdoptionRequest(

@@ -91,6 +91,7 @@ absl::Status AdoptInstances(const Ask& marathon, const Resources& total,
   std::set<std::string> apps;
   absl::Status result;
   for (const Resident& resident : ResidentsOf(total)) {
+    if (PersistentVolumes(resident.resources).empty()) continue;
     if (resident.framework_id != *framework_id) {
       report.push_back(absl::StrCat(resident.id,
                                     " belongs to another Marathon, ",

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "core/agent/agent.h"
+#include "core/agent/work_dir/work_dir.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/agent/isolation_flags.h"
 #include "prod/cmd/agent/provisioning_flags.h"
@@ -50,6 +51,10 @@ agent::AgentOptions ReadOptions(const options::AgentFlags& values,
   agent::AgentOptions result =
       ValueOrFail(options::ToAgentOptions(values, flags, machine));
   if (!flags.check_requested()) {
+    // This precedes every write to the directory.
+    prod::PosixDisk disk;
+    const absl::Status ours = agent::CheckWorkDir(disk, result.work_dir);
+    if (!ours.ok()) prod::FailUsage("mesos-agent", ours.message());
     result.held_secrets_dir =
         ValueOrFail(prod::MakeHeldSecretsDir(result.runtime_dir));
   }

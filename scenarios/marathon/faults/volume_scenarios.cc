@@ -246,6 +246,39 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
   s.marathon.AwaitSettled(5min);
 }
 
+// The agent never receives the first launch, and returns from maintenance with
+// a new id. The reservation that was never made must not block the app.
+SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
+  VolumeSetup s(world, 0);
+  sim::AgentNode& agent = *s.cluster.agents().front();
+  const std::string old_id = agent.id();
+  s.app.constraint = R"("CLUSTER",")" + agent.ip() + "\"";
+  s.app.instances = 1;
+  agent.Pause();
+  s.Put(s.app);
+  REQUIRE_SOON(s.marathon.state() && s.marathon.state()->task_count() == 1,
+               10s);
+  world.RunFor(1s);
+  s.master.ScheduleMaintenance(agent, s.client.process().clock().WallNow());
+  world.RunFor(1s);
+  s.master.ChangeMachine("/machine/down", agent);
+  REQUIRE_SOON(s.marathon.state() && s.marathon.state()->task_count() == 0,
+               1min);
+  REQUIRE_NOW(s.marathon.state()->ReservationsOf(s.app.id).size() == 1);
+  agent.Kill();
+  const auto agents = agent.files().Find("/var/lib/mesos/meta/slaves", true);
+  REQUIRE_NOW(agents.ok());
+  agent.files().Link(**agents, "latest", nullptr);
+  s.master.ChangeMachine("/machine/up", agent);
+  world.RunFor(5s);
+  agent.Restart();
+  s.marathon.AwaitSettled(3min);
+  EXPECT_NOW(s.Runs(s.app) && agent.id() != old_id);
+  EXPECT_SOON(
+      s.marathon.state() && s.marathon.state()->reservations.size() == 1,
+      15min);
+}
+
 // The leader dies at a random point between the request and the first launch.
 SCENARIO(MarathonVolumes, AnInterruptedReservationDoesNotLeak) {
   VolumeSetup s(world, 0);

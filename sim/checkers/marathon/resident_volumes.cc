@@ -41,6 +41,14 @@ void ResidentVolumes::Watch(Host& host) {
   });
 }
 
+void ResidentVolumes::Adopt(const std::string& instance_id, Host& host,
+                            const std::string& path) {
+  volumes_[instance_id] = {.host = &host,
+                           .path = path,
+                           .directory = host.files().Find(path, true).value(),
+                           .adopted = true};
+}
+
 void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
   const auto app = spec.environment.find("MARATHON_APP_ID");
   if (app == spec.environment.end() || !absl::StartsWith(app->second, "/db/") ||
@@ -51,8 +59,11 @@ void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
   // Simulated containers have no mounts, so a pod's volume is looked up in the
   // sandbox of its executor.
   const bool pod = spec.environment.contains("MARATHON_CONTAINER_ID");
-  const absl::StatusOr<std::string> path = host.files().RealPath(
+  absl::StatusOr<std::string> path = host.files().RealPath(
       spec.directory + (pod ? "/../../volumes/data" : "/data"));
+  // That is where the original Marathon puts it.
+  if (pod && !path.ok())
+    path = host.files().RealPath(spec.directory + "/../../data");
   if (!path.ok() || !absl::StartsWith(*path, kVolumesDirectory)) {
     return world_.Fail(absl::StrCat("task ", task, " has no volume"));
   }
@@ -76,11 +87,11 @@ void ResidentVolumes::Check(const marathon::State& state) {
     if (!state.catalog.FindSpec(reservation.spec_id)) releasable_.insert(id);
   }
   for (auto& [id, volume] : volumes_) {
-    if (releasable_.contains(id)) continue;
+    if (releasable_.contains(id) && !volume.adopted) continue;
     const auto record = state.reservations.find(id);
     const bool kept = record != state.reservations.end() &&
                       record->second.goal != Goal::kRelease;
-    if (!kept) {
+    if (!kept && !volume.adopted) {
       world_.Fail(absl::StrCat("the volume of ", id, " was released unasked"));
     } else if (!volume.host->files().Find(volume.path, true).ok()) {
       world_.Fail(absl::StrCat("the volume of ", id, " was destroyed unasked"));
@@ -90,6 +101,7 @@ void ResidentVolumes::Check(const marathon::State& state) {
 
 std::string ResidentVolumes::Unsettled(const marathon::State& state) const {
   for (const auto& [id, volume] : volumes_) {
+    if (volume.adopted) continue;
     const auto record = state.reservations.find(id);
     if ((record == state.reservations.end() ||
          record->second.goal == Goal::kRelease) &&

@@ -4,7 +4,8 @@
 // * two tasks never use one volume at once;
 // * a volume that a task has used is destroyed only after a wipe or the
 //   deletion of its app;
-// * once all is quiet, every such volume that Marathon does not keep is gone.
+// * a volume from another cluster is never destroyed;
+// * once all is quiet, every other volume that Marathon does not keep is gone.
 //
 // The apps and pods have the role "db", and one volume that is named "data".
 
@@ -35,6 +36,9 @@ class ResidentVolumes {
   void MayRelease(const std::string& instance_id) {
     releasable_.insert(instance_id);
   }
+  // The instance has its volume at `path` from another cluster.
+  void Adopt(const std::string& instance_id, Host& host,
+             const std::string& path);
 
   // Call after each event in which the newest leader ran.
   void Check(const marathon::State& state);
@@ -50,6 +54,7 @@ class ResidentVolumes {
     std::string path;
     FileSystem::NodePtr directory;
     std::string container;  // Of the task that uses it now, or empty.
+    bool adopted = false;
   };
 
   void OnCommand(Host& host, const io::ContainerSpec& spec);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/flags/text.h"
+#include "prod/cmd/mesos/migrate/agent_commands.h"
 #include "prod/cmd/mesos/migrate/check_command.h"
 #include "prod/cmd/mesos/migrate/import_command.h"
 #include "prod/cmd/mesos/migrate/move_commands.h"
@@ -26,6 +27,9 @@ const std::vector<MigrationStep> kSteps = {
     {"check", "lists the blockers and warnings of an export", MigrateCheck},
     {"import", "creates its definitions here, and launches nothing", MigrateImport},
     {"status", "shows what has moved, and prints the next commands", MigrateStatus},
+    {"adopt-agent", "takes over this host's agent with its volumes", MigrateAdoptAgent},
+    {"adopt-instances", "gives Marathon an agent's resident instances", MigrateAdoptInstances},
+    {"return-agent", "gives this host's agent back to the old cluster", MigrateReturnAgent},
     {"jobs", "switches jobs from one Chronos to the other", MigrateJobs},
 };
 // clang-format on

@@ -1,0 +1,218 @@
+#include "prod/cmd/mesos/migrate/agent_commands.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/cli/table.h"
+#include "core/migration/agent/agent_move.h"
+#include "core/migration/file/mesos_objects.h"
+#include "prod/cmd/agent/agent_options.h"
+#include "prod/cmd/mesos/migrate/clusters.h"
+#include "prod/disk/disk.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kAdoptAgentUsage[] =
+    R"(usage: mesos migrate adopt-agent --work_dir=PATH [flags]
+
+Takes over the stopped agent of this host with its reservations and volumes, and
+announces its resident instances to the new Marathon. The volumes stay where
+they are. The old agent's directories are renamed to *.mesos and never written
+to. Run it as root; it can be repeated after any interruption.
+
+  --work_dir=PATH   the old agent's, which becomes the new agent's
+  --resources=TEXT  those that the new agent will have, as for mesos-agent
+  --default_role=ROLE
+                    the same
+  --from_framework_id=ID
+                    the old Marathon, if several have reservations here
+  --allow_unused_volumes
+                    go on if an instance has no app or does not fit its app;
+                    its volumes are kept, and nothing runs on them
+  --dry_run         make all checks, and change nothing
+)";
+
+constexpr char kAdoptInstancesUsage[] =
+    R"(usage: mesos migrate adopt-instances [flags] AGENT
+
+Gives Marathon the resident instances of an adopted agent that has registered,
+and prints the commands that start them. AGENT is an id, a host name or
+host:port. It can be repeated.
+
+  --dry_run         check that the instances fit their apps, and change nothing
+)";
+
+constexpr char kReturnAgentUsage[] =
+    R"(usage: mesos migrate return-agent --work_dir=PATH [flags]
+
+Gives the stopped agent of this host back to the old cluster, with the data that
+its volumes hold now. It refuses if the old Marathon would destroy one of them.
+Quorate's directories are renamed to *.quorate. Run it as root, before removing
+Quorate's package; it can be repeated after any interruption.
+
+  --work_dir=PATH   the agent's
+  --from_marathon=WHERE
+                    the old Marathon; needed if there are resident instances
+  --from_credential=FILE
+                    for the old Marathon
+  --accept_changes  go on although volumes were created or destroyed under
+                    Quorate; no cluster will use the created ones
+  --dry_run         make all checks, and change nothing
+)";
+
+std::string RequireWorkDir(Session& session,
+                           const std::optional<std::string>& flag) {
+  if (flag.value_or("").empty())
+    session.FailUsage("name the agent's --work_dir");
+  return std::filesystem::absolute(*flag).string();
+}
+
+migration::Ask AskNewMarathon(Session& session) {
+  return
+      [&session](const http::Request& request) -> absl::StatusOr<json::Value> {
+        Session::Client* marathon = session.FindMarathon();
+        if (marathon != nullptr) return session.Send(*marathon, request);
+        return absl::UnavailableError(
+            "no Marathon is found; name the new one with --marathon");
+      };
+}
+
+std::string ThisHost() {
+  char name[HOST_NAME_MAX + 1] = {};
+  return gethostname(name, sizeof(name) - 1) == 0 ? name : "localhost";
+}
+
+// Messages hold text from files and servers, and may have several lines.
+void FinishStep(Session& session, const absl::Status& status, bool dry_run,
+                migration::Report report, const migration::Report& next = {}) {
+  if (status.ok() && dry_run) {
+    report.push_back("dry run: nothing was changed");
+  } else if (status.ok()) {
+    report.insert(report.end(), next.begin(), next.end());
+  }
+  json::Value::Array items;
+  std::vector<std::string> lines;
+  for (const std::string& entry : report) {
+    items.emplace_back(entry);
+    for (const absl::string_view line : absl::StrSplit(entry, '\n')) {
+      lines.push_back(cli::Printable(line));
+    }
+  }
+  if (status.ok()) {
+    return session.Show(json::Value(json::Value::Object{
+                            {"report", json::Value(std::move(items))}}),
+                        lines);
+  }
+  for (const std::string& line : lines) session.Progress(line);
+  std::string error;
+  for (const absl::string_view line : absl::StrSplit(status.message(), '\n')) {
+    absl::StrAppend(&error, error.empty() ? "" : "\n", cli::Printable(line));
+  }
+  session.Fail(error);
+}
+
+const json::Value& FindActiveAgent(Session& session, const json::Value& agents,
+                                   const std::string& name) {
+  std::vector<const json::Value*> found;
+  for (const json::Value& agent : agents.items()) {
+    const absl::string_view host = agent["hostname"].AsString();
+    if (agent["active"].AsBool() &&
+        (name == agent["id"].AsString() || name == host ||
+         name == absl::StrCat(host, ":", agent["port"].AsInt()))) {
+      found.push_back(&agent);
+    }
+  }
+  if (found.size() == 1) return *found.front();
+  session.Fail(cli::Printable(
+      found.empty()
+          ? absl::StrCat("this cluster has no active agent '", name,
+                         "'; start it after 'mesos migrate adopt-agent'")
+          : absl::StrCat("several agents run on ", name, "; add the port")));
+}
+
+}  // namespace
+
+void MigrateAdoptAgent(Session& session) {
+  migration::AdoptAgentOptions step{.hostname = ThisHost(),
+                                    .marathon = AskNewMarathon(session)};
+  std::optional<std::string> work_dir;
+  std::string resources;
+  std::string default_role = "*";
+  session.AddFlag(&work_dir, "work_dir");
+  session.AddFlag(&resources, "resources");
+  session.AddFlag(&default_role, "default_role");
+  session.AddFlag(&step.from_framework_id, "from_framework_id");
+  session.AddFlag(&step.allow_unused_volumes, "allow_unused_volumes");
+  session.AddFlag(&step.dry_run, "dry_run");
+  session.Parse({kAdoptAgentUsage, 1, 1});
+  step.work_dir = RequireWorkDir(session, work_dir);
+  const absl::StatusOr<std::string> complete = options::CompleteResources(
+      resources, session.Check(options::MeasureMachine(step.work_dir)));
+  const absl::StatusOr<Resources> parsed =
+      complete.ok() ? Resources::ParseText(*complete, default_role)
+                    : complete.status();
+  if (!parsed.ok()) {
+    session.FailUsage(absl::StrCat("--resources: ", parsed.status().message()));
+  }
+  step.resources = *parsed;
+  PosixDisk disk;
+  migration::Report report;
+  const absl::Status status = migration::AdoptAgent(disk, step, report);
+  FinishStep(
+      session, status, step.dry_run, std::move(report),
+      {absl::StrCat("next: start mesos-agent with --work_dir=", step.work_dir,
+                    ", the same --resources and the new cluster's --master"),
+       "next: mesos migrate adopt-instances " + step.hostname});
+}
+
+void MigrateAdoptInstances(Session& session) {
+  migration::AdoptionOptions step;
+  session.AddFlag(&step.dry_run, "dry_run");
+  const std::string name = session.Parse({kAdoptInstancesUsage, 2, 2}).back();
+  const json::Value answer =
+      session.Check(session.MasterJson({.target = "/slaves"}));
+  const json::Value& agent = FindActiveAgent(session, answer["slaves"], name);
+  step.host = std::string(agent["hostname"].AsString());
+  step.agent_id = std::string(agent["id"].AsString());
+  const Resources total = session.Check(migration::TotalResourcesOf(agent));
+  migration::Report report;
+  const absl::Status status =
+      migration::AdoptInstances(AskNewMarathon(session), total, step, report);
+  FinishStep(session, status, step.dry_run, std::move(report));
+}
+
+void MigrateReturnAgent(Session& session) {
+  OldCluster old(session);
+  migration::ReturnAgentOptions step{.old_marathon =
+                                         [&](const http::Request& request) {
+                                           return session.Send(old.marathon(),
+                                                               request);
+                                         },
+                                     .marathon = AskNewMarathon(session)};
+  std::optional<std::string> work_dir;
+  session.AddFlag(&work_dir, "work_dir");
+  session.AddFlag(&step.accept_changes, "accept_changes");
+  session.AddFlag(&step.dry_run, "dry_run");
+  session.Parse({kReturnAgentUsage, 1, 1});
+  step.work_dir = RequireWorkDir(session, work_dir);
+  old.Open({});
+  PosixDisk disk;
+  migration::Report report;
+  const absl::Status status = migration::ReturnAgent(disk, step, report);
+  FinishStep(
+      session, status, step.dry_run, std::move(report),
+      {"next: apt-get remove quorate && apt-get install --reinstall mesos",
+       "next: post /machine/up to the old master, start the old agent with "
+       "its old flags, and raise the old counts"});
+}
+
+}  // namespace quorate::prod
