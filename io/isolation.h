@@ -43,6 +43,12 @@ struct Capabilities {
   uint64_t bounding = 0;
 };
 
+// The limits of a rotated log.
+struct LogRotation {
+  uint64_t max_bytes = 0;  // Of one file; 0 turns rotation off.
+  int max_files = 1;       // Including the current one.
+};
+
 struct Isolation {
   enum class Namespace {
     kHost,
@@ -90,6 +96,13 @@ struct Isolation {
   // Signal reach only the main process, as `docker stop` and `docker kill` do.
   // The container then always ends with its main process.
   int stop_signal = 0;
+
+  // The exit stays available, also to a restarted process, until Destroy is
+  // called after the end. Meanwhile List shows the container with the pid 0.
+  bool keep_exit = false;
+  // If set, the container writes to pipes. Its supervisor copies them to the
+  // files stdout and stderr in ContainerSpec::directory, and rotates those.
+  std::optional<LogRotation> logs;
 };
 
 // What a backend can enforce on this machine.
@@ -99,7 +112,7 @@ struct IsolationSupport {
   bool pids = false;
   // Namespaces, mounts and capabilities, which need root.
   bool namespaces = false;
-  // ContainerSpec::parent and Isolation::pid_file.
+  // ContainerSpec::parent, Isolation::pid_file and Isolation::logs.
   bool nesting = false;
   // Why a field above is false, for the operator.
   std::string explanation;

@@ -211,7 +211,8 @@ Executors::Context Agent::Core::ExecutorsContext() {
           .send = std::bind_front(&Registration::Send, &registration_),
           .agent_info = info_,
           .screen = std::bind_front(&Core::Screen, this),
-          .amend = std::bind_front(&Drain::Amend, &drain_)};
+          .amend = std::bind_front(&Drain::Amend, &drain_),
+          .consoles = &consoles_};
 }
 
 Operations::Context Agent::Core::OperationsContext() {

@@ -97,6 +97,9 @@ struct AgentOptions {
   // restart of the agent. Empty if `runtime_dir` is not in memory.
   std::string held_secrets_dir;
   v0::Options v0;
+  // Each command task gets an executor process. Otherwise the agent does the
+  // executor's work itself.
+  bool executor_processes = false;
 };
 
 }  // namespace quorate::agent

@@ -15,13 +15,14 @@
 #include "core/api/local_message.h"
 #include "core/base/backoff.h"
 #include "core/executor/command_executor.h"
+#include "core/executor/update_sink.h"
 #include "core/http/client.h"
 #include "core/scheduler/subscription.h"
 #include "io/environment.h"
 
 namespace quorate::executor {
 
-class AgentClient {
+class AgentClient : public UpdateSink {
  public:
   class Listener {
    public:
@@ -43,12 +44,12 @@ class AgentClient {
   // until the agent has acknowledged one of its updates.
   void AddTask(const mesos::v1::TaskInfo& task);
 
-  // Sets the uuid, timestamp, source and executor id, and sends the update.
-  void SendUpdate(mesos::v1::TaskStatus status);
+  // UpdateSink
+  void SendUpdate(mesos::v1::TaskStatus status) override;
+  bool HasUnacknowledged(const std::string& task_id) const override;
 
-  // Whether an update waits for the agent's acknowledgement.
+  // Whether any update waits for the agent's acknowledgement.
   bool HasUnacknowledged() const { return !updates_.empty(); }
-  bool HasUnacknowledged(const std::string& task_id) const;
 
  private:
   using Call = mesos::v1::executor::Call;

@@ -16,28 +16,16 @@
 namespace quorate::executor {
 namespace {
 
-using mesos::v1::FrameworkInfo;
 using mesos::v1::TaskInfo;
 using mesos::v1::TaskState;
 using mesos::v1::executor::Event;
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// The part of the shutdown grace period that the executor keeps for itself.
-constexpr io::Duration kShutdownReserve = seconds(1) + milliseconds(100);
 // The executor exits this long after the agent has acknowledged the last
 // update.
 constexpr io::Duration kExitDelay = seconds(1);
 // The executor waits this long for the acknowledgement of the last update.
 constexpr io::Duration kAcknowledgementTimeout = seconds(60);
-
-bool HasCapability(const FrameworkInfo& framework,
-                   FrameworkInfo::Capability::Type type) {
-  for (const auto& capability : framework.capabilities()) {
-    if (capability.type() == type) return true;
-  }
-  return false;
-}
 
 }  // namespace
 
@@ -60,6 +48,8 @@ class CommandExecutor::Core final : private AgentClient::Listener {
  private:
   struct Task {
     uint64_t group = 0;
+    TaskInfo info;
+    std::unique_ptr<TaskContainer> container;
     std::unique_ptr<TaskRunner> runner;
   };
 
@@ -74,7 +64,7 @@ class CommandExecutor::Core final : private AgentClient::Listener {
   void OnAcknowledged(const std::string& task_id);
   void OnShutdown();
 
-  TaskRunner& AddTask(TaskInfo task, bool nested);
+  void StartTask(TaskInfo task, bool nested);
   void LinkSandbox(const TaskRunner& runner);
   void Refuse(const TaskInfo& task, const std::string& message);
   void OnTaskEnded(uint64_t group, const std::string& id, TaskState state);
@@ -120,8 +110,7 @@ void CommandExecutor::Core::OnEvent(const Event& event) {
 
 void CommandExecutor::Core::OnSubscribed(const Event::Subscribed& subscribed) {
   const mesos::v1::ExecutorInfo& info = subscribed.executor_info();
-  sends_killing_ = HasCapability(subscribed.framework_info(),
-                                 FrameworkInfo::Capability::TASK_KILLING_STATE);
+  sends_killing_ = WantsKilling(subscribed.framework_info());
   runs_groups_ = info.type() == mesos::v1::ExecutorInfo::DEFAULT;
   context_.executor_container = subscribed.container_id();
   context_.pod_has_network = info.container().network_infos_size() > 0;
@@ -141,7 +130,7 @@ void CommandExecutor::Core::OnLaunch(const TaskInfo& task) {
   TaskInfo own = task;
   // The agent fetched them into the sandbox before it started this executor.
   own.mutable_command()->clear_uris();
-  AddTask(std::move(own), api::NeedsOwnContainer(task)).Start();
+  StartTask(std::move(own), api::NeedsOwnContainer(task));
 }
 
 void CommandExecutor::Core::OnLaunchGroup(
@@ -157,22 +146,24 @@ void CommandExecutor::Core::OnLaunchGroup(
   std::erase_if(tasks_, [](const Task& task) { return task.runner->ended(); });
   for (const TaskInfo& task : group.tasks()) {
     if (FindLive(task.task_id().value()) != nullptr) continue;
-    TaskRunner& runner = AddTask(task, /*nested=*/true);
-    LinkSandbox(runner);
-    runner.Start();
+    StartTask(task, /*nested=*/true);
   }
 }
 
-TaskRunner& CommandExecutor::Core::AddTask(TaskInfo task, bool nested) {
+void CommandExecutor::Core::StartTask(TaskInfo task, bool nested) {
   TaskRunner::Options options = {
-      .nested = nested,
       .sends_killing = sends_killing_,
       .on_ended = [this, group = groups_, id = task.task_id().value()](
                       TaskState state) { OnTaskEnded(group, id, state); }};
-  tasks_.push_back(
-      {groups_, std::make_unique<TaskRunner>(context_, client_, std::move(task),
-                                             std::move(options))});
-  return *tasks_.back().runner;
+  Task& added = tasks_.emplace_back(Task{groups_, std::move(task)});
+  added.container = nested ? NewNestedContainer(context_, added.info)
+                           : NewLocalContainer(context_, added.info);
+  added.runner = std::make_unique<TaskRunner>(environment_.clock(), added.info,
+                                              *added.container, client_,
+                                              std::move(options));
+  if (runs_groups_) LinkSandbox(*added.runner);
+  client_.AddTask(added.info);
+  added.runner->Start(TaskRunner::Validate(added.info));
 }
 
 // Tools find the sandbox of a pod's task at tasks/<task id>.
@@ -265,10 +256,9 @@ void CommandExecutor::Core::OnShutdown() {
   LOG_IF(INFO, LogsInfo()) << "received SHUTDOWN from the agent";
   shutdown_ = true;
   if (groups_ == 0) return ExitAfter(io::Duration::zero());
-  // The agent extends its own deadline for a task with a longer kill policy.
-  const io::Duration grace = std::max(
-      options_.shutdown_grace_period - kShutdownReserve, io::Duration::zero());
-  for (const Task& task : tasks_) task.runner->Kill(task.runner->Grace(grace));
+  for (const Task& task : tasks_) {
+    task.runner->ShutDown(options_.shutdown_grace_period);
+  }
   ExitIfDone();
 }
 

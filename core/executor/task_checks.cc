@@ -14,9 +14,10 @@ using mesos::v1::HealthCheck;
 using mesos::v1::NetworkInfo;
 using mesos::v1::TaskStatus;
 
+// For a task that has run for `age`.
 template <typename Check>
-CheckLoop::Schedule ScheduleOf(const Check& check) {
-  return {.delay = FromSeconds(check.delay_seconds()),
+CheckLoop::Schedule ScheduleOf(const Check& check, io::Duration age) {
+  return {.delay = FromSeconds(check.delay_seconds()) - age,
           .interval = FromSeconds(check.interval_seconds()),
           .timeout = FromSeconds(check.timeout_seconds())};
 }
@@ -100,19 +101,25 @@ TaskChecks::TaskChecks(io::Clock& clock, const mesos::v1::TaskInfo& task,
   Stop();
 }
 
-void TaskChecks::Start() {
+void TaskChecks::Start(const TaskProgress& progress) {
+  const io::Instant started{io::Duration(progress.start_time())};
+  const io::Duration age = clock_.Now() - started;
   if (task_.has_health_check()) {
     const HealthCheck& check = task_.health_check();
-    health_.emplace(clock_.Now() + FromSeconds(check.grace_period_seconds()),
+    health_.emplace(started + FromSeconds(check.grace_period_seconds()),
                     check.consecutive_failures());
+    if (progress.has_healthy()) {
+      health_->Restore(progress.healthy(), progress.health_failures());
+    }
     health_loop_ = std::make_unique<CheckLoop>(
-        clock_, ScheduleOf(check),
+        clock_, ScheduleOf(check, age),
         [this](Probe::Done done) { return ProbeHealth(std::move(done)); },
         [this](const ProbeResult& result) { OnHealthResult(result); });
   }
   if (task_.has_check()) {
+    if (progress.has_check_status()) check_status_ = progress.check_status();
     check_loop_ = std::make_unique<CheckLoop>(
-        clock_, ScheduleOf(task_.check()),
+        clock_, ScheduleOf(task_.check(), age),
         [this](Probe::Done done) { return ProbeCheck(std::move(done)); },
         [this](const ProbeResult& result) { OnCheckResult(result); });
   }
@@ -131,6 +138,14 @@ void TaskChecks::Describe(TaskStatus* status) const {
     status->set_healthy(*health_->healthy());
   }
   if (task_.has_check()) *status->mutable_check_status() = check_status_;
+}
+
+void TaskChecks::Describe(TaskProgress* progress) const {
+  if (health_.has_value() && health_->healthy().has_value()) {
+    progress->set_healthy(*health_->healthy());
+    progress->set_health_failures(health_->failures());
+  }
+  if (task_.has_check()) *progress->mutable_check_status() = check_status_;
 }
 
 std::unique_ptr<Probe> TaskChecks::ProbeHealth(Probe::Done done) {

@@ -12,6 +12,7 @@
 #include "core/executor/checks/check_loop.h"
 #include "core/executor/checks/health.h"
 #include "core/executor/containers/task_container.h"
+#include "core/executor/task_record.pb.h"
 
 namespace quorate::executor {
 
@@ -35,12 +36,15 @@ class TaskChecks {
   TaskChecks(io::Clock& clock, const mesos::v1::TaskInfo& task,
              TaskContainer& container, Listener* listener);
 
-  void Start();
+  // Continues from the start time and the results in `progress`.
+  void Start(const TaskProgress& progress);
   // Also forgets the results: they describe a task that no longer runs.
   void Stop();
 
   // Sets `healthy` and `check_status`, as far as the task has such checks.
   void Describe(mesos::v1::TaskStatus* status) const;
+  // Copies the results to `progress`.
+  void Describe(TaskProgress* progress) const;
 
  private:
   std::unique_ptr<Probe> ProbeHealth(Probe::Done done);

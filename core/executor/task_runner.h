@@ -1,18 +1,18 @@
-// Runs one task in a built-in executor: its launch, its checks, the escalation
+// Runs one task for a built-in executor: its launch, its checks, the escalation
 // of a kill, and the status updates that report all of these.
 
 #ifndef QUORATE_CORE_EXECUTOR_TASK_RUNNER_H_
 #define QUORATE_CORE_EXECUTOR_TASK_RUNNER_H_
 
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "core/api/mesos.pb.h"
-#include "core/executor/agent_client.h"
 #include "core/executor/containers/task_container.h"
 #include "core/executor/task_checks.h"
+#include "core/executor/task_record.pb.h"
+#include "core/executor/update_sink.h"
 
 namespace quorate::executor {
 
@@ -20,22 +20,42 @@ class TaskRunner final : private TaskContainer::Listener,
                          private TaskChecks::Listener {
  public:
   struct Options {
-    bool nested = false;         // The agent launches the task's container.
     bool sends_killing = false;  // The framework understands TASK_KILLING.
     // Called after the terminal update was sent. Must not destroy the runner.
     std::function<void(mesos::v1::TaskState)> on_ended;
+    // Called after progress() has changed. May be null.
+    std::function<void()> on_progress;
   };
 
-  // `context` and `client` outlive the runner.
-  TaskRunner(const ContainerContext& context, AgentClient& client,
-             mesos::v1::TaskInfo task, Options options);
+  // OK if a built-in executor can run the command and the checks of `task`.
+  static absl::Status Validate(const mesos::v1::TaskInfo& task);
 
-  void Start();
+  // All references outlive the runner.
+  TaskRunner(io::Clock& clock, const mesos::v1::TaskInfo& task,
+             TaskContainer& container, UpdateSink& updates, Options options);
+
+  // Launches the task, or fails it if `valid` is an error.
+  void Start(const absl::Status& valid = absl::OkStatus());
+
+  // Instead of Start, these three take over a task from another process, in
+  // this order. Restore has no effect outside the runner. Resume continues the
+  // checks and the timers, and is left out if the task has ended. CatchUp sends
+  // the updates that should have followed `last`, which may be empty.
+  void Restore(TaskProgress progress);
+  void Resume();
+  void CatchUp(const mesos::v1::TaskStatus& last);
+  const TaskProgress& progress() const { return progress_; }
+
+  // Ends the runner without an update, because the agent reports the end.
+  void Stop();
 
   // Sends SIGTERM now, and SIGKILL when `grace` has passed since the first
   // SIGTERM. A later call replaces the grace period. `cause`, if not empty,
   // begins the message of the terminal update.
   void Kill(io::Duration grace, const std::string& cause = "");
+
+  // Kills the task in time for an executor that has to exit within `period`.
+  void ShutDown(io::Duration period);
 
   // The agent has acknowledged an update of this task.
   void OnAcknowledged();
@@ -46,7 +66,7 @@ class TaskRunner final : private TaskContainer::Listener,
 
   const std::string& id() const { return task_.task_id().value(); }
   const mesos::v1::ContainerID* nested_id() const {
-    return container_->nested_id();
+    return container_.nested_id();
   }
   bool killing() const { return phase_ == Phase::kKilling; }
   bool ended() const { return phase_ == Phase::kEnded; }
@@ -66,26 +86,28 @@ class TaskRunner final : private TaskContainer::Listener,
 
   mesos::v1::TaskStatus MakeStatus(mesos::v1::TaskState state,
                                    const std::string& message = "") const;
+  void ArmTimer();
+  void NoteProgress();
   void End(mesos::v1::TaskStatus status);
 
   io::Clock& clock_;
-  AgentClient& client_;
-  const mesos::v1::TaskInfo task_;
+  const mesos::v1::TaskInfo& task_;
+  TaskContainer& container_;
+  UpdateSink& updates_;
   const Options options_;
-  const std::unique_ptr<TaskContainer> container_;
   TaskChecks checks_;
 
   Phase phase_ = Phase::kLaunching;
   bool invalid_ = false;  // It is about to fail without a launch.
-  io::Instant kill_started_;
-  std::string kill_cause_;
-  bool timed_out_ = false;  // It was killed for exceeding max_completion_time.
-  bool unhealthy_ = false;  // It was killed for failing its health check.
+  TaskProgress progress_;
   // The newest result of a check, held back until the agent has acknowledged
   // the earlier updates. Results do not pile up while the agent is away.
   std::optional<mesos::v1::TaskStatus> held_;
   io::Timer timer_;  // For max_completion_time, then for SIGKILL.
 };
+
+// Whether the framework understands TASK_KILLING.
+bool WantsKilling(const mesos::v1::FrameworkInfo& framework);
 
 // The grace period of `policy`, or else `otherwise`.
 io::Duration GraceOf(const mesos::v1::KillPolicy& policy,

@@ -38,6 +38,8 @@ constexpr io::Duration kKillInterval = milliseconds(10);
 constexpr io::Duration kMaxKillInterval = std::chrono::seconds(10);
 // How often a container without a supervisor is checked after Terminate.
 constexpr io::Duration kDrainInterval = milliseconds(100);
+// For a supervisor to end by itself, before it is killed with its cgroup.
+constexpr io::Duration kFlushTime = milliseconds(250);
 constexpr io::Duration kMaxScanAge = milliseconds(250);
 
 absl::Status NotRunning(const std::string& id) {
@@ -118,7 +120,10 @@ absl::StatusOr<std::string> OwnerOfDirectory(const std::string& path) {
 struct ProcessContainers::Container {
   bool has_cgroup() const { return !record.cgroup.empty(); }
   Cgroup cgroup() const { return Cgroup(record.cgroup); }
+  // Whether its exit stays available until Destroy.
+  bool keeps_exit() const { return record.keep_exit || !record.parent.empty(); }
   io::ContainerInfo info() const {
+    if (step == Step::kEnded) return {id, 0, record.parent};
     return {id, record.main_pid > 0 ? record.main_pid : record.pid,
             record.parent};
   }
@@ -218,8 +223,10 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
                        .supervised = !options_.supervisor.empty(),
                        .runtime = spec.isolation && spec.isolation->runtime,
                        .parent = spec.parent};
-  if (spec.isolation)
+  if (spec.isolation) {
     container->record.stop_signal = spec.isolation->stop_signal;
+    container->record.keep_exit = spec.isolation->keep_exit;
+  }
   Command& command = container->command = CommandOf(spec);
   command.supervisor = options_.supervisor;
   command.exit_file = records_.ExitPath(spec.id);
@@ -230,7 +237,10 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
       return NotRunning(spec.parent);
     }
     command.parent = &parent->process;
-    command.parent_main_pid = parent->record.main_pid;
+    // Without the right to create namespaces, the parent has those of this
+    // process, which may not even be allowed to look at them.
+    command.parent_main_pid =
+        HasSysAdmin() ? parent->record.main_pid : getpid();
   }
   const absl::Status created = CreateCgroup(spec, parent, container.get());
   auto child = created.ok() ? Fork(command) : created;
@@ -447,8 +457,12 @@ void ProcessContainers::OnEnded(Container* container) {
     return done(error);
   }
   const io::ContainerExit result = exit;
-  if (containers_.count(container->record.parent) > 0) {
-    const absl::Status kept = records_.WriteExit(id, exit);
+  if (container->record.keep_exit ||
+      containers_.count(container->record.parent) > 0) {
+    // The supervisor's file lacks only what the cgroup has recorded.
+    const absl::Status kept = container->tree_is_empty && !exit.out_of_memory
+                                  ? absl::OkStatus()
+                                  : records_.WriteExit(id, exit);
     LOG_IF(WARNING, !kept.ok()) << "failed to record an exit status: " << kept;
   } else {
     records_.Remove(id);
@@ -467,7 +481,7 @@ void ProcessContainers::Wait(const std::string& id, OnExited done) {
   if (container == nullptr || container->step == Step::kEnded) {
     const io::ContainerExit exit =
         container == nullptr ? io::ContainerExit{} : container->exit;
-    if (container != nullptr && container->record.parent.empty()) {
+    if (container != nullptr && !container->keeps_exit()) {
       containers_.erase(id);
     }
     return Defer([done = std::move(done), exit] { done(exit); });
@@ -504,10 +518,12 @@ void ProcessContainers::Destroy(const std::string& id) {
   Container* const container = Find(id);
   if (container == nullptr) return;
   if (container->step == Step::kEnded) {
-    if (!container->record.parent.empty()) Forget(id);
+    if (container->keeps_exit()) Forget(id);
     return;
   }
-  container->destroyed = true;
+  // At first the supervisor is spared, so that it can write the last output.
+  const bool gently =
+      !std::exchange(container->destroyed, true) && container->record.keep_exit;
   if (container->step == Step::kEnding) return;
   for (const Container* child : ChildrenOf(id)) {
     if (child->step != Step::kEnded && !child->destroyed) Destroy(child->id);
@@ -517,16 +533,17 @@ void ProcessContainers::Destroy(const std::string& id) {
     (void)SignalProcess(container->process, SIGKILL);
     return;
   }
-  if (!container->has_cgroup() || container->record.runtime) {
+  if (gently || !container->has_cgroup() || container->record.runtime) {
     // The supervisor stays, to adopt and kill what forks meanwhile. A task of
     // the same user may have stopped it.
     (void)SignalMembers(container->record, SIGKILL);
     (void)SignalProcess(container->process, SIGCONT);
   }
-  if (container->has_cgroup()) container->cgroup().Kill();
+  if (container->has_cgroup() && !gently) container->cgroup().Kill();
   // Until the leader is found dead, it is all done again.
-  container->kill_again = loop_->RunAfter(container->kill_backoff.Next(),
-                                          [this, id] { Destroy(id); });
+  container->kill_again =
+      loop_->RunAfter(gently ? kFlushTime : container->kill_backoff.Next(),
+                      [this, id] { Destroy(id); });
 }
 
 // ---- Limits and usage ----
@@ -592,7 +609,8 @@ void ProcessContainers::List(OnListed done) {
   }
   std::vector<io::ContainerInfo> running;
   for (const auto& [id, container] : containers_) {
-    if (container->on_launched != nullptr || container->step == Step::kEnded) {
+    if (container->on_launched != nullptr ||
+        (container->step == Step::kEnded && !container->record.keep_exit)) {
       continue;
     }
     running.push_back(container->info());

@@ -56,6 +56,7 @@ std::optional<ContainerRecord> Parse(absl::string_view text,
     record.main_pid = record.pid;
   }
   record.parent = values["parent"];
+  record.keep_exit = values["keep_exit"] == "1";
   if (!absl::SimpleAtoi(values["stop_signal"], &record.stop_signal)) {
     record.stop_signal = 0;
   }
@@ -111,7 +112,7 @@ absl::Status ContainerRecords::Write(const std::string& id,
       record.nested ? "nested" : "session", " ", record.autogroup, "\nowner ",
       owner_, "\nsupervised ", record.supervised, "\nruntime ", record.runtime,
       "\nmain ", record.main_pid, "\nparent ", record.parent, "\nstop_signal ",
-      record.stop_signal, "\n");
+      record.stop_signal, "\nkeep_exit ", record.keep_exit, "\n");
   const auto fields = record.cgroup.Fields();
   for (size_t i = 0; i < fields.size(); ++i) {
     if (fields[i]->empty()) continue;

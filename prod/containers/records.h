@@ -39,7 +39,9 @@ struct ContainerRecord {
   pid_t main_pid = 0;    // 0 until the program has started.
   std::string parent;
   CgroupPaths cgroup;
-  int stop_signal = 0;  // As in io::Isolation.
+  // As in io::Isolation.
+  int stop_signal = 0;
+  bool keep_exit = false;
 };
 
 class ContainerRecords {

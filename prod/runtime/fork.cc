@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "io/guarded_path.h"
+#include "io/status_macros.h"
 #include "prod/runtime/fork_plan.h"
 #include "prod/runtime/process.h"
 
@@ -192,7 +193,8 @@ absl::Status PlanIsolation(ForkPlan* plan) {
   }
   const bool needs_supervisor =
       isolation.pid != Namespace::kHost || isolation.enter_parent ||
-      !isolation.pid_file.empty() || plan->command.parent != nullptr;
+      isolation.logs.has_value() || !isolation.pid_file.empty() ||
+      plan->command.parent != nullptr;
   if (needs_supervisor && plan->command.supervisor.empty()) {
     return absl::FailedPreconditionError(absl::StrCat(
         "this container needs ", kSupervisorName, ", which is not installed"));
@@ -240,6 +242,31 @@ absl::Status OpenPipe(Pipe* pipe) {
   return absl::OkStatus();
 }
 
+absl::Status PlanLogPipes(ForkPlan* plan) {
+  const std::optional<io::LogRotation>& logs = plan->isolation.logs;
+  if (!logs.has_value()) return absl::OkStatus();
+  for (int i = 0; i < 2; ++i) {
+    Pipe pipe;
+    RETURN_IF_ERROR(OpenPipe(&pipe));
+    // Any user in the container must be able to open /dev/stdout.
+    if (fchmod(pipe.read.get(), 0666) != 0 ||
+        fcntl(pipe.read.get(), F_SETFL, O_NONBLOCK) != 0) {
+      return ErrnoStatus(errno, "pipe");
+    }
+    plan->isolation.stdio[STDOUT_FILENO + i] = pipe.write.get();
+    plan->log_readers[i] = std::move(pipe.read);
+    plan->log_writers[i] = std::move(pipe.write);
+  }
+  // The user inside an image is not known here, and may take over the files.
+  const Identity self{geteuid(), getegid()};
+  const Identity owner =
+      plan->isolation.runtime ? self : plan->identity.value_or(self);
+  plan->log_option =
+      absl::StrCat("--logs=", logs->max_bytes, ",", logs->max_files, ",",
+                   owner.uid, ",", owner.gid);
+  return absl::OkStatus();
+}
+
 absl::Status RlimitStatus(int error, const io::Rlimit& limit) {
   return ErrnoStatus(
       error,
@@ -260,6 +287,7 @@ absl::StatusOr<Child> Fork(const Command& command) {
   absl::Status status = PlanIsolation(&plan);
   if (status.ok()) status = PlanUser(&plan);
   if (status.ok()) status = PlanOwner(&plan);
+  if (status.ok()) status = PlanLogPipes(&plan);
   if (status.ok()) status = OpenPipe(&report);
   if (status.ok()) status = OpenPipe(&go);
   if (status.ok() && !command.supervisor.empty()) status = OpenPipe(&main_pid);

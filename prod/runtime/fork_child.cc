@@ -67,6 +67,10 @@ void JoinCgroups(const ForkPlan& plan) {
 void Redirect(const ForkPlan& plan, int target, const char* path, int flags,
               LaunchFailure::Step step) {
   const int given = plan.isolation.stdio[target];
+  // A silent program has empty logs. The supervisor meets any error again.
+  if (plan.isolation.logs.has_value() && target != STDIN_FILENO) {
+    close(OpenGuarded(path, flags | O_EXCL));
+  }
   // Opening a FIFO would block, while this process still holds the launcher's
   // sockets and locks.
   const int fd =
@@ -273,24 +277,32 @@ void ReportMainPid(const ForkPlan& plan) {
   // ForkPlan's descriptors are all above the ones that are assigned here.
   close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
   const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-  bool ready = null >= 0 && chdir("/") == 0;
+  const bool logs = plan.isolation.logs.has_value();
+  const int directory = OpenGuarded(logs ? plan.command.directory.c_str() : "/",
+                                    O_PATH | O_CLOEXEC);
+  bool ready = null >= 0 && directory >= 0 && fchdir(directory) == 0;
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) {
     // An executor's task writes to the pipes of the executor's log relay.
     const bool relayed = plan.command.nested && fd != STDIN_FILENO &&
                          plan.isolation.stdio[fd] == fd;
-    if (!relayed) ready = ready && dup2(null, fd) >= 0;
+    const int source =
+        logs && fd != STDERR_FILENO ? plan.log_readers[fd].get() : null;
+    if (!relayed) ready = ready && dup2(source, fd) >= 0;
   }
   if (plan.owner) ready &= dup2(plan.owner.get(), kSupervisorOwnerFd) >= 0;
   if (!pid_file.empty()) ready &= dup2(plan.report, kSupervisorReportFd) >= 0;
   char pid[kPidTextBytes] = {};
   std::to_chars(pid, pid + sizeof(pid) - 1, child);
-  const char* const argv[] = {
-      kSupervisorName, pid, plan.command.exit_file.c_str(),
-      pid_file.empty() ? nullptr : pid_file.c_str(), nullptr};
+  const char* argv[] = {kSupervisorName,
+                        logs ? plan.log_option.c_str() : kSupervisorName,
+                        pid,
+                        plan.command.exit_file.c_str(),
+                        pid_file.empty() ? nullptr : pid_file.c_str(),
+                        nullptr};
   char* const no_variables[] = {nullptr};
   if (ready) {
-    execve(plan.command.supervisor.c_str(), const_cast<char**>(argv),
-           no_variables);
+    execve(plan.command.supervisor.c_str(),
+           const_cast<char**>(argv) + (logs ? 0 : 1), no_variables);
   }
   const int error = errno;
   kill(child, SIGKILL);
@@ -305,7 +317,9 @@ void ReportMainPid(const ForkPlan& plan) {
   // A parent outside the pid namespace appears as 0.
   const pid_t supervisor = plan.pid_namespace ? 0 : getpid();
   prctl(PR_SET_CHILD_SUBREAPER, 1);
-  const pid_t child = RawFork(0);
+  // The program borrows this copy of the launcher's memory until it executes,
+  // which saves copying and freeing the page tables once more.
+  const pid_t child = vfork();
   if (child < 0) Fail(plan, LaunchFailure::kSupervisor);
   if (child > 0) BecomeSupervisor(plan, child);
   ReportMainPid(plan);

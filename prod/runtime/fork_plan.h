@@ -39,6 +39,12 @@ struct ForkPlan {
   int new_namespaces = 0;            // For unshare(2).
   std::string shm_options;
 
+  // With Isolation::logs: the pipes of the output and of the error stream, and
+  // the supervisor's option.
+  UniqueFd log_readers[2];
+  UniqueFd log_writers[2];
+  std::string log_option;
+
   UniqueFd owner;  // For kSupervisorOwnerFd.
   pid_t parent = 0;
   int report = -1;

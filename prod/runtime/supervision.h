@@ -1,7 +1,8 @@
 // The interface of mesos-containerizer, the supervisor above a container's main
 // process:
 //
-//   mesos-containerizer CHILD_PID EXIT_FILE [PID_FILE]
+//   mesos-containerizer [--logs=BYTES,FILES,UID,GID] CHILD_PID EXIT_FILE
+//   [PID_FILE]
 //
 // It starts with all signals blocked, as a child subreaper, and as the parent
 // of CHILD_PID. With PID_FILE, that child is a container runtime which starts
@@ -11,9 +12,14 @@
 // writes the wait status to EXIT_FILE in decimal, and ends in the same way.
 // After SIGTERM it waits for those descendants instead of killing them.
 //
-// If its own standard output or error is a pipe, the supervisor waits a few
-// seconds for that to be empty before it ends. The log of a task is then
-// complete when its executor reports the end.
+// With --logs, its descriptors 0 and 1 are the pipes to which the container
+// writes. It copies them to the files stdout and stderr in its working
+// directory with the file access of UID and GID, and rotates those. They are
+// complete before EXIT_FILE is written.
+//
+// Otherwise, if its own standard output or error is a pipe, the supervisor
+// waits a few seconds for that to be empty before it ends. The log of a task is
+// then complete when its executor reports the end.
 
 #ifndef QUORATE_PROD_RUNTIME_SUPERVISION_H_
 #define QUORATE_PROD_RUNTIME_SUPERVISION_H_

@@ -186,12 +186,19 @@ SCENARIO(Draining, KillsTasksAndStopsOffers) {
   s.AwaitSettled();
 }
 
+void UseExecutorProcesses(AgentNode& agent) {
+  agent.ChangeFlags([](auto& flags) { flags.executor_processes = true; });
+  agent.Kill();
+  agent.Restart();
+}
+
 // The executor is the newest process on the agent's host.
 void FreezeExecutor(AgentNode& agent) { agent.processes().back()->Pause(); }
 
 // The agent destroys an executor that does not act on the drain's kill.
 SCENARIO(Draining, EndsDespiteAFrozenExecutor) {
   StorageCluster s(world, AnyElection(world));
+  UseExecutorProcesses(s.agent(0));
   const Volume& volume = StubbornService(s);
   EXPECT_SOON(volume.Find(mesos::v1::TASK_RUNNING) != nullptr, 120s);
   FreezeExecutor(s.agent(0));
@@ -207,6 +214,7 @@ SCENARIO(Draining, EndsDespiteAFrozenExecutor) {
 // The same holds for a framework's kill.
 SCENARIO(Killing, EndsDespiteAFrozenExecutor) {
   sim::Cluster c(world, AnyElection(world));
+  for (AgentNode* agent : c.agents()) UseExecutorProcesses(*agent);
   c.AwaitRegistered(60s);
   c.framework().Launch("t", "sleep 9999");
   c.AwaitTask("t", "TASK_RUNNING", 60s);

@@ -37,6 +37,7 @@ struct HostContainers::Container {
   // ContainerSpec::parent, or for a nested container that of its launcher.
   std::string parent;
   bool nested = false;
+  bool keep_exit = false;
   io::ContainerLimits limits;
   uint64_t memory_bytes = 0;  // Its own.
   // Set after an OOM kill, to the memory that was in use then.
@@ -86,6 +87,10 @@ class HostContainers::View final : public io::Containers {
         exit = kept->second;
       }
     }
+    if (const auto kept = owner_.unreaped_.find(id);
+        kept != owner_.unreaped_.end()) {
+      exit = kept->second;
+    }
     process_.Later(io::Duration::zero(), "exited",
                    [exit, done = std::move(done)] { done(exit); });
   }
@@ -103,6 +108,7 @@ class HostContainers::View final : public io::Containers {
   void Destroy(const std::string& id) override {
     Signal(id, SIGKILL).IgnoreError();  // Gone already is as good.
     for (auto& [parent, exits] : owner_.kept_exits_) exits.erase(id);
+    owner_.unreaped_.erase(id);
   }
 
   void List(OnListed done) override {
@@ -110,6 +116,8 @@ class HostContainers::View final : public io::Containers {
     for (const auto& [id, container] : owner_.running_) {
       all.push_back(container->info);
     }
+    for (const auto& [id, exit] : owner_.unreaped_) all.push_back({.id = id});
+    std::ranges::sort(all, {}, &io::ContainerInfo::id);
     process_.Later(
         io::Duration::zero(), "listed",
         [all = std::move(all), done = std::move(done)] { done(all); });
@@ -232,6 +240,7 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
   container->nested = spec.nested;
   container->parent = spec.nested ? IdOf(launcher) : spec.parent;
   if (spec.isolation != nullptr) container->limits = spec.isolation->limits;
+  container->keep_exit = spec.isolation && spec.isolation->keep_exit;
   const std::string name = spec.program.substr(spec.program.rfind('/') + 1);
   auto program = programs_.find(name);
   host_.world().Note(host_.name(), "launches", spec.id);
@@ -451,8 +460,8 @@ void HostContainers::ReportExit(Container& container) {
   const std::string& parent = container.info.parent;
   Process* const waiter = container.waiter;
   const bool waits = waiter != nullptr && waiter->alive();
-  const bool not_parent =
-      waits && waiter != container.launcher && parent.empty();
+  const bool is_kept = !parent.empty() || container.keep_exit;
+  const bool not_parent = waits && waiter != container.launcher && !is_kept;
   if (not_parent || Draw(faults.status_lost)) {
     host_.world().Took(Fault::kExitStatusLost, host_.name());
     exit.wait_status.reset();
@@ -460,11 +469,12 @@ void HostContainers::ReportExit(Container& container) {
   if (FindRunning(parent) != nullptr) {
     kept_exits_[parent][container.info.id] = exit;
   }
+  if (container.keep_exit) unreaped_[container.info.id] = exit;
   if (waits) {
     waiter->Later(
         io::Duration::zero(), "exited",
         [exit, done = std::move(container.on_exited)] { done(exit); });
-  } else if (parent.empty() && container.launcher->alive()) {
+  } else if (!is_kept && container.launcher->alive()) {
     static_cast<View&>(container.launcher->containers())
         .KeepStatus(container.info.id, exit.wait_status);
   }
@@ -480,6 +490,7 @@ void HostContainers::LosePower() {
   running_.clear();
   free_pids_.clear();
   kept_exits_.clear();
+  unreaped_.clear();
   held_.clear();
 }
 

@@ -2,7 +2,7 @@
 //
 // A program that is registered by name runs as a simulated process of its own.
 // Everything else has to be `/bin/sh -c SCRIPT`; script.h has the language.
-// Of io::Isolation, only the memory limit has an effect.
+// Of io::Isolation, only the memory limit and keep_exit have an effect.
 
 #ifndef QUORATE_SIM_CONTAINERS_CONTAINERS_H_
 #define QUORATE_SIM_CONTAINERS_CONTAINERS_H_
@@ -88,6 +88,11 @@ class HostContainers {
     return held_;
   }
 
+  // The containers with Isolation::keep_exit that have ended and are listed.
+  const std::map<std::string, io::ContainerExit>& unreaped() const {
+    return unreaped_;
+  }
+
   // The containers that have not ended, sorted by id.
   std::vector<io::ContainerInfo> Running() const;
   // NotFound when the container is not running.
@@ -123,6 +128,8 @@ class HostContainers {
   std::map<std::string, std::unique_ptr<Container>> running_;
   // Exits of containers with a parent, by parent and id.
   std::map<std::string, std::map<std::string, io::ContainerExit>> kept_exits_;
+  // Exits of containers with Isolation::keep_exit, by id.
+  std::map<std::string, io::ContainerExit> unreaped_;
   std::map<std::string, std::set<std::string>> held_;
 };
 

@@ -101,4 +101,9 @@ FrameworkOptions FrameworkOptionsOf(const Plan& plan) {
   return options;
 }
 
+bool NeedsExecutorProcesses(const Plan& plan) {
+  return plan.at("executor-slow") != 0 || plan.at("executor-repeats") != 0 ||
+         plan.at("executor-garbage") != 0;
+}
+
 }  // namespace quorate::sim

@@ -252,12 +252,13 @@ void ClusterSwarm::SetFlags() {
   const bool alike = plan_.at("agent-clone") != 0;
   auto random = world_.NewRandom("timeouts");
   for (MasterNode* master : cluster_.masters()) SetFlags(*master, *random);
+  const bool processes = NeedsExecutorProcesses(plan_);
   for (AgentNode* agent : cluster_.agents()) {
-    if (!hostile && !alike) break;
+    if (!hostile && !alike && !processes) break;
     BeginWith(*agent, [&](auto& flags) {
+      flags.executor_processes = processes && agent == cluster_.agents()[0];
       if (hostile) DrawTimeouts(*random, flags);
-      // Cloned machines share their host name.
-      if (alike) flags.hostname = "machine";
+      if (alike) flags.hostname = "machine";  // As on cloned machines.
     });
   }
 }
@@ -314,6 +315,7 @@ void DrawFlags(io::Random& random, agent::AgentOptions& flags) {
   flags.registration_backoff_factor = random.Between(100ms, 3s);
   flags.executor_shutdown_grace_period = random.Between(1s, 10s);
   flags.executor_registration_timeout = random.Between(30s, 90s);
+  flags.executor_processes = random.Below(4) == 0;
 }
 
 }  // namespace

@@ -18,6 +18,9 @@ Plan DrawClusterPlan(uint64_t seed);
 FrameworkOptions FrameworkOptionsOf(const Plan& plan);
 void RunClusterSwarm(World& world, const Plan& plan);
 
+// Whether the plan has faults that only an executor's own process can have.
+bool NeedsExecutorProcesses(const Plan& plan);
+
 }  // namespace quorate::sim
 
 #endif  // QUORATE_SIM_SWARM_CLUSTER_SWARM_H_

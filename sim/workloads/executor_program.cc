@@ -10,8 +10,10 @@
 #include "core/api/executor.pb.h"
 #include "core/api/media.h"
 #include "core/executor/command_executor.h"
+#include "core/executor/stand_in.h"
 #include "core/http/client.h"
 #include "core/scheduler/subscription.h"
+#include "sim/containers/containers.h"
 #include "sim/workloads/thread_executor.h"
 
 namespace quorate::sim {
@@ -292,10 +294,44 @@ class ExecutorProgram final : public Program {
   std::optional<ThreadExecutor> thread_executor_;
 };
 
+// `mesos-executor stand-in`, which waits for the end of its standard input.
+class StandInProgram final : public Program {
+ public:
+  StandInProgram(io::Environment& environment, const io::ContainerSpec& spec)
+      : process_(static_cast<Process&>(environment)),
+        stand_in_(environment, spec.arguments.at(2)),
+        input_(
+            process_.host().containers().stdio.Find(spec.isolation->stdio[0])) {
+    if (input_ == nullptr || input_->input_ended()) {
+      stand_in_.Start();
+      return;
+    }
+    input_->Open([this] {
+      if (!process_.alive()) return;
+      process_.Later(io::Duration::zero(), "stands in",
+                     [this] { stand_in_.Start(); });
+    });
+  }
+  ~StandInProgram() override {
+    if (input_ != nullptr) input_->Close();
+  }
+
+ private:
+  Process& process_;
+  executor::StandIn stand_in_;
+  const std::shared_ptr<StdioChannel> input_;
+};
+
 }  // namespace
 
 ProgramFactory NewExecutorProgram(const io::ContainerSpec& spec,
                                   const ExecutorFaults& faults) {
+  if (spec.arguments.size() > 1 &&
+      spec.arguments[1] == executor::kStandInCommand) {
+    return [spec](io::Environment& environment) {
+      return std::make_unique<StandInProgram>(environment, spec);
+    };
+  }
   // A container begins once.
   const bool has_threads = absl::EndsWith(spec.program, kThreadExecutor);
   return [has_threads, variables = spec.environment,

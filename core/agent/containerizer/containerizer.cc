@@ -176,6 +176,8 @@ void Containerizer::OnRecovered() {
     if (container->phase == Phase::kRunning) {
       steps_.OnStarted(container->launch);
       WatchVolumes(*container);  // The steps have restored root_changes.
+      const auto& on_recovered = container->launch.config.on_recovered;
+      if (on_recovered != nullptr) on_recovered();
     } else if (container->phase == Phase::kQueued) {
       MakeSandbox(*container);
     } else {

@@ -70,6 +70,11 @@ io::ContainerSpec SpecOf(const ContainerConfig& config, const Launch* parent) {
 Namespace PidNamespace(const ContainerConfig& config,
                        const IsolationOptions& options) {
   const LinuxInfo& info = config.container.linux_info();
+  // A task would share the namespace of its executor, and gets one like it.
+  if (info.share_pid_namespace() &&
+      config.kind == ContainerConfig::Kind::kTask) {
+    return options.pid_namespace ? Namespace::kPrivate : Namespace::kHost;
+  }
   if (info.share_pid_namespace()) {
     return IsChild(config) ? Namespace::kParent : Namespace::kHost;
   }
@@ -86,9 +91,10 @@ Namespace IpcNamespace(const ContainerConfig& config, const Launch* parent,
     return parent->isolation.ipc == Namespace::kHost ? Namespace::kHost
                                                      : Namespace::kParent;
   }
-  return options.ipc_namespace && mode != LinuxInfo::SHARE_PARENT
-             ? Namespace::kPrivate
-             : Namespace::kHost;
+  const bool shares_host = mode == LinuxInfo::SHARE_PARENT &&
+                           config.kind != ContainerConfig::Kind::kTask;
+  return options.ipc_namespace && !shares_host ? Namespace::kPrivate
+                                               : Namespace::kHost;
 }
 
 io::Isolation DebugIsolation(const ContainerConfig& config,
@@ -115,6 +121,7 @@ io::Isolation IsolationOf(const ContainerConfig& config, const Launch* parent,
   isolation.limits = LimitsOf(config, options);
   isolation.pid = PidNamespace(config, options);
   isolation.ipc = IpcNamespace(config, parent, options);
+  isolation.keep_exit = config.kind == ContainerConfig::Kind::kTask;
   isolation.shm_bytes = uint64_t{info.shm_size()} << 20;
   isolation.hostname = config.container.hostname();
   isolation.no_new_privileges = options.no_new_privileges;

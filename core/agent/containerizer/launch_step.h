@@ -30,8 +30,9 @@ struct ContainerConfig {
   enum class Kind {
     kBuiltInExecutor,  // Stays on the host's file system and network.
     kCustomExecutor,
-    kNested,  // A task of a pod, or a command task with a ContainerInfo.
+    kNested,  // A task that its executor has put into a container of its own.
     kDebug,   // A check or `mesos exec`, inside its parent's namespaces.
+    kTask,    // A command task without an executor process.
   };
 
   Kind kind = Kind::kCustomExecutor;
@@ -60,6 +61,14 @@ struct ContainerConfig {
   // The user that was asked for, if the host has no such account. `user` is
   // then a substitute for the work outside the image.
   std::string image_user;
+
+  // For kTask: the part of the cpus in `resources` that is the executor's.
+  double executor_cpus = 0;
+  // Called when the URIs of `command`, if it has any, are in the sandbox.
+  std::function<void()> on_fetched;
+  // Called when a restarted agent has restored the Launch of the container, if
+  // that has not ended by then.
+  std::function<void()> on_recovered;
 
   // The user that the framework asked for, and that ACLs refer to.
   const std::string& requested_user() const {

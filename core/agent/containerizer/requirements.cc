@@ -104,7 +104,8 @@ bool MayShareAgentPids(const ContainerConfig& config,
   if (!container.linux_info().share_pid_namespace()) return false;
   // A nested container joins its executor's namespace, which is private with
   // namespaces/pid. A command task with an image joins the agent's instead.
-  return config.kind != ContainerConfig::Kind::kNested ||
+  return (config.kind != ContainerConfig::Kind::kNested &&
+          config.kind != ContainerConfig::Kind::kTask) ||
          !options.pid_namespace || IsDocker(container) ||
          container.mesos().has_image();
 }

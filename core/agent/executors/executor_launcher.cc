@@ -40,6 +40,7 @@ Executor& ExecutorLauncher::AddExecutor(Framework& framework, ExecutorInfo info,
   executor.user = UserOf(framework.info, info, task);
   executor.info = std::move(info);
   executor.generated = generated;
+  executor.in_agent = generated && context_.command_tasks->enabled();
   executor.checkpointed = framework.info.checkpoint();
   executor.sandbox = context_.store.paths().Sandbox(*executor.run);
   framework.executors[executor.id()] = std::move(owned);
@@ -51,7 +52,23 @@ void ExecutorLauncher::Launch(Executor& executor) {
   executor.launched = true;
   LOG_IF(INFO, LogsInfo()) << "launching executor '" << executor.id()
                            << "' in container " << executor.run->container_id;
+  if (executor.in_agent && executor.command_task == nullptr) {
+    context_.command_tasks->Add(
+        context_.workload.FindFramework(executor.run->framework_id)->info,
+        executor);
+  }
   runner_.Launch(executor.run);
+}
+
+ContainerConfig ExecutorLauncher::Describe(const Executor& executor) const {
+  ContainerConfig config =
+      MakeContainerConfig(context_.options, context_.self, executor);
+  // The task outlives its container.
+  if (CommandTask* const task = executor.command_task.get()) {
+    config.on_fetched = [task] { task->Begin(); };
+    config.on_recovered = [task] { task->Resume(); };
+  }
+  return config;
 }
 
 absl::StatusOr<ContainerConfig> ExecutorLauncher::ConfigOf(const Run& run) {
@@ -59,7 +76,18 @@ absl::StatusOr<ContainerConfig> ExecutorLauncher::ConfigOf(const Run& run) {
   if (executor == nullptr || executor->state == Executor::State::kTerminating) {
     return absl::CancelledError("the executor was shut down during its launch");
   }
-  return MakeContainerConfig(context_.options, context_.self, *executor);
+  if (executor->command_task == nullptr) return Describe(*executor);
+  const TaskInfo& task = executor->tasks.begin()->second.info;
+  const absl::Status valid = executor::TaskRunner::Validate(task);
+  // As under an executor's process, a task is staging while URIs are fetched.
+  if (!valid.ok() || task.command().uris().empty()) {
+    executor->command_task->Begin();
+  }
+  if (!valid.ok()) return valid;
+  if (executor->command_task->killing()) {
+    return absl::CancelledError("the task was killed during its launch");
+  }
+  return Describe(*executor);
 }
 
 void ExecutorLauncher::OnLaunched(const Run& run, int64_t pid) {
@@ -68,6 +96,7 @@ void ExecutorLauncher::OnLaunched(const Run& run, int64_t pid) {
     return context_.containerizer.Destroy(run.container_id);
   }
   executor->pid = pid;
+  if (executor->in_agent) return executor->command_task->OnStarted();
   // The executor may have subscribed before its launch was confirmed.
   if (executor->state != Executor::State::kRegistering) return;
   context_.terminator.ArmDeadline(
@@ -79,8 +108,10 @@ void ExecutorLauncher::OnLaunched(const Run& run, int64_t pid) {
 void ExecutorLauncher::OnLaunchFailed(const Run& run, const absl::Status& why) {
   Executor* executor = context_.workload.FindRun(run);
   if (executor == nullptr) return;
+  if (executor->in_agent) executor->command_task->OnLaunchFailed(why);
   if (absl::IsCancelled(why) &&
-      executor->state == Executor::State::kTerminating) {
+      (executor->state == Executor::State::kTerminating ||
+       executor->in_agent)) {
     return context_.terminator.End(*executor, {});
   }
   ++launch_errors_;
@@ -100,6 +131,9 @@ void ExecutorLauncher::OnExited(const Run& run,
   if (termination.reason.has_value()) {
     executor->cause = Executor::Cause{*termination.reason, termination.message,
                                       termination.limitation};
+  }
+  if (executor->command_task != nullptr) {
+    executor->command_task->OnExited(termination);
   }
   context_.terminator.End(*executor, termination.wait_status);
 }

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/checkpoint/store.h"
+#include "core/agent/command_tasks/command_tasks.h"
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/executor_terminator.h"
 #include "core/agent/executors/runner.h"
@@ -35,6 +36,7 @@ class ExecutorLauncher final : private Runner::Listener {
     ExecutorTerminator& terminator;
     const std::string& agent_id;
     const io::Endpoint& self;
+    CommandTasks* command_tasks = nullptr;  // Never null.
   };
 
   ExecutorLauncher(Context context, metrics::Metrics& metrics);
@@ -50,9 +52,12 @@ class ExecutorLauncher final : private Runner::Listener {
   Executor& AddExecutor(Framework& framework, mesos::v1::ExecutorInfo info,
                         bool generated, const mesos::v1::TaskInfo& task);
 
-  // Creates the sandbox and starts the container. The executor is killed unless
-  // it then subscribes within --executor_registration_timeout.
+  // Creates the sandbox and starts the container. An executor's process is
+  // killed unless it then subscribes within --executor_registration_timeout.
   void Launch(Executor& executor);
+
+  // Describes the executor's container, for its launch or its recovery.
+  ContainerConfig Describe(const Executor& executor) const;
 
   // Watches a container that the containerizer has recovered.
   void Watch(std::shared_ptr<const Run> run) { runner_.Watch(std::move(run)); }

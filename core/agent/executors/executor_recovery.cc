@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/agent/executors/launching.h"
+#include "core/api/task_validation.h"
 #include "core/base/mutation.h"
 
 namespace quorate::agent {
@@ -30,16 +31,29 @@ void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
     }
     for (const auto& [id, executor] : framework.executors) {
       const auto pid = pids.find(executor->run->container_id);
+      if (!rebooted && pid == pids.end() && Relaunch(framework, *executor)) {
+        continue;
+      }
       if (rebooted || pid == pids.end() || Mutated(Bug::kExecutorsForgotten)) {
         missing.push_back(executor->run);
         continue;
       }
       executor->pid = pid->second;
+      if (executor->in_agent) {
+        // Its end is reported, so the containerizer may destroy what is left.
+        if (!executor->HasLiveTasks()) {
+          missing.push_back(executor->run);
+          continue;
+        }
+        context_.command_tasks->Add(framework.info, *executor)
+            .Restore(context_.command_tasks->Claim(pid->first),
+                     /*exited=*/pid->second == 0);
+      }
       found.push_back(executor->run);
-      configs.push_back(
-          MakeContainerConfig(context_.options, context_.self, *executor));
+      configs.push_back(context_.launcher.Describe(*executor));
     }
   }
+  context_.command_tasks->RemoveUnclaimed();
   // The containerizer destroys the other containers: those of frameworks
   // without checkpoints, and those of completed executors.
   context_.containerizer.Recover(std::move(configs), running);
@@ -52,6 +66,24 @@ void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
                  : "Executor terminated while the agent was not running"};
     context_.terminator.End(executor, {});
   }
+}
+
+// A container that has started is listed until its task is completed.
+bool ExecutorRecovery::Relaunch(const Framework& framework,
+                                Executor& executor) {
+  if (!executor.in_agent || !executor.HasLiveTasks()) return false;
+  const Task& task = executor.tasks.begin()->second;
+  if (task.state != mesos::v1::TASK_STARTING ||
+      !api::NeedsOwnContainer(task.info)) {
+    return false;
+  }
+  const executor::TaskRecord record =
+      context_.command_tasks->Claim(executor.run->container_id);
+  context_.command_tasks->Add(framework.info, executor)
+      .Restore(record, /*exited=*/false);
+  if (record.progress().has_start_time()) return false;
+  context_.launcher.Launch(executor);
+  return true;
 }
 
 void ExecutorRecovery::RestoreExecutor(Framework& framework,
@@ -69,6 +101,7 @@ void ExecutorRecovery::RestoreExecutor(Framework& framework,
       Run{context_.agent_id, framework.id(), id, recovered.container_id});
   executor.info = recovered.record.info();
   executor.generated = recovered.record.generated();
+  executor.in_agent = recovered.record.in_agent();
   executor.checkpointed = executor.recorded = true;
   executor.launched = true;
   executor.user = UserOf(framework.info, executor.info,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/agent/checkpoint/checkpoint.h"
+#include "core/agent/command_tasks/command_tasks.h"
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/executor_launcher.h"
 #include "core/agent/executors/executor_terminator.h"
@@ -33,6 +34,7 @@ class ExecutorRecovery {
     ExecutorLauncher& launcher;
     const std::string& agent_id;
     const io::Endpoint& self;
+    CommandTasks* command_tasks = nullptr;  // Never null.
   };
 
   explicit ExecutorRecovery(Context context) : context_(context) {}
@@ -51,6 +53,9 @@ class ExecutorRecovery {
 
  private:
   void RestoreExecutor(Framework& framework, RecoveredExecutor recovered);
+  // Repeats the launch of a task that was waiting for its image or its network.
+  // Returns false if the executor has no such task.
+  bool Relaunch(const Framework& framework, Executor& executor);
   void RestoreTask(Executor& executor, RecoveredTask recovered);
 
   const Context context_;

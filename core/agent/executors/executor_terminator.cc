@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/agent/command_tasks/command_task.h"
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/launching.h"
 #include "core/agent/executors/task_groups.h"
@@ -40,11 +41,16 @@ void ExecutorTerminator::ShutDown(Executor& executor) {
     return;
   }
   if (executor.state == Executor::State::kRegistering ||
-      executor.stream == nullptr) {
+      (executor.stream == nullptr && executor.command_task == nullptr)) {
     return Terminate(executor, std::nullopt);
   }
   executor.state = Executor::State::kTerminating;
-  SendShutdown(executor);
+  if (executor.command_task != nullptr) {
+    executor.command_task->ShutDown(
+        context_.options.executor_shutdown_grace_period);
+  } else {
+    SendShutdown(executor);
+  }
   ArmDeadline(executor, ShutdownDeadline(context_.options, executor),
               std::nullopt);
 }
@@ -104,7 +110,11 @@ void ExecutorTerminator::ArmDeadline(Executor& executor, io::Duration delay,
 
 void ExecutorTerminator::KillTask(Executor& executor, Task& task,
                                   const mesos::v1::KillPolicy& policy) {
-  SendKill(executor, task, policy);
+  if (executor.command_task != nullptr) {
+    executor.command_task->Kill(policy);
+  } else {
+    SendKill(executor, task, policy);
+  }
   if (!IsBuiltIn(executor)) return;
   const io::Duration grace =
       policy.has_grace_period()
@@ -154,6 +164,7 @@ void ExecutorTerminator::End(Executor& executor,
   executor.heartbeat.Cancel();
   if (executor.stream != nullptr) executor.stream->Close();
   executor.stream.reset();
+  if (executor.command_task != nullptr) executor.command_task->Stop();
   ++terminated_;
   executor.secrets.clear();
   // The sandbox becomes garbage before the tasks are acknowledged, because on a
@@ -201,6 +212,7 @@ void ExecutorTerminator::CompleteIfDone(Executor& executor) {
       !executor.tasks.empty()) {
     return;
   }
+  if (const auto task = std::move(executor.command_task)) task->Release();
   if (executor.checkpointed) {
     context_.store.Write(
         [run = executor.run](Checkpoints& checkpoints) {

@@ -31,6 +31,10 @@ Executors::Executors(Context context)
                        terminator_.CompleteIfDone(executor);
                      }},
                 context.store, context.options.update_observer),
+      command_tasks_(context.environment, context.options,
+                     context.containerizer,
+                     context.consoles ? *context.consoles : no_consoles_,
+                     std::bind_front(&TaskReporter::Update, &reporter_)),
       terminator_({.clock = context.environment.clock(),
                    .options = context.options,
                    .store = context.store,
@@ -50,7 +54,8 @@ Executors::Executors(Context context)
                  .files = files_,
                  .terminator = terminator_,
                  .agent_id = agent_id_,
-                 .self = self_},
+                 .self = self_,
+                 .command_tasks = &command_tasks_},
                 context.metrics),
       dispatcher_({.store = context.store,
                    .containerizer = context.containerizer,
@@ -82,7 +87,8 @@ Executors::Executors(Context context)
                  .terminator = terminator_,
                  .launcher = launcher_,
                  .agent_id = agent_id_,
-                 .self = self_}) {}
+                 .self = self_,
+                 .command_tasks = &command_tasks_}) {}
 
 Executors::~Executors() = default;
 
@@ -163,7 +169,10 @@ void Executors::Restore(std::vector<RecoveredFramework> frameworks,
 }
 
 void Executors::ShutDown(std::function<void()> done) {
-  terminator_.ShutDownAll(std::move(done));
+  terminator_.ShutDownAll([this, done = std::move(done)] {
+    command_tasks_.OnShutDown();
+    done();
+  });
 }
 
 std::vector<QueueSize> Executors::queues() const {

@@ -11,10 +11,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "core/agent/checkpoint/store.h"
+#include "core/agent/command_tasks/command_tasks.h"
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/executor_launcher.h"
 #include "core/agent/executors/executor_recovery.h"
@@ -58,6 +60,7 @@ class Executors final {
         screen;
     // Edits each new status of a task before it is recorded. May be null.
     std::function<void(const Framework&, mesos::v1::TaskStatus*)> amend;
+    Consoles* consoles = nullptr;  // Those of the stdio step, if there is one.
   };
 
   explicit Executors(Context context);
@@ -99,7 +102,10 @@ class Executors final {
   void AddTo(wire::ReregisterAgent* message);
 
   // These take over the executors of the previous agent process, as
-  // ExecutorRecovery describes.
+  // CommandTasks and ExecutorRecovery describe.
+  void TakeOver(std::function<void()> done) {
+    command_tasks_.TakeOver(std::move(done));
+  }
   void Restore(std::vector<RecoveredFramework> frameworks,
                const std::vector<io::ContainerInfo>& running, bool rebooted);
   bool AwaitsExecutors() const { return recovery_.AwaitsExecutors(); }
@@ -116,11 +122,13 @@ class Executors final {
   io::Endpoint self_;
   std::string agent_id_;
   Workload workload_;
+  Consoles no_consoles_;
 
   MasterChannel master_;
   MessageRelay relay_;
   SandboxFiles files_;
   TaskReporter reporter_;
+  CommandTasks command_tasks_;
   ExecutorTerminator terminator_;
   ExecutorLauncher launcher_;
   TaskDispatcher dispatcher_;

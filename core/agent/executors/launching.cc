@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/agent/containerizer/executor_share.h"
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/launches.h"
@@ -20,9 +21,6 @@ using mesos::v1::CommandInfo;
 using mesos::v1::ExecutorInfo;
 using mesos::v1::TaskInfo;
 
-// What the command executor itself needs, on top of its task.
-constexpr double kExecutorCpus = 0.1;
-constexpr double kExecutorMemory = 32;
 constexpr size_t kMaxShownCommand = 15;
 constexpr char kPath[] =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -104,6 +102,7 @@ Variables MakeEnvironment(const AgentOptions& options, const io::Endpoint& self,
     env["MESOS_SUBSCRIPTION_BACKOFF_MAX"] =
         flags::ValueToText(options.executor_reregistration_timeout);
   }
+  if (executor.in_agent) return env;
   if (auto token = auth::ExecutorToken(options.security.get(), claims)) {
     env[auth::kExecutorTokenVariable] = *std::move(token);
   }
@@ -148,6 +147,31 @@ ContainerConfig ConfigOf(const TaskInfo& task, const ExecutorInfo& executor) {
     config.limits[name] = limit.value();
   }
   return config;
+}
+
+// Makes the container of a command executor run the task in its place.
+void RunTaskDirectly(const TaskInfo& task, ContainerConfig* config) {
+  config->kind = ContainerConfig::Kind::kTask;
+  config->command = task.command();
+  config->container = task.container();
+  config->volumes.clear();
+  AppendVolumes(task.resources(), &config->volumes);
+  // Only an executor's process calls the agent.
+  config->environment.erase("QUORATE_AGENT_CERTIFICATE");
+  if (task.resources_size() > 0) {
+    config->environment["MESOS_ALLOCATION_ROLE"] =
+        task.resources(0).allocation_info().role();
+  }
+  if (task.container().linux_info().share_cgroups()) {
+    config->executor_cpus = kExecutorCpus;
+    return;
+  }
+  config->resources = {task.resources().begin(), task.resources().end()};
+  config->limits.clear();
+  // tidy-allow(iteration-order): the destination is sorted
+  for (const auto& [name, limit] : task.limits()) {
+    config->limits[name] = limit.value();
+  }
 }
 
 double Request(const Resources::Protos& resources, const std::string& name) {
@@ -265,7 +289,9 @@ ContainerConfig MakeContainerConfig(const AgentOptions& options,
   }
   config.limits = ContainerLimits(executor);
   config.tasks_are_nested = executor.info.type() == ExecutorInfo::DEFAULT;
-  if (executor.generated && !executor.tasks.empty()) {
+  if (executor.in_agent && !executor.tasks.empty()) {
+    RunTaskDirectly(executor.tasks.begin()->second.info, &config);
+  } else if (executor.generated && !executor.tasks.empty()) {
     const TaskInfo& task = executor.tasks.begin()->second.info;
     config.tasks_are_nested = api::NeedsOwnContainer(task);
     *config.command.mutable_uris() = task.command().uris();

@@ -49,6 +49,7 @@ void TaskDispatcher::Record(Executor& executor, const Task& task) {
   record->mutable_executor()->unsafe_arena_set_allocated_info(
       api::Borrow(executor.info));
   record->mutable_executor()->set_generated(executor.generated);
+  if (executor.in_agent) record->mutable_executor()->set_in_agent(true);
   const Framework& owner =
       *context_.workload.FindFramework(executor.run->framework_id);
   context_.store.Write(

@@ -155,16 +155,16 @@ void TaskReporter::Report(Executor& executor, Task& task,
 
 void TaskReporter::OnLaunchProgress(const std::string& container_id,
                                     const std::string& message) {
-  const std::pair<std::string, std::string> ids =
+  const std::vector<std::string> ids =
       absl::StrSplit(container_id, absl::MaxSplits('.', 1));
   for (const auto& [framework_id, framework] : context_.workload.frameworks()) {
     if (framework->terminating) continue;
     for (const auto& [executor_id, executor] : framework->executors) {
-      if (executor->run->container_id != ids.first) continue;
+      if (executor->run->container_id != ids.front()) continue;
       for (auto& [task_id, task] : executor->tasks) {
         if (task.state != mesos::v1::TASK_STARTING) continue;
         const auto& container = task.statuses.back()->container_status();
-        if (container.container_id().value() == ids.second) {
+        if (container.container_id().value() == ids.back()) {
           return ReportProgress(*executor, task, message);
         }
       }

@@ -87,7 +87,7 @@ class TaskReporter final : private Updates::Listener {
   void OnForward(const StatusUpdates::Update& update) override;
   void OnFinished(const StatusUpdates::Update& update) override;
 
-  // Repeats the TASK_STARTING of the task that waits for a nested container,
+  // Repeats the TASK_STARTING of the task that waits for its container,
   // with `message`. Does nothing while an earlier update is unacknowledged.
   void OnLaunchProgress(const std::string& container_id,
                         const std::string& message);

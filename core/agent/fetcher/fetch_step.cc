@@ -37,7 +37,10 @@ void FetchStep::Prepare(Launch& launch, Done done) {
     if (!item.ok()) return done(item.status());
     fetch.items.push_back(*std::move(item));
   }
-  fetch.done = std::move(done);
+  fetch.done = [&config, done = std::move(done)](const absl::Status& status) {
+    if (status.ok() && config.on_fetched != nullptr) config.on_fetched();
+    done(status);
+  };
   fetches_.emplace(config.id, std::move(fetch));
   FetchNext(config.id);
 }

@@ -108,7 +108,8 @@ void ExecutorApi::Handle(const http::Request& request,
   }
   Executor* executor =
       workload.FindExecutor(framework_id, call.executor_id().value());
-  if (executor == nullptr || executor->state == Executor::State::kTerminated) {
+  if (executor == nullptr || executor->in_agent ||
+      executor->state == Executor::State::kTerminated) {
     return refuse(400, "Executor cannot be found");
   }
   if (call.type() == Call::SUBSCRIBE) {

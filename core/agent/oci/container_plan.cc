@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 #include <csignal>
 #include <optional>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/agent/containerizer/executor_share.h"
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/docker/values.h"
 #include "core/agent/launch_steps/annotate.h"
@@ -202,7 +204,9 @@ absl::Status PlanSwap(const Launch& launch, ContainerPlan* plan) {
         "Docker parameter 'memory-swap' needs a command task with a finite mem "
         "limit, on an agent that has memory cgroups; remove it");
   }
-  const double megabytes = HardLimit(launch.config, "mem").value_or(0);
+  const double megabytes =
+      HardLimit(launch.config, "mem").value_or(0) -
+      (launch.config.executor_cpus > 0 ? kExecutorMemory : 0);
   const double swap = *total - megabytes * (1 << 20);
   if (swap < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -221,17 +225,21 @@ absl::Status PlanCgroup(const Launch& launch, ContainerPlan* plan) {
   OciContainer& oci = plan->oci;
   oci.cgroup = "runc-" + launch.config.id;
   oci.pids_limit = plan->parameters.pids_limit;
-  if (launch.parent != nullptr) {
+  const bool is_task = launch.config.kind == ContainerConfig::Kind::kTask;
+  if (launch.parent != nullptr || is_task) {
     const io::ContainerLimits& limits =
-        (IsInPod(launch) ? launch : *launch.parent).isolation.limits;
+        (is_task || IsInPod(launch) ? launch : *launch.parent).isolation.limits;
     oci.memory_bytes = limits.memory_bytes;
     // Without the executor's share, which would make 1 cpu look like 2.
-    const double cpus = Requested(launch.config, "cpus");
+    const auto own = [&launch](double cpus) {
+      return std::round((cpus - launch.config.executor_cpus) * 1000) / 1000;
+    };
+    const double cpus = own(Requested(launch.config, "cpus"));
     if (limits.cpu_weight.has_value() && cpus > 0) oci.cpu_weight = cpus;
     if (limits.cpu_quota.has_value()) {
-      oci.cpu_quota = std::min(
-          *limits.cpu_quota,
-          HardLimit(launch.config, "cpus").value_or(*limits.cpu_quota));
+      const auto hard = HardLimit(launch.config, "cpus");
+      oci.cpu_quota =
+          hard ? std::min(*limits.cpu_quota, own(*hard)) : *limits.cpu_quota;
     }
   }
   return PlanSwap(launch, plan);

@@ -158,7 +158,10 @@ void RuntimeStep::Run(Launch& launch, Done done) {
         launch.isolation.stop_signal = stop_signal;
         launch.spec.program = command->front();
         launch.spec.arguments = *command;
-        launch.spec.user.clear();  // The sandbox keeps its owner.
+        // Only a command task's own sandbox passes to its user.
+        if (launch.config.kind != ContainerConfig::Kind::kTask) {
+          launch.spec.user.clear();
+        }
         runtime_->RunBundle(bundle, &launch.spec, &launch.isolation);
         done(absl::OkStatus());
       });

@@ -163,10 +163,12 @@ void Recovery::OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read,
     }
   }
   step_ = Step::kListing;
-  environment_.containers().List(
-      [this, alive = std::weak_ptr<bool>(alive_)](const auto& running) {
-        if (!alive.expired()) OnListed(running);
-      });
+  executors_.TakeOver([this] {
+    environment_.containers().List(
+        [this, alive = std::weak_ptr<bool>(alive_)](const auto& running) {
+          if (!alive.expired()) OnListed(running);
+        });
+  });
 }
 
 void Recovery::OnListed(

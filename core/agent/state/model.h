@@ -35,6 +35,8 @@ inline constexpr size_t kMaxStatuses = 100;            // per task
 // for a framework that is not PARTITION_AWARE.
 mesos::v1::TaskState DroppedState(const mesos::v1::FrameworkInfo& framework);
 
+class CommandTask;
+
 struct Task {
   enum class Phase {
     kQueued,      // Not sent to the executor yet.
@@ -91,6 +93,9 @@ struct Executor {
   mesos::v1::ExecutorInfo info;
   // True for the executor that the agent makes for a task with a command.
   bool generated = false;
+  // True if it is generated and has no process: its container runs the task,
+  // and `command_task` takes the place of `stream`.
+  bool in_agent = false;
   bool checkpointed = false;  // True if its framework checkpoints.
   bool recorded = false;      // True once its run has a log.
   State state = State::kRegistering;
@@ -106,6 +111,7 @@ struct Executor {
   std::list<Task> completed;  // Oldest first.
 
   std::unique_ptr<http::Stream> stream;
+  std::shared_ptr<CommandTask> command_task;  // From launch to completion.
   api::MediaType media = api::MediaType::kJson;
   bool attaching_volumes = false;  // For the first task of `queue`.
   // Kills the executor if it does not subscribe, or exit, in time.

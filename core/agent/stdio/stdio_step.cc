@@ -60,6 +60,11 @@ class StdioStep final : public LaunchStep {
     }
     const absl::StatusOr<LogPlan> plan = Plan(config);
     if (!plan.ok()) return done(plan.status());
+    if (!terminal && IsCopiedBySupervisor(config, *plan)) {
+      launch.isolation.logs = {plan->max_bytes,
+                               plan->discard ? 0 : plan->max_files};
+      return done(absl::OkStatus());
+    }
     if (!terminal && plan->discard) {
       launch.spec.stdout_path = launch.spec.stderr_path = "/dev/null";
     }
@@ -146,6 +151,12 @@ class StdioStep final : public LaunchStep {
     if (plan.discard || config.tasks_are_nested || !CanRelayPipes())
       return false;
     return plan.max_bytes > 0 || HasImage(config.container);
+  }
+
+  bool IsCopiedBySupervisor(const ContainerConfig& config,
+                            const LogPlan& plan) const {
+    if (config.kind != Kind::kTask || !CanRelayPipes()) return false;
+    return plan.discard || (plan.driver.empty() && NeedsPipes(config, plan));
   }
 
   void WatchRelay(const std::string& id) {

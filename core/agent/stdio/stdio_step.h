@@ -11,7 +11,9 @@
 //
 // A relay (`mesos-executor relay`) copies the output from a terminal or from
 // pipes to the sandbox and to the log driver. It is a container of its own, so
-// that it outlives the agent and is not killed together with the task.
+// that it outlives the agent and is not killed together with the task. A
+// command task needs one only for a terminal or a log daemon; otherwise its
+// supervisor does the copying.
 
 #ifndef QUORATE_CORE_AGENT_STDIO_STDIO_STEP_H_
 #define QUORATE_CORE_AGENT_STDIO_STDIO_STEP_H_

@@ -47,7 +47,8 @@ absl::Status SetSandboxPath(const Volume::Source::SandboxPath& source,
   if (source.type() != source.PARENT) {
     return SetPath(source.path(), SourceKind::kSandbox, plan);
   }
-  if (config.kind != ContainerConfig::Kind::kNested) {
+  if (config.kind != ContainerConfig::Kind::kNested &&
+      config.kind != ContainerConfig::Kind::kTask) {
     return absl::InvalidArgumentError(
         "only a nested container has a PARENT sandbox");
   }

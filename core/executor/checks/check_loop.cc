@@ -36,6 +36,10 @@ void CheckLoop::Run() {
 // Takes a copy, because the probe may own the original.
 void CheckLoop::Finish(ProbeResult result) {
   probe_.reset();
+  if (std::exchange(result.may_be_stale, false)) {
+    timer_ = clock_.RunAfter(kStaleDelay, [this, result] { Finish(result); });
+    return;
+  }
   timer_ = clock_.RunAfter(std::max(schedule_.interval, kMinInterval),
                            [this] { Run(); });
   LOG_IF(WARNING, result.inconclusive && !skipping_)

@@ -22,6 +22,10 @@ class CheckLoop {
   // Shorter intervals are raised to this.
   static constexpr io::Duration kMinInterval = std::chrono::milliseconds(50);
 
+  // A result that may be stale is held back this long, so that the end of the
+  // task is noticed first.
+  static constexpr io::Duration kStaleDelay = std::chrono::seconds(1);
+
   struct Schedule {
     io::Duration delay;
     io::Duration interval;

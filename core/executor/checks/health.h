@@ -23,6 +23,12 @@ class Health {
   Health(io::Instant grace_end, uint32_t max_failures)
       : grace_end_(grace_end), max_failures_(max_failures) {}
 
+  // Continues from the results that another process has counted.
+  void Restore(bool healthy, uint32_t failures) {
+    healthy_ = healthy;
+    failures_ = failures;
+  }
+
   Action OnResult(io::Instant now, bool passed);
 
   // Absent until a result has counted.

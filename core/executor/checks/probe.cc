@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 
 #include <chrono>
+#include <csignal>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -95,7 +96,8 @@ ProbeResult CommandResult(std::optional<int> wait_status) {
   }
   if (WIFEXITED(*wait_status)) return {.code = WEXITSTATUS(*wait_status)};
   return {.error = absl::StrCat("the command was killed by signal ",
-                                WTERMSIG(*wait_status))};
+                                WTERMSIG(*wait_status)),
+          .may_be_stale = WTERMSIG(*wait_status) == SIGKILL};
 }
 
 }  // namespace quorate::executor

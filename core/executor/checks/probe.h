@@ -22,6 +22,8 @@ struct ProbeResult {
   // The attempt says nothing about the task, for example because the agent was
   // needed and is restarting. It is not counted.
   bool inconclusive = false;
+  // The end of the task may have caused this failure.
+  bool may_be_stale = false;
   std::string output;  // The beginning of a command's standard output, if kept.
 };
 

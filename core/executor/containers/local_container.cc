@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/executor/containers/command_probe.h"
 #include "core/executor/containers/task_container.h"
 #include "io/isolation.h"
 #include "io/transport/transport.h"
@@ -12,54 +13,6 @@ namespace quorate::executor {
 namespace {
 
 using mesos::v1::CommandInfo;
-
-constexpr char kNull[] = "/dev/null";
-
-void SetCommand(const CommandInfo& command, io::ContainerSpec* spec) {
-  if (command.shell()) {
-    spec->program = "/bin/sh";
-    spec->arguments = {"sh", "-c", command.value()};
-  } else {
-    spec->program = command.value();
-    spec->arguments = {command.arguments().begin(), command.arguments().end()};
-    if (spec->arguments.empty()) spec->arguments = {command.value()};
-  }
-  for (const auto& variable : command.environment().variables()) {
-    spec->environment[variable.name()] = variable.value();
-  }
-}
-
-class CommandProbe final : public Probe {
- public:
-  CommandProbe(io::Containers& containers, const io::ContainerSpec& spec,
-               Done done)
-      : containers_(containers),
-        id_(spec.id),
-        done_(std::make_shared<Done>(std::move(done))) {
-    containers.Launch(spec, [&containers, done = std::weak_ptr<Done>(done_)](
-                                const absl::StatusOr<io::ContainerInfo>& info) {
-      if (!info.ok()) {
-        return Finish(done, {.error = std::string(info.status().message())});
-      }
-      // A cancelled probe is waited for too, or its status would be kept.
-      containers.Wait(info->id, [done](const io::ContainerExit& exit) {
-        Finish(done, CommandResult(exit.wait_status));
-      });
-      if (done.expired()) containers.Destroy(info->id);
-    });
-  }
-  ~CommandProbe() override { containers_.Destroy(id_); }
-
- private:
-  static void Finish(const std::weak_ptr<Done>& weak,
-                     const ProbeResult& result) {
-    if (const std::shared_ptr<Done> done = weak.lock()) (*done)(result);
-  }
-
-  io::Containers& containers_;
-  const std::string id_;
-  const std::shared_ptr<Done> done_;
-};
 
 class LocalContainer final : public TaskContainer {
  public:
@@ -138,9 +91,8 @@ class LocalContainer final : public TaskContainer {
                              Probe::Done done) {
     spec.id =
         absl::StrCat(context_.executor_container.value(), ".check-", ++probes_);
-    SetCommand(command, &spec);
-    spec.stdout_path = spec.stderr_path = kNull;
-    return std::make_unique<CommandProbe>(containers_, spec, std::move(done));
+    return NewCommandProbe(containers_, std::move(spec), command,
+                           std::move(done));
   }
 
   void OnLaunched(const absl::Status& status) {

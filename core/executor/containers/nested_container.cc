@@ -4,7 +4,6 @@
 #include <csignal>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "core/api/nested_calls.h"
 #include "core/executor/containers/agent_call.h"
 #include "core/executor/containers/session_probe.h"
@@ -15,13 +14,7 @@ namespace quorate::executor {
 namespace {
 
 using mesos::v1::CommandInfo;
-using mesos::v1::ContainerInfo;
 using mesos::v1::agent::Call;
-
-bool AsksForNetwork(const ContainerInfo& container) {
-  return container.network_infos_size() > 0 ||
-         container.docker().network() != ContainerInfo::DockerInfo::HOST;
-}
 
 TaskExit ToExit(const http::Response& response) {
   mesos::v1::agent::Response reply;
@@ -81,17 +74,8 @@ class NestedContainer final : public TaskContainer {
                                  io::WithoutTls(context_.environment.network()),
                                  port, http_path, std::move(done));
     }
-    CommandInfo command;
-    command.set_shell(false);
-    command.set_value(context_.executor_program);
-    command.add_arguments("mesos-executor");
-    command.add_arguments("probe");
-    command.add_arguments(absl::StrCat(port));
-    if (!http_path.empty()) command.add_arguments(http_path);
-    return RunInNetwork(command,
-                        [done = std::move(done)](const ProbeResult& result) {
-                          done(ParsePortResult(result));
-                        });
+    return ProbePortInside(context_.executor_program, port, http_path,
+                           std::move(done));
   }
 
   const mesos::v1::ContainerID* nested_id() const override { return &id_; }

@@ -60,7 +60,17 @@ class TaskContainer {
 
   // Null if the task shares the executor's container.
   virtual const mesos::v1::ContainerID* nested_id() const { return nullptr; }
+
+ protected:
+  // ProbePort for a task with a network of its own, by `mesos-executor probe`.
+  std::unique_ptr<Probe> ProbePortInside(const std::string& executor_program,
+                                         uint16_t port,
+                                         const std::string& http_path,
+                                         Probe::Done done);
 };
+
+// Whether the container may have a network namespace of its own.
+bool AsksForNetwork(const mesos::v1::ContainerInfo& container);
 
 // What the containers of one executor have in common.
 struct ContainerContext {

@@ -20,6 +20,11 @@ absl::Status CheckDirectory(const std::string& path) {
       absl::StrCat("'", path, "' is not a directory; create it first"));
 }
 
+absl::Status CheckExecutor(const std::string& place) {
+  if (place == "agent" || place == "process") return absl::OkStatus();
+  return absl::InvalidArgumentError("must be 'agent' or 'process'");
+}
+
 absl::Status CheckSize(const flags::Bytes& size) {
   if (size.count == 0 || size.count >= kMinLogBytes) return absl::OkStatus();
   return absl::InvalidArgumentError("must be 0B, or at least 4KB");
@@ -34,6 +39,12 @@ absl::Status CheckFiles(const int32_t& files) {
 }  // namespace
 
 void TaskFlags::AddTo(flags::FlagSet* flags) {
+  flags
+      ->Add(&command_executor, "command_executor",
+            "Where the executor of a new command task runs: 'agent', or "
+            "'process' for a process of its own, which earlier releases can "
+            "recover after a downgrade.")
+      .Check(CheckExecutor);
   flags
       ->Add(&secrets_dir, "secrets_dir",
             "Directory with the secrets that tasks may reference. The "
@@ -53,6 +64,7 @@ void TaskFlags::AddTo(flags::FlagSet* flags) {
 }
 
 void TaskFlags::ApplyTo(agent::AgentOptions* options) const {
+  options->executor_processes = command_executor == "process";
   options->secrets_dir = secrets_dir;
   options->container_log_max_bytes = container_log_max_size.count;
   options->container_log_max_files = container_log_max_files;

@@ -1,4 +1,4 @@
-// The agent's flags for the secrets and the output of tasks.
+// The agent's flags for the executors, the secrets and the output of tasks.
 
 #ifndef QUORATE_PROD_CMD_AGENT_TASK_FLAGS_H_
 #define QUORATE_PROD_CMD_AGENT_TASK_FLAGS_H_
@@ -12,6 +12,7 @@
 namespace quorate::options {
 
 struct TaskFlags {
+  std::string command_executor = "agent";
   std::string secrets_dir;
   flags::Bytes container_log_max_size{10 << 20};
   int32_t container_log_max_files = 5;

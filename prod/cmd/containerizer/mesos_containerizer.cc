@@ -1,7 +1,7 @@
 // mesos-containerizer: the supervisor of one container. See
 // prod/runtime/supervision.h for its interface.
 //
-// One runs for every container, so it links the C library only.
+// One runs for every container, so it loads no C++ library and no logging.
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -19,7 +19,10 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <optional>
 
+#include "prod/cmd/containerizer/log_pipes.h"
+#include "prod/runtime/helper_version.h"
 #include "prod/runtime/supervision.h"
 
 namespace quorate::prod {
@@ -68,7 +71,8 @@ void KillChildren() {
 
 class Supervisor {
  public:
-  explicit Supervisor(pid_t child) : main_(child) {
+  // `logs` may be null.
+  Supervisor(pid_t child, LogPipes* logs) : main_(child), logs_(logs) {
     // Checked first, because a new descriptor could take this number.
     if (fcntl(kSupervisorOwnerFd, F_GETFD) >= 0) owner_ = kSupervisorOwnerFd;
     sigset_t signals;
@@ -132,14 +136,22 @@ class Supervisor {
   }
 
   void Sleep() {
-    pollfd fds[] = {{signals_, POLLIN, 0}, {owner_, POLLIN, 0}};
-    poll(fds, 2, killing_ || signals_ < 0 ? kKillIntervalMs : -1);
+    const pollfd none = {-1, 0, 0};
+    pollfd fds[] = {{signals_, POLLIN, 0},
+                    {owner_, POLLIN, 0},
+                    logs_ != nullptr ? logs_->input(0) : none,
+                    logs_ != nullptr ? logs_->input(1) : none};
+    poll(fds, 4, killing_ || signals_ < 0 ? kKillIntervalMs : -1);
+    for (const int stream : {0, 1}) {
+      if (fds[2 + stream].revents != 0) logs_->Copy(stream);
+    }
     if (fds[1].revents == 0) return;
     owner_ = -1;
     killing_ = true;
   }
 
   pid_t main_;
+  LogPipes* const logs_;
   int owner_ = -1;
   int signals_ = -1;
   int status_ = kNoStatus;
@@ -185,7 +197,14 @@ int EndLike(int status) {
 }  // namespace quorate::prod
 
 int main(int argc, char** argv) {
+  if (quorate::prod::PrintVersionIfAsked("mesos-containerizer", argc, argv))
+    return 0;
   using namespace quorate::prod;
+  std::optional<LogPipes> logs = LogPipes::FromOption(argc > 1 ? argv[1] : "");
+  if (logs.has_value()) {
+    --argc;
+    ++argv;
+  }
   if (argc < 3 || argc > 4 || ParsePid(argv[1]) == 0) {
     fprintf(stderr,
             "%s supervises one container. It is started by mesos-agent and "
@@ -193,12 +212,13 @@ int main(int argc, char** argv) {
             kSupervisorName);
     return EXIT_FAILURE;
   }
-  Supervisor supervisor(ParsePid(argv[1]));
+  Supervisor supervisor(ParsePid(argv[1]), logs ? &*logs : nullptr);
   if (argc == 4) supervisor.AwaitRuntime(argv[3]);
   const int status = supervisor.Run();
+  if (logs.has_value()) logs->Drain();
   if (status == kNoStatus) return EXIT_FAILURE;
   WriteStatus(argv[2], status);
-  AwaitEmptyPipe(STDOUT_FILENO);
+  if (!logs.has_value()) AwaitEmptyPipe(STDOUT_FILENO);
   AwaitEmptyPipe(STDERR_FILENO);
   return EndLike(status);
 }

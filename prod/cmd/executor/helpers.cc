@@ -11,12 +11,17 @@
 
 #include "absl/strings/numbers.h"
 #include "core/executor/checks/probe.h"
+#include "core/executor/stand_in.h"
 #include "io/environment.h"
 #include "prod/containers/stdio/log_daemon.h"
 #include "prod/containers/stdio/log_forwarder.h"
 #include "prod/containers/stdio/log_relay.h"
+#include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/network/network.h"
+#include "prod/program.h"
+#include "prod/runtime/descriptors.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
@@ -44,6 +49,30 @@ int ProbeMain(const std::vector<std::string>& arguments) {
       });
   loop.Run();
   return io::kExitOk;
+}
+
+int StandInMain(const std::vector<std::string>& arguments) {
+  if (arguments.size() != 2) return Usage("stand-in WORK_DIR RUNTIME_DIR");
+  // Both now, because an upgrade or an operator may move the files later.
+  const absl::StatusOr<std::string> owner = OwnerOfDirectory(arguments[0]);
+  const std::string supervisor = FindSupervisor();
+  if (!owner.ok()) {
+    std::fprintf(stderr, "mesos-executor: %s\n",
+                 std::string(owner.status().message()).c_str());
+    return io::kExitFailure;
+  }
+  for (char byte; Retry([&] { return read(STDIN_FILENO, &byte, 1); }) > 0;) {
+  }
+  InitLogging("mesos-executor", {.logging_level = "WARNING"});
+  RaiseDescriptorLimit();
+  EventLoop loop;
+  Environment environment(
+      &loop, {.container_folder = arguments[1] + "/containers",
+              .containers = {{.supervisor = supervisor, .owner = *owner}},
+              .tls = TlsOptions()});
+  executor::StandIn stand_in(environment, arguments[0]);
+  stand_in.Start();
+  environment.Run();
 }
 
 int RelayMain(const std::vector<std::string>& arguments) {

@@ -8,7 +8,7 @@
 
 namespace quorate::prod {
 
-// Both take the arguments after the subcommand and return the exit code.
+// All take the arguments after the subcommand and return the exit code.
 
 // `mesos-executor probe PORT [HTTP_PATH]` probes a port of the loopback
 // address. It prints the HTTP status, 0 for a TCP connection, or an error.
@@ -20,6 +20,11 @@ int ProbeMain(const std::vector<std::string>& arguments);
 // which proves that no link of a task's has redirected it. Further arguments
 // name a log driver: `none`, or those of ParseLogDaemon.
 int RelayMain(const std::vector<std::string>& arguments);
+
+// `mesos-executor stand-in WORK_DIR RUNTIME_DIR` waits for the end of its
+// standard input, and then stands in for the agent with those directories
+// (core/executor/stand_in.h).
+int StandInMain(const std::vector<std::string>& arguments);
 
 }  // namespace quorate::prod
 

@@ -1,6 +1,7 @@
-// mesos-executor: the built-in executor, started by the agent for each command
-// task and for each pod. Its configuration is in the environment variables of
-// the executor API. Its subcommands are described in helpers.h.
+// mesos-executor: the built-in executor, started by the agent for each pod and,
+// with --command_executor=process, for each command task. Its configuration is
+// in the environment variables of the executor API. Its subcommands are
+// described in helpers.h.
 
 #include <cstdio>
 #include <string>
@@ -9,17 +10,24 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/executor/command_executor.h"
+#include "core/executor/task_records.h"
 #include "prod/cmd/executor/helpers.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/program.h"
+#include "prod/runtime/helper_version.h"
 #include "prod/tls/options.h"
 
 int main(int argc, char** argv) {
+  if (quorate::prod::PrintVersionIfAsked("mesos-executor", argc, argv))
+    return 0;
   using namespace quorate;
   const std::string first = argc > 1 ? argv[1] : "";
   if (first == "probe") return prod::ProbeMain({argv + 2, argv + argc});
   if (first == "relay") return prod::RelayMain({argv + 2, argv + argc});
+  if (first == executor::kStandInCommand) {
+    return prod::StandInMain({argv + 2, argv + argc});
+  }
 
   // Always set, so that LIBPROCESS_SSL_* variables meant for the task do not
   // affect the executor.

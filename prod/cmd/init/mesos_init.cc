@@ -18,6 +18,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "prod/runtime/helper_version.h"
+
 namespace {
 
 // As shells report them.
@@ -96,6 +98,7 @@ int SuperviseForwarding(pid_t command, const sigset_t& signals) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (quorate::prod::PrintVersionIfAsked("mesos-init", argc, argv)) return 0;
   const bool forward = argc > 1 && strcmp(argv[1], "--forward") == 0;
   char** const arguments = argv + (forward ? 2 : 1);
   if (argc < 2 || arguments[0] == nullptr || getpid() != 1) {

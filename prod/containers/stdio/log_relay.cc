@@ -2,20 +2,11 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
-#include <chrono>
-#include <cstdio>
-#include <thread>
-#include <utility>
 
-#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/files/log_index.h"
 #include "prod/containers/stdio/log_forwarder.h"
 #include "prod/runtime/posix.h"
 
@@ -23,152 +14,6 @@ namespace quorate::prod {
 namespace {
 
 constexpr size_t kReadBytes = 64 << 10;
-constexpr int kLockRetries = 50;
-constexpr std::chrono::milliseconds kLockRetryInterval{2};
-
-// The task controls the directory and may have fewer rights than the relay.
-// Opening a device or a FIFO has effects, so the type is checked first.
-absl::StatusOr<UniqueFd> OpenRegularFile(const std::string& path, int flags) {
-  const UniqueFd handle(open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-  struct stat info;
-  if (!handle || fstat(handle.get(), &info) != 0) {
-    return ErrnoStatus(errno, path);
-  }
-  if (!S_ISREG(info.st_mode)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path, " is not a regular file"));
-  }
-  // Without O_NONBLOCK, a lease on the file would hold up the call.
-  UniqueFd file(open(absl::StrCat("/proc/self/fd/", handle.get()).c_str(),
-                     flags | O_CLOEXEC | O_NONBLOCK));
-  if (!file) return ErrnoStatus(errno, path);
-  return file;
-}
-
-// Fails if the name exists, even as a link.
-UniqueFd CreateNewFile(const std::string& path) {
-  return UniqueFd(open(
-      path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-}
-
-absl::StatusOr<UniqueFd> OpenLog(const std::string& path) {
-  absl::StatusOr<UniqueFd> file = OpenRegularFile(path, O_WRONLY | O_APPEND);
-  if (!absl::IsNotFound(file.status())) return file;
-  if (UniqueFd created = CreateNewFile(path)) return created;
-  if (errno != EEXIST) return ErrnoStatus(errno, path);
-  return OpenRegularFile(path, O_WRONLY | O_APPEND);
-}
-
-// Any reader of a log can hold its lock, so the wait is short. After a failure
-// there is no wait until the lock has been free again.
-class LogLocker {
- public:
-  bool Lock(const UniqueFd& file) {
-    for (int retries = failed_ ? 0 : kLockRetries;; --retries) {
-      failed_ = flock(file.get(), LOCK_EX | LOCK_NB) != 0;
-      if (!failed_ || retries == 0) return !failed_;
-      std::this_thread::sleep_for(kLockRetryInterval);
-    }
-  }
-
- private:
-  bool failed_ = false;
-};
-
-files::LogIndex LoadIndex(const std::string& log) {
-  const auto file = OpenRegularFile(files::LogIndexPath(log), O_RDONLY);
-  std::string text(files::kMaxLogIndexBytes, '\0');
-  const ssize_t n = file.ok() ? read(file->get(), text.data(), text.size()) : 0;
-  text.resize(std::max<ssize_t>(n, 0));
-  return files::LogIndex::Parse(text);
-}
-
-// If the index cannot be written, as on a full disk, it is removed. Readers
-// then start over, which is better than a log that is no longer rotated.
-void StoreIndex(const std::string& log, const files::LogIndex& index) {
-  const std::string path = files::LogIndexPath(log);
-  const std::string temporary = path + ".new";
-  const std::string text = index.ToString();
-  unlink(temporary.c_str());
-  const UniqueFd file = CreateNewFile(temporary);
-  if (!file ||
-      write(file.get(), text.data(), text.size()) != std::ssize(text) ||
-      rename(temporary.c_str(), path.c_str()) != 0) {
-    unlink(path.c_str());
-  }
-}
-
-absl::Status ShiftFiles(const std::string& path, size_t max_files) {
-  if (max_files == 1 && unlink(path.c_str()) != 0) {
-    return ErrnoStatus(errno, path);
-  }
-  for (size_t age = max_files - 1; age > 0; --age) {
-    const std::string older = files::RotatedLogPath(path, age);
-    // Unlike a rename onto it, this does not make ext4 flush the newer file.
-    if (age == max_files - 1) unlink(older.c_str());
-    if (rename(files::RotatedLogPath(path, age - 1).c_str(), older.c_str()) !=
-            0 &&
-        errno != ENOENT) {
-      return ErrnoStatus(errno, older);
-    }
-  }
-  return absl::OkStatus();
-}
-
-// `full` describes the file at `path`.
-absl::Status Rotate(const std::string& path, const struct stat& full,
-                    size_t max_files) {
-  files::LogIndex index = LoadIndex(path);
-  index.rotating = true;
-  StoreIndex(path, index);
-  const absl::Status shifted = ShiftFiles(path, max_files);
-  if (shifted.ok()) {
-    index.starts.insert(index.starts.begin(),
-                        index.starts.front() + full.st_size);
-    index.starts.resize(std::min(index.starts.size(), max_files));
-    // The next write meets any error again. Only root can keep another owner.
-    const UniqueFd next = CreateNewFile(path);
-    if (next) (void)!fchown(next.get(), full.st_uid, full.st_gid);
-  }
-  index.rotating = false;
-  StoreIndex(path, index);
-  return shifted;
-}
-
-absl::Status AppendToLog(const std::string& path, const Rotation& rotation,
-                         LogLocker& locker, absl::string_view bytes) {
-  while (!bytes.empty()) {
-    const absl::StatusOr<UniqueFd> file = OpenLog(path);
-    if (!file.ok()) return file.status();
-    const bool locked = locker.Lock(*file);
-    struct stat opened;
-    if (fstat(file->get(), &opened) != 0) return ErrnoStatus(errno, path);
-    // Another writer may have rotated the file while this one waited.
-    struct stat current;
-    if (lstat(path.c_str(), &current) != 0 || current.st_ino != opened.st_ino) {
-      continue;
-    }
-    // The other name may be that of a file which the task must not write to.
-    if (current.st_nlink > 1 && geteuid() == 0) {
-      const absl::Status replaced = Rotate(path, current, rotation.max_files);
-      if (!replaced.ok()) return replaced;
-      continue;
-    }
-    absl::string_view part = bytes;
-    const auto size = static_cast<uint64_t>(current.st_size);
-    if (size < rotation.max_bytes) {
-      part = bytes.substr(0, rotation.max_bytes - size);
-    } else if (locked && rotation.max_bytes > 0 &&
-               Rotate(path, current, rotation.max_files).ok()) {
-      continue;
-    }
-    const ssize_t n =
-        Retry([&] { return write(file->get(), part.data(), part.size()); });
-    if (n < 0) return ErrnoStatus(errno, path);
-    bytes.remove_prefix(static_cast<size_t>(n));
-  }
-  return absl::OkStatus();
-}
 
 // Reads a descriptor in two steps. A pipe keeps its bytes until the second.
 class PeekingReader {
@@ -200,54 +45,20 @@ class PeekingReader {
   char buffer_[kReadBytes];  // Not initialized: a quiet task touches one page.
 };
 
-// One stream, and what was lost of it since the last successful write.
-struct Log {
-  void Append(const std::string& directory, const Rotation& rotation,
-              absl::string_view bytes) {
-    const std::string path = absl::StrCat(directory, "/", name);
-    absl::Status status;
-    if (lost_bytes > 0) {
-      status = AppendToLog(
-          path, rotation, locker,
-          absl::StrCat("\n[up to ", lost_bytes,
-                       " bytes of output were lost: ", error, "]\n"));
-      if (status.ok()) lost_bytes = 0;
-    }
-    if (status.ok()) status = AppendToLog(path, rotation, locker, bytes);
-    if (status.ok()) return;
-    lost_bytes += bytes.size();
-    error = std::string(status.message());
-  }
-
-  std::string name;
-  uint64_t lost_bytes = 0;
-  std::string error;
-  LogLocker locker;
-};
-
 }  // namespace
-
-absl::Status AppendRotating(const std::string& directory,
-                            const std::string& name, const Rotation& rotation,
-                            absl::string_view bytes) {
-  LogLocker locker;
-  return AppendToLog(absl::StrCat(directory, "/", name), rotation, locker,
-                     bytes);
-}
 
 void RelayLogs(int out, int err, const std::string& directory,
                const Rotation& rotation, LogForwarder* forwarder) {
   std::array<pollfd, 2> inputs = {
       {{.fd = out, .events = POLLIN}, {.fd = err, .events = POLLIN}}};
-  std::array<Log, 2> logs = {{{.name = "stdout"}, {.name = "stderr"}}};
-  for (const Log& log : logs) {
-    // A silent task has empty files. The first write meets any error again.
-    CreateNewFile(absl::StrCat(directory, "/", log.name));
-  }
+  std::array<LogFile, 2> logs = {LogFile(directory + "/stdout", rotation),
+                                 LogFile(directory + "/stderr", rotation)};
+  // A silent task has empty files.
+  for (const LogFile& log : logs) log.Create();
   const auto report_losses = [&] {
     const std::string report = forwarder->TakeLossReport();
     if (report.empty()) return;
-    logs[1].Append(directory, rotation, absl::StrCat("\n[", report, "]\n"));
+    logs[1].Append(absl::StrCat("\n[", report, "]\n"));
   };
   PeekingReader reader;
   while (inputs[0].fd >= 0 || inputs[1].fd >= 0) {
@@ -261,7 +72,7 @@ void RelayLogs(int out, int err, const std::string& directory,
         continue;
       }
       const absl::string_view bytes(reader.data(), static_cast<size_t>(n));
-      logs[i].Append(directory, rotation, bytes);
+      logs[i].Append(bytes);
       if (forwarder != nullptr) {
         forwarder->Add(/*error_stream=*/i == 1, bytes);
         report_losses();

@@ -19,6 +19,8 @@ from prod.e2e.images.registry import Registry, busybox_layer
 from prod.e2e.images.single_agent import SingleAgent, docker, isolate, mesos
 
 AWAIT_GO = "until [ -e $MESOS_SANDBOX/go ]; do sleep 0.02; done; "
+TO_SYSLOG = ("log-driver=syslog",
+             "log-opt=syslog-address=unixgram:///nonexistent/syslog")
 REOPEN = ("echo one; echo two > /dev/stdout; echo three | tee /dev/stderr; "
           "echo four > /dev/stderr")
 
@@ -91,16 +93,18 @@ class Streams(unittest.TestCase):
                           for name in ("stdout.1", "stdout")],
                          [10 << 20, 11000000 - (10 << 20)])
 
-    def test_a_task_has_one_relay(self):
-        for fields in {}, {"container": docker(APP)}:
+    def test_only_a_log_daemon_needs_a_relay(self):
+        for fields, relays in (({}, 0), ({"container": docker(APP)}, 0),
+                               ({"container": docker(APP, *TO_SYSLOG)}, 1)):
             task = AGENT.launch("sleep 1000", **fields)
             AGENT.await_running(task)
             self.addCleanup(AGENT.kill, task)
-            self.assertEqual(len(relays_of(task)), 1)
+            self.assertEqual(len(relays_of(task)), relays)
 
     def test_the_agent_logs_the_death_of_a_relay(self):
         for restart in False, True:
-            task = AGENT.launch(AWAIT_GO + "echo late", container=docker(APP))
+            task = AGENT.launch(AWAIT_GO + "echo late",
+                                container=docker(APP, *TO_SYSLOG))
             AGENT.await_running(task)
             if restart:
                 AGENT.kill_agent()

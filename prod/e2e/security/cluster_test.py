@@ -31,6 +31,11 @@ class ClusterTest(SecuredClusterTest):
     def follower(self):
         return self.layout.master_port((self.cluster.await_leader() + 1) % 3)
 
+    def start_pod(self, name, **fields):
+        """Its executor is a process, and so has a token."""
+        return self.start_task(name, "--task_group=" + json.dumps(
+            {"tasks": [task_info(name, "env; sleep 1000", **fields)]}))
+
     def token_of(self, task):
         """From the executor that this test's agent started."""
         container = self.executor_of(task)["container"]
@@ -162,11 +167,10 @@ class ClusterTest(SecuredClusterTest):
     def test_a_token_reaches_only_its_own_containers(self):
         check = {"type": "COMMAND", "command": {"value": "true"},
                  "delay_seconds": 0, "interval_seconds": 0.2}
-        pod = self.start_task("pod", "--task_group=" + json.dumps(
-            {"tasks": [task_info("pod", "sleep 1000", health_check=check)]}))
+        pod = self.start_pod("pod", health_check=check)
         await_true("its check passes", lambda: self.running("pod")[0][
             "statuses"][-1].get("healthy"))
-        other = self.start_task("other")
+        other = self.start_pod("other")
         token = self.token_of(other)
 
         def launch(task):
@@ -211,7 +215,8 @@ class ClusterTest(SecuredClusterTest):
                          object="site", outcome="ok")
 
     def test_secrets_appear_nowhere(self):
-        task = self.start_task("quiet")
+        self.start_task("plain")
+        task = self.start_pod("quiet")
         secrets = [self.token_of(task)["Authorization"].split(".")[-1],
                    (self.files / "chronos/secret").read_text().strip(),
                    self.admin["Authorization"].split()[1]]

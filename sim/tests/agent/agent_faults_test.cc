@@ -70,6 +70,7 @@ TEST(AgentFaultsTest, WhenNoProcessesAreLeftTasksFail) {
 // The executor starts, and its task cannot.
 TEST(AgentFaultsTest, WhenTheCommandCannotForkItsTaskFails) {
   AgentWorld w(1);
+  w.options.executor_processes = true;
   w.Begin();
   w.Launch("t", "true");
   ASSERT_TRUE(w.RunUntil([&] { return w.agent_host.processes().size() == 2; }));
@@ -85,6 +86,7 @@ TEST(AgentFaultsTest, WhenTheCommandCannotForkItsTaskFails) {
 TEST(AgentFaultsTest, WhatIsKilledFromOutsideFails) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     AgentWorld w(seed);
+    w.options.executor_processes = true;
     w.Begin();
     w.Launch("t", "sleep 1000");
     ASSERT_TRUE(w.AwaitState("t", mesos::v1::TASK_RUNNING));
@@ -191,6 +193,7 @@ void LiveThroughOnSeeds(const ExecutorFaults& faults, Fault fault) {
     SCOPED_TRACE(seed);
     AgentWorld w(seed);
     w.options.executor_reregistration_timeout = minutes(1);
+    w.options.executor_processes = true;
     w.executor_faults = faults;
     RunUnderFaults(w);
     if (::testing::Test::HasFatalFailure()) return;

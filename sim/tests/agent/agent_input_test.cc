@@ -33,6 +33,7 @@ void Send(AgentWorld& w, wire::AgentMessage message) {
 
 // Executors that never subscribe.
 void MuteExecutors(AgentWorld& w) {
+  w.options.executor_processes = true;
   class Mute final : public Program {};
   w.agent_host.containers().Register("mesos-executor", [](const auto&) {
     return [](io::Environment&) { return std::make_unique<Mute>(); };
@@ -78,11 +79,8 @@ TEST(AgentInputTest, ATaskWithoutAUserIsNotRun) {
 TEST(AgentInputTest, AnEmptyUserOfATaskIsThatOfItsFramework) {
   AgentWorld w(1);
   std::string user;
-  w.agent_host.containers().Register("mesos-executor",
-                                     [&user](const io::ContainerSpec& spec) {
-                                       user = spec.user;
-                                       return NewExecutorProgram(spec, {});
-                                     });
+  w.agent_host.containers().on_command =
+      [&user](const io::ContainerSpec& spec) { user = spec.user; };
   w.Begin();
   wire::AgentMessage message = MakeTask(w, "t");
   message.mutable_run_task()->mutable_task()->mutable_command()->set_user("");

@@ -25,13 +25,19 @@ std::string HealthCheck(const std::string& probe, int failures = 2,
                       ",", probe, "}");
 }
 
-class ChecksTest : public ::testing::Test {
+// The parameter says whether each task has an executor process.
+class ChecksTest : public ::testing::TestWithParam<bool> {
  protected:
-  ChecksTest() { w.Begin(); }
+  ChecksTest() {
+    w.options.executor_processes = GetParam();
+    w.Begin();
+  }
   ExecutorWorld w;
 };
 
-TEST_F(ChecksTest, KillsATaskAfterConsecutiveFailures) {
+INSTANTIATE_TEST_SUITE_P(BothExecutors, ChecksTest, ::testing::Bool());
+
+TEST_P(ChecksTest, KillsATaskAfterConsecutiveFailures) {
   w.WriteFile("/tmp/ok", "");
   w.Run(MakeTask("t", "sleep 1000", HealthCheck(kFileProbe)));
   ASSERT_HISTORY("t", "STARTING RUNNING RUNNING+");
@@ -53,7 +59,7 @@ TEST_F(ChecksTest, KillsATaskAfterConsecutiveFailures) {
             "Terminated");
 }
 
-TEST_F(ChecksTest, TheGracePeriodEndsWithTimeOrTheFirstSuccess) {
+TEST_P(ChecksTest, TheGracePeriodEndsWithTimeOrTheFirstSuccess) {
   w.Run(MakeTask("never", "sleep 1000",
                  HealthCheck(R"("command":{"value":"false"})", 1, 60)));
   w.Run(MakeTask("once", "touch ok; sleep 5; rm ok; sleep 1000",
@@ -65,7 +71,7 @@ TEST_F(ChecksTest, TheGracePeriodEndsWithTimeOrTheFirstSuccess) {
   ASSERT_HISTORY("never", "STARTING RUNNING RUNNING- KILLING- KILLED-");
 }
 
-TEST_F(ChecksTest, ZeroFailuresNeverKillsAndFallsSilent) {
+TEST_P(ChecksTest, ZeroFailuresNeverKillsAndFallsSilent) {
   w.Run(MakeTask("t", "sleep 1000", HealthCheck(kFileProbe, 0)));
   w.world.RunFor(seconds(100));
   EXPECT_EQ(w.States("t").size(), 12u);
@@ -73,7 +79,7 @@ TEST_F(ChecksTest, ZeroFailuresNeverKillsAndFallsSilent) {
   EXPECT_TRUE(w.RunUntil([&] { return w.Last("t").healthy(); }));
 }
 
-TEST_F(ChecksTest, AHangingCommandTimesOutAndIsKilled) {
+TEST_P(ChecksTest, AHangingCommandTimesOutAndIsKilled) {
   w.Run(MakeTask("t", "sleep 1000",
                  HealthCheck(R"("command":{"value":"sleep 500"})", 0)));
   int ended = 0;
@@ -84,7 +90,7 @@ TEST_F(ChecksTest, AHangingCommandTimesOutAndIsKilled) {
   EXPECT_EQ(ended, 2);
 }
 
-TEST_F(ChecksTest, HttpIsHealthyFrom200To399) {
+TEST_P(ChecksTest, HttpIsHealthyFrom200To399) {
   int status = 302;
   w.Serve(8080, &status);
   w.Run(MakeTask("t", "sleep 1000",
@@ -98,7 +104,7 @@ TEST_F(ChecksTest, HttpIsHealthyFrom200To399) {
   EXPECT_TRUE(absl::StrContains(w.Last("t").message(), "timed out"));
 }
 
-TEST_F(ChecksTest, TcpIsHealthyWhileThePortIsOpen) {
+TEST_P(ChecksTest, TcpIsHealthyWhileThePortIsOpen) {
   const int status = 0;
   Process& server = w.Serve(8080, &status);
   w.Run(MakeTask("t", "sleep 1000", HealthCheck(R"("tcp":{"port":8080})", 1)));
@@ -107,7 +113,7 @@ TEST_F(ChecksTest, TcpIsHealthyWhileThePortIsOpen) {
   ASSERT_HISTORY("t", "STARTING RUNNING RUNNING+ RUNNING- KILLING- KILLED-");
 }
 
-TEST_F(ChecksTest, ACheckReportsChangesAndNeverKills) {
+TEST_P(ChecksTest, ACheckReportsChangesAndNeverKills) {
   w.Run(MakeTask("t", "sleep 1000", R"("check":{"type":"HTTP",
       "http":{"port":8080},"delay_seconds":1,"interval_seconds":1})"));
   w.world.RunFor(seconds(30));
@@ -122,7 +128,7 @@ TEST_F(ChecksTest, ACheckReportsChangesAndNeverKills) {
   EXPECT_EQ(w.Last("t").reason(), TaskStatus::REASON_TASK_CHECK_STATUS_UPDATED);
 }
 
-TEST_F(ChecksTest, ResultsDoNotPileUpWhileTheAgentIsDown) {
+TEST_P(ChecksTest, ResultsDoNotPileUpWhileTheAgentIsDown) {
   w.Run(MakeTask("t", "sleep 1000", HealthCheck(kFileProbe, 1000, 10)));
   ASSERT_HISTORY("t", "STARTING RUNNING");
   w.world.RunFor(seconds(1));
@@ -131,11 +137,13 @@ TEST_F(ChecksTest, ResultsDoNotPileUpWhileTheAgentIsDown) {
   w.WriteFile("/tmp/ok", "");
   w.world.RunFor(seconds(5));
   w.StartAgent();
-  ASSERT_HISTORY("t", "STARTING RUNNING RUNNING- RUNNING+");
+  // An executor's process has sent its first result before it holds one back.
+  ASSERT_HISTORY("t", GetParam() ? "STARTING RUNNING RUNNING- RUNNING+"
+                                 : "STARTING RUNNING RUNNING+");
 }
 
 // The agent holds at most 1,000 updates of a task for an absent framework.
-TEST_F(ChecksTest, AFullQueueAtTheAgentDoesNotEndTheTask) {
+TEST_P(ChecksTest, AFullQueueAtTheAgentDoesNotEndTheTask) {
   w.checkpoint = false;
   w.script.acknowledges = false;
   w.Run(MakeTask("t", "sleep 100000", HealthCheck(kFileProbe, 100000)));
@@ -148,7 +156,7 @@ TEST_F(ChecksTest, AFullQueueAtTheAgentDoesNotEndTheTask) {
   EXPECT_LT(w.States("t").size(), 1010u);
 }
 
-TEST_F(ChecksTest, MaxCompletionTimeOfZeroIsNoLimit) {
+TEST_P(ChecksTest, MaxCompletionTimeOfZeroIsNoLimit) {
   w.Run(MakeTask("zero", "sleep 10",
                  R"("max_completion_time":{"nanoseconds":0})"));
   w.Run(
@@ -163,7 +171,7 @@ TEST_F(ChecksTest, MaxCompletionTimeOfZeroIsNoLimit) {
             TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED);
 }
 
-TEST_F(ChecksTest, TheKillPolicyOutlastsTheShutdownGracePeriod) {
+TEST_P(ChecksTest, TheKillPolicyOutlastsTheShutdownGracePeriod) {
   w.Run(MakeTask(
       "t", "trap '' TERM; sleep 1000",
       R"("kill_policy":{"grace_period":{"nanoseconds":60000000000}})"));
@@ -175,7 +183,7 @@ TEST_F(ChecksTest, TheKillPolicyOutlastsTheShutdownGracePeriod) {
   EXPECT_EQ(w.agent_host.containers().Running().size(), 0u);
 }
 
-TEST_F(ChecksTest, WhatCannotRunFailsWithAMessage) {
+TEST_P(ChecksTest, WhatCannotRunFailsWithAMessage) {
   w.Run(MakeTask("empty", ""));
   w.Run(MakeTask("ipv6", "true",
                  HealthCheck(R"("tcp":{"port":1,"protocol":"IPv6"})")));

@@ -1,0 +1,126 @@
+#include "core/agent/command_tasks/check_probe.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/stdio/stdio_step.h"
+
+namespace quorate::agent {
+namespace {
+
+using executor::ProbeResult;
+
+constexpr size_t kMaxProbeOutputBytes = 1024;
+
+class CheckProbe final : public executor::Probe {
+ public:
+  CheckProbe(io::Clock& clock, Containerizer& containerizer, Done done)
+      : clock_(clock), containerizer_(containerizer), done_(std::move(done)) {}
+
+  ~CheckProbe() override {
+    alive_.reset();
+    containerizer_.Destroy(id_);
+  }
+
+  bool reached_task() const override { return console_ != nullptr; }
+
+  void Launch(ContainerConfig config, Consoles& consoles) {
+    id_ = config.id;
+    awaits_output_ = config.network_only;
+    containerizer_.Launch(
+        std::move(config),
+        [this, alive = std::weak_ptr<bool>(alive_), id = id_, &consoles,
+         &containerizer = containerizer_](const absl::Status& status) {
+          auto console = std::move(consoles.extract(id).mapped());
+          if (!alive.expired()) OnLaunched(status, std::move(console));
+          if (!status.ok()) return;
+          containerizer.Wait(
+              id, [this, alive, id, &containerizer](const Termination& end) {
+                if (!alive.expired()) OnExited(end);
+                containerizer.Remove(id).IgnoreError();  // It has ended.
+              });
+        });
+  }
+
+  // From the event loop, and never from a call of the containerizer.
+  void Finish(ProbeResult result) {
+    finish_ = clock_.RunAfter(
+        io::Duration::zero(), [done = done_, result = std::move(result)] {
+          // Copies, because `done` destroys this lambda.
+          const auto [callback, copy] = std::pair(done, result);
+          callback(copy);
+        });
+  }
+
+ private:
+  void OnLaunched(const absl::Status& status,
+                  std::shared_ptr<Console> console) {
+    if (!status.ok()) {
+      return Finish({.error = std::string(status.message()),
+                     .inconclusive = absl::IsUnavailable(status),
+                     .may_be_stale = true});
+    }
+    console_ = std::move(console);
+    console_->Start(
+        {.on_output =
+             [this](io::Stdio::Stream stream, absl::string_view bytes) {
+               if (stream != io::Stdio::Stream::kOut) return;
+               absl::StrAppend(&output_, bytes.substr(0, kMaxProbeOutputBytes -
+                                                             output_.size()));
+             },
+         .on_end =
+             [this] {
+               if (std::exchange(awaits_output_, false)) FinishIfDone();
+             }});
+    console_->stdio().CloseInput();
+  }
+
+  void OnExited(const Termination& end) {
+    result_ = executor::CommandResult(end.wait_status);
+    FinishIfDone();
+  }
+
+  void FinishIfDone() {
+    if (!result_.has_value() || awaits_output_) return;
+    result_->output = output_;
+    Finish(*result_);
+  }
+
+  io::Clock& clock_;
+  Containerizer& containerizer_;
+  const Done done_;
+  std::string id_;
+  std::shared_ptr<Console> console_;  // Null until the command has started.
+  bool awaits_output_ = false;
+  std::string output_;
+  std::optional<ProbeResult> result_;
+  io::Timer finish_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace
+
+std::unique_ptr<executor::Probe> NewCheckProbe(
+    io::Environment& environment, Containerizer& containerizer,
+    Consoles& consoles, absl::StatusOr<ContainerConfig> config,
+    executor::Probe::Done done) {
+  auto probe = std::make_unique<CheckProbe>(environment.clock(), containerizer,
+                                            std::move(done));
+  if (!config.ok()) {
+    probe->Finish({.error = std::string(config.status().message())});
+    return probe;
+  }
+  auto console = OpenConsole(environment.containers(), config->container);
+  if (!console.ok()) {
+    probe->Finish({.error = std::string(console.status().message()),
+                   .inconclusive = true});
+    return probe;
+  }
+  consoles[config->id] = *std::move(console);
+  probe->Launch(*std::move(config), consoles);
+  return probe;
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,252 @@
+#include "core/agent/command_tasks/command_task.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <csignal>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/agent/command_tasks/check_probe.h"
+#include "core/agent/nested/nested_config.h"
+#include "core/api/task_validation.h"
+
+namespace quorate::agent {
+namespace {
+
+using executor::Probe;
+using executor::TaskProgress;
+using executor::TaskRecord;
+using mesos::v1::CommandInfo;
+using mesos::v1::TaskInfo;
+using mesos::v1::TaskStatus;
+
+// For an update that was refused because its task's stream is full.
+constexpr io::Duration kUpdateRetryInterval = std::chrono::seconds(10);
+
+TaskRecord RecordOf(const AgentOptions& options, const Executor& owner) {
+  const TaskInfo& task = owner.tasks.begin()->second.info;
+  TaskRecord record;
+  record.set_version(executor::kTaskRecordVersion);
+  TaskInfo& kept = *record.mutable_task();
+  *kept.mutable_task_id() = task.task_id();
+  if (task.has_health_check())
+    *kept.mutable_health_check() = task.health_check();
+  if (task.has_check()) *kept.mutable_check() = task.check();
+  *kept.mutable_kill_policy() = task.kill_policy();
+  *kept.mutable_max_completion_time() = task.max_completion_time();
+  // Without a checkpoint, the next agent would not know the task.
+  if (owner.checkpointed) {
+    record.set_recovery_timeout_ns(options.recovery_timeout.count());
+  }
+  record.set_has_own_network(executor::AsksForNetwork(task.container()));
+  return record;
+}
+
+TaskRecord::Surroundings SurroundingsOf(const Launch& launch) {
+  TaskRecord::Surroundings surroundings;
+  surroundings.set_directory(launch.spec.directory);
+  surroundings.set_user(launch.spec.user);
+  for (const auto& [name, value] : launch.spec.environment) {
+    surroundings.add_variable_names(name);
+    surroundings.add_variable_values(value);
+  }
+  surroundings.set_no_new_privileges(launch.isolation.no_new_privileges);
+  if (const auto& capabilities = launch.isolation.capabilities) {
+    surroundings.set_effective_capabilities(capabilities->effective);
+    surroundings.set_bounding_capabilities(capabilities->bounding);
+  }
+  return surroundings;
+}
+
+}  // namespace
+
+CommandTask::CommandTask(const Context& context,
+                         const mesos::v1::FrameworkInfo& framework,
+                         Executor& owner)
+    : RecordedTask(context.environment, context.records,
+                   owner.run->container_id, RecordOf(context.options, owner),
+                   executor::WantsKilling(framework)),
+      context_(context),
+      owner_(owner) {}
+
+TaskStatus CommandTask::LastStatus() const {
+  return task().statuses.empty() ? TaskStatus() : *task().statuses.back();
+}
+
+// -----------------------------------------------------------------------------
+// The beginning
+
+void CommandTask::Begin() {
+  if (owner_.state != Executor::State::kRegistering) return;
+  owner_.state = Executor::State::kRunning;
+  owner_.queue.clear();
+  task().phase = Task::Phase::kLaunched;
+  runner().Start();
+}
+
+void CommandTask::Restore(const TaskRecord& saved, bool exited) {
+  owner_.state = Executor::State::kRunning;
+  restored_ = true;
+  exited_ = exited;
+  record().set_signalled(saved.signalled());
+  record().set_abandoned(saved.abandoned());
+  // The checkpoint may be ahead of the record, or the record may be lost.
+  TaskProgress progress = saved.progress();
+  const TaskStatus last = LastStatus();
+  const int64_t now =
+      context_.environment.clock().Now().time_since_epoch().count();
+  if (task().state == mesos::v1::TASK_RUNNING && !progress.has_start_time()) {
+    progress.set_start_time(now);
+    if (last.has_healthy()) progress.set_healthy(last.healthy());
+  }
+  if (task().state == mesos::v1::TASK_KILLING && !progress.has_kill()) {
+    progress.mutable_kill()->set_start_time(now);
+    progress.mutable_kill()->set_grace_ns(runner().Grace().count());
+  }
+  runner().Restore(std::move(progress));
+}
+
+void CommandTask::Resume() {
+  if (exited_ || runner().ended() || !std::exchange(restored_, false)) return;
+  runner().Resume();
+  if (!record().abandoned()) runner().CatchUp(LastStatus());
+  OnStarted();
+}
+
+void CommandTask::OnStarted() {
+  if (runner().ended()) return;
+  restored_ = false;
+  PrepareStandIn();
+  listener()->OnStarted();
+  if (!std::exchange(needs_stand_in_, true)) context_.stand_in.AddTask();
+}
+
+void CommandTask::PrepareStandIn() {
+  const TaskInfo& info = task().info;
+  if ((info.has_health_check() || info.has_check()) &&
+      !api::NeedsOwnContainer(info)) {
+    *record().mutable_surroundings() =
+        SurroundingsOf(*context_.containerizer.Find(container_id()));
+  }
+}
+
+// -----------------------------------------------------------------------------
+// The end
+
+void CommandTask::OnLaunchFailed(const absl::Status& why) {
+  if (listener() == nullptr || owner_.cause.has_value()) return;
+  listener()->OnLaunchFailed(why);
+}
+
+void CommandTask::OnExited(const Termination& termination) {
+  if (record().abandoned() && !owner_.cause.has_value()) {
+    owner_.cause = Executor::Cause{
+        TaskStatus::REASON_EXECUTOR_TERMINATED,
+        "The task was killed because its agent was down for longer than "
+        "--recovery_timeout"};
+  }
+  if (listener() == nullptr || owner_.cause.has_value()) return;
+  if (std::exchange(restored_, false)) {
+    runner().CatchUp(LastStatus());
+    // Only a command that has started has a status.
+    if (termination.wait_status.has_value()) listener()->OnStarted();
+  }
+  listener()->OnExited(
+      {.wait_status = termination.wait_status, .message = termination.message});
+}
+
+void CommandTask::Kill(const mesos::v1::KillPolicy& policy) {
+  if (!exited_) runner().Kill(executor::GraceOf(policy, runner().Grace()));
+}
+
+void CommandTask::ShutDown(io::Duration grace_period) {
+  if (!exited_) runner().ShutDown(grace_period);
+}
+
+void CommandTask::Signal() {
+  // The call may end this task.
+  const std::string id = container_id();
+  const absl::Status sent = context_.containerizer.Kill(id, SIGTERM);
+  LOG_IF(WARNING, !sent.ok() && !absl::IsNotFound(sent))
+      << "failed to signal container " << id << ": " << sent;
+}
+
+void CommandTask::Destroy() { context_.containerizer.Destroy(container_id()); }
+
+void CommandTask::Stop() {
+  runner().Stop();
+  retry_.Cancel();
+  if (std::exchange(needs_stand_in_, false)) context_.stand_in.RemoveTask();
+}
+
+void CommandTask::Release() {
+  context_.environment.containers().Destroy(container_id());
+  context_.records.Remove(container_id());
+}
+
+// -----------------------------------------------------------------------------
+// Checks and updates
+
+std::unique_ptr<Probe> CommandTask::RunCommand(const CommandInfo& command,
+                                               Probe::Done done) {
+  return RunInside(command, /*network_only=*/false, std::move(done));
+}
+
+std::unique_ptr<Probe> CommandTask::RunInNetwork(const CommandInfo& command,
+                                                 Probe::Done done) {
+  return RunInside(command, /*network_only=*/true, std::move(done));
+}
+
+std::unique_ptr<Probe> CommandTask::ProbePort(uint16_t port,
+                                              const std::string& http_path,
+                                              Probe::Done done) {
+  if (!record().has_own_network()) {
+    return RecordedTask::ProbePort(port, http_path, std::move(done));
+  }
+  return ProbePortInside(context_.options.launcher_dir + "/mesos-executor",
+                         port, http_path, std::move(done));
+}
+
+std::unique_ptr<Probe> CommandTask::RunInside(CommandInfo command,
+                                              bool network_only,
+                                              Probe::Done done) {
+  // A check runs as its task's user, and leaves the sandbox as it is.
+  command.clear_user();
+  command.clear_uris();
+  NestedRequest request{
+      .id = absl::StrCat(container_id(), ".check-",
+                         context_.environment.random().Uuid()),
+      .session = true,
+      .network_only = network_only};
+  *request.call.mutable_command() = std::move(command);
+  return NewCheckProbe(
+      context_.environment, context_.containerizer, context_.consoles,
+      MakeNestedConfig(request, *context_.containerizer.Find(container_id()),
+                       owner_, context_.options.advertise.ip),
+      std::move(done));
+}
+
+void CommandTask::SendUpdate(TaskStatus status) {
+  status.set_uuid(context_.environment.random().UuidBytes());
+  status.set_source(TaskStatus::SOURCE_EXECUTOR);
+  // The containerizer has forgotten the addresses of a container that has
+  // ended.
+  if (runner().ended() && !task().statuses.empty()) {
+    *status.mutable_container_status() =
+        task().statuses.back()->container_status();
+  }
+  retry_.Cancel();
+  refused_ = !context_.update(owner_, status).ok();
+  if (!refused_) return;
+  retry_ = context_.environment.clock().RunAfter(
+      kUpdateRetryInterval,
+      [this, status = std::move(status)] { Retry(status); });
+}
+
+void CommandTask::Retry(TaskStatus status) {
+  SendUpdate(std::move(status));
+  runner().OnAcknowledged();
+}
+
+}  // namespace quorate::agent

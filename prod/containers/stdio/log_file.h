@@ -1,0 +1,66 @@
+// Appends to a container's stdout or stderr, and rotates it.
+
+#ifndef QUORATE_PROD_CONTAINERS_STDIO_LOG_FILE_H_
+#define QUORATE_PROD_CONTAINERS_STDIO_LOG_FILE_H_
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+
+struct Rotation {
+  uint64_t max_bytes = 0;  // Of one file; 0 turns rotation off.
+  int max_files = 1;       // Including the current one.
+};
+
+// Appends `bytes` to the file `name` in `directory`. A full file becomes
+// NAME.1, the former NAME.1 becomes NAME.2, and so on; the oldest is deleted.
+// The log's index (core/files/log_index.h) is kept up to date.
+// If the rotation fails, or another process keeps the file locked, the file
+// grows on. Several processes may append to the same file. Anything but a
+// regular file is refused without being opened. Root does not write to a file
+// that has a second name, and rotates it early instead.
+absl::Status AppendRotating(const std::string& directory,
+                            const std::string& name, const Rotation& rotation,
+                            absl::string_view bytes);
+
+// Any reader of a log can hold its lock, so the wait is short. After a failure
+// there is no wait until the lock has been free again.
+class LogLocker {
+ public:
+  bool Lock(const UniqueFd& file);
+
+ private:
+  bool failed_ = false;
+};
+
+// One stream, written as by AppendRotating.
+class LogFile {
+ public:
+  // `path` contains a '/'.
+  LogFile(std::string path, Rotation rotation)
+      : path_(std::move(path)), rotation_(rotation) {}
+
+  // Creates the file if it is missing. The first write meets any error again.
+  void Create() const;
+
+  // Output that cannot be written, for example to a full disk, is dropped so
+  // that the container does not block. A line then says how much is missing.
+  void Append(absl::string_view bytes);
+
+ private:
+  const std::string path_;
+  const Rotation rotation_;
+  LogLocker locker_;
+  uint64_t lost_bytes_ = 0;  // Since the last successful write.
+  std::string error_;
+};
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CONTAINERS_STDIO_LOG_FILE_H_
