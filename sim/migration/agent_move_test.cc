@@ -287,6 +287,8 @@ TEST_F(AgentMoveTest, ADryRunChangesNothing) {
 TEST_F(AgentMoveTest, RefusesWhileTheDirectoryIsInUse) {
   const std::string sandbox = absl::StrCat(Work("/slaves"), sim::kOldSandbox);
   Write("/proc/7/comm", "mesos-slave\n");
+  Write("/proc/6/comm", "mesos-slave\n");  // A zombie.
+  Write("/proc/7/cmdline", "mesos-slave");
   ExpectRefusal(true, "an agent still runs as process 7");
   Write("/proc/7/cmdline",
         std::string("mesos-slave") + '\0' + "--work_dir=" + Work("/"));

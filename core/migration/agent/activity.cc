@@ -84,7 +84,7 @@ class ProcessScan {
           absl::StartsWith(word, "/") ? "" : process + "/cwd/";
       return disk_.RealPath(absl::StrCat(base, word)).value_or("") == work_dir_;
     }
-    return true;
+    return !command.empty();  // A zombie has no command line.
   }
 
   bool Uses(const std::string& process,

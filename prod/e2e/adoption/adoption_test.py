@@ -78,7 +78,7 @@ class AdoptionTest(unittest.TestCase):
             f"--port={base + 1}", "--hostname=" + HOST,
             "--master=" + self.cluster.layout.url, f"--work_dir={self.work}",
             f"--runtime_dir={self.agent.folder}/run", self.resources,
-            "--gc_delay=1ms", "--disk_watch_interval=100ms"]
+            "--gc_delay=1ms", "--disk_watch_interval=1secs"]
 
     def migrate(self, *arguments, status=0, wrapper=()):
         done = subprocess.run(
