@@ -42,8 +42,7 @@ void TaskFlags::AddTo(flags::FlagSet* flags) {
   flags
       ->Add(&command_executor, "command_executor",
             "Where the executor of a new command task runs: 'agent', or "
-            "'process' for a process of its own, which earlier releases can "
-            "recover after a downgrade.")
+            "'process' for a process of its own.")
       .Check(CheckExecutor);
   flags
       ->Add(&secrets_dir, "secrets_dir",

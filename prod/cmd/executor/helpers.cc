@@ -1,5 +1,7 @@
 #include "prod/cmd/executor/helpers.h"
 
+#include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -31,6 +33,22 @@ int Usage(const char* synopsis) {
   return io::kExitFailure;
 }
 
+// A shell does the waiting, in a fiftieth of this program's memory, and then
+// starts this program again. After an upgrade, that is the new release.
+void AwaitEndOfInput(const std::vector<std::string>& arguments) {
+  pollfd input = {.fd = STDIN_FILENO};
+  if (poll(&input, 1, 0) > 0) return;
+  std::error_code error;
+  const std::string self =
+      std::filesystem::read_symlink("/proc/self/exe", error);
+  if (!error) {
+    execl("/bin/sh", "sh", "-c", R"(read _; exec "$0" "$@")", self.c_str(),
+          executor::kStandInCommand, arguments[0].c_str(), arguments[1].c_str(),
+          nullptr);
+  }
+  Retry([&] { return poll(&input, 1, -1); });
+}
+
 }  // namespace
 
 int ProbeMain(const std::vector<std::string>& arguments) {
@@ -53,22 +71,23 @@ int ProbeMain(const std::vector<std::string>& arguments) {
 
 int StandInMain(const std::vector<std::string>& arguments) {
   if (arguments.size() != 2) return Usage("stand-in WORK_DIR RUNTIME_DIR");
-  // Both now, because an upgrade or an operator may move the files later.
+  if (struct stat info;
+      fstat(STDIN_FILENO, &info) != 0 || !S_ISFIFO(info.st_mode)) {
+    return Usage("stand-in WORK_DIR RUNTIME_DIR < PIPE_FROM_THE_AGENT");
+  }
+  AwaitEndOfInput(arguments);
   const absl::StatusOr<std::string> owner = OwnerOfDirectory(arguments[0]);
-  const std::string supervisor = FindSupervisor();
   if (!owner.ok()) {
     std::fprintf(stderr, "mesos-executor: %s\n",
                  std::string(owner.status().message()).c_str());
     return io::kExitFailure;
-  }
-  for (char byte; Retry([&] { return read(STDIN_FILENO, &byte, 1); }) > 0;) {
   }
   InitLogging("mesos-executor", {.logging_level = "WARNING"});
   RaiseDescriptorLimit();
   EventLoop loop;
   Environment environment(
       &loop, {.container_folder = arguments[1] + "/containers",
-              .containers = {{.supervisor = supervisor, .owner = *owner}},
+              .containers = {{.supervisor = FindSupervisor(), .owner = *owner}},
               .tls = TlsOptions()});
   executor::StandIn stand_in(environment, arguments[0]);
   stand_in.Start();

@@ -21,23 +21,28 @@ def is_alive(pid):
 
 class StandIn(TaskTest):
     def executor_processes(self):
-        """The command lines of this agent's mesos-executors, by pid."""
+        """For each mesos-executor of this agent, whether it is a stand-in."""
         found = {}
         for process in pathlib.Path("/proc").glob("[0-9]*"):
             try:
                 words = (process / "cmdline").read_bytes().split(b"\0")
-                if (words[0] == b"mesos-executor" and bytes(self.folder)
+                if (any(word.endswith(b"mesos-executor") for word in words)
+                        and bytes(self.folder)
                         in (process / "environ").read_bytes()):
-                    found[int(process.name)] = words[1]
+                    found[int(process.name)] = b"stand-in" in words
             except OSError:
                 pass  # It has ended.
         return found
 
     def await_stand_in(self, other_than=None):
-        await_true("one new stand-in", lambda: [
-            (pid != other_than, word) for pid, word
-            in self.executor_processes().items()] == [(True, b"stand-in")])
-        [pid] = self.executor_processes()
+        found = {}
+
+        def is_alone():
+            found.clear()
+            found.update(self.executor_processes())
+            return list(found.values()) == [True] and other_than not in found
+        await_true("one new stand-in", is_alone)
+        [pid] = found
         return pid
 
     def start_checked(self, name, script):
