@@ -69,8 +69,14 @@ absl::Status AddGroup(absl::string_view text, int depth, Export& out) {
     children.push_back(child);
     return absl::OkStatus();
   };
+  // A group embeds the status of a pod, which holds its definition.
+  const auto add_pod = [&out](absl::string_view status) {
+    absl::StatusOr<Value> pod = json::Parse(status);
+    if (pod.ok() && (*pod)["spec"].is_object()) pod = Value((*pod)["spec"]);
+    return Append(std::move(pod), "id", out.pods);
+  };
   RETURN_IF_ERROR(Append(ReadObject(text, {{"apps", Into(out.apps, "id")},
-                                           {"pods", Into(out.pods, "id")},
+                                           {"pods", add_pod},
                                            {"groups", defer}}),
                          "id", out.groups));
   for (const absl::string_view child : children) {
