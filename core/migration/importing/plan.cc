@@ -196,6 +196,11 @@ void Planner::EnforcedRoles() {
 void Planner::Residents() {
   const auto exported = VolumesOfInstances(file_);
   const auto present = VolumesOfInstances(cluster_);
+  Index specs = IndexBy(cluster_.apps, "id");
+  specs.merge(IndexBy(cluster_.pods, "id"));
+  const auto has_app = [&](const std::string& id) {
+    return specs.contains(id) || rehearsal_.state().catalog.FindSpec(id);
+  };
   for (const Value& agent : file_.agents) {
     if (agent["reserved_resources_full"].members().empty()) continue;
     const std::string host(agent["hostname"].AsString());
@@ -219,8 +224,7 @@ void Planner::Residents() {
       }
       if (is_present) {
         Keep("resident instance", resident.id);
-      } else if (!has_volume ||
-                 !rehearsal_.state().catalog.FindSpec(resident.app_id)) {
+      } else if (!has_volume || !has_app(resident.app_id)) {
         Skip("resident instance", resident.id,
              has_volume ? "its app is missing or refused" : "it has no volume");
       } else {

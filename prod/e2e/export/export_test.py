@@ -202,8 +202,8 @@ class CheckTest(CommandTest):
         volume("deleted")
         old.group("/")["apps"].pop()
         volume("twice")
-        old.add_agent()["reserved_resources_full"] = (
-            old.agents[-2]["reserved_resources_full"])
+        reserved = old.agents[-1]["reserved_resources_full"]
+        old.add_agent()["reserved_resources_full"] = reserved
         volume("cut")
         old.agents[-1].update(active=False, hostname="cut-off")
         volume("unreachable")
@@ -348,8 +348,10 @@ class ImportTest(CommandTest):
         export = [RUNFILES / "prod/mesos", "export", self.file, "--force"]
         await_true("all servers to accept the token", lambda: subprocess.run(
             export, env=self.env, capture_output=True).returncode == 0)
+        # /shop/db is waiting for its volume.
         self.assert_finds(self.findings(3)["blockers"],
-                          [("shop_db#data", "no registered agent")])
+                          [("shop_db#data", "no registered agent"),
+                           ("deployment", "in progress")])
         self.assertIn("was exported from", self.new(
             "migrate", "import", self.file, status=1).stderr)
 

@@ -331,10 +331,14 @@ class OldCluster:
         self.group("/empty")
         if not self.old:
             self.group("/shop")["enforceRole"] = True
-        self.group("/shop")["pods"].append({
-            "id": "/shop/cache", "version": POSTED,
-            "scaling": {"kind": "fixed", "instances": 0},
-            "containers": [{"name": "main", "resources": {"cpus": 1, "mem": 64},
-                            "exec": {"command": {"shell": "sleep 1000"}}}]})
+        pod = {"id": "/shop/cache", "version": POSTED,
+               "scaling": {"kind": "fixed", "instances": 0},
+               "containers": [
+                   {"name": "main", "resources": {"cpus": 1, "mem": 64},
+                    "exec": {"command": {"shell": "sleep 1000"}}}]}
+        status = {"id": pod["id"], "spec": pod, "status": "STABLE",
+                  "instances": []}
+        self.group("/shop")["pods"].append(status)
+        self.marathon.answers["/v2/pods/::status"].append(status)
         self.add_job("report", parents=["collect"], owner="ops@shop.test")
         self.add_job("collect")
