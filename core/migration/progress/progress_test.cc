@@ -164,6 +164,24 @@ TEST_F(ProgressTest, AResidentAppIsNeverScaledBeyondItsAdoptedVolumes) {
   EXPECT_TRUE(Report()["next"]["done"].AsBool());
 }
 
+TEST_F(ProgressTest, TheReplicasOfAResidentAppGoBackOneAtATime) {
+  file_.apps = {Counted(file_.apps[1], 2)};
+  file_.instances = {TaskOn("/db", "db.0", "a"), TaskOn("/db", "db.1", "b")};
+  old_.apps = {Counted(file_.apps[0], 0)};
+  old_.agents.clear();
+  old_.instances.clear();
+  new_.apps = {Counted(file_.apps[0], 1)};
+  new_.agents = {With(file_.agents[1], "active", json::Value(true))};
+  new_.instances = {file_.instances[1]};
+  EXPECT_HAS(Next(/*back=*/true), "Wait for the old cluster to register a");
+  old_.agents = {file_.agents[0]};
+  EXPECT_HAS(Next(/*back=*/true), R"(/v2/apps/db -d '{"instances":1}')");
+  old_.apps = new_.apps;
+  EXPECT_HAS(Next(/*back=*/true), "that have returned are healthy");
+  old_.instances = {file_.instances[0]};
+  EXPECT_HAS(Next(/*back=*/true), R"({"ids":["db.1"]})");
+}
+
 TEST_F(ProgressTest, ItListsWhatDiffersFromTheExport) {
   old_.apps = {With(Counted(file_.apps[0], 3), "cmd", Json("'x'"))};
   old_.jobs = {Json("{'name':'j'}")};

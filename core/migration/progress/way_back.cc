@@ -48,11 +48,11 @@ class WayBack {
         HasJobsToSwitch(current_, old_)) {
       return {"Switch the jobs back.", {commands_.SwitchJobs(/*back=*/true)}};
     }
-    if (moved) return EmptyHost(*moved);
     if (!missing.empty()) {
       return {absl::StrCat("Wait for the old cluster to register ",
-                           ListSome(missing), ".")};
+                           ListSome(missing), ", or go on with --agent.")};
     }
+    if (moved) return EmptyHost(*moved);
     return {.description = options_.host
                                ? *options_.host + " is in the old cluster."
                                : "Everything is back in the old cluster.",
@@ -133,6 +133,11 @@ class WayBack {
       if (app.deploying || std::ssize(app.instances) > app.count) {
         return {absl::StrCat("Wait for the deployment of ", id,
                              " in the new cluster.")};
+      }
+      const IndexedApp& old = old_.App(id);
+      if (old.healthy < old.count && !options_.skipped.contains(id)) {
+        return {absl::StrCat("Wait until the instances of ", id,
+                             " that have returned are healthy.")};
       }
       if (app.is_pod) step.commands.push_back(commands_.Scale(id, 0));
       for (const IndexedApp::Instance& instance : app.instances) {

@@ -208,9 +208,7 @@ class WayForward {
       if (old.resident != resident || old.CountOn(host) == 0) continue;
       if (old.deploying) return AwaitDeployment(id, "old");
       if (Leaving(old, host) == 0) continue;
-      if (!file_.App(id).stops_first) {
-        if (Step wait = AwaitHealth(id, host)) return wait;
-      }
+      if (Step wait = AwaitHealth(id, host)) return wait;
       if (old.is_pod) step.commands.push_back(commands_.ScaleOld(id, 0));
       for (const IndexedApp::Instance& instance : old.instances) {
         if (!old.is_pod && instance.host == host) tasks.push_back(instance.id);
