@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <string>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/master/agents/registration_queue.h"
 #include "core/master/state/limits.h"
 #include "core/master/testing/harness.h"
 
@@ -479,6 +482,52 @@ TEST(AgentLimitTest, CountsAdmittedAgentsAndPendingAdmissions) {
   unknown.Send(unregister);
   ignored.Reregister();
   EXPECT_TRUE(ignored.Next(AgentMessage::kAgentReregistered));
+}
+
+// Agents that the registry does not know, whose requests wait for one write.
+class ManyReturnTest : public ::testing::Test {
+ protected:
+  static constexpr size_t kAgents = 100;
+
+  ManyReturnTest() {
+    master_.registry().Hold();
+    for (size_t i = 0; i < kAgents; ++i) {
+      TestAgent& agent =
+          agents_.emplace_back(master_, absl::StrCat("10.0.1.", i));
+      agent.info.mutable_id()->set_value(absl::StrCat("M0-S", i));
+      agent.Reregister();
+    }
+  }
+
+  size_t Registered() { return master_.context().cluster.agents().size(); }
+
+  Harness master_;
+  std::deque<TestAgent> agents_;
+};
+
+TEST_F(ManyReturnTest, AHeartbeatRunsBetweenTheAgentsOfOneWrite) {
+  master_.registry().Answer(kAgents);
+  std::vector<size_t> seen;
+  io::Timer timer;
+  const std::function<void()> heartbeat = [&] {
+    seen.push_back(Registered());
+    if (seen.size() == 4) return;
+    timer = master_.context().clock().RunAfter(io::Duration::zero(), heartbeat);
+  };
+  timer = master_.context().clock().RunAfter(io::Duration::zero(), heartbeat);
+  master_.Run();
+  constexpr size_t kTurn = RegistrationQueue::kMessagesPerTurn;
+  EXPECT_EQ(seen, (std::vector<size_t>{kTurn, 2 * kTurn, 3 * kTurn, kAgents}));
+}
+
+TEST_F(ManyReturnTest, AnAgentThatIsRemovedBeforeItsTurnStaysOut) {
+  master_.registry().Answer(kAgents);
+  registry::Operation removal;
+  removal.mutable_remove_agent()->mutable_id()->set_value("M0-S99");
+  ASSERT_TRUE(master_.registry().mutable_state().Apply(removal).ok());
+  master_.Run();
+  EXPECT_EQ(Registered(), kAgents - 1);
+  EXPECT_FALSE(agents_.back().Next(AgentMessage::kAgentReregistered));
 }
 
 }  // namespace

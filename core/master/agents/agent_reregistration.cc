@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/master/agents/registration_queue.h"
 #include "core/master/operations/operations.h"
 #include "core/master/state/limits.h"
 #include "core/master/tasks/validation.h"
@@ -159,14 +160,37 @@ void AgentReregistration::Write(const std::string& id) {
       std::move(operation),
       [this, id, joins, entry](const absl::Status& outcome) {
         if (joins) admission_.ReleaseSlot();
-        OnWritten(id, entry, outcome);
+        if (written_.empty()) ScheduleTurn();
+        written_.push_back({id, entry, outcome});
       });
+}
+
+void AgentReregistration::ScheduleTurn() {
+  turn_ =
+      context_.clock().RunAfter(io::Duration::zero(), [this] { RunTurn(); });
+}
+
+void AgentReregistration::RunTurn() {
+  size_t bytes = 0;
+  for (size_t i = 0;
+       i < RegistrationQueue::kMessagesPerTurn &&
+       bytes < RegistrationQueue::kBytesPerTurn && !written_.empty();
+       ++i) {
+    const Written next = std::move(written_.front());
+    written_.pop_front();
+    bytes += pending_.at(next.id).message.ByteSizeLong();
+    OnWritten(next.id, next.entry, next.outcome);
+  }
+  if (!written_.empty()) ScheduleTurn();
 }
 
 void AgentReregistration::OnWritten(const std::string& id, const Entry& written,
                                     const absl::Status& outcome) {
   const RegistrationRequest& newest = pending_.at(id);
-  if (!outcome.ok() && !Mutated(Bug::kGoneReadmitted)) {
+  // A later write may have removed the agent again.
+  const bool admitted =
+      outcome.ok() && context_.registry->state().admitted().count(id) > 0;
+  if (!admitted && !Mutated(Bug::kGoneReadmitted)) {
     // The agent will retry.
     pending_.erase(id);
     return removal_.AwaitReturn(id);

@@ -5,11 +5,15 @@
 // registry is written first. The master then answers the agent and takes over
 // its frameworks, tasks and operations. If the agent repeats its request while
 // the write is pending, the newest request is the one that counts.
+//
+// One write of the registry may hold thousands of agents. They are taken over a
+// few in each turn of the event loop, so that the log's heartbeats do not wait.
 
 #ifndef QUORATE_CORE_MASTER_AGENTS_AGENT_REREGISTRATION_H_
 #define QUORATE_CORE_MASTER_AGENTS_AGENT_REREGISTRATION_H_
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -57,6 +61,12 @@ class AgentReregistration {
  private:
   using Entry = registry::Registry::Agent;
 
+  struct Written {
+    std::string id;
+    Entry entry;
+    absl::Status outcome;
+  };
+
   // Returns true if the agent has been shut down or is ignored.
   bool Reject(AgentConnection& connection,
               const wire::ReregisterAgent& message);
@@ -64,6 +74,8 @@ class AgentReregistration {
   bool HasNewerGeneration(const wire::ReregisterAgent& message);
   // Writes until the registry holds what the newest request says.
   void Write(const std::string& id);
+  void ScheduleTurn();
+  void RunTurn();
   void OnWritten(const std::string& id, const Entry& written,
                  const absl::Status& outcome);
   void OnReadmitted(const std::string& id);
@@ -88,6 +100,8 @@ class AgentReregistration {
   const AgentRegistration& registration_;
 
   std::map<std::string, RegistrationRequest> pending_;  // By agent id.
+  std::deque<Written> written_;  // These are still pending.
+  io::Timer turn_;
   uint32_t newer_generation_ = 0;
   io::Instant newer_generation_expiry_;
 };
