@@ -87,9 +87,11 @@ void Leadership::Start() {
   ReadRecord();
 }
 
+// Each handshake asks for this, and the log's whole status would cost more than
+// the rest of the handshake.
 std::string Leadership::ClusterId() {
   return in_memory() ? std::string(kInMemoryClusterId)
-                     : registrar_.log().status().cluster_id;
+                     : registrar_.log().MyHandshake().cluster_id;
 }
 
 uint32_t Leadership::Generation() {
