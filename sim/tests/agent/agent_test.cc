@@ -499,6 +499,7 @@ TEST(AgentTest, AFrameworkThatIsShutDownLeavesNothingRunning) {
   w.master().Send(message);
   ASSERT_TRUE(
       w.RunUntil([&] { return w.agent()->view().tasks.empty(); }, seconds(10)));
+  w.world.RunFor(seconds(2));  // The stand-in waits for another task.
   std::optional<size_t> running;
   w.agent_process->containers().List(
       [&](const auto& all) { running = all->size(); });
