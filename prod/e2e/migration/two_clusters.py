@@ -119,14 +119,14 @@ class MigrationTest(unittest.TestCase):
         start = datetime.datetime.fromtimestamp(self.first_slot,
                                                 datetime.timezone.utc)
         record = "echo $CHRONOS_JOB_RUN_TIME $MESOS_FRAMEWORK_ID >>%s/%s"
-        for name, route, trigger in (
-                ("tick", "iso8601", {"schedule": "R/%s/PT%dS" % (
-                    start.isoformat(), SLOT_SECONDS)}),
-                ("tock", "dependency", {"parents": ["tick"]})):
+        schedule = "R/%s/PT%dS" % (start.isoformat(), SLOT_SECONDS)
+        for name, route, field, value in (
+                ("tick", "iso8601", "schedule", schedule),
+                ("tock", "dependency", "parents", ["tick"])):
             (self.folder / name).touch()
             self.post(self.old.layout.chronos_port, "/v1/scheduler/" + route, {
                 "name": name, "command": record % (self.folder, name),
-                "mem": 16, "disk": 1, **trigger})
+                "mem": 16, "disk": 1, field: value})
         await_true("the jobs have run", lambda: self.runs("tock"))
 
     # What the workloads have experienced.
