@@ -137,7 +137,7 @@ class RollingUpgradeTest(unittest.TestCase):
                       "healthChecks": [COMMAND_CHECK]},
             "image": {"container": {"type": "DOCKER",
                                     "docker": {"image": image}}},
-            "resident": {
+            "db/resident": {
                 "cmd": "echo started >> data/starts; " + SERVE, "role": "db",
                 "container": {"type": "MESOS", "volumes": [{
                     "containerPath": "data", "mode": "RW",
@@ -224,14 +224,14 @@ class RollingUpgradeTest(unittest.TestCase):
         self.mesos("exec", sick, "rm", "index.html")
         await_true("it ends", lambda: sick not in self.running_tasks(), 120)
         self.call("marathon", "DELETE", "/v2/pods/pod")
-        for app in "plain", "image", "resident":
+        for app in "plain", "image", "db/resident":
             self.call("marathon", "POST", "/v2/apps/%s/restart" % app)
         self.await_deployments()
         await_true("all old tasks end",
                    lambda: self.first_tasks.isdisjoint(self.running_tasks()))
         self.assertEqual(len(self.pages()), 4)
         self.assertEqual(
-            self.mesos("exec", "resident", "cat", "data/starts").stdout,
+            self.mesos("exec", "db/resident", "cat", "data/starts").stdout,
             "started\n" * 2)
 
     def test_tasks_apps_jobs_and_volumes_are_kept(self):
