@@ -91,6 +91,7 @@ struct TwoChronoses {
 
   sim::Process& StartSwitch(bool to_new) {
     result.reset();
+    laptop.Boot();  // An extra fault may have cut its power.
     return laptop.Start("mesos", [this, to_new](io::Environment& environment) {
       return std::make_unique<SwitchCommand>(
           environment, Side(!to_new).address(), Side(to_new).address(), result);
