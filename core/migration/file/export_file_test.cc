@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/migration/file/mesos_objects.h"
 
@@ -29,7 +30,7 @@ std::string Small() {
 }
 
 std::string Edited(const std::string& records) {
-  return std::string(kHeader) + "\n" + records + "\n" + R"({"end":{}})";
+  return absl::StrCat(kHeader, "\n", records, "\n", R"({"end":{}})");
 }
 
 void ExpectRefused(const std::string& bytes, const char* cause) {
