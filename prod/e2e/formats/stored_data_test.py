@@ -156,3 +156,9 @@ class Format2Test(Format1Test):
             write_fixture.read_in_image(RUNFILES / "prod",
                                         self.folder / "images",
                                         self.stored["image"]), "upper layer")
+
+
+class Format3Test(Format2Test):
+    """The agent keeps the logs of its runs in one journal."""
+
+    FIXTURE = "format3.tar.xz"
