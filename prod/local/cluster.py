@@ -235,7 +235,8 @@ class LocalCluster:
     def _copy_binaries(self):
         """A later build must not pull the programs from under the cluster."""
         self.bin.mkdir(parents=True, exist_ok=True)
-        built = [n for n in AGENT_PROGRAMS if (self._source / n).exists()]
+        built = [name for name in (*AGENT_PROGRAMS, "mesos-simulate")
+                 if (self._source / name).exists()]
         for name in (*BINARIES, *built, *(f.name for f in self.frameworks)):
             new = self.bin / (name + ".new")
             shutil.copyfile(self._source / name, new)
