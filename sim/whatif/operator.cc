@@ -112,24 +112,31 @@ Operator::Result Operator::Do(const Event::Drain& event) {
   }
   for (SimulatedCluster::Agent* agent : *agents) {
     if (std::exchange(agent->drained, true)) continue;
-    RunningDrain& drain = drains_.emplace_back(
-        *agent, cluster_.NewMasterClient(), cluster_.NewMarathonClient());
-    const auto on_done = [this, &drain](const auto& outcome) {
-      using State = cli::ServiceMover::Outcome::State;
-      if (!outcome.ok()) {
-        drain.obstacle = std::string(outcome.status().message());
-      } else if (outcome->state == State::kDone) {
-        KillTheRest(drain);
-      }
-    };
-    drain.mover.emplace(
-        cluster_.console().clock(), *drain.master, drain.marathon.get(),
-        cli::ServiceMover::Options{.agent = agent->seed.fields->id},
-        cli::ServiceMover::Callbacks{
-            [&drain](const std::string& line) { drain.obstacle = line; },
-            on_done});
+    MoveServices(drains_.emplace_back(*agent, cluster_.NewMasterClient(),
+                                      cluster_.NewMarathonClient()));
   }
   return static_cast<int>(agents->size());
+}
+
+// Each mover makes one pass and says what is left, like `mesos drain --wait=0`.
+void Operator::MoveServices(RunningDrain& drain) {
+  using Outcome = cli::ServiceMover::Outcome;
+  io::Clock& clock = cluster_.console().clock();
+  const auto on_done = [this, &clock,
+                        &drain](const absl::StatusOr<Outcome>& left) {
+    if (left.ok() && left->state == Outcome::State::kDone) {
+      return KillTheRest(drain);
+    }
+    drain.obstacle = left.ok() ? absl::StrJoin(left->remaining, "; ")
+                               : std::string(left.status().message());
+    drain.retry = clock.RunAfter(cli::DrainClient::kPollInterval,
+                                 [this, &drain] { MoveServices(drain); });
+  };
+  drain.mover.emplace(
+      clock, *drain.master, drain.marathon.get(),
+      cli::ServiceMover::Options{.agent = drain.agent.seed.fields->id,
+                                 .limit = io::Duration::zero()},
+      cli::ServiceMover::Callbacks{[](const std::string&) {}, on_done});
 }
 
 void Operator::KillTheRest(RunningDrain& drain) {

@@ -45,12 +45,14 @@ class Operator {
     std::string obstacle = "it has not begun";  // Empty when it is done.
     std::optional<cli::ServiceMover> mover = {};
     std::optional<cli::DrainClient> killer = {};
+    io::Timer retry = {};
   };
 
   // Lost agents match only if `with_lost` is set.
   absl::StatusOr<Agents> Select(const std::vector<Selector>& selectors,
                                 bool with_lost = false);
   absl::Status NoMatch(const Selector& selector);
+  void MoveServices(RunningDrain& drain);
   void KillTheRest(RunningDrain& drain);
 
   SimulatedCluster& cluster_;

@@ -177,7 +177,8 @@ TEST_F(WhatIfTest, ADrainMovesInstancesBeforeItKills) {
   EXPECT_EQ(App("/pod").after().high(), 1);
   EXPECT_EQ(outcome().room(0).free(), 1.9);
   ASSERT_TRUE(Gives(DEGRADED, "- drain: rack:a,rack:b"));
-  EXPECT_THAT(outcome().problems(0), HasSubstr("node1 does not finish"));
+  EXPECT_THAT(outcome().problems(0),
+              HasSubstr("node1 does not finish (/web: 1 left"));
 }
 
 TEST_F(WhatIfTest, TasksAreReplacedOnlyWithAQuorum) {

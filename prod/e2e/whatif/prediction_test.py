@@ -56,7 +56,8 @@ class PredictionTest(MarathonTest):
 
     def await_predicted_rejections(self, apps):
         predicted = {id_: set(re.findall(r"(\w+) on \d+ agent", app["reason"]))
-                     for id_, app in apps.items() if "reason" in app}
+                     for id_, app in apps.items()
+                     if "waiting for offers" in app.get("reason", "")}
         await_true("Marathon declines offers as in %s" % predicted,
                    lambda: self.rejections() == predicted)
 

@@ -94,8 +94,8 @@ Resources StandInAgent::Used() const {
 
 void StandInAgent::OnLeader(
     const std::optional<mesos::v1::MasterInfo>& leader) {
-  if (!leader || std::exchange(leader_id_, leader->id()) == leader->id())
-    return;
+  if (!leader || leader->address().ip() == leader_ip_) return;
+  leader_ip_ = leader->address().ip();
   OnDown(absl::OkStatus());
   dialer_ = wire::NewDialer(
       environment_.clock(), environment_.network(),

@@ -109,7 +109,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
   uint64_t serial_;  // Of the latest task.
 
   bool registered_ = false;
-  std::string leader_id_;
+  std::string leader_ip_;
   std::unique_ptr<election::Detector> detector_;
   std::unique_ptr<wire::Dialer> dialer_;
   io::Timer retry_;

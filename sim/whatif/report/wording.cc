@@ -128,7 +128,8 @@ std::string Summary(const Outcome& outcome) {
   for (const JobResult& job : outcome.jobs()) jobs.push_back(job.name());
   add(jobs, " loses runs", " lose runs");
   if (const int count = outcome.volumes_size()) {
-    parts.push_back(Counted(count, "volume") + " unavailable");
+    parts.push_back(Counted(count, "volume") + (count == 1 ? " is" : " are") +
+                    " unavailable");
   }
   parts.insert(parts.end(), outcome.problems().begin(),
                outcome.problems().end());
@@ -180,7 +181,9 @@ Texts AppRow(const AppResult& app) {
       app.id(),
       StrCat(app.before()),
       CountRange(app.fewest()),
-      stays ? "the rest" : TimeRange(app.seconds_at_fewest()),
+      app.fewest().low() >= app.before() ? "-"
+      : stays                            ? "the rest"
+                                         : TimeRange(app.seconds_at_fewest()),
       StrCat(app.minimum(), app.verdict() == BELOW_MINIMUM ? " MISSED" : ""),
       StrCat(CountRange(app.after()), " of ", app.wanted()),
       app.has_recovered_at() ? "after " + TimeRange(app.recovered_at())

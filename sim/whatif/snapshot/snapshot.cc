@@ -60,6 +60,9 @@ absl::Status ReadAgent(const json::Value& record, size_t number,
   RETURN_IF_ERROR(info.status());
   absl::StatusOr<Resources> total = migration::TotalResourcesOf(record);
   RETURN_IF_ERROR(total.status());
+  if (info->hostname().empty() || total->empty()) {
+    return absl::InvalidArgumentError("it has no host name or no resources");
+  }
   AgentSeed agent{.info = *std::move(info),
                   .total = *std::move(total),
                   .deactivated = record["deactivated"].AsBool()};
