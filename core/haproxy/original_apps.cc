@@ -14,6 +14,8 @@
 #include "core/haproxy/services.h"
 #include "core/http/url.h"
 #include "core/json/value.h"
+#include "core/migration/reading/large_json.h"
+#include "io/status_macros.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -107,23 +109,28 @@ Service ServiceWithoutServers(const json::Value& app) {
 
 absl::StatusOr<Services> ParseOriginalApps(absl::string_view body,
                                            std::set<std::string>& serving) {
-  const absl::StatusOr<json::Value> json = json::Parse(body);
-  if (!json.ok()) return json.status();
-  if (!(*json)["apps"].is_array()) {
+  Services services;
+  std::set<std::string> now_serving;
+  const auto add_app = [&](absl::string_view text) {
+    const absl::StatusOr<json::Value> app = json::Parse(text);
+    if (!app.ok()) return app.status();
+    Service service = ServiceWithoutServers(*app);
+    for (const json::Value& task : (*app)["tasks"].items()) {
+      const std::string id(task["id"].AsString());
+      if (!TaskServes(*app, task, serving.contains(id))) continue;
+      now_serving.insert(id);
+      AddServers(*app, task, service);
+    }
+    services.emplace((*app)["id"].AsString(), std::move(service));
+    return absl::OkStatus();
+  };
+  // Some thousand apps have more values than json::Parse allows.
+  RETURN_IF_ERROR(migration::ReadObject(body, {{"apps", add_app}}).status());
+  if (services.empty() &&
+      !json::Parse(body).value_or(json::Value())["apps"].is_array()) {
     return absl::InvalidArgumentError("the response has no list of apps");
   }
-  const std::set<std::string> served = std::exchange(serving, {});
-  Services services;
-  for (const json::Value& app : (*json)["apps"].items()) {
-    Service service = ServiceWithoutServers(app);
-    for (const json::Value& task : app["tasks"].items()) {
-      const std::string id(task["id"].AsString());
-      if (!TaskServes(app, task, served.contains(id))) continue;
-      serving.insert(id);
-      AddServers(app, task, service);
-    }
-    services.emplace(app["id"].AsString(), std::move(service));
-  }
+  serving = std::move(now_serving);
   return services;
 }
 

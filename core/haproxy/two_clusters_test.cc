@@ -78,6 +78,19 @@ TEST(OriginalAppsTest, ATaskServesFromItsFirstSuccessToItsFirstFailure) {
   EXPECT_FALSE(serves(""));
 }
 
+TEST(OriginalAppsTest, ReadsMoreThanAMillionValues) {
+  std::string args = "0";
+  for (int i = 0; i < 1000; ++i) args += ",0";
+  std::string body = R"({"apps":[)";
+  for (int i = 0; i < 1000; ++i) {
+    absl::StrAppend(&body, i == 0 ? "" : ",", R"({"id":"/)", i, R"(","args":[)",
+                    args, "]}");
+  }
+  std::set<std::string> serving;
+  EXPECT_EQ(ParseOriginalApps(body + "]}", serving).value().size(), 1000);
+  EXPECT_TRUE(ParseOriginalApps(R"({"apps":[]})", serving).value().empty());
+}
+
 Services OneApp(const std::string& host, const std::string& ip) {
   return {{"/a",
            {.labels = {{"HAPROXY_0_VHOST", host}},

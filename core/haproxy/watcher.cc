@@ -35,6 +35,10 @@ absl::Status StatusOf(const http::Response& response, bool is_old_cluster) {
   if (response.status == 401 || response.status == 403) {
     remedy = is_old_cluster ? "; check --old_marathon_credentials"
                             : "; check --marathon_credentials";
+  } else if (is_old_cluster && response.status / 100 == 3) {
+    remedy =
+        "; only the leader sends events, so name all instances in "
+        "--old_marathon";
   } else if (response.status < 500) {
     remedy = is_old_cluster
                  ? "; check that --old_marathon names a Marathon"
