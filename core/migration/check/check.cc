@@ -133,9 +133,9 @@ void ListManualChecks(const Export& file, Findings& out) {
   }
   if (IsFromQuorate(file)) return;
   out.Warn("all hosts",
-           "the export does not show their operating system; the packages are "
-           "for Debian 12, and reinstalling a host erases the volumes on its "
-           "root disk",
+           "the export does not show their operating system; Quorate needs "
+           "glibc 2.36 or later, as in Debian 12, and reinstalling a host "
+           "erases the volumes on its root disk",
            "check each host, and back up its volumes before a reinstallation");
   out.Warn(
       "all hosts",

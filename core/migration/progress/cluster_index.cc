@@ -34,11 +34,14 @@ IndexedApp IndexDefinition(const json::Value& definition, bool is_pod) {
           .count = InstancesOf(definition)};
 }
 
+// The original lists a suspended resident instance with its last state.
+constexpr absl::string_view kIdleStates[] = {
+    "TASK_DROPPED", "TASK_ERROR",  "TASK_FAILED", "TASK_FINISHED",
+    "TASK_GONE",    "TASK_KILLED", "TASK_UNKNOWN"};
+
 void IndexTask(const json::Value& task, IndexedApp& app) {
   const absl::string_view state = task["state"].AsString();
-  // The original lists a suspended resident instance with its last state.
-  if (state.empty() || state == "TASK_KILLED" || state == "TASK_FINISHED" ||
-      state == "TASK_FAILED") {
+  if (state.empty() || std::ranges::count(kIdleStates, state) > 0) {
     return app.idle.push_back(&task);
   }
   app.instances.push_back({TextAt(task, "id"), TextAt(task, "host")});

@@ -237,11 +237,18 @@ std::vector<std::string> Commands::ReturnAgent(const std::string& host) const {
     commands = {"systemctl kill --kill-whom=main --signal=USR1 mesos-agent",
                 "sleep 0.5"};
   }
+  // The operator's file is on another machine.
+  const bool has_login = std::ranges::any_of(
+      line_.old_flags,
+      [](const auto& flag) { return absl::StrContains(flag, "credential="); });
+  const char* login =
+      has_login ? R"( --from_credential="${FROM_CREDENTIAL:?set it to a file}")"
+                : "";
   commands.insert(
       commands.end(),
       {"systemctl disable --now mesos-agent",
        absl::StrCat("mesos migrate return-agent ", WorkDirFlag(host),
-                    MarathonFlag("--from_marathon=", migration_.old),
+                    MarathonFlag("--from_marathon=", migration_.old), login,
                     MarathonFlag("--marathon=", migration_.current)),
        "apt-get remove quorate", "apt-get install --reinstall mesos"});
   const auto& down = migration_.old.down_machines;

@@ -34,8 +34,12 @@ bool IsInMaintenance(const ClusterIndex& cluster, const std::string& host) {
     return absl::EqualsIgnoreCase(machine["hostname"].AsString(), host);
   };
   return std::ranges::any_of(cluster.cluster.windows, [&](const auto& window) {
-    const json::Value& start = window["unavailability"]["start"];
-    return start["nanoseconds"].AsDouble() <= cluster.cluster.time * 1e9 &&
+    const json::Value& span = window["unavailability"];
+    const json::Value& duration = span["duration"]["nanoseconds"];
+    const double age =
+        cluster.cluster.time * 1e9 - span["start"]["nanoseconds"].AsDouble();
+    // The master keeps a window that is over.
+    return age >= 0 && (duration.is_null() || age < duration.AsDouble()) &&
            std::ranges::any_of(window["machine_ids"].items(), is_host);
   });
 }

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -110,6 +111,43 @@ TEST_F(ProgressTest, LaunchesAreStoppedAsTheOldVersionAllows) {
       'unavailability':{'start':{'nanoseconds':1}}})")};
   EXPECT_HAS(Next(), "\nmesos scale /web 1");
   EXPECT_HAS(Next(/*back=*/true), R"(-d '{"windows":[]}')");
+}
+
+TEST_F(ProgressTest, AWindowThatIsOverStopsNoLaunches) {
+  old_.cluster = With(old_.cluster, "version", Json("'1.8.1'"));
+  old_.windows = {Json(R"({'machine_ids':[{'hostname':'a'}],'unavailability':
+      {'start':{'nanoseconds':1},'duration':{'nanoseconds':2000000000000}}})")};
+  EXPECT_HAS(Next(), "\nmesos scale /web 1");
+  old_.time = 2001;
+  EXPECT_HAS(Next(), "Stop new launches on a.");
+}
+
+TEST_F(ProgressTest, AWindowThatTheImportSkipsDoesNotHoldUpTheEnd) {
+  old_.agents.clear();
+  old_.instances.clear();
+  std::swap(old_.apps, new_.apps);
+  file_.windows = {Json(R"({'machine_ids':[{'hostname':'a'}],
+      'unavailability':{'start':{'nanoseconds':2000000000000}}})")};
+  new_.time = 1999;
+  EXPECT_HAS(Next(), "--final");
+  new_.time = 2001;
+  EXPECT_HAS(Next(), "Everything has moved");
+}
+
+TEST_F(ProgressTest, AResidentInstanceThatIsGoneDoesNotRun) {
+  old_.instances[2] = With(old_.instances[2], "state", Json("'TASK_GONE'"));
+  EXPECT_EQ(Report()["apps"]["/db"]["old"].AsInt(-1), 0);
+}
+
+TEST_F(ProgressTest, AReturningAgentNeedsTheOldLoginIfTheOperatorDoes) {
+  const Migration migration{ClusterIndex(file_), ClusterIndex(old_),
+                            ClusterIndex(new_)};
+  EXPECT_FALSE(
+      Has(Commands(migration, {}).ReturnAgent("b").at(1), "credential"));
+  EXPECT_HAS(Commands(migration, {.old_flags = {"--from_credential=f"}})
+                 .ReturnAgent("b")
+                 .at(1),
+             "--from_credential=\"${FROM_CREDENTIAL:?");
 }
 
 TEST_F(ProgressTest, AnOldInstanceStopsOnlyAfterItsSuccessorIsHealthy) {

@@ -262,12 +262,18 @@ class WayForward {
     for (const json::Value& quota : current_.cluster.quotas) {
       roles.insert(quota["role"].AsString());
     }
+    // The import skips the windows that have begun.
+    const auto is_ahead = [this](const json::Value& window) {
+      return window["unavailability"]["start"]["nanoseconds"].AsDouble() >
+             current_.cluster.time * 1e9;
+    };
     return std::ranges::any_of(
                file_.cluster.quotas,
                [&](const json::Value& quota) {
                  return !roles.contains(quota["role"].AsString());
                }) ||
-           (!file_.cluster.windows.empty() && current_.cluster.windows.empty());
+           (std::ranges::any_of(file_.cluster.windows, is_ahead) &&
+            current_.cluster.windows.empty());
   }
 
   NextStep Finish() const {

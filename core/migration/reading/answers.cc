@@ -60,6 +60,15 @@ Value ConfigOfQuotaInfo(const Value& info) {
                              {"limits", Value(amounts)}});
 }
 
+// Older Marathons show a suspended resident instance as if it were starting: a
+// pod's as pending, and an app's as a task that stages since no time.
+bool IsOnlyReserved(const Value& instance) {
+  return !instance["localVolumes"].items().empty() &&
+         (instance["status"].AsString() == "PENDING" ||
+          (instance["state"].AsString() == "TASK_STAGING" &&
+           instance["stagedAt"].is_null()));
+}
+
 absl::Status AddGroup(absl::string_view text, int depth, Export& out) {
   if (depth > kMaxGroupDepth) {
     return absl::InvalidArgumentError("the groups are nested too deeply");
@@ -156,7 +165,11 @@ absl::Status AddGroups(absl::string_view body, Export& out) {
 }
 
 absl::Status AddInstances(absl::string_view body, Export& out) {
-  return ReadList(body, "tasks", Into(out.instances, "appId"));
+  return ReadList(body, "tasks", [&out](absl::string_view text) {
+    absl::StatusOr<Value> task = json::Parse(text);
+    if (task.ok() && IsOnlyReserved(*task)) task = With(*task, "state", {});
+    return Append(std::move(task), "appId", out.instances);
+  });
 }
 
 absl::Status AddPodInstances(absl::string_view body, Export& out) {
@@ -165,7 +178,10 @@ absl::Status AddPodInstances(absl::string_view body, Export& out) {
     const absl::StatusOr<Value> pod =
         ReadObject(text, {{"instances", Into(instances, nullptr)}});
     if (!pod.ok()) return pod.status();
-    for (const Value& instance : instances) {
+    for (Value& instance : instances) {
+      if (IsOnlyReserved(instance)) {
+        instance = With(instance, "status", Value(std::string("TERMINAL")));
+      }
       RETURN_IF_ERROR(Append(With(instance, "podId", (*pod)["id"]), "podId",
                              out.pod_instances));
     }

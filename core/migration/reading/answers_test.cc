@@ -40,6 +40,22 @@ TEST(AnswersTest, StringsMayHoldPunctuation) {
   }
 }
 
+TEST(AnswersTest, ASuspendedResidentInstanceIsNotTakenForAStartingOne) {
+  constexpr char kTasks[] = R"({"tasks":[
+      {"appId":"/db","state":"TASK_STAGING","localVolumes":[{}]},
+      {"appId":"/db","state":"TASK_STAGING","localVolumes":[{}],
+       "stagedAt":"2024-03-01T08:00:00.000Z"}]})";
+  constexpr char kPods[] = R"([{"id":"/p","instances":[
+      {"status":"PENDING","localVolumes":[{}]},{"status":"PENDING"}]}])";
+  Export out;
+  ASSERT_TRUE(answers::AddInstances(kTasks, out).ok());
+  EXPECT_TRUE(out.instances.at(0)["state"].is_null());
+  EXPECT_EQ(out.instances.at(1)["state"].AsString(), "TASK_STAGING");
+  ASSERT_TRUE(answers::AddPodInstances(kPods, out).ok());
+  EXPECT_EQ(out.pod_instances.at(0)["status"].AsString(), "TERMINAL");
+  EXPECT_EQ(out.pod_instances.at(1)["status"].AsString(), "PENDING");
+}
+
 TEST(AnswersTest, RefusesTheAnswerOfAnotherProgram) {
   Export out;
   EXPECT_FALSE(answers::AddState(R"({"id":"S0","frameworks":[]})", out).ok());
