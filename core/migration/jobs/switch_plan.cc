@@ -79,6 +79,17 @@ bool WaitsForSomeParents(const json::Value& job, const JobsByName& jobs) {
          });
 }
 
+// Chronos 2, whose jobs have `async`, advances a schedule up to a minute before
+// the run, and drops that run if the job is disabled meanwhile.
+bool MayHaveHiddenRun(const json::Value& job,
+                      const std::vector<io::WallTime>& due,
+                      io::WallTime read_at, io::Duration margin) {
+  if (job["async"].is_null() || due.size() < 2) return false;
+  const io::Duration ahead = (due[0] - read_at) - (due[1] - due[0]);
+  return ahead > io::Duration::zero() &&
+         ahead <= std::max<io::Duration>(margin, std::chrono::minutes(1));
+}
+
 // Sets `waits_for` and `deadline`.
 void AwaitQuiet(const JobSnapshot& snapshot, const JobGraph& graph,
                 const SwitchRules& rules, io::WallTime now, SwitchPlan& plan) {
@@ -105,6 +116,10 @@ void AwaitQuiet(const JobSnapshot& snapshot, const JobGraph& graph,
     }
     const std::vector<io::WallTime> due = DueTimesOf(job, snapshot.time);
     if (due.empty()) continue;
+    if (!rules.force &&
+        MayHaveHiddenRun(job, due, snapshot.time, rules.margin)) {
+      return wait("has a run pending, which --force would drop");
+    }
     io::Duration margin = rules.margin;
     if (due.size() > 1) {
       margin = std::min<io::Duration>(margin, (due[1] - due[0]) / 2);

@@ -94,6 +94,22 @@ TEST(SwitchPlanTest, ItWaitsForAQuietMoment) {
   EXPECT_TRUE(PlanFirst(snapshot, 0, {.force = true}).writes.empty());
 }
 
+TEST(SwitchPlanTest, ItWaitsForARunThatChronos2HasTakenOffTheSchedule) {
+  const auto plan = [](const char* next, const SwitchRules& rules = {}) {
+    return PlanFirst({.time = kMidnight,
+                      .source = ParseJobs(absl::StrCat(
+                          "[{'name':'j','command':'x','async':false,"
+                          "'schedule':'R/2030-01-01T",
+                          next, "Z/PT5M'}]"))},
+                     0, rules);
+  };
+  // The run of 00:00:40 is still to come.
+  EXPECT_TRUE(plan("00:05:40").writes.empty());
+  EXPECT_FALSE(plan("00:05:40", {.force = true}).writes.empty());
+  EXPECT_FALSE(plan("00:04:59").writes.empty());
+  EXPECT_FALSE(plan("12:00:00").writes.empty());
+}
+
 TEST(SwitchPlanTest, ItWaitsUntilAJoinHasRun) {
   const auto waits_for = [](const char* joined_at) {
     return PlanFirst({.time = kMidnight,
