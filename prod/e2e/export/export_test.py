@@ -103,6 +103,30 @@ class ExportTest(CommandTest):
         self.export(old, f"--credential={self.folder}/a",
                     f"--marathon_credential={self.folder}/c")
 
+    def test_the_old_cluster_gets_only_its_own_credentials(self):
+        old = self.shop("1.11")
+        self.export(old)
+        new = self.shop("1.11")
+        new.leader.answers["/state"] = 500
+        for name, text in ("a", "a b"), ("c", "c d"), ("e", "e f"):
+            (self.folder / name).write_text(text)
+        for server in old.servers:
+            server.authorization = "Basic YTpi"
+        old.marathon.authorization = "Basic Yzpk"
+        old.chronos.authorization = "Basic ZTpm"
+
+        def error(*flags):
+            return self.mesos("migrate", "status", self.file, *flags,
+                              "--master=" + new.leader.address,
+                              status=1).stderr
+        self.assertIn("--from_credential",
+                      error(f"--credential={self.folder}/a"))
+        # It reads the old cluster, and fails only at the new one.
+        self.assertIn(new.leader.address + " answered 500", error(
+            f"--from_credential={self.folder}/a",
+            f"--from_marathon_credential={self.folder}/c",
+            f"--from_chronos_credential={self.folder}/e"))
+
     def test_keeps_an_existing_file_and_refuses_a_damaged_one(self):
         old = self.shop("1.11")
         self.export(old)
@@ -285,7 +309,7 @@ class ImportTest(CommandTest):
             *(server.methods for server in old.servers)))
 
         # The role 'shop' needs --mesos_role, except in the group of that name.
-        planned = self.run_import("--dry_run", status=3)
+        planned = self.run_import("--dry-run", status=3)
         self.assertEqual(self.now("app"), {})
         self.assertEqual(self.run_import(status=3), planned)
         self.assertEqual(

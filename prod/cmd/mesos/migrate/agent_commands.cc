@@ -38,7 +38,7 @@ to. Run it as root; it can be repeated after any interruption.
   --allow_unused_volumes
                     go on if an instance has no app or does not fit its app;
                     its volumes are kept, and nothing runs on them
-  --dry_run         make all checks, and change nothing
+  --dry-run         make all checks, and change nothing
 )";
 
 constexpr char kAdoptInstancesUsage[] =
@@ -48,7 +48,7 @@ Gives Marathon the resident instances of an adopted agent that has registered,
 and prints the commands that start them. AGENT is an id, a host name or
 host:port. It can be repeated.
 
-  --dry_run         check that the instances fit their apps, and change nothing
+  --dry-run         check that the instances fit their apps, and change nothing
 )";
 
 constexpr char kReturnAgentUsage[] =
@@ -66,7 +66,7 @@ Quorate's package; it can be repeated after any interruption.
                     for the old Marathon
   --accept_changes  go on although volumes were created or destroyed under
                     Quorate; no cluster will use the created ones
-  --dry_run         make all checks, and change nothing
+  --dry-run         make all checks, and change nothing
 )";
 
 std::string RequireWorkDir(Session& session,

@@ -128,26 +128,33 @@ OldCluster::OldCluster(Session& session) : session_(session) {
   session.AddFlag(&marathon_flag_, "from_marathon");
   session.AddFlag(&chronos_flag_, "from_chronos");
   session.AddFlag(&credential_flag_, "from_credential");
+  session.AddFlag(&marathon_credential_flag_, "from_marathon_credential");
+  session.AddFlag(&chronos_credential_flag_, "from_chronos_credential");
 }
 
 void OldCluster::Open(const migration::Export& file) {
   transport_ = TransportOf(session_);
-  const std::string authorization =
-      credential_flag_ ? session_.Check(ClientAuthorization(credential_flag_))
-                       : session_.authorization();
+  // The new cluster's credential never goes to the old one.
+  const auto authorization = [this](const std::optional<std::string>& own) {
+    const std::optional<std::string>& path = own ? own : credential_flag_;
+    return path ? session_.Check(ClientAuthorization(path)) : std::string();
+  };
   const auto service = [&](const char* name,
                            const std::optional<std::string>& flag,
-                           const json::Value& record, uint16_t port) {
+                           const json::Value& record, uint16_t port,
+                           const std::optional<std::string>& credential) {
     return migration::Service{
         OriginsOf(session_, name, flag ? *flag : record["address"].AsString(),
                   port),
-        authorization};
+        authorization(credential)};
   };
-  address_ = {service("--from_master", master_flag_, file.cluster, 5050),
-              service("--from_marathon", marathon_flag_, file.marathon,
-                      marathon::client::kMarathon.port),
-              service("--from_chronos", chronos_flag_, file.chronos,
-                      marathon::client::kChronos.port)};
+  address_ = {
+      service("--from_master", master_flag_, file.cluster, 5050,
+              credential_flag_),
+      service("--from_marathon", marathon_flag_, file.marathon,
+              marathon::client::kMarathon.port, marathon_credential_flag_),
+      service("--from_chronos", chronos_flag_, file.chronos,
+              marathon::client::kChronos.port, chronos_credential_flag_)};
 }
 
 migration::Export OldCluster::Read() {

@@ -36,7 +36,7 @@ migration::Export ReadThisCluster(Session& session);
 // The cluster that an export came from.
 class OldCluster {
  public:
-  // Adds --from_master, --from_marathon, --from_chronos and --from_credential,
+  // Adds --from_master, --from_marathon, --from_chronos and their credentials,
   // so it precedes Session::Parse.
   explicit OldCluster(Session& session);
 
@@ -58,6 +58,8 @@ class OldCluster {
   std::optional<std::string> marathon_flag_;
   std::optional<std::string> chronos_flag_;
   std::optional<std::string> credential_flag_;
+  std::optional<std::string> marathon_credential_flag_;
+  std::optional<std::string> chronos_credential_flag_;
   migration::ClusterAddress address_;
   std::map<std::string, Session::Client> clients_;
 };

@@ -33,6 +33,9 @@ The file has one JSON record on each line. Only its owner may read it, because
 definitions may hold passwords. A part that cannot be read is recorded in the
 file, and the exit status is then 3.
 
+Your credential also goes to each agent, and to the frameworks that call
+themselves Marathon and Chronos, unless --marathon and --chronos name them.
+
 flags
   --force                     replaces FILE if it exists
   --no-agent_flags            does not ask each agent for its flags

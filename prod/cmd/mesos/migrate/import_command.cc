@@ -29,7 +29,7 @@ What exists already is never changed or deleted, so the command can be repeated
 at any time. The exit status is 3 if something was refused.
 
 flags
-  --dry_run  only shows what would happen
+  --dry-run  only shows what would happen
   --final    imports the quotas and the future maintenance windows instead; use
              it when the last agent has moved
 )";

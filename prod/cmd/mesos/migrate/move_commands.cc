@@ -33,7 +33,10 @@ and ask again. curl takes the passwords of the servers from ~/.netrc.
   --from_master=URLS, --from_marathon=URLS, --from_chronos=URLS
                     the old cluster, if it is not where FILE says
   --from_credential=FILE
-                    your credential for the old cluster
+                    your credential for the old cluster, which otherwise gets
+                    none
+  --from_marathon_credential=FILE, --from_chronos_credential=FILE
+                    for a service there that has another login
 )";
 
 constexpr char kMigrateJobsUsage[] =
@@ -52,8 +55,8 @@ passed, the job has a 'cron', or you undo the switch.
   --wait=TIME       for a quiet moment (10mins)
   --margin=TIME     no job may be due within this time, or within half its
                     period (1mins); it must exceed the skew of the clocks
-  --force           also switches jobs that run or wait for some of their
-                    parents; their dependents then miss a run
+  --force           also switches jobs that run, wait for some of their parents
+                    or have a run pending in Chronos 2; a run may then be missed
   --from_chronos=URLS
                     the old Chronos, if it is not where FILE says
   --from_credential=FILE
