@@ -292,22 +292,20 @@ SCENARIO(MarathonAdoption, ASecondMoveSurvivesTheDeletionOfTheFirstImport) {
   const migration::Ask unreachable = [](const http::Request&) {
     return absl::UnavailableError("down");
   };
-  for (int move = 0; move < 2; ++move) {
-    REQUIRE_NOW(s.AdoptAgent(host).ok());
-    s.Start(host);
-    s.Scale(1);
-    REQUIRE_SOON(s.Running().contains(host.resident.id), 3min);
-    s.Scale(0);
-    s.marathon.AwaitSettled(3min);
-    world.RunFor(5s);
-    host.agent->Kill();
-    world.RunFor(5s);
-    REQUIRE_NOW(
-        s.ReturnAgent(host, missed ? unreachable : s.NewMarathon()).ok());
-    s.DeleteApp();
-    EXPECT_NOW(s.marathon.state()->reservations.size() == (missed ? 1 : 0));
-    s.Deploy(s.app);
-  }
+  REQUIRE_NOW(s.AdoptAgent(host).ok());
+  s.Start(host);
+  REQUIRE_NOW(s.AdoptInstances(host).ok());
+  host.agent->Kill();
+  world.RunFor(5s);
+  REQUIRE_NOW(s.ReturnAgent(host, missed ? unreachable : s.NewMarathon()).ok());
+  s.DeleteApp();
+  REQUIRE_NOW(s.marathon.state()->reservations.size() == (missed ? 1 : 0));
+  s.Deploy(s.app);
+  REQUIRE_NOW(s.AdoptAgent(host).ok());
+  s.Start(host);
+  s.Scale(1);
+  s.marathon.AwaitSettled(3min);
+  EXPECT_NOW(s.Running().contains(host.resident.id));
   EXPECT_NOW(s.marathon.volumes().used() == 1);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "core/marathon/engine/engine.h"
@@ -246,8 +247,8 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
   s.marathon.AwaitSettled(5min);
 }
 
-// The agent never receives the first launch, and returns from maintenance with
-// a new id. The reservation that was never made must not block the app.
+// The agent shuts down for maintenance before the first launch, and returns
+// with a new id. The volume that was never created must not block the app.
 SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
   VolumeSetup s(world, 0);
   sim::AgentNode& agent = *s.cluster.agents().front();
@@ -262,13 +263,16 @@ SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
   s.master.ScheduleMaintenance(agent, s.client.process().clock().WallNow());
   world.RunFor(1s);
   s.master.ChangeMachine("/machine/down", agent);
+  world.RunFor(1s);
+  const auto on_ended =
+      std::exchange(agent.on_ended, [](auto&, const auto&) {});
+  agent.Resume();
+  world.RunUntil([&] { return !agent.running(); }, 1min);
+  agent.on_ended = on_ended;
   REQUIRE_SOON(s.marathon.state() && s.marathon.state()->task_count() == 0,
                1min);
-  REQUIRE_NOW(s.marathon.state()->ReservationsOf(s.app.id).size() == 1);
-  agent.Kill();
-  const auto agents = agent.files().Find("/var/lib/mesos/meta/slaves", true);
-  REQUIRE_NOW(agents.ok());
-  agent.files().Link(**agents, "latest", nullptr);
+  REQUIRE_NOW(s.marathon.state()->ReservationsOf(s.app.id).size() == 1 &&
+              s.marathon.truth().started() == 0);
   s.master.ChangeMachine("/machine/up", agent);
   world.RunFor(5s);
   agent.Restart();
