@@ -32,11 +32,6 @@ void Operator::ScheduleMaintenance(const sim::AgentNode& agent,
 
 void Operator::CancelMaintenance() { Post("/maintenance/schedule", "{}"); }
 
-void Operator::ChangeMachine(const std::string& path,
-                             const sim::AgentNode& agent) {
-  Post(path, absl::Substitute(R"([{"hostname":"$0","ip":"$0"}])", agent.ip()));
-}
-
 void Operator::Post(const std::string& path, const std::string& body) {
   if (const sim::MasterNode* leader = cluster_.Leader()) {
     client_.Send(leader->address(), "POST", path, body,

@@ -23,8 +23,6 @@ class Operator {
   // Replaces the schedule with one endless window.
   void ScheduleMaintenance(const sim::AgentNode& agent, io::WallTime start);
   void CancelMaintenance();
-  // `path` is /machine/down or /machine/up.
-  void ChangeMachine(const std::string& path, const sim::AgentNode& agent);
 
   // These run the world until the answer has arrived.
   // Marathon's answer to the inverse offer for the one draining machine.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "absl/strings/match.h"
 #include "core/marathon/engine/engine.h"
@@ -247,7 +246,7 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
   s.marathon.AwaitSettled(5min);
 }
 
-// The agent shuts down for maintenance before the first launch, and returns
+// The agent shuts down just before the first launch arrives, and returns
 // with a new id. The volume that was never created must not block the app.
 SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
   VolumeSetup s(world, 0);
@@ -256,25 +255,17 @@ SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
   s.app.constraint = R"("CLUSTER",")" + agent.ip() + "\"";
   s.app.instances = 1;
   agent.Pause();
+  agent.process()->Run([&] { agent.role()->ShutDown(); });  // When it resumes.
   s.Put(s.app);
   REQUIRE_SOON(s.marathon.state() && s.marathon.state()->task_count() == 1,
                10s);
   world.RunFor(1s);
-  s.master.ScheduleMaintenance(agent, s.client.process().clock().WallNow());
-  world.RunFor(1s);
-  s.master.ChangeMachine("/machine/down", agent);
-  world.RunFor(1s);
-  const auto on_ended =
-      std::exchange(agent.on_ended, [](auto&, const auto&) {});
   agent.Resume();
-  world.RunUntil([&] { return !agent.running(); }, 1min);
-  agent.on_ended = on_ended;
-  REQUIRE_SOON(s.marathon.state() && s.marathon.state()->task_count() == 0,
+  REQUIRE_SOON(!agent.running() && s.marathon.state() &&
+                   s.marathon.state()->task_count() == 0,
                1min);
   REQUIRE_NOW(s.marathon.state()->ReservationsOf(s.app.id).size() == 1 &&
               s.marathon.truth().started() == 0);
-  s.master.ChangeMachine("/machine/up", agent);
-  world.RunFor(5s);
   agent.Restart();
   s.marathon.AwaitSettled(3min);
   EXPECT_NOW(s.Runs(s.app) && agent.id() != old_id);
