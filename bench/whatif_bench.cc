@@ -63,16 +63,18 @@ void LoadBare(const std::string& bytes) {
     agent->id = agent->address.ip = agent->info.id().value();
     cluster.AddAgent(std::move(agent));
   }
+  const auto framework_id = std::make_shared<const std::string>("M");
   for (const json::Value& record : file.tasks) {
     const auto text = [&](const char* key) {
       return std::string(record[key].AsString());
     };
-    master::Task task;
-    task.info.set_name(text("name"));
-    task.info.mutable_task_id()->set_value(text("id"));
-    task.info.mutable_framework_id()->set_value(text("framework_id"));
-    task.info.mutable_agent_id()->set_value(text("slave_id"));
-    task.info.set_state(mesos::v1::TASK_RUNNING);
+    mesos::v1::Task info;
+    info.set_name(text("name"));
+    info.set_state(mesos::v1::TASK_RUNNING);
+    master::Task task{.info = master::PackedTask(
+                          text("id"), framework_id,
+                          std::make_shared<const std::string>(text("slave_id")),
+                          &info)};
     task.role = text("role");
     task.resources = migration::SummaryResources(record["resources"]).value();
     task.resources.Allocate(task.role);

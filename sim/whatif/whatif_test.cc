@@ -300,8 +300,9 @@ TEST_F(WhatIfTest, RefusesBadEventsWithTheCause) {
 }
 
 TEST_F(WhatIfTest, NamesStayText) {
-  sample_.AddAgent(R"(<script>\u001b[2J)", "c");
-  sample_.AddResidentApp("/db", R"(<script>\u001b[2J)");
+  sample_.AddAgent("<script>", "c");
+  sample_.AddResidentApp("/db", "<script>");
+  sample_.AddRecord("omission", R"({"object":"<script>\u001b[2J"})");
   ASSERT_TRUE(Gives(BELOW_MINIMUM, "- lose: rack:c"));
   EXPECT_THAT(ReportPage(report_), HasSubstr("&lt;script&gt;\\x1b"));
   EXPECT_THAT(ReportPage(report_), Not(HasSubstr("<script")));

@@ -140,6 +140,11 @@ void TaskPlacer::Charge(const json::Value& holder, absl::string_view name,
   Resources held;
   for (Resources* pool : {&pools.used, &pools.rest}) {
     if (pool->empty() || wanted->empty()) continue;
+    if (!pool->HasReservations() && pool->Contains(*wanted)) {
+      *pool -= *wanted;
+      held += std::exchange(*wanted, {});
+      break;
+    }
     const Resources offered = pool->VisibleTo(role).Select(
         [&](const Resource& identity) { return MayUse(owner, identity); });
     Resources taken = TakeWholeDisks(offered, *wanted);
