@@ -141,6 +141,10 @@ class Driver::Core {
   std::string stream_id_;
   wire::LeaderTerm newest_;  // The newest term that sent a stream.
   std::unique_ptr<http::ClientConnection> calls_;
+  // True if the target is not the master that performs the calls. A follower
+  // with --proxy_to_leader forwards each on a connection of its own, so
+  // pipelined calls would overtake each other.
+  bool is_proxied_ = false;
   size_t unanswered_ = 0;
   bool subscribed_ = false;
   uint64_t subscriptions_ = 0;
@@ -262,6 +266,8 @@ void Driver::Core::OnSubscribed(const Event& event) {
   backoff_.Reset();
   redirects_ = 0;
   unanswered_ = 0;
+  is_proxied_ = subscribed.has_master_info() &&
+                EndpointOf(subscribed.master_info()) != target_;
   calls_ = std::make_unique<http::ClientConnection>(
       environment_.clock(), environment_.network(), *target_,
       http::ClientOptions{.max_queued_requests = kMaxUnanswered});
@@ -371,7 +377,7 @@ absl::Status Driver::Core::Send(const Call& call, OnAnswer on_answer) {
                on_answer = std::move(on_answer)](auto answer) {
     OnCallAnswered(type, std::move(answer), on_answer);
   };
-  if (WaitsForRegistry(call.type())) {
+  if (is_proxied_ || WaitsForRegistry(call.type())) {
     calls_->Send(std::move(request), std::move(done));
   } else {
     calls_->SendPipelined(std::move(request), std::move(done));

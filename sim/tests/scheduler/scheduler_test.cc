@@ -43,6 +43,7 @@ struct MasterScript {
   int call_status = 202;
   std::string term;
   std::string framework_id = "framework-1";
+  std::string leader_ip;  // If set, SUBSCRIBED names this master.
 
   std::vector<Call> calls;  // SUBSCRIBE as well.
   std::vector<std::string> stream_ids;
@@ -150,6 +151,14 @@ class SchedulerMaster final : public Program {
     event.mutable_subscribed()->mutable_framework_id()->set_value(
         script_.framework_id);
     event.mutable_subscribed()->set_heartbeat_interval_seconds(15);
+    if (!script_.leader_ip.empty()) {
+      auto& leader = *event.mutable_subscribed()->mutable_master_info();
+      leader.set_id("leader");
+      leader.set_ip(0);
+      leader.set_port(kPort);
+      leader.mutable_address()->set_ip(script_.leader_ip);
+      leader.mutable_address()->set_port(kPort);
+    }
     Send(event);
     Heartbeat();
   }
@@ -311,6 +320,26 @@ TEST_F(SchedulerTest, ComesBackWithItsIdWhenTheMasterDies) {
   EXPECT_EQ(callbacks_.log,
             (std::vector<std::string>{"subscribed framework-1", "disconnected",
                                       "subscribed framework-1"}));
+}
+
+// A follower that forwards calls to the leader does not keep their order.
+TEST_F(SchedulerTest, PipelinesCallsOnlyToTheLeaderItself) {
+  script_.answers_calls = false;
+  script_.leader_ip = first_.ip();
+  SchedulerMaster& master = StartMaster(first_, &script_);
+  Recorder& recorder = StartRecorder();
+  const auto arrivals_of_three = [&] {
+    script_.calls.clear();
+    for (int i = 0; i < 3; ++i) EXPECT_TRUE(recorder.driver.Send(Call()).ok());
+    world_.RunFor(seconds(1));
+    return script_.calls.size();
+  };
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
+  EXPECT_EQ(arrivals_of_three(), 3);
+  script_.leader_ip = second_.ip();
+  master.EndStream();
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1", 2));
+  EXPECT_EQ(arrivals_of_three(), 1);
 }
 
 // A framework without failover_timeout is removed when its stream ends: the new
