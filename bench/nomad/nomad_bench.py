@@ -2,7 +2,8 @@
 
 The systems take turns, each round on fresh daemons, and the table has the
 medians. A task runs when its process has written its pid to a FIFO. Memory is
-the PSS of all processes except the tasks' own.
+the PSS of all processes except the tasks' own. The data is in TMPDIR, which
+must be on a disk for syncs to count.
 """
 
 import argparse

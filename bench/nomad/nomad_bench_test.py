@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import tempfile
 import unittest
 
 from bench.nomad import nomad_bench
@@ -31,6 +32,19 @@ class NomadBenchTest(unittest.TestCase):
         result = run(PATH="/nonexistent")
         self.assertEqual(result.returncode, 1)
         self.assertIn("conda-forge", result.stderr)
+
+    def test_the_sandbox_keeps_only_the_path_and_tmpdir(self):
+        script = ("import os; from bench.nomad import sandbox; "
+                  "sandbox.enter(); "
+                  "print(os.getenv('TMPDIR'), os.getenv('NOMAD_ADDR'))")
+        with tempfile.TemporaryDirectory() as folder:
+            result = subprocess.run(
+                [sys.executable, "-B", "-c", script], capture_output=True,
+                env={**os.environ, "TMPDIR": folder, "NOMAD_ADDR": "x"},
+                text=True)
+        if "cannot create the benchmark's namespaces" in result.stderr:
+            self.skipTest(result.stderr)
+        self.assertEqual(result.stdout, f"{folder} None\n", result.stderr)
 
     def test_measures_quorate(self):
         result = run("--only-quorate", "--rounds=1", "--row=start",

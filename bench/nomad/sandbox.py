@@ -10,6 +10,7 @@ import pathlib
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Collection
 
@@ -34,7 +35,8 @@ def enter() -> None:
             sys.exit("cannot create the benchmark's namespaces; allow user "
                      "namespaces on this machine: " + trial.stderr.strip())
         # No proxy, address or token of the user's reaches either system.
-        environment = {_MARK: "1", "PATH": os.environ["PATH"]}
+        environment = {_MARK: "1", "PATH": os.environ["PATH"],
+                       "TMPDIR": tempfile.gettempdir()}
         os.execvpe("unshare", _UNSHARE + sys.orig_argv, environment)
     links = subprocess.check_output(["ip", "-brief", "link", "show", "up"])
     if len(links.splitlines()) != 1 or os.getppid() != 1 or pids():

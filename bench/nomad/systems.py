@@ -6,12 +6,16 @@ a back-off. The ports are the defaults, which are free in the sandbox.
 
 import abc
 import json
+import os
 import pathlib
+import sys
+import time
 from typing import Any
 
 from prod.local import http_client, processes
 
 HOST = "127.0.0.1"
+SERVER_SECONDS = 180
 
 
 class System(abc.ABC):
@@ -27,7 +31,7 @@ class System(abc.ABC):
 
     @abc.abstractmethod
     def start(self) -> None:
-        """Starts all daemons at once, and waits for none."""
+        """Starts the daemons in the order that is fastest for the system."""
 
     @abc.abstractmethod
     def post(self, app: str, command: str, instances: int) -> None: ...
@@ -40,7 +44,9 @@ class System(abc.ABC):
 
     def _spawn(self, name: str, program: str, *flags: str) -> None:
         daemon = processes.Process(name, self._folder / name)
-        daemon.start([str(self._programs / program), *flags])
+        # Nomad leaves the sockets of killed plugins in TMPDIR.
+        daemon.start([str(self._programs / program), *flags],
+                     env={**os.environ, "TMPDIR": str(self._folder)})
         self.daemons.append(daemon)
 
     def _call(self, method: str, target: str, body: Any = None) -> None:
@@ -86,6 +92,14 @@ class Nomad(System):
     def start(self) -> None:
         self._start("server", self.port,
                     server={"enabled": True, "bootstrap_expect": 1})
+        # A client that registers before the server has its keys is refused,
+        # and waits 15 to 30 s before it tries again.
+        deadline = time.monotonic() + SERVER_SECONDS
+        while not self._has_keys():
+            [server] = self.daemons
+            if time.monotonic() > deadline or not server.running():
+                sys.exit(f"Nomad's server has failed:\n{server.log_tail()}")
+            time.sleep(0.005)
         self._start("client", self.port + 10, client={
             "enabled": True,
             "servers": [f"{HOST}:{self.port + 1}"],
@@ -98,6 +112,15 @@ class Nomad(System):
                                         "env_gce,consul,vault",
             },
         }, plugin={"raw_exec": {"config": {"enabled": True}}})
+
+    def _has_keys(self) -> bool:
+        try:
+            response = http_client.request((HOST, self.port), "GET",
+                                           "/.well-known/jwks.json")
+            response.check()
+        except OSError:
+            return False
+        return bool(json.loads(response.body)["keys"])
 
     def _start(self, name: str, port: int, **settings: Any) -> None:
         path = self._folder / f"{name}.json"
