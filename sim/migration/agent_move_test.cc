@@ -346,6 +346,8 @@ TEST_F(AgentMoveTest, MovesTheInstancesOfOneMarathonOnly) {
   after[1] = before[1];
   sim::WriteMesosWorkDir(*files_, Sum(before), Resources::Form::kClassic);
   ExpectRefusal(true, "--from_framework_id");
+  adopt_.from_framework_id = "mistyped";
+  ExpectRefusal(true, "belong to old-marathon, other, not to mistyped");
   adopt_.from_framework_id = sim::kOldFrameworkId;
   ASSERT_TRUE(Move(true).ok());
   EXPECT_EQ(Recovered(), Sum(after));
@@ -357,7 +359,12 @@ TEST_F(AgentMoveTest, AReturnNeverHandsDataToAClusterThatWouldDestroyIt) {
   known_.erase(known_.begin());
   ExpectRefusal(false, "would destroy them: " + VolumeIdOf(0) + ".");
 
+  // Quorate's agent has lost its reservations, but not the data.
+  RunQuorate(Resources());
+  ExpectRefusal(false, "would destroy them: " + VolumeIdOf(0) + ".");
+
   // The forgotten one is wiped, and another volume takes the MOUNT disk.
+  Remove(Work("/volumes/roles/db/" + VolumeIdOf(0)));
   std::vector<sim::OldInstance> now = AdoptedInstances();
   now.erase(now.begin());
   now.back().volume_id = "other#data#" + Uuid(9);

@@ -146,7 +146,8 @@ absl::StatusOr<Reservation> Amended(Reservation known,
         absl::StrCat(known.id, " already has the volume ", id, " on ",
                      known.agent->hostname));
   }
-  if (known.away() && !adopted.away()) known.agent = adopted.agent;
+  if (!adopted.away() && adopted.agent->id != known.agent->id)
+    known.agent = adopted.agent;
   return known;
 }
 

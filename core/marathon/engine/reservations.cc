@@ -13,11 +13,17 @@
 #include "core/marathon/engine/status.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/tasks/ids.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
 
 using mesos::v1::TaskStatus;
+
+// An adopted instance has had tasks before, perhaps under a forgotten record of
+// this Marathon. Its incarnations begin at a random number up to this one, so
+// that their task ids are new.
+constexpr int kMaxAdoptedIncarnation = 1'000'000'000;
 
 bool HasStarted(Condition condition) {
   return condition == Condition::kStarting ||
@@ -301,12 +307,20 @@ absl::StatusOr<Reservation> Reservations::Adopt(const Adoption& adoption,
   State& state = context_.state;
   absl::StatusOr<Reservation> record =
       RecordFor(adoption, state, context_.clock.WallNow());
-  if (!record.ok() || dry_run || record->goal == Goal::kRelease) return record;
-  const auto [stored, added] =
-      state.reservations.insert_or_assign(record->id, *record);
-  LOG_IF(INFO, added) << "adopted " << record->id << " on "
-                      << adoption.hostname;
-  context_.journal.Save(stored->second);
+  if (!record.ok() || dry_run) return record;
+  if (record->goal == Goal::kRelease) {
+    if (!adoption.agent_id.empty()) return record;
+    // The release is left from an earlier move, and the app would not wait.
+    RETURN_IF_ERROR(Detach(record->id, /*dry_run=*/false));
+    return Adopt(adoption, /*dry_run=*/false);
+  }
+  if (!state.reservations.contains(record->id)) {
+    LOG(INFO) << "adopted " << record->id << " on " << adoption.hostname;
+    record->incarnation +=
+        static_cast<int>(context_.random.Below(kMaxAdoptedIncarnation));
+  }
+  state.reservations.insert_or_assign(record->id, *record);
+  context_.journal.Save(*record);
   // Its offer may have been declined while it was unknown.
   demand_.Revive(record->role);
   Touch(*record);

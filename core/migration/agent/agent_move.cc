@@ -128,8 +128,9 @@ absl::Status CheckCovered(const Resources& configured,
 }
 
 // The residents of the Marathon that is being replaced.
-absl::StatusOr<std::vector<Resident>> MovingResidents(const Resources& reserved,
-                                                      const std::string& from) {
+absl::StatusOr<std::vector<Resident>> MovingResidents(
+    const Resources& reserved, const AdoptAgentOptions& options) {
+  const std::string& from = options.from_framework_id;
   std::vector<Resident> residents = ResidentsOf(reserved);
   std::set<std::string> frameworks;
   for (const Resident& each : residents) frameworks.insert(each.framework_id);
@@ -138,6 +139,14 @@ absl::StatusOr<std::vector<Resident>> MovingResidents(const Resources& reserved,
         absl::StrCat("several Marathons have reservations here: ",
                      absl::StrJoin(frameworks, ", "),
                      "; name the one that moves with --from_framework_id"));
+  }
+  if (!from.empty() && !frameworks.empty() && !frameworks.contains(from) &&
+      !options.allow_unused_volumes) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the reservations here belong to ", absl::StrJoin(frameworks, ", "),
+        ", not to ", from,
+        "; correct --from_framework_id, or keep their volumes unused with "
+        "--allow_unused_volumes"));
   }
   std::erase_if(residents, [&](const Resident& each) {
     return !from.empty() && each.framework_id != from;
@@ -164,8 +173,9 @@ absl::Status Announce(const Resident& resident,
   if (!options.allow_unused_volumes) {
     return absl::FailedPreconditionError(
         absl::StrCat(problem,
-                     "\nCorrect the app, or keep its volumes unused with "
-                     "--allow_unused_volumes"));
+                     "\nImport an app that fits, or keep its volumes unused "
+                     "with --allow_unused_volumes. Deleting the app in Quorate "
+                     "destroys those of its volumes that have already moved"));
   }
   if (dry_run) report.push_back("warning: " + problem);
   return absl::OkStatus();
@@ -175,7 +185,7 @@ absl::Status Announce(const Resident& resident,
 absl::StatusOr<Resources> HandOver(const Resources& reserved,
                                    const AdoptAgentOptions& options,
                                    Report& report) {
-  const auto residents = MovingResidents(reserved, options.from_framework_id);
+  const auto residents = MovingResidents(reserved, options);
   if (!residents.ok()) return residents.status();
   if (residents->empty()) return reserved;
   const absl::StatusOr<std::string> to = FrameworkIdOf(options.marathon);
@@ -195,6 +205,14 @@ absl::StatusOr<Resources> HandOver(const Resources& reserved,
       RETURN_IF_ERROR(Announce(each, options, /*dry_run=*/false, report));
   }
   return Relabeled(reserved, from, *to);
+}
+
+// A volume outlives its reservation if Quorate's `meta` is deleted.
+bool HoldsData(io::Disk& disk, const std::string& directory) {
+  const auto names = disk.List(directory);
+  if (!names.ok()) return !absl::IsNotFound(names.status());
+  return std::ranges::any_of(
+      *names, [](const std::string& name) { return name != "lost+found"; });
 }
 
 absl::Status CheckChanges(const Volumes& before, const Volumes& now,
@@ -305,7 +323,10 @@ absl::Status ReturnAgent(io::Disk& disk, const ReturnAgentOptions& options,
     stored = ReadReservations(disk, layout.new_meta);
   if (!stored.ok()) return stored.status();
   const Resources now = stored->value_or(before);
-  const Volumes volumes = work_dir.VolumesOf(now);
+  Volumes volumes = work_dir.VolumesOf(now);
+  for (const auto& [directory, id] : work_dir.VolumesOf(before)) {
+    if (HoldsData(disk, directory)) volumes.try_emplace(directory, id);
+  }
   RETURN_IF_ERROR(work_dir.CheckIdle(volumes));
   RETURN_IF_ERROR(CheckChanges(work_dir.VolumesOf(before), volumes,
                                options.accept_changes, report));

@@ -255,6 +255,41 @@ SCENARIO(MarathonAdoption, AnAppThatIsScaledUpTooEarlyWaitsForItsAgent) {
   EXPECT_NOW(s.marathon.truth().started() == 0);
 }
 
+// Before and after the move, a deployment is rolled back and the agent comes
+// back with a new id at its address. The instance still returns to its data.
+SCENARIO(MarathonAdoption, RollbacksAndNewAgentIdsKeepTheVolume) {
+  AdoptionSetup s(world, AppOrPod(world));
+  const OldHost host = s.MakeOld(0);
+  const auto fail_a_deployment = [&] {
+    TestApp bad = s.app;
+    bad.instances = 1;
+    bad.crashes = true;
+    s.Put(bad);
+    world.RunFor(1min);
+    s.marathon.AwaitSettled(3min);
+    REQUIRE_NOW(s.Running().empty());
+  };
+  REQUIRE_NOW(s.Announce(host).ok());
+  fail_a_deployment();
+  REQUIRE_NOW(s.AdoptAgent(host).ok());
+  s.Start(host);
+  fail_a_deployment();
+  host.agent->Kill();
+  sim::ProcessDisk disk = sim::CommandDisk(host.agent->files());
+  REQUIRE_NOW(
+      disk.Remove(absl::StrCat(sim::kMesosWorkDir, "/meta/slaves/latest"))
+          .ok());
+  s.Start(host);
+  REQUIRE_NOW(s.AdoptInstances(host).ok());
+  // Otherwise, marking the former id as gone would give up the volume.
+  EXPECT_NOW(s.marathon.state()->reservations.at(host.resident.id).agent->id ==
+             host.agent->id());
+  s.Scale(1);
+  s.marathon.AwaitSettled(3min);
+  EXPECT_NOW(s.Running().contains(host.resident.id));
+  EXPECT_NOW(s.marathon.volumes().used() == 1);
+}
+
 // A volume that does not fit its app gets no record. It outlives the app, and
 // the operator is told of the instance that began with an empty one.
 SCENARIO(MarathonAdoption, AVolumeWithoutARecordIsNeverDestroyed) {
@@ -283,8 +318,8 @@ SCENARIO(MarathonAdoption, AVolumeWithoutARecordIsNeverDestroyed) {
 }
 
 // After the way back, the operator deletes the imported app and starts again.
-// That must not destroy the volume at the second move, even if Marathon missed
-// the return.
+// The second move must not destroy the volume, start an empty one or reuse a
+// task id, even if Marathon missed the return.
 SCENARIO(MarathonAdoption, ASecondMoveSurvivesTheDeletionOfTheFirstImport) {
   AdoptionSetup s(world, "/db/store");
   const OldHost host = s.MakeOld(0);
@@ -292,20 +327,28 @@ SCENARIO(MarathonAdoption, ASecondMoveSurvivesTheDeletionOfTheFirstImport) {
   const migration::Ask unreachable = [](const http::Request&) {
     return absl::UnavailableError("down");
   };
-  REQUIRE_NOW(s.AdoptAgent(host).ok());
-  s.Start(host);
-  REQUIRE_NOW(s.AdoptInstances(host).ok());
-  host.agent->Kill();
-  world.RunFor(5s);
-  REQUIRE_NOW(s.ReturnAgent(host, missed ? unreachable : s.NewMarathon()).ok());
-  s.DeleteApp();
-  REQUIRE_NOW(s.marathon.state()->reservations.size() == (missed ? 1 : 0));
-  s.Deploy(s.app);
-  REQUIRE_NOW(s.AdoptAgent(host).ok());
-  s.Start(host);
-  s.Scale(1);
-  s.marathon.AwaitSettled(3min);
-  EXPECT_NOW(s.Running().contains(host.resident.id));
+  for (int move = 0; move < 2; ++move) {
+    if (world.seed() % 4 < 2) {
+      REQUIRE_NOW(s.Announce(host).ok());
+      s.Scale(1);
+      world.RunFor(1min);
+      REQUIRE_NOW(s.Running().empty());
+    }
+    REQUIRE_NOW(s.AdoptAgent(host).ok());
+    s.Start(host);
+    s.Scale(1);
+    REQUIRE_SOON(s.Running().contains(host.resident.id), 3min);
+    s.Scale(0);
+    s.marathon.AwaitSettled(3min);
+    world.RunFor(5s);
+    host.agent->Kill();
+    world.RunFor(5s);
+    REQUIRE_NOW(
+        s.ReturnAgent(host, missed ? unreachable : s.NewMarathon()).ok());
+    s.DeleteApp();
+    EXPECT_NOW(s.marathon.state()->reservations.size() == (missed ? 1 : 0));
+    s.Deploy(s.app);
+  }
   EXPECT_NOW(s.marathon.volumes().used() == 1);
 }
 
