@@ -240,7 +240,7 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
     // Without the right to create namespaces, the parent has those of this
     // process, which may not even be allowed to look at them.
     command.parent_main_pid =
-        HasSysAdmin() ? parent->record.main_pid : getpid();
+        HasSysAdmin() ? FindMainPid(parent->record) : getpid();
   }
   const absl::Status created = CreateCgroup(spec, parent, container.get());
   auto child = created.ok() ? Fork(command) : created;

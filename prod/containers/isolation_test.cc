@@ -19,6 +19,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "gtest/gtest.h"
 #include "io/guarded_path.h"
 #include "prod/containers/cgroups/cgroup.h"
@@ -335,6 +336,21 @@ TEST_P(IsolationTest, ContainerOfTheFirstReleaseIsRecovered) {
   EXPECT_FALSE(Runs(pid));
 }
 
+// The launcher died before it could record the pid.
+TEST_P(IsolationTest, UnrecordedMainProcessIsFound) {
+  const pid_t pid = Start("a", "exec sleep 1000", {.stop_signal = SIGINT});
+  const std::string record = absl::StrReplaceAll(
+      Read("records/a.container"), {{absl::StrCat("main ", pid), "main 0"}});
+  ASSERT_TRUE(PosixDisk()
+                  .WriteFileDurably(directory_ + "/records/a.container", record)
+                  .ok());
+  Restart();
+  EXPECT_EQ(Run(Spec("a.b", "echo inside", {.enter_parent = true})),
+            "inside\n");
+  ASSERT_TRUE(containers_->Terminate("a").ok());
+  EXPECT_EQ(Wait("a").wait_status, SIGINT);
+}
+
 TEST_P(IsolationTest, MeasuresUsage) {
   Start("a", "while :; do :; done");
   Start("a.b", "dd if=/dev/zero bs=20M count=1 | sleep 1000");
@@ -468,6 +484,34 @@ TEST_P(NamespacesTest, ChildrenShareOrEnterTheParentsNamespaces) {
                       .hostname = "inside"})),
             Read("a.out"));
   EXPECT_FALSE(absl::StrContains(Run(Spec("a.host", kShow)), "mine"));
+}
+
+TEST_P(NamespacesTest, SetuidGainsNothingInANamespaceThatTheTaskMade) {
+  constexpr char kShow[] = "grep NoNewPrivs /proc/self/status";
+  if (Run(Spec("try", "unshare -Urm echo works; true")).empty()) {
+    GTEST_SKIP() << "no user namespaces";
+  }
+  Start("a", "exec unshare -Urm sh -c 'echo up; exec sleep 1000'");
+  EXPECT_TRUE(Await([&] { return Read("a.out") == "up\n"; }));
+  EXPECT_EQ(Run(Spec("a.b", kShow, {.enter_parent = true})),
+            "NoNewPrivs:\t1\n");
+  Start("c", "sleep 1000", {.ipc = Namespace::kPrivate});
+  EXPECT_EQ(Run(Spec("c.d", kShow, {.enter_parent = true})),
+            Run(Spec("e", kShow)));
+}
+
+// Without ACLs, the sandbox has passed to the user inside the image.
+TEST_P(NamespacesTest, RuntimeLeavesTheDirectoryToItsOwner) {
+  constexpr uid_t kImageUser = 1234;
+  ASSERT_EQ(chown(directory_.c_str(), kImageUser, kImageUser), 0);
+  io::ContainerSpec spec = Spec("a", "true", {.runtime = true});
+  spec.user = "nobody";
+  spec.stdout_path = spec.stderr_path = "/dev/null";
+  ASSERT_TRUE(Launch(spec).ok());
+  EXPECT_EQ(Wait("a").wait_status, 0);
+  struct stat info;
+  ASSERT_EQ(stat(directory_.c_str(), &info), 0);
+  EXPECT_EQ(info.st_uid, kImageUser);
 }
 
 TEST_P(NamespacesTest, MountsAreVisibleOnlyInside) {

@@ -75,8 +75,17 @@ absl::Status SignalMembers(const ContainerRecord& record, int signal) {
   return result;
 }
 
+pid_t FindMainPid(const ContainerRecord& record) {
+  if (record.main_pid > 0) return record.main_pid;
+  const auto all = AllProcesses().value_or(std::vector<ProcessStat>());
+  for (const ProcessStat& stat : ProcessTreeOf(record, all)) {
+    if (stat.parent == record.pid) return stat.pid;
+  }
+  return 0;
+}
+
 absl::Status SignalMain(const ContainerRecord& record, int signal) {
-  const auto stat = ReadProcessStat(record.main_pid);
+  const auto stat = ReadProcessStat(FindMainPid(record));
   if (!stat.ok()) return stat.status();
   if (stat->pid != record.pid && stat->parent != record.pid) {
     return absl::NotFoundError("the main process's pid has been reused");

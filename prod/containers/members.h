@@ -24,6 +24,10 @@ std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
 // NotFound when no such process is left.
 absl::Status SignalMembers(const ContainerRecord& record, int signal);
 
+// The main process's pid, or 0. A launcher that died during the launch has not
+// recorded it; it is then that of the supervisor's oldest child.
+pid_t FindMainPid(const ContainerRecord& record);
+
 // Sends `signal` to the main process only. NotFound if that has ended.
 absl::Status SignalMain(const ContainerRecord& record, int signal);
 

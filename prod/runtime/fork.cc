@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/nsfs.h>
 #include <pwd.h>
 #include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -107,8 +109,11 @@ absl::Status PlanUser(ForkPlan* plan) {
   const UniqueFd directory = OpenDirectorySafely(command.directory);
   struct stat info;
   if (directory && fstat(directory.get(), &info) == 0) {
-    // A child must not take a shared sandbox away from its parent's user.
-    const bool shared = command.parent != nullptr && info.st_uid != geteuid();
+    // A sandbox stays with its parent's user or, on a file system without ACLs,
+    // with the user inside its image.
+    const bool shared =
+        (command.parent != nullptr || plan->isolation.runtime) &&
+        info.st_uid != geteuid();
     if (shared || fchownat(directory.get(), "", plan->identity->uid,
                            plan->identity->gid, AT_EMPTY_PATH) == 0) {
       return absl::OkStatus();
@@ -135,6 +140,15 @@ absl::StatusOr<UniqueFd> OpenNamespace(pid_t pid, const char* kind) {
   return theirs.st_ino == ours.st_ino ? UniqueFd() : std::move(fd);
 }
 
+// Whether the namespace belongs to this process's user namespace.
+bool IsOwnedHere(const UniqueFd& space) {
+  const UniqueFd owner(ioctl(space.get(), NS_GET_USERNS));
+  struct stat theirs;
+  struct stat ours;
+  return owner && fstat(owner.get(), &theirs) == 0 &&
+         stat("/proc/self/ns/user", &ours) == 0 && theirs.st_ino == ours.st_ino;
+}
+
 absl::Status PlanJoins(ForkPlan* plan) {
   const io::Isolation& isolation = plan->isolation;
   const bool all = isolation.enter_parent;
@@ -153,6 +167,9 @@ absl::Status PlanJoins(ForkPlan* plan) {
     if (kind == joins[0].first) {
       plan->pid_namespace = *std::move(fd);
     } else if (*fd) {
+      // Any user can make a namespace, and mount files in it that mislead a
+      // setuid program.
+      if (!IsOwnedHere(*fd)) plan->isolation.no_new_privileges = true;
       plan->namespaces.push_back(*std::move(fd));
     }
   }
