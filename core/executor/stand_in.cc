@@ -46,6 +46,17 @@ io::ContainerSpec SpecInside(const std::string& parent,
   return spec;
 }
 
+// Likewise for a program of the host, which the task's variables could hide or
+// break.
+io::ContainerSpec SpecBeside(const std::string& parent,
+                             const TaskRecord::Surroundings& task) {
+  io::ContainerSpec spec = SpecInside(parent, task);
+  spec.environment = {
+      {"MESOS_DIRECTORY", spec.directory},
+      {"PATH", "/usr/local/bin:/usr/bin:/bin:" + spec.environment["PATH"]}};
+  return spec;
+}
+
 }  // namespace
 
 class StandIn::Task final : public RecordedTask {
@@ -78,17 +89,14 @@ class StandIn::Task final : public RecordedTask {
 
   std::unique_ptr<Probe> RunCommand(const mesos::v1::CommandInfo& command,
                                     Probe::Done done) override {
-    if (!record().has_surroundings()) return Skip(std::move(done));
-    io::ContainerSpec spec =
-        SpecInside(container_id(), record().surroundings());
-    spec.id = absl::StrCat(container_id(), ".check-", world_.random().Uuid());
-    return NewCommandProbe(world_.containers(), std::move(spec), command,
-                           std::move(done));
+    return Run(SpecInside(container_id(), record().surroundings()), command,
+               std::move(done));
   }
 
   std::unique_ptr<Probe> RunInNetwork(const mesos::v1::CommandInfo& command,
                                       Probe::Done done) override {
-    return RunCommand(command, std::move(done));
+    return Run(SpecBeside(container_id(), record().surroundings()), command,
+               std::move(done));
   }
 
   std::unique_ptr<Probe> ProbePort(uint16_t port, const std::string& http_path,
@@ -100,6 +108,15 @@ class StandIn::Task final : public RecordedTask {
   // UpdateSink
   void SendUpdate(mesos::v1::TaskStatus) override {}
   bool HasUnacknowledged(const std::string&) const override { return false; }
+
+  std::unique_ptr<Probe> Run(io::ContainerSpec spec,
+                             const mesos::v1::CommandInfo& command,
+                             Probe::Done done) {
+    if (!record().has_surroundings()) return Skip(std::move(done));
+    spec.id = absl::StrCat(container_id(), ".check-", world_.random().Uuid());
+    return NewCommandProbe(world_.containers(), std::move(spec), command,
+                           std::move(done));
+  }
 
   std::unique_ptr<Probe> Skip(Probe::Done done) {
     return std::make_unique<SkippedProbe>(world_.clock(), std::move(done));

@@ -52,7 +52,10 @@ io::ContainerSpec SpecOf(const ContainerConfig& config, const Launch* parent) {
     spec.arguments = {command.arguments().begin(), command.arguments().end()};
     if (spec.arguments.empty()) spec.arguments = {command.value()};
   }
-  if (config.kind == ContainerConfig::Kind::kDebug && parent != nullptr) {
+  // The task's variables, such as LD_PRELOAD, are not for a program of the
+  // host.
+  if (config.kind == ContainerConfig::Kind::kDebug && parent != nullptr &&
+      !config.network_only) {
     // Under a runtime, the parent's spec describes the runtime, not the task.
     if (!parent->isolation.runtime) spec.environment = parent->spec.environment;
     AddVariables(parent->config, &spec.environment);

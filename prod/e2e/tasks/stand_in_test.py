@@ -4,7 +4,7 @@ import pathlib
 import signal
 import unittest
 
-from prod.e2e.harness.harness import await_true
+from prod.e2e.harness.harness import await_true, free_base_port
 from prod.e2e.tasks.task_cluster import AWAIT_GO, TaskTest, health_check, task
 
 # Also records who runs the check, and where.
@@ -103,6 +103,26 @@ class StandIn(TaskTest):
         lasting.await_text("TASK_FINISHED")
         await_true("the end of the stand-in",
                    lambda: not self.executor_processes())
+
+    def test_the_variables_of_a_task_do_not_reach_curl(self):
+        port = free_base_port(1)
+        run = self.start(task(
+            "https",
+            "PATH=/usr/bin:/bin; touch libcurl.so.4; openssl req -x509 -newkey "
+            "ed25519 -nodes -subj /CN=x -keyout k -out c && openssl s_server "
+            "-state -www -key k -cert c -accept 127.0.0.1:%d 2> log" % port,
+            [{"name": "PATH", "value": "/nowhere"},
+             {"name": "LD_LIBRARY_PATH", "value": "."}],
+            health_check=health_check(http={"port": port, "scheme": "https"})))
+        run.await_text("healthy?: 1")
+        self.await_stand_in()
+        self.kill_agent()
+
+        def probes():
+            log = (self.sandbox("https") / "log").read_text()
+            return log.count("read client hello")
+        before = probes()
+        await_true("the stand-in's probes", lambda: probes() >= before + 3)
 
 
 if __name__ == "__main__":
