@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -66,6 +67,17 @@ std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
                         consoles);
   });
   return steps;
+}
+
+std::set<std::string> LiveContainerIds(const Workload& workload) {
+  std::set<std::string> ids;
+  for (const auto& [framework_id, framework] : workload.frameworks()) {
+    for (const auto& [id, executor] : framework->executors) {
+      if (executor->state == Executor::State::kTerminated) continue;
+      ids.insert(executor->run->container_id);
+    }
+  }
+  return ids;
 }
 
 }  // namespace
@@ -247,15 +259,18 @@ Endpoints::Context Agent::Core::EndpointsContext() {
 }
 
 SecretsOptions Agent::Core::SecretsContext() {
-  return {.secrets_dir = options_.secrets_dir,
-          .held_secrets_dir = options_.held_secrets_dir,
-          .take = [this](const std::string& framework_id,
-                         const std::string& executor_id) {
+  return {
+      .secrets_dir = options_.secrets_dir,
+      .held_secrets_dir = options_.held_secrets_dir,
+      .take =
+          [this](const std::string& framework_id,
+                 const std::string& executor_id) {
             Executor* executor =
                 executors_.workload().FindExecutor(framework_id, executor_id);
             return executor == nullptr ? std::vector<wire::StoredSecret>()
                                        : std::exchange(executor->secrets, {});
-          }};
+          },
+      .executors = [this] { return LiveContainerIds(executors_.workload()); }};
 }
 
 absl::Status Agent::Core::Start() {

@@ -194,8 +194,10 @@ void SecretsStep::Recover(const std::vector<Launch*>& live, Done done) {
     return done(absl::OkStatus());
   }
   const auto held = std::make_shared<Held>();
+  std::set<std::string> ids = IdsOf(live);
+  if (options_.executors) ids.merge(options_.executors());
   queue_.Run(
-      [this, items, held, ids = IdsOf(live)](io::Disk& disk) {
+      [this, items, held, ids = std::move(ids)](io::Disk& disk) {
         absl::Status status = ReadAll(disk, ids, *held);
         for (Item& item : *items) {
           const absl::Status resolved = item.work->references.Resolve(

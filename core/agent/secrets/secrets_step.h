@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,9 @@ struct SecretsOptions {
   std::function<std::vector<wire::StoredSecret>(const std::string& framework_id,
                                                 const std::string& executor_id)>
       take = nullptr;
+  // Returns the container ids of the executors that have not ended. Recovery
+  // keeps their secrets, since it may repeat a launch. May be null.
+  std::function<std::set<std::string>()> executors = nullptr;
 };
 
 // Sets the container's SECRET variables, and turns the references in its
