@@ -10,7 +10,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/build/release.h"
 
 namespace quorate::flags {
 namespace {
@@ -258,8 +257,7 @@ TEST(FlagsTest, HelpAndVersionComeFirst) {
   Fixture g;
   EXPECT_EQ(g.Load({"--version"}), "ok");
   EXPECT_TRUE(g.flags.version_requested());
-  EXPECT_EQ(g.flags.VersionText(),
-            absl::StrCat("mesos-test 1.2.3 (Quorate ", kRelease, ")\n"));
+  EXPECT_EQ(g.flags.VersionText(), "mesos-test 1.2.3\n");
 }
 
 TEST(FlagsTest, HelpReadsLikeAManual) {

@@ -2,7 +2,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/build/git_sha.h"
-#include "core/build/release.h"
 #include "core/flags/flag_table.h"
 #include "core/flags/flags.h"
 
@@ -100,8 +99,8 @@ std::string FlagSet::HelpText() const {
 
 std::string FlagSet::VersionText() const {
   const std::string sha = GitSha();
-  return absl::StrCat(program_.name, " ", program_.version, " (Quorate ",
-                      kRelease, sha.empty() ? "" : ", commit ", sha, ")\n");
+  return absl::StrCat(program_.name, " ", program_.version,
+                      sha.empty() ? "" : absl::StrCat(" (", sha, ")"), "\n");
 }
 
 }  // namespace quorate::flags

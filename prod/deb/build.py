@@ -77,11 +77,16 @@ def build(source: pathlib.Path, binaries: pathlib.Path, output: pathlib.Path,
 
 
 def release_of(binaries: pathlib.Path) -> str:
-    """Quorate's own version, as the programs report it."""
-    text = subprocess.check_output([binaries / "mesos-master", "--version"],
-                                   text=True)
+    """Quorate's own version, as the agent's helpers report it."""
+    fetcher = binaries / "mesos-fetcher"
+    if fetcher.exists():
+        text = subprocess.run([fetcher, "--version"], capture_output=True,
+                              text=True).stdout
+        if found := re.search(r"\(Quorate ([\d.]+)", text):
+            return found[1]
     # Version 2 numbered its packages as the Mesos that it reports.
-    return str([*re.findall(r"\(Quorate ([\d.]+)", text), text.split()[1]][0])
+    return subprocess.check_output([binaries / "mesos-master", "--version"],
+                                   text=True).split()[1]
 
 
 def _parse_arguments() -> argparse.Namespace:
@@ -122,8 +127,8 @@ def _package(options: argparse.Namespace, key: str) -> None:
         stage.lay_out(source, options.binaries, staged, built)
         packages = debian_packages(source, staged, options.output, built)
         print(*packages, sep="\n", flush=True)
-        for pattern, pack in (("quorate-*-linux-*.tar.gz", tarball.build),
-                              ("quorate-*-image.tar", image.build)):
+        for pattern, pack in (("quorate-[0-9]*-linux-*.tar.gz", tarball.build),
+                              ("quorate-[0-9]*-image.tar", image.build)):
             for earlier in options.output.glob(pattern):
                 earlier.unlink()
             print(pack(source, staged, options.output, built), flush=True)

@@ -18,7 +18,8 @@ usage: install.sh [--uninstall]
 
 Installs Quorate in /usr/local, or replaces the version that is there and
 restarts the services that run. Tasks keep running. It neither enables nor starts
-a service, and never changes a file in /etc that exists.
+a service, never changes a file in /etc that exists, and refuses to replace the
+files or running services of other software, such as Apache Mesos.
 
 --uninstall stops the services and removes the programs. Configuration, users and
 data stay. With DESTDIR=DIRECTORY, only files below that directory change.
@@ -59,14 +60,32 @@ check_system() {
     die "the programs do not run on this $(uname -m) system, or not from $PWD"
 }
 
+# Mesos and Marathon have programs and units of the same names as ours.
+check_conflicts() {
+  foreign=$(for file in $files; do
+    [ -e "$ROOT/$file" ] || [ -L "$ROOT/$file" ] || continue
+    grep -qsxF "$file" "$MANIFEST" || printf '\n  %s' "$ROOT/$file"
+  done)
+  [ -z "$foreign" ] ||
+    die "these files are not from this script; move them away first:$foreign"
+  if [ -e "$MANIFEST" ] || ! has_systemd; then return 0; fi
+  for unit in $RESTARTED $RELOADED mesos-slave; do
+    if systemctl --quiet is-active "$unit"; then
+      die "$unit.service runs, and is not from this script; stop and disable" \
+        "it first"
+    fi
+  done
+}
+
 # Renames each file into place, so that running programs keep the old one.
 place() {
   mkdir -p "$ROOT/${1%/*}"
-  rm -f "$ROOT/$1.new"
-  cp -P "$1" "$ROOT/$1.new"
+  draft=$ROOT/$1.quorate-new
+  rm -f "$draft"
+  cp -P "$1" "$draft"
   # The umask of whoever unpacked the tarball does not count.
-  [ -L "$1" ] || chmod a+rX,go-w "$ROOT/$1.new"
-  mv -fT "$ROOT/$1.new" "$ROOT/$1"
+  [ -L "$1" ] || chmod a+rX,go-w "$draft"
+  mv -fT "$draft" "$ROOT/$1"
 }
 
 is_installed() {
@@ -105,8 +124,6 @@ install_files() {
   for file in $(find etc -type f | sort); do
     [ -e "$ROOT/$file" ] || [ -L "$ROOT/$file" ] || place "$file"
   done
-  # In this order, libraries precede the programs that need them.
-  files=$(find usr ! -type d | LC_ALL=C sort)
   # Until the end, MANIFEST.new records that the services need a restart, and
   # the manifest covers both versions. An interrupted run can be repeated.
   mkdir -p "${MANIFEST%/*}"
@@ -122,7 +139,10 @@ install_files() {
 install_quorate() {
   cd "$(dirname "$0")"
   [ -d "$PROGRAMS" ] || die "run the install.sh of an unpacked tarball"
+  # In this order, libraries precede the programs that need them.
+  files=$(find usr ! -type d | LC_ALL=C sort)
   check_system
+  check_conflicts
   install_files
   if [ -z "$ROOT" ] && command -v systemd-sysusers >/dev/null; then
     systemd-sysusers /usr/local/lib/sysusers.d/*.conf
@@ -130,7 +150,8 @@ install_quorate() {
   if [ -e "$MANIFEST.new" ] && has_systemd; then restart_services; fi
   echo "$files" >"$MANIFEST.new"
   mv -f "$MANIFEST.new" "$MANIFEST"
-  echo "Installed $("$PROGRAMS/mesos" --version) in $ROOT/usr/local."
+  version=$("$PROGRAMS/mesos-fetcher" --version | sed 's/.*(\(.*\))/\1/')
+  echo "Installed $version in $ROOT/usr/local."
 }
 
 uninstall_quorate() {

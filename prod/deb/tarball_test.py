@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-from prod.deb import libraries, programs, testing
+from prod.deb import libraries, programs, stage, testing
 
 
 class TarballTest(unittest.TestCase):
@@ -52,10 +52,11 @@ class TarballTest(unittest.TestCase):
         for program in programs.PROGRAMS:
             with self.subTest(program.name):
                 file = self.prefix / "libexec/quorate" / program.name
-                self.assertIn(
-                    "(Quorate " + self.build.release, subprocess.check_output(
-                        [file, "--version"], env={}, text=True,
-                        stdin=subprocess.DEVNULL))
+                self.assertRegex(
+                    subprocess.check_output([file, "--version"], env={},
+                                            stdin=subprocess.DEVNULL).decode(),
+                    r"\A%s (1\.12\.0( \(1{40}\))?|\(Quorate %s\))\n\Z"
+                    % (program.name, self.build.release))
                 for name, path in libraries.loaded_by(file).items():
                     ours = path.resolve().is_relative_to(self.prefix)
                     if name.startswith(("libabsl", "libglog", "libprotobuf")):
@@ -85,6 +86,16 @@ class TarballTest(unittest.TestCase):
         self.assertEqual(self.files(), settings)
         self.assertEqual(list(self.prefix.rglob("quorate*")), [])
         self.assertEqual(edited.read_text(), "edited")
+
+    def test_the_files_of_other_software_stay(self):
+        master = stage.new_file(self.prefix / "sbin/mesos-master")
+        master.write_text("Apache Mesos")
+        self.assertIn(str(master), self.run_script(status=1))
+        self.assertEqual(self.files(), {master})
+        moved = master.rename(master.with_suffix(".new"))
+        self.run_script()
+        self.run_script("--uninstall")
+        self.assertEqual(moved.read_text(), "Apache Mesos")
 
     def test_an_unsuitable_system_is_left_unchanged(self):
         self.stub("ldd", "\tlibarchive.so.13 => not found")

@@ -1,6 +1,9 @@
 #include "prod/cmd/mesos/version_command.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -8,10 +11,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/version.h"
 #include "core/build/git_sha.h"
 #include "core/build/release.h"
+#include "core/cli/survey.h"
 #include "core/cli/table.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
@@ -23,10 +28,13 @@ namespace {
 
 constexpr char kVersionUsage[] = R"(usage: mesos version [flags]
 
-Shows the version of Quorate, the version of Mesos that it reports, and the
-commit, for this program and for each master, agent, Marathon and Chronos. To
-see all instances of a Marathon or Chronos that uses ZooKeeper, name them with
---marathon or --chronos.
+Shows the version of Mesos that this program and each master report.
+
+flags
+  --daemons         adds the version of Quorate and the commit of each master,
+                    agent, Marathon and Chronos; the default on a terminal. To
+                    see all instances of a Marathon or Chronos that uses
+                    ZooKeeper, name them with --marathon or --chronos
 )";
 
 // Stays below the usual limit of 1024 open files.
@@ -50,11 +58,35 @@ json::Value OwnBuild() {
       {"git_sha", json::Value(GitSha())}});
 }
 
-void ListMastersAndAgents(Session& session, std::vector<Daemon>& daemons) {
-  const auto reports = SurveyMasters(session);
-  if (!reports.ok()) return session.Note(reports.status().message());
+// Unlike SurveyMasters, keeps the reports if no master answers.
+std::vector<cli::StatusReport> AskMastersForVersions(Session& session) {
+  if (!session.HasMaster()) return {};
+  const auto masters = session.MasterEndpoints();
+  if (!masters.ok()) {
+    // A name that does not resolve is an error, and a silent ZooKeeper is not.
+    const absl::string_view message = masters.status().message();
+    if (absl::StartsWith(message, "--master: ")) session.Fail(message);
+    session.Note(message);
+    return {};
+  }
+  std::optional<cli::Survey> survey;
+  return session.Await<std::vector<cli::StatusReport>>([&](auto done) {
+    survey.emplace(
+        session.loop(), session.environment().network(),
+        cli::Survey::Options{.masters = *masters,
+                             .timeout = session.timeout(),
+                             .until_leader = false,
+                             .authorization = session.authorization()},
+        done);
+  });
+}
+
+void ListMastersAndAgents(Session& session,
+                          const std::vector<cli::StatusReport>& masters,
+                          std::vector<Daemon>& daemons) {
+  if (masters.empty()) return;
   io::Network* network = &session.environment().network();
-  for (const cli::StatusReport& report : *reports) {
+  for (const cli::StatusReport& report : masters) {
     daemons.push_back({"master", report.master.ToString(), network});
   }
   const absl::StatusOr<json::Value> agents =
@@ -150,10 +182,8 @@ std::vector<std::string> VersionRow(const Daemon& daemon) {
           cli::Printable(build["version"].AsString()), cli::Printable(commit)};
 }
 
-json::Value VersionsJson(const std::vector<Daemon>& daemons) {
+json::Value DaemonsJson(const std::vector<Daemon>& daemons) {
   json::Value::Array all;
-  json::Value::Object versions;
-  json::Value::Object commits;
   for (const Daemon& daemon : daemons) {
     json::Value::Object entry = {{"program", json::Value(daemon.program)},
                                  {"address", json::Value(daemon.address)}};
@@ -165,47 +195,75 @@ json::Value VersionsJson(const std::vector<Daemon>& daemons) {
       entry["error"] =
           json::Value(std::string(daemon.build.status().message()));
     }
-    if (daemon.program == "master" && daemon.build.ok()) {
-      versions[daemon.address] = entry["version"];
-      commits[daemon.address] =
-          json::Value(std::string(entry["git_sha"].AsString()));
-    }
     all.emplace_back(std::move(entry));
   }
-  json::Value::Object answer = OwnBuild().members();
-  answer["daemons"] = json::Value(std::move(all));
-  answer["masters"] = json::Value(std::move(versions));
-  answer["master_git_shas"] = json::Value(std::move(commits));
-  return json::Value(std::move(answer));
+  return json::Value(std::move(all));
+}
+
+std::vector<Daemon> AskDaemons(Session& session,
+                               const std::vector<cli::StatusReport>& masters) {
+  std::vector<Daemon> daemons;
+  ListMastersAndAgents(session, masters, daemons);
+  ListInstances(session, "marathon", session.FindMarathon(), daemons);
+  ListInstances(session, "chronos", session.FindChronos(), daemons);
+  AskForBuilds(session, daemons);
+  for (const Daemon& daemon : daemons) {
+    if (daemon.build.ok()) continue;
+    session.Note(cli::Printable(absl::StrCat("cannot ask the ", daemon.program,
+                                             " at ", daemon.address, ": ",
+                                             daemon.build.status().message())));
+  }
+  return daemons;
+}
+
+std::vector<std::string> DaemonLines(const std::vector<Daemon>& daemons) {
+  cli::Table table(
+      {{"PROGRAM"}, {"ADDRESS"}, {"QUORATE"}, {"MESOS"}, {"COMMIT"}});
+  table.Add(VersionRow({.program = "mesos", .build = OwnBuild()}));
+  for (const Daemon& daemon : daemons) table.Add(VersionRow(daemon));
+  return table.Lines();
 }
 
 }  // namespace
 
 // Succeeds without a cluster, because the program's own version needs none.
+// Scripts read the lines about the masters, and should not wait for every
+// agent, so they get the table only on request.
 void ShowVersion(Session& session) {
+  bool wants_daemons = isatty(STDOUT_FILENO) != 0;
+  session.AddFlag(&wants_daemons, "daemons");
   // Scripts pass these to every command that shows the cluster.
   bool all = false;
   std::optional<std::string> replica_credential;
   session.AddFlag(&all, "all");
   session.AddFlag(&replica_credential, "replica_credential");
   session.Parse({kVersionUsage});
-  std::vector<Daemon> daemons;
-  if (session.HasMaster()) ListMastersAndAgents(session, daemons);
-  ListInstances(session, "marathon", session.FindMarathon(), daemons);
-  ListInstances(session, "chronos", session.FindChronos(), daemons);
-  AskForBuilds(session, daemons);
 
-  cli::Table table(
-      {{"PROGRAM"}, {"ADDRESS"}, {"QUORATE"}, {"MESOS"}, {"COMMIT"}});
-  table.Add(VersionRow({.program = "mesos", .build = OwnBuild()}));
-  for (const Daemon& daemon : daemons) {
-    table.Add(VersionRow(daemon));
-    if (daemon.build.ok()) continue;
-    session.Note(cli::Printable(absl::StrCat("cannot ask the ", daemon.program,
-                                             " at ", daemon.address, ": ",
-                                             daemon.build.status().message())));
+  const std::vector<cli::StatusReport> masters = AskMastersForVersions(session);
+  std::vector<std::string> lines = {absl::StrCat("mesos ", kVersion)};
+  json::Value::Object versions;
+  for (const cli::StatusReport& report : masters) {
+    const std::string address = report.master.ToString();
+    const json::Value& version = report.quorum["master"]["version"];
+    if (report.status.ok()) versions[address] = version;
+    lines.push_back(cli::Printable(absl::StrCat(
+        "master ",
+        report.status.ok() ? version.AsString() : report.status.message(), ", ",
+        address)));
   }
-  session.Show(VersionsJson(daemons), table.Lines());
+  json::Value::Object answer = OwnBuild().members();
+  answer["masters"] = json::Value(std::move(versions));
+  if (wants_daemons) {
+    const std::vector<Daemon> daemons = AskDaemons(session, masters);
+    answer["daemons"] = DaemonsJson(daemons);
+    lines.emplace_back();
+    std::ranges::move(DaemonLines(daemons), std::back_inserter(lines));
+  }
+  session.Show(json::Value(std::move(answer)), lines);
+  if (!wants_daemons && !session.json()) {
+    session.Note(absl::StrCat("this is Quorate ", kRelease,
+                              "; --daemons shows the version of each daemon"));
+  }
 }
 
 }  // namespace quorate::prod

@@ -64,7 +64,28 @@ class MesosTest(unittest.TestCase):
         self.assertIn("VOTES", self.ask("log"))
         self.assertEqual(len(json.loads(self.ask("log", "--json"))["members"]),
                          3)
-        self.assertEqual(self.ask("version").count("1.12.0"), 6)
+
+    def test_version_adds_the_daemons_to_what_scripts_read(self):
+        lines = ["mesos 1.12.0",
+                 *("master 1.12.0, " + master for master in self.masters)]
+        text = self.ask("version")
+        self.assertCountEqual(text.splitlines(), lines)
+        first, table = self.ask("version", "--daemons").split("\n\n")
+        self.assertEqual(first + "\n", text)
+        answer = json.loads(self.ask("version", "--json"))
+        self.assertEqual(answer["masters"],
+                         dict.fromkeys(self.masters, "1.12.0"))
+        self.assertEqual(table.count(" %s " % answer["quorate_version"]), 6)
+        self.assertEqual(mesos("--version").stdout, "mesos 1.12.0\n")
+
+    def test_version_needs_no_cluster(self):
+        master = "%s:%d" % (HOST, free_base_port(1))
+        done = mesos("version", env={"MESOS_MASTER": master,
+                                     "MESOS_MARATHON": "not/an/address"})
+        self.assertEqual(done.returncode, HEALTHY, done.stderr)
+        self.assertRegex(
+            done.stdout,
+            r"\Amesos 1.12.0\nmaster cannot be reached: .*, %s\n\Z" % master)
 
     def test_quorum_and_masters_name_all(self):
         text = self.ask("quorum")

@@ -3,7 +3,6 @@
 import json
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import tempfile
@@ -185,7 +184,8 @@ class RollingUpgradeTest(unittest.TestCase):
         self.assertEqual(self.pages(), self.first_pages)
         await_true("the same tasks run",
                    lambda: self.running_tasks() == self.first_tasks)
-        daemons = json.loads(self.mesos("version", "--json").stdout)["daemons"]
+        daemons = json.loads(
+            self.mesos("version", "--daemons", "--json").stdout)["daemons"]
         self.assertEqual([daemon.get("error") for daemon in daemons],
                          [None] * 11)
         self.assertEqual(
@@ -242,7 +242,7 @@ class RollingUpgradeTest(unittest.TestCase):
         self.first_tasks, self.first_pages = self.running_tasks(), self.pages()
         self.assertEqual(len(self.first_pages), 4)
         self.assertEqual(
-            len(re.findall(" 1 or 2 ", self.mesos("version").stdout)), 11)
+            self.mesos("version", "--daemons").stdout.count(" 1 or 2 "), 11)
         self.upgrade()
         self.expect_old_tasks_are_managed()
 

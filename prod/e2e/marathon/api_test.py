@@ -342,12 +342,11 @@ class ApiTest(MarathonTest):
         await_true("the app is queued", client.list_queue)
 
     def test_the_version_is_never_reported_for_another_instance(self):
-        self.assertIn("(Quorate %s)" % self.get("/quorate/version")[
-            "quorate_version"], self.mesos("--version"))
+        release = self.get("/quorate/version")["quorate_version"]
         self.call("GET", "/quorate/version", status=404,
                   X_Marathon_Via="1.1 older:8080")
-        self.assertRegex(self.mesos("version"),
-                         r"\nmarathon +127.0.0.1:%d +\d+\.\d" % self.port)
+        self.assertRegex(self.mesos("version", "--daemons"),
+                         r"\nmarathon +127.0.0.1:%d +%s" % (self.port, release))
 
     def test_ping_and_metrics(self):
         self.assertEqual(self.call("GET", "/ping").text, "pong")

@@ -46,8 +46,8 @@ class ImageTest(unittest.TestCase):
         support.eventually(lambda: self.assertEqual(3, len(set(container.run(
             "for i in $(seq 9); do wget -qO- 127.0.0.1:10000; done"
         ).splitlines()))))
-        self.assertEqual(
-            container.run("mesos version").count(" %s " % build.release), 5)
+        self.assertEqual(container.run("mesos version --daemons").count(
+            " %s " % build.release), 5)
         container.run("unbound -V; test -s /usr/lib/ssl/cert.pem; "
                       "/usr/local/libexec/quorate/mesos-fetcher --version; "
                       "test -s /usr/share/zoneinfo/Europe/Berlin")

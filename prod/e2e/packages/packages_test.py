@@ -91,7 +91,7 @@ class HostTest(unittest.TestCase):
                 get_json("http://%s:%d/version" % (IP, port)).get("git_sha"),
                 str(serial) * 40)
         self.assertEqual(
-            self.host.run("mesos version").count(str(serial) * 12), 5)
+            self.host.run("mesos version --daemons").count(str(serial) * 12), 5)
 
     def check_installing_starts_nothing(self):
         self.install(OLD)
@@ -257,6 +257,13 @@ class TarballTest(HostTest):
 
     def purge(self):
         """The operator's files stay."""
+
+    def test_it_does_not_take_over_a_service_of_mesos(self):
+        self.boot(debian_trees.DEBIAN_12)
+        self.host.run("systemd-run --unit=mesos-slave sleep infinity")
+        with self.assertRaisesRegex(machine.CommandError, "slave.service runs"):
+            self.install(NEW)
+        self.host.run("test ! -e /usr/local/libexec/quorate")
 
     def test_debian_12(self):
         self.install_upgrade_and_remove(debian_trees.DEBIAN_12)
