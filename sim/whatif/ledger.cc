@@ -6,6 +6,21 @@
 #include "sim/whatif/snapshot/chronos_seeder.h"
 
 namespace quorate::whatif {
+namespace {
+
+// A guess must not make Marathon's own checks kill every new instance.
+io::Duration GuessedHealthTime(const marathon::RunSpecPtr& spec) {
+  io::Duration time = TaskTimes::kDefaultHealth;
+  if (!spec || !spec->app()) return time;
+  for (const auto& check : spec->app()->health_checks) {
+    if (check.RunsOnExecutor()) continue;
+    time = std::min<io::Duration>(
+        time, std::chrono::seconds(check.grace_period_seconds));
+  }
+  return time;
+}
+
+}  // namespace
 
 Ledger::Ledger(const Snapshot& snapshot, const TaskTimes& times, uint64_t seed,
                std::function<io::Instant()> now, FindSpec find_spec)
@@ -77,7 +92,7 @@ StandInAgent::Schedule Ledger::ScheduleOf(const wire::AgentTask& task) {
   const marathon::RunSpecPtr spec = find_spec_(parts->spec_id);
   if (spec && !marathon::HasHealthChecks(*spec)) return schedule;
   schedule.health =
-      Draw(times_.health, measured.health, TaskTimes::kDefaultHealth);
+      Draw(times_.health, measured.health, GuessedHealthTime(spec));
   return schedule;
 }
 

@@ -62,6 +62,29 @@ bool HasOtherFrameworks(const Snapshot& snapshot) {
   });
 }
 
+// True if `app` may owe its minimum to instances that became healthy only in
+// the copy. The real ones may be unable to start.
+bool ReliesOnAssumedInstances(const Snapshot& snapshot, const AppResult& app) {
+  const auto exported = snapshot.incomplete_apps.find(app.id());
+  if (exported == snapshot.incomplete_apps.end() ||
+      app.verdict() == BELOW_MINIMUM) {
+    return false;
+  }
+  const int healthy = exported->second;
+  const int lost = app.before() - static_cast<int>(app.fewest().low());
+  return std::max(healthy - lost, 0) < std::min(app.minimum(), healthy);
+}
+
+// A group that is deployed without one of its apps deletes that app.
+void JudgeDeletion(const Minimum& minimum, AppResult& app) {
+  const int least = minimum.Of(app.id(), app.before());
+  if (least == 0) return;
+  app.set_minimum(least);
+  app.set_verdict(BELOW_MINIMUM);
+  app.set_reason(absl::StrCat("a deployment deletes it; --minimum=", app.id(),
+                              "=0 accepts that"));
+}
+
 }  // namespace
 
 Report NewReport(const Snapshot& snapshot, const RehearsalOptions& options,
@@ -102,6 +125,11 @@ Report NewReport(const Snapshot& snapshot, const RehearsalOptions& options,
     if (deploy == nullptr) continue;
     for (const std::string& text : deploy->ignored)
       report.add_assumptions(text);
+  }
+  for (const auto& [id, healthy] : snapshot.incomplete_apps) {
+    report.add_assumptions(absl::StrCat(
+        id, " had ", Counted(healthy, "healthy instance"),
+        "; the missing ones start before the first event if they fit"));
   }
   return report;
 }
@@ -270,6 +298,15 @@ void Rehearsal::JudgeApps(Outcome& outcome) {
       added.set_wanted(point.wanted);
     }
     JudgeApp(options_.minimum, outcome.seconds(), deploying, app);
+    if (!cluster_.marathon().state().catalog.FindSpec(id)) {
+      JudgeDeletion(options_.minimum, app);
+    }
+    if (ReliesOnAssumedInstances(snapshot_, app)) {
+      outcome.add_gaps(absl::StrCat(
+          id,
+          " keeps its minimum only if the instances that it lacked in the "
+          "export have started"));
+    }
   }
   outcome.set_unaffected_apps(static_cast<int>(ledger_.timelines().size()) -
                               outcome.apps_size());

@@ -252,6 +252,41 @@ TEST_F(WhatIfTest, WhatWasAlreadyMissingIsShownButNotBlamedOnTheEvents) {
   EXPECT_THAT(ReportText(report_), HasSubstr("/large, as before: "));
 }
 
+TEST_F(WhatIfTest, IsNotFineThanksToInstancesThatTheExportLacks) {
+  sample_.AddRecord("app", R"({"id":"/web","cmd":"serve","instances":2,)"
+                           R"("constraints":[["hostname","UNIQUE"]]})");
+  sample_.AddRecord(
+      "task", R"({"id":"web.00000001-0000-4000-8000-000000000000",)"
+              R"("framework_id":"M","slave_id":"node1","role":"shop",)"
+              R"("state":"TASK_RUNNING","resources":{"cpus":1,"mem":128}})");
+  ASSERT_TRUE(Gives(INCOMPLETE, "- lose: node1"));
+  EXPECT_THAT(outcome().gaps(0), HasSubstr("/web keeps its minimum only if"));
+  ASSERT_TRUE(Gives(FINE, "- wait: 1mins"));
+  EXPECT_THAT(ReportText(report_), HasSubstr("/web had 1 healthy instance;"));
+  options_.minimum = Minimum::Parse("0").value();
+  EXPECT_TRUE(Gives(FINE, "- lose: node1"));
+}
+
+TEST_F(WhatIfTest, AnAppThatADeploymentDeletesLosesItsMinimum) {
+  sample_.AddRecord("app", R"({"id":"/shop/db","cmd":"serve"})");
+  files_["plans/shop.yaml"] = "{id: /shop, apps: [{id: web, cmd: serve}]}";
+  ASSERT_TRUE(Gives(BELOW_MINIMUM, "- deploy: shop.yaml"));
+  EXPECT_THAT(App("/shop/db").reason(), HasSubstr("a deployment deletes it"));
+  options_.minimum = Minimum::Parse("/shop/db=0").value();
+  EXPECT_TRUE(Gives(FINE, "- deploy: shop.yaml"));
+}
+
+TEST_F(WhatIfTest, AGuessedHealthTimeFitsIntoTheGracePeriod) {
+  files_["plans/quick.yaml"] =
+      "{id: quick, cmd: serve, healthChecks: [{protocol: HTTP, "
+      "gracePeriodSeconds: 3, intervalSeconds: 2, timeoutSeconds: 1, "
+      "maxConsecutiveFailures: 2}]}";
+  options_.limit = std::chrono::minutes(5);
+  EXPECT_TRUE(Gives(FINE, "- deploy: quick.yaml"));
+  options_.times.health = std::chrono::seconds(10);
+  EXPECT_TRUE(Gives(INCOMPLETE, "- deploy: quick.yaml"));
+}
+
 TEST_F(WhatIfTest, IsNeverFineAboutWhatItDidNotSimulate) {
   const SampleExport empty = sample_;
   for (const auto& [kind, record, sentence] : {

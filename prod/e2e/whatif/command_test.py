@@ -78,6 +78,17 @@ class CommandTest(unittest.TestCase):
         self.simulate("--lose=rack:r1", "--minimum=100%", status=BELOW_MINIMUM)
         self.simulate("--scale=api=1000", status=DEGRADED)
 
+    def test_a_last_wait_follows_each_loss(self):
+        self.export()
+        arguments = "--wait=1mins", "--each=rack"
+        for outcome in self.report(*arguments,
+                                   status=BELOW_MINIMUM)["outcomes"]:
+            self.assertEqual(
+                [(event["time"], event["text"].split()[0])
+                 for event in outcome["events"]], [(0, "lose"), (0, "wait")])
+        self.assertIn("What if: lose each rack; wait 1mins\n",
+                      self.simulate(*arguments, status=BELOW_MINIMUM))
+
     def test_an_incomplete_export_is_never_fine(self):
         self.export(change=lambda old: old.leader.answers.update(
             {"/weights": 403}), status=3)

@@ -28,7 +28,8 @@ events, which happen in the given order and may be repeated
 
 flags
   --each=FIELD        after the events, tries the loss of each value of an
-                      attribute, of hostname or of @zone
+                      attribute, of hostname or of @zone; a last --wait follows
+                      each loss
   --minimum=RULES     the healthy instances to keep: 50%,/shop/db=2 (1)
   --start_time=TIME   for a task to start (as in the export, or 5secs)
   --health_time=TIME  from then until it is healthy (as in the export, or 10secs)

@@ -8,9 +8,11 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -137,11 +139,17 @@ class Study {
 
   absl::Status TryEach(Trials& trials) {
     const std::string& field = *line_.each;
+    // The time of the last waits passes after the loss, so that jobs meet it.
+    auto waits = events_.end();
+    while (waits != events_.begin() &&
+           std::holds_alternative<Event::Wait>(std::prev(waits)->action)) {
+      --waits;
+    }
     for (int i = 0; i < line_.seeds; ++i) {
       Rehearsal rehearsal(snapshot_, line_.options,
                           uint64_t{line_.first_seed} + i);
       RETURN_IF_ERROR(rehearsal.Start());
-      RETURN_IF_ERROR(rehearsal.Play(events_));
+      RETURN_IF_ERROR(rehearsal.Play({events_.begin(), waits}));
       const std::vector<std::string> values = rehearsal.ValuesOf(field);
       if (values.empty()) {
         return absl::InvalidArgumentError(
@@ -154,8 +162,11 @@ class Study {
       }
       RETURN_IF_ERROR(
           Collect(names, names.size() * line_.seeds, trials, [&](size_t index) {
-            return Finish(rehearsal, {{"lose " + names[index],
-                                       Event::Lose{{{field, values[index]}}}}});
+            std::vector<Event> trial = {
+                {"lose " + names[index],
+                 Event::Lose{{{field, values[index]}}}}};
+            trial.insert(trial.end(), waits, events_.end());
+            return Finish(rehearsal, trial);
           }));
     }
     return absl::OkStatus();

@@ -102,7 +102,12 @@ std::string Question(const Report& report) {
   for (const auto& event : report.outcomes(0).events()) {
     events.push_back(event.text());
   }
-  if (report.has_each()) events.back() = StrCat("lose each ", report.each());
+  if (report.has_each()) {
+    // Only waits follow the loss that is tried.
+    *std::find_if(events.rbegin(), events.rend(), [](const std::string& text) {
+      return text.starts_with("lose ");
+    }) = StrCat("lose each ", report.each());
+  }
   return StrCat("What if: ", absl::StrJoin(events, "; "));
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -84,6 +85,19 @@ void AssignPorts(const mesos::v1::TaskInfo& info, std::vector<int>& ports) {
         *next++ = static_cast<int>(port);
       }
     }
+  }
+}
+
+void NoteIncompleteApps(const marathon::Catalog& catalog, Snapshot& snapshot) {
+  std::map<std::string, int> healthy;
+  for (const AgentSeed& agent : snapshot.agents) {
+    for (const TaskSeed& task : agent.tasks) {
+      if (task.health == Health::kHealthy) ++healthy[task.app];
+    }
+  }
+  for (const auto& [id, spec] : catalog.specs()) {
+    if (healthy[id] >= spec->instances) continue;
+    snapshot.incomplete_apps[id] = healthy[id];
   }
 }
 
@@ -332,6 +346,7 @@ void MarathonSeeder::Finish() {
         marathon::EncodeReservation(reservation);
   }
   snapshot_.app_count = catalog().specs().size();
+  NoteIncompleteApps(catalog(), snapshot_);
 }
 
 }  // namespace quorate::whatif

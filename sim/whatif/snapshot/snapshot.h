@@ -73,6 +73,8 @@ struct Snapshot {
   store::State marathon_store;
   size_t app_count = 0;
   std::map<std::string, Timings> timings;  // By app.
+  // The healthy instances of each app that had fewer than it asks for.
+  std::map<std::string, int> incomplete_apps;
 
   chronos::ChronosOptions chronos;
   store::State chronos_store;
