@@ -1,8 +1,18 @@
 #include "core/scheduler/offer_demand.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace quorate::scheduler {
+namespace {
+
+// This is about twenty times what a framework needs to answer an offer.
+constexpr io::Duration kRevivePausePerOffer = std::chrono::milliseconds(2);
+// The original Marathon always pauses this long.
+constexpr io::Duration kMaxRevivePause = std::chrono::seconds(5);
+
+}  // namespace
 
 void OfferDemand::Set(const std::string& role, bool wanted) {
   const auto [it, added] = roles_.try_emplace(role);
@@ -74,10 +84,22 @@ void OfferDemand::SendRevive() {
   call.set_type(CallQueue::Call::REVIVE);
   calls_.Send(std::move(call));
   revive_paused_ = true;
+  offers_since_revive_ = 0;
   revive_pause_ = clock_.RunAfter(options_.min_revive_interval, [this] {
-    revive_paused_ = false;
-    FlushSoon();
+    OnRevivePauseOver(options_.min_revive_interval);
   });
+}
+
+void OfferDemand::OnRevivePauseOver(io::Duration paused) {
+  const io::Duration needed = std::min<io::Duration>(
+      offers_since_revive_ * kRevivePausePerOffer, kMaxRevivePause);
+  if (needed > paused) {
+    revive_pause_ = clock_.RunAfter(
+        needed - paused, [this, needed] { OnRevivePauseOver(needed); });
+    return;
+  }
+  revive_paused_ = false;
+  FlushSoon();
 }
 
 }  // namespace quorate::scheduler

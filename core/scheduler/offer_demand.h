@@ -2,10 +2,15 @@
 // suppressed while nothing waits for an offer in it.
 //
 // The changes of one turn of the event loop share one SUPPRESS and one REVIVE.
+//
+// A REVIVE makes the master offer every agent again. The pause before the next
+// one therefore grows with the offers that have arrived since, so that handling
+// them takes a bounded share of the time in a cluster of any size.
 
 #ifndef QUORATE_CORE_SCHEDULER_OFFER_DEMAND_H_
 #define QUORATE_CORE_SCHEDULER_OFFER_DEMAND_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -35,6 +40,7 @@ class OfferDemand {
   void Revive(const std::string& role);
 
   void OnSubscribed();
+  void OnOffers(int count) { offers_since_revive_ += count; }
   // Options::is_granted has changed.
   void OnGrantsChanged() { FlushSoon(); }
   // Call this for each role of an UPDATE_FRAMEWORK call. Returns whether the
@@ -53,6 +59,7 @@ class OfferDemand {
   void FlushSoon();
   void SendSuppress();
   void SendRevive();
+  void OnRevivePauseOver(io::Duration paused);
 
   io::Clock& clock_;
   CallQueue& calls_;
@@ -60,6 +67,7 @@ class OfferDemand {
   std::map<std::string, Role> roles_;
   bool flush_scheduled_ = false;
   bool revive_paused_ = false;
+  int64_t offers_since_revive_ = 0;
   io::Timer flush_;
   io::Timer revive_pause_;
 };

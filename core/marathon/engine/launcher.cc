@@ -95,6 +95,7 @@ void Launcher::Withdraw(const Workload& workload) {
 }
 
 void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
+  demand_.OnOffers(offers.offers_size());
   std::deque<Slot> slots;
   std::map<std::string, Rotation> by_role;
   for (const mesos::v1::Offer& offer : offers.offers()) {

@@ -34,6 +34,7 @@ class OfferDemand {
   void Revive(const std::string& role);
 
   void OnSubscribed();
+  void OnOffers(int count) { offers_.OnOffers(count); }
   [[deprecated("the master's answers show which roles it has granted")]]
   void OnOffer(const std::string&) {}
 

@@ -16,7 +16,9 @@
 #include "core/api/scheduler.pb.h"
 #include "core/http/recordio.h"
 #include "core/http/server.h"
+#include "core/scheduler/call_queue.h"
 #include "core/scheduler/execute.h"
+#include "core/scheduler/offer_demand.h"
 #include "core/wire/subscribe_attempt.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
@@ -192,7 +194,9 @@ class Recorder final : public Program, public scheduler::Scheduler {
  public:
   Recorder(io::Environment& environment,
            const scheduler::DriverOptions& options, Callbacks* callbacks)
-      : callbacks_(*callbacks), driver(environment, options, this) {
+      : callbacks_(*callbacks),
+        driver(environment, options, this),
+        clock(environment.clock()) {
     driver.Start();
   }
 
@@ -220,6 +224,7 @@ class Recorder final : public Program, public scheduler::Scheduler {
 
  public:
   scheduler::Driver driver;
+  io::Clock& clock;
 };
 
 class SchedulerTest : public testing::Test {
@@ -340,6 +345,34 @@ TEST_F(SchedulerTest, PipelinesCallsOnlyToTheLeaderItself) {
   master.EndStream();
   ASSERT_TRUE(AwaitCallback("subscribed framework-1", 2));
   EXPECT_EQ(arrivals_of_three(), 1);
+}
+
+TEST_F(SchedulerTest, ThePauseBetweenRevivesGrowsWithTheOffers) {
+  StartMaster(first_, &script_);
+  Recorder& recorder = StartRecorder();
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
+  scheduler::CallQueue calls(recorder.clock, recorder.driver,
+                             [](const auto& send) { send(); });
+  scheduler::OfferDemand demand(recorder.clock, calls,
+                                {.min_revive_interval = milliseconds(250)});
+  const auto await_revive = [&] {
+    const int64_t before = calls.counters().revives;
+    demand.Revive("*");
+    EXPECT_TRUE(world_.RunUntil(
+        [&] { return calls.counters().revives > before; }, seconds(60)));
+  };
+  const auto pause_after = [&](int offers) {
+    const io::Instant start = recorder.clock.Now();
+    demand.OnOffers(offers);
+    await_revive();
+    return std::chrono::duration<double>(recorder.clock.Now() - start).count();
+  };
+  demand.Set("*", /*wanted=*/true);
+  await_revive();
+  EXPECT_NEAR(pause_after(10), 0.25, 0.05);
+  EXPECT_NEAR(pause_after(500), 1, 0.05);
+  EXPECT_NEAR(pause_after(50000), 5, 0.05);
+  EXPECT_NEAR(pause_after(0), 0.25, 0.05);
 }
 
 // A framework without failover_timeout is removed when its stream ends: the new
