@@ -49,6 +49,8 @@ class AdoptionTest(unittest.TestCase):
             with_frameworks=("marathon",))
         self.addCleanup(self.cluster.down)
         self.cluster.up()
+        await_true("Marathon subscribes",
+                   lambda: self.call("GET", "/v2/info").json.get("frameworkId"))
         folder = self.cluster.folder
         self.agent = processes.Process("agent1", folder / "agent1")
         self.cluster.agents.append(self.agent)
