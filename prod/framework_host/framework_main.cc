@@ -22,6 +22,7 @@
 #include "prod/framework_host/host_flags.h"
 #include "prod/framework_host/subcommands.h"
 #include "prod/framework_host/work_dir.h"
+#include "prod/options/common.h"
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
 #include "prod/security/flags.h"
@@ -203,6 +204,18 @@ class FrameworkMain::Core {
     RunRestore(*options, file, force);
   }
 
+  // Returns where `backup` on this host reaches the instance. With TLS that
+  // must be an address that its certificate names, which the loopback is not.
+  io::Endpoint BackupAddress(
+      const framework_host::FrameworkHostOptions& options) const {
+    if (!tls_.Options().enabled || options.bind.ip != "0.0.0.0")
+      return options.bind;
+    if (options.advertise.ip != "127.0.0.1") return options.advertise;
+    const absl::StatusOr<std::string> ip =
+        quorate::options::ResolveIp(options.hostname);
+    return ip.ok() ? io::Endpoint{*ip, options.bind.port} : options.bind;
+  }
+
   [[noreturn]] void Serve(
       const framework_host::FrameworkHostOptions& options,
       const framework_host::FrameworkFactory& new_framework) {
@@ -218,7 +231,8 @@ class FrameworkMain::Core {
     if (!options.store.zookeeper) {
       lock = LockWorkDir(environment.disk(), work_dir);
       const absl::Status claimed =
-          lock.ok() ? WriteAddress(environment.disk(), work_dir, options.bind)
+          lock.ok() ? WriteAddress(environment.disk(), work_dir,
+                                   BackupAddress(options))
                     : lock.status();
       if (!claimed.ok()) {
         FailUsage(name_, absl::StrCat("--work_dir=", work_dir, ": ",

@@ -214,7 +214,7 @@ Result DeleteJob(const Call& call) {
     return absl::InvalidArgumentError(absl::StrCat(
         "job '", call.segment, "' is a parent of ",
         absl::StrJoin(children, ", "),
-        "; change or delete those jobs first, or pass force=true"));
+        "; change or delete those jobs first, or pass force=true (--force)"));
   }
   call.affected.insert(children.begin(), children.end());
   call.engine.editor().Delete(*call.job, call.now);

@@ -221,6 +221,21 @@ class ClusterTest(TlsCase):
         self.assertIn("403", refused.stderr)
         self.assertNotIn("TOKEN1", agent.log())
 
+    def test_a_backup_uses_the_address_in_the_certificate(self):
+        identity = self.ca.issue("marathon", hosts="IP:127.0.0.2")
+        flags = [*self.ca.flags(), *identity.flags(),
+                 f"--work_dir={self.directory}/marathon"]
+        master = self.master(*self.tls)
+        port = free_base_port(1)
+        self.start("marathon", [
+            f"--master={master.address}", "--hostname=127.0.0.2",
+            f"--http_port={port}", *flags], port)
+        await_true("Marathon leads", lambda: self.curl(
+            f"https://127.0.0.2:{port}/v2/leader").returncode == 0)
+        done = run(PROGRAMS / "marathon", "backup", self.directory / "backup",
+                   *flags)
+        self.assertIn("Saved", done.stdout, done.stderr)
+
     def test_marathon_with_a_keystore(self):
         keystore = self.directory / "keystore.p12"
         openssl("pkcs12", "-export", "-in", self.host.certificate, "-inkey",
