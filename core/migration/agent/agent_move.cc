@@ -89,8 +89,9 @@ class WorkDir {
     if (absl::IsFailedPrecondition(lock.status())) {
       return absl::FailedPreconditionError(if_held);
     }
-    if (lock.ok()) locks_.push_back(*std::move(lock));
-    return lock.ok() ? absl::OkStatus() : lock.status();
+    if (!lock.ok()) return lock.status();
+    locks_.push_back(*std::move(lock));
+    return absl::OkStatus();
   }
 
   io::Disk& disk_;

@@ -45,9 +45,6 @@ class ReplaceHostTest(unittest.TestCase):
 
         peers = [ports[0], ports[1], ports[3]]
         marathons.start_one(3, peers)
-        for index in 0, 1:
-            marathons.processes[index].stop(5)
-            marathons.start_one(index, peers)
         await_status(3, "at %s has no vote yet" % addresses[3])
         done = subprocess.run(
             [RUNFILES / "prod/mesos-log", "members", "replace", lost,
@@ -55,6 +52,10 @@ class ReplaceHostTest(unittest.TestCase):
             capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stderr)
         await_status(0, "3 of 3 replicas voting, tolerates 1 failure")
+        for index in 0, 1:
+            marathons.processes[index].stop(5)
+            marathons.start_one(index, peers)
+            await_status(0, "3 of 3 replicas voting, tolerates 1 failure")
 
         marathons.processes[1].stop(5)
         await_status(3, "2 of 3 replicas voting, tolerates no failure")
