@@ -1,5 +1,5 @@
-// Quorate's own version. It is separate from kVersion, the version of Mesos that
-// the programs report to existing clients.
+// Quorate's own version. It is separate from kVersion, the version of Mesos
+// that the programs report to existing clients.
 //
 // The packages take their version from the programs, so this is the only place
 // that a release changes. Include it from .cc files only.

@@ -41,8 +41,8 @@ class Client {
   // NotFound for 404, Aborted if a deployment holds a lock, and InvalidArgument
   // for the rest.
 
-  // For a request that changes nothing. Tries each instance once. If the request
-  // accepts text/plain, the result is the body as a string.
+  // For a request that changes nothing. Tries each instance once. If the
+  // request accepts text/plain, the result is the body as a string.
   void Read(http::Request request, Done done);
   // Makes one attempt. After Unavailable the change may or may not be stored.
   // The answer to an accepted change is {"deploymentId": ...} on every route.

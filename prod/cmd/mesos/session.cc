@@ -219,8 +219,7 @@ absl::Status Session::Open(Framework& framework, const std::string& addresses) {
   framework.client = std::make_unique<Client>(
       loop_,
       (framework.uses_https ? https_environment_ : environment_)->network(),
-      std::move(endpoints), framework_timeout(),
-      authorization_, service);
+      std::move(endpoints), framework_timeout(), authorization_, service);
   return absl::OkStatus();
 }
 
