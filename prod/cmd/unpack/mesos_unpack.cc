@@ -1,5 +1,6 @@
 // mesos-unpack: unpacks one image layer for the agent.
 
+#include <cstdlib>
 #include <iostream>
 
 #include "prod/containers/images/unpack.h"
@@ -14,5 +15,6 @@ int main(int argc, char** argv) {
   }
   const absl::Status status = quorate::prod::UnpackLayer(argv[1], argv[2]);
   if (!status.ok()) std::cerr << status.message() << '\n';
-  return status.ok() ? 0 : 1;
+  // Exit handlers, such as LeakSanitizer's, would run inside the layer's root.
+  std::_Exit(status.ok() ? 0 : 1);
 }
