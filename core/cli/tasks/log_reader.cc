@@ -192,10 +192,12 @@ void LogReader::Copy() {
   const auto offset = static_cast<int64_t>(file.offset.value_or(0));
   Read(offset, kChunkBytes, [this, &file](const Piece* piece) {
     if (piece == nullptr) {
-      if (!last_round_ || current_ > 0 || file.offset > 0) return OnCopied();
+      if (!last_round_ || current_ > 0) return OnCopied();
       return callbacks_.on_done(absl::NotFoundError(absl::StrCat(
           agent_name_, " has no file ", file.path,
-          ": the task has not started, or its sandbox was removed")));
+          file.offset > 0
+              ? " any more, so the end of the output may be missing"
+              : ": the task has not started, or its sandbox was removed")));
     }
     if (file.offset.has_value() && piece->offset > *file.offset) {
       callbacks_.on_output(

@@ -179,6 +179,18 @@ class ChangedFiles(unittest.TestCase):
 
 
 class Rotation(unittest.TestCase):
+    def test_a_follower_reports_a_log_that_vanishes(self):
+        task = AGENT.launch("echo first; " + AWAIT_GO)
+        AGENT.await_running(task)
+        sandbox = AGENT.sandbox(task)
+        with subprocess.Popen(logs("-f", task), stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE) as follower:
+            self.assertEqual(follower.stdout.readline(), b"first\n")
+            (sandbox / "stdout").unlink()
+            (sandbox / "go").touch()
+            self.assertIn(b"may be missing", follower.stderr.read())
+        self.assertEqual(follower.returncode, 1)
+
     def test_readers_follow_many_rotations_and_an_agent_restart(self):
         task = AGENT.launch(
             "seq 3000; " + AWAIT_GO + "seq 3001 20000; printf '\\377\\n'",
