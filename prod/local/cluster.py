@@ -317,6 +317,9 @@ class LocalCluster:
                     "--resources=cpus:2;mem:1024;disk:4096;ports:[%d-%d]"
                     % task_ports(index, process.folder),
                     "--attributes=rack:r%d" % (index + 1),
+                    # The default deletes the logs of ended tasks at once on a
+                    # disk that is 90% full, as a developer's often is.
+                    "--gc_disk_headroom=0",
                     *self.access.flags("agent"),
                     *self._dns_flags,
                     *self.layout.agent_flags,

@@ -122,6 +122,8 @@ class SingleAgent:
                 "--runtime_dir=%s" % self.run_dir,
                 "--resources=" + self.resources,
                 "--registration_backoff_factor=10ms",
+                # Keeps sandboxes on a disk that is nearly full.
+                "--gc_disk_headroom=0",
                 "--executor_reregistration_timeout=15secs",
                 "--executor_shutdown_grace_period=500ms",
                 *self._flags,

@@ -66,8 +66,8 @@ class DefaultPortsTest(unittest.TestCase):
         self.addCleanup(task.terminate)
         await_true("a prefix finds the task at the default master",
                    lambda: "copying" in self.mesos("logs db", MARATHON))
-        self.assertIn("framework marathon",
-                      self.mesos("why marathon", MARATHON))
+        await_true("the default master knows Marathon", lambda: (
+            "framework marathon" in self.mesos("why marathon", MARATHON)))
 
         self.mesos("deploy -", MARATHON,
                    {"id": "db", "cmd": "true", "instances": 0})

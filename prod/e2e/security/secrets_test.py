@@ -161,8 +161,11 @@ class SecretsTest(SecuredClusterTest):
         path = self.files / "master/secrets.key"
         new = "5a" * 32 + "\n"
         path.write_text(new + path.read_text())
-        await_true("the secret has the new key", lambda: json.loads(
-            self.mesos("secret", "rekey", "--json"))["rekeyed"] == 1)
+        await_true("each master has reloaded the file", lambda: all(
+            "reloaded the keys of the secrets" in master.log.read_text()
+            for master in self.cluster.masters))
+        self.assertEqual(json.loads(
+            self.mesos("secret", "rekey", "--json"))["rekeyed"], 1)
         path.write_text(new)
         for port in map(self.layout.master_port, range(3)):
             await_true("each master has the new key", lambda: self.ask(
