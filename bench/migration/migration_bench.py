@@ -20,7 +20,6 @@ from prod.e2e.export.old_cluster import HOST, OldCluster
 from prod.e2e.harness.harness import free_base_port
 from prod.local import cluster as local
 
-AIM = 12
 # Runs in a small process, because a child inherits its parent's peak memory.
 MEASURE = """
 import os, sys
@@ -111,7 +110,7 @@ def main() -> None:
     for apps in options.apps // 10, options.apps:
         with tempfile.TemporaryDirectory() as folder:
             results.append(run(options.binaries, apps, pathlib.Path(folder)))
-    print(f"a tenth, the whole, and their ratio; the aim is at most {AIM}")
+    print("a tenth, the whole, and their ratio")
     print("%-10s %22s %22s %22s" % ("", "seconds", "CPU seconds", "MiB"))
     for name in results[0]:
         pairs = zip(*(dataclasses.astuple(each[name]) for each in results))

@@ -29,7 +29,9 @@ from prod.local import processes
 
 PATIENCE_SECONDS = 180
 SAMPLES = 5  # Of each latency, in each round.
-PAUSE_SECONDS = 0.2  # Before each sample, for the previous one to settle.
+# Before each sample. Marathon asks for offers at most every 250 ms, so a
+# shorter pause would measure the rest of that interval.
+PAUSE_SECONDS = 0.5
 MAX_INSTANCES = 1000
 RATE_TASKS = 200
 
