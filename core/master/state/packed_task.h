@@ -60,6 +60,8 @@ class PackedTask {
   [[deprecated]] operator const mesos::v1::Task&() const { return Open(); }
   [[deprecated]] operator mesos::v1::Task&() { return Open(); }
   // NOLINTEND(google-explicit-constructor)
+  // NOLINTNEXTLINE(google-runtime-operator)
+  [[deprecated]] mesos::v1::Task* operator&() const { return &Open(); }
 
 #define QUORATE_METHOD(name)                                           \
   template <typename Message = mesos::v1::Task, typename... Arguments> \
@@ -67,13 +69,15 @@ class PackedTask {
     Message& message = Open();                                         \
     return message.name(std::forward<Arguments>(arguments)...);        \
   }
-#define QUORATE_FIELD(name)      \
-  QUORATE_METHOD(name)           \
-  QUORATE_METHOD(has_##name)     \
-  QUORATE_METHOD(set_##name)     \
-  QUORATE_METHOD(mutable_##name) \
-  QUORATE_METHOD(clear_##name)   \
-  QUORATE_METHOD(add_##name)     \
+#define QUORATE_FIELD(name)            \
+  QUORATE_METHOD(name)                 \
+  QUORATE_METHOD(has_##name)           \
+  QUORATE_METHOD(set_##name)           \
+  QUORATE_METHOD(mutable_##name)       \
+  QUORATE_METHOD(clear_##name)         \
+  QUORATE_METHOD(add_##name)           \
+  QUORATE_METHOD(release_##name)       \
+  QUORATE_METHOD(set_allocated_##name) \
   QUORATE_METHOD(name##_size)
   QUORATE_FIELD(name)
   QUORATE_FIELD(task_id)
@@ -93,13 +97,48 @@ class PackedTask {
   QUORATE_FIELD(limits)
   QUORATE_METHOD(has_state)
   QUORATE_METHOD(clear_state)
+  QUORATE_METHOD(AppendPartialToString)
+  QUORATE_METHOD(AppendToString)
+  QUORATE_METHOD(ByteSize)
   QUORATE_METHOD(ByteSizeLong)
+  QUORATE_METHOD(CheckInitialized)
   QUORATE_METHOD(Clear)
   QUORATE_METHOD(CopyFrom)
   QUORATE_METHOD(DebugString)
+  QUORATE_METHOD(DiscardUnknownFields)
+  QUORATE_METHOD(FindInitializationErrors)
+  QUORATE_METHOD(GetArena)
+  QUORATE_METHOD(GetCachedSize)
+  QUORATE_METHOD(GetDescriptor)
+  QUORATE_METHOD(GetReflection)
+  QUORATE_METHOD(GetTypeName)
+  QUORATE_METHOD(InitializationErrorString)
+  QUORATE_METHOD(IsInitialized)
   QUORATE_METHOD(MergeFrom)
+  QUORATE_METHOD(MergeFromString)
+  QUORATE_METHOD(New)
+  QUORATE_METHOD(ParseFromArray)
+  QUORATE_METHOD(ParseFromCodedStream)
+  QUORATE_METHOD(ParseFromIstream)
+  QUORATE_METHOD(ParseFromString)
+  QUORATE_METHOD(ParsePartialFromArray)
+  QUORATE_METHOD(ParsePartialFromString)
+  QUORATE_METHOD(PrintDebugString)
   QUORATE_METHOD(SerializeAsString)
+  QUORATE_METHOD(SerializePartialAsString)
+  QUORATE_METHOD(SerializePartialToArray)
+  QUORATE_METHOD(SerializePartialToString)
+  QUORATE_METHOD(SerializeToArray)
+  QUORATE_METHOD(SerializeToCodedStream)
+  QUORATE_METHOD(SerializeToOstream)
+  QUORATE_METHOD(SerializeToString)
   QUORATE_METHOD(ShortDebugString)
+  QUORATE_METHOD(SpaceUsedLong)
+  QUORATE_METHOD(Swap)
+  QUORATE_METHOD(Utf8DebugString)
+  QUORATE_METHOD(descriptor)
+  QUORATE_METHOD(mutable_unknown_fields)
+  QUORATE_METHOD(unknown_fields)
 #undef QUORATE_FIELD
 #undef QUORATE_METHOD
 

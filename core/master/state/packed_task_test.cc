@@ -63,5 +63,19 @@ TEST(PackedTaskTest, StillServesAsAMessage) {
   EXPECT_EQ(TextOf(packed), Example().DebugString());
 }
 
+TEST(PackedTaskTest, StillHasTheAddressAndTheMethodsOfAMessage) {
+  PackedTask packed = PackedExample();
+  std::string bytes;
+  ASSERT_TRUE(packed.SerializePartialToString(&bytes));
+  PackedTask other;
+  mesos::v1::Task* address = &other;
+  ASSERT_TRUE(address->ParsePartialFromString(bytes));
+  EXPECT_EQ(TextOf(other), TextOf(PackedExample()));
+  other.Clear();
+  packed.Swap(&other);
+  EXPECT_EQ(packed.id(), "");
+  EXPECT_EQ(other.id(), PackedExample().id());
+}
+
 }  // namespace
 }  // namespace quorate::master
