@@ -108,3 +108,16 @@ class TarballTest(unittest.TestCase):
         self.assertFalse(self.root.exists())
         (self.root / "usr/libexec/quorate").mkdir(parents=True)
         self.assertIn("Debian packages", self.run_script(status=1))
+
+    def test_the_debian_package_is_refused_while_the_tarball_is_installed(self):
+        def preinst():
+            return subprocess.run(
+                ["sh", "prod/deb/debian/quorate.preinst", "install"], text=True,
+                env={"DPKG_ROOT": str(self.root)}, capture_output=True)
+
+        self.run_script()
+        refused = preinst()
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("install.sh --uninstall", refused.stderr)
+        self.run_script("--uninstall")
+        self.assertEqual(preinst().returncode, 0)
