@@ -113,8 +113,10 @@ class OriginalMarathonTest(unittest.TestCase):
         self.await_servers("bc")
         self.assertNotIn("not serving", bridge.log.read_text())
 
-        await_true("the change is saved", lambda: ":%d " % self.tasks["a"]
-                   not in (bridge.work / "haproxy.cfg").read_text())
+        await_true("the change is saved", lambda: {
+            name for name, port in self.tasks.items()
+            if ":%d " % port in (bridge.work / "haproxy.cfg").read_text()
+        } == {"b", "c"})
         old.stop()
         bridge.shut_down()
         new.change(self.quorate("d"))
