@@ -47,7 +47,9 @@ class DescriptorsTest(DaemonTest):
 
     def test_a_shortage_is_not_reported_as_a_disk_failure(self):
         master = self.master()
-        agent = self.agent(f"--master={master.address}")
+        # LeakSanitizer needs a descriptor when the process exits.
+        agent = self.agent(f"--master={master.address}",
+                           variables={"ASAN_OPTIONS": "detect_leaks=0"})
         agent.await_log("registered as")
         resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, (3, 3))
         self.execute(master, "true", "--checkpoint")
