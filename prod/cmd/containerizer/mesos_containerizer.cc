@@ -216,9 +216,11 @@ int main(int argc, char** argv) {
   if (argc == 4) supervisor.AwaitRuntime(argv[3]);
   const int status = supervisor.Run();
   if (logs.has_value()) logs->Drain();
-  if (status == kNoStatus) return EXIT_FAILURE;
+  // LeakSanitizer's exit handler hangs in a process that has entered another
+  // pid namespace.
+  if (status == kNoStatus) std::_Exit(EXIT_FAILURE);
   WriteStatus(argv[2], status);
   if (!logs.has_value()) AwaitEmptyPipe(STDOUT_FILENO);
   AwaitEmptyPipe(STDERR_FILENO);
-  return EndLike(status);
+  std::_Exit(EndLike(status));
 }

@@ -115,8 +115,9 @@ class PermissionsTest(unittest.TestCase):
             (sandbox / "next").rename(sandbox / "go")
             await_true(f"{sandbox} is used", lambda: not (
                 sandbox / "go").exists())
-            await_true(f"{sandbox} has the output", lambda: word in (
-                sandbox / "stdout").read_text())
+            log = sandbox / "stdout"
+            await_true(f"{log} has the output",
+                       lambda: log.exists() and word in log.read_text())
 
     def open_as_released(self):
         """Gives the files the modes that commit 04fff84 gave them."""

@@ -82,7 +82,10 @@ class ServerTest(TlsCase):
     def test_unfinished_handshakes_make_room_for_new_ones(self):
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-        master = self.master(*self.tls, wrapper=("prlimit", f"--as={2 << 30}"))
+        # AddressSanitizer reserves terabytes of address space.
+        sanitized = b"__asan_init" in (PROGRAMS / "mesos-master").read_bytes()
+        limit = "unlimited" if sanitized else 2 << 30
+        master = self.master(*self.tls, wrapper=("prlimit", f"--as={limit}"))
         self.await_serving(master)
         # A record with the start of a ClientHello that announces 128 KiB.
         start = bytes.fromhex("1603010004" "01020000")
