@@ -44,6 +44,8 @@ class MarathonTest(unittest.TestCase):
             with_frameworks=("marathon",))
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()
+        await_true("Marathon has subscribed", lambda: local.get_json(
+            cls.port, "/v2/info").get("frameworkId"))
 
     def tearDown(self) -> None:
         self.call("DELETE", "/v2/groups?force=true", status=200)
