@@ -178,6 +178,17 @@ enum class Bug {
   kMarathonLeavesVolume,
 };
 
+// Returns the mutation called `name`. Unlike a new enumerator, a new name does
+// not recompile every user of this header.
+//
+//   if (Mutated(NamedBug("agent.sync_skipped"))) return;
+consteval Bug NamedBug(const char* name) {
+  unsigned hash = 2166136261;  // FNV-1a.
+  for (; *name != '\0'; ++name) hash = (hash ^ *name) * 16777619;
+  // The high bit keeps the value apart from the enumerators.
+  return static_cast<Bug>((hash >> 2) | (1U << 30));
+}
+
 // Returns whether `bug` is enabled in this process.
 bool Mutated(Bug bug);
 [[deprecated]] inline bool Planted(Bug bug) { return Mutated(bug); }
