@@ -12,8 +12,8 @@ namespace quorate::dns {
 Publisher::Publisher(io::Clock& clock, NameServer& server, Settings settings)
     : clock_(clock), server_(server), settings_(std::move(settings)) {}
 
-void Publisher::Update(const haproxy::Services& services,
-                       const haproxy::MarathonInfo& marathon) {
+void Publisher::Update(const discovery::Services& services,
+                       const discovery::MarathonInfo& marathon) {
   services_ = &services;
   marathon_ = &marathon;
   changed_ = true;

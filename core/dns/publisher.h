@@ -16,8 +16,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/discovery/service.h"
 #include "core/dns/settings.h"
-#include "core/haproxy/service.h"
 #include "io/clock.h"
 
 namespace quorate::dns {
@@ -55,8 +55,8 @@ class Publisher {
   Publisher(io::Clock& clock, NameServer& server, Settings settings);
 
   // The arguments must stay valid; call this again after each change to them.
-  void Update(const haproxy::Services& services,
-              const haproxy::MarathonInfo& marathon);
+  void Update(const discovery::Services& services,
+              const discovery::MarathonInfo& marathon);
 
   const Statistics& statistics() const { return statistics_; }
 
@@ -68,8 +68,8 @@ class Publisher {
   io::Clock& clock_;
   NameServer& server_;
   const Settings settings_;
-  const haproxy::Services* services_ = nullptr;
-  const haproxy::MarathonInfo* marathon_ = nullptr;
+  const discovery::Services* services_ = nullptr;
+  const discovery::MarathonInfo* marathon_ = nullptr;
   bool changed_ = false;
   bool busy_ = false;                  // Loading, or pausing after a load.
   std::optional<std::string> served_;  // No value while it is not known.

@@ -14,8 +14,8 @@
 namespace quorate::dns {
 namespace {
 
-using haproxy::InstancePort;
-using haproxy::ServingInstance;
+using discovery::InstancePort;
+using discovery::ServingInstance;
 
 constexpr size_t kMaxLabelBytes = 63;
 constexpr size_t kMaxNameBytes = 253;
@@ -52,7 +52,7 @@ class ZoneBuilder {
   ZoneBuilder(std::string framework, absl::string_view domain)
       : framework_(std::move(framework)), domain_(domain) {}
 
-  void AddLeaders(const haproxy::MarathonInfo& marathon) {
+  void AddLeaders(const discovery::MarathonInfo& marathon) {
     if (!marathon.ip.empty()) Add(framework_, "A " + marathon.ip);
     if (marathon.master.ip.empty()) return;
     Add("leader", "A " + marathon.master.ip);
@@ -62,7 +62,7 @@ class ZoneBuilder {
     }
   }
 
-  void AddApp(const std::string& id, const haproxy::Service& service) {
+  void AddApp(const std::string& id, const discovery::Service& service) {
     const std::string label = ToLabel(Reversed(id));
     if (label.empty()) return;
     std::vector<std::string> names;
@@ -151,8 +151,8 @@ class ZoneBuilder {
 
 }  // namespace
 
-Zone BuildZone(const haproxy::Services& services,
-               const haproxy::MarathonInfo& marathon,
+Zone BuildZone(const discovery::Services& services,
+               const discovery::MarathonInfo& marathon,
                absl::string_view domain) {
   // The target of an SRV record must be a valid name as well.
   const size_t room =
@@ -162,7 +162,7 @@ Zone BuildZone(const haproxy::Services& services,
     return {.problems = {"Marathon's --framework_name cannot be a part of a "
                          "DNS name; choose a short one with a letter in it"}};
   }
-  std::vector<const haproxy::Services::value_type*> apps;
+  std::vector<const discovery::Services::value_type*> apps;
   for (const auto& app : services) apps.push_back(&app);
   std::ranges::stable_sort(apps, {},
                            [](const auto* app) { return app->second.since; });

@@ -20,7 +20,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/haproxy/service.h"
+#include "core/discovery/service.h"
 
 namespace quorate::dns {
 
@@ -37,8 +37,9 @@ struct Zone {
 
 // If two apps have the same name, as /shop/db and /db-shop do, the one with the
 // earlier Service::since gets it, whether or not it has instances.
-Zone BuildZone(const haproxy::Services& services,
-               const haproxy::MarathonInfo& marathon, absl::string_view domain);
+Zone BuildZone(const discovery::Services& services,
+               const discovery::MarathonInfo& marathon,
+               absl::string_view domain);
 
 // The zone file. The absence of a name is also cached for `ttl_seconds`.
 std::string RenderZone(const Zone& zone, absl::string_view domain,

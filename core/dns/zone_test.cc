@@ -13,8 +13,8 @@
 namespace quorate::dns {
 namespace {
 
-using haproxy::Services;
-using haproxy::ServingInstance;
+using discovery::Services;
+using discovery::ServingInstance;
 using Texts = std::set<std::string>;
 
 ServingInstance OnAgent(const std::string& ip) {

@@ -1,76 +1,19 @@
-// What the load balancer and the name server know about one app or pod.
+// The names of core/discovery/service.h in the namespace of the load balancer.
 
 #ifndef QUORATE_CORE_HAPROXY_SERVICE_H_
 #define QUORATE_CORE_HAPROXY_SERVICE_H_
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <vector>
-
-#include "io/network.h"
+#include "core/discovery/service.h"
 
 namespace quorate::haproxy {
 
-// Marathon's health check of one port.
-struct HealthCheck {
-  std::string protocol;  // As in an app's definition, such as "MESOS_HTTP".
-  std::string path;
-  int grace_period_seconds = 0;
-  int interval_seconds = 0;
-  int timeout_seconds = 0;
-  int max_failures = 0;
-  bool operator==(const HealthCheck&) const = default;
-};
-
-struct ServicePort {
-  int number = 0;  // The service port. 0 for a pod's endpoint.
-  bool tcp = true;
-  // The instances that should get traffic. Each has a valid IPv4 address.
-  std::set<io::Endpoint> servers;
-  std::optional<HealthCheck> check;
-  bool operator==(const ServicePort&) const = default;
-};
-
-struct InstancePort {
-  std::string name;                    // Users' text; may be empty.
-  std::vector<std::string> protocols;  // "tcp", "udp"; not validated.
-  uint16_t host_port = 0;              // 0 if there is none.
-  uint16_t container_port = 0;
-  bool operator==(const InstancePort&) const = default;
-};
-
-// An instance that should get traffic. Its addresses are valid IPv4 addresses.
-struct ServingInstance {
-  std::string task_id;
-  std::string agent_ip;
-  std::string container_ip;  // Empty on the host's network.
-  bool bridged = false;      // Only its own agent can reach `container_ip`.
-  std::vector<InstancePort> ports;
-  bool operator==(const ServingInstance&) const = default;
-};
-
-struct Service {
-  std::map<std::string, std::string> labels;  // Users' text; not validated.
-  std::vector<ServicePort> ports;
-  // The time since which the app has had its ports and host names, in any unit.
-  // The app with the earlier time wins a conflict.
-  int64_t since = 0;
-  std::vector<ServingInstance> instances = {};  // Only on request.
-  bool operator==(const Service&) const = default;
-};
-
-using Services = std::map<std::string, Service>;  // By app or pod id.
-
-// What Marathon reports about itself. A field that it leaves out is empty.
-struct MarathonInfo {
-  std::string framework_name;
-  std::string ip;       // Of the leading Marathon.
-  io::Endpoint master;  // The leading master.
-  bool operator==(const MarathonInfo&) const = default;
-};
+using discovery::HealthCheck;
+using discovery::InstancePort;
+using discovery::MarathonInfo;
+using discovery::Service;
+using discovery::ServicePort;
+using discovery::Services;
+using discovery::ServingInstance;
 
 }  // namespace quorate::haproxy
 

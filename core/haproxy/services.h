@@ -1,37 +1,18 @@
-// Marathon's apps, as GET /v2/quorate/services describes them.
+// The names of core/discovery/services.h in the namespace of the load balancer.
 
 #ifndef QUORATE_CORE_HAPROXY_SERVICES_H_
 #define QUORATE_CORE_HAPROXY_SERVICES_H_
 
-#include <cstdint>
-#include <string>
-
-#include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
+#include "core/discovery/services.h"
 #include "core/haproxy/service.h"
-#include "core/http/url.h"
-
-namespace quorate::json {
-class Value;
-}
 
 namespace quorate::haproxy {
 
-// InvalidArgument if `body` is not such a list.
-absl::StatusOr<Services> ParseServices(absl::string_view body);
-absl::StatusOr<Services> ParseServices(absl::string_view body,
-                                       MarathonInfo& info);
-
-// What ParseServices needs to restore everything that a load balancer reads:
-// no instances, and only the labels HAPROXY_*. The text is one line.
-std::string EncodeServices(const Services& services);
-
-// 0 unless `value` is a port number.
-uint16_t PortOf(const json::Value& value);
-// `check` is a health check of an app's definition.
-HealthCheck ParseHealthCheck(const json::Value& check);
-
-using http::IsIpv4Address;
+using discovery::EncodeServices;
+using discovery::IsIpv4Address;
+using discovery::ParseHealthCheck;
+using discovery::ParseServices;
+using discovery::PortOf;
 
 }  // namespace quorate::haproxy
 

@@ -39,8 +39,8 @@ MarathonLink::MarathonLink(const char* name, io::Environment& environment,
   }
 }
 
-haproxy::Watcher& MarathonLink::Follow(haproxy::Watcher::OnChange on_change,
-                                       bool with_instances) {
+discovery::Watcher& MarathonLink::Follow(discovery::Watcher::OnChange on_change,
+                                         bool with_instances) {
   if (const absl::Status loaded = security_.Load(); !loaded.ok()) {
     FailUsage(name_, std::string(loaded.message()));
   }

@@ -8,7 +8,7 @@
 
 #include "core/auth/config.h"
 #include "core/auth/settings.h"
-#include "core/haproxy/watcher.h"
+#include "core/discovery/watcher.h"
 #include "io/environment.h"
 #include "prod/bridge/flags.h"
 
@@ -25,11 +25,11 @@ class MarathonLink {
   bool has_marathon() const { return !options_.marathons.empty(); }
 
   // Connects; call it once. A changed password file takes effect by itself.
-  haproxy::Watcher& Follow(haproxy::Watcher::OnChange on_change,
-                           bool with_instances = false);
+  discovery::Watcher& Follow(discovery::Watcher::OnChange on_change,
+                             bool with_instances = false);
 
   // Null before Follow.
-  const haproxy::Watcher* watcher() const {
+  const discovery::Watcher* watcher() const {
     return watcher_ ? &*watcher_ : nullptr;
   }
 
@@ -39,10 +39,10 @@ class MarathonLink {
   const char* const name_;
   io::Environment& environment_;
   std::unique_ptr<io::Network> tls_;
-  haproxy::WatcherOptions options_;
+  discovery::WatcherOptions options_;
   const auth::Config config_;
   auth::Settings security_;
-  std::optional<haproxy::Watcher> watcher_;
+  std::optional<discovery::Watcher> watcher_;
 };
 
 }  // namespace quorate::prod::bridge

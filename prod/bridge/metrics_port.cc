@@ -10,7 +10,7 @@
 namespace quorate::prod::bridge {
 namespace {
 
-void AddLinkMetrics(const char* name, const haproxy::Watcher* watcher,
+void AddLinkMetrics(const char* name, const discovery::Watcher* watcher,
                     monitoring::Exposition& out) {
   out.Add(absl::StrCat(name, "_following_marathon"), "gauge",
           "1 while Marathon answers, and 0 while its last known instances are "

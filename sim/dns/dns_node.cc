@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/discovery/watcher.h"
 #include "core/dns/publisher.h"
-#include "core/haproxy/watcher.h"
 
 namespace quorate::sim {
 
@@ -17,13 +17,13 @@ class DnsNode::Bridge final : public Program, private dns::NameServer {
         environment_(environment),
         publisher_(environment.clock(), *this, {}),
         watcher_(environment.clock(), Options(),
-                 [this](const haproxy::Services& all) {
+                 [this](const discovery::Services& all) {
                    publisher_.Update(all, watcher_.info());
                  }) {}
 
  private:
-  haproxy::WatcherOptions Options() const {
-    haproxy::WatcherOptions options{.with_instances = true};
+  discovery::WatcherOptions Options() const {
+    discovery::WatcherOptions options{.with_instances = true};
     for (const io::Endpoint& each : node_.marathons_) {
       options.marathons.push_back(
           {each.ip, each.port, &environment_.network()});
@@ -54,7 +54,7 @@ class DnsNode::Bridge final : public Program, private dns::NameServer {
   bool busy_ = false;
   io::Timer timer_;
   dns::Publisher publisher_;
-  haproxy::Watcher watcher_;
+  discovery::Watcher watcher_;
 };
 
 DnsNode::DnsNode(World& world, Network& network, Ensemble& ensemble,

@@ -108,7 +108,7 @@ void AddMetrics(const dns::Publisher::Statistics& statistics,
   unbound->Start([&] {
     systemd->Ready();
     marathon.Follow(
-        [&](const haproxy::Services& all) {
+        [&](const discovery::Services& all) {
           publisher.Update(all, marathon.watcher()->info());
         },
         /*with_instances=*/true);

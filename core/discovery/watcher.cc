@@ -1,4 +1,4 @@
-#include "core/haproxy/watcher.h"
+#include "core/discovery/watcher.h"
 
 #include <glog/logging.h>
 
@@ -12,7 +12,7 @@
 #include "core/http/url.h"
 #include "core/json/value.h"
 
-namespace quorate::haproxy {
+namespace quorate::discovery {
 namespace {
 
 constexpr char kEventsTarget[] =
@@ -366,4 +366,4 @@ void Watcher::OnFailure(Session& session, const absl::Status& status) {
   reconnect_ = clock_.RunAfter(kReconnectPause, [this] { Connect(); });
 }
 
-}  // namespace quorate::haproxy
+}  // namespace quorate::discovery

@@ -1,4 +1,4 @@
-#include "core/haproxy/services.h"
+#include "core/discovery/services.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include "core/json/value.h"
 #include "core/json/writer.h"
 
-namespace quorate::haproxy {
+namespace quorate::discovery {
 namespace {
 
 ServicePort ParsePort(const json::Value& json) {
@@ -150,4 +150,4 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
   return services;
 }
 
-}  // namespace quorate::haproxy
+}  // namespace quorate::discovery

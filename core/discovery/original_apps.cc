@@ -1,4 +1,4 @@
-#include "core/haproxy/original_apps.h"
+#include "core/discovery/original_apps.h"
 
 #include <glog/logging.h>
 
@@ -10,14 +10,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/haproxy/problems.h"
-#include "core/haproxy/services.h"
+#include "core/discovery/services.h"
 #include "core/http/url.h"
 #include "core/json/value.h"
 #include "core/migration/reading/large_json.h"
+#include "core/text/text.h"
 #include "io/status_macros.h"
 
-namespace quorate::haproxy {
+namespace quorate::discovery {
 namespace {
 
 // Marathon 1.4 has them inside `docker`.
@@ -162,7 +162,7 @@ void ServerResolver::LookUpNext() {
       network_, host, /*port=*/0, /*attempt=*/0,
       [this, &host](const absl::StatusOr<io::Endpoint>& found) {
         LOG_IF(WARNING, !found.ok())
-            << "not serving the tasks on " << Escaped(host)
+            << "not serving the tasks on " << text::Escaped(host)
             << ": that host name has no IPv4 address here";
         cache_[host] = {found.ok() ? found->ip : "",
                         clock_.Now() + kRetryPause};
@@ -176,9 +176,9 @@ absl::StatusOr<Services> ServerResolver::Result() {
   });
   const auto failed = [](const auto& entry) { return entry.second.ip.empty(); };
   if (!hosts_.empty() && std::ranges::all_of(cache_, failed)) {
-    return absl::UnavailableError(
-        absl::StrCat("none of its agents' host names, such as ",
-                     Escaped(*hosts_.begin()), ", has an IPv4 address here"));
+    return absl::UnavailableError(absl::StrCat(
+        "none of its agents' host names, such as ",
+        text::Escaped(*hosts_.begin()), ", has an IPv4 address here"));
   }
   for (auto& [id, service] : services_) {
     for (ServicePort& port : service.ports) {
@@ -191,4 +191,4 @@ absl::StatusOr<Services> ServerResolver::Result() {
   return std::move(services_);
 }
 
-}  // namespace quorate::haproxy
+}  // namespace quorate::discovery
