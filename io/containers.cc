@@ -35,4 +35,8 @@ void Containers::MeasureDirectory(const std::string&, OnMeasured done) {
   done(absl::UnimplementedError("this container backend measures no usage"));
 }
 
+void Containers::CountInodes(const std::string&, OnMeasured done) {
+  done(absl::UnimplementedError("this container backend counts no inodes"));
+}
+
 }  // namespace quorate::io

@@ -5,6 +5,14 @@
 
 namespace quorate::io {
 
+absl::Status File::Reserve(uint64_t) {
+  return absl::UnimplementedError("this disk cannot reserve space");
+}
+
+absl::StatusOr<InodeCounts> Disk::Inodes(const std::string&) {
+  return InodeCounts();
+}
+
 absl::StatusOr<std::string> Disk::ReadFile(const std::string& path) {
   auto file = Open(path, Mode::kRead);
   if (!file.ok()) return file.status();

@@ -51,6 +51,11 @@ class File {
 
   virtual absl::Status Truncate(uint64_t size) = 0;
   virtual absl::StatusOr<uint64_t> Size() const = 0;
+
+  // Allocates space for the first `size` bytes without changing the file's
+  // length, so that writing them succeeds on a full disk. Truncate may release
+  // the space. Returns Unimplemented if the file system cannot do this.
+  virtual absl::Status Reserve(uint64_t size);
 };
 
 // A lock that is held until the object is destroyed or the process dies.
@@ -73,6 +78,12 @@ struct FileInfo {
 struct DirectoryEntry {
   std::string name;
   FileInfo info;
+};
+
+// Both are 0 if the file system does not limit its number of files.
+struct InodeCounts {
+  uint64_t free = 0;
+  uint64_t total = 0;
 };
 
 // Paths are absolute. Errors: NotFound, AlreadyExists, PermissionDenied,
@@ -143,6 +154,7 @@ class Disk {
   // Free bytes for an unprivileged writer on the file system of `path`.
   virtual absl::StatusOr<uint64_t> FreeBytes(const std::string& path) = 0;
   virtual absl::StatusOr<uint64_t> TotalBytes(const std::string& path) = 0;
+  virtual absl::StatusOr<InodeCounts> Inodes(const std::string& path);
 
   // Whole-file conveniences over the calls above.
   absl::StatusOr<std::string> ReadFile(const std::string& path);

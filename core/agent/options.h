@@ -100,6 +100,9 @@ struct AgentOptions {
   // Each command task gets an executor process. Otherwise the agent does the
   // executor's work itself.
   bool executor_processes = false;
+  // The journal is compacted from this size on, and keeps as many bytes
+  // reserved for a full disk.
+  uint64_t long_journal_bytes = 1 << 20;
 };
 
 }  // namespace quorate::agent

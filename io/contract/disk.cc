@@ -349,6 +349,17 @@ TEST_P(DiskContract, FilesOutliveTheProcess) {
   });
 }
 
+TEST_P(DiskContract, ReservedSpaceIsNoContent) {
+  OnWorkQueue([&](Disk& disk) {
+    const auto file = disk.Open(Path("file"), Disk::Mode::kCreate);
+    ASSERT_TRUE(file.ok() && (*file)->Append("one").ok());
+    const absl::Status reserved = (*file)->Reserve(1 << 16);
+    EXPECT_TRUE(reserved.ok() || absl::IsUnimplemented(reserved)) << reserved;
+    EXPECT_TRUE((*file)->Append("two").ok());
+    EXPECT_EQ(Content(disk, Path("file")), "onetwo");
+  });
+}
+
 TEST_P(DiskContract, Space) {
   OnWorkQueue([&](Disk& disk) {
     const auto free = disk.FreeBytes(world().directory(0));

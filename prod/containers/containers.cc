@@ -594,10 +594,19 @@ absl::Status ProcessContainers::AddTreeUsage(const Container& container,
 
 void ProcessContainers::MeasureDirectory(const std::string& path,
                                          OnMeasured done) {
+  Measure([path] { return DiskUsage(path); }, std::move(done));
+}
+
+void ProcessContainers::CountInodes(const std::string& path, OnMeasured done) {
+  Measure([path] { return InodeUsage(path); }, std::move(done));
+}
+
+void ProcessContainers::Measure(std::function<absl::StatusOr<uint64_t>()> count,
+                                OnMeasured done) {
   if (du_queue_ == nullptr) du_queue_ = NewThreadWorkQueue(loop_, "du");
-  auto bytes = std::make_shared<absl::StatusOr<uint64_t>>();
-  du_queue_->Run([bytes, path] { *bytes = DiskUsage(path); },
-                 [bytes, done = std::move(done)] { done(*bytes); });
+  auto amount = std::make_shared<absl::StatusOr<uint64_t>>();
+  du_queue_->Run([amount, count = std::move(count)] { *amount = count(); },
+                 [amount, done = std::move(done)] { done(*amount); });
 }
 
 // ---- Records ----

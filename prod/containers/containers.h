@@ -65,6 +65,7 @@ class ProcessContainers final : public io::Containers {
                       const io::ContainerLimits& limits) override;
   absl::StatusOr<io::ContainerUsage> Usage(const std::string& id) override;
   void MeasureDirectory(const std::string& path, OnMeasured done) override;
+  void CountInodes(const std::string& path, OnMeasured done) override;
   io::StdioProvider* stdio() override { return stdio_; }
 
   bool has_cgroups() const { return root_ && !root_->paths().empty(); }
@@ -111,6 +112,8 @@ class ProcessContainers final : public io::Containers {
                             io::ContainerUsage* usage);
 
   // Runs `call` on the next turn of the loop, unless this goes away.
+  void Measure(std::function<absl::StatusOr<uint64_t>()> count,
+               OnMeasured done);
   void Defer(std::function<void()> call);
 
   EventLoop* const loop_;

@@ -11,8 +11,9 @@
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
+namespace {
 
-absl::StatusOr<uint64_t> DiskUsage(const std::string& path) {
+absl::StatusOr<uint64_t> RunDu(const char* unit, const std::string& path) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return ErrnoStatus(errno, "pipe");
   const UniqueFd output(ends[0]);
@@ -22,7 +23,7 @@ absl::StatusOr<uint64_t> DiskUsage(const std::string& path) {
   posix_spawn_file_actions_adddup2(&actions, write_end.get(), STDOUT_FILENO);
   posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null",
                                    O_WRONLY, 0);
-  const char* const argv[] = {"du", "-s", "-x", "-k", path.c_str(), nullptr};
+  const char* const argv[] = {"du", "-s", "-x", unit, path.c_str(), nullptr};
   char* const no_variables[] = {nullptr};
   pid_t pid = 0;
   const int error = posix_spawn(&pid, "/usr/bin/du", &actions, nullptr,
@@ -35,11 +36,21 @@ absl::StatusOr<uint64_t> DiskUsage(const std::string& path) {
   Retry([&] { return waitpid(pid, nullptr, 0); });
   char text[32] = {};
   (void)!read(output.get(), text, sizeof(text));
-  uint64_t kilobytes = 0;
-  if (std::from_chars(text, text + sizeof(text), kilobytes).ec != std::errc()) {
+  uint64_t amount = 0;
+  if (std::from_chars(text, text + sizeof(text), amount).ec != std::errc()) {
     return absl::NotFoundError(absl::StrCat("du cannot measure ", path));
   }
-  return kilobytes << 10;
+  return amount;
+}
+
+}  // namespace
+
+absl::StatusOr<uint64_t> DiskUsage(const std::string& path) {
+  return RunDu("-B1", path);
+}
+
+absl::StatusOr<uint64_t> InodeUsage(const std::string& path) {
+  return RunDu("--inodes", path);
 }
 
 }  // namespace quorate::prod

@@ -14,6 +14,8 @@ namespace quorate::prod {
 // absolute. Stays on its file system, follows no symlink, and counts a file
 // with several links once.
 absl::StatusOr<uint64_t> DiskUsage(const std::string& path);
+// Likewise for the number of inodes.
+absl::StatusOr<uint64_t> InodeUsage(const std::string& path);
 
 }  // namespace quorate::prod
 

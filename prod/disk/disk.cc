@@ -80,6 +80,16 @@ class PosixFile final : public io::File {
         "truncate", path_);
   }
 
+  absl::Status Reserve(uint64_t size) override {
+    if (size == 0) return absl::OkStatus();
+    const int result = Retry([&] {
+      return fallocate(fd_.get(), FALLOC_FL_KEEP_SIZE, 0,
+                       static_cast<off_t>(size));
+    });
+    if (result < 0 && errno == EOPNOTSUPP) return File::Reserve(size);
+    return ToStatus(result, "reserve space for", path_);
+  }
+
   absl::StatusOr<uint64_t> Size() const override {
     struct stat info;
     if (fstat(fd_.get(), &info) != 0) return ToStatus(-1, "stat", path_);
@@ -439,6 +449,12 @@ absl::StatusOr<uint64_t> PosixDisk::TotalBytes(const std::string& path) {
   const auto info = FileSystem(path);
   if (!info.ok()) return info.status();
   return static_cast<uint64_t>(info->f_blocks) * info->f_frsize;
+}
+
+absl::StatusOr<io::InodeCounts> PosixDisk::Inodes(const std::string& path) {
+  const auto info = FileSystem(path);
+  if (!info.ok()) return info.status();
+  return io::InodeCounts{.free = info->f_favail, .total = info->f_files};
 }
 
 }  // namespace quorate::prod

@@ -41,6 +41,7 @@ class PosixDisk final : public io::Disk {
       const std::string& path) override;
   absl::StatusOr<uint64_t> FreeBytes(const std::string& path) override;
   absl::StatusOr<uint64_t> TotalBytes(const std::string& path) override;
+  absl::StatusOr<io::InodeCounts> Inodes(const std::string& path) override;
 };
 
 // Creates a directory for a program's state, with its parents, and closes it to

@@ -324,7 +324,7 @@ void FileSystem::Replace(NodePtr root) {
 uint64_t FileSystem::Fitting(const Node& file, uint64_t offset, uint64_t size) {
   const uint64_t old_size = file.content.size();
   const uint64_t grown = offset + size;
-  if (grown <= old_size) return size;
+  if (grown <= std::max(old_size, file.reserved)) return size;
   uint64_t largest = kMaxFileBytes;
   if (full_ || (file.exposed && Draw(faults_.no_space))) {
     largest = old_size;
@@ -333,6 +333,14 @@ uint64_t FileSystem::Fitting(const Node& file, uint64_t offset, uint64_t size) {
   }
   if (grown <= largest) return size;
   return largest > offset ? largest - offset : 0;
+}
+
+absl::Status FileSystem::Reserve(Node& file, uint64_t size) {
+  if (Fitting(file, 0, size) < size) {
+    return absl::ResourceExhaustedError("no space left on device");
+  }
+  file.reserved = std::max(file.reserved, size);
+  return absl::OkStatus();
 }
 
 absl::Status FileSystem::Write(Node& file, uint64_t offset,
@@ -374,6 +382,7 @@ absl::Status FileSystem::Write(Node& file, uint64_t offset,
 absl::Status FileSystem::Truncate(Node& file, uint64_t size) {
   RETURN_IF_ERROR(BeginChange(file));
   Node::Change change{size, "", true};
+  file.reserved = 0;
   if (file.names > 0) used_ = used_ + size - file.content.size();
   ApplyChange(file.content, change);
   file.unsynced.push_back(std::move(change));

@@ -71,6 +71,8 @@ class FileSystem {
     bool exposed = true;
     // The link count, which is 0 once the node is removed.
     int names = 0;
+    // The file can grow to this size on a full disk.
+    uint64_t reserved = 0;
   };
   using NodePtr = std::shared_ptr<Node>;
 
@@ -104,6 +106,9 @@ class FileSystem {
   absl::Status Read(Node& file, uint64_t offset, uint64_t size,
                     std::string* out);
   absl::Status Truncate(Node& file, uint64_t size);
+  // Fails unless the file could grow to `size` now. Reserved space counts
+  // towards used() only once it is written.
+  absl::Status Reserve(Node& file, uint64_t size);
   // Writes as much as fits, and returns ResourceExhausted if the disk is full.
   absl::Status Write(Node& file, uint64_t offset, absl::string_view bytes);
   // Call before changing the names in `directory`.

@@ -69,6 +69,12 @@ class ProcessDisk::OpenFile final : public io::File {
     return absl::OkStatus();
   }
 
+  absl::Status Reserve(uint64_t size) override {
+    RETURN_IF_ERROR(calls_->Begin(kCallCost));
+    RETURN_IF_ERROR(CheckWritable());
+    return Named(files_.Reserve(*node_, size));
+  }
+
   absl::StatusOr<uint64_t> Size() const override {
     RETURN_IF_ERROR(calls_->Begin(kCallCost));
     return node_->content.size();

@@ -179,6 +179,9 @@ struct Agent {
 
   SharedId shared_id;  // Equal to `id`; set by Cluster.
 
+  // Set while the agent reports that it has no space for launches.
+  std::optional<wire::FullDisk> full_disk;
+
   bool Has(absl::string_view capability) const;
 };
 
