@@ -67,6 +67,10 @@ class Leader {
   // of one of the framework's tasks.
   virtual std::optional<TaskLocation> FindTask(
       const std::string& task_id) const;
+
+  // Says what this leader cannot reach, such as the master; empty if all is
+  // well. If that lasts, the host lets another instance lead.
+  virtual std::string Isolation() const { return ""; }
 };
 
 // The part of a framework that lives as long as the process.

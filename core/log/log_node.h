@@ -292,6 +292,8 @@ class LogNode {
   void Resign();
   // As Resign, but first asks the most up-to-date member to campaign at once.
   void TransferLeadership();
+  // The same, but prefers the member at `address` if it is available.
+  void TransferLeadershipTo(const std::string& address);
 
   // `done` receives the position of the committed entry. It fails with
   // FailedPrecondition if this node does not lead, InvalidArgument if the entry

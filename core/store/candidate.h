@@ -50,6 +50,8 @@ class Candidate final : private Backend::Listener {
   void Start() { backend_->Start(); }
   // Ends the term without OnDeposed and lets another instance go first.
   void Resign();
+  // Whether another instance is known that could take over from this leader.
+  bool HasStandby() const { return backend_->HasStandby(); }
 
   // The leader, if one is known and it is not this instance.
   std::optional<Instance> other_leader() const;

@@ -151,8 +151,9 @@ void Leadership::Resign() {
   FailRequests(status, status);
 }
 
-// The successor is the available member that has learned the most.
-void Leadership::TransferLeadership() {
+// The successor is the preferred member, or else the available one that has
+// learned the most.
+void Leadership::TransferLeadership(const std::string& preferred_address) {
   if (!proposer_.leading()) return;
   const io::Instant alive =
       clock_.Now() - kMissedHeartbeats * options_.heartbeat_interval;
@@ -163,10 +164,14 @@ void Leadership::TransferLeadership() {
         facts.disk_full) {
       continue;
     }
-    if (best == nullptr || best->learned_upto < facts.learned_upto) {
+    const bool preferred =
+        !preferred_address.empty() && facts.address == preferred_address;
+    if (preferred || best == nullptr ||
+        best->learned_upto < facts.learned_upto) {
       best = &facts;
       to = id;
     }
+    if (preferred) break;
   }
   const Ballot ballot = proposer_.machine().ballot();
   proposer_.SendNotice();

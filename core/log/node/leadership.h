@@ -8,6 +8,7 @@
 #define QUORATE_CORE_LOG_NODE_LEADERSHIP_H_
 
 #include <functional>
+#include <string>
 
 #include "absl/status/status.h"
 #include "core/log/log_node.h"
@@ -39,7 +40,7 @@ class Leadership {
   // These implement LogNode::Elect, Resign and TransferLeadership.
   void Elect(LogNode::OnElected done);
   void Resign();
-  void TransferLeadership();
+  void TransferLeadership(const std::string& preferred_address = "");
   // Whether a call of Elect has not been answered yet.
   bool elect_pending() const { return elect_done_ != nullptr; }
 

@@ -34,6 +34,9 @@ void LogNode::Elect(OnElected done) {
 }
 void LogNode::Resign() { core_->leadership().Resign(); }
 void LogNode::TransferLeadership() { core_->leadership().TransferLeadership(); }
+void LogNode::TransferLeadershipTo(const std::string& address) {
+  core_->leadership().TransferLeadership(address);
+}
 void LogNode::Append(std::string payload, OnAppended done) {
   core_->appends().Append(std::move(payload), std::move(done));
 }

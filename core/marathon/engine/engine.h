@@ -71,6 +71,8 @@ class Engine {
   std::string master_url() const;
   // The master of the latest subscription. Its `ip` is empty before the first.
   const io::Endpoint& master_endpoint() const;
+  // As framework_host::Leader::Isolation.
+  std::string Isolation() const;
 
   // Evaluates `edit`, applies its change and starts a deployment. An empty
   // change is a deployment that succeeds at once. Errors, which change nothing:

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
+
+#include "core/base/mutation.h"
 
 namespace quorate::marathon {
 namespace {
@@ -86,7 +89,9 @@ std::optional<bool> Instance::healthy() const {
 Availability Instance::availability() const {
   if (decommissioned) return Availability::kStopping;
   if (inactive) return Availability::kInactive;
-  if (!confirmed) return Availability::kUnconfirmed;
+  if (!confirmed || suspicion != Suspicion::kNone) {
+    return Availability::kUnconfirmed;
+  }
   const Condition now = condition();
   if (now < Condition::kRunning) return Availability::kPending;
   if (now > Condition::kRunning) return Availability::kFailing;
@@ -98,6 +103,33 @@ Availability Instance::availability() const {
   }
   if (awaits_readiness) return Availability::kPending;
   return evacuating ? Availability::kLeaving : Availability::kAvailable;
+}
+
+bool Instance::MayStillServe() const {
+  if (decommissioned || awaits_readiness || address_reused) return false;
+  const bool doubted_by_master =
+      unreachable_since ||
+      (suspicion != Suspicion::kNone && unanswered_probes == 0);
+  if (doubted_by_master ? Mutated(NamedBug("master.never_suspects_itself"))
+                        : unanswered_probes == 0) {
+    return false;
+  }
+  for (size_t i = 0; i < tasks.size(); ++i) {
+    const Task& task = tasks[i];
+    if (task.condition == Condition::kFinished) continue;
+    const auto passed =
+        std::ranges::count_if(task.health, [&](const HealthResult& result) {
+          return result.alive ||
+                 (result.first_success &&
+                  result.consecutive_failures <= unanswered_probes);
+        });
+    if (!task.started_at || task.condition == Condition::kKilling ||
+        IsTerminal(task.condition) ||
+        std::cmp_less(passed, HealthChecksOfTask(*spec, i))) {
+      return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace quorate::marathon

@@ -113,9 +113,16 @@ enum class Availability : uint8_t {
   kPending,      // Not yet running, healthy and ready.
   kUnconfirmed,  // Its state predates the current subscription or leader.
   kAvailable,    // Running, healthy and ready.
-  kInactive,     // Unreachable for longer than inactiveAfterSeconds.
+  kInactive,     // See Instance::inactive.
   kStopping,     // Decommissioned, but its tasks have not ended.
   kLeaving,      // Available, but due to be replaced on another agent.
+};
+
+// The doubt about an instance that the master has not reported as unreachable.
+enum class Suspicion : uint8_t {
+  kNone,
+  kSuspected,  // Its host does not answer the master, or Marathon's probes.
+  kLost,       // Its agent is also long overdue at a new master.
 };
 
 struct Instance {
@@ -129,7 +136,8 @@ struct Instance {
   // Marathon has decided to kill it: its goal is "Decommissioned".
   bool decommissioned = false;
   std::optional<io::WallTime> unreachable_since;
-  bool inactive = false;  // See Condition::kUnreachableInactive.
+  // It is unreachable or suspected, and a replacement may be launched.
+  bool inactive = false;
   // A deployment or a move launched it, and it has yet to pass its readiness
   // check or, without one, to run for its minimum uptime.
   bool awaits_readiness = false;
@@ -149,11 +157,23 @@ struct Instance {
   // Those of its Reservation, which stores them.
   std::shared_ptr<const VolumeIds> volume_ids;
 
+  // The next four fields are not stored.
+  Suspicion suspicion = Suspicion::kNone;
+  // The number of consecutive probes for which its whole host was silent.
+  int unanswered_probes = 0;
+  // It is inactive, and is given up as soon as it has been replaced.
+  bool expired = false;
+  // It is unreachable, and an agent with another id has its agent's address.
+  bool address_reused = false;
+
   Condition condition() const;
   // True if every health check has a result that is alive, and false if one is
   // not alive. No value without health checks, or while a result is missing.
   std::optional<bool> healthy() const;
   Availability availability() const;
+  // True if it has served, and all that speaks against it is that the master or
+  // Marathon cannot reach its host. Its clients may still reach it.
+  bool MayStillServe() const;
 };
 
 }  // namespace quorate::marathon

@@ -179,6 +179,10 @@ struct Agent {
 
   SharedId shared_id;  // Equal to `id`; set by Cluster.
 
+  // AgentSuspicion maintains both. A suspected agent is not offered.
+  int silent_rounds = 0;
+  bool suspected = false;
+
   // Set while the agent reports that it has no space for launches.
   std::optional<wire::FullDisk> full_disk;
 

@@ -43,6 +43,8 @@ class Backend {
   virtual void Start() = 0;
   // Ends the term without OnDeposed and lets another instance go first.
   virtual void Resign() = 0;
+  // Whether another instance is known that could take over from this leader.
+  virtual bool HasStandby() const { return false; }
 
   // The winner of the election, which may be this instance, if it is known.
   virtual std::optional<Instance> leader() const = 0;

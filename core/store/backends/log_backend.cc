@@ -53,8 +53,10 @@ class LogBackend final : public Backend,
 
   void Resign() override {
     if (!std::exchange(leading_, false)) return;
-    node_.TransferLeadership();
+    node_.TransferLeadershipTo(NextStandby());
   }
+
+  bool HasStandby() const override { return !NextStandby().empty(); }
 
   std::optional<Instance> leader() const override {
     if (leading_) return self_;
@@ -74,6 +76,19 @@ class LogBackend final : public Backend,
   log::LogNode* log() override { return &node_; }
 
  private:
+  // The address of the next healthy member in the cyclic order of the ids, so
+  // that repeated handovers try every instance. Empty if there is none.
+  std::string NextStandby() const {
+    const log::LogStatus status = node_.status();
+    std::string first;
+    for (const log::LogStatus::Peer& peer : status.peers) {
+      if (peer.state != "ok") continue;
+      if (peer.id > status.member_id) return peer.address;
+      if (first.empty()) first = peer.address;
+    }
+    return first;
+  }
+
   void RefreshNamesLater() {
     refresh_ = environment_.clock().RunAfter(kNameRefreshInterval, [this] {
       names_->Refresh();

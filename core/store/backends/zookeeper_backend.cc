@@ -65,6 +65,7 @@ class ZooKeeperBackend final : public Backend,
     if (std::exchange(leading_, false)) Leave();
   }
 
+  bool HasStandby() const override { return candidates_ > 1; }
   std::optional<Instance> leader() const override { return leader_; }
   std::string problem() const override { return problem_; }
 
@@ -77,6 +78,7 @@ class ZooKeeperBackend final : public Backend,
 
   void OnMembers(const std::optional<election::Members>& members) override {
     if (withdrawing_) return;
+    candidates_ = members ? members->size() : 0;
     std::optional<int32_t> first;
     leader_.reset();
     for (const auto& [sequence, text] : members.value_or(election::Members())) {
@@ -154,6 +156,7 @@ class ZooKeeperBackend final : public Backend,
   Backend::Listener* const listener_;
 
   std::optional<int32_t> sequence_;
+  size_t candidates_ = 0;
   std::optional<Instance> leader_;
   std::string problem_;
   bool leading_ = false;
