@@ -50,6 +50,9 @@ struct EngineOptions {
   io::Network* tls_network = nullptr;
   // As in scheduler::DriverOptions.
   std::function<std::string()> authorization = nullptr;
+
+  // How long the volumes of a deleted app or pod are kept.
+  io::Duration volume_retention = std::chrono::hours(7 * 24);
 };
 
 }  // namespace quorate::marathon

@@ -1,14 +1,49 @@
 #include "core/marathon/planner/plan.h"
 
+#include <algorithm>
 #include <array>
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/marathon/catalog/dependencies.h"
+#include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
+namespace {
+
+// What two instances on one agent cannot, or should not, use at the same time.
+std::set<std::string> HostClaimsOf(const RunSpec& spec) {
+  std::set<std::string> claims;
+  for (const int port : RequestedHostPorts(spec)) {
+    if (port != 0) claims.insert(absl::StrCat(port));
+  }
+  for (const VolumeSpec& volume : VolumesOf(spec)) {
+    if (volume.host_path.starts_with('/') && !volume.read_only) {
+      claims.insert(volume.host_path);
+    }
+  }
+  return claims;
+}
+
+std::set<std::string> NewHostClaims(const Change& change) {
+  std::set<std::string> all;
+  for (const auto& [id, entry] : change.specs) {
+    if (!entry.after) continue;
+    std::set<std::string> claims = HostClaimsOf(*entry.after);
+    if (entry.before && entry.before->instances >= entry.after->instances) {
+      for (const std::string& old : HostClaimsOf(*entry.before))
+        claims.erase(old);
+    }
+    all.merge(claims);
+  }
+  return all;
+}
+
+}  // namespace
 
 std::string Action::Name() const {
   static constexpr std::array kVerbs = {"Start", "Scale", "Restart", "Stop"};
@@ -17,14 +52,28 @@ std::string Action::Name() const {
 }
 
 std::vector<Step> Plan(const Catalog& catalog, const Change& change) {
+  return Plan(catalog, change, Stops::kLast);
+}
+
+std::vector<Step> Plan(const Catalog& catalog, const Change& change,
+                       Stops order) {
+  const std::set<std::string> needed = NewHostClaims(change);
+  const auto stops_first = [&](const RunSpec& removed) {
+    return order == Stops::kFirst ||
+           Mutated(NamedBug("marathon.destroys_volume_at_once")) ||
+           std::ranges::any_of(HostClaimsOf(removed), [&](const auto& claim) {
+             return needed.contains(claim);
+           });
+  };
   const std::map<std::string, int> levels = DependencyLevels(catalog, change);
-  std::map<int, Step, std::greater<>> stops;
+  std::map<int, Step, std::greater<>> first_stops, last_stops;
   Step starts;
   std::map<int, Step> updates;
   for (const auto& [id, entry] : change.specs) {
     const int level = levels.at(id);
     const bool is_pod = (entry.after ? entry.after : entry.before)->pod();
     if (!entry.after) {
+      auto& stops = stops_first(*entry.before) ? first_stops : last_stops;
       stops[level].push_back({Action::Type::kStop, id, is_pod});
       continue;
     }
@@ -34,9 +83,10 @@ std::vector<Step> Plan(const Catalog& catalog, const Change& change) {
          is_pod});
   }
   std::vector<Step> steps;
-  for (auto& [level, step] : stops) steps.push_back(std::move(step));
+  for (auto& [level, step] : first_stops) steps.push_back(std::move(step));
   if (!starts.empty()) steps.push_back(std::move(starts));
   for (auto& [level, step] : updates) steps.push_back(std::move(step));
+  for (auto& [level, step] : last_stops) steps.push_back(std::move(step));
   return steps;
 }
 

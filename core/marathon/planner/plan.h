@@ -27,13 +27,26 @@ struct Action {
 // The actions of a step run in parallel, and steps run one after another.
 using Step = std::vector<Action>;
 
+// When a deployment stops the apps and pods that it removes.
+enum class Stops {
+  kFirst,
+  // They serve until all else has succeeded, unless a new definition needs one
+  // of their fixed host ports or writable host paths.
+  kLast,
+};
+
 // `change` must not have been applied to `catalog` yet. The steps are:
 //
-//  1. Stop what is removed, dependants before their dependencies.
+//  1. Stop what is removed and must go first.
 //  2. Start what is new, with no instances.
 //  3. Scale or restart, dependencies before their dependants.
+//  4. Stop the rest of what is removed.
 //
-// No step is empty, and the actions of a step are sorted by id.
+// In 1 and in 4, dependants stop before their dependencies. No step is empty,
+// and the actions of a step are sorted by id.
+std::vector<Step> Plan(const Catalog& catalog, const Change& change,
+                       Stops order);
+// The same with Stops::kLast.
 std::vector<Step> Plan(const Catalog& catalog, const Change& change);
 
 }  // namespace quorate::marathon

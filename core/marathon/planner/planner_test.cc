@@ -41,8 +41,25 @@ TEST(PlanTest, OrdersStepsByDependencies) {
   EXPECT_EQ(PlanOf(catalog, R"({'apps': [
               {'id': 'web', 'cmd': 'v2', 'dependencies': ['/g/db']},
               {'id': 'db', 'cmd': 'v1', 'instances': 2}]})"),
-            "Stop/cache | Scale/db | Restart/web");
+            "Scale/db | Restart/web | Stop/cache");
   EXPECT_EQ(PlanOf(catalog, "{'apps': []}"), "Stop/web | Stop/db");
+}
+
+TEST(PlanTest, StopsFirstOnlyWhatIsInTheWayOfANewApp) {
+  const auto group = [](const char* suffix) {
+    return absl::StrCat(
+        "{'apps': [{'id': 'plain", suffix, "', 'cmd': 'x'}, {'id': 'port",
+        suffix,
+        "', 'cmd': 'x', 'requirePorts': true, 'ports': [80]}, {'id': 'path",
+        suffix,
+        "', 'cmd': 'x', 'container': {'type': 'MESOS', 'volumes': [{'mode': "
+        "'RW', 'containerPath': 'd', 'hostPath': '/srv/d'}]}}]}");
+  };
+  TestCatalog catalog;
+  PlanOf(catalog, group("1"));
+  EXPECT_EQ(PlanOf(catalog, group("2")),
+            "Stop/path1 Stop/port1 | Start/path2 Start/plain2 Start/port2 | "
+            "Scale/path2 Scale/plain2 Scale/port2 | Stop/plain1");
 }
 
 RunSpecPtr Spec(int version, int instances, UpgradeStrategy upgrade = {}) {

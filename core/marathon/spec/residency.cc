@@ -18,18 +18,11 @@ void AppendResources(const ResourceSpec& resources, std::string& shape) {
   absl::StrAppend(&shape, " ", resources.gpus);
 }
 
-void AppendApp(const RunSpec& spec, const App& app, std::string& shape) {
-  AppendResources(app.resources, shape);
-  if (!app.executor.empty() && app.executor != "//cmd") {
-    AppendResources(spec.executor_resources.value_or(kDefaultExecutorResources),
-                    shape);
-  }
-  for (const PortDefinition& port : app.port_definitions) {
-    absl::StrAppend(&shape, " port:", app.require_ports ? port.port : 0);
-  }
-  for (const PortMapping& port : app.container->port_mappings) {
-    if (port.host_port) absl::StrAppend(&shape, " port:", *port.host_port);
-  }
+void AppendApp(const RunSpec& spec, std::string& shape) {
+  for (const ResourceSpec& part : ResourceParts(spec))
+    AppendResources(part, shape);
+  for (const int port : RequestedHostPorts(spec))
+    absl::StrAppend(&shape, " port:", port);
 }
 
 void AppendPod(const RunSpec& spec, const Pod& pod, std::string& shape) {
@@ -57,8 +50,8 @@ std::vector<const VolumeSpec*> PersistentVolumesOf(const RunSpec& spec) {
 std::string ReservationShape(const RunSpec& spec) {
   if (!HasPersistentVolumes(spec)) return "";
   std::string shape = spec.role;
-  if (const App* app = spec.app()) {
-    AppendApp(spec, *app, shape);
+  if (spec.app()) {
+    AppendApp(spec, shape);
   } else {
     AppendPod(spec, *spec.pod(), shape);
   }
@@ -69,6 +62,55 @@ std::string ReservationShape(const RunSpec& spec) {
                     volume->persistent->type, "/", volume->persistent->size);
   }
   return shape;
+}
+
+std::string VolumeLayout(const RunSpec& spec) {
+  std::vector<const VolumeSpec*> volumes = PersistentVolumesOf(spec);
+  if (volumes.empty()) return "";
+  std::ranges::sort(volumes, {}, NameOfVolume);
+  std::string layout = absl::StrCat(spec.app() ? "an app" : "a pod",
+                                    " with the role '", spec.role, "'");
+  for (const VolumeSpec* volume : volumes) {
+    const PersistentVolume& disk = *volume->persistent;
+    absl::StrAppend(&layout, " and the ", disk.type, " volume '",
+                    NameOfVolume(volume), "'");
+    // A MOUNT disk cannot be resized.
+    if (disk.type == "mount")
+      absl::StrAppend(&layout, " of ", disk.size, " MiB");
+  }
+  return layout;
+}
+
+std::vector<ResourceSpec> ResourceParts(const RunSpec& spec) {
+  std::vector<ResourceSpec> parts;
+  if (const App* app = spec.app()) {
+    parts.push_back(app->resources);
+    if (app->executor.empty() || app->executor == "//cmd") return parts;
+  } else {
+    for (const PodContainer& container : spec.pod()->containers) {
+      parts.push_back(container.resources);
+    }
+  }
+  parts.push_back(spec.executor_resources.value_or(kDefaultExecutorResources));
+  return parts;
+}
+
+std::vector<int> RequestedHostPorts(const RunSpec& spec) {
+  std::vector<int> ports;
+  const auto add = [&](const auto& mappings) {
+    for (const auto& mapping : mappings) {
+      if (mapping.host_port) ports.push_back(*mapping.host_port);
+    }
+  };
+  if (const App* app = spec.app()) {
+    for (const PortDefinition& port : app->port_definitions) {
+      ports.push_back(app->require_ports ? port.port : 0);
+    }
+    if (app->container) add(app->container->port_mappings);
+  } else {
+    for (const PodContainer& each : spec.pod()->containers) add(each.endpoints);
+  }
+  return ports;
 }
 
 std::string SandboxPathOf(const VolumeSpec& volume) {

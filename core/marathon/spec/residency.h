@@ -20,6 +20,17 @@ std::vector<const VolumeSpec*> PersistentVolumesOf(const RunSpec& spec);
 // what was reserved for the other. Empty for a definition that is not resident.
 std::string ReservationShape(const RunSpec& spec);
 
+// A text that is equal for two definitions if an instance of one can take over
+// the volumes of the other, after its reservation has been resized. Empty for a
+// definition that is not resident.
+std::string VolumeLayout(const RunSpec& spec);
+
+// The resources of each task of an instance, and of its executor if it has one.
+std::vector<ResourceSpec> ResourceParts(const RunSpec& spec);
+
+// The host ports that an instance takes. A 0 stands for any port.
+std::vector<int> RequestedHostPorts(const RunSpec& spec);
+
 // Where a persistent volume, or a pod's ephemeral one, appears in the sandbox
 // of the executor.
 std::string SandboxPathOf(const VolumeSpec& volume);

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/marathon/state/instance.h"
@@ -18,15 +19,14 @@ struct Reservation {
   // The numbers are stored.
   enum class Goal : uint8_t {
     kRun = 0,      // It is one of the app's `instances`.
-    kKeep = 1,     // The app was scaled down; scaling up uses it again.
+    kKeep = 1,     // The app was scaled down, or deleted; see `expires_at`.
     kRelease = 2,  // Its volumes are to be destroyed. This goal is final.
   };
 
   std::string id;  // The instance id, which also labels the resources.
   std::string spec_id;
   std::string role;
-  // See ReservationShape. It is stored for earlier releases, and never
-  // compared.
+  // The ReservationShape of its latest launch.
   std::string shape;
   AgentPtr agent;
   io::WallTime created_at;
@@ -34,8 +34,8 @@ struct Reservation {
   int incarnation = 0;  // The number of launches.
   // The volumes are known to exist, and a task may have written to them.
   bool has_data = false;
-  // The latest definition that it has served. Not stored, and null for one that
-  // an earlier leader has released.
+  // The latest definition that it has served. Stored only while it is retained,
+  // and null for one that an earlier leader has released.
   RunSpecPtr spec;
 
   // Null unless the reservation was adopted from another cluster.
@@ -44,6 +44,14 @@ struct Reservation {
   // last to run. A launch clears this.
   bool spare = false;
 
+  // Set while its app is deleted: the time at which it will be released.
+  std::optional<io::WallTime> expires_at;
+  // What the agent has reserved may differ from `shape`.
+  bool resized = false;
+  // An operator has marked its agent as gone. The host may still return.
+  bool agent_gone = false;
+
+  bool retained() const { return expires_at.has_value(); }
   // True while its agent belongs to another cluster, and so has no id.
   bool away() const { return agent->id.empty(); }
 };

@@ -8,6 +8,26 @@
 #include "core/marathon/spec/id.h"
 
 namespace quorate::marathon {
+namespace {
+
+std::vector<const Reservation*> FindReservations(const State& state,
+                                                 absl::string_view id,
+                                                 bool retained) {
+  std::vector<const Reservation*> found;
+  if (state.reservations.empty()) return found;
+  const std::string prefix = UnderscoredId(id) + ".instance-";
+  for (auto it = state.reservations.lower_bound(prefix);
+       it != state.reservations.end() && it->first.starts_with(prefix); ++it) {
+    if (it->second.spec_id == id && it->second.retained() == retained &&
+        it->second.goal != Reservation::Goal::kRelease) {
+      found.push_back(&it->second);
+    }
+  }
+  std::ranges::stable_sort(found, {}, &Reservation::created_at);
+  return found;
+}
+
+}  // namespace
 
 const Workload* State::FindWorkload(absl::string_view id) const {
   const auto it = workloads.find(id);
@@ -39,18 +59,11 @@ const DeploymentOutcome* State::FindOutcome(
 
 std::vector<const Reservation*> State::ReservationsOf(
     absl::string_view id) const {
-  std::vector<const Reservation*> found;
-  if (reservations.empty()) return found;
-  const std::string prefix = UnderscoredId(id) + ".instance-";
-  for (auto it = reservations.lower_bound(prefix);
-       it != reservations.end() && it->first.starts_with(prefix); ++it) {
-    if (it->second.spec_id == id &&
-        it->second.goal != Reservation::Goal::kRelease) {
-      found.push_back(&it->second);
-    }
-  }
-  std::ranges::stable_sort(found, {}, &Reservation::created_at);
-  return found;
+  return FindReservations(*this, id, /*retained=*/false);
+}
+
+std::vector<const Reservation*> State::RetainedOf(absl::string_view id) const {
+  return FindReservations(*this, id, /*retained=*/true);
 }
 
 Workload& State::WorkloadFor(const std::string& id) {

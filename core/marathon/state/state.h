@@ -29,8 +29,11 @@ class State {
   const Instance* FindByTask(const std::string& task_id) const;
   Instance* FindByTask(const std::string& task_id);
   const DeploymentOutcome* FindOutcome(absl::string_view deployment_id) const;
-  // The reservations of an app that are not being released, oldest first.
+  // The reservations of an app that are neither retained nor being released,
+  // oldest first.
   std::vector<const Reservation*> ReservationsOf(absl::string_view id) const;
+  // The reservations that a deleted app with this id has left, oldest first.
+  std::vector<const Reservation*> RetainedOf(absl::string_view id) const;
 
   // Creates the workload if it does not exist.
   Workload& WorkloadFor(const std::string& id);
@@ -47,7 +50,7 @@ class State {
   std::map<std::string, Workload, std::less<>> workloads;
   std::map<std::string, Deployment, std::less<>>
       deployments;  // Running, by id.
-  // By id. One that is being released may outlive its workload.
+  // By id. One that is retained or being released may outlive its workload.
   std::map<std::string, Reservation, std::less<>> reservations;
   std::deque<DeploymentOutcome> outcomes;  // Oldest first.
   std::deque<ChangePtr> changes;  // The latest --zk_max_versions, oldest first.

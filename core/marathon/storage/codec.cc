@@ -260,8 +260,9 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
       .decommissioned = record.decommissioned(),
       .inactive = record.inactive(),
       .awaits_readiness = record.awaits_readiness(),
-      .move_requested = record.move_requested(),
-      .evacuating = record.move_requested()};
+      .move_requested = record.move_requested()};
+  instance.evacuating =
+      instance.move_requested && !HasPersistentVolumes(*instance.spec);
   for (const auto& task : record.tasks()) instance.tasks.push_back(Read(task));
   if (record.has_unreachable_since()) {
     instance.unreachable_since = Time(record.unreachable_since());
@@ -280,6 +281,12 @@ std::string EncodeReservation(const Reservation& reservation) {
   record.set_incarnation(reservation.incarnation);
   record.set_has_data(reservation.has_data);
   if (reservation.spare) record.set_spare(true);
+  if (reservation.resized) record.set_resized(true);
+  if (reservation.agent_gone) record.set_agent_gone(true);
+  if (reservation.expires_at) {
+    record.set_expires_at(Nanos(*reservation.expires_at));
+    record.set_definition(EncodeSpec(*reservation.spec));
+  }
   if (reservation.volume_ids) {
     for (const auto& [name, id] : *reservation.volume_ids) {
       records::Reservation::Volume& volume = *record.add_adopted_volumes();
@@ -304,7 +311,7 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
   for (const auto& volume : record.adopted_volumes()) {
     ids[volume.name()] = volume.id();
   }
-  return Reservation{
+  Reservation reservation{
       .id = std::move(id),
       .spec_id = record.spec_id(),
       .role = record.role(),
@@ -315,7 +322,16 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
       .incarnation = record.incarnation(),
       .has_data = record.has_data(),
       .volume_ids = ids.empty() ? nullptr : std::make_shared<VolumeIds>(ids),
-      .spare = record.spare()};
+      .spare = record.spare(),
+      .resized = record.resized(),
+      .agent_gone = record.agent_gone()};
+  if (record.has_expires_at()) {
+    const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(record.definition());
+    if (!spec.ok()) return spec.status();
+    reservation.spec = *spec;
+    reservation.expires_at = Time(record.expires_at());
+  }
+  return reservation;
 }
 
 std::string EncodePlan(const DeploymentPlan& plan) {

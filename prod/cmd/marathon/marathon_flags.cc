@@ -204,6 +204,11 @@ void MarathonFlags::AddLaunchFlags(flags::FlagSet* flags) {
           "and its instances begin to move to other agents.")
       .ValueName("SECONDS")
       .Check(Between(0, kMaxSeconds));
+  flags
+      ->Add(&volume_retention_seconds_, "volume_retention_seconds",
+            "How long the persistent volumes of a deleted app or pod are kept.")
+      .ValueName("SECONDS")
+      .Check(Between(0, kMaxSeconds));
 }
 
 void MarathonFlags::AddLimitFlags(flags::FlagSet* flags) {
@@ -236,6 +241,7 @@ marathon::MarathonOptions MarathonFlags::Options() const {
       Items(default_accepted_resource_roles_);
   engine.mesos_user = mesos_user_.value_or(CurrentUser());
   engine.failover_timeout = seconds(failover_timeout_seconds_);
+  engine.volume_retention = seconds(volume_retention_seconds_);
   engine.draining_time = seconds(draining_seconds_);
   engine.decline_offer_duration = milliseconds(decline_offer_duration_ms_);
   engine.min_revive_offers_interval =
