@@ -57,8 +57,18 @@ class PackedTask {
   // NOLINTBEGIN(google-explicit-constructor)
   PackedTask(mesos::v1::Task task)
       : open_(std::make_unique<mesos::v1::Task>(std::move(task))) {}
+#ifdef __clang__
+  // `volatile` keeps this conversion from binding to an rvalue, for which an
+  // overloaded function would otherwise find two. gcc still considers it.
+  [[deprecated]] operator const mesos::v1::Task&() const volatile& {
+    return const_cast<const PackedTask*>(this)->Open();
+  }
+  [[deprecated]] operator mesos::v1::Task&() & { return Open(); }
+  [[deprecated]] operator mesos::v1::Task() const&& { return Open(); }
+#else
   [[deprecated]] operator const mesos::v1::Task&() const { return Open(); }
   [[deprecated]] operator mesos::v1::Task&() { return Open(); }
+#endif
   // NOLINTEND(google-explicit-constructor)
   // NOLINTNEXTLINE(google-runtime-operator)
   [[deprecated]] mesos::v1::Task* operator&() const { return &Open(); }

@@ -77,5 +77,21 @@ TEST(PackedTaskTest, StillHasTheAddressAndTheMethodsOfAMessage) {
   EXPECT_EQ(other.id(), PackedExample().id());
 }
 
+TEST(PackedTaskTest, IsStillPassedAsAMessage) {
+  using mesos::v1::Task;
+  PackedTask packed = PackedExample();
+  [](Task& task) { task.set_name("db"); }(packed);
+  [](Task task) { task.clear_name(); }(packed);
+  EXPECT_EQ([](const Task& task) { return task.name(); }(packed), "db");
+  const google::protobuf::Message& any = std::as_const(packed);
+  EXPECT_EQ(any.DebugString(), TextOf(packed));
+  Task assigned;
+  assigned = PackedTask(packed);
+  EXPECT_EQ(assigned.name(), "db");
+#ifdef __clang__
+  EXPECT_EQ([](Task&& task) { return task.name(); }(std::move(packed)), "db");
+#endif
+}
+
 }  // namespace
 }  // namespace quorate::master
