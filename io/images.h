@@ -30,6 +30,9 @@ struct PullSpec {
   // Gets about the number of bytes that were downloaded so far, within a few
   // seconds after it has grown. It must not destroy the job. May be null.
   std::function<void(uint64_t)> on_progress;
+  // Stores the manifest as the registry has it instead of converting it, so
+  // that the image can be pulled again by the digest in the index.
+  bool keep_digest = false;
 };
 
 // Below a bundle: the directory that holds only the container's changes to its

@@ -95,6 +95,9 @@ struct Launch {
   // A step that takes long calls this every few seconds, with a sentence for
   // the framework that says what the launch waits for. May be null.
   std::function<void(const std::string&)> report_progress;
+  // The registry's digest of an image whose pull was forced. It is not restored
+  // after an agent restart.
+  std::string image_digest;
 };
 
 // Requests that only a step can fulfil. A container that uses a feature which

@@ -88,6 +88,11 @@ void TaskReporter::AddContainerStatus(const Executor& executor,
     container.mutable_container_id()->set_value(own_id);
   }
   if (launch == nullptr) launch = context_.containerizer.Find(own_id);
+  if (launch != nullptr && !launch->image_digest.empty()) {
+    mesos::v1::Label& label = *status->mutable_labels()->add_labels();
+    label.set_key("QUORATE_IMAGE_DIGEST");
+    label.set_value(launch->image_digest);
+  }
   if (executor.pid > 0) {
     container.set_executor_pid(static_cast<uint32_t>(executor.pid));
   }

@@ -216,6 +216,7 @@ void ImageStep::Mount(const std::string& id, const StoredImage& image) {
     layers.push_back(store_.LayerPath(hex));
   }
   Launch* const launch = acquiring_.at(id).launch;
+  if (image.keeps_digest()) launch->image_digest = "sha256:" + image.id();
   queue_.Run(
       [this, bundle = options_.BundleDir(id), layers,
        record = image.SerializeAsString()](io::Disk& disk) {

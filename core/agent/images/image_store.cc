@@ -160,11 +160,13 @@ void ImageStore::StartPulls() {
     record.set_reference(reference.ToString());
     record.set_key(pull.key);
     record.set_sequence(++last_sequence_);
+    record.set_keeps_digest(pull.request.force_pull);
     io::PullSpec spec{
         .reference = record.reference(),
         .credentials = pull.request.credentials,
         .insecure = IsLoopbackRegistry(reference.registry) ||
-                    options_.insecure_registries.contains(reference.registry)};
+                    options_.insecure_registries.contains(reference.registry),
+        .keep_digest = record.keeps_digest()};
     has_leftovers_ = true;
     pull.running = std::make_unique<ImagePull>(
         ImagePull::Context{environment_, backend_, files_, unpacker_, queue_},
@@ -182,6 +184,13 @@ void ImageStore::OnPulled(const std::string& key,
   const auto it = std::ranges::find_if(pulls_, [&](const Pull& pull) {
     return pull.key == key && pull.running;
   });
+  // A manifest of schema 1 is usable only after a conversion, which changes its
+  // digest.
+  if (absl::IsUnimplemented(image.status()) &&
+      std::exchange(it->request.force_pull, false)) {
+    const auto failed = std::move(it->running);
+    return StartPulls();
+  }
   const Pull pull = std::move(*it);
   pulls_.erase(it);
   absl::StatusOr<StoredImage> result = image;

@@ -81,6 +81,9 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
   if (!manifest.ok()) {
     return Annotate("cannot read the manifest", manifest.status());
   }
+  if ((*manifest)["schemaVersion"].AsInt() == 1) {
+    return absl::UnimplementedError("its manifest has Docker's schema 1");
+  }
   const auto document = ReadBlob(disk, blob_directory, (*manifest)["config"]);
   if (!document.ok()) {
     return Annotate("cannot read the configuration", document.status());

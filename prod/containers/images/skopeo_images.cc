@@ -61,6 +61,7 @@ class SkopeoImages final : public io::Images {
         .input = spec.credentials,
         .directory = spec.layout_directory,
         .on_written = ProgressOf(spec.on_progress)};
+    if (spec.keep_digest) call.arguments.push_back("--preserve-digests");
     if (spec.insecure) call.arguments.push_back("--src-tls-verify=false");
     call.arguments.push_back("docker://" + spec.reference);
     call.arguments.push_back("oci:.:image");
