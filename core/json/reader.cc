@@ -144,6 +144,12 @@ absl::Status Read(absl::string_view text, Handler& handler) {
   if (events.limit_exceeded() != nullptr) {
     return ErrorAt(events.limit_exceeded(), text, result.Offset());
   }
+  if (result.Code() == rapidjson::kParseErrorStringInvalidEncoding) {
+    return ErrorAt(
+        "the text is not in UTF-8, but perhaps in Windows-1252 or Latin-1; "
+        "convert it to UTF-8. The first invalid byte is",
+        text, result.Offset());
+  }
   if (result.IsError()) {
     return ErrorAt("syntax error", text, result.Offset());
   }

@@ -27,6 +27,12 @@ Value::Object KeptMembers(const RunSpec& stored, const Value& update) {
       !update["container"]["docker"]["network"].is_null()) {
     kept.erase("networks");
   }
+  if (!update["ipAddress"]["discovery"]["ports"].items().empty() &&
+      stored.app()->container) {
+    Value::Object container = kept["container"].members();
+    container.erase("portMappings");
+    kept["container"] = Value(std::move(container));
+  }
   return kept;
 }
 

@@ -144,7 +144,11 @@ bool TokenRoutes::HasExpired(const Token& token) const {
 absl::StatusOr<Registry::Token> TokenRoutes::Requested(
     const Request& request) const {
   const auto body = json::Parse(request.body.empty() ? "{}" : request.body);
-  if (!body.ok() || !body->is_object()) {
+  if (!body.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "The body must be a JSON object: ", body.status().message()));
+  }
+  if (!body->is_object()) {
     return absl::InvalidArgumentError("The body must be a JSON object");
   }
   for (const auto& [key, value] : body->members()) {
