@@ -110,7 +110,7 @@ absl::StatusOr<VolumeIds> CheckFit(const RunSpecPtr& spec,
   return ids;
 }
 
-// A record whose shape is not that of the active definition would be released,
+// A record whose shape is not that of the active definition would be resized,
 // so the definition must not be about to change its shape.
 absl::StatusOr<RunSpecPtr> SpecOfInstance(const std::string& id,
                                           const State& state) {
@@ -138,7 +138,8 @@ absl::StatusOr<RunSpecPtr> SpecOfInstance(const std::string& id,
 
 absl::StatusOr<Reservation> Amended(Reservation known,
                                     const Reservation& adopted) {
-  if (known.goal == Reservation::Goal::kRelease) return known;
+  if (known.goal == Reservation::Goal::kRelease || known.retained())
+    return known;
   for (const VolumeSpec* volume : PersistentVolumesOf(*adopted.spec)) {
     const std::string id = VolumeId(known.id, *volume, known.volume_ids.get());
     if (id == VolumeId(known.id, *volume, adopted.volume_ids.get())) continue;

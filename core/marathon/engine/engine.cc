@@ -18,6 +18,7 @@
 #include "core/marathon/engine/offer_demand.h"
 #include "core/marathon/engine/reconciler.h"
 #include "core/marathon/engine/reservations.h"
+#include "core/marathon/engine/stranded.h"
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/engine/wait_reason.h"
@@ -68,6 +69,7 @@ class Engine::Core final : public scheduler::Scheduler {
         demand(context, calls, FrameworkInfoOf(options, *state)),
         tracker(context, killer, io::WithoutTls(environment.network())),
         reservations(context, demand),
+        stranded(context, calls, demand, tracker),
         maintenance(context, calls, tracker),
         launcher(context, calls, demand, tracker, reservations),
         deployer(context),
@@ -119,6 +121,7 @@ class Engine::Core final : public scheduler::Scheduler {
   OfferDemand demand;
   Tracker tracker;
   Reservations reservations;
+  StrandedResidents stranded;
   Maintenance maintenance;
   Launcher launcher;
   Deployer deployer;
@@ -149,6 +152,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
   if (event.has_offers()) {
+    stranded.OnOffers(event.offers());
     supervisor.Settle();
     launcher.OnOffers(event.offers());
   } else if (event.has_inverse_offers()) {
@@ -157,6 +161,7 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
     ++status_updates;
     reservations.OnStatus(event.update().status());
     tracker.OnStatus(event.update().status());
+    stranded.OnStatus(event.update().status());
     calls.Acknowledge(event.update().status());
   } else if (event.has_message()) {
     context.Emit({.type = Event::Type::kFrameworkMessage,

@@ -53,9 +53,7 @@ void Maintenance::OnInverseOffers(
 }
 
 void Maintenance::SetMoveRequested(Instance& instance, bool requested) {
-  if (instance.move_requested == requested ||
-      HasPersistentVolumes(*instance.spec))
-    return;
+  if (instance.move_requested == requested) return;
   LOG(INFO) << (requested ? "moving " : "no longer moving ") << instance.id
             << " off " << instance.agent->hostname;
   tracker_.SetMoveRequested(instance, requested);
@@ -78,8 +76,8 @@ void Maintenance::Apply() {
 
 void Maintenance::Apply(Instance& instance) {
   const bool evacuating =
-      instance.move_requested || (evacuated_.contains(instance.agent->id) &&
-                                  !HasPersistentVolumes(*instance.spec));
+      (instance.move_requested || evacuated_.contains(instance.agent->id)) &&
+      !HasPersistentVolumes(*instance.spec);
   if (evacuating != instance.evacuating)
     tracker_.SetEvacuating(instance, evacuating);
 }

@@ -33,8 +33,8 @@ class Maintenance {
   void OnInverseOffers(
       const mesos::v1::scheduler::Event::InverseOffers& offers);
 
-  // Requests the move of `instance`, or withdraws the request. Does nothing for
-  // a resident instance.
+  // Requests the move of `instance`, or withdraws the request. A resident
+  // instance stays, and is only marked as one that a drain is about to stop.
   void SetMoveRequested(Instance& instance, bool requested);
 
  private:

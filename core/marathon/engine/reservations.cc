@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <ranges>
 #include <utility>
@@ -30,7 +31,15 @@ bool HasStarted(Condition condition) {
          condition == Condition::kRunning || condition == Condition::kFinished;
 }
 
-// An agent that registers with a new id keeps its address and its volumes.
+// Requests cannot change the layout of an app's volumes, so another layout
+// means that the app was deleted and created again.
+bool BelongsTo(const Reservation& reservation, const RunSpecPtr& active) {
+  return active && (!reservation.spec || reservation.spec == active ||
+                    VolumeLayout(*reservation.spec) == VolumeLayout(*active));
+}
+
+}  // namespace
+
 bool IsSameAgent(const Agent& a, const Agent& b) {
   return a.id == b.id ||
          (a.hostname == b.hostname && a.ip == b.ip && a.port == b.port);
@@ -49,47 +58,81 @@ bool HasVolumes(const OpenOffer& offer, const std::string& id) {
          });
 }
 
-// Requests cannot change the shape of an app, so another shape means that the
-// app was deleted and created again.
-bool WasDeleted(const Reservation& reservation, const RunSpecPtr& active) {
-  return !active ||
-         (reservation.spec && reservation.spec != active &&
-          ReservationShape(*reservation.spec) != ReservationShape(*active));
-}
+Reservations::Reservations(Context& context, OfferDemand& demand)
+    : context_(context),
+      demand_(demand),
+      retention_(context, demand,
+                 [this](const std::string& id) {
+                   Release(id,
+                           "its app was deleted, and "
+                           "--volume_retention_seconds have passed");
+                 }),
+      resizer_(context) {}
 
-}  // namespace
-
-// A release is committed together with the deletion that causes it. Every other
-// stored reservation therefore belongs to the active definition.
+// A retention is committed together with the deletion that causes it. Every
+// other stored reservation is released, or belongs to the active definition.
 void Reservations::Recover() {
   State& state = context_.state;
   for (auto& [id, reservation] : state.reservations) {
     if (reservation.goal == Goal::kRelease) TrackReleased(reservation);
+    if (reservation.retained()) {
+      retention_.Recover(reservation);
+      if (!reservation.has_data && !InstanceOn(reservation))
+        doubtful_.try_emplace(id);
+    }
     Workload* workload = state.FindWorkload(reservation.spec_id);
     if (workload == nullptr) continue;
-    if (reservation.goal != Goal::kRelease) reservation.spec = workload->active;
+    if (reservation.goal != Goal::kRelease && !reservation.retained()) {
+      reservation.spec = workload->active;
+    }
     if (Instance* instance = workload->instances.Find(id)) {
       instance->volume_ids = reservation.volume_ids;
     }
   }
 }
 
-void Reservations::Evaluate(const Workload& workload) {
+void Reservations::FollowDefinition(const Workload& workload) {
   State& state = context_.state;
-  auto reservations = state.ReservationsOf(workload.id);
-  if (reservations.empty()) return;
-  for (const Reservation* each : reservations) {
-    if (WasDeleted(*each, workload.active)) {
-      Release(each->id, "its app was deleted");
-      continue;
+  auto all = state.ReservationsOf(workload.id);
+  std::ranges::copy(state.RetainedOf(workload.id), std::back_inserter(all));
+  for (const Reservation* each : all) {
+    Reservation& reservation = state.reservations.at(each->id);
+    if (!reservation.has_data && InstanceOn(reservation) == nullptr) {
+      doubtful_.try_emplace(reservation.id);
     }
-    state.reservations.at(each->id).spec = workload.active;
-    if (!each->has_data && InstanceOn(*each) == nullptr) {
-      doubtful_.try_emplace(each->id);
+    if (BelongsTo(reservation, workload.active)) {
+      retention_.End(reservation);
+      reservation.spec = workload.active;
+    } else if (reservation.spec && !reservation.retained()) {
+      OnAppDeleted(reservation);
     }
   }
+}
+
+void Reservations::OnAppDeleted(Reservation& reservation) {
+  // The volumes of one that is away stay with the other cluster.
+  if (reservation.away() ||
+      Mutated(NamedBug("marathon.destroys_volume_at_once"))) {
+    return Release(reservation.id, "its app was deleted");
+  }
+  retention_.Begin(reservation);
+}
+
+// Marking an agent as gone says nothing about its disk, so only a wipe lets the
+// instance start elsewhere.
+void Reservations::OnAgentGone(Reservation& reservation) {
+  if (reservation.goal == Goal::kRelease) return Forget(reservation);
+  if (std::exchange(reservation.agent_gone, true)) return;
+  LOG(WARNING) << "the volumes of " << reservation.id << " are on "
+               << reservation.agent->hostname
+               << ", whose agent was marked as gone";
+  context_.journal.Save(reservation);
+}
+
+void Reservations::Evaluate(const Workload& workload) {
+  FollowDefinition(workload);
   if (!workload.active) return;
-  reservations = state.ReservationsOf(workload.id);
+  auto reservations = context_.state.ReservationsOf(workload.id);
   std::ranges::stable_sort(reservations, {}, &Reservation::spare);
   int64_t excess =
       std::ranges::count(reservations, Goal::kRun, &Reservation::goal) -
@@ -172,10 +215,14 @@ void Reservations::OnStatus(const TaskStatus& status) {
   if (status.state() == mesos::v1::TASK_GONE_BY_OPERATOR &&
       !reservation.away() &&
       status.agent_id().value() == reservation.agent->id) {
-    LOG(WARNING) << "giving up the volumes of " << reservation.id
-                 << ": their agent " << reservation.agent->hostname
-                 << " was marked as gone";
-    return Forget(reservation);
+    return OnAgentGone(reservation);
+  }
+  if (parts->incarnation > reservation.incarnation) {
+    // The record is from a backup, and misses the launches since then.
+    reservation.incarnation = parts->incarnation;
+    reservation.resized = reservation.has_data = true;
+    doubtful_.erase(reservation.id);
+    context_.journal.Save(reservation);
   }
   const Condition condition = ConditionOf(status.state());
   if (reservation.goal == Goal::kRelease) {
@@ -203,6 +250,8 @@ void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
       Reservation& reservation = known->second;
       if (reservation.goal != Goal::kRelease) {
         OnOffered(reservation, offer.agent());
+        if (reservation.retained())
+          retention_.OnOffered(reservation, resources, operations);
         continue;
       }
       BuildRelease(resources, operations);
@@ -230,11 +279,14 @@ void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
 // The agents of a migration arrive in any order, so a reservation that is here
 // runs in place of one that is still away.
 void Reservations::OnOffered(Reservation& reservation, const AgentPtr& agent) {
-  if (reservation.away()) {
+  if (reservation.agent->id != agent->id && !InstanceOn(reservation)) {
     reservation.agent = agent;
+    reservation.agent_gone = false;
     context_.journal.Save(reservation);
   }
-  if (reservation.goal != Goal::kKeep || reservation.spare) return;
+  if (reservation.goal != Goal::kKeep || reservation.spare ||
+      reservation.retained())
+    return;
   const Workload* workload = context_.state.FindWorkload(reservation.spec_id);
   if (workload == nullptr || !workload->queue) return;
   for (const Reservation* other : context_.state.ReservationsOf(workload->id)) {
@@ -289,6 +341,7 @@ void Reservations::Release(const std::string& id, absl::string_view reason) {
   if (it == context_.state.reservations.end() ||
       it->second.goal == Goal::kRelease)
     return;
+  retention_.End(it->second);
   if (it->second.away()) {
     LOG(INFO) << "forgetting " << id << " and leaving its volumes on "
               << it->second.agent->hostname << ": " << reason;
@@ -338,7 +391,8 @@ absl::Status Reservations::Detach(const std::string& id, bool dry_run) {
                      "until it has ended"));
   }
   if (dry_run) return absl::OkStatus();
-  if (reservation.goal == Goal::kRelease) {
+  if (reservation.goal == Goal::kRelease || reservation.retained()) {
+    retention_.End(reservation);
     LOG(INFO) << "no longer releasing " << id << ": its agent has left";
     Forget(reservation);
     return absl::OkStatus();

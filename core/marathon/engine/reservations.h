@@ -1,4 +1,5 @@
-// Decides which reservations of resident apps run, rest or are released.
+// Decides which reservations of resident apps run, rest, are retained or are
+// released.
 //
 // A volume is destroyed only if the store has a record that says so. Resources
 // with Marathon's labels but without a record, as after restoring an old
@@ -23,11 +24,20 @@
 #include "core/marathon/engine/adoption.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/offer_demand.h"
+#include "core/marathon/engine/resizer.h"
+#include "core/marathon/engine/retention.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/tasks/reserve.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
+
+// An agent that registers with a new id keeps its address and its volumes.
+bool IsSameAgent(const Agent& a, const Agent& b);
+// True if `offer` has the agent and the role of `reservation`.
+bool IsFor(const OpenOffer& offer, const Reservation& reservation);
+// True if `offer` has a volume of the reservation `id`.
+bool HasVolumes(const OpenOffer& offer, const std::string& id);
 
 class Reservations {
  public:
@@ -39,13 +49,13 @@ class Reservations {
   // that its volumes may never have been created. It is then released.
   static constexpr io::Duration kGiveUpAfter = std::chrono::seconds(15);
 
-  Reservations(Context& context, OfferDemand& demand)
-      : context_(context), demand_(demand) {}
+  Reservations(Context& context, OfferDemand& demand);
 
   void Recover();
 
   // Gives the goal kRun to as many reservations as the app has `instances`, as
-  // far as they exist, and releases those of a deleted app.
+  // far as they exist, retains those of a deleted app, and gives them back
+  // to one that is created again.
   void Evaluate(const Workload& workload);
 
   // True if the reservation `id` belongs to `workload` and waits for a launch.
@@ -53,6 +63,7 @@ class Reservations {
   // No value if the app has a reservation for each of its instances. Otherwise
   // the spread of its reservations, which the next one must fit.
   std::optional<Spread> SpreadForAnother(const Workload& workload) const;
+  Resizer& resizer() { return resizer_; }
   // Records a launch, and the reservation if it is new. Returns the
   // incarnation.
   int OnLaunch(const RunSpec& spec, const std::string& id,
@@ -73,6 +84,9 @@ class Reservations {
  private:
   using Goal = Reservation::Goal;
 
+  void FollowDefinition(const Workload& workload);
+  void OnAppDeleted(Reservation& reservation);
+  void OnAgentGone(Reservation& reservation);
   void OnOffered(Reservation& reservation, const AgentPtr& agent);
   void CheckDoubtful(const OpenOffer& offer);
   void CheckReleased(const OpenOffer& offer);
@@ -85,6 +99,8 @@ class Reservations {
 
   Context& context_;
   OfferDemand& demand_;
+  Retention retention_;
+  Resizer resizer_;
   // The released reservations by host name and id, each with the time since
   // which offers have lacked it.
   std::map<std::string, std::map<std::string, std::optional<io::Instant>>>

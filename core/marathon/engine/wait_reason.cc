@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/marathon/spec/policy.h"
-#include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
 namespace {
@@ -56,7 +55,7 @@ std::string QueueReason(const State& state, const Workload& workload,
                 OfferReasons(workload.queue->offers), ")");
 }
 
-// Says where the volumes of the waiting instances are, and how to give them up.
+// Says where the volumes of the waiting instances are, and how to reach them.
 // Empty if no instance waits for its volumes.
 std::string VolumeReason(const State& state, const Workload& workload,
                          io::Instant now) {
@@ -78,20 +77,23 @@ std::string VolumeReason(const State& state, const Workload& workload,
         places, "; ", first->agent->hostname,
         " has not moved to this cluster (see 'mesos migrate adopt-agent')");
   }
-  // The way out destroys data, so it is named only if the agent may be at
-  // fault.
+  const std::string& host = first->agent->hostname;
+  if (first->agent_gone) {
+    return StrCat(places, "; the agent on ", host,
+                  " was marked as gone, so start a new one with its work "
+                  "directory (see 'mesos volume show ",
+                  workload.id, "')");
+  }
   if (state.refused_roles.contains(first->role) || workload.suspended ||
       workload.backoff.TimeLeft(now) > io::Duration::zero()) {
     return places;
   }
-  const std::string target =
-      workload.active->pod()
-          ? StrCat("/v2/pods", workload.id, "::instances/", first->id)
-          : StrCat("/v2/apps", workload.id, "/tasks/", LastTaskIdOf(*first));
-  return StrCat(places, "; if the data on ", first->agent->hostname,
-                " is lost, start with empty volumes by marking agent ",
-                first->agent->id, " as gone, or with DELETE ", target,
-                "?wipe=true");
+  // The reasons for refusing its offer have been named.
+  if (workload.queue->offers.last_unused.contains(first->agent->id))
+    return places;
+  return StrCat(places, "; start agent ", first->agent->id,
+                " if it is down, or run 'mesos drain ", host,
+                " --reactivate' if it is drained");
 }
 
 // `instance` stands for the others of its bucket.

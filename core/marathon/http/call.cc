@@ -1,5 +1,6 @@
 #include "core/marathon/http/call.h"
 
+#include <chrono>
 #include <ranges>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/problem.h"
+#include "core/marathon/spec/residency.h"
 #include "core/marathon/views/apps.h"
 #include "core/marathon/views/deployments.h"
 #include "glog/logging.h"
@@ -93,12 +95,33 @@ absl::Status ForCaller(const Call& call, const absl::Status& error) {
       WithoutOthersIds(call.caller, call.catalog(), problems[0].error));
 }
 
+// A new app must not start on empty volumes beside the data that its id had.
+absl::Status CheckKeptVolumes(const State& state, const RunSpec& created) {
+  const std::string layout = VolumeLayout(created);
+  if (layout.empty()) return absl::OkStatus();
+  for (const auto& list :
+       {state.RetainedOf(created.id), state.ReservationsOf(created.id)}) {
+    for (const Reservation* kept : list) {
+      if (!kept->spec || VolumeLayout(*kept->spec) == layout) continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          "The data of the deleted ", created.id,
+          " is kept, and this definition would start without it. Make it ",
+          VolumeLayout(*kept->spec),
+          ", or use another id; see 'mesos volume show ", created.id, "'"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Change> Checked(const Call& call, absl::StatusOr<Change> change,
                                bool force) {
   if (!change.ok()) return ForCaller(call, change.status());
   RETURN_IF_ERROR(CheckChange(call, *change));
   for (const auto& [id, entry] : change->specs) {
     if (force) RETURN_IF_ERROR(CheckForce(call, id));
+    if (entry.after && !entry.before) {
+      RETURN_IF_ERROR(CheckKeptVolumes(call.state(), *entry.after));
+    }
   }
   return change;
 }
@@ -178,8 +201,11 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
   if (!change.ok()) return ErrorResponse(change.status());
   const WarningsById warnings =
       ForCaller(call, FindWarnings(state, *change, IdsSentBy(call, *change)));
-  http::Response response = ObjectResponse(
-      [&](ObjectWriter& out) { WriteDryRun(state, *change, warnings, out); });
+  http::Response response = ObjectResponse([&](ObjectWriter& out) {
+    WriteDryRun(state, *change, warnings, out);
+    out.Put("volumeRetentionSeconds",
+            call.engine.options().volume_retention / std::chrono::seconds(1));
+  });
   for (const std::string& value : WarningHeaders(warnings, /*stored=*/false)) {
     response.headers.Add("Warning", value);
   }

@@ -37,6 +37,11 @@ http::Response ListReservations(const Call& call);
 http::Response PutReservation(const Call& call);
 http::Response DetachReservation(const Call& call);
 
+// volumes.cc
+http::Response ListVolumes(const Call& call);
+http::Response RestoreVolumes(const Call& call);
+http::Response DeleteVolumes(const Call& call);
+
 // groups.cc
 http::Response GetGroup(const Call& call);
 http::Response PostGroup(const Call& call);

@@ -32,11 +32,15 @@ void WriteReservation(const State& state, const Reservation& reservation,
   out.Put("host", reservation.agent->hostname)
       .Put("slaveId", reservation.agent->id);
   out.Put("role", reservation.role).Put("createdAt", reservation.created_at);
-  out.Put("goal", NameOf(reservation.goal, kGoalNames));
+  // A retained reservation belongs to no app, and is released when it expires.
+  const Reservation::Goal goal =
+      reservation.retained() ? Reservation::Goal::kRelease : reservation.goal;
+  out.Put("goal", NameOf(goal, kGoalNames));
+  out.PutIfSet("expiresAt", reservation.expires_at);
   out.Put("adopted", reservation.volume_ids != nullptr);
   out.Put("spare", reservation.spare);
   const RunSpecPtr spec = state.catalog.FindSpec(reservation.spec_id);
-  if (spec && reservation.goal != Reservation::Goal::kRelease) {
+  if (spec && goal != Reservation::Goal::kRelease) {
     PutLocalVolumes(*spec, reservation.id, out, reservation.volume_ids.get());
   }
 }

@@ -31,10 +31,44 @@ InstanceList InstancesOnAgent(const Call& call) {
   return found;
 }
 
-absl::string_view DrainStateOf(const Instance& instance) {
+int MinimumOf(const Workload& workload) {
+  return workload.active ? CapacityOf(*workload.active).minimum_healthy : 0;
+}
+
+// The available instances that neither a drain of the agent of `instance` nor
+// another drain is about to stop.
+int64_t AvailableElsewhere(const Workload& workload, const Instance& instance) {
+  return std::ranges::count_if(workload.instances.all(), [&](const auto& each) {
+    const Instance& other = each.second;
+    return other.agent->id != instance.agent->id && !other.move_requested &&
+           other.availability() == Availability::kAvailable;
+  });
+}
+
+// "resident" lets the drain stop the instance. It is marked first, so that two
+// drains do not count on each other's instances.
+absl::string_view ResidentDrainStateOf(const State& state,
+                                       const Instance& instance) {
+  const Workload& workload = *state.FindWorkload(instance.spec->id);
+  if (MinimumOf(workload) == 0 || instance.unreachable_since) return "resident";
+  if (AvailableElsewhere(workload, instance) < MinimumOf(workload))
+    return "needed";
+  return instance.move_requested ? "resident" : "staying";
+}
+
+std::string WhyNeeded(const State& state, const Instance& instance) {
+  const Workload& workload = *state.FindWorkload(instance.spec->id);
+  return absl::StrCat(
+      "it cannot leave its volume, and minimumHealthCapacity needs ",
+      MinimumOf(workload), " available on other agents, which have ",
+      AvailableElsewhere(workload, instance), "; --now stops it anyway");
+}
+
+absl::string_view DrainStateOf(const State& state, const Instance& instance) {
   const Availability availability = instance.availability();
   if (availability == Availability::kStopping) return "stopping";
-  if (HasPersistentVolumes(*instance.spec)) return "resident";
+  if (HasPersistentVolumes(*instance.spec))
+    return ResidentDrainStateOf(state, instance);
   if (availability == Availability::kFailing ||
       availability == Availability::kInactive) {
     return "failing";
@@ -90,7 +124,7 @@ Rebalancing PlanFor(const Workload& workload,
   const RunSpec& spec = *workload.active;
   Rebalancing plan{.id = workload.id};
   plan.moving = std::ranges::count_if(instances.all(), [](const auto& entry) {
-    return entry.second.move_requested;
+    return entry.second.move_requested && entry.second.evacuating;
   });
   if (plan.moving > 0) return plan;
   absl::string_view cause =
@@ -145,8 +179,11 @@ http::Response GetDrain(const Call& call) {
     if (added)
       reason->second = call.engine.WaitReason(*call.state().FindWorkload(id));
     out.Put("id", instance->id).Put("appId", id);
-    out.Put("state", DrainStateOf(*instance))
-        .PutIfSet("reason", reason->second);
+    const absl::string_view state = DrainStateOf(call.state(), *instance);
+    out.Put("state", state);
+    out.PutIfSet("reason", state == "needed"
+                               ? WhyNeeded(call.state(), *instance)
+                               : reason->second);
   };
   return ObjectResponse([&](ObjectWriter& out) {
     out.Put("frameworkId", call.state().framework_id);
@@ -157,6 +194,10 @@ http::Response GetDrain(const Call& call) {
 http::Response PutDrain(const Call& call) {
   for (const Instance* instance : InstancesOnAgent(call)) {
     call.affected.insert(instance->spec->id);
+    if (HasPersistentVolumes(*instance->spec) &&
+        DrainStateOf(call.state(), *instance) != "staying") {
+      continue;
+    }
     call.engine.Move(*instance);
   }
   return GetDrain(call);

@@ -73,14 +73,19 @@ void Admission::CheckReservations(const Change& change) {
   for (const auto& [id, entry] : change.specs) {
     const auto admitted = admitted_.find(id);
     if (admitted == admitted_.end() || !entry.before || !entry.after ||
-        ReservationShape(*entry.before) == ReservationShape(*entry.after)) {
+        VolumeLayout(*entry.before) == VolumeLayout(*entry.after)) {
       continue;
     }
-    invalid_.Add(admitted->second,
-                 "persistent volumes cannot be added to an app or pod, and one "
-                 "that has them cannot change them, its role, its resources or "
-                 "its host ports, because these are reserved; create another "
-                 "one and copy the data");
+    const std::string layout = VolumeLayout(*entry.before);
+    invalid_.Add(
+        admitted->second,
+        layout.empty()
+            ? "persistent volumes cannot be added to an app or pod; delete it "
+              "and create it again"
+            : absl::StrCat("must remain ", layout,
+                           ", or it would lose its persistent volumes; its "
+                           "resources, its ports and the size of a root or "
+                           "path volume can change"));
   }
 }
 

@@ -54,7 +54,7 @@ class Admission {
  private:
   void SetRole(RunSpec& spec, const std::string& path);
   void CheckRoutes(const RunSpec& spec, const std::string& path);
-  // Reports the admitted apps whose reservations `change` would alter.
+  // Reports the admitted apps whose VolumeLayout `change` would alter.
   void CheckReservations(const Change& change);
 
   const EditContext& context_;

@@ -1,5 +1,6 @@
 #include "core/marathon/tasks/ids.h"
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/marathon/spec/id.h"
@@ -44,10 +45,15 @@ std::optional<TaskIdParts> ParseTaskId(absl::string_view task_id) {
   if (instance_id.size() <= kSuffixBytes) return std::nullopt;
   const size_t end = instance_id.size() - kSuffixBytes;
   if (instance_id.substr(end, kMarker.size()) != kMarker) return std::nullopt;
+  int incarnation = 0;
+  if (!absl::SimpleAtoi(task_id.substr(task_id.rfind('.') + 1), &incarnation)) {
+    incarnation = 0;
+  }
   return TaskIdParts{
       .spec_id = absl::StrCat(
           "/", absl::StrReplaceAll(instance_id.substr(0, end), {{"_", "/"}})),
-      .instance_id = std::string(instance_id)};
+      .instance_id = std::string(instance_id),
+      .incarnation = incarnation};
 }
 
 }  // namespace quorate::marathon

@@ -29,6 +29,7 @@ std::string PodExecutorId(absl::string_view instance_id);
 struct TaskIdParts {
   std::string spec_id;
   std::string instance_id;
+  int incarnation = 0;  // 0 if the id does not end in a number.
 };
 
 // No value if `task_id` was not made by TaskId.

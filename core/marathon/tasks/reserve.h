@@ -1,4 +1,5 @@
-// The offer operations that make and undo the reservation of an instance.
+// The offer operations that make, resize and undo the reservation of an
+// instance.
 
 #ifndef QUORATE_CORE_MARATHON_TASKS_RESERVE_H_
 #define QUORATE_CORE_MARATHON_TASKS_RESERVE_H_
@@ -7,6 +8,7 @@
 
 #include "core/api/mesos.pb.h"
 #include "core/marathon/placement/matcher.h"
+#include "core/marathon/state/reservation.h"
 #include "core/marathon/tasks/launch.h"
 
 namespace quorate::marathon {
@@ -19,6 +21,14 @@ using Operations =
 void BuildReserve(const RunSpec& spec, const std::string& instance_id,
                   const LaunchSettings& settings, Allocation& allocation,
                   Operations* operations);
+
+// Appends the operations that make what `offer` has reserved for `reservation`
+// exactly what `spec` needs, takes the additions from `offer`, and puts the
+// outcome into `resized`. Reserved ports are kept where possible. If something
+// is lacking, returns the reasons, and the three outputs must be discarded.
+Rejections BuildResize(const RunSpec& spec, const Reservation& reservation,
+                       const LaunchSettings& settings, OpenOffer& offer,
+                       ResourceList* resized, Operations* operations);
 
 // Appends a DESTROY of the volumes in `reserved`, and an UNRESERVE of it all.
 void BuildRelease(const ResourceList& reserved, Operations* operations);
