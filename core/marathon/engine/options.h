@@ -51,6 +51,10 @@ struct EngineOptions {
   // As in scheduler::DriverOptions.
   std::function<std::string()> authorization = nullptr;
 
+  // Whether to replace the instances of an agent that the master suspects,
+  // without waiting until it is unreachable.
+  bool replace_on_suspicion = false;
+
   // How long the volumes of a deleted app or pod are kept.
   io::Duration volume_retention = std::chrono::hours(7 * 24);
 };
