@@ -32,6 +32,20 @@ void Catalog::Apply(const Change& change) {
   }
 }
 
+void Catalog::HoldPorts(const Change& change) {
+  for (const auto& [id, entry] : change.specs) {
+    if (!entry.before) continue;
+    for (int port : ServicePorts(*entry.before)) service_ports_.Add(port);
+  }
+}
+
+void Catalog::ReleasePorts(const Change& change) {
+  for (const auto& [id, entry] : change.specs) {
+    if (!entry.before) continue;
+    for (int port : ServicePorts(*entry.before)) service_ports_.Remove(port);
+  }
+}
+
 Version Catalog::version() const { return FindGroup(kRootId)->version; }
 
 RunSpecPtr Catalog::FindSpec(absl::string_view id) const {

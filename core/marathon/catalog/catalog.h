@@ -46,6 +46,11 @@ class Catalog {
   std::vector<RunSpecPtr> SpecsBelow(absl::string_view group) const;
   std::vector<const GroupSpec*> GroupsBelow(absl::string_view group) const;
 
+  // Keeps the service ports that undoing `change` would need from being
+  // assigned, until the matching ReleasePorts.
+  void HoldPorts(const Change& change);
+  void ReleasePorts(const Change& change);
+
   const ServicePortIndex& service_ports() const { return service_ports_; }
   const ClaimIndex& claims() const { return claims_; }
 

@@ -26,6 +26,10 @@ struct EditContext {
   std::function<RunSpecPtr(const std::string& id, Version)> find_version;
   // All changes after a version as one change. Empty if they are not kept.
   std::function<std::optional<Change>(Version)> changes_since;
+
+  // Whether an existing app or pod keeps its number of instances, whatever the
+  // request says.
+  bool keep_instances = false;
 };
 
 }  // namespace quorate::marathon

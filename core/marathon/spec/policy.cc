@@ -52,6 +52,13 @@ std::string PolicyLabelError(const std::string& name,
     if (value == "rollback" || value == "stop") return "";
     return "must be 'rollback' or 'stop'";
   }
+  if (name == kDnsInstancesLabel) {
+    if (value == "healthy" || value == "running") return "";
+    return "must be 'healthy' or 'running'";
+  }
+  if (absl::StartsWithIgnoreCase(name, "QUORATE_DNS_INST")) {
+    return absl::StrCat("is not a known label; use ", kDnsInstancesLabel);
+  }
   if (absl::StartsWithIgnoreCase(name, "QUORATE_CANAR")) {
     return absl::StrCat("is not a known label; use ", kCanaryInstancesLabel,
                         " or ", kCanaryPromoteLabel);
@@ -114,6 +121,10 @@ io::Duration DrainTimeOf(const RunSpec& spec) {
   return label != spec.labels.end() && label->first.starts_with("HAPROXY_")
              ? kDrainTimeBehindHaproxy
              : io::Duration::zero();
+}
+
+bool ListsAllRunning(const RunSpec& spec) {
+  return LabelValue(spec.labels, kDnsInstancesLabel) == "running";
 }
 
 void ValidatePolicyLabels(const Labels& labels, absl::string_view path,

@@ -21,6 +21,7 @@ inline constexpr char kCanaryInstancesLabel[] = "QUORATE_CANARY_INSTANCES";
 inline constexpr char kCanaryPromoteLabel[] = "QUORATE_CANARY_PROMOTE_SECONDS";
 inline constexpr char kMaxFailuresLabel[] = "QUORATE_MAX_FAILURES";
 inline constexpr char kDrainLabel[] = "QUORATE_DRAIN_SECONDS";
+inline constexpr char kDnsInstancesLabel[] = "QUORATE_DNS_INSTANCES";
 inline constexpr char kSingleInstanceLabel[] = "MARATHON_SINGLE_INSTANCE_APP";
 
 struct FailurePolicy {
@@ -35,8 +36,8 @@ struct FailurePolicy {
 // Reads the labels of a validated definition.
 FailurePolicy FailurePolicyOf(const RunSpec& spec);
 
-// How long a new instance must run before it counts as available, where that is
-// required: 5 s without the label, and at most a quarter of a deadline.
+// How long a new instance must serve before it counts as available, where that
+// is required: 5 s without the label, and at most a quarter of a deadline.
 io::Duration MinUptimeOf(const RunSpec& spec);
 
 struct CanaryPolicy {
@@ -53,6 +54,10 @@ CanaryPolicy CanaryPolicyOf(const RunSpec& spec);
 // balancers. Without the label it is 3 s for a definition that has HAPROXY_*
 // labels, and 0 for any other.
 io::Duration DrainTimeOf(const RunSpec& spec);
+
+// True if DNS lists an instance whatever its checks say, so that peers can find
+// each other before they are healthy.
+bool ListsAllRunning(const RunSpec& spec);
 
 // Reports malformed values and misspelled names among the policy labels.
 void ValidatePolicyLabels(const Labels& labels, absl::string_view path,

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,9 @@ struct DeploymentPlan {
   std::string rollback_of;
   // New instances must stay up, or the deployment fails.
   bool verify = false;
+  // The deployments that have taken over unfinished actions of this one. Its
+  // next step waits until they end, and it is rolled back if one of them fails.
+  std::set<std::string> awaited;
 };
 using DeploymentPlanPtr = std::shared_ptr<const DeploymentPlan>;
 

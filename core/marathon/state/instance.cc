@@ -86,6 +86,13 @@ std::optional<bool> Instance::healthy() const {
   return true;
 }
 
+bool Instance::PassesChecks() const {
+  if (!healthy().value_or(!HasHealthChecks(*spec))) return false;
+  return !awaits_readiness || !spec->app() ||
+         spec->app()->readiness_checks.empty() ||
+         (readiness && readiness->ready);
+}
+
 Availability Instance::availability() const {
   if (decommissioned) return Availability::kStopping;
   if (inactive) return Availability::kInactive;

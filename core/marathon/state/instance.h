@@ -89,6 +89,8 @@ struct ReadinessResult {
   int status = 0;
   std::string content_type;
   std::string body;
+  // The instance is ready, but has yet to serve for its minimum uptime.
+  bool awaits_uptime = false;
 };
 
 struct Task {
@@ -104,6 +106,8 @@ struct Task {
   // Only the checks that have a result, ordered by HealthResult::check.
   std::vector<HealthResult> health;
   std::optional<CheckResult> check;
+  // What the agent resolved the tag of a forced pull to. May be empty.
+  std::string image_digest;
 };
 
 // What an instance contributes to the capacity of its app or pod. The first
@@ -139,9 +143,9 @@ struct Instance {
   // It is unreachable or suspected, and a replacement may be launched.
   bool inactive = false;
   // A deployment or a move launched it, and it has yet to pass its readiness
-  // check or, without one, to run for its minimum uptime.
+  // check, or to serve for its minimum uptime.
   bool awaits_readiness = false;
-  std::optional<ReadinessResult> readiness;  // Not stored.
+  std::optional<ReadinessResult> readiness;  // The response is not stored.
 
   // A drain or a rebalancing has asked to replace it on another agent.
   bool move_requested = false;
@@ -170,6 +174,9 @@ struct Instance {
   // True if every health check has a result that is alive, and false if one is
   // not alive. No value without health checks, or while a result is missing.
   std::optional<bool> healthy() const;
+  // True if its health and readiness checks allow it to get traffic. It becomes
+  // available only after any minimum uptime.
+  bool PassesChecks() const;
   Availability availability() const;
   // True if it has served, and all that speaks against it is that the master or
   // Marathon cannot reach its host. Its clients may still reach it.

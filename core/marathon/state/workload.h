@@ -52,6 +52,12 @@ struct Canary {
   RunSpecPtr stable;
 };
 
+// The images that a configuration ran with when an upgrade began to replace it.
+struct PinnedImages {
+  Version config;                    // Its `last_config_change_at`.
+  std::vector<std::string> digests;  // Task::image_digest of each task.
+};
+
 // A workload exists while its id is in the catalog, is locked by a deployment,
 // or has instances.
 struct Workload {
@@ -106,6 +112,8 @@ struct Workload {
 
   // Null unless instances wait to be launched. `active` is set if this is.
   std::unique_ptr<QueueEntry> queue;
+
+  std::optional<PinnedImages> pinned_images;
 };
 
 }  // namespace quorate::marathon

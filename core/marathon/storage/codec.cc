@@ -106,6 +106,7 @@ void Write(const Task& task, records::Instance::Task* out) {
     Write(health, out->add_health());
   }
   if (task.check) Write(*task.check, out->mutable_check());
+  if (!task.image_digest.empty()) out->set_image_digest(task.image_digest);
 }
 
 Task Read(const records::Instance::Task& in) {
@@ -118,6 +119,7 @@ Task Read(const records::Instance::Task& in) {
   if (in.has_started_at()) task.started_at = Time(in.started_at());
   for (const auto& health : in.health()) task.health.push_back(Read(health));
   if (in.has_check()) task.check = Read(in.check());
+  task.image_digest = in.image_digest();
   return task;
 }
 
@@ -185,6 +187,11 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
   }
   for (const std::string& id : workload.destinations)
     record.add_destinations(id);
+  if (const auto& pinned = workload.pinned_images) {
+    record.set_pinned_config(Nanos(pinned->config));
+    record.mutable_pinned_digests()->Add(pinned->digests.begin(),
+                                         pinned->digests.end());
+  }
   return record.SerializeAsString();
 }
 
@@ -222,6 +229,11 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   }
   workload.destinations = {record.destinations().begin(),
                            record.destinations().end()};
+  if (record.has_pinned_config()) {
+    workload.pinned_images = {
+        Time(record.pinned_config()),
+        {record.pinned_digests().begin(), record.pinned_digests().end()}};
+  }
   if (!record.has_catalog_version()) return RunSpecPtr();
   return FindVersion(&workload, record.catalog_version());
 }
@@ -239,6 +251,8 @@ std::string EncodeInstance(const Instance& instance) {
   }
   if (instance.inactive) record.set_inactive(true);
   if (instance.awaits_readiness) record.set_awaits_readiness(true);
+  if (instance.readiness && instance.readiness->awaits_uptime)
+    record.set_passed_readiness(true);
   if (instance.move_requested) record.set_move_requested(true);
   return record.SerializeAsString();
 }
@@ -264,6 +278,8 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
   instance.evacuating =
       instance.move_requested && !HasPersistentVolumes(*instance.spec);
   for (const auto& task : record.tasks()) instance.tasks.push_back(Read(task));
+  if (record.passed_readiness())
+    instance.readiness = {.ready = true, .awaits_uptime = true};
   if (record.has_unreachable_since()) {
     instance.unreachable_since = Time(record.unreachable_since());
   }
@@ -348,6 +364,7 @@ std::string EncodePlan(const DeploymentPlan& plan) {
   }
   record.set_rollback_of(plan.rollback_of);
   if (plan.verify) record.set_verify(true);
+  for (const std::string& id : plan.awaited) record.add_awaited(id);
   return record.SerializeAsString();
 }
 
@@ -361,7 +378,8 @@ absl::StatusOr<DeploymentPlan> DecodePlan(std::string id,
       .id = std::move(id),
       .change = std::make_shared<const Change>(*std::move(change)),
       .rollback_of = record.rollback_of(),
-      .verify = record.verify()};
+      .verify = record.verify(),
+      .awaited = {record.awaited().begin(), record.awaited().end()}};
   for (const records::Plan::Step& in : record.steps()) {
     Step& step = plan.steps.emplace_back();
     for (const records::Plan::Action& action : in.actions()) {
