@@ -52,6 +52,9 @@ struct ServingInstance {
   bool operator==(const ServingInstance&) const = default;
 };
 
+// The claim to an app's DNS names. haproxy::ClaimsOf lists the others.
+inline constexpr char kNameClaim[] = "name";
+
 struct Service {
   std::map<std::string, std::string> labels;  // Users' text; not validated.
   std::vector<ServicePort> ports;
@@ -59,6 +62,15 @@ struct Service {
   // The app with the earlier time wins a conflict.
   int64_t since = 0;
   std::vector<ServingInstance> instances = {};  // Only on request.
+  // If this is not empty, it replaces `since`: it has the time of each claim
+  // that another app had first, and all other claims have the time 0.
+  std::map<std::string, int64_t> contested_claims = {};
+
+  int64_t SinceOf(const std::string& claim) const {
+    if (contested_claims.empty()) return since;
+    const auto it = contested_claims.find(claim);
+    return it == contested_claims.end() ? 0 : it->second;
+  }
   bool operator==(const Service&) const = default;
 };
 

@@ -103,7 +103,12 @@ std::string EncodeServices(const Services& services) {
   out.StartObject().Key("services").StartArray();
   for (const auto& [id, service] : services) {
     out.StartObject().Key("id").String(id);
-    out.Key("claimsSince").Int(service.since).Key("labels").StartObject();
+    out.Key("claimsSince").Int(service.since);
+    out.Key("contestedClaims").StartObject();
+    for (const auto& [claim, since] : service.contested_claims) {
+      out.Key(claim).Int(since);
+    }
+    out.EndObject().Key("labels").StartObject();
     for (const auto& [name, value] : service.labels) {
       if (absl::StartsWithIgnoreCase(name, "HAPROXY")) {
         out.Key(name).String(value);
@@ -137,6 +142,9 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
   for (const json::Value& app : (*json)["services"].items()) {
     Service& service = services[std::string(app["id"].AsString())];
     service.since = static_cast<int64_t>(app["claimsSince"].AsUint());
+    for (const auto& [claim, since] : app["contestedClaims"].members()) {
+      service.contested_claims.emplace(claim, since.AsUint());
+    }
     for (const auto& [name, value] : app["labels"].members()) {
       service.labels.emplace(name, value.AsString());
     }

@@ -164,8 +164,9 @@ Zone BuildZone(const discovery::Services& services,
   }
   std::vector<const discovery::Services::value_type*> apps;
   for (const auto& app : services) apps.push_back(&app);
-  std::ranges::stable_sort(apps, {},
-                           [](const auto* app) { return app->second.since; });
+  std::ranges::stable_sort(apps, {}, [](const auto* app) {
+    return app->second.SinceOf(discovery::kNameClaim);
+  });
   ZoneBuilder builder(framework, domain);
   builder.AddLeaders(marathon);
   for (const auto* app : apps) builder.AddApp(app->first, app->second);

@@ -64,15 +64,20 @@ std::set<std::string> CollectClaims(const RunSpec& spec, bool only_exclusive) {
   return claims;
 }
 
-// Also the label that marathon-dns makes of the id, which /shop/db and /db-shop
-// have in common. So the later of the two loses that name.
 std::set<std::string> IndexedClaims(const RunSpec& spec) {
-  constexpr size_t kBytesInSrvLabel = 62;  // After the underscore.
-  std::string label = ReversedId(spec.id).substr(0, kBytesInSrvLabel);
-  std::ranges::replace(label, '.', '-');
   std::set<std::string> claims = ClaimsOf(spec);
-  claims.insert("name " + label);
+  claims.insert(NameClaimOf(spec.id));
   return claims;
+}
+
+// The key of `claim` in RunSpec::contested_claims.
+std::string ContestKey(const std::string& claim) {
+  return claim.starts_with("name ") ? discovery::kNameClaim : claim;
+}
+
+int64_t EpochMillis(Version time) {
+  return std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch())
+      .count();
 }
 
 }  // namespace
@@ -83,10 +88,24 @@ haproxy::Service ServiceOf(const RunSpec& spec) {
     if (label.first.starts_with("HAPROXY_")) service.labels.insert(label);
   }
   service.ports = BalancedPorts(spec);
-  service.since = std::chrono::floor<std::chrono::milliseconds>(
-                      spec.claims_since.time_since_epoch())
-                      .count();
+  service.since = EpochMillis(spec.claims_since);
+  for (const auto& [claim, since] : spec.contested_claims) {
+    service.contested_claims[claim] = EpochMillis(since);
+  }
   return service;
+}
+
+std::string NameClaimOf(const std::string& id) {
+  constexpr size_t kBytesInSrvLabel = 62;  // After the underscore.
+  std::string label = ReversedId(id).substr(0, kBytesInSrvLabel);
+  std::ranges::replace(label, '.', '-');
+  return "name " + label;
+}
+
+Version ClaimedSince(const RunSpec& spec, const std::string& claim) {
+  if (spec.contested_claims.empty()) return spec.claims_since;
+  const auto it = spec.contested_claims.find(ContestKey(claim));
+  return it == spec.contested_claims.end() ? Version() : it->second;
 }
 
 size_t CountRoutes(const RunSpec& spec) {
@@ -135,6 +154,20 @@ bool ClaimIndex::WouldContest(const RunSpec& spec) const {
         const std::set<std::string>& ids = Claimants(claim);
         return !ids.empty() && !ids.contains(spec.id);
       });
+}
+
+void ClaimIndex::DateClaims(const RunSpec* before, RunSpec& spec) const {
+  spec.contested_claims.clear();
+  spec.claims_since = Version();
+  for (const std::string& claim : IndexedClaims(spec)) {
+    const std::set<std::string>& ids = Claimants(claim);
+    const bool had = before != nullptr && ids.contains(spec.id);
+    if (ids.size() == (had ? 1 : 0)) continue;
+    const Version since = had ? ClaimedSince(*before, claim) : spec.version;
+    if (since == Version()) continue;
+    spec.contested_claims[ContestKey(claim)] = since;
+    spec.claims_since = std::max(spec.claims_since, since);
+  }
 }
 
 }  // namespace quorate::marathon

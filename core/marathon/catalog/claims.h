@@ -11,7 +11,7 @@
 
 #include "core/marathon/spec/run_spec.h"
 
-namespace quorate::haproxy {
+namespace quorate::discovery {
 struct Service;
 }
 
@@ -19,7 +19,7 @@ namespace quorate::marathon {
 
 // `spec` as haproxy::Lint reads it: without servers, checks, and labels other
 // than HAPROXY_*.
-haproxy::Service ServiceOf(const RunSpec& spec);
+discovery::Service ServiceOf(const RunSpec& spec);
 
 // The pairs of a virtual host and a path in the labels of `spec`. The time that
 // this takes is linear in the labels' size; that of ClaimsOf is not.
@@ -33,6 +33,13 @@ std::set<std::string> ClaimsOf(const RunSpec& spec);
 // because any number of definitions are served there.
 std::set<std::string> ExclusiveClaimsOf(const RunSpec& spec);
 
+// The claim to the label that marathon-dns makes of `id`. /shop/db and /db-shop
+// have the same one, "name db-shop".
+std::string NameClaimOf(const std::string& id);
+
+// When `spec` asked for `claim`, or the epoch if no other definition had it.
+Version ClaimedSince(const RunSpec& spec, const std::string& claim);
+
 class ClaimIndex {
  public:
   // Either may be null. If both are set, they have the same id.
@@ -42,7 +49,11 @@ class ClaimIndex {
   const std::set<std::string>& Claimants(const std::string& claim) const;
 
   // True if `spec` adds a claim that another definition has.
-  bool WouldContest(const RunSpec& spec) const;
+  [[deprecated("use DateClaims")]] bool WouldContest(const RunSpec& spec) const;
+
+  // Sets the `contested_claims` and `claims_since` of `spec`, which is about to
+  // replace `before`. That is null for a new definition.
+  void DateClaims(const RunSpec* before, RunSpec& spec) const;
 
  private:
   std::map<std::string, std::set<std::string>> claimants_;

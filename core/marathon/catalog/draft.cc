@@ -211,8 +211,7 @@ void Draft::SetSpecVersions() {
       spec.instances = entry.after->instances;
     }
     spec.version = spec.last_scaling_at = change_.version;
-    spec.claims_since = entry.before ? entry.before->claims_since : Version();
-    if (catalog_.claims().WouldContest(spec)) spec.claims_since = spec.version;
+    catalog_.claims().DateClaims(entry.before.get(), spec);
     entry.after = std::make_shared<const RunSpec>(std::move(spec));
   }
   std::erase_if(change_.specs, [](const auto& item) {

@@ -26,6 +26,11 @@ void WriteStoredSpec(const RunSpec& spec, ObjectWriter& out) {
   WriteVersionInfo(spec, object);
   if (spec.claims_since != Version())
     object.Put("claimsSince", spec.claims_since);
+  if (spec.contested_claims.empty()) return;
+  ObjectWriter claims = object.Object("contestedClaims");
+  for (const auto& [claim, since] : spec.contested_claims) {
+    claims.Put(claim, since);
+  }
 }
 
 RunSpecPtr ReadStoredSpec(const Field& record) {
@@ -38,6 +43,9 @@ RunSpecPtr ReadStoredSpec(const Field& record) {
   info["lastScalingAt"].Required().Read(spec.last_scaling_at);
   info["lastConfigChangeAt"].Required().Read(spec.last_config_change_at);
   field["claimsSince"].Read(spec.claims_since);
+  for (const auto& [claim, since] : field["contestedClaims"].Members()) {
+    since.Read(spec.contested_claims[claim]);
+  }
   return std::make_shared<const RunSpec>(std::move(spec));
 }
 

@@ -10,6 +10,7 @@ RunSpec ConfigOf(RunSpec spec) {
   spec.instances = 0;
   spec.version = spec.last_scaling_at = spec.last_config_change_at = Version();
   spec.claims_since = Version();
+  spec.contested_claims.clear();
   if (App* app = std::get_if<App>(&spec.body)) {
     // Posting an answer back fills in this default, and must not restart.
     for (HealthCheckSpec& check : app->health_checks) {

@@ -113,10 +113,12 @@ struct RunSpec {
   // The last change or restart that requires new instances. An instance is up
   // to date if its definition has the same value here as the current one.
   Version last_config_change_at;
-  // The last change that asked for a load balancer's port or route which
-  // another definition had already asked for, or the epoch if none did. The
-  // definition with the earlier time wins such a conflict.
+  // The latest time in `contested_claims`, or the epoch. In the records of
+  // earlier releases, which lack that map, it stands for all claims.
   Version claims_since;
+  // For each port, route or DNS name that another definition had first, the
+  // change that asked for it. The earlier time wins such a conflict.
+  std::map<std::string, Version> contested_claims;
 
   // Exactly one of the two is not null.
   const App* app() const { return std::get_if<App>(&body); }

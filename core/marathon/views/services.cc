@@ -154,6 +154,13 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
   out.Put("claimsSince", std::chrono::floor<std::chrono::milliseconds>(
                              app.claims_since.time_since_epoch())
                              .count());
+  if (!app.contested_claims.empty()) {
+    ObjectWriter claims = out.Object("contestedClaims");
+    for (const auto& [claim, since] : app.contested_claims) {
+      claims.Put(claim,
+                 since.time_since_epoch() / std::chrono::milliseconds(1));
+    }
+  }
   size_t index = 0;
   out.PutEach(
       "ports", declared, [&](const DeclaredPort& port, ObjectWriter& item) {

@@ -94,11 +94,40 @@ haproxy::Services WithRivals(const Catalog& catalog, const Change& pending,
   return services;
 }
 
+// For each of `ids` that loses its DNS name, a sentence that names the holder.
+std::map<std::string, std::string> LostNames(
+    const Catalog& catalog, const Change& pending,
+    const std::vector<std::string>& ids) {
+  std::map<std::string, std::set<std::string>> pending_claimants;
+  for (const std::string& id : IdsDefinedBy(pending)) {
+    pending_claimants[NameClaimOf(id)].insert(id);
+  }
+  std::map<std::string, std::string> lost;
+  for (const std::string& id : ids) {
+    const std::string claim = NameClaimOf(id);
+    std::pair holder(Version::max(), id);
+    for (const auto* rivals : {&catalog.claims().Claimants(claim),
+                               &std::as_const(pending_claimants[claim])}) {
+      for (const std::string& rival : *rivals) {
+        if (const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(rival))
+          holder = std::min(holder, {ClaimedSince(*spec, claim), rival});
+      }
+    }
+    if (holder.second == id) continue;
+    lost[id] = absl::StrCat("The DNS ", claim, " leads to ", holder.second,
+                            ", which had it first; rename one of them.");
+  }
+  return lost;
+}
+
 // What follows from the definitions alone. Each of `ids` that exists has an
 // entry.
 WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
                              const std::vector<std::string>& ids) {
   auto notes = haproxy::Lint(WithRivals(catalog, pending, ids));
+  for (auto& [id, sentence] : LostNames(catalog, pending, ids)) {
+    notes[id].push_back(std::move(sentence));
+  }
   WarningsById found;
   for (const std::string& id : ids) {
     if (const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(id)) {
