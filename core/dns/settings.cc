@@ -32,6 +32,7 @@ server:
   infra-keep-probing: yes
   unblock-lan-zones: yes
   local-zone: "home.arpa." nodefault
+  local-zone: "test." nodefault
 )";
 
 }  // namespace

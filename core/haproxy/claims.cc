@@ -15,11 +15,23 @@ using Members = std::vector<const PortRequest*>;
 
 std::string PortClaim(uint16_t port) { return absl::StrCat("port ", port); }
 
-// Joins the ports of each deployment group. The result is in the order in which
-// free claims are granted.
+// Any number of apps are reached on the ports of the virtual hosts by their
+// host names. Only an app without one claims such a port, as its default.
+std::set<std::string> ExclusiveClaims(const Exposure& exposure,
+                                      const Settings& settings) {
+  std::set<std::string> claims = ClaimsOf(exposure);
+  const uint16_t port = exposure.bind.port;
+  if (!exposure.hosts.empty() && settings.is_virtual_host_port(port))
+    claims.erase(PortClaim(port));
+  return claims;
+}
+
+// Joins the ports of each deployment group.
 std::vector<Members> JoinDeploymentGroups(Members ports) {
   std::ranges::sort(ports, {}, [](const PortRequest* port) {
-    return std::tie(port->service->since, port->id, port->index);
+    return std::tuple<int64_t, const std::string&, size_t>(
+        port->service->SinceOf("group " + port->deployment.group), port->id,
+        port->index);
   });
   std::vector<Members> joined;
   std::map<std::pair<std::string, size_t>, size_t> positions;
@@ -53,6 +65,26 @@ bool Holds(const Holders& holders, const std::string& claim,
          std::ranges::any_of(members, [&](const PortRequest* port) {
            return ids->second.contains(port->id);
          });
+}
+
+std::map<std::string, const Members*> ChooseWinners(
+    const std::vector<Members>& joined, const Settings& settings,
+    const Holders& holders) {
+  std::map<std::string, const Members*> winners;
+  for (const Members& members : joined) {
+    const PortRequest& first = *members.front();
+    for (const std::string& claim : ExclusiveClaims(first.exposure, settings)) {
+      if (first.refused && !Holds(holders, claim, members)) continue;
+      const auto rank = [&](const Members& rival) {
+        return std::pair(!Holds(holders, claim, rival),
+                         rival.front()->service->SinceOf(claim));
+      };
+      const auto [winner, added] = winners.emplace(claim, &members);
+      if (!added && rank(members) < rank(*winner->second))
+        winner->second = &members;
+    }
+  }
+  return winners;
 }
 
 // Leaves out the apps that would lose an access rule to the oldest app's
@@ -136,12 +168,7 @@ std::vector<Grant> GrantClaims(const std::vector<const PortRequest*>& ports,
                                const Settings& settings, Holders& holders,
                                Problems& problems) {
   const std::vector<Members> joined = JoinDeploymentGroups(ports);
-  std::map<std::string, const Members*> winners;
-  for (const Members& members : joined) {
-    for (const std::string& claim : ClaimsOf(members.front()->exposure)) {
-      if (Holds(holders, claim, members)) winners.emplace(claim, &members);
-    }
-  }
+  const auto winners = ChooseWinners(joined, settings, holders);
   std::vector<Grant> grants;
   for (const Members& members : joined) {
     if (members.front()->refused) continue;
@@ -150,8 +177,8 @@ std::vector<Grant> GrantClaims(const std::vector<const PortRequest*>& ports,
     DropUnprotected(settings, grant, problems);
     NoteOverriddenLabels(grant.members, problems);
     size_t won = 0;
-    for (const std::string& claim : ClaimsOf(grant.exposure)) {
-      const Members* winner = winners.emplace(claim, &members).first->second;
+    for (const std::string& claim : ExclusiveClaims(grant.exposure, settings)) {
+      const Members* winner = winners.at(claim);
       if (winner == &members) {
         ++won;
       } else {

@@ -32,8 +32,8 @@ struct Grant {
 
 // A claim stays with its holder for as long as that app asks for it, even while
 // the port is refused. A free claim goes to the app with the earliest
-// Service::since, and then the lowest id. Updates `holders`, and adds the lost
-// claims to `problems`.
+// Service::SinceOf, and then the lowest id. Updates `holders`, and adds the
+// lost claims to `problems`.
 std::vector<Grant> GrantClaims(const std::vector<const PortRequest*>& ports,
                                const Settings& settings, Holders& holders,
                                Problems& problems);

@@ -17,7 +17,6 @@ constexpr size_t kMaxNameBytes = 200;
 
 using CanListen = std::function<absl::Status(const io::Endpoint&)>;
 
-// The name of a proxy with a port is unique by that port.
 std::string ProxyName(const PortRequest& port, const Exposure& exposure,
                       const Config& config) {
   const std::string& group = port.deployment.group;
@@ -27,8 +26,9 @@ std::string ProxyName(const PortRequest& port, const Exposure& exposure,
       stem,
       [](char c) { return !absl::ascii_isalnum(c) && c != '-' && c != '.'; },
       '_');
-  if (exposure.bind.port != 0)
-    return absl::StrCat(stem, "_", exposure.bind.port);
+  // Several proxies may have a port of the virtual hosts.
+  std::string by_port = absl::StrCat(stem, "_", exposure.bind.port);
+  if (exposure.bind.port != 0 && !config.contains(by_port)) return by_port;
   for (size_t number = port.index;; ++number) {
     std::string name = absl::StrCat(stem, "_hosts", number);
     if (!config.contains(name)) return name;
@@ -98,7 +98,14 @@ void Restrict(Grant& grant, const Settings& settings,
          obstacle + "; free that port, or choose another");
   }
   exposure.http |= settings.is_virtual_host_port(exposure.bind.port);
-  if (exposure.hosts.empty() || settings.serves_https()) return;
+  if (exposure.hosts.empty()) {
+    // On another port the label is the rest of a template with an empty host.
+    exposure.redirect_to_https &=
+        exposure.bind.port == 80 || exposure.bind.port == settings.http_port;
+    exposure.http |= exposure.redirect_to_https;
+    return;
+  }
+  if (settings.serves_https()) return;
   if (settings.http_port == 0) {
     note("the virtual hosts", "it runs without --http_port");
   } else if (exposure.redirect_to_https) {

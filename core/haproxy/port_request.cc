@@ -183,12 +183,7 @@ void ReadHttp(PortLabels& labels, Exposure& exposure) {
       labels.Fail("PATH", kIgnore,
                   "restricts only virtual hosts; add a VHOST label");
     }
-    // Elsewhere it is the harmless rest of a template with an empty host.
-    if (exposure.bind.port == 80 && labels.Flag("REDIRECT_TO_HTTPS", kIgnore)) {
-      labels.Fail("REDIRECT_TO_HTTPS", kIgnore,
-                  "redirects only virtual hosts, so port 80 serves plain HTTP; "
-                  "add a VHOST label");
-    }
+    exposure.redirect_to_https = labels.Flag("REDIRECT_TO_HTTPS", kIgnore);
     return;
   }
   exposure.redirect_to_https =

@@ -17,6 +17,8 @@
 namespace quorate::haproxy {
 namespace {
 
+// Only failed connections are retried. A request that has reached a server may
+// have crashed it, and HAProxy has one number of retries for both cases.
 constexpr char kDefaults[] = R"(
 defaults
   option redispatch 1
@@ -28,6 +30,9 @@ defaults
   timeout tunnel 1h
   timeout http-request 15s
 )";
+
+constexpr char kSetHost[] =
+    "http-request set-var(txn.host) req.hdr(host),field(1,:),lower";
 
 template <typename... Words>
 void Line(std::string& text, const Words&... words) {
@@ -115,35 +120,49 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
              : "crt-list " + QuotedPath(settings.certificate_list));
   }
   RenderMode(/*http=*/true, settings, text);
-  Line(text, "http-request set-var(txn.host) req.hdr(host),field(1,:),lower");
+  Line(text, kSetHost);
   RenderRoutes(config, text);
-  // An app that has one of these ports gets the requests for all other hosts.
+  // An app with one of these ports and no host name gets all other requests.
   for (const auto& [name, proxy] : config) {
     const uint16_t port = proxy.exposure.bind.port;
-    if (!settings.is_virtual_host_port(port)) continue;
+    if (!settings.is_virtual_host_port(port) || !proxy.exposure.hosts.empty())
+      continue;
     Line(text, "use_backend ", name, " if { dst_port ", port, " }");
   }
+  if (!settings.serves_https()) return;
+  // If it redirects them, it also gets them when they return.
+  for (const auto& [name, proxy] : config) {
+    if (proxy.exposure.redirect_to_https && proxy.exposure.hosts.empty() &&
+        proxy.exposure.bind.port == settings.http_port) {
+      Line(text, "use_backend ", name, " if { dst_port ", settings.https_port,
+           " }");
+    }
+  }
+}
+
+// The service port of an app with virtual hosts is not redirected: only their
+// frontend sets the variable.
+void RenderRedirect(const Exposure& exposure, const Settings& settings,
+                    std::string& text) {
+  if (exposure.hosts.empty()) Line(text, kSetHost);
+  const uint16_t port = settings.https_port;
+  Line(text, "http-request redirect prefix https://%[var(txn.host)]",
+       port == 443 || port == 0 ? "" : absl::StrCat(":", port),
+       " code 301 if { var(txn.host) -m found } !{ ssl_fc }");
+  // A request without a Host header cannot be redirected.
+  if (exposure.hosts.empty()) Line(text, "http-request deny unless { ssl_fc }");
 }
 
 void RenderHttp(const TemplateContext& context, const Settings& settings,
                 std::string& text) {
   const Exposure& exposure = context.exposure;
-  if (exposure.redirect_to_https) {
-    // Only the frontend of the virtual hosts sets the variable.
-    Line(text, "http-request redirect prefix https://%[var(txn.host)]",
-         settings.https_port == 443 ? ""
-                                    : absl::StrCat(":", settings.https_port),
-         " code 301 if { var(txn.host) -m found } !{ ssl_fc }");
-  }
+  if (exposure.redirect_to_https) RenderRedirect(exposure, settings, text);
   if (!RenderTemplate("BACKEND_HTTP_OPTIONS", context, text)) {
     Line(text, "option forwardfor");
     Line(text, "http-request set-header X-Forwarded-Port %[dst_port]");
     Line(text, "http-request set-header X-Forwarded-Proto ",
          "%[ssl_fc,iif(https,http)]");
   }
-  // A request that has reached a server is repeated only if that is harmless.
-  Line(text, "retry-on conn-failure empty-response");
-  Line(text, "http-request disable-l7-retry unless METH_GET");
   if (!exposure.strip_prefix.empty()) {
     Line(text, "http-request replace-path '^",
          absl::StrReplaceAll(exposure.strip_prefix, {{".", "[.]"}}),

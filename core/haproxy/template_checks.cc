@@ -1,9 +1,12 @@
 #include "core/haproxy/template_checks.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/haproxy/problems.h"
 
 namespace quorate::haproxy {
@@ -14,20 +17,37 @@ TemplateChecks::TemplateChecks(Haproxy& haproxy, const Settings& settings,
       settings_(settings),
       on_result_(std::move(on_result)) {}
 
-bool TemplateChecks::Filter(const Config& running, BuiltConfig& wanted) {
+void TemplateChecks::Restore(absl::string_view saved_config) {
+  for (absl::string_view line : absl::StrSplit(saved_config, '\n')) {
+    if (absl::ConsumePrefix(&line, "backend ")) restored_.emplace(line);
+  }
+}
+
+void TemplateChecks::DropStaleResults(const Config& wanted) {
+  bool rival_changed = false;
   std::erase_if(results_, [&](const auto& result) {
-    const auto proxy = wanted.config.find(result.first);
-    return proxy == wanted.config.end() ||
-           proxy->second.exposure != result.second.exposure;
+    const auto proxy = wanted.find(result.first);
+    const bool stale = proxy == wanted.end() ||
+                       proxy->second.exposure != result.second.exposure;
+    rival_changed |= stale && result.second.status.ok();
+    return stale;
   });
-  bool complete = true;
+  if (!rival_changed) return;
+  rival_changed_in_check_ = checking_;
+  std::erase_if(results_,
+                [](const auto& result) { return !result.second.status.ok(); });
+}
+
+bool TemplateChecks::Filter(const Config& running, BuiltConfig& wanted) {
+  DropStaleResults(wanted.config);
+  if (!running.empty()) restored_.clear();
+  std::vector<std::pair<std::string, Exposure>> unchecked;
   std::vector<std::string> left_out;
   for (auto& [name, proxy] : wanted.config) {
     if (proxy.exposure.templates.empty()) continue;
     const auto result = results_.find(name);
     if (result == results_.end()) {
-      complete = false;
-      if (!checking_) Start(name, proxy.exposure);
+      unchecked.emplace_back(name, proxy.exposure);
       if (running.contains(name)) {
         proxy.exposure = running.at(name).exposure;
       } else {
@@ -44,17 +64,28 @@ bool TemplateChecks::Filter(const Config& running, BuiltConfig& wanted) {
     }
   }
   for (const std::string& name : left_out) wanted.config.erase(name);
-  return complete;
+  if (unchecked.empty()) return true;
+  const auto next =
+      std::ranges::max_element(unchecked, {}, [&](const auto& each) {
+        return running.contains(each.first) || restored_.contains(each.first);
+      });
+  if (!checking_) Start(next->first, next->second);
+  return false;
 }
 
 void TemplateChecks::Start(const std::string& name, const Exposure& exposure) {
   checking_ = true;
   // Two servers show an option that only one of them may have.
-  const Proxy sample{exposure, {{"127.0.0.1", 1}, {"127.0.0.1", 2}}};
-  haproxy_.Check(Render({{name, sample}}, settings_),
+  const std::set<io::Endpoint> servers = {{"127.0.0.1", 1}, {"127.0.0.1", 2}};
+  Config sample = {{name, {exposure, servers}}};
+  for (const auto& [other, result] : results_) {
+    if (result.status.ok()) sample[other] = {result.exposure, servers};
+  }
+  haproxy_.Check(Render(sample, settings_),
                  [=, this](const absl::Status& status) {
                    checking_ = false;
-                   results_[name] = {exposure, status};
+                   if (!std::exchange(rival_changed_in_check_, false))
+                     results_[name] = {exposure, status};
                    on_result_();
                  });
 }

@@ -1,14 +1,17 @@
-// Has HAProxy check each proxy that has templates by itself, before it goes
-// into a configuration. The checks run beside reloads and delay none.
+// Has HAProxy check each proxy that has templates, together with those that
+// have passed, before it goes into a configuration. Of two that clash, the one
+// that is already served stays. The checks run beside reloads and delay none.
 
 #ifndef QUORATE_CORE_HAPROXY_TEMPLATE_CHECKS_H_
 #define QUORATE_CORE_HAPROXY_TEMPLATE_CHECKS_H_
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/haproxy.h"
 #include "core/haproxy/settings.h"
@@ -26,6 +29,10 @@ class TemplateChecks {
   // out. Returns true if there is no such proxy.
   bool Filter(const Config& running, BuiltConfig& wanted);
 
+  // Counts the proxies of `saved_config` as served until Filter sees a running
+  // configuration.
+  void Restore(absl::string_view saved_config);
+
   // For when a result may be out of date: a template can name a file.
   void ForgetResults() { results_.clear(); }
 
@@ -35,13 +42,16 @@ class TemplateChecks {
     absl::Status status;
   };
 
+  void DropStaleResults(const Config& wanted);
   void Start(const std::string& name, const Exposure& exposure);
 
   Haproxy& haproxy_;
   const Settings& settings_;
   const std::function<void()> on_result_;
   std::map<std::string, Result> results_;  // By the proxy's name.
+  std::set<std::string> restored_;
   bool checking_ = false;
+  bool rival_changed_in_check_ = false;  // Its result is then discarded.
 };
 
 }  // namespace quorate::haproxy

@@ -35,6 +35,7 @@ Updater::Updater(io::Clock& clock, Haproxy& haproxy, Settings settings)
 
 void Updater::RestoreHolders(absl::string_view saved_config) {
   holders_ = ParseHolders(saved_config);
+  templates_.Restore(saved_config);
 }
 
 void Updater::Update(const Services& services) {
