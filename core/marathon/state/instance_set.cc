@@ -21,6 +21,7 @@ void InstanceSet::SetCurrent(const RunSpecPtr& spec) {
   current_ = spec;
   buckets_ = {};
   spread_.clear();
+  shares_.clear();
   if (spec) {
     for (const Constraint& constraint : spec->constraints) {
       spread_.try_emplace(constraint.field);
@@ -104,6 +105,7 @@ void InstanceSet::Index(Instance& instance, int delta) {
     CHECK_EQ(members.erase(&instance), 1u)
         << instance.id << " was changed outside Update";
   }
+  if (!instance.decommissioned) CountShare(instance, delta);
   if (instance.inactive || instance.evacuating) return;
   for (auto& [field, counts] : current ? spread_ : outdated_spread_) {
     const std::string* value = instance.agent->Field(field);
@@ -111,6 +113,19 @@ void InstanceSet::Index(Instance& instance, int delta) {
       counts.erase(*value);
     }
   }
+}
+
+void InstanceSet::CountShare(const Instance& instance, int delta) {
+  const auto [it, added] = shares_.try_emplace(instance.agent->id);
+  AgentShare& share = it->second;
+  if (added) share.agent = instance.agent;
+  if (instance.evacuating ||
+      instance.availability() == Availability::kInactive) {
+    share.departing += delta;
+  } else {
+    (IsCurrent(instance) ? share.current : share.outdated) += delta;
+  }
+  if (share.current + share.outdated + share.departing == 0) shares_.erase(it);
 }
 
 Spread SpreadOf(const InstanceSet& instances, const RunSpec& spec) {

@@ -22,6 +22,14 @@ enum class Config { kOutdated, kCurrent };
 // For each constraint field, the number of instances with each value.
 using Spread = std::map<std::string, std::map<std::string, int>>;
 
+// The instances of one app or pod on one agent, without those that stop.
+struct AgentShare {
+  AgentPtr agent;
+  int current = 0;
+  int outdated = 0;
+  int departing = 0;  // Inactive or evacuating; not in the other counts.
+};
+
 class InstanceSet {
  public:
   struct OldestFirst {
@@ -61,17 +69,21 @@ class InstanceSet {
   const Spread& spread() const { return spread_; }
   // The same for the outdated instances.
   const Spread& outdated_spread() const { return outdated_spread_; }
+  // By agent id.
+  const std::map<std::string, AgentShare>& shares() const { return shares_; }
 
  private:
   static constexpr size_t kAvailabilities = 7;
 
   void Index(Instance& instance, int delta);
+  void CountShare(const Instance& instance, int delta);
 
   RunSpecPtr current_;
   ById all_;
   std::array<std::array<Bucket, kAvailabilities>, 2> buckets_;
   Spread spread_;
   Spread outdated_spread_;
+  std::map<std::string, AgentShare> shares_;
 };
 
 // Like InstanceSet::spread for any configuration, but takes linear time.
