@@ -23,7 +23,8 @@ class DnsNode::Bridge final : public Program, private dns::NameServer {
 
  private:
   discovery::WatcherOptions Options() const {
-    discovery::WatcherOptions options{.with_instances = true};
+    discovery::WatcherOptions options{.authorization = node_.authorization,
+                                      .with_instances = true};
     for (const io::Endpoint& each : node_.marathons_) {
       options.marathons.push_back(
           {each.ip, each.port, &environment_.network()});

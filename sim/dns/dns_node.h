@@ -27,6 +27,8 @@ class DnsNode final : public Node {
   // The ports of the SRV records, with the addresses of their targets.
   std::set<io::Endpoint> Endpoints(const std::string& name) const;
 
+  // The Authorization header for Marathon, from the next start on.
+  std::string authorization;
   // How likely a load fails, before or after it takes effect.
   double failure_chance = 0;
 

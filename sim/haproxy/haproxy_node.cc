@@ -1,5 +1,6 @@
 #include "sim/haproxy/haproxy_node.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -20,8 +21,9 @@ using std::chrono::milliseconds;
 using Words = std::vector<std::string>;
 
 haproxy::WatcherOptions OptionsFor(const std::vector<io::Endpoint>& marathons,
-                                   io::Network& network) {
-  haproxy::WatcherOptions options;
+                                   io::Network& network,
+                                   const std::string& authorization = "") {
+  haproxy::WatcherOptions options{.authorization = authorization};
   for (const io::Endpoint& each : marathons) {
     options.marathons.push_back({each.ip, each.port, &network});
   }
@@ -30,6 +32,17 @@ haproxy::WatcherOptions OptionsFor(const std::vector<io::Endpoint>& marathons,
 
 io::Endpoint EndpointOf(const std::string& text) {
   return io::ParseEndpoint(text).value_or(io::Endpoint());
+}
+
+// The hosts of "use_backend NAME if { var(txn.host) -m str HOST... }". Empty
+// for any other line, and for a rule with a further condition.
+Words RoutedHosts(const Words& words) {
+  const auto match = std::ranges::find(words, "str");
+  if (words[0] != "use_backend" || match == words.end() ||
+      std::ranges::count(words, "}") != 1) {
+    return {};
+  }
+  return Words(match + 1, words.end() - 1);
 }
 
 }  // namespace
@@ -42,7 +55,9 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
         random_(environment.random()),
         clusters_(node.saved_),
         updater_(clock_, *this, {}),
-        watcher_(clock_, OptionsFor(node.marathons_, environment.network()),
+        watcher_(clock_,
+                 OptionsFor(node.marathons_, environment.network(),
+                            node.authorization),
                  [this](const haproxy::Services& all) {
                    Update(ClusterUnion::kCurrent, all);
                  }),
@@ -147,20 +162,34 @@ ProgramFactory HaproxyNode::MakeFactory() {
 std::map<int, std::set<io::Endpoint>> HaproxyNode::Servers() const {
   std::map<int, std::set<io::Endpoint>> by_port;
   for (const auto& [name, backend] : backends_) {
-    std::set<io::Endpoint>& servers = by_port[backend.port];
-    for (const std::string& server : backend.enabled) {
-      servers.insert(backend.servers.at(server));
-    }
+    by_port[backend.port].merge(backend.Enabled());
   }
   return by_port;
 }
 
+std::set<io::Endpoint> HaproxyNode::ServersOfHost(
+    const std::string& host) const {
+  const auto name = backend_of_host_.find(host);
+  if (name == backend_of_host_.end()) return {};
+  return backends_.at(name->second).Enabled();
+}
+
+std::set<io::Endpoint> HaproxyNode::Backend::Enabled() const {
+  std::set<io::Endpoint> endpoints;
+  for (const std::string& name : enabled) endpoints.insert(servers.at(name));
+  return endpoints;
+}
+
 void HaproxyNode::Load(absl::string_view config) {
+  backend_of_host_.clear();
   backends_.clear();
   Backend* backend = nullptr;
   for (absl::string_view line : absl::StrSplit(config, '\n')) {
     const Words words = absl::StrSplit(line, ' ', absl::SkipEmpty());
     if (words.size() < 2) continue;
+    for (const std::string& host : RoutedHosts(words)) {
+      backend_of_host_.emplace(host, words[1]);  // The first rule wins.
+    }
     if (words[0] == "listen" || words[0] == "backend")
       backend = &backends_[words[1]];
     if (backend == nullptr) continue;

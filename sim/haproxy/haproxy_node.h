@@ -27,10 +27,14 @@ class HaproxyNode final : public Node {
 
   // The servers that get traffic, by service port.
   std::map<int, std::set<io::Endpoint>> Servers() const;
+  // The servers that get a request to port 80 for "/" of this virtual host.
+  std::set<io::Endpoint> ServersOfHost(const std::string& host) const;
   int reloads() const { return reloads_; }
 
   // The value of --old_marathon from the next start on. It may be empty.
   std::vector<io::Endpoint> old_marathons;
+  // The Authorization header for Marathon, from the next start on.
+  std::string authorization;
   // How likely a reload or a list of commands fails, before, while or after it
   // takes effect.
   double failure_chance = 0;
@@ -40,6 +44,8 @@ class HaproxyNode final : public Node {
  private:
   class Bridge;
   struct Backend {
+    std::set<io::Endpoint> Enabled() const;
+
     int port = 0;
     std::map<std::string, io::Endpoint> servers;  // By name.
     std::set<std::string> enabled;
@@ -51,6 +57,7 @@ class HaproxyNode final : public Node {
 
   const std::vector<io::Endpoint> marathons_;
   std::map<std::string, Backend> backends_;
+  std::map<std::string, std::string> backend_of_host_;
   std::string saved_;
   std::string boot_id_;  // In which the model was started.
   int reloads_ = 0;
