@@ -269,10 +269,10 @@ void Tracker::OnHealth(Instance& instance, int check,
 
 void Tracker::OnReadiness(Instance& instance, ReadinessResult result) {
   Update(instance, [&] {
-    instance.awaits_readiness = !result.ready;
+    instance.awaits_readiness = !result.ready || result.awaits_uptime;
     instance.readiness = std::move(result);
   });
-  if (instance.awaits_readiness) return;
+  if (!instance.readiness->ready) return;
   context_.journal.Save(instance);
   // Load balancers wait for readiness.
   context_.Emit({.type = Type::kInstanceChanged}, instance);

@@ -43,15 +43,22 @@ class HealthMonitor::Checks {
       if (spec.app()->health_checks[i].RunsOnExecutor()) continue;
       ScheduleHealth(i, delay);
     }
-    if (!instance.awaits_readiness) return;
-    if (ReadinessCheckOf(spec) != nullptr) {
-      ScheduleReadiness(spec.labels.contains(kMinUptimeLabel)
-                            ? MinUptimeOf(spec) + delay
-                            : delay);
-      return;
+    if (instance.awaits_readiness && ReadinessCheckOf(spec) != nullptr &&
+        !(instance.readiness && instance.readiness->ready)) {
+      ScheduleReadiness(delay);
     }
-    readiness_.timer = monitor_.clock_.RunAfter(MinUptimeOf(spec), [this] {
-      monitor_.listener_.OnReadiness(instance_, {.ready = true});
+  }
+
+  // The minimum uptime counts from the time at which the instance gets traffic,
+  // because some faults show only then.
+  void StartUptimeIfServing() {
+    if (!instance_.awaits_readiness || uptime_ || !instance_.PassesChecks())
+      return;
+    uptime_ = monitor_.clock_.RunAfter(MinUptimeOf(*instance_.spec), [this] {
+      ReadinessResult result =
+          instance_.readiness.value_or(ReadinessResult{.ready = true});
+      result.awaits_uptime = false;
+      monitor_.listener_.OnReadiness(instance_, std::move(result));
     });
   }
 
@@ -69,6 +76,13 @@ class HealthMonitor::Checks {
     if (!target.ok()) return done(target.status());
     loop.probe =
         monitor_.prober_.Start(*std::move(target), read_body, std::move(done));
+  }
+
+  // Runs once the listener has recorded the result that it is about to get.
+  void StartUptimeAfterResult() {
+    if (!instance_.awaits_readiness || uptime_) return;
+    after_result_ = monitor_.clock_.RunAfter(
+        io::Duration::zero(), [this] { StartUptimeIfServing(); });
   }
 
   void ScheduleHealth(int index, io::Duration delay) {
@@ -90,6 +104,7 @@ class HealthMonitor::Checks {
     const bool starting = !verdict && FindResult(task, index) == nullptr;
     health_[index].probe.reset();
     health_[index].has_run = true;
+    StartUptimeAfterResult();
     ScheduleHealth(index,
                    starting ? std::min(interval, kStartupInterval) : interval);
     const bool all_probed = std::ranges::all_of(
@@ -116,6 +131,9 @@ class HealthMonitor::Checks {
     }
     result.ready = response.ok() && std::ranges::count(check.ready_statuses,
                                                        response->status) > 0;
+    result.awaits_uptime =
+        result.ready && instance_.spec->labels.contains(kMinUptimeLabel);
+    StartUptimeAfterResult();
     readiness_.probe.reset();
     // A task that does not listen yet is asked again sooner.
     const io::Duration interval = FromSeconds(check.interval_seconds);
@@ -130,6 +148,8 @@ class HealthMonitor::Checks {
   Instance& instance_;
   std::map<int, Loop> health_;  // By index in App::health_checks.
   Loop readiness_;
+  io::Timer after_result_;
+  std::optional<io::Timer> uptime_;
 };
 
 HealthMonitor::HealthMonitor(io::Clock& clock, io::Random& random,
@@ -142,6 +162,7 @@ void HealthMonitor::Watch(Instance& instance) {
   if (!instance.awaits_readiness && !HasOwnHealthChecks(*instance.spec)) return;
   std::unique_ptr<Checks>& checks = watched_[instance.id];
   if (!checks) checks = std::make_unique<Checks>(*this, instance);
+  checks->StartUptimeIfServing();
 }
 
 void HealthMonitor::Forget(const Instance& instance) {
