@@ -113,6 +113,32 @@ absl::Status CheckKeptVolumes(const State& state, const RunSpec& created) {
   return absl::OkStatus();
 }
 
+// With restores=VERSION, the new definition has that version's configuration
+// time, as after the rollback of a deployment. The history then shows that the
+// versions in between were undone.
+absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
+  const std::optional<std::string> text = call.query.Last("restores");
+  if (!text) return change;
+  const std::optional<Version> version = ParseTimestamp(*text);
+  const RunSpecPtr earlier =
+      version ? FindVersion(call.state(), call.id, *version) : nullptr;
+  const auto entry = change.specs.find(call.id);
+  const RunSpecPtr wanted = entry == change.specs.end()
+                                ? call.catalog().FindSpec(call.id)
+                                : entry->second.after;
+  if (!earlier || !wanted || ConfigDiffers(*earlier, *wanted)) {
+    return InvalidField(
+        "/",
+        "the parameter 'restores' must name a kept version that differs from "
+        "this definition at most in its number of instances");
+  }
+  if (entry == change.specs.end() || !entry->second.Restarts()) return change;
+  RunSpec spec = *wanted;
+  spec.last_config_change_at = earlier->last_config_change_at;
+  entry->second.after = std::make_shared<const RunSpec>(std::move(spec));
+  return change;
+}
+
 absl::StatusOr<Change> Checked(const Call& call, absl::StatusOr<Change> change,
                                bool force) {
   if (!change.ok()) return ForCaller(call, change.status());
@@ -180,16 +206,18 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
   const State& state = call.state();
   const bool force = call.query.Flag("force", force_by_default);
   const Edit bound = [&](const Catalog& catalog, Version version) {
-    absl::StatusOr<Change> change = edit(
-        {.catalog = catalog,
-         .rules = call.rules,
-         .version = version,
-         .find_version =
-             [&](const std::string& id, Version earlier) {
-               return FindVersion(state, id, earlier);
-             },
-         .changes_since =
-             [&](Version earlier) { return ChangesSince(state, earlier); }});
+    absl::StatusOr<Change> change =
+        edit({.catalog = catalog,
+              .rules = call.rules,
+              .version = version,
+              .find_version =
+                  [&](const std::string& id, Version earlier) {
+                    return FindVersion(state, id, earlier);
+                  },
+              .changes_since =
+                  [&](Version earlier) { return ChangesSince(state, earlier); },
+              .keep_instances = call.query.Flag("keepInstances")});
+    if (change.ok()) change = AsRestoration(call, *std::move(change));
     return Checked(call, std::move(change), force);
   };
   if (!call.query.Flag("dryRun")) {

@@ -135,7 +135,13 @@ http::Response ListPodVersions(const Call& call) {
 
 http::Response GetPodVersion(const Call& call) {
   const absl::StatusOr<RunSpecPtr> pod = FindPod(call);
-  return Definition(pod.ok() ? FindNamedVersion(call, **pod) : pod);
+  const auto version = pod.ok() ? FindNamedVersion(call, **pod) : pod;
+  if (!version.ok() || call.query.Last("embed") != "versionInfo")
+    return Definition(version);
+  return ObjectResponse([&](ObjectWriter& out) {
+    WriteSpec(**version, out);
+    WriteVersionInfo(**version, out);
+  });
 }
 
 http::Response KillPodInstances(const Call& call) {

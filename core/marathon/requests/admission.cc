@@ -46,6 +46,7 @@ void Admission::Admit(RunSpec& spec, const std::string& path) {
     }
   }
   const RunSpecPtr stored = context_.catalog.FindSpec(spec.id);
+  if (stored && context_.keep_instances) spec.instances = stored->instances;
   if (stored && !ConfigDiffers(spec, *stored)) {
     ValidateInstances(spec, path, invalid_);
   } else if (SpecToJson(spec).size() > kMaxDefinitionBytes) {
