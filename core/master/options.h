@@ -131,6 +131,9 @@ struct MasterOptions {
   // Credentials and ACLs. Null allows everything.
   std::shared_ptr<const auth::Config> security;
   v0::Options v0;
+  // The least growth of the log between two snapshots of the registry, and the
+  // size of a snapshot's parts.
+  size_t registry_snapshot_bytes = 4 << 20;
 };
 
 }  // namespace quorate::master

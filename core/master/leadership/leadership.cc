@@ -59,6 +59,8 @@ Leadership::Leadership(io::Environment& environment,
           environment,
           {.fetch_timeout = options.registry_fetch_timeout,
            .store_timeout = options.registry_store_timeout,
+           .snapshot_threshold = options.registry_snapshot_bytes,
+           .snapshot_part_bytes = options.registry_snapshot_bytes,
            .observer = options.registry_observer},
           LogOptionsOf(options),
           [this](const absl::Status& reason) {
