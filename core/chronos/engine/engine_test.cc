@@ -39,6 +39,18 @@ TEST(ScheduleTest, JobRunsAtEachDueTimeAndIsDisabledAfterTheLast) {
   EXPECT_EQ(e.outbox.notifications.at(0).event, "disabled");
 }
 
+TEST(ScheduleTest, PeriodBelowASecondRunsOnceASecond) {
+  TestEngine e;
+  e.Post("{'name':'a','schedule':'R//PT0.25S'}");
+  EXPECT_EQ(e.Launch(), "a");
+  e.Report("a", TASK_FINISHED);
+  e.AdvanceBy(kSecond - 1);
+  EXPECT_EQ(e.Launch(), "");
+  e.AdvanceBy(1);
+  EXPECT_EQ(e.Launch(), "a");
+  EXPECT_EQ(e.Get("/job/a/runs")["missedCount"].AsInt(), 3);
+}
+
 TEST(ScheduleTest, OutageIsRecordedAndTheLatestRunIsLaunched) {
   TestEngine e;
   e.Post("{'name':'a','cron':'0 3 * * *'}");

@@ -43,6 +43,10 @@ std::optional<Millis> Job::NextDue() const {
 
 std::optional<Millis> Job::NextWake() const {
   std::optional<Millis> wake = NextDue();
+  // Each wake costs a commit, so such a job waits for the next whole second.
+  if (wake && schedule->RepeatsWithinASecond()) {
+    wake = (*wake + kSecond - 1) / kSecond * kSecond;
+  }
   for (const auto& [number, run] : open_runs) {
     if (run.wake_ms() == 0) continue;
     wake = std::min(wake.value_or(run.wake_ms()), run.wake_ms());

@@ -72,6 +72,7 @@ TEST(ApiTest, WhatCannotBeHonouredGivesAWarning) {
        {std::pair<std::string, std::string>{parameter("link"), "link"},
         {"'uris':['hdfs://a/b']", "hdfs"},
         {"'fetch':[{'uri':'hdfs://a/b'}]", "hdfs"},
+        {"'schedule':'R//PT0.001S'", "use PT1S or more"},
         {"'lastError':'yesterday'", "'lastError'"},
         {parameter("a\\r\\nb"), "299 - \"job a is stored"}}) {
     const std::string text = warnings(fields);
@@ -165,7 +166,6 @@ TEST(ApiTest, BadJobIsRefusedWithItsFieldAndChangesNothing) {
       {"'cron':'@daily','schedule':'R//P1D'", "only one of"},
       {"'cron':'@daily','scheduleTimeZone':'Paris'", "'scheduleTimeZone'"},
       {"'parents':['a']", "/dependency"},
-      {"'schedule':'R//PT0.001S'", "below 1 second"},
       {"'epsilon':'PT0S'", "'epsilon'"},
       {"'mem':'1GB'", "'mem'"},
       {"'cpus':-1", "'cpus'"},

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/agent/docker/lint.h"
+#include "core/chronos/job/job_reader.h"
 
 namespace quorate::chronos {
 
@@ -11,6 +12,12 @@ std::vector<std::string> LintJob(const JobDefinition& job) {
   const auto add = [&problems](const std::vector<std::string>& more) {
     problems.insert(problems.end(), more.begin(), more.end());
   };
+  if (const auto schedule = ScheduleOf(job);
+      schedule.ok() && *schedule && (*schedule)->RepeatsWithinASecond()) {
+    add(
+        {"a job starts about once a second at most, so a shorter period "
+         "produces missed runs; use PT1S or more"});
+  }
   for (const std::string& uri : job.uris()) add(agent::LintUri(uri));
   for (const Fetch& fetch : job.fetch()) {
     add(agent::LintUri(fetch.uri(), fetch.output_file()));

@@ -12,7 +12,6 @@
 #include "core/budget/pattern_budget.h"
 #include "core/chronos/job/constraints.h"
 #include "core/chronos/job/json_field.h"
-#include "core/chronos/schedule/repeating_interval.h"
 #include "core/json/value.h"
 
 namespace quorate::chronos {
@@ -200,15 +199,6 @@ void ReadConstraints(const JsonField& field, JobDefinition& job) {
   if (!compiled.ok()) field.Fail(compiled.status().message());
 }
 
-// Requires a valid `schedule`. Stored jobs are not held to this limit.
-bool RepeatsTooOften(const JobDefinition& job) {
-  const RepeatingInterval interval =
-      RepeatingInterval::Parse(job.schedule(), job.time_zone(), job.posted_ms())
-          .value();
-  return interval.repetitions().value_or(2) > 1 &&
-         interval.period().nominal() < kSecond;
-}
-
 void ReadTrigger(const JsonField& root, Millis now, JobDefinition& job) {
   std::set<std::string> parents;
   for (const JsonField& item : root["parents"].Items()) {
@@ -239,9 +229,6 @@ void ReadTrigger(const JsonField& root, Millis now, JobDefinition& job) {
   } else if (const auto schedule = ScheduleOf(job); !schedule.ok()) {
     root[job.cron().empty() ? "schedule" : "cron"].Fail(
         schedule.status().message());
-  } else if (!job.schedule().empty() && RepeatsTooOften(job)) {
-    root["schedule"].Fail(
-        "a period below 1 second only produces missed runs; use PT1S or more");
   }
 }
 

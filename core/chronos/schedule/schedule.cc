@@ -112,4 +112,9 @@ bool Schedule::IsContinuedBy(const Schedule& other,
          theirs->start() <= cursor.next.value_or(kEndOfTime);
 }
 
+bool Schedule::RepeatsWithinASecond() const {
+  return interval() != nullptr && interval()->repetitions().value_or(2) > 1 &&
+         interval()->period().nominal() < kSecond;
+}
+
 }  // namespace quorate::chronos

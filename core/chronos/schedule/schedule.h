@@ -88,6 +88,7 @@ class Schedule {
   // except that a finished schedule with an empty start begins again.
   bool IsContinuedBy(const Schedule& other, const ScheduleCursor& cursor) const;
 
+  bool RepeatsWithinASecond() const;
   const absl::TimeZone& zone() const;
 
  private:
