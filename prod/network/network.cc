@@ -33,8 +33,6 @@ constexpr io::Duration kAcceptPause = milliseconds(100);
 // When an idle peer gets its first keep-alive probe, and how often after that.
 constexpr int kKeepAliveIdleSeconds = 20;
 constexpr int kKeepAliveIntervalSeconds = 10;
-// After which silence the kernel gives the connection up.
-constexpr unsigned kSilentPeerMilliseconds = 60'000;
 
 absl::StatusOr<sockaddr_in> ToSocketAddress(const io::Endpoint& endpoint) {
   sockaddr_in address = {};

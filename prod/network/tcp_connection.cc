@@ -3,8 +3,10 @@
 #include <glog/logging.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +18,22 @@ namespace {
 // What is lost in a cut is sent again ever more rarely: after a cut of a minute
 // the kernel may say nothing for another one, while a new connection works.
 constexpr int kUrgentSilenceMilliseconds = 3'000;
+// This much may close the peer's window before the next check.
+constexpr size_t kSmallWindowBytes = 32 << 10;
+constexpr io::Duration kPeerCheckInterval = std::chrono::seconds(5);
+
+// A peer that only does not read still answers the probes of its closed window,
+// although these can be two minutes apart.
+bool IsSilent(const tcp_info& info) {
+  const uint32_t silence =
+      std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv);
+  const bool is_data_unanswered =
+      info.tcpi_unacked > 0 &&
+      info.tcpi_last_data_sent > kUrgentSilenceMilliseconds &&
+      info.tcpi_last_data_sent + kUrgentSilenceMilliseconds < silence;
+  return silence >= kSilentPeerMilliseconds &&
+         (is_data_unanswered || info.tcpi_probes > 1);
+}
 
 }  // namespace
 
@@ -30,6 +48,8 @@ TcpConnection::TcpConnection(EventLoop* loop, UniqueFd fd, io::Endpoint local,
 
 TcpConnection::~TcpConnection() {
   if (destroyed_ != nullptr) *destroyed_ = true;
+  // From now on, only the kernel can give up on what is still unacknowledged.
+  if (fd_) SetKernelTimeout(true);
 }
 
 void TcpConnection::Start(Listener* listener) {
@@ -102,6 +122,48 @@ void TcpConnection::ScheduleFlush() {
   });
 }
 
+void TcpConnection::SchedulePeerCheck() {
+  if (std::exchange(peer_check_scheduled_, true)) return;
+  peer_check_ = loop_->RunAfter(kPeerCheckInterval, [this] { CheckPeer(); });
+}
+
+// TCP_USER_TIMEOUT also ends the connection to a live peer that does not read.
+// While data waits for the peer, CheckPeer therefore takes its place.
+void TcpConnection::SetKernelTimeout(bool on) {
+  if (priority_ == FdWatch::Priority::kUrgent ||
+      std::exchange(has_kernel_timeout_, on) == on)
+    return;
+  const unsigned timeout = on ? kSilentPeerMilliseconds : 0;
+  PLOG_IF(WARNING, setsockopt(fd_.get(), IPPROTO_TCP, TCP_USER_TIMEOUT,
+                              &timeout, sizeof(timeout)) != 0)
+      << "TCP_USER_TIMEOUT";
+}
+
+void TcpConnection::CheckPeer() {
+  peer_check_scheduled_ = false;
+  int unacknowledged = 0;
+  tcp_info info = {};
+  socklen_t size = sizeof(info);
+  if (ioctl(fd_.get(), TIOCOUTQ, &unacknowledged) != 0 ||
+      getsockopt(fd_.get(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
+    PLOG(WARNING) << "cannot check the connection to " << peer_.ToString();
+    return SetKernelTimeout(true);
+  }
+  if (unacknowledged == 0) {
+    sent_since_idle_ = 0;
+    return SetKernelTimeout(true);
+  }
+  // Data that waits although none is in flight shows a closed window.
+  if (info.tcpi_unacked == 0) SetKernelTimeout(false);
+  if (!IsSilent(info)) return SchedulePeerCheck();
+  // The kernel must not deliver the rest after this side has given up.
+  const linger discard = {.l_onoff = 1, .l_linger = 0};
+  PLOG_IF(WARNING, setsockopt(fd_.get(), SOL_SOCKET, SO_LINGER, &discard,
+                              sizeof(discard)) != 0)
+      << "SO_LINGER";
+  Close(ErrnoStatus(ETIMEDOUT, peer_.ToString()));
+}
+
 void TcpConnection::UpdateWatch() {
   if (!fd_ || hung_up_) return watch_.reset();
   const uint32_t events =
@@ -167,6 +229,7 @@ bool TcpConnection::OnInputEnd() {
 }
 
 bool TcpConnection::Flush() {
+  SchedulePeerCheck();
   while (!queue_.empty()) {
     const std::string& piece = queue_.front();
     const ssize_t n = Retry([&] {
@@ -174,6 +237,8 @@ bool TcpConnection::Flush() {
                   MSG_NOSIGNAL);
     });
     if (n >= 0) {
+      sent_since_idle_ += n;
+      if (sent_since_idle_ > kSmallWindowBytes) SetKernelTimeout(false);
       sent_ += n;
       queued_bytes_ -= n;
       if (sent_ == piece.size()) {
@@ -235,6 +300,7 @@ void TcpConnection::Close(absl::Status reason) {
   watch_.reset();
   fd_.reset();
   flush_.Cancel();
+  peer_check_.Cancel();
   DropQueue();
   if (listener_ == nullptr) {
     unreported_close_ = std::move(reason);

@@ -17,6 +17,9 @@
 
 namespace quorate::prod {
 
+// After which silence of the peer's kernel a connection is given up.
+inline constexpr unsigned kSilentPeerMilliseconds = 60'000;
+
 class TcpConnection final : public io::Connection {
  public:
   // `fd` is connected and non-blocking.
@@ -72,6 +75,9 @@ class TcpConnection final : public io::Connection {
   void DropQueue();
   void ScheduleFlush();
   void UpdateWatch();
+  void SchedulePeerCheck();
+  void CheckPeer();
+  void SetKernelTimeout(bool on);
 
   EventLoop* const loop_;
   const io::Endpoint local_;
@@ -98,6 +104,10 @@ class TcpConnection final : public io::Connection {
   absl::Status write_error_;
   bool flush_scheduled_ = false;
   io::Timer flush_;
+  bool has_kernel_timeout_ = true;
+  size_t sent_since_idle_ = 0;
+  bool peer_check_scheduled_ = false;
+  io::Timer peer_check_;
 
   // Why the stream has ended, kept until there is a listener to notify.
   std::optional<absl::Status> unreported_close_;

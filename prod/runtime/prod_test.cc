@@ -333,6 +333,13 @@ TEST_F(TcpTest, ASilentPeerIsGivenUpSoonerWhereItIsUrgent) {
   EXPECT_EQ(UserTimeoutOf(connection_->local()), 3'000);
 }
 
+TEST_F(TcpTest, TheKernelDoesNotGiveUpOnAPeerThatDoesNotRead) {
+  UniqueFd server;
+  Open(&server);
+  connection_->Write(std::string(8 << 20, 'x'));
+  EXPECT_TRUE(Await([&] { return UserTimeoutOf(connection_->local()) == 0; }));
+}
+
 // A server that answers without reading all of the request, then closes, is
 // understood, though our writing fails.
 TEST_F(TcpTest, AnAnswerBeforeAResetIsDelivered) {
