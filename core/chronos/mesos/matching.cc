@@ -63,7 +63,11 @@ TaskFate FateOf(const TaskStatus& status) {
     case mesos::v1::TASK_FINISHED:
       return TaskFate::kFinished;
     case mesos::v1::TASK_FAILED:
-      return TaskFate::kFailed;
+      // A restarted agent has given up on the executor, whatever the task did.
+      return status.reason() ==
+                     TaskStatus::REASON_EXECUTOR_REREGISTRATION_TIMEOUT
+                 ? TaskFate::kGone
+                 : TaskFate::kFailed;
     case mesos::v1::TASK_ERROR:
       return TaskFate::kInvalid;
     case mesos::v1::TASK_KILLED:
