@@ -11,6 +11,7 @@
 #include "core/marathon/state/event.h"
 #include "core/marathon/state/state.h"
 #include "core/marathon/storage/journal.h"
+#include "core/scheduler/launch_failures.h"
 #include "io/clock.h"
 #include "io/random.h"
 
@@ -35,6 +36,7 @@ struct Context {
   Journal& journal;
   std::set<std::string> touched;
   std::function<void(const Event&)> observer;
+  scheduler::LaunchFailures launch_failures = {};
 };
 
 }  // namespace quorate::marathon

@@ -18,11 +18,12 @@ namespace {
 // a pause of this plus the longest launch delay.
 constexpr io::Duration kQuietPeriod = std::chrono::minutes(10);
 
-bool HasWorked(const Instance& instance, const Task& task, io::WallTime now) {
+bool HasWorked(const Instance& instance, const Task& task, io::WallTime now,
+               io::Duration least) {
   const auto was_alive = [](const HealthResult& result) {
     return result.first_success.has_value();
   };
-  return task.started_at && now - *task.started_at > kQuietPeriod &&
+  return task.started_at && now - *task.started_at > least &&
          (!HasHealthChecks(*instance.spec) ||
           std::ranges::any_of(task.health, was_alive));
 }
@@ -37,6 +38,22 @@ void Delay(Context& context, Workload& workload, const Instance& ended) {
   }
   workload.backoff_grew_at = now;
   workload.backoff.Increase(strategy, context.clock.Now());
+}
+
+// Only a task that has never worked says something about its agent.
+void RateAgent(Context& context, const Instance& instance, const Task& task,
+               Ending ending) {
+  if (ending == Ending::kLost) return;
+  const scheduler::LaunchFailures::Launch launch{
+      instance.agent->id, instance.spec->id,
+      instance.spec->last_config_change_at};
+  const io::WallTime now = context.clock.WallNow();
+  if (ending == Ending::kFinished ||
+      HasWorked(instance, task, now, scheduler::LaunchFailures::kEarly)) {
+    return context.launch_failures.RecordSuccess(launch);
+  }
+  context.launch_failures.RecordFailure(launch, task.started_at.has_value(),
+                                        now);
 }
 
 void CountFailure(Context& context, Workload& workload) {
@@ -86,6 +103,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
                   const std::string& message) {
   Workload& workload = context.state.WorkloadOf(instance);
   if (ending != Ending::kFinished) ++workload.total_failures;
+  RateAgent(context, instance, task, ending);
   // A suspended workload keeps showing the failure that suspended it.
   if (workload.suspended) return;
   const io::WallTime now = context.clock.WallNow();
@@ -107,7 +125,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
         now - previous >
         kQuietPeriod + FromSeconds(strategy.max_launch_delay_seconds);
     if (ending == Ending::kFinished || paused ||
-        HasWorked(instance, task, now)) {
+        HasWorked(instance, task, now, kQuietPeriod)) {
       workload.failures = 0;
     }
     if (delays) Delay(context, workload, instance);

@@ -18,6 +18,14 @@ namespace {
 // instances in an upgrade, or a destination of a rebalancing.
 constexpr io::Duration kWaitBeforeSharing = std::chrono::seconds(3);
 
+// Offers of agents that have left are forgotten when an instance has waited for
+// them in vain, or else at this number.
+constexpr size_t kMaxLatestOffers = 50'000;
+
+constexpr Rejections Only(Rejection reason) {
+  return Rejections(1ULL << static_cast<size_t>(reason));
+}
+
 // The current and the outdated instances that constraints count.
 std::pair<int, int> Placed(const Workload& workload) {
   const auto count = [&](Config config) {
@@ -96,40 +104,54 @@ void Launcher::Withdraw(const Workload& workload) {
 
 void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
   demand_.OnOffers(offers.offers_size());
-  std::deque<Slot> slots;
-  std::map<std::string, Rotation> by_role;
+  if (latest_.size() > kMaxLatestOffers) latest_.clear();
+  std::vector<std::shared_ptr<OfferSlot>> slots;
+  std::map<std::string, RoleOffers> by_role;
   for (const mesos::v1::Offer& offer : offers.offers()) {
-    const std::string& role = offer.allocation_info().role();
-    slots.push_back(
-        {.offer = OpenOffer(std::make_shared<const mesos::v1::Offer>(offer),
-                            context_.random.Next())});
-    reservations_.OnOffer(slots.back().offer, slots.back().operations());
-    by_role[role].push_back(&slots.back());
+    OfferSlot& slot = *slots.emplace_back(std::make_shared<OfferSlot>(OfferSlot{
+        .offer = OpenOffer(std::make_shared<const mesos::v1::Offer>(offer),
+                           context_.random.Next()),
+        .arrived_at = context_.clock.Now(),
+        .position = slots.size()}));
+    latest_[offer.agent_id().value()] = slots.back();
+    reservations_.OnOffer(slot.offer, slot.operations());
+    RoleOffers& of_role = by_role[slot.role()];
+    of_role.pool.Put(slot);
+    if (!slot.offer.reserved().empty())
+      of_role.with_reservations.push_back(&slot);
   }
   const uint64_t end = next_turn_;
   for (auto next = line_.begin();
        next != line_.end() && next->first < end && !by_role.empty();) {
     Candidate& candidate = *(next++)->second;
-    const auto rotation = by_role.find(candidate.matcher.spec()->role);
-    if (rotation == by_role.end()) continue;
-    Serve(candidate, rotation->second);
-    if (rotation->second.empty()) by_role.erase(rotation);
+    const auto of_role = by_role.find(candidate.matcher.spec()->role);
+    if (of_role == by_role.end()) continue;
+    Serve(candidate, of_role->second);
+    if (of_role->second.pool.slots().empty()) by_role.erase(of_role);
   }
   Answer(slots);
 }
 
-void Launcher::Serve(Candidate& candidate, Rotation& rotation) {
+void Launcher::Serve(Candidate& candidate, RoleOffers& offers) {
   Workload& workload = *candidate.workload;
   const int wanted = workload.queue->count;
   candidate.could_share = false;
-  int launched = LaunchOn(rotation, candidate, wanted, /*may_share=*/false);
+  int launched = LaunchOnReservations(candidate, offers, wanted);
+  Spreader::Result result =
+      LaunchNew(candidate, offers.pool, wanted - launched, /*may_share=*/false);
+  launched += result.launched;
   if (launched == wanted) {
     workload.shares_from.reset();
-  } else if (candidate.could_share && HasWaitedToShare(candidate)) {
-    launched +=
-        LaunchOn(rotation, candidate, wanted - launched, /*may_share=*/true);
+  } else if (result.held_back == 0 && candidate.could_share &&
+             HasWaitedToShare(candidate)) {
+    result = LaunchNew(candidate, offers.pool, wanted - launched,
+                       /*may_share=*/true);
+    launched += result.launched;
   }
   if (launched == wanted) return Withdraw(workload);
+  if (launched > 0) candidate.holds_since.reset();
+  if (RecordUnused(candidate, offers.pool) && result.held_back > 0)
+    StartHold(candidate);
   if (launched == 0) return;
   line_.erase(candidate.turn);
   candidate.turn = next_turn_++;
@@ -148,103 +170,163 @@ bool Launcher::HasWaitedToShare(Candidate& candidate) {
   return false;
 }
 
-// Takes the offers in turn, which spreads the instances over the agents.
-int Launcher::LaunchOn(Rotation& rotation, Candidate& candidate, int wanted,
-                       bool may_share) {
+// Long enough for a REVIVE, whose pause grows with the number of agents.
+io::Duration Launcher::LongestHold() const {
+  return context_.options.min_revive_offers_interval + std::chrono::seconds(1) +
+         std::chrono::milliseconds(std::min<size_t>(2 * latest_.size(), 5000));
+}
+
+// When a hold has run out, this forgets the offers that did not return.
+bool Launcher::MayHold(const Candidate& candidate) {
+  if (!candidate.workload->destinations.empty()) return false;
+  if (!candidate.holds_since || !candidate.hold_is_over) return true;
+  std::erase_if(latest_, [&](const auto& entry) {
+    return entry.second->arrived_at < *candidate.holds_since;
+  });
+  return false;
+}
+
+void Launcher::StartHold(Candidate& candidate) {
+  if (candidate.holds_since) return;
+  candidate.holds_since = context_.clock.Now();
+  candidate.hold_is_over = false;
+  demand_.Revive(candidate.matcher.spec()->role);
+  candidate.revive_after_hold =
+      context_.clock.RunAfter(LongestHold(), [this, &candidate] {
+        candidate.hold_is_over = true;
+        demand_.Revive(candidate.matcher.spec()->role);
+      });
+}
+
+int Launcher::LaunchOnReservations(Candidate& candidate, RoleOffers& offers,
+                                   int wanted) {
+  const Matcher& matcher = candidate.matcher;
+  if (!HasPersistentVolumes(*matcher.spec())) return 0;
   int launched = 0;
-  for (size_t misses = 0; launched < wanted && misses < rotation.size();) {
-    Slot& slot = *rotation.front();
-    const Rejections reasons = TryLaunch(candidate, slot, may_share);
-    if (reasons.any()) {
-      RecordUnused(candidate, slot, reasons);
-    } else {
+  for (OfferSlot* slot : offers.with_reservations) {
+    for (const auto& [id, resources] : slot->offer.reserved()) {
+      if (launched == wanted) return launched;
+      if (!slot->open || !reservations_.IsWaiting(*candidate.workload, id) ||
+          CheckReserved(candidate, slot->offer, id).any()) {
+        continue;
+      }
+      const VolumeIds* ids =
+          context_.state.reservations.at(id).volume_ids.get();
+      Launch(candidate, *slot, id, matcher.TakeReserved(slot->offer, id, ids));
       ++launched;
+      if (slot->launches >= context_.options.max_instances_per_offer)
+        offers.pool.Close(*slot);
     }
-    // The rest of a used offer is offered again, so it need not be tried
-    // against the whole queue now.
-    const bool used_up =
-        slot.launches >= context_.options.max_instances_per_offer ||
-        (slot.launches > 0 && (Has(reasons, Rejection::kInsufficientCpus) ||
-                               Has(reasons, Rejection::kInsufficientMemory)));
-    rotation.pop_front();
-    if (!used_up) rotation.push_back(&slot);
-    misses = reasons.none() ? 0 : misses + (used_up ? 0 : 1);
   }
   return launched;
 }
 
-void Launcher::RecordUnused(Candidate& candidate, Slot& slot,
-                            Rejections reasons) {
-  if (std::exchange(slot.unused_by, candidate.turn) == candidate.turn) return;
-  Workload& workload = *candidate.workload;
-  workload.queue->offers.RecordUnused(
-      slot.offer.agent()->id,
-      {slot.offer.offer(), reasons, context_.clock.WallNow()});
-  if ((Has(reasons, Rejection::kUnfulfilledConstraint) ||
-       Has(reasons, Rejection::kNoCorrespondingReservationFound)) &&
-      !candidate.refused_at) {
-    candidate.refused_at = Placed(workload);
-  }
-}
-
-Rejections Launcher::TryLaunch(Candidate& candidate, Slot& slot,
-                               bool may_share) {
-  const Matcher& matcher = candidate.matcher;
-  const InstanceSet& instances = candidate.workload->instances;
-  const bool is_active = matcher.spec() == candidate.workload->active;
-  const MatchContext context{
-      context_.clock.WallNow(), home_region_,
-      is_active ? &instances.outdated_spread() : nullptr};
-  if (HasPersistentVolumes(*matcher.spec()))
-    return TryResident(candidate, slot, context);
-  const Rejections reasons =
-      is_active ? matcher.Check(slot.offer, instances.spread(), context)
-                : matcher.Check(slot.offer,
-                                SpreadOf(instances, *matcher.spec()), context);
-  if (reasons.any()) return reasons;
-  if (!may_share && IsSecondChoice(*candidate.workload, matcher, slot.offer)) {
-    candidate.could_share = true;
-    return Rejections().set(
-        static_cast<size_t>(Rejection::kUnfulfilledConstraint));
-  }
-  Launch(candidate, slot,
-         InstanceId(matcher.spec()->id, context_.random.Uuid()),
-         matcher.Take(slot.offer));
-  return {};
-}
-
-Rejections Launcher::TryResident(Candidate& candidate, Slot& slot,
-                                 const MatchContext& context) {
+Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
+                                     int wanted, bool may_share) {
   const Matcher& matcher = candidate.matcher;
   const RunSpec& spec = *matcher.spec();
-  Rejections reasons;
-  reasons.set(static_cast<size_t>(Rejection::kNoCorrespondingReservationFound));
-  for (const auto& [id, resources] : slot.offer.reserved()) {
-    if (!reservations_.IsWaiting(*candidate.workload, id)) continue;
-    const VolumeIds* ids = context_.state.reservations.at(id).volume_ids.get();
-    reasons = matcher.CheckReserved(slot.offer, id, context, ids);
-    if (reasons.any()) continue;
-    Launch(candidate, slot, id, matcher.TakeReserved(slot.offer, id, ids));
-    return {};
+  const bool resident = HasPersistentVolumes(spec);
+  const auto fits = [&](const OfferSlot& slot) {
+    if (CheckNew(candidate, slot.offer).any()) return false;
+    const bool waits = !may_share && !resident &&
+                       IsSecondChoice(*candidate.workload, matcher, slot.offer);
+    candidate.could_share |= waits;
+    return !waits;
+  };
+  const auto launch = [&](OfferSlot& slot) {
+    const std::string id = InstanceId(spec.id, context_.random.Uuid());
+    Allocation allocation = matcher.Take(slot.offer);
+    if (resident)
+      BuildReserve(spec, id, SettingsFor(spec), allocation, slot.operations());
+    Launch(candidate, slot, id, std::move(allocation));
+  };
+  const LatestOffers* latest = MayHold(candidate) ? &latest_ : nullptr;
+  Spreader::Result all;
+  // After a launch, a constraint may admit an offer that it has refused.
+  for (bool again = true; again && all.launched < wanted;) {
+    const Spreader::Result pass =
+        Spreader::Place(context_,
+                        {*candidate.workload, spec, wanted - all.launched,
+                         latest, fits, launch},
+                        pool);
+    all = {all.launched + pass.launched, pass.held_back};
+    again = pass.launched > 0 && pass.held_back == 0;
+  }
+  return all;
+}
+
+bool Launcher::RecordUnused(Candidate& candidate, OfferPool& pool) {
+  Workload& workload = *candidate.workload;
+  bool any_fits = false;
+  for (auto next = pool.slots().begin(); next != pool.slots().end();) {
+    OfferSlot& slot = **next++;
+    Rejections reasons = CheckNew(candidate, slot.offer);
+    if (reasons.none()) {
+      any_fits = true;
+      if (!IsSecondChoice(workload, candidate.matcher, slot.offer)) continue;
+      reasons = Only(Rejection::kUnfulfilledConstraint);
+    }
+    for (const auto& [id, resources] : slot.offer.reserved()) {
+      if (!reservations_.IsWaiting(workload, id)) continue;
+      const Rejections own = CheckReserved(candidate, slot.offer, id);
+      if (own.any()) reasons = own;
+    }
+    workload.queue->offers.RecordUnused(
+        slot.offer.agent()->id,
+        {slot.offer.offer(), reasons, context_.clock.WallNow()});
+    if ((Has(reasons, Rejection::kUnfulfilledConstraint) ||
+         Has(reasons, Rejection::kNoCorrespondingReservationFound)) &&
+        !candidate.refused_at) {
+      candidate.refused_at = Placed(workload);
+    }
+    // The rest of a used offer is offered again, so it need not be tried
+    // against the whole queue now.
+    if (slot.launches > 0 && (Has(reasons, Rejection::kInsufficientCpus) ||
+                              Has(reasons, Rejection::kInsufficientMemory))) {
+      pool.Close(slot);
+    }
+  }
+  return any_fits;
+}
+
+MatchContext Launcher::ContextFor(const Candidate& candidate) const {
+  const Workload& workload = *candidate.workload;
+  const bool is_active = candidate.matcher.spec() == workload.active;
+  return {context_.clock.WallNow(), home_region_,
+          is_active ? &workload.instances.outdated_spread() : nullptr};
+}
+
+Rejections Launcher::CheckNew(const Candidate& candidate,
+                              const OpenOffer& offer) const {
+  const Workload& workload = *candidate.workload;
+  const RunSpec& spec = *candidate.matcher.spec();
+  const bool is_active = candidate.matcher.spec() == workload.active;
+  const auto check = [&](const Spread& spread) {
+    return candidate.matcher.Check(offer, spread, ContextFor(candidate));
+  };
+  if (!HasPersistentVolumes(spec)) {
+    return is_active ? check(workload.instances.spread())
+                     : check(SpreadOf(workload.instances, spec));
   }
   // Beside canaries, an old instance waits for its volumes even if the upgrade
   // will add instances.
-  if (matcher.spec() != candidate.workload->active &&
-      std::ssize(context_.state.ReservationsOf(spec.id)) >= spec.instances) {
-    return reasons;
+  if (is_active ||
+      std::ssize(context_.state.ReservationsOf(spec.id)) < spec.instances) {
+    if (const auto spread = reservations_.SpreadForAnother(workload))
+      return check(*spread);
   }
-  const std::optional<Spread> spread =
-      reservations_.SpreadForAnother(*candidate.workload);
-  if (spread) reasons = matcher.Check(slot.offer, *spread, context);
-  if (reasons.any()) return reasons;
-  const std::string id = InstanceId(spec.id, context_.random.Uuid());
-  Allocation allocation = matcher.Take(slot.offer);
-  BuildReserve(spec, id, SettingsFor(spec), allocation, slot.operations());
-  Launch(candidate, slot, id, std::move(allocation));
-  return {};
+  return Only(Rejection::kNoCorrespondingReservationFound);
 }
 
-void Launcher::Launch(Candidate& candidate, Slot& slot, std::string id,
+Rejections Launcher::CheckReserved(const Candidate& candidate,
+                                   const OpenOffer& offer,
+                                   const std::string& id) const {
+  return candidate.matcher.CheckReserved(
+      offer, id, ContextFor(candidate),
+      context_.state.reservations.at(id).volume_ids.get());
+}
+
+void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
                       Allocation allocation) {
   Workload& workload = *candidate.workload;
   const RunSpecPtr& spec = candidate.matcher.spec();
@@ -270,7 +352,6 @@ void Launcher::Launch(Candidate& candidate, Slot& slot, std::string id,
               SettingsFor(*spec), slot.operations()->Add());
   ++slot.launches;
   workload.queue->offers.RecordUsed(agent->id, now);
-  slot.unused_by.reset();
   ++counters_.launches;
 }
 
@@ -285,9 +366,11 @@ LaunchSettings Launcher::SettingsFor(const RunSpec& spec) const {
           .principal = options.principal};
 }
 
-void Launcher::Answer(std::deque<Slot>& slots) {
+void Launcher::Answer(const std::vector<std::shared_ptr<OfferSlot>>& slots) {
   Call decline;
-  for (Slot& slot : slots) {
+  for (const std::shared_ptr<OfferSlot>& each : slots) {
+    OfferSlot& slot = *each;
+    slot.open = false;
     ++counters_.offers;
     const mesos::v1::OfferID& id = slot.offer.offer()->id();
     if (slot.operations()->empty()) {

@@ -7,17 +7,20 @@
 #define QUORATE_CORE_MARATHON_ENGINE_LAUNCHER_H_
 
 #include <cstdint>
-#include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/api/scheduler.pb.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/offer_demand.h"
+#include "core/marathon/engine/offer_pool.h"
 #include "core/marathon/engine/reservations.h"
+#include "core/marathon/engine/spreader.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/placement/matcher.h"
 #include "core/marathon/tasks/launch.h"
@@ -55,39 +58,40 @@ class Launcher {
     // An offer of this event was unfit only as a second choice.
     bool could_share = false;
     io::Timer revive_to_share;
+    // Since when it has declined fit offers in order to get better ones.
+    std::optional<io::Instant> holds_since;
+    bool hold_is_over = false;
+    io::Timer revive_after_hold;
   };
 
-  struct Slot {
-    OpenOffer offer;
-    Call accept;
-    // The turn of the last candidate whose statistics list this offer as
-    // unused.
-    std::optional<uint64_t> unused_by;
-    int launches = 0;
-
-    Operations* operations() {
-      return accept.mutable_accept()->mutable_operations();
-    }
+  // The offers of one event in one role.
+  struct RoleOffers {
+    OfferPool pool;
+    std::vector<OfferSlot*> with_reservations;
   };
 
-  // The offers of one role that may take more instances, least recently tried
-  // first.
-  using Rotation = std::deque<Slot*>;
-
-  void Serve(Candidate& candidate, Rotation& rotation);
+  void Serve(Candidate& candidate, RoleOffers& offers);
   // Returns the number of launches, at most `wanted`.
-  int LaunchOn(Rotation& rotation, Candidate& candidate, int wanted,
-               bool may_share);
+  int LaunchOnReservations(Candidate& candidate, RoleOffers& offers,
+                           int wanted);
+  Spreader::Result LaunchNew(Candidate& candidate, OfferPool& pool, int wanted,
+                             bool may_share);
   bool HasWaitedToShare(Candidate& candidate);
-  void RecordUnused(Candidate& candidate, Slot& slot, Rejections reasons);
-  // Both launch one instance, or return the reasons why they cannot.
-  Rejections TryLaunch(Candidate& candidate, Slot& slot, bool may_share);
-  Rejections TryResident(Candidate& candidate, Slot& slot,
-                         const MatchContext& context);
-  void Launch(Candidate& candidate, Slot& slot, std::string id,
+  io::Duration LongestHold() const;
+  bool MayHold(const Candidate& candidate);
+  void StartHold(Candidate& candidate);
+  // Records why the offers do not fit. Returns true if one of them does.
+  bool RecordUnused(Candidate& candidate, OfferPool& pool);
+  MatchContext ContextFor(const Candidate& candidate) const;
+  // The reasons why an instance without a reservation does not fit `offer`.
+  Rejections CheckNew(const Candidate& candidate, const OpenOffer& offer) const;
+  // The same for the instance `id`, for which `offer` has resources.
+  Rejections CheckReserved(const Candidate& candidate, const OpenOffer& offer,
+                           const std::string& id) const;
+  void Launch(Candidate& candidate, OfferSlot& slot, std::string id,
               Allocation allocation);
   LaunchSettings SettingsFor(const RunSpec& spec) const;
-  void Answer(std::deque<Slot>& slots);
+  void Answer(const std::vector<std::shared_ptr<OfferSlot>>& slots);
 
   Context& context_;
   CallQueue& calls_;
@@ -99,6 +103,7 @@ class Launcher {
   // The order of service. A candidate that has launched goes to the end.
   std::map<uint64_t, Candidate*> line_;
   uint64_t next_turn_ = 0;
+  LatestOffers latest_;
   Counters counters_;
 };
 

@@ -169,6 +169,14 @@ int64_t OpenOffer::Millis(absl::string_view name,
   return millis;
 }
 
+double OpenOffer::Left(absl::string_view name) const {
+  double left = 0;
+  for (const Entry& entry : entries_) {
+    if (entry.resource->name() == name) left += entry.left.scalar();
+  }
+  return left;
+}
+
 bool OpenOffer::HasPort(int port, const AcceptedRoles& roles) const {
   return std::ranges::any_of(entries_, [&](const Entry& entry) {
     return entry.Is("ports", roles) && Holds(entry.left, port);
@@ -219,13 +227,16 @@ int OpenOffer::TakePort(int port, const AcceptedRoles& roles,
 int OpenOffer::ChoosePort(const AcceptedRoles& roles) const {
   const int next = static_cast<int>(last_port_) + 1;
   if (last_port_ != 0 && HasPort(next, roles)) return next;
-  const auto entry = std::ranges::find_if(entries_, [&](const Entry& each) {
-    return each.Is("ports", roles) && !each.left.ranges.empty();
-  });
-  CHECK(entry != entries_.end());
-  const std::vector<Range>& ranges = entry->left.ranges;
-  const auto [first, last] = ranges[(seed_ >> 32) % ranges.size()];
-  return static_cast<int>(first + seed_ % (last - first + 1));
+  // All ports are equally likely, so a lone port such as 80 is rarely taken.
+  uint64_t index = seed_ % static_cast<uint64_t>(PortCount(roles));
+  for (const Entry& entry : entries_) {
+    if (!entry.Is("ports", roles)) continue;
+    for (const auto& [first, last] : entry.left.ranges) {
+      if (index <= last - first) return static_cast<int>(first + index);
+      index -= last - first + 1;
+    }
+  }
+  LOG(FATAL) << "the offer has fewer ports than it counts";
 }
 
 }  // namespace quorate::marathon

@@ -1,14 +1,13 @@
 #include "core/marathon/placement/rebalance.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <limits>
 #include <map>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/marathon/placement/constraints.h"
+#include "core/marathon/placement/crowding.h"
 
 namespace quorate::marathon {
 namespace {
@@ -46,7 +45,11 @@ class Rebalancer {
         rules_(SpreadRulesOf(spec)),
         constraints_(spec.constraints),
         needs_(InstanceResources(spec)),
-        spread_(instances.spread()) {
+        spread_(instances.spread()),
+        crowding_(spec) {
+    for (const auto& [id, share] : instances.shares()) {
+      crowding_.Add(*share.agent, share.current);
+    }
     const auto& bucket =
         instances.bucket(Config::kCurrent, Availability::kAvailable);
     movable_.assign(bucket.begin(), bucket.end());
@@ -56,8 +59,11 @@ class Rebalancer {
 
   std::vector<PlannedMove> Plan(std::vector<Destination>& destinations) {
     std::vector<PlannedMove> moves;
-    while (!rules_.empty() && !movable_.empty() &&
-           moves.size() < kMaxPlannedMoves) {
+    // Destinations do not say which reservations they have.
+    const auto& roles = spec_.accepted_resource_roles;
+    if (rules_.empty() && !roles.empty() && std::ranges::count(roles, "*") == 0)
+      return moves;
+    while (!movable_.empty() && moves.size() < kMaxPlannedMoves) {
       const auto source =
           std::ranges::max_element(movable_, {}, [&](const Instance* instance) {
             return Cost(*instance->agent, /*own=*/1);
@@ -76,21 +82,20 @@ class Rebalancer {
   }
 
  private:
-  // The cost of one instance on `agent`: the others that share its groups, and
-  // far more if it exceeds a limit. `own` is 1 if the spread includes it.
-  int64_t Cost(const Agent& agent, int own = 0) const {
-    int64_t cost = 0;
+  // The limits that an instance exceeds, and then the launcher's preference.
+  using PlaceCost = std::pair<int, Crowding::Level>;
+
+  // `own` is 1 if the spread includes the instance. Such costs are comparable
+  // only with each other.
+  PlaceCost Cost(const Agent& agent, int own = 0) const {
+    PlaceCost cost(0, crowding_.Of(agent));
     for (const SpreadRule& rule : rules_) {
       const std::string* value = agent.Field(rule.field);
       if (value == nullptr) continue;
       const std::map<std::string, int>& counts = spread_.at(rule.field);
       const auto group = counts.find(*value);
       const int others = group == counts.end() ? 0 : group->second - own;
-      if (rule.limit == 0) {
-        cost += others;
-      } else if (others >= rule.limit) {
-        cost += std::numeric_limits<int>::max();
-      }
+      cost.first += rule.limit > 0 && others >= rule.limit;
     }
     return cost;
   }
@@ -99,10 +104,10 @@ class Rebalancer {
   Destination* Cheapest(std::vector<Destination>& destinations,
                         const Agent& from) const {
     Destination* best = nullptr;
-    int64_t least = Cost(from);
+    PlaceCost least = Cost(from);
     for (Destination& each : destinations) {
-      if (least == 0) break;
-      const int64_t cost = Cost(each.agent);
+      if (least == PlaceCost()) break;
+      const PlaceCost cost = Cost(each.agent);
       if (cost >= least || !Fits(each, from)) continue;
       best = &each;
       least = cost;
@@ -124,6 +129,7 @@ class Rebalancer {
   }
 
   void Count(const Agent& agent, int delta) {
+    crowding_.Add(agent, delta);
     for (auto& [field, counts] : spread_) {
       const std::string* value = agent.Field(field);
       if (value != nullptr && (counts[*value] += delta) == 0)
@@ -136,6 +142,7 @@ class Rebalancer {
   const Constraints constraints_;
   const ResourceSpec needs_;
   Spread spread_;
+  Crowding crowding_;
   std::vector<const Instance*> movable_;  // In the order of killSelection.
 };
 

@@ -1,6 +1,7 @@
-// Finds the moves that restore the spread which a definition's GROUP_BY, UNIQUE
-// and MAX_PER constraints ask for. Constraints are checked only at a launch, so
-// a spread decays when instances are replaced while some agents are missing.
+// Finds the moves that restore the spread of an app or pod: the one that its
+// constraints ask for, and the default one of Crowding. Agents are chosen only
+// at a launch, so a spread decays when instances are replaced while some agents
+// are missing.
 
 #ifndef QUORATE_CORE_MARATHON_PLACEMENT_REBALANCE_H_
 #define QUORATE_CORE_MARATHON_PLACEMENT_REBALANCE_H_
@@ -14,9 +15,10 @@
 
 namespace quorate::marathon {
 
-// How the current instances miss that spread, as a clause such as "3 of 3
-// instances have the hostname a1 despite GROUP_BY". Empty if they do not.
-// Without a number, GROUP_BY is taken to ask for at least two groups.
+// How the current instances miss the spread of their constraints, as a clause
+// such as "3 of 3 instances have the hostname a1 despite GROUP_BY". Empty if
+// they do not. Without a number, GROUP_BY is taken to ask for at least two
+// groups.
 std::string DescribeImbalance(const InstanceSet& instances,
                               const RunSpec& spec);
 

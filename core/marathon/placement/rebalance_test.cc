@@ -61,7 +61,7 @@ TEST_F(RebalanceTest, MakesTheFewestMovesThatEvenTheGroups) {
   Place({{"hostname", Op::kGroupBy}}, "aaa");
   EXPECT_EQ(Imbalance(),
             "3 of 3 instances have the hostname a despite GROUP_BY");
-  EXPECT_EQ(Moves("abc"), "ab ac");
+  EXPECT_EQ(Moves("abc"), "ac ab");
   EXPECT_EQ(Moves("ab"), "ab");
   EXPECT_EQ(Moves("a"), "");
   Place({{"hostname", Op::kGroupBy}}, "aab");
@@ -80,13 +80,23 @@ TEST_F(RebalanceTest, RespectsRoomAndTheOtherConstraints) {
   EXPECT_EQ(Moves("abcd"), "bc");
 }
 
-TEST_F(RebalanceTest, RestoresLimitsAndLeavesOtherAppsAlone) {
+TEST_F(RebalanceTest, RestoresLimits) {
   Place({{"hostname", Op::kMaxPer, "2"}}, "aaaab");
   EXPECT_EQ(Imbalance(),
             "4 of 5 instances have the hostname a despite MAX_PER");
-  EXPECT_EQ(Moves("abc"), "ab ac");
+  EXPECT_EQ(Moves("abc"), "ac ac");
+}
+
+TEST_F(RebalanceTest, SpreadsOverHostsAndZonesWithoutAConstraint) {
   Place({}, "aaa");
-  EXPECT_EQ(Imbalance() + Moves("abc"), "");
+  EXPECT_EQ(Moves("abc"), "ac ab");
+  EXPECT_EQ(Imbalance() + Moves("a"), "");
+  Place({}, "ab");
+  EXPECT_EQ(Moves("abcd"), "bc");
+  Place({}, "abc");
+  EXPECT_EQ(Moves("abcd"), "");
+  Place({{"hostname", Op::kCluster}}, "aaa");
+  EXPECT_EQ(Moves("abc"), "");
 }
 
 }  // namespace
