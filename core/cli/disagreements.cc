@@ -31,7 +31,7 @@ Problem SeveralClusters(const Clusters& clusters) {
 }
 
 std::string EpochOf(const StatusReport& leader) {
-  return absl::StrCat(leader.quorum["leader"]["epoch"].AsUint());
+  return absl::StrCat(leader.Decoded().epoch);
 }
 
 // `other` leads as well, in the same cluster.
@@ -67,8 +67,8 @@ void AddLeaders(const std::vector<StatusReport>& reports,
 Clusters ByCluster(const std::vector<StatusReport>& reports) {
   Clusters clusters;
   for (const StatusReport& one : reports) {
-    const absl::string_view id = one.quorum["cluster_id"].AsString();
-    if (!id.empty()) clusters[std::string(id)].push_back(one);
+    const std::string id = one.Decoded().cluster_id;
+    if (!id.empty()) clusters[id].push_back(one);
   }
   return clusters;
 }

@@ -8,55 +8,48 @@
 namespace quorate::cli {
 namespace {
 
-std::string Text(const json::Value& value) {
-  return Printable(value.AsString());
+std::string Time(const std::string& value) {
+  return absl::StrReplaceAll(Printable(value), {{".000Z", "Z"}});
 }
 
-std::string Time(const json::Value& value) {
-  return absl::StrReplaceAll(Text(value), {{".000Z", "Z"}});
-}
-
-std::string Trigger(const json::Value& job) {
-  std::vector<std::string> parents;
-  for (const json::Value& parent : job["parents"].items()) {
-    parents.push_back(Text(parent));
-  }
-  if (!parents.empty()) return "after " + absl::StrJoin(parents, ", ");
-  return Text(job["schedule"]) + Text(job["cron"]);
+std::string Trigger(const client::JobSummary& job) {
+  if (!job.parents.empty())
+    return Printable("after " + absl::StrJoin(job.parents, ", "));
+  return Printable(job.schedule) + Printable(job.cron);
 }
 
 }  // namespace
 
-std::vector<std::string> JobLines(const json::Value& summary) {
-  if (summary["jobs"].items().empty()) return {"no jobs"};
+std::vector<std::string> JobLines(const client::JobSummaryList& summary) {
+  if (summary.jobs.empty()) return {"no jobs"};
   Table table({{"NAME"},
                {"LAST"},
                {"STATE"},
                {"MISSED", Table::Align::kRight},
                {"NEXT"},
                {"SCHEDULE"}});
-  for (const json::Value& job : summary["jobs"].items()) {
-    table.Add({Text(job["name"]), Text(job["status"]), Text(job["state"]),
-               absl::StrCat(job["missedCount"].AsInt()),
-               job["disabled"].AsBool() ? "disabled" : Time(job["nextRun"]),
-               Trigger(job)});
+  for (const client::JobSummary& job : summary.jobs) {
+    table.Add({Printable(job.name), Printable(job.status), Printable(job.state),
+               absl::StrCat(job.missed_count),
+               job.disabled ? "disabled" : Time(job.next_run), Trigger(job)});
   }
   return table.Lines();
 }
 
-std::vector<std::string> RunLines(const json::Value& history) {
-  if (history["runs"].items().empty()) return {"no runs"};
+std::vector<std::string> RunLines(const client::RunList& history) {
+  if (history.runs.empty()) return {"no runs"};
   Table table(
       {{"DUE"}, {"TRIGGER"}, {"OUTCOME"}, {"HOST"}, {"TASK"}, {"REASON"}});
-  for (const json::Value& run : history["runs"].items()) {
-    const json::Value& last =
-        run["attempts"][run["attempts"].items().size() - 1];
-    std::string outcome = Text(run["outcome"]);
-    if (run["count"].AsInt() > 1) {
-      absl::StrAppend(&outcome, " (", run["count"].AsInt(), " runs)");
+  for (const client::Run& run : history.runs) {
+    const client::RunAttempt last =
+        run.attempts.empty() ? client::RunAttempt() : run.attempts.back();
+    std::string outcome = Printable(run.outcome);
+    if (run.count > 1) {
+      absl::StrAppend(&outcome, " (", run.count, " runs)");
     }
-    table.Add({Time(run["due"]), Text(run["trigger"]), outcome,
-               Text(last["host"]), Text(last["taskId"]), Text(run["reason"])});
+    table.Add({Time(run.due), Printable(run.trigger), outcome,
+               Printable(last.host), Printable(last.task_id),
+               Printable(run.reason)});
   }
   return table.Lines();
 }

@@ -6,15 +6,24 @@
 #include <string>
 #include <vector>
 
+#include "core/client/jobs.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
 
-// `summary` is the body of GET /v1/scheduler/jobs/summary.
-std::vector<std::string> JobLines(const json::Value& summary);
+std::vector<std::string> JobLines(const client::JobSummaryList& summary);
 
-// `history` is the body of GET /v1/scheduler/job/NAME/runs.
-std::vector<std::string> RunLines(const json::Value& history);
+std::vector<std::string> RunLines(const client::RunList& history);
+
+// The released forms, which take JSON.
+[[deprecated]] inline std::vector<std::string> JobLines(
+    const json::Value& summary) {
+  return JobLines(client::As<client::JobSummaryList>(summary));
+}
+[[deprecated]] inline std::vector<std::string> RunLines(
+    const json::Value& history) {
+  return RunLines(client::As<client::RunList>(history));
+}
 
 }  // namespace quorate::cli
 

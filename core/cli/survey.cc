@@ -39,8 +39,14 @@ absl::StatusOr<json::Value> ParseAnswer(
     return NotAMaster(absl::StrCat(kPath, " gives ", response->status));
   }
   auto quorum = json::Parse(response->body);
-  if (quorum.ok() && (*quorum)["phase"].is_string()) return quorum;
-  return NotAMaster(absl::StrCat(kPath, " gives something else"));
+  client::Quorum decoded;
+  const std::string problem =
+      quorum.ok() ? client::ReadInto(*quorum, decoded) : "";
+  if (decoded.phase.empty())
+    return NotAMaster(absl::StrCat(kPath, " gives something else"));
+  if (!problem.empty())
+    return NotAMaster(absl::StrCat("in ", kPath, ", ", problem));
+  return quorum;
 }
 
 }  // namespace
@@ -89,22 +95,25 @@ void Survey::OnAnswer(const io::Endpoint& master,
   if (!quorum.ok()) return FinishIfDone(false);
   question.report.text = response->body;
   question.report.quorum = *std::move(quorum);
-  AskMastersNamedBy(question.report.quorum);
+  for (const io::Endpoint& named : MastersNamedBy(question.report)) Ask(named);
   FinishIfDone(Leads(question.report));
 }
 
-void Survey::AskMastersNamedBy(const json::Value& quorum) {
-  std::vector<absl::string_view> addresses = {
-      quorum["leader"]["address"].AsString()};
-  for (const json::Value& member : quorum["masters"].items()) {
+std::vector<io::Endpoint> MastersNamedBy(const StatusReport& report) {
+  const client::Quorum quorum = report.Decoded();
+  std::vector<absl::string_view> addresses = {quorum.leader};
+  for (const client::QuorumMember& member : quorum.members) {
     // Skips a non-member that merely occupies a master's address.
-    if (member["state"].AsString() != "foreign") {
-      addresses.push_back(member["address"].AsString());
+    if (member.state != "foreign") {
+      addresses.push_back(member.address);
     }
   }
+  std::vector<io::Endpoint> masters;
   for (absl::string_view address : addresses) {
-    if (auto master = io::ParseEndpoint(address); master.ok()) Ask(*master);
+    if (auto master = io::ParseEndpoint(address); master.ok())
+      masters.push_back(*master);
   }
+  return masters;
 }
 
 void Survey::FinishIfDone(bool leader_found) {
@@ -129,12 +138,12 @@ void Survey::Finish() {
 }
 
 bool Leads(const StatusReport& report) {
-  return report.quorum["phase"].AsString() == "leading";
+  return report.Decoded().phase == "leading";
 }
 
 std::pair<uint64_t, uint64_t> TermOf(const StatusReport& report) {
-  return {report.quorum["generation"].AsUint(),
-          report.quorum["leader"]["epoch"].AsUint()};
+  const client::Quorum quorum = report.Decoded();
+  return {quorum.generation, quorum.epoch};
 }
 
 const StatusReport* LeaderOf(const std::vector<StatusReport>& reports) {
@@ -153,12 +162,11 @@ absl::Status NoLeader(const std::vector<StatusReport>& reports) {
   bool any = false;
   for (const StatusReport& report : reports) {
     any = any || report.status.ok();
-    const json::Value& problem = report.quorum["problems"][size_t{0}];
+    const auto problems = report.Decoded().problems;
     absl::StrAppend(&text, "\n  ", report.master.ToString(), " ",
                     !report.status.ok() ? report.status.message()
-                    : problem.is_null()
-                        ? "follows"
-                        : Printable(problem["what"].AsString()));
+                    : problems.empty()  ? "follows"
+                                        : Printable(problems.front().what));
   }
   if (!any) text.replace(0, text.find('\n'), "no master answers");
   return absl::UnavailableError(text);

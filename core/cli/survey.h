@@ -19,6 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/client/quorum.h"
 #include "core/http/client.h"
 #include "core/json/value.h"
 #include "io/clock.h"
@@ -33,6 +34,8 @@ struct StatusReport {
   absl::Status status;
   std::string text;    // The body.
   json::Value quorum;  // The parsed body.
+
+  client::Quorum Decoded() const { return client::As<client::Quorum>(quorum); }
 };
 using Testimony [[deprecated]] = StatusReport;
 
@@ -73,7 +76,6 @@ class Survey {
   void Ask(const io::Endpoint& master);
   void OnAnswer(const io::Endpoint& master,
                 const absl::StatusOr<http::Response>& response);
-  void AskMastersNamedBy(const json::Value& quorum);
   void FinishIfDone(bool leader_found);
   void Finish();
 
@@ -86,6 +88,9 @@ class Survey {
   bool impatient_ = false;
   io::Timer patience_;
 };
+
+// The leader and the members that the report names.
+std::vector<io::Endpoint> MastersNamedBy(const StatusReport& report);
 
 // True if the master reports that it leads.
 bool Leads(const StatusReport& report);

@@ -5,12 +5,13 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/api/json.h"
 #include "core/cli/disagreements.h"
 #include "core/cli/table.h"
+#include "core/client/maintenance.h"
+#include "core/client/quorum.h"
 #include "core/json/writer.h"
 #include "core/resources/amount.h"
 
@@ -22,10 +23,6 @@ using Align = Table::Align;
 using Agent = mesos::v1::master::Response::GetAgents::Agent;
 using Framework = mesos::v1::master::Response::GetFrameworks::Framework;
 using Resources = google::protobuf::RepeatedPtrField<mesos::v1::Resource>;
-
-std::string Text(const json::Value& value) {
-  return std::string(value.AsString());
-}
 
 double Scalar(const Resources& resources, absl::string_view name) {
   double sum = 0;
@@ -69,15 +66,15 @@ class Problems {
     }
     const StatusReport* leader = LeaderOf(reports);
     outage_ = leader == nullptr;
-    if (leader != nullptr) AddAll(leader->quorum);
+    if (leader != nullptr) AddAll(leader->Decoded());
     for (const StatusReport& report : reports) {
       if (&report == leader) continue;
       if (!report.status.ok()) {
         AddSilent(report);
       } else if (leader == nullptr) {
-        AddAll(report.quorum);
+        AddAll(report.Decoded());
       } else {
-        AddOwn(report.quorum);
+        AddOwn(report.Decoded());
       }
     }
   }
@@ -89,31 +86,26 @@ class Problems {
   }
 
  private:
-  void AddAll(const json::Value& quorum) {
-    for (const json::Value& problem : quorum["problems"].items()) {
-      if (!outage_ || problem["severity"].AsString() != "note") Add(problem);
+  void AddAll(const client::Quorum& quorum) {
+    for (const client::QuorumProblem& problem : quorum.problems) {
+      if (!outage_ || problem.severity != "note") AddReported(problem);
     }
   }
 
   // While a master leads, no problem of a follower is critical for the cluster:
   // a new one, for example, takes a moment to connect to the leader.
-  void AddOwn(const json::Value& quorum) {
-    for (const json::Value& problem : quorum["problems"].items()) {
-      if (problem["master"].AsString() !=
-          quorum["master"]["address"].AsString())
-        continue;
-      json::Value::Object own = problem.members();
-      if (own["severity"].AsString() == "critical") {
-        own["severity"] = json::Value(std::string("warning"));
-      }
-      Add(json::Value(std::move(own)));
+  void AddOwn(const client::Quorum& quorum) {
+    for (const client::QuorumProblem& problem : quorum.problems) {
+      if (problem.master != quorum.address) continue;
+      client::QuorumProblem own = problem;
+      if (own.severity == "critical") own.severity = "warning";
+      AddReported(own);
     }
   }
 
-  void Add(const json::Value& problem) {
-    Add({Text(problem["severity"]), Text(problem["kind"]),
-         Text(problem["master"]), Text(problem["what"]),
-         Text(problem["remedy"])});
+  void AddReported(const client::QuorumProblem& problem) {
+    Add({problem.severity, problem.kind, problem.master, problem.what,
+         problem.remedy});
   }
 
   void AddSilent(const StatusReport& report) {
@@ -148,9 +140,8 @@ const StatusReport* BestOf(const std::vector<StatusReport>& reports) {
   if (best != nullptr) return best;
   for (const StatusReport& report : reports) {
     if (!report.status.ok()) continue;
-    if (best == nullptr ||
-        (best->quorum["status"].AsString() == "unavailable" &&
-         report.quorum["status"].AsString() != "unavailable")) {
+    if (best == nullptr || (best->Decoded().status == "unavailable" &&
+                            report.Decoded().status != "unavailable")) {
       best = &report;
     }
   }
@@ -159,23 +150,21 @@ const StatusReport* BestOf(const std::vector<StatusReport>& reports) {
 
 std::string Headline(const std::vector<StatusReport>& reports,
                      const StatusReport& best) {
-  const json::Value& quorum = best.quorum;
-  const json::Value& leader = quorum["leader"];
+  const client::Quorum quorum = best.Decoded();
   std::string line = absl::StrCat(ToString(HealthOf(reports)), ": ");
   if (IsCritical(DisagreementsOf(reports))) {
     return line + "the masters are not one cluster under one leader";
   }
-  if (leader.is_null() || quorum["status"].AsString() == "unavailable") {
+  if (quorum.leader.empty() || quorum.status == "unavailable") {
     absl::StrAppend(&line, "no master leads");
   } else {
-    absl::StrAppend(&line, leader["address"].AsString(), " leads, in epoch ",
-                    leader["epoch"].AsUint());
+    absl::StrAppend(&line, quorum.leader, " leads, in epoch ", quorum.epoch);
   }
-  const uint64_t voters = quorum["voters"].AsUint();
+  const uint64_t voters = quorum.voters;
   absl::StrAppend(&line, "; the log has ", voters,
                   voters == 1 ? " member" : " members");
-  if (!quorum["tolerates"].is_null()) {
-    const uint64_t tolerates = quorum["tolerates"].AsUint();
+  if (quorum.tolerates) {
+    const uint64_t tolerates = *quorum.tolerates;
     absl::StrAppend(&line, ", and tolerates ",
                     tolerates == 0 ? "no" : absl::StrCat(tolerates),
                     tolerates <= 1 ? " more failure" : " more failures");
@@ -183,16 +172,16 @@ std::string Headline(const std::vector<StatusReport>& reports,
   return line;
 }
 
-std::string RoleOf(const json::Value& quorum) {
-  const absl::string_view phase = quorum["phase"].AsString();
+std::string RoleOf(const client::Quorum& quorum) {
+  const absl::string_view phase = quorum.phase;
   if (phase == "leading") return "leader";
   return std::string(phase == "following" ? "follower" : phase);
 }
 
 // The id that `mesos quorum` shows and `mesos-log members` takes.
-std::string MemberIdOf(const json::Value& quorum) {
-  for (const json::Value& member : quorum["masters"].items()) {
-    if (member["self"].AsBool()) return Text(member["id"]);
+std::string MemberIdOf(const client::Quorum& quorum) {
+  for (const client::QuorumMember& member : quorum.members) {
+    if (member.self) return member.id;
   }
   return "";
 }
@@ -209,12 +198,10 @@ void AppendProblems(const Problems& problems, Lines* lines) {
 void AddMembers(const std::vector<StatusReport>& reports, Table* table) {
   const StatusReport* best = BestOf(reports);
   if (best == nullptr) return;
-  for (const json::Value& member : best->quorum["masters"].items()) {
-    table->Add({Text(member["address"]), Text(member["state"]),
-                member["leads"].AsBool() ? "yes" : "no",
-                member["votes"].AsBool() ? "yes" : "no",
-                absl::StrCat(member["learned_upto"].AsUint()),
-                Text(member["id"])});
+  for (const client::QuorumMember& member : best->Decoded().members) {
+    table->Add({member.address, member.state, member.leads ? "yes" : "no",
+                member.votes ? "yes" : "no", absl::StrCat(member.learned_upto),
+                member.id});
   }
 }
 
@@ -256,14 +243,11 @@ std::string StateOf(const Framework& framework) {
   return framework.recovered() ? "recovering" : "disconnected";
 }
 
-bool IsScheduled(const Agent& agent, const json::Value& maintenance) {
+bool IsScheduled(const Agent& agent,
+                 const client::MaintenanceStatus& machines) {
   return std::ranges::any_of(
-      maintenance["draining_machines"].items(), [&](const json::Value& each) {
-        const std::string name = Text(each["id"]["hostname"]);
-        const std::string ip = Text(each["id"]["ip"]);
-        return (name.empty() ||
-                absl::EqualsIgnoreCase(name, agent.agent_info().hostname())) &&
-               (ip.empty() || absl::StrContains(agent.pid(), "@" + ip + ":"));
+      machines.draining, [&](const client::DrainingMachine& each) {
+        return each.id.Hosts(agent.agent_info().hostname(), agent.pid());
       });
 }
 
@@ -284,7 +268,7 @@ const char* ToString(Health health) {
 
 Health HealthOf(const std::vector<StatusReport>& reports) {
   const StatusReport* best = BestOf(reports);
-  if (best == nullptr || best->quorum["status"].AsString() == "unavailable" ||
+  if (best == nullptr || best->Decoded().status == "unavailable" ||
       IsCritical(DisagreementsOf(reports))) {
     return Health::kUnavailable;
   }
@@ -325,11 +309,11 @@ Lines MastersLines(const std::vector<StatusReport>& reports) {
   Table table({{"ADDRESS"}, {"ROLE"}, {"VERSION"}, {"HOSTNAME"}, {"ID"}});
   Lines trouble;
   for (const StatusReport& report : reports) {
-    const json::Value& master = report.quorum["master"];
+    const client::Quorum master = report.Decoded();
     const std::string address = report.master.ToString();
     if (report.status.ok()) {
-      table.Add({address, RoleOf(report.quorum), Text(master["version"]),
-                 Text(master["hostname"]), MemberIdOf(report.quorum)});
+      table.Add({address, RoleOf(master), master.version, master.hostname,
+                 MemberIdOf(master)});
     } else {
       table.Add({address, "no answer", "", "", ""});
       trouble.push_back(absl::StrCat(address, " ", report.status.message()));
@@ -425,6 +409,7 @@ Lines AgentsLines(const State& state, io::WallTime now) {
 
 Lines AgentsLines(const State& state, io::WallTime now,
                   const json::Value& maintenance) {
+  const auto machines = client::As<client::MaintenanceStatus>(maintenance);
   Table table({{"ID"},
                {"HOSTNAME"},
                {"ADDRESS"},
@@ -448,7 +433,7 @@ Lines AgentsLines(const State& state, io::WallTime now,
     const std::string& pid = agent.pid();
     table.Add({id, info.hostname(), pid.substr(pid.find('@') + 1),
                AgentState(agent) +
-                   (IsScheduled(agent, maintenance) ? ", scheduled" : ""),
+                   (IsScheduled(agent, machines) ? ", scheduled" : ""),
                absl::StrCat(count == tasks.end() ? 0 : count->second),
                Share(used, all, "cpus"), Share(used, all, "mem"),
                Share(used, all, "disk"), agent.version(),
@@ -460,9 +445,9 @@ Lines AgentsLines(const State& state, io::WallTime now,
     table.Add({info.id().value(), info.hostname(), absl::StrCat(info.port()),
                "recovering", "", "", "", "", "", ""});
   }
-  for (const json::Value& machine : maintenance["down_machines"].items()) {
-    table.Add({"", Text(machine["hostname"]), Text(machine["ip"]), "down", "",
-               "", "", "", "", ""});
+  for (const client::Machine& machine : machines.down) {
+    table.Add(
+        {"", machine.hostname, machine.ip, "down", "", "", "", "", "", ""});
   }
   return table.Lines();
 }
@@ -470,31 +455,28 @@ Lines AgentsLines(const State& state, io::WallTime now,
 namespace {
 
 // "cpus:8;mem:1024", as flags have it.
-std::string QuantitiesText(const json::Value& quantities) {
+std::string QuantitiesText(const std::map<std::string, double>& quantities) {
   std::vector<std::string> parts;
-  for (const auto& [name, amount] : quantities.members()) {
-    parts.push_back(absl::StrCat(name, ":", ScalarToText(amount.AsDouble())));
+  for (const auto& [name, amount] : quantities) {
+    parts.push_back(absl::StrCat(name, ":", ScalarToText(amount)));
   }
   return absl::StrJoin(parts, ";");
 }
 
 }  // namespace
 
-Lines RolesLines(const json::Value& answer) {
+Lines RolesLines(const client::RoleList& answer) {
   Table table({{"ROLE"},
                {"WEIGHT", Align::kRight},
                {"FRAMEWORKS", Align::kRight},
                {"HAS"},
                {"GUARANTEED"},
                {"LIMIT"}});
-  for (const json::Value& role : answer["roles"].items()) {
-    const json::Value& quota = role["quota"];
-    table.Add({std::string(role["name"].AsString()),
-               json::DoubleToText(role["weight"].AsDouble()),
-               absl::StrCat(role["frameworks"].items().size()),
-               QuantitiesText(quota["consumed"]),
-               QuantitiesText(quota["guarantee"]),
-               QuantitiesText(quota["limit"])});
+  for (const client::Role& role : answer.roles) {
+    table.Add({role.name, json::DoubleToText(role.weight),
+               absl::StrCat(role.frameworks.size()),
+               QuantitiesText(role.consumed), QuantitiesText(role.guarantee),
+               QuantitiesText(role.limit)});
   }
   return table.Lines();
 }

@@ -8,6 +8,7 @@
 
 #include "core/api/master.pb.h"
 #include "core/cli/survey.h"
+#include "core/client/cluster.h"
 #include "io/clock.h"
 
 namespace quorate::cli {
@@ -38,7 +39,7 @@ std::string FrameworksJson(const State& state);
 // The problems of the leader that keep agents from running tasks.
 Lines AgentProblemLines(const StatusReport& leader);
 Lines AgentsLines(const State& state, io::WallTime now);
-// `maintenance` is the response of /maintenance/status.
+// `maintenance` is the checked response of /maintenance/status.
 Lines AgentsLines(const State& state, io::WallTime now,
                   const json::Value& maintenance);
 // "active", "deactivated", "draining", "drained" or "disconnected".
@@ -47,8 +48,12 @@ std::string AgentState(
 // `ended` includes the tasks or frameworks that have ended.
 Lines TasksLines(const State& state, bool ended, io::WallTime now);
 Lines FrameworksLines(const State& state, bool ended, io::WallTime now);
-// `answer` is the response of /roles.
-Lines RolesLines(const json::Value& answer);
+Lines RolesLines(const client::RoleList& answer);
+
+// The released forms, which take JSON.
+[[deprecated]] inline Lines RolesLines(const json::Value& answer) {
+  return RolesLines(client::As<client::RoleList>(answer));
+}
 
 }  // namespace quorate::cli
 

@@ -10,6 +10,9 @@
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/rebalance.h"
 #include "core/cli/drain/service_mover.h"
+#include "core/client/cluster.h"
+#include "core/client/framework_client.h"
+#include "core/client/maintenance.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 
@@ -36,12 +39,13 @@ class DrainCommand {
                 {.masters = {.masters = AddressesOf(c.cluster.masters())}}),
         marathon_(c.client.process().clock(), c.client.process().network(),
                   AddressesOf(c.marathon.instances()), 10s),
-        mover_(c.client.process().clock(), leader_, &marathon_,
-               {.agent = agent.id(), .limit = limit},
-               {[this](const std::string& line) {
-                  absl::StrAppend(&output, line, "\n");
-                },
-                [this](const auto& result) { outcome = result; }}) {}
+        mover_(
+            c.client.process().clock(), leader_, &marathon_,
+            {.agent = agent.id(), .limit = limit, .marathon_is_optional = true},
+            {[this](const std::string& line) {
+               absl::StrAppend(&output, line, "\n");
+             },
+             [this](const auto& result) { outcome = result; }}) {}
 
   bool Ended(MoverState state) const {
     return outcome && outcome->ok() && (*outcome)->state == state;
@@ -52,7 +56,7 @@ class DrainCommand {
 
  private:
   cli::LeaderClient leader_;
-  marathon::client::Client marathon_;
+  client::FrameworkClient marathon_;
   cli::ServiceMover mover_;
 };
 
@@ -115,6 +119,17 @@ SCENARIO(Drain, ServicesMoveWithinTheirStrategyThroughFailovers) {
   FailOverBoth(world, c);
   EXPECT_SOON(drain.outcome.has_value(), 5min);
   EXPECT_NOW(drain.Ended(MoverState::kDone) && CountOn(c, agent) == 0);
+}
+
+SCENARIO(Drain, WithoutAnyMarathonItWarnsAndGoesOn) {
+  MarathonCluster c(world);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
+  for (auto* instance : c.marathon.instances()) instance->Kill();
+  DrainCommand drain(c, agent);
+  EXPECT_SOON(drain.Ended(MoverState::kDone), 1min);
+  EXPECT_NOW(StrContains(
+      drain.output,
+      "warning: the agent's services are killed without being moved"));
 }
 
 SCENARIO(Drain, AnInterruptedDrainSaysWhatLacksRoomAndCanBeRepeated) {
@@ -183,13 +198,18 @@ SCENARIO(Rebalance, ADecayedSpreadIsRestoredThroughFailovers) {
                        "mesos rebalance /web");
   };
   const auto rebalance = [&](absl::string_view query) {
-    const std::string body =
-        cli::RebalanceBody(AskMaster(c, {.target = "/slaves"}),
-                           AskMaster(c, {.target = "/maintenance/drains"}));
+    const std::string body = cli::RebalanceBody(
+        client::Decode<client::AgentList>(AskMaster(c, {.target = "/slaves"}))
+            .value(),
+        client::Decode<client::DrainReport>(
+            AskMaster(c, {.target = "/maintenance/drains"}))
+            .value());
     const http::Response answer =
         c.Call("POST", StrCat("/v2/quorate/rebalance", query), body);
     return cli::RebalanceLines(
-        json::Parse(answer.body).value_or(json::Value()));
+        client::Decode<client::RebalancePlan>(
+            json::Parse(answer.body).value_or(json::Value()))
+            .value());
   };
   const std::vector<std::string> planned = rebalance("?dryRun=true");
   world.RunFor(1min);

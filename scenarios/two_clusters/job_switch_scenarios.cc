@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "core/chronos/chronos.h"
+#include "core/client/framework_client.h"
 #include "core/migration/jobs/job_switch.h"
 #include "scenarios/scenario.h"
 #include "sim/checkers/chronos/run_accounting.h"
@@ -31,16 +32,16 @@ class SwitchCommand final : public sim::Program {
   SwitchCommand(io::Environment& environment, const io::Endpoint& from,
                 const io::Endpoint& to, SwitchResult& result)
       : source_(environment.clock(), environment.network(), {from}, 30s, "",
-                marathon::client::kChronos),
+                client::kChronos),
         target_(environment.clock(), environment.network(), {to}, 30s, "",
-                marathon::client::kChronos),
+                client::kChronos),
         switch_(environment.clock(), {source_}, {target_}, {},
                 {[](const std::string&) {},
                  [&result](const auto& outcome) { result = outcome; }}) {}
 
  private:
-  marathon::client::Client source_;
-  marathon::client::Client target_;
+  client::FrameworkClient source_;
+  client::FrameworkClient target_;
   JobSwitch switch_;
 };
 

@@ -189,7 +189,7 @@ Operator::Result Operator::Do(const Event::Add& event) {
 }
 
 Operator::Result Operator::Do(const Event::Deploy& event) {
-  for (const marathon::client::DefinitionFile& file : event.plan.deployments) {
+  for (const cli::DefinitionFile& file : event.plan.deployments) {
     RETURN_IF_ERROR(
         cluster_.CallMarathon({.method = file.method,
                                .target = file.target + "force=false",

@@ -11,6 +11,7 @@
 
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/service_mover.h"
+#include "core/client/framework_client.h"
 #include "sim/whatif/cluster/simulated_cluster.h"
 #include "sim/whatif/events.h"
 
@@ -41,7 +42,7 @@ class Operator {
   struct RunningDrain {
     SimulatedCluster::Agent& agent;
     std::unique_ptr<cli::LeaderClient> master;
-    std::unique_ptr<marathon::client::Client> marathon;
+    std::unique_ptr<client::FrameworkClient> marathon;
     std::string obstacle = "it has not begun";  // Empty when it is done.
     std::optional<cli::ServiceMover> mover = {};
     std::optional<cli::DrainClient> killer = {};

@@ -105,8 +105,7 @@ absl::StatusOr<Definition> Define(const Value& typed, const Value& literal) {
     definition.name =
         name.is_string() ? std::string(name.AsString()) : json::ToText(name);
   } else {
-    const auto file =
-        marathon::client::ReadDefinitionFile(json::ToText(definition.value));
+    const auto file = ReadDefinitionFile(json::ToText(definition.value));
     if (!file.ok()) return file.status();
     definition.name = file->ids.front();
   }
@@ -262,7 +261,7 @@ absl::StatusOr<DeployPlan> PlanDeploy(std::vector<Definition> definitions) {
   if (apps.size() > 1) bodies.emplace_back(std::move(apps));
   DeployPlan plan;
   for (const Value& body : bodies) {
-    auto file = marathon::client::ReadDefinitionFile(json::ToText(body));
+    auto file = ReadDefinitionFile(json::ToText(body));
     if (!file.ok()) return file.status();
     plan.deployments.push_back(*std::move(file));
   }

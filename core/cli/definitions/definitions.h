@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/cli/definitions/document.h"
+#include "core/cli/deploy/definition_file.h"
 #include "core/json/value.h"
-#include "core/marathon/client/definition_file.h"
 
 namespace quorate::cli {
 
@@ -33,7 +33,7 @@ absl::StatusOr<std::vector<Definition>> ReadDefinitions(
 
 struct DeployPlan {
   // One for each group and pod, and then one for all apps.
-  std::vector<marathon::client::DefinitionFile> deployments;
+  std::vector<DefinitionFile> deployments;
   std::vector<Definition> jobs;  // Parents precede their dependents.
 };
 

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "core/cli/table.h"
 #include "core/json/writer.h"
+#include "io/status_macros.h"
 
 namespace quorate::cli {
 namespace {
@@ -18,30 +19,29 @@ std::string Counted(uint64_t count, absl::string_view noun) {
   return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
 }
 
-std::string TasksText(const json::Value& agent) {
+std::string TasksText(const client::AgentDrain& agent) {
   std::vector<std::string> named;
-  for (const json::Value& task : agent["tasks"].items()) {
+  for (const client::DrainingTask& task : agent.tasks) {
     if (named.size() == kMaxNamedTasks) break;
     named.push_back(absl::StrCat(
-        task["task_id"].AsString(), " ", task["state"].AsString(),
-        task["framework_connected"].AsBool() ? ""
-                                             : " [framework disconnected]"));
+        task.id, " ", task.state,
+        task.framework_connected ? "" : " [framework disconnected]"));
   }
-  const uint64_t count = agent["task_count"].AsUint();
+  const uint64_t count = agent.task_count;
   if (named.empty()) return Counted(count, "task");
   if (count > named.size()) named.emplace_back("...");
   return absl::StrCat(Counted(count, "task"), " (", absl::StrJoin(named, ", "),
                       ")");
 }
 
-std::string Remainder(const json::Value& agent) {
-  if (!agent["connected"].AsBool()) return "waiting for the agent to connect";
+std::string Remainder(const client::AgentDrain& agent) {
+  if (!agent.connected) return "waiting for the agent to connect";
   std::vector<std::string> parts;
-  if (agent["task_count"].AsUint() > 0) parts.push_back(TasksText(agent));
-  if (const uint64_t count = agent["executors"].AsUint(); count > 0) {
+  if (agent.task_count > 0) parts.push_back(TasksText(agent));
+  if (const uint64_t count = agent.executors; count > 0) {
     parts.push_back(Counted(count, "executor"));
   }
-  if (const uint64_t count = agent["operations"].AsUint(); count > 0) {
+  if (const uint64_t count = agent.operations; count > 0) {
     parts.push_back(Counted(count, "unacknowledged operation"));
   }
   if (parts.empty()) return "nothing left";
@@ -72,58 +72,57 @@ std::string CallBody(const DrainClient::Options& options) {
   return text;
 }
 
-std::vector<std::string> AgentTable(const json::Value& agents) {
-  if (agents.items().empty()) return {};
+std::vector<std::string> AgentTable(
+    const std::vector<client::AgentDrain>& agents) {
+  if (agents.empty()) return {};
   Table table({{"ID"},
                {"HOST"},
                {"STATE"},
                {"CONNECTED"},
                {"TASKS", Table::Align::kRight}});
-  for (const json::Value& agent : agents.items()) {
-    table.Add({Printable(agent["agent_id"].AsString()),
-               Printable(agent["hostname"].AsString()),
-               Printable(absl::AsciiStrToLower(agent["state"].AsString())),
-               agent["connected"].AsBool() ? "yes" : "no",
-               absl::StrCat(agent["task_count"].AsUint())});
+  for (const client::AgentDrain& agent : agents) {
+    table.Add({Printable(agent.id), Printable(agent.hostname),
+               Printable(absl::AsciiStrToLower(agent.state)),
+               agent.connected ? "yes" : "no", absl::StrCat(agent.task_count)});
   }
   return table.Lines();
 }
 
-std::vector<std::string> MachineTable(const json::Value& machines) {
-  if (machines.items().empty()) return {};
+std::vector<std::string> MachineTable(
+    const std::vector<client::MachineDrain>& machines) {
+  if (machines.empty()) return {};
   Table table({{"MACHINE"},
                {"IP"},
                {"MAINTENANCE"},
                {"FROM"},
                {"AGENTS", Table::Align::kRight}});
-  for (const json::Value& machine : machines.items()) {
+  for (const client::MachineDrain& machine : machines) {
     const absl::Time start =
-        absl::UnixEpoch() + absl::Seconds(machine["start_time"].AsDouble());
+        absl::UnixEpoch() + absl::Seconds(machine.start_time);
     table.Add(
-        {Printable(machine["hostname"].AsString()),
-         Printable(machine["ip"].AsString()),
-         Printable(absl::AsciiStrToLower(machine["mode"].AsString())),
+        {Printable(machine.hostname), Printable(machine.ip),
+         Printable(absl::AsciiStrToLower(machine.mode)),
          absl::FormatTime("%Y-%m-%d %H:%M UTC", start, absl::UTCTimeZone()),
-         absl::StrCat(machine["agent_ids"].items().size())});
+         absl::StrCat(machine.agent_ids.size())});
   }
   return table.Lines();
 }
 
 }  // namespace
 
-std::string ProgressLine(const json::Value& agent) {
-  const absl::string_view state = agent["state"].AsString();
-  const absl::string_view hostname = agent["hostname"].AsString();
-  std::string line = absl::StrCat("agent ", agent["agent_id"].AsString());
+std::string ProgressLine(const client::AgentDrain& agent) {
+  const absl::string_view state = agent.state;
+  const absl::string_view hostname = agent.hostname;
+  std::string line = absl::StrCat("agent ", agent.id);
   if (!hostname.empty()) absl::StrAppend(&line, " (", hostname, ")");
   absl::StrAppend(&line, " is ", absl::AsciiStrToLower(state));
   if (state == "DRAINING") absl::StrAppend(&line, ": ", Remainder(agent));
   return Printable(line);
 }
 
-std::vector<std::string> DrainsLines(const json::Value& drains) {
-  std::vector<std::string> lines = AgentTable(drains["agents"]);
-  const std::vector<std::string> machines = MachineTable(drains["machines"]);
+std::vector<std::string> DrainsLines(const client::DrainReport& drains) {
+  std::vector<std::string> lines = AgentTable(drains.agents);
+  const std::vector<std::string> machines = MachineTable(drains.machines);
   if (!lines.empty() && !machines.empty()) lines.emplace_back();
   lines.insert(lines.end(), machines.begin(), machines.end());
   if (lines.empty()) lines.emplace_back("All agents are active.");
@@ -135,15 +134,19 @@ http::Request ReportRequest(const std::string& agent) {
                                  http::PercentEncode(agent))};
 }
 
+absl::StatusOr<client::AgentDrain> DecodeAgentReport(
+    const absl::StatusOr<std::string>& body) {
+  const auto report = client::DecodeText<client::DrainReport>(body);
+  if (!report.ok()) return report.status();
+  if (report->agents.size() == 1) return report->agents.front();
+  return client::NotUnderstood(client::DrainReport::kSubject,
+                               "it does not have exactly one agent");
+}
+
 absl::StatusOr<json::Value> AgentOfReport(
     const absl::StatusOr<std::string>& body) {
-  if (!body.ok()) return body.status();
-  const absl::StatusOr<json::Value> report = json::Parse(*body);
-  if (!report.ok() || (*report)["agents"].items().size() != 1) {
-    return absl::InternalError(
-        "the master's answer to /maintenance/drains is not understood");
-  }
-  return (*report)["agents"].items().front();
+  RETURN_IF_ERROR(DecodeAgentReport(body).status());
+  return json::Parse(*body).value()["agents"].items().front();
 }
 
 http::Request ChangeRequest(const DrainClient::Options& options) {
@@ -168,11 +171,11 @@ void DrainClient::Poll() {
 }
 
 void DrainClient::OnReport(const absl::StatusOr<std::string>& body) {
-  const absl::StatusOr<json::Value> report = AgentOfReport(body);
+  const auto report = DecodeAgentReport(body);
   if (!report.ok()) return OnError(report.status());
-  const json::Value& agent = *report;
-  const absl::string_view state = agent["state"].AsString();
-  options_.agent = std::string(agent["agent_id"].AsString());
+  const client::AgentDrain& agent = *report;
+  const absl::string_view state = agent.state;
+  options_.agent = agent.id;
   if (requested_ || !last_report_) last_report_ = clock_.Now();
   // An attempt without a response may have succeeded, and a repetition would be
   // refused in these states.

@@ -11,15 +11,16 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/leader/leader_client.h"
+#include "core/client/maintenance.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
 
 // One line about an element of "agents" in /maintenance/drains.
-std::string ProgressLine(const json::Value& agent);
+std::string ProgressLine(const client::AgentDrain& agent);
 
 // The whole of /maintenance/drains as a table of agents and one of machines.
-std::vector<std::string> DrainsLines(const json::Value& drains);
+std::vector<std::string> DrainsLines(const client::DrainReport& drains);
 
 class DrainClient {
  public:
@@ -68,11 +69,22 @@ class DrainClient {
 // The request for the report on one agent, given by its id or host name.
 http::Request ReportRequest(const std::string& agent);
 // The one element of "agents" in the answer to it. An error is passed on.
-absl::StatusOr<json::Value> AgentOfReport(
+absl::StatusOr<client::AgentDrain> DecodeAgentReport(
+    const absl::StatusOr<std::string>& body);
+[[deprecated]] absl::StatusOr<json::Value> AgentOfReport(
     const absl::StatusOr<std::string>& body);
 
 // The operator call for `options`, whose agent is an id.
 http::Request ChangeRequest(const DrainClient::Options& options);
+
+// The released forms, which take JSON.
+[[deprecated]] inline std::string ProgressLine(const json::Value& agent) {
+  return ProgressLine(client::As<client::AgentDrain>(agent));
+}
+[[deprecated]] inline std::vector<std::string> DrainsLines(
+    const json::Value& drains) {
+  return DrainsLines(client::As<client::DrainReport>(drains));
+}
 
 }  // namespace quorate::cli
 

@@ -9,20 +9,14 @@
 namespace quorate::cli {
 namespace {
 
-void WriteDestination(const json::Value& agent, json::JsonWriter& writer) {
+void WriteDestination(const client::Agent& agent, json::JsonWriter& writer) {
   writer.StartObject();
-  for (const char* key : {"id", "hostname"})
-    writer.Key(key).String(agent[key].AsString());
-  for (const char* key : {"region", "zone"}) {
-    writer.Key(key).String(
-        agent["domain"]["fault_domain"][key]["name"].AsString());
-  }
-  for (const char* key : {"cpus", "mem"}) {
-    writer.Key(key).Double(agent["resources"][key].AsDouble() -
-                           agent["used_resources"][key].AsDouble());
-  }
+  writer.Key("id").String(agent.id).Key("hostname").String(agent.hostname);
+  writer.Key("region").String(agent.region).Key("zone").String(agent.zone);
+  writer.Key("cpus").Double(agent.total.cpus - agent.used.cpus);
+  writer.Key("mem").Double(agent.total.mem - agent.used.mem);
   writer.Key("attributes").StartObject();
-  for (const auto& [name, value] : agent["attributes"].members()) {
+  for (const auto& [name, value] : agent.attributes) {
     writer.Key(name);
     value.is_number() ? writer.Double(value.AsDouble())
                       : writer.String(value.AsString());
@@ -32,19 +26,18 @@ void WriteDestination(const json::Value& agent, json::JsonWriter& writer) {
 
 }  // namespace
 
-std::string RebalanceBody(const json::Value& agents,
-                          const json::Value& drains) {
+std::string RebalanceBody(const client::AgentList& agents,
+                          const client::DrainReport& drains) {
   std::set<absl::string_view> scheduled;
-  for (const json::Value& machine : drains["machines"].items()) {
-    for (const json::Value& id : machine["agent_ids"].items())
-      scheduled.insert(id.AsString());
+  for (const client::MachineDrain& machine : drains.machines) {
+    for (const std::string& id : machine.agent_ids) scheduled.insert(id);
   }
   std::string text;
   json::JsonWriter writer(&text);
   writer.StartObject().Key("agents").StartArray();
-  for (const json::Value& agent : agents["slaves"].items()) {
-    if (agent["active"].AsBool() && !agent["deactivated"].AsBool() &&
-        !scheduled.contains(agent["id"].AsString())) {
+  for (const client::Agent& agent : agents.agents) {
+    if (agent.is_active() && !agent.deactivated &&
+        !scheduled.contains(agent.id)) {
       WriteDestination(agent, writer);
     }
   }
@@ -52,36 +45,33 @@ std::string RebalanceBody(const json::Value& agents,
   return text;
 }
 
-std::vector<std::string> RebalanceLines(const json::Value& answer) {
+std::vector<std::string> RebalanceLines(const client::RebalancePlan& answer) {
   std::vector<std::string> lines;
-  for (const json::Value& app : answer["apps"].items()) {
+  for (const client::AppMoves& app : answer.apps) {
     const auto add = [&](const auto&... parts) {
-      lines.push_back(
-          Printable(absl::StrCat(app["id"].AsString(), ": ", parts...)));
+      lines.push_back(Printable(absl::StrCat(app.id, ": ", parts...)));
     };
-    for (const json::Value& move : app["moves"].items()) {
-      add("move an instance from ", move["from"].AsString(), " to ",
-          move["to"].AsString());
+    for (const client::Move& move : app.moves) {
+      add("move an instance from ", move.from, " to ", move.to);
     }
-    if (app["moving"].AsUint() > 0) add("earlier moves are still under way");
-    if (app["obstacle"].is_string()) add(app["obstacle"].AsString());
+    if (app.moving > 0) add("earlier moves are still under way");
+    if (!app.obstacle.empty()) add(app.obstacle);
   }
   if (lines.empty()) lines.emplace_back("No move would improve a spread.");
   return lines;
 }
 
-std::vector<std::string> UnfinishedMoves(const json::Value& answer,
-                                         const json::Value& summaries) {
+std::vector<std::string> UnfinishedMoves(const client::RebalancePlan& answer,
+                                         const client::AppList& summaries) {
   std::set<absl::string_view> ids;
-  for (const json::Value& app : answer["apps"].items()) {
-    if (!app["obstacle"].is_string()) ids.insert(app["id"].AsString());
+  for (const client::AppMoves& app : answer.apps) {
+    if (app.obstacle.empty()) ids.insert(app.id);
   }
   std::vector<std::string> lines;
-  for (const json::Value& app : summaries["apps"].items()) {
-    const absl::string_view reason = app["reason"].AsString();
-    if (!ids.contains(app["id"].AsString()) || reason.empty()) continue;
-    lines.push_back(
-        Printable(absl::StrCat(app["id"].AsString(), ": ", reason)));
+  for (const client::AppSummary& app : summaries.apps) {
+    const absl::string_view reason = app.reason;
+    if (!ids.contains(app.id) || reason.empty()) continue;
+    lines.push_back(Printable(absl::StrCat(app.id, ": ", reason)));
   }
   return lines;
 }

@@ -6,10 +6,12 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
+#include "core/client/maintenance.h"
+#include "core/client/refusal.h"
+#include "core/client/tasks.h"
 
 namespace quorate::cli {
 namespace {
@@ -17,33 +19,23 @@ namespace {
 using Lines = std::vector<std::string>;
 
 // A task that has ended is listed until its last update is acknowledged.
-bool IsLive(const json::Value& task) {
-  const absl::string_view state = task["state"].AsString();
-  return state == "TASK_STAGING" || state == "TASK_STARTING" ||
-         state == "TASK_RUNNING" || state == "TASK_KILLING";
+bool IsRun(const client::DrainingTask& task) {
+  return client::IsLive(task.state) && client::ParseTaskId(task.id).is_run();
 }
 
-bool IsRun(const json::Value& task) {
-  return IsLive(task) && absl::StartsWith(task["task_id"].AsString(), "ct:");
-}
-
-bool IsService(const json::Value& task) {
-  return IsLive(task) && !IsRun(task) &&
-         absl::StrContains(task["task_id"].AsString(), ".instance-");
-}
-
-bool IsIn(const json::Value& instance, absl::string_view state) {
-  return instance["state"].AsString() == state;
+bool IsService(const client::DrainingTask& task) {
+  return client::IsLive(task.state) &&
+         client::ParseTaskId(task.id).is_service();
 }
 
 // A failing instance may recover, so only Marathon decides when it is killed.
-Lines MovingLines(const json::Value& services) {
+Lines MovingLines(const client::ServiceDrain& services) {
   std::map<absl::string_view, std::pair<int, absl::string_view>> apps;
-  for (const json::Value& instance : services["instances"].items()) {
-    if (IsIn(instance, "resident")) continue;
-    auto& [count, reason] = apps[instance["appId"].AsString()];
+  for (const client::DrainingInstance& instance : services.instances) {
+    if (instance.state == "resident") continue;
+    auto& [count, reason] = apps[instance.app_id];
     ++count;
-    reason = instance["reason"].AsString();
+    reason = instance.reason;
   }
   Lines lines;
   for (const auto& [id, app] : apps) {
@@ -54,24 +46,24 @@ Lines MovingLines(const json::Value& services) {
   return lines;
 }
 
-Lines ResidentLines(const json::Value& services) {
+Lines ResidentLines(const client::ServiceDrain& services) {
   Lines lines;
-  for (const json::Value& instance : services["instances"].items()) {
-    if (!IsIn(instance, "resident")) continue;
+  for (const client::DrainingInstance& instance : services.instances) {
+    if (instance.state != "resident") continue;
     lines.push_back(absl::StrCat(
-        instance["appId"].AsString(),
+        instance.app_id,
         ": cannot move, because its persistent volume is on the agent; ",
-        instance["id"].AsString(), " is stopped last"));
+        instance.id, " is stopped last"));
   }
   return lines;
 }
 
-Lines StuckLines(const json::Value& agent, const json::Value& services) {
+Lines DescribeOtherMarathons(const client::AgentDrain& agent,
+                             const client::ServiceDrain& services) {
   std::set<std::string> lines;
-  for (const json::Value& task : agent["tasks"].items()) {
-    const absl::string_view framework = task["framework_id"].AsString();
-    if (!IsService(task) || framework == services["frameworkId"].AsString())
-      continue;
+  for (const client::DrainingTask& task : agent.tasks) {
+    const absl::string_view framework = task.framework_id;
+    if (!IsService(task) || framework == services.framework_id) continue;
     lines.insert(absl::StrCat(
         "framework ", framework,
         " is another Marathon; drain again with its address in --marathon"));
@@ -88,10 +80,10 @@ absl::Status CannotMove(const absl::Status& cause) {
 
 }  // namespace
 
-bool MayRunServices(const json::Value& agent) {
+bool MayRunServices(const client::AgentDrain& agent) {
   // The report counts the tasks that the user may not see.
-  const json::Value::Array& tasks = agent["tasks"].items();
-  return agent["task_count"].AsUint() > tasks.size() ||
+  const std::vector<client::DrainingTask>& tasks = agent.tasks;
+  return agent.task_count > tasks.size() ||
          std::ranges::any_of(tasks, IsService);
 }
 
@@ -100,7 +92,7 @@ std::string DrainTarget(absl::string_view agent_id) {
 }
 
 ServiceMover::ServiceMover(io::Clock& clock, LeaderClient& leader,
-                           marathon::client::Client* marathon, Options options,
+                           client::FrameworkClient* marathon, Options options,
                            Callbacks callbacks)
     : clock_(clock),
       leader_(leader),
@@ -117,52 +109,83 @@ void ServiceMover::Poll() {
 }
 
 void ServiceMover::OnReport(const absl::StatusOr<std::string>& body) {
-  absl::StatusOr<json::Value> agent = AgentOfReport(body);
+  absl::StatusOr<client::AgentDrain> agent = DecodeAgentReport(body);
   if (!agent.ok())
     return OnError(agent.status(), "a leading master", master_answered_);
   master_answered_ = clock_.Now();
   agent_ = *std::move(agent);
-  options_.agent = std::string(agent_["agent_id"].AsString());
-  if (IsIn(agent_, "DEACTIVATED")) {
+  options_.agent = agent_.id;
+  if (agent_.state == "DEACTIVATED") {
     deactivated_ = true;
-  } else if (!IsIn(agent_, "ACTIVE")) {
+  } else if (agent_.state != "ACTIVE") {
     return callbacks_.on_done(Outcome{});
   } else if (deactivated_) {
     return callbacks_.on_done(
         absl::AbortedError("the agent has been reactivated"));
   }
-  if (agent_["scheduled"].AsBool()) {
+  if (agent_.scheduled) {
     return callbacks_.on_done(absl::FailedPreconditionError(
         "the agent is part of a maintenance schedule; take its machine out of "
         "the schedule before draining it"));
   }
-  // Marathon is asked first, so that nothing changes if it is not found.
-  MayRunServices(agent_) ? AskMarathon("GET") : Advance(json::Value());
+  // Marathon is asked first, so that nothing changes if it refuses.
+  MayRunServices(agent_) && !without_marathon_ ? AskMarathon("GET")
+                                               : Advance({});
 }
 
 void ServiceMover::AskMarathon(const std::string& method) {
   if (marathon_ == nullptr) {
+    if (options_.marathon_is_optional) {
+      return GoOnWithoutMarathon(
+          "the address of Marathon is not known; name it with --marathon");
+    }
     return callbacks_.on_done(Outcome{Outcome::State::kNeedsMarathon});
   }
   // Both requests may be repeated, so each Marathon instance is tried.
   marathon_->Read({.method = method, .target = DrainTarget(options_.agent)},
-                  [this](const absl::StatusOr<json::Value>& services) {
+                  [this](const absl::StatusOr<json::Value>& body) {
+                    const auto services =
+                        client::Decode<client::ServiceDrain>(body);
                     if (!services.ok())
-                      return OnError(CannotMove(services.status()), "Marathon",
-                                     marathon_answered_);
+                      return OnMarathonError(services.status());
                     marathon_answered_ = clock_.Now();
                     Advance(*services);
                   });
 }
 
-void ServiceMover::Advance(const json::Value& services) {
+void ServiceMover::OnMarathonError(const absl::Status& error) {
+  if (options_.marathon_is_optional && !marathon_answered_) {
+    if (client::HttpStatusOf(error) == 404) {
+      return GoOnWithoutMarathon(
+          "this release of Marathon cannot move instances");
+    }
+    if (absl::IsUnavailable(error)) {
+      if (clock_.Now() - start_ >= kMarathonPatience)
+        return GoOnWithoutMarathon(error.message());
+      Show(
+          {"waiting for Marathon; unless it answers, the agent's services are "
+           "killed"});
+      return PollLater();
+    }
+  }
+  OnError(CannotMove(error), "Marathon", marathon_answered_);
+}
+
+void ServiceMover::GoOnWithoutMarathon(absl::string_view cause) {
+  without_marathon_ = true;
+  Show({absl::StrCat(
+      "warning: the agent's services are killed without being moved first: ",
+      cause)});
+  Advance({});
+}
+
+void ServiceMover::Advance(const client::ServiceDrain& services) {
   if (!deactivated_) return Deactivate();
-  const auto stays = [](const json::Value& instance) {
-    return IsIn(instance, "staying");
+  const auto stays = [](const client::DrainingInstance& instance) {
+    return instance.state == "staying";
   };
-  if (std::ranges::any_of(services["instances"].items(), stays))
-    return AskMarathon("PUT");
-  Judge(services);
+  if (std::ranges::any_of(services.instances, stays)) return AskMarathon("PUT");
+  FinishOrPoll(services);
 }
 
 void ServiceMover::Deactivate() {
@@ -174,21 +197,21 @@ void ServiceMover::Deactivate() {
                });
 }
 
-void ServiceMover::Judge(const json::Value& services) {
+void ServiceMover::FinishOrPoll(const client::ServiceDrain& services) {
   const io::Duration elapsed = clock_.Now() - start_;
   Lines lines = MovingLines(services);
   // A new master knows no tasks of an agent until that has registered again.
-  if (!agent_["connected"].AsBool())
-    lines.emplace_back("waiting for the agent to connect");
-  for (const json::Value& task : agent_["tasks"].items()) {
+  if (!agent_.connected) lines.emplace_back("waiting for the agent to connect");
+  for (const client::DrainingTask& task : agent_.tasks) {
     if (!IsRun(task) || (options_.run_limit && elapsed >= *options_.run_limit))
       continue;
     lines.push_back(
-        absl::StrCat("waiting for the Chronos run ", task["task_id"].AsString(),
+        absl::StrCat("waiting for the Chronos run ", task.id,
                      " to end; --max_grace_period limits the wait"));
   }
   const bool waits = !lines.empty();
-  const Lines stuck = StuckLines(agent_, services);
+  const Lines stuck =
+      without_marathon_ ? Lines() : DescribeOtherMarathons(agent_, services);
   std::ranges::copy(stuck, std::back_inserter(lines));
   std::ranges::move(ResidentLines(services), std::back_inserter(lines));
   Show(std::move(lines));

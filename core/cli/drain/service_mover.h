@@ -15,15 +15,16 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/leader/leader_client.h"
+#include "core/client/framework_client.h"
+#include "core/client/maintenance.h"
 #include "core/json/value.h"
-#include "core/marathon/client/client.h"
 #include "io/clock.h"
 
 namespace quorate::cli {
 
 // False only if an element of "agents" in /maintenance/drains certainly has no
 // task of a Marathon.
-bool MayRunServices(const json::Value& agent);
+bool MayRunServices(const client::AgentDrain& agent);
 
 // Marathon's route for the moves off the agent with this id.
 std::string DrainTarget(absl::string_view agent_id);
@@ -36,6 +37,10 @@ class ServiceMover {
     std::optional<io::Duration> run_limit;
     // How long to wait in all. Zero only starts the moves.
     std::optional<io::Duration> limit;
+    // If no Marathon can move the services, warns and leaves them to be killed.
+    // A Marathon that refuses the user, or fails during the moves, is still an
+    // error.
+    bool marathon_is_optional = false;
   };
 
   struct Outcome {
@@ -55,20 +60,25 @@ class ServiceMover {
     std::function<void(const absl::StatusOr<Outcome>&)> on_done;
   };
 
+  // How long an optional Marathon has for its first answer, such as to restart.
+  static constexpr io::Duration kMarathonPatience = std::chrono::seconds(5);
+
   // The first three outlive the mover. `marathon` is asked only if the agent
   // may run its tasks; it may be null.
   ServiceMover(io::Clock& clock, LeaderClient& leader,
-               marathon::client::Client* marathon, Options options,
+               client::FrameworkClient* marathon, Options options,
                Callbacks callbacks);
 
  private:
   void Poll();
   void OnReport(const absl::StatusOr<std::string>& body);
   void AskMarathon(const std::string& method);
-  // `services` is Marathon's answer; null if it was not asked.
-  void Advance(const json::Value& services);
+  // `services` is Marathon's answer; empty if it was not asked.
+  void Advance(const client::ServiceDrain& services);
+  void OnMarathonError(const absl::Status& error);
+  void GoOnWithoutMarathon(absl::string_view cause);
   void Deactivate();
-  void Judge(const json::Value& services);
+  void FinishOrPoll(const client::ServiceDrain& services);
   // Polls again if `server` has answered before and is only unavailable.
   void OnError(const absl::Status& error, absl::string_view server,
                const std::optional<io::Instant>& last_answer);
@@ -77,17 +87,23 @@ class ServiceMover {
 
   io::Clock& clock_;
   LeaderClient& leader_;
-  marathon::client::Client* const marathon_;
+  client::FrameworkClient* const marathon_;
   Options options_;
   const Callbacks callbacks_;
   const io::Instant start_;
-  json::Value agent_;         // Its element in the last report.
+  client::AgentDrain agent_;  // Its element in the last report.
   bool deactivated_ = false;  // A report has shown that.
+  bool without_marathon_ = false;
   std::optional<io::Instant> master_answered_;
   std::optional<io::Instant> marathon_answered_;
   std::vector<std::string> shown_;
   io::Timer timer_;
 };
+
+// The released forms, which take JSON.
+[[deprecated]] inline bool MayRunServices(const json::Value& agent) {
+  return MayRunServices(client::As<client::AgentDrain>(agent));
+}
 
 }  // namespace quorate::cli
 

@@ -4,46 +4,87 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
+#include "core/client/refusal.h"
 
 namespace quorate::cli {
+namespace {
 
-LeaderClient::LeaderClient(io::Environment& environment, Options options)
-    : environment_(environment), options_(std::move(options)) {}
-
-void LeaderClient::Send(http::Request request, OnBody done) {
-  request_ = Authorized(std::move(request), options_.authorization);
-  done_ = std::move(done);
-  leader_ != nullptr ? Transmit() : FindLeader();
+absl::Status ErrorOfMaster(const client::Origin& from,
+                           const absl::StatusOr<http::Response>& response) {
+  const std::string master = "the master at " + from.Address();
+  if (!response.ok()) {
+    return absl::UnavailableError(
+        absl::StrCat(master, ": ", response.status().message()));
+  }
+  const int status = response->status;
+  if (status == 307) return absl::UnavailableError(master + " no longer leads");
+  std::string text = Printable(response->body);
+  if (text.empty()) text = std::string(http::ReasonPhrase(status));
+  if (status == 404) return absl::NotFoundError(text);
+  if (status == 401 || status == 403) {
+    text = absl::StrCat(master, " refuses: ", text, "; check MESOS_CREDENTIAL");
+  }
+  return client::MeansUnavailable(status) ? absl::UnavailableError(text)
+                                          : absl::FailedPreconditionError(text);
 }
 
-void LeaderClient::FindLeader() {
-  if (!options_.masters.zookeeper) return AskMasters(options_.masters.masters);
-  zookeeper_ = std::make_unique<ZooKeeperMasters>(
-      environment_, *options_.masters.zookeeper, options_.timeout,
-      [this](const absl::StatusOr<std::vector<io::Endpoint>>& masters) {
-        if (masters.ok()) return AskMasters(*masters);
-        // Between two leaders, no master may be announced.
-        Finish(absl::IsNotFound(masters.status())
-                   ? absl::UnavailableError(masters.status().message())
-                   : masters.status());
+}  // namespace
+
+LeaderClient::LeaderClient(io::Environment& environment, Options options)
+    : environment_(environment),
+      options_(std::move(options)),
+      channel_(client::TransportOver(environment.clock(), environment.network(),
+                                     options_.timeout),
+               {.locate = std::bind_front(&LeaderClient::FindLeader, this),
+                .authorization = options_.authorization,
+                .connect_timeout = options_.timeout,
+                .max_body_bytes = 1 << 30}) {}
+
+void LeaderClient::Send(http::Request request, OnBody done) {
+  channel_.Send(
+      std::move(request), client::Channel::Retry::kNever,
+      [done = std::move(done)](const client::Origin& from,
+                               absl::StatusOr<http::Response> response) {
+        if (from.host.empty()) return done(response.status());
+        if (response.ok() && response->status / 100 == 2)
+          return done(std::move(response->body));
+        done(client::WithCause(ErrorOfMaster(from, response), response));
       });
 }
 
-void LeaderClient::AskMasters(const std::vector<io::Endpoint>& masters) {
+void LeaderClient::FindLeader(const OnLocated& done) {
+  if (!options_.masters.zookeeper)
+    return AskMasters(options_.masters.masters, done);
+  zookeeper_ = std::make_unique<ZooKeeperMasters>(
+      environment_, *options_.masters.zookeeper, options_.timeout,
+      [this, done](const absl::StatusOr<std::vector<io::Endpoint>>& masters) {
+        if (masters.ok()) return AskMasters(*masters, done);
+        // Between two leaders, no master may be announced.
+        done(absl::IsNotFound(masters.status())
+                 ? absl::UnavailableError(masters.status().message())
+                 : masters.status());
+      });
+}
+
+void LeaderClient::AskMasters(const std::vector<io::Endpoint>& masters,
+                              const OnLocated& done) {
   survey_ = std::make_unique<Survey>(
       environment_.clock(), environment_.network(),
       Survey::Options{.masters = masters,
                       .timeout = options_.timeout,
                       .until_leader = true,
                       .authorization = options_.authorization},
-      [this](const std::vector<StatusReport>& reports) { OnSurvey(reports); });
+      [this, done](const std::vector<StatusReport>& reports) {
+        done(OnSurvey(reports));
+      });
 }
 
-void LeaderClient::OnSurvey(const std::vector<StatusReport>& reports) {
+absl::StatusOr<client::Origin> LeaderClient::OnSurvey(
+    const std::vector<StatusReport>& reports) {
   reports_ = reports;
   const StatusReport* leader = LeaderOf(reports);
   if (leader == nullptr) {
-    return Finish(absl::UnavailableError(NoLeader(reports).message()));
+    return NoLeader(reports);
   }
   // The one master that the user has named may be the next to fail.
   options_.masters.masters.clear();
@@ -51,55 +92,9 @@ void LeaderClient::OnSurvey(const std::vector<StatusReport>& reports) {
     options_.masters.masters.push_back(report.master);
   }
   // The survey leaves out masters that answer late, and skips duplicates.
-  for (const json::Value& member : leader->quorum["masters"].items()) {
-    const auto address = io::ParseEndpoint(member["address"].AsString());
-    if (address.ok() && member["state"].AsString() != "foreign") {
-      options_.masters.masters.push_back(*address);
-    }
-  }
-  leader_ = std::make_unique<http::ClientConnection>(
-      environment_.clock(), environment_.network(), leader->master,
-      http::ClientOptions{.connect_timeout = options_.timeout,
-                          .response_timeout = options_.timeout,
-                          .max_body_bytes = 1 << 30});
-  Transmit();
-}
-
-void LeaderClient::Transmit() {
-  leader_->Send(request_, [this](const absl::StatusOr<http::Response>& answer) {
-    OnResponse(answer);
-  });
-}
-
-void LeaderClient::OnResponse(const absl::StatusOr<http::Response>& response) {
-  const std::string master =
-      absl::StrCat("the master at ", leader_->server().ToString());
-  if (!response.ok()) {
-    return Finish(absl::UnavailableError(
-        absl::StrCat(master, ": ", response.status().message())));
-  }
-  if (response->status / 100 == 2) return Finish(response->body);
-  if (response->status == 307) {
-    return Finish(
-        absl::UnavailableError(absl::StrCat(master, " no longer leads")));
-  }
-  std::string text = Printable(response->body);
-  if (text.empty()) text = std::string(http::ReasonPhrase(response->status));
-  if (response->status == 404) return Finish(absl::NotFoundError(text));
-  if (response->status == 401 || response->status == 403) {
-    text = absl::StrCat(master, " refuses: ", text, "; check MESOS_CREDENTIAL");
-  }
-  Finish(response->status == 503 ? absl::UnavailableError(text)
-                                 : absl::FailedPreconditionError(text));
-}
-
-// In a later turn, so that no connection is destroyed inside its own callback.
-void LeaderClient::Finish(absl::StatusOr<std::string> outcome) {
-  finish_timer_ = environment_.clock().RunAfter(
-      io::Duration::zero(), [this, outcome = std::move(outcome)] {
-        if (absl::IsUnavailable(outcome.status())) leader_.reset();
-        std::exchange(done_, nullptr)(outcome);
-      });
+  for (const io::Endpoint& named : MastersNamedBy(*leader))
+    options_.masters.masters.push_back(named);
+  return client::Origin{false, leader->master.ip, leader->master.port};
 }
 
 }  // namespace quorate::cli

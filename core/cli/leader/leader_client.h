@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "core/cli/survey.h"
 #include "core/cli/zookeeper_masters.h"
+#include "core/client/channel.h"
 #include "core/election/election.h"
 #include "core/http/client.h"
 #include "io/environment.h"
@@ -39,22 +40,20 @@ class LeaderClient {
   const std::vector<StatusReport>& reports() const { return reports_; }
 
  private:
-  void FindLeader();
-  void AskMasters(const std::vector<io::Endpoint>& masters);
-  void OnSurvey(const std::vector<StatusReport>& reports);
-  void Transmit();
-  void OnResponse(const absl::StatusOr<http::Response>& response);
-  void Finish(absl::StatusOr<std::string> outcome);
+  using OnLocated = client::Channel::OnLocated;
+
+  void FindLeader(const OnLocated& done);
+  void AskMasters(const std::vector<io::Endpoint>& masters,
+                  const OnLocated& done);
+  absl::StatusOr<client::Origin> OnSurvey(
+      const std::vector<StatusReport>& reports);
 
   io::Environment& environment_;
   Options options_;
-  http::Request request_;
-  OnBody done_;
   std::vector<StatusReport> reports_;
   std::unique_ptr<ZooKeeperMasters> zookeeper_;
   std::unique_ptr<Survey> survey_;
-  std::unique_ptr<http::ClientConnection> leader_;
-  io::Timer finish_timer_;
+  client::Channel channel_;
 };
 
 }  // namespace quorate::cli

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/cli/setup/encoding.h"
+#include "core/client/cluster.h"
 #include "core/flags/text.h"
 
 namespace quorate::cli {
@@ -216,15 +217,11 @@ std::string NormalizeMasters(absl::string_view text) {
 }
 
 std::string FrameworkUrl(const json::Value& answer, absl::string_view name) {
-  std::vector<absl::string_view> urls;
-  for (const json::Value& each :
-       answer["get_frameworks"]["frameworks"].items()) {
-    const json::Value& info = each["framework_info"];
-    if (info["name"].AsString() == name) {
-      urls.push_back(info["webui_url"].AsString());
-    }
-  }
-  return urls.size() == 1 ? std::string(urls.front()) : "";
+  auto named = client::As<client::FrameworkList>(answer).frameworks;
+  std::erase_if(named, [&](const client::FrameworkAddress& each) {
+    return !client::IsNameOf(each.name, name);
+  });
+  return named.size() == 1 ? named.front().webui_url : "";
 }
 
 }  // namespace quorate::cli

@@ -8,6 +8,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
+#include "core/client/cluster.h"
+#include "core/client/maintenance.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::cli {
@@ -15,58 +17,56 @@ namespace {
 
 using json::Value;
 
-bool HasAddress(const Value& agent, absl::string_view ip) {
-  return absl::StrContains(agent["pid"].AsString(), absl::StrCat("@", ip, ":"));
-}
-
-bool IsOnMachine(const Value& agent, const Value& machine) {
-  const absl::string_view name = machine["hostname"].AsString();
-  const absl::string_view ip = machine["ip"].AsString();
-  return (name.empty() ||
-          absl::EqualsIgnoreCase(name, agent["hostname"].AsString())) &&
-         (ip.empty() || HasAddress(agent, ip));
-}
-
-bool IsAmong(const Value& machine, const Value::Array& machines) {
-  return std::ranges::any_of(machines, [&](const Value& other) {
-    return absl::EqualsIgnoreCase(machine["hostname"].AsString(),
-                                  other["hostname"].AsString()) &&
-           machine["ip"].AsString() == other["ip"].AsString();
+bool IsAmong(const client::Machine& machine,
+             const std::vector<client::Machine>& machines) {
+  return std::ranges::any_of(machines, [&](const client::Machine& other) {
+    return absl::EqualsIgnoreCase(machine.hostname, other.hostname) &&
+           machine.ip == other.ip;
   });
+}
+
+Value::Array WindowsWithout(const Value& schedule,
+                            const std::vector<client::Machine>& machines) {
+  Value::Array windows;
+  for (client::Window& window :
+       client::As<client::Schedule>(schedule).windows) {
+    std::erase_if(window.machines, [&](const client::Machine& each) {
+      return IsAmong(each, machines);
+    });
+    if (!window.machines.empty())
+      windows.push_back(window.For(window.machines));
+  }
+  return windows;
 }
 
 Value Nanoseconds(std::chrono::nanoseconds time) {
   return Value(Value::Object{{"nanoseconds", Value(int64_t{time.count()})}});
 }
 
-std::chrono::nanoseconds TimeIn(const Value& value) {
-  return std::chrono::nanoseconds(value["nanoseconds"].AsInt());
-}
-
 }  // namespace
 
 absl::StatusOr<Value> FindMachine(const std::string& word,
                                   const Value& schedule, const Value& agents) {
-  const Value* agent = nullptr;
-  for (const Value& each : agents["slaves"].items()) {
-    if (each["id"].AsString() == word ||
-        absl::EqualsIgnoreCase(each["hostname"].AsString(), word) ||
-        (agent == nullptr && HasAddress(each, word))) {
-      agent = &each;
+  std::optional<client::Agent> agent;
+  for (const client::Agent& each :
+       client::As<client::AgentList>(agents).agents) {
+    if (each.id == word || absl::EqualsIgnoreCase(each.hostname, word) ||
+        (!agent && each.Ip() == word)) {
+      agent = each;
     }
   }
-  for (const Value& window : schedule["windows"].items()) {
-    for (const Value& machine : window["machine_ids"].items()) {
-      if (agent != nullptr
-              ? IsOnMachine(*agent, machine)
-              : absl::EqualsIgnoreCase(machine["hostname"].AsString(), word) ||
-                    machine["ip"].AsString() == word) {
-        return machine;
+  for (const client::Window& window :
+       client::As<client::Schedule>(schedule).windows) {
+    for (const client::Machine& machine : window.machines) {
+      if (agent ? machine.Hosts(agent->hostname, agent->pid)
+                : absl::EqualsIgnoreCase(machine.hostname, word) ||
+                      machine.ip == word) {
+        return machine.source;
       }
     }
   }
-  if (agent != nullptr) {
-    return Value(Value::Object{{"hostname", (*agent)["hostname"]}});
+  if (agent) {
+    return Value(Value::Object{{"hostname", Value(agent->hostname)}});
   }
   return absl::NotFoundError(
       absl::StrCat("no agent or scheduled machine is named '", Printable(word),
@@ -74,57 +74,52 @@ absl::StatusOr<Value> FindMachine(const std::string& word,
 }
 
 bool IsInUse(const Value& machine, const Value& agents) {
-  return std::ranges::any_of(agents["slaves"].items(), [&](const Value& agent) {
-    const Value& used = agent["used_resources"];
-    return IsOnMachine(agent, machine) &&
-           used["cpus"].AsDouble() + used["mem"].AsDouble() > 0;
-  });
+  const auto id = client::As<client::Machine>(machine);
+  return std::ranges::any_of(client::As<client::AgentList>(agents).agents,
+                             [&](const client::Agent& agent) {
+                               return id.Hosts(agent.hostname, agent.pid) &&
+                                      agent.used.cpus + agent.used.mem > 0;
+                             });
 }
 
 Value Unscheduled(const Value& schedule, const Value::Array& machines) {
-  Value::Array windows;
-  for (const Value& window : schedule["windows"].items()) {
-    Value::Array others = window["machine_ids"].items();
-    std::erase_if(others, [&](const Value& m) { return IsAmong(m, machines); });
-    if (others.empty()) continue;
-    Value::Object members = window.members();
-    members["machine_ids"] = Value(std::move(others));
-    windows.emplace_back(std::move(members));
-  }
-  return Value(Value::Object{{"windows", Value(std::move(windows))}});
+  return Value(Value::Object{
+      {"windows", Value(WindowsWithout(
+                      schedule, client::AllAs<client::Machine>(machines)))}});
 }
 
 Value Scheduled(const Value& schedule, const Value::Array& machines,
                 io::WallTime start, std::optional<io::Duration> duration) {
-  Value::Array distinct;
-  for (const Value& machine : machines) {
+  std::vector<client::Machine> distinct;
+  for (const client::Machine& machine :
+       client::AllAs<client::Machine>(machines)) {
     if (!IsAmong(machine, distinct)) distinct.push_back(machine);
   }
   Value::Object unavailability = {
       {"start", Nanoseconds(start.time_since_epoch())}};
   if (duration) unavailability["duration"] = Nanoseconds(*duration);
-  Value::Array windows = Unscheduled(schedule, machines)["windows"].items();
-  windows.emplace_back(
-      Value::Object{{"machine_ids", Value(distinct)},
-                    {"unavailability", Value(unavailability)}});
+  Value::Array windows = WindowsWithout(schedule, distinct);
+  const client::Window added{.source = Value(Value::Object{
+                                 {"unavailability", Value(unavailability)}})};
+  windows.push_back(added.For(distinct));
   return Value(Value::Object{{"windows", Value(std::move(windows))}});
 }
 
 std::vector<std::string> ScheduleLines(const Value& schedule,
                                        const Value& status) {
-  if (schedule["windows"].items().empty())
-    return {"no maintenance is scheduled"};
+  const auto windows = client::As<client::Schedule>(schedule).windows;
+  const auto down = client::As<client::MaintenanceStatus>(status).down;
+  if (windows.empty()) return {"no maintenance is scheduled"};
   Table table({{"HOSTNAME"}, {"IP"}, {"STATE"}, {"START"}, {"DURATION"}});
-  for (const Value& window : schedule["windows"].items()) {
-    const Value& time = window["unavailability"];
-    for (const Value& machine : window["machine_ids"].items()) {
-      table.Add(
-          {std::string(machine["hostname"].AsString()),
-           std::string(machine["ip"].AsString()),
-           IsAmong(machine, status["down_machines"].items()) ? "down"
-                                                             : "scheduled",
-           marathon::FormatTimestamp(io::WallTime(TimeIn(time["start"]))),
-           time["duration"].is_null() ? "" : TextOf(TimeIn(time["duration"]))});
+  for (const client::Window& window : windows) {
+    for (const client::Machine& machine : window.machines) {
+      table.Add({machine.hostname, machine.ip,
+                 IsAmong(machine, down) ? "down" : "scheduled",
+                 marathon::FormatTimestamp(
+                     io::WallTime(std::chrono::nanoseconds(window.start_ns))),
+                 window.duration_ns
+                     ? TextOf(std::chrono::nanoseconds(*window.duration_ns))
+                     : ""});
     }
   }
   return table.Lines();

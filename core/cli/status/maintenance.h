@@ -1,5 +1,6 @@
 // `mesos maintain`: edits the masters' maintenance schedule, which can only be
-// replaced as a whole. All values are in the JSON of the masters' endpoints.
+// replaced as a whole. All values are in the JSON of the masters' endpoints,
+// and have passed client::Decode.
 
 #ifndef QUORATE_CORE_CLI_STATUS_MAINTENANCE_H_
 #define QUORATE_CORE_CLI_STATUS_MAINTENANCE_H_

@@ -3,6 +3,8 @@
 #include "absl/strings/match.h"
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/status_view.h"
+#include "core/client/deployments.h"
+#include "core/client/quorum.h"
 #include "core/json/copy.h"
 #include "gtest/gtest.h"
 
@@ -12,12 +14,13 @@ namespace {
 json::Value Json(absl::string_view text) { return json::Parse(text).value(); }
 
 TEST(Status, ALostReplicaOfAFrameworkDegradesTheCluster) {
-  const Part part = FrameworkPart("marathon", Json(R"({"leader":"a:1",
+  const Part part = FrameworkPart(
+      "marathon", *client::Decode<client::ReplicaList>(Json(R"({"leader":"a:1",
       "store":"log","replicas":[
       {"id":"01","address":"a:1","votes":true,"state":"ok"},
       {"id":"02","address":"b:1","votes":true,"state":"ok"},
       {"id":"03","address":"c:1","votes":true,"state":"silent"},
-      {"id":"04","address":"d:1","votes":false,"state":"learner"}]})"));
+      {"id":"04","address":"d:1","votes":false,"state":"learner"}]})")));
   EXPECT_EQ(part.summary,
             "a:1 leads; 2 of 3 replicas voting, tolerates no failure");
   ASSERT_EQ(part.details.size(), 3u);
@@ -28,8 +31,10 @@ TEST(Status, ALostReplicaOfAFrameworkDegradesTheCluster) {
 }
 
 TEST(Status, ASilentBalancerIsNamed) {
-  const Part part = BalancersPart(Json(R"({"balancers":[
-      {"name":"a","reporting":true},{"name":"b","silentSeconds":180}]})"));
+  const Part part =
+      BalancersPart(*client::Decode<client::BalancerList>(Json(R"({"balancers":[
+      {"name":"a","reporting":true},
+      {"name":"b","reporting":false,"silentSeconds":180}]})")));
   EXPECT_EQ(part.health, Health::kDegraded);
   EXPECT_EQ(part.summary, "1 reporting: a");
   EXPECT_TRUE(part.details.at(0).starts_with("b has been silent for 3 min"));

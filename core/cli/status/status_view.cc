@@ -15,8 +15,6 @@
 namespace quorate::cli {
 namespace {
 
-using json::Value;
-
 std::string Counted(size_t count, absl::string_view noun) {
   return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
 }
@@ -68,7 +66,8 @@ Part MastersPart(const std::vector<StatusReport>& reports) {
   return part;
 }
 
-Part AgentsPart(const State& state, const Value& metrics) {
+Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
+                const absl::Status& metrics_error) {
   Part part{"agents"};
   std::map<std::string, std::vector<std::string>> by_state = {{"active", {}}};
   double used[2] = {};
@@ -94,7 +93,11 @@ Part AgentsPart(const State& state, const Value& metrics) {
                      is_missing ? "; check that mesos-agent runs there" : ""));
   }
   if (by_state["active"].empty()) part.health = Health::kDegraded;
-  if (const double lost = metrics["master/slaves_unreachable"].AsDouble()) {
+  if (!metrics_error.ok()) {
+    part.details.push_back(absl::StrCat("unreachable agents are not counted: ",
+                                        metrics_error.message()));
+  }
+  if (const double lost = metrics.unreachable_agents) {
     counts.push_back(TextOf(lost) + " unreachable");
   }
   part.summary =
@@ -104,19 +107,19 @@ Part AgentsPart(const State& state, const Value& metrics) {
   return part;
 }
 
-Part FrameworkPart(std::string name, const Value& replicas) {
+Part FrameworkPart(std::string name, const client::ReplicaList& replicas) {
   Part part{std::move(name)};
-  const absl::string_view leader = replicas["leader"].AsString();
+  const absl::string_view leader = replicas.leader;
   size_t members = 0;
   size_t voting = 0;
-  for (const Value& replica : replicas["replicas"].items()) {
-    const absl::string_view state = replica["state"].AsString();
+  for (const client::Replica& replica : replicas.replicas) {
+    const absl::string_view state = replica.state;
     // The address of a member is forgotten once it is not among the --peers.
-    const absl::string_view address = replica["address"].AsString();
+    const absl::string_view address = replica.address;
     const std::string subject =
-        absl::StrCat("replica ", replica["id"].AsString().substr(0, 8),
+        absl::StrCat("replica ", replica.id.substr(0, 8),
                      address.empty() ? "" : " at ", address);
-    if (!replica["votes"].AsBool()) {
+    if (!replica.votes) {
       part.details.push_back(subject + " has no vote yet");
       continue;
     }
@@ -132,29 +135,28 @@ Part FrameworkPart(std::string name, const Value& replicas) {
                      "run 'mesos-log members replace OLD NEW --server=",
                      leader, "'"));
   }
-  part.summary = absl::StrCat(leader, " leads; ",
-                              replicas["store"].AsString() == "zookeeper"
-                                  ? "the state is in ZooKeeper"
-                                  : Tolerance(voting, members));
+  part.summary =
+      absl::StrCat(leader, " leads; ",
+                   replicas.store == "zookeeper" ? "the state is in ZooKeeper"
+                                                 : Tolerance(voting, members));
   return part;
 }
 
-Part BalancersPart(const Value& answer) {
+Part BalancersPart(const client::BalancerList& answer) {
   Part part{"balancers"};
   std::vector<std::string> reporting;
-  for (const Value& each : answer["balancers"].items()) {
-    const std::string name(each["name"].AsString());
-    if (!each["reporting"].AsBool()) {
+  for (const client::Balancer& each : answer.balancers) {
+    const std::string& name = each.name;
+    if (!each.reporting) {
       part.health = Health::kDegraded;
       part.details.push_back(absl::StrCat(
           name, " has been silent for ",
-          TextOf(io::Duration(
-              std::chrono::seconds(each["silentSeconds"].AsInt()))),
+          TextOf(io::Duration(std::chrono::seconds(each.silent_seconds))),
           "; check that marathon-haproxy runs there"));
       continue;
     }
     reporting.push_back(name);
-    if (const size_t problems = each["problems"].AsUint(); problems > 0) {
+    if (const size_t problems = each.problems; problems > 0) {
       part.details.push_back(absl::StrCat(name, " does not serve ",
                                           Counted(problems, "app"),
                                           " as written; see 'mesos apps'"));
@@ -167,30 +169,28 @@ Part BalancersPart(const Value& answer) {
   return part;
 }
 
-void AddApps(const Value& apps, Part& part) {
+void AddApps(const client::AppList& apps, Part& part) {
   std::map<std::string, std::vector<std::string>> by_status;
-  for (const Value& app : apps["apps"].items()) {
-    const std::string status(app["status"].AsString());
+  for (const client::AppSummary& app : apps.apps) {
+    const std::string& status = app.status;
     if (status == "Running" || status == "Suspended") continue;
-    by_status[status].emplace_back(app["id"].AsString());
+    by_status[status].emplace_back(app.id);
   }
-  absl::StrAppend(&part.summary, "; ",
-                  Counted(apps["apps"].items().size(), "app"));
+  absl::StrAppend(&part.summary, "; ", Counted(apps.apps.size(), "app"));
   for (const auto& [status, ids] : by_status) {
     part.details.push_back(
         absl::StrCat(status, ": ", SomeOf(ids), "; see 'mesos why NAME'"));
   }
 }
 
-void AddJobs(const Value& jobs, Part& part) {
+void AddJobs(const client::JobSummaryList& jobs, Part& part) {
   std::vector<std::string> failed;
-  for (const Value& job : jobs["jobs"].items()) {
-    if (job["status"].AsString() == "failure") {
-      failed.emplace_back(job["name"].AsString());
+  for (const client::JobSummary& job : jobs.jobs) {
+    if (job.status == "failure") {
+      failed.emplace_back(job.name);
     }
   }
-  absl::StrAppend(&part.summary, "; ",
-                  Counted(jobs["jobs"].items().size(), "job"));
+  absl::StrAppend(&part.summary, "; ", Counted(jobs.jobs.size(), "job"));
   if (failed.empty()) return;
   part.details.push_back(absl::StrCat("the last run failed: ", SomeOf(failed),
                                       "; see 'mesos why NAME'"));

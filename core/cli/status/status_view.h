@@ -4,11 +4,16 @@
 #define QUORATE_CORE_CLI_STATUS_STATUS_VIEW_H_
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "core/cli/survey.h"
 #include "core/cli/views.h"
+#include "core/client/cluster.h"
+#include "core/client/deployments.h"
+#include "core/client/jobs.h"
+#include "core/client/quorum.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
@@ -24,23 +29,43 @@ struct Part {
 Part UnavailablePart(std::string name, const absl::Status& error);
 
 Part MastersPart(const std::vector<StatusReport>& reports);
-// `metrics` is the leader's /metrics/snapshot, or null.
-Part AgentsPart(const State& state, const json::Value& metrics);
-// `replicas` is the answer of Marathon or Chronos to /quorate/replicas.
-Part FrameworkPart(std::string name, const json::Value& replicas);
-// `answer` is that of /v2/quorate/balancers.
-Part BalancersPart(const json::Value& answer);
+// Says so if the metrics could not be read.
+Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
+                const absl::Status& metrics_error);
+Part FrameworkPart(std::string name, const client::ReplicaList& replicas);
+Part BalancersPart(const client::BalancerList& answer);
 
 // These add the apps or jobs that need attention. They are the users' concern,
 // and leave the health as it is.
-void AddApps(const json::Value& apps, Part& part);
-void AddJobs(const json::Value& jobs, Part& part);
+void AddApps(const client::AppList& apps, Part& part);
+void AddJobs(const client::JobSummaryList& jobs, Part& part);
 // Degrades a framework that the leading master lists as disconnected.
 void CheckSubscription(const State& state, Part& part);
 
 Health WorstHealth(const std::vector<Part>& parts);
 Lines StatusLines(const std::vector<Part>& parts);
 std::string StatusJson(const std::vector<Part>& parts);
+
+// The released forms, which take JSON.
+[[deprecated]] inline Part AgentsPart(const State& state,
+                                      const json::Value& metrics) {
+  return AgentsPart(state, client::As<client::MasterMetrics>(metrics),
+                    absl::OkStatus());
+}
+[[deprecated]] inline Part FrameworkPart(std::string name,
+                                         const json::Value& replicas) {
+  return FrameworkPart(std::move(name),
+                       client::As<client::ReplicaList>(replicas));
+}
+[[deprecated]] inline Part BalancersPart(const json::Value& answer) {
+  return BalancersPart(client::As<client::BalancerList>(answer));
+}
+[[deprecated]] inline void AddApps(const json::Value& apps, Part& part) {
+  return AddApps(client::As<client::AppList>(apps), part);
+}
+[[deprecated]] inline void AddJobs(const json::Value& jobs, Part& part) {
+  return AddJobs(client::As<client::JobSummaryList>(jobs), part);
+}
 
 }  // namespace quorate::cli
 

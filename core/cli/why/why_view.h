@@ -6,12 +6,18 @@
 #include <string>
 #include <vector>
 
+#include "core/client/offers.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
 
-// `report` is the master's answer to /why.
-std::vector<std::string> WhyLines(const json::Value& report);
+std::vector<std::string> WhyLines(const client::OfferReport& report);
+
+// The released forms, which take JSON.
+[[deprecated]] inline std::vector<std::string> WhyLines(
+    const json::Value& report) {
+  return WhyLines(client::As<client::OfferReport>(report));
+}
 
 }  // namespace quorate::cli
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/table.h"
+#include "core/client/apps.h"
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/text.h"
@@ -66,7 +67,7 @@ std::string ChangeText(const Value& before, const Value& after) {
 std::vector<std::string> HistoryLines(const Value::Array& versions) {
   Table table({{"VERSION"}, {"INSTANCES", Table::Align::kRight}, {"CHANGE"}});
   for (size_t i = 0; i < versions.size(); ++i) {
-    table.Add({std::string(versions[i]["version"].AsString()),
+    table.Add({client::As<client::Definition>(versions[i]).version,
                absl::StrCat(SpecOf(versions[i]).instances),
                i + 1 < versions.size()
                    ? ChangeText(versions[i + 1], versions[i])
@@ -90,14 +91,14 @@ absl::StatusOr<Value> RollbackTarget(const Value::Array& versions,
   };
   // Undoing a deployment restores lastConfigChangeAt, so the versions after
   // that time are those that were undone.
-  absl::string_view newest = versions.front()["version"].AsString();
+  std::string newest = client::As<client::Definition>(versions.front()).version;
   for (auto each = versions.begin(); each != versions.end(); ++each) {
-    const absl::string_view time = (*each)["version"].AsString();
+    const auto stored = client::As<client::Definition>(*each);
+    const std::string& time = stored.version;
     if (!version.empty()) {
       if (time == version) return WithInstances(*each, current.instances);
     } else if (is_current(*each)) {
-      newest = std::min(
-          newest, (*each)["versionInfo"]["lastConfigChangeAt"].AsString(time));
+      newest = std::min(newest, stored.last_config_change.value_or(time));
     } else if (time <= newest) {
       // A pod's versions lack that time.
       if (IsPodDefinition(*each) &&

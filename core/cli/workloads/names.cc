@@ -8,8 +8,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/cli/table.h"
+#include "core/client/deployments.h"
+#include "core/client/framework_client.h"
+#include "core/client/jobs.h"
 #include "core/flags/text.h"
-#include "core/marathon/client/client.h"
 #include "core/marathon/spec/id.h"
 
 namespace quorate::cli {
@@ -44,20 +46,21 @@ std::vector<std::string> SimilarNames(const std::string& word,
 
 std::string Workload::Path() const {
   if (is_job()) return "/v1/scheduler/job/" + http::PercentEncode(id);
-  return (is_pod() ? "/v2/pods" : "/v2/apps") + marathon::client::IdPath(id);
+  return (is_pod() ? "/v2/pods" : "/v2/apps") + client::IdPath(id);
 }
 
 std::vector<Workload> ListWorkloads(const json::Value& apps,
                                     const json::Value& jobs) {
   std::vector<Workload> all;
-  for (const json::Value& app : apps["apps"].items()) {
-    all.push_back({app["kind"].AsString() == "pod" ? Workload::Kind::kPod
-                                                   : Workload::Kind::kApp,
-                   Printable(app["id"].AsString()), app});
-  }
-  for (const json::Value& job : jobs["jobs"].items()) {
+  for (const json::Value& item : apps["apps"].items()) {
+    const auto app = client::As<client::AppSummary>(item);
     all.push_back(
-        {Workload::Kind::kJob, Printable(job["name"].AsString()), job});
+        {app.kind == "pod" ? Workload::Kind::kPod : Workload::Kind::kApp,
+         Printable(app.id), item});
+  }
+  for (const json::Value& item : jobs["jobs"].items()) {
+    const auto job = client::As<client::JobSummary>(item);
+    all.push_back({Workload::Kind::kJob, Printable(job.name), item});
   }
   return all;
 }

@@ -10,6 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/client/deployments.h"
+#include "core/client/jobs.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
@@ -22,6 +24,12 @@ struct Workload {
   std::string id;       // "/shop/web", or the name of a job.
   json::Value summary;  // Its item in the list of apps or jobs.
 
+  client::AppSummary app() const {
+    return client::As<client::AppSummary>(summary);
+  }
+  client::JobSummary job() const {
+    return client::As<client::JobSummary>(summary);
+  }
   bool is_job() const { return kind == Kind::kJob; }
   bool is_pod() const { return kind == Kind::kPod; }
   // "/shop/web" or "job:nightly".
@@ -30,8 +38,8 @@ struct Workload {
   std::string Path() const;
 };
 
-// From the answers to /v2/quorate/apps and /v1/scheduler/jobs/summary, either
-// of which may be null.
+// From the checked answers to /v2/quorate/apps and /v1/scheduler/jobs/summary,
+// either of which may be null.
 std::vector<Workload> ListWorkloads(const json::Value& apps,
                                     const json::Value& jobs);
 

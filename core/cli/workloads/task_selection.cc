@@ -5,14 +5,16 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
 #include "core/api/task_state.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/names.h"
+#include "core/client/deployments.h"
+#include "core/client/instances.h"
+#include "core/client/jobs.h"
+#include "core/client/tasks.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::cli {
@@ -40,41 +42,32 @@ TaskSummary Summarize(const MasterState& state, const Task& task) {
   return summary;
 }
 
-TaskSummary SummarizeJson(const json::Value& id, const json::Value& host,
-                          const json::Value& agent, const json::Value& state) {
-  TaskSummary summary{.id = std::string(id.AsString()),
-                      .host = std::string(host.AsString()),
-                      .agent_id = std::string(agent.AsString())};
-  if (!TaskState_Parse(std::string(state.AsString()), &summary.state)) {
+TaskSummary SummarizeListed(const std::string& id, const std::string& host,
+                            const std::string& agent,
+                            const std::string& state) {
+  TaskSummary summary{.id = id, .host = host, .agent_id = agent};
+  if (!TaskState_Parse(state, &summary.state)) {
     summary.state = mesos::v1::TASK_UNKNOWN;
   }
   return summary;
 }
 
-void SetLastUpdate(const json::Value& message, const json::Value& time,
+void SetLastUpdate(const std::string& message, const std::string& time,
                    TaskSummary& summary) {
-  summary.message = std::string(message.AsString());
-  const auto parsed = marathon::ParseTimestamp(time.AsString());
+  summary.message = message;
+  const auto parsed = marathon::ParseTimestamp(time);
   if (parsed) summary.time = io::ToUnixSeconds(*parsed);
 }
 
 }  // namespace
 
 TaskOrigin OriginOf(absl::string_view task_id) {
-  constexpr absl::string_view kMarker = ".instance-";
-  if (const size_t marker = task_id.rfind(kMarker);
-      marker != task_id.npos && !absl::StartsWith(task_id, "ct:")) {
-    // APP.instance-UUID.CONTAINER.INCARNATION
-    const std::vector<std::string> parts =
-        absl::StrSplit(task_id.substr(marker + kMarker.size()), '.');
-    if (parts.size() != 3) return {};
-    return {"/" + absl::StrReplaceAll(task_id.substr(0, marker), {{"_", "/"}}),
-            parts[0].substr(0, 8), parts[1] == "_app" ? "" : parts[1]};
-  }
-  // ct:DUE:ATTEMPT:JOB:...
-  const std::vector<std::string> parts = absl::StrSplit(task_id, ':');
-  if (parts.size() < 4 || parts[0] != "ct") return {};
-  return {kJobPrefix + parts[3], absl::StrCat(parts[1], ":", parts[2])};
+  const client::TaskId id = client::ParseTaskId(task_id);
+  if (id.is_run())
+    return {absl::StrCat(kJobPrefix, id.name), std::string(id.instance)};
+  if (id.form != client::TaskId::Form::kMarathon) return {};
+  return {id.AppId(), std::string(id.instance.substr(0, 8)),
+          std::string(id.container)};
 }
 
 bool TaskSummary::has_ended() const { return api::IsTerminal(state); }
@@ -141,29 +134,30 @@ absl::StatusOr<Selection> SelectTasks(const MasterState& state,
 std::vector<TaskSummary> TasksInAnswer(const json::Value& answer,
                                        const json::Value& summary) {
   std::vector<TaskSummary> tasks;
-  for (const json::Value& task : answer["tasks"].items()) {
-    tasks.push_back(SummarizeJson(task["id"], task["host"], task["slaveId"],
-                                  task["state"]));
+  for (const client::AppTask& task :
+       client::As<client::AppTaskList>(answer).tasks) {
+    tasks.push_back(
+        SummarizeListed(task.id, task.host, task.agent_id, task.state));
   }
-  for (const json::Value& instance : answer["instances"].items()) {
-    for (const json::Value& task : instance["containers"].items()) {
-      tasks.push_back(SummarizeJson(task["containerId"],
-                                    instance["agentHostname"],
-                                    instance["agentId"], task["status"]));
+  for (const client::PodInstance& instance :
+       client::As<client::PodStatus>(answer).instances) {
+    for (const client::PodTask& task : instance.tasks) {
+      tasks.push_back(SummarizeListed(task.id, instance.host, instance.agent_id,
+                                      task.state));
     }
   }
-  for (const json::Value& run : answer["runs"].items()) {
-    for (const json::Value& task : run["attempts"].items()) {
-      tasks.push_back(SummarizeJson(task["taskId"], task["host"],
-                                    task["agentId"], task["state"]));
-      SetLastUpdate(task["message"], task["ended"], tasks.back());
+  for (const client::Run& run : client::As<client::RunList>(answer).runs) {
+    for (const client::RunAttempt& task : run.attempts) {
+      tasks.push_back(
+          SummarizeListed(task.task_id, task.host, task.agent_id, task.state));
+      SetLastUpdate(task.message, task.ended, tasks.back());
     }
   }
-  if (const json::Value& failure = summary["lastTaskFailure"];
-      failure.is_object()) {
-    TaskSummary task = SummarizeJson(failure["taskId"], failure["host"],
-                                     failure["slaveId"], failure["state"]);
-    SetLastUpdate(failure["message"], failure["timestamp"], task);
+  if (const auto failure =
+          client::As<client::AppSummary>(summary).last_failure) {
+    TaskSummary task = SummarizeListed(failure->task_id, failure->host,
+                                       failure->agent_id, failure->state);
+    SetLastUpdate(failure->message, failure->timestamp, task);
     std::erase_if(tasks, [&](const auto& each) { return each.id == task.id; });
     tasks.push_back(std::move(task));
   }

@@ -53,8 +53,8 @@ struct Selection {
 absl::StatusOr<Selection> SelectTasks(
     const mesos::v1::master::Response::GetState& state, const TaskQuery& query);
 
-// `answer` is that of an app's /tasks, a pod's ::status or a job's /runs.
-// `summary` may have a `lastTaskFailure`.
+// `answer` is the checked one of an app's /tasks, a pod's ::status or a job's
+// /runs. `summary` may have a `lastTaskFailure`.
 std::vector<TaskSummary> TasksInAnswer(const json::Value& answer,
                                        const json::Value& summary);
 

@@ -8,92 +8,88 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "core/cli/deploy/lines.h"
 #include "core/cli/table.h"
-#include "core/marathon/client/lines.h"
+#include "core/client/deployments.h"
+#include "core/client/instances.h"
+#include "core/client/jobs.h"
 #include "core/marathon/json/text.h"
 
 namespace quorate::cli {
 namespace {
 
 using json::Value;
-using marathon::client::PrintableText;
 
-std::string HealthText(const Value& task) {
-  const Value::Array& results = task["healthCheckResults"].items();
-  if (results.empty()) return "";
-  return std::ranges::all_of(results,
-                             [](const Value& r) { return r["alive"].AsBool(); })
-             ? "yes"
-             : "no";
+std::string HealthText(const client::AppTask& task) {
+  if (task.health.empty()) return "";
+  return std::ranges::all_of(task.health, &client::HealthResult::alive) ? "yes"
+                                                                        : "no";
 }
 
-std::string RunText(const Value& run) {
-  const std::string reason = PrintableText(run["reason"]);
-  return absl::StrCat("the run of ", PrintableText(run["due"]), ": ",
-                      PrintableText(run["outcome"]), reason.empty() ? "" : ": ",
+std::string RunText(const client::Run& run) {
+  const std::string reason = Printable(run.reason);
+  return absl::StrCat("the run of ", Printable(run.due), ": ",
+                      Printable(run.outcome), reason.empty() ? "" : ": ",
                       reason);
 }
 
 }  // namespace
 
 std::vector<std::string> WhyAppLines(const Workload& app) {
-  Value::Object counts = app.summary.members();
-  counts.erase("reason");
+  client::AppSummary summary = app.app();
+  const std::string reason = Printable(std::exchange(summary.reason, ""));
   std::vector<std::string> lines = {
-      absl::StrCat(marathon::client::SummaryLine(Value(std::move(counts))),
-                   " (", PrintableText(app.summary["status"]), ")")};
-  const std::string reason = PrintableText(app.summary["reason"]);
+      absl::StrCat(SummaryLine(summary), " (", Printable(summary.status), ")")};
   if (!reason.empty()) lines.push_back("  " + reason);
   if (absl::StrContains(reason, "none has arrived")) {
     lines.emplace_back(
         "  'mesos why marathon' tells why Marathon gets no offers");
   }
-  if (const Value& failure = app.summary["lastTaskFailure"];
-      failure.is_object()) {
-    lines.push_back(absl::StrCat("  a task last failed at ",
-                                 PrintableText(failure["timestamp"]), " on ",
-                                 PrintableText(failure["host"]), ": ",
-                                 PrintableText(failure["message"])));
-    lines.push_back(absl::StrCat("  'mesos logs ",
-                                 PrintableText(failure["taskId"]),
+  if (const auto& failure = summary.last_failure) {
+    lines.push_back(absl::StrCat(
+        "  a task last failed at ", Printable(failure->timestamp), " on ",
+        Printable(failure->host), ": ", Printable(failure->message)));
+    lines.push_back(absl::StrCat("  'mesos logs ", Printable(failure->task_id),
                                  "' shows its output"));
   }
-  for (std::string& line : marathon::client::WarningLines(app.summary)) {
+  for (std::string& line : WarningLines(summary)) {
     lines.push_back(std::move(line));
   }
   return lines;
 }
 
 std::vector<std::string> WhyJobLines(const Workload& job,
-                                     const Value& definition,
-                                     const Value& history) {
-  const Value& summary = job.summary;
+                                     const client::Job& definition,
+                                     const client::RunList& history) {
+  const client::JobSummary summary = job.job();
   std::vector<std::string> lines = {
-      absl::StrCat(job.FullName(), ": ", PrintableText(summary["state"]))};
-  if (summary["disabled"].AsBool()) {
+      absl::StrCat(job.FullName(), ": ", Printable(summary.state))};
+  if (summary.disabled) {
     lines.emplace_back("  it is disabled; deploy it without 'disabled'");
-  } else if (!summary["parents"].items().empty()) {
-    lines.push_back("  it runs after its parents " +
-                    Printable(json::ToText(summary["parents"])));
-  } else if (summary["nextRun"].AsString().empty()) {
+  } else if (!summary.parents.empty()) {
+    lines.push_back(
+        "  it runs after its parents " +
+        Printable(absl::StrCat("[\"", absl::StrJoin(summary.parents, "\",\""),
+                               "\"]")));
+  } else if (summary.next_run.empty()) {
     lines.emplace_back("  its schedule has no further run");
   } else {
-    lines.push_back("  it is next due at " + PrintableText(summary["nextRun"]));
+    lines.push_back("  it is next due at " + Printable(summary.next_run));
   }
-  const Value& last = history["runs"][size_t{0}];
-  if (last.is_null()) return lines;
+  if (history.runs.empty()) return lines;
+  const client::Run& last = history.runs.front();
   lines.push_back("  " + RunText(last));
-  if (last["outcome"].AsString() == "queued") {
+  if (last.outcome == "queued") {
     lines.push_back(Printable(absl::StrCat(
-        "  it needs an agent with ", TextOf(definition["cpus"].AsDouble()),
-        " cpus, ", TextOf(definition["mem"].AsDouble()), " MiB of memory and ",
-        TextOf(definition["disk"].AsDouble()), " MiB of disk free",
-        definition["constraints"].items().empty()
+        "  it needs an agent with ", TextOf(definition.cpus), " cpus, ",
+        TextOf(definition.mem), " MiB of memory and ", TextOf(definition.disk),
+        " MiB of disk free",
+        definition.constraints.items().empty()
             ? ""
-            : " that meets " + json::ToText(definition["constraints"]),
+            : " that meets " + json::ToText(definition.constraints),
         "; see 'mesos agents' and 'mesos why chronos'")));
   }
-  if (!last["attempts"].items().empty()) {
+  if (!last.attempts.empty()) {
     lines.push_back("  'mesos logs " + job.FullName() + "' shows its output");
   }
   return lines;
@@ -124,29 +120,25 @@ std::vector<std::string> DefinitionLines(const Value& definition) {
 std::vector<std::string> InstanceLines(const Value& answer) {
   Table table(
       {{"TASK"}, {"HOST"}, {"PORTS"}, {"STATE"}, {"HEALTHY"}, {"STARTED"}});
-  for (const Value& task : answer["tasks"].items()) {
-    std::vector<int64_t> ports;
-    for (const Value& port : task["ports"].items())
-      ports.push_back(port.AsInt());
-    table.Add({PrintableText(task["id"]), PrintableText(task["host"]),
-               absl::StrJoin(ports, ","), PrintableText(task["state"]),
-               HealthText(task), PrintableText(task["startedAt"])});
+  for (const client::AppTask& task :
+       client::As<client::AppTaskList>(answer).tasks) {
+    table.Add({Printable(task.id), Printable(task.host),
+               absl::StrJoin(task.ports, ","), Printable(task.state),
+               HealthText(task), Printable(task.started_at)});
   }
-  for (const Value& instance : answer["instances"].items()) {
-    for (const Value& task : instance["containers"].items()) {
+  for (const client::PodInstance& instance :
+       client::As<client::PodStatus>(answer).instances) {
+    for (const client::PodTask& task : instance.tasks) {
       std::vector<int64_t> ports;
-      for (const Value& endpoint : task["endpoints"].items()) {
-        if (endpoint["allocatedHostPort"].is_null()) continue;
-        ports.push_back(endpoint["allocatedHostPort"].AsInt());
+      for (const client::PodEndpoint& endpoint : task.endpoints) {
+        if (endpoint.host_port) ports.push_back(*endpoint.host_port);
       }
-      const Value& healthy = task["conditions"][size_t{0}]["value"];
-      table.Add({PrintableText(task["containerId"]),
-                 PrintableText(instance["agentHostname"]),
-                 absl::StrJoin(ports, ","), PrintableText(task["status"]),
-                 healthy.is_null()              ? ""
-                 : healthy.AsString() == "true" ? "yes"
-                                                : "no",
-                 PrintableText(task["statusSince"])});
+      table.Add({Printable(task.id), Printable(instance.host),
+                 absl::StrJoin(ports, ","), Printable(task.state),
+                 task.conditions.empty()                   ? ""
+                 : task.conditions.front().value == "true" ? "yes"
+                                                           : "no",
+                 Printable(task.since)});
     }
   }
   return table.Lines();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/cli/workloads/names.h"
+#include "core/client/jobs.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
@@ -15,16 +16,23 @@ namespace quorate::cli {
 // defined, its last failure and its warnings.
 std::vector<std::string> WhyAppLines(const Workload& app);
 
-// `definition` and `history` are the answers to /job/NAME and /job/NAME/runs.
 std::vector<std::string> WhyJobLines(const Workload& job,
-                                     const json::Value& definition,
-                                     const json::Value& history);
+                                     const client::Job& definition,
+                                     const client::RunList& history);
 
 // The main fields of any definition, one in a line.
 std::vector<std::string> DefinitionLines(const json::Value& definition);
 
-// `answer` is that of an app's /tasks or a pod's ::status.
+// `answer` is the checked one of an app's /tasks or a pod's ::status.
 std::vector<std::string> InstanceLines(const json::Value& answer);
+
+// The released forms, which take JSON.
+[[deprecated]] inline std::vector<std::string> WhyJobLines(
+    const Workload& job, const json::Value& definition,
+    const json::Value& history) {
+  return WhyJobLines(job, client::As<client::Job>(definition),
+                     client::As<client::RunList>(history));
+}
 
 }  // namespace quorate::cli
 

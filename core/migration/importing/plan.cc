@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/framework_client.h"
 #include "core/json/copy.h"
-#include "core/marathon/client/client.h"
 #include "core/marathon/json/read.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/definitions/rehearsal.h"
@@ -185,7 +185,7 @@ void Planner::EnforcedRoles() {
       Keep("enforced role", id);
     } else {
       Add("enforced role", id, Server::kMarathon,
-          RequestWith("PATCH", "/v2/groups" + marathon::client::IdPath(id),
+          RequestWith("PATCH", "/v2/groups" + client::IdPath(id),
                       With({}, "enforceRole", Value(true))));
     }
   }

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/marathon/client/client.h"
+#include "core/client/framework_client.h"
 #include "core/migration/jobs/switch_plan.h"
 #include "io/clock.h"
 
@@ -28,7 +28,7 @@ class JobSwitch {
   static constexpr io::Duration kSnapshotLife = std::chrono::seconds(10);
 
   struct Server {
-    marathon::client::Client& client;  // Outlives the switch.
+    client::FrameworkClient& client;  // Outlives the switch.
     std::string api = "/v1/scheduler";
   };
 

@@ -9,8 +9,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "core/client/framework_client.h"
 #include "core/json/copy.h"
-#include "core/marathon/client/client.h"
 #include "core/migration/definitions/definitions.h"
 
 namespace quorate::migration {
@@ -141,7 +141,7 @@ std::string Commands::ScaleOld(const std::string& app, int64_t count) const {
   const bool is_pod = migration_.old.App(app).is_pod;
   const std::string url =
       UrlOf(migration_.old.cluster.marathon,
-            (is_pod ? "/v2/pods" : "/v2/apps") + marathon::client::IdPath(app));
+            (is_pod ? "/v2/pods" : "/v2/apps") + client::IdPath(app));
   if (!is_pod) return SendJson("PUT", url, ObjectOf("instances", count));
   // A pod is replaced as a whole, and its definition may hold secrets.
   return absl::StrCat(kCurl, " ", url, " | jq '.scaling.instances = ", count,

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/version.h"
-#include "core/marathon/client/client.h"
+#include "core/client/framework_client.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/reading/answers.h"
 #include "io/status_macros.h"
@@ -198,10 +198,9 @@ void Exporter::ReadMarathon() {
 void Exporter::ReadInstances(Queue& queue) {
   for (const Value& app : export_.apps) {
     const absl::string_view id = app["id"].AsString();
-    Push(queue,
-         {absl::StrCat("the tasks of ", id),
-          absl::StrCat("/v2/apps", marathon::client::IdPath(id), "/tasks"),
-          Adding(answers::AddInstances)});
+    Push(queue, {absl::StrCat("the tasks of ", id),
+                 absl::StrCat("/v2/apps", client::IdPath(id), "/tasks"),
+                 Adding(answers::AddInstances)});
   }
   if (!export_.pods.empty()) {
     Push(queue, {"the instances of pods", "/v2/pods/::status",

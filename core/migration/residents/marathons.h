@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/client/framework_client.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
 #include "core/migration/residents/residents.h"
@@ -16,7 +17,7 @@
 namespace quorate::migration {
 
 // Sends a request to a Marathon and waits for the answer. Errors are those of
-// marathon::client::Client.
+// client::FrameworkClient.
 using Ask = std::function<absl::StatusOr<json::Value>(const http::Request&)>;
 
 // What a step has done and what follows, as lines for the operator.

@@ -12,6 +12,9 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
+#include "core/client/apps.h"
+#include "core/client/deployments.h"
+#include "core/client/jobs.h"
 #include "core/json/copy.h"
 #include "core/marathon/spec/version.h"
 #include "prod/cmd/mesos/deployments.h"
@@ -21,7 +24,7 @@
 namespace quorate::prod {
 namespace {
 
-using marathon::client::DeployOptions;
+using cli::DeployOptions;
 
 constexpr char kScaleUsage[] = R"(usage: mesos scale [flags] APP INSTANCES
 
@@ -87,7 +90,9 @@ Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
 }
 
 json::Value StoredPod(Session& session, const cli::Workload& pod) {
-  return session.Check(session.Marathon({.target = pod.Path()}));
+  return session
+      .Check(session.AskMarathon<client::Definition>({.target = pod.Path()}))
+      .source;
 }
 
 [[noreturn]] void SetInstances(Session& session, const cli::Workload& app,
@@ -115,27 +120,27 @@ json::Value StoredPod(Session& session, const cli::Workload& pod) {
 // Fails if undoing the running deployment `id` would bring back a version that
 // has been rolled back or, without `force`, destroy persistent volumes.
 void CheckUndo(Session& session, const std::string& id, bool force) {
-  const auto get = [&](const char* route) {
-    return session.Check(
-        session.Marathon({.target = route + http::PercentEncode(id)}));
-  };
-  if (get("/v2/quorate/deployments/")["rollbackOf"].is_string()) {
+  const std::string path = "/deployments/" + http::PercentEncode(id);
+  const auto progress =
+      session.Check(session.AskMarathon<client::DeploymentProgress>(
+          {.target = "/v2/quorate" + path}));
+  if (!progress.rollback_of.empty()) {
     session.Fail(absl::StrCat(
         "deployment ", id,
         " is a rollback already; wait for it, or name a VERSION with --force"));
   }
-  const json::Value deployment = get("/v2/deployments/");
+  const auto deployment = session.Check(
+      session.AskMarathon<client::DeploymentPlan>({.target = "/v2" + path}));
   std::vector<std::string> residents;
-  for (const json::Value& step : deployment["steps"].items()) {
-    for (const json::Value& action : step["actions"].items()) {
-      if (!absl::StartsWith(action["action"].AsString(), "Start")) continue;
-      const bool is_pod = action["pod"].is_string();
+  for (const client::Step& step : deployment.steps) {
+    for (const client::StepAction& action : step.actions) {
+      if (!absl::StartsWith(action.name, "Start")) continue;
       const cli::Workload created = {
-          is_pod ? cli::Workload::Kind::kPod : cli::Workload::Kind::kApp,
-          cli::Printable(action[is_pod ? "pod" : "app"].AsString())};
-      const json::Value removal = session.Check(session.Marathon(
+          action.is_pod ? cli::Workload::Kind::kPod : cli::Workload::Kind::kApp,
+          cli::Printable(action.id)};
+      const auto removal = session.Check(session.AskMarathon<client::DryRun>(
           {.method = "DELETE", .target = created.Path() + "?dryRun=true"}));
-      if (removal["changes"][size_t{0}]["resident"].AsBool())
+      if (!removal.changes.empty() && removal.changes.front().resident)
         residents.push_back(created.id);
     }
   }
@@ -149,43 +154,34 @@ void CheckUndo(Session& session, const std::string& id, bool force) {
 }
 
 // The oldest run that was started by hand after the run `previous`.
-const json::Value& ManualRunAfter(const json::Value& history,
-                                  uint64_t previous) {
-  const json::Value* found = &history["none"];
-  for (const json::Value& run : history["runs"].items()) {
-    if (run["number"].AsUint() > previous &&
-        run["trigger"].AsString() == "manual") {
-      found = &run;
-    }
+client::Run ManualRunAfter(Session& session, const client::RunList& history,
+                           uint64_t previous) {
+  const client::Run* found = nullptr;
+  for (const client::Run& run : history.runs) {
+    if (run.number > previous && run.trigger == "manual") found = &run;
   }
+  if (found == nullptr) session.Fail("the run is not in the job's history");
   return *found;
 }
 
-json::Value AwaitRun(Session& session, const cli::Workload& job,
+client::Run AwaitRun(Session& session, const cli::Workload& job,
                      uint64_t previous) {
   io::Instant last_answer = session.loop().Now();
   std::string last_line;
-  for (;; session.Sleep(marathon::client::Deployer::kPollInterval)) {
-    const absl::StatusOr<json::Value> answer = FetchTasks(session, job);
+  for (;; session.Sleep(cli::Deployer::kPollInterval)) {
+    const auto answer = FetchRuns(session, job);
     if (absl::IsUnavailable(answer.status()) &&
-        session.loop().Now() - last_answer <
-            marathon::client::Deployer::kMaxOutage) {
+        session.loop().Now() - last_answer < cli::Deployer::kMaxOutage) {
       continue;
     }
     last_answer = session.loop().Now();
-    json::Value run = ManualRunAfter(session.Check(answer), previous);
-    if (run.is_null()) session.Fail("the run is not in the job's history");
-    const absl::string_view outcome = run["outcome"].AsString();
-    const json::Value& task =
-        run["attempts"][run["attempts"].items().size() - 1];
-    const absl::string_view reason = run["reason"].AsString();
+    client::Run run = ManualRunAfter(session, session.Check(answer), previous);
     const std::string line = cli::Printable(absl::StrCat(
-        "job ", job.id, ": ", outcome, task.is_null() ? "" : " on ",
-        task["host"].AsString(), reason.empty() ? "" : ": ", reason));
+        "job ", job.id, ": ", run.outcome,
+        run.attempts.empty() ? "" : " on " + run.attempts.back().host,
+        run.reason.empty() ? "" : ": ", run.reason));
     if (line != last_line) session.Progress(last_line = line);
-    if (outcome != "queued" && outcome != "running" && outcome != "retrying") {
-      return run;
-    }
+    if (run.has_ended()) return run;
   }
 }
 
@@ -254,8 +250,7 @@ void Rollback(Session& session) {
   const auto words =
       session.Parse({ChangeFlags::Usage(kRollbackUsage).c_str(), 1, 2});
   const cli::Workload app = FindApp(session, words[0]);
-  const std::string running =
-      cli::Printable(app.summary["deploymentId"].AsString());
+  const std::string running = cli::Printable(app.app().deployment_id);
   if (running.empty() || words.size() > 1) {
     ReplaceDefinition(
         session, app,
@@ -269,10 +264,10 @@ void Rollback(Session& session) {
   if (flags.options().dry_run) {
     ExitWith(session, {.message = "dry run: nothing was changed"});
   }
-  const json::Value answer = session.Check(session.Marathon(
+  const auto answer = session.Check(session.AskMarathon<client::AcceptedChange>(
       {.method = "DELETE",
        .target = "/v2/deployments/" + http::PercentEncode(running)}));
-  const std::string id = cli::Printable(answer["deploymentId"].AsString());
+  const std::string id = cli::Printable(answer.deployment_id);
   if (id.empty()) session.Fail("Marathon's answer names no deployment");
   if (!flags.options().detach) FollowDeployment(session, id, flags.options());
   ExitWith(session,
@@ -286,20 +281,22 @@ void RunJob(Session& session) {
   session.AddFlag(&detach, "detach");
   const cli::Workload job =
       FindJob(session, session.Parse({kRunUsage, 1, 1})[0]);
+  const auto before = session.Check(FetchRuns(session, job));
   const uint64_t previous =
-      session.Check(FetchTasks(session, job))["runs"][size_t{0}]["number"]
-          .AsUint();
+      before.runs.empty() ? 0 : before.runs.front().number;
   session.Check(session.Chronos(
       {.method = "PUT",
        .target = job.Path() + "?arguments=" + http::PercentEncode(arguments)}));
   if (detach) {
     return session.Show(
-        ManualRunAfter(session.Check(FetchTasks(session, job)), previous),
+        ManualRunAfter(session, session.Check(FetchRuns(session, job)),
+                       previous)
+            .source,
         {absl::StrCat("job ", job.id, ": queued")});
   }
-  const json::Value run = AwaitRun(session, job, previous);
-  session.Show(run, {});
-  if (run["outcome"].AsString() == "succeeded") return;
+  const client::Run run = AwaitRun(session, job, previous);
+  session.Show(run.source, {});
+  if (run.outcome == "succeeded") return;
   session.Note(
       absl::StrCat("'mesos logs ", job.FullName(), "' shows its output"));
   session.Exit(Session::kFailed);

@@ -11,6 +11,8 @@
 #include "core/auth/security.h"
 #include "core/cli/disagreements.h"
 #include "core/cli/table.h"
+#include "core/client/cluster.h"
+#include "core/client/maintenance.h"
 #include "core/json/writer.h"
 #include "core/log/tool/status.h"
 #include "prod/security/secret_files.h"
@@ -96,7 +98,7 @@ void WarnAboutMasters(Session& session) {
   if (!disagreements.empty()) {
     session.Note(absl::StrCat("this is what ", leader->master.ToString(),
                               " says; it leads cluster ",
-                              leader->quorum["cluster_id"].AsString()));
+                              leader->Decoded().cluster_id));
   }
   for (const std::string& line : cli::AgentProblemLines(*leader)) {
     session.Note(line);
@@ -139,6 +141,10 @@ absl::StatusOr<cli::State> FetchState(Session& session) {
   mesos::v1::master::Response reply;
   const absl::Status parsed =
       api::ParseBody(api::MediaType::kProtobuf, *body, &reply);
+  if (parsed.ok() && !reply.has_get_state()) {
+    return client::NotUnderstood("the master's state",
+                                 "'get_state' is missing");
+  }
   if (parsed.ok()) return std::move(*reply.mutable_get_state());
   return absl::UnknownError(absl::StrCat(
       "the leading master sent a malformed response: ", parsed.message()));
@@ -171,14 +177,15 @@ void ShowAgents(Session& session) {
   ParseClusterFlags(session, kAgentsUsage);
   const cli::State state = StateToShow(session);
   if (session.json()) return session.Print(cli::AgentsJson(state));
-  const absl::StatusOr<json::Value> maintenance =
-      session.MasterJson({.target = "/maintenance/status"});
+  const auto maintenance = session.AskMaster<client::MaintenanceStatus>(
+      {.target = "/maintenance/status"});
   if (!maintenance.ok()) {
     session.Note(absl::StrCat("maintenance is not shown: ",
                               maintenance.status().message()));
   }
-  session.Print(cli::AgentsLines(state, session.loop().WallNow(),
-                                 maintenance.value_or(json::Value())));
+  session.Print(
+      cli::AgentsLines(state, session.loop().WallNow(),
+                       maintenance.ok() ? maintenance->source : json::Value()));
 }
 
 void ShowTasks(Session& session) {
@@ -199,10 +206,10 @@ void ShowFrameworks(Session& session) {
 
 void ShowRoles(Session& session) {
   ParseClusterFlags(session, kRolesUsage);
-  const json::Value roles =
-      session.Check(session.MasterJson({.target = "/roles"}));
+  const auto roles =
+      session.Check(session.AskMaster<client::RoleList>({.target = "/roles"}));
   WarnAboutMasters(session);
-  session.Show(roles, cli::RolesLines(roles));
+  session.Show(roles.source, cli::RolesLines(roles));
 }
 
 void ShowReplicatedLog(Session& session) {

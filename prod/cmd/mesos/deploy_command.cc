@@ -17,14 +17,15 @@
 #include "core/cli/definitions/definitions.h"
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
+#include "core/client/jobs.h"
 #include "core/json/copy.h"
 #include "prod/cmd/mesos/deployments.h"
 
 namespace quorate::prod {
 namespace {
 
-using marathon::client::DeployOptions;
-using marathon::client::DeployResult;
+using cli::DeployOptions;
+using cli::DeployResult;
 
 constexpr char kDeployUsage[] = R"(usage: mesos deploy [flags] FILE...
 
@@ -126,8 +127,11 @@ std::vector<cli::Definition> LoadDefinitions(
 DeployResult DeployJob(Session& session, const cli::Definition& job,
                        bool dry_run) {
   const std::string path = "/v1/scheduler/job/" + http::PercentEncode(job.name);
-  const absl::StatusOr<json::Value> before = session.Chronos({.target = path});
-  if (absl::IsUnavailable(before.status())) session.Check(before);
+  const auto before = session.AskChronos<client::Job>({.target = path});
+  if (!before.ok() && !absl::IsNotFound(before.status())) {
+    session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
+                              before.status().message()));
+  }
   DeployResult result;
   result.message =
       absl::StrCat(before.ok() ? "replace" : "create", " job ", job.name);
@@ -135,12 +139,10 @@ DeployResult DeployJob(Session& session, const cli::Definition& job,
     absl::StrAppend(&result.message, "\ndry run: nothing was changed");
     return result;
   }
-  const absl::StatusOr<json::Value> stored =
-      session.Chronos({.method = "POST",
-                       .target = job.value["parents"].items().empty()
-                                     ? "/v1/scheduler/iso8601"
-                                     : "/v1/scheduler/dependency",
-                       .body = json::ToText(job.value)});
+  const absl::StatusOr<json::Value> stored = session.Chronos(
+      {.method = "POST",
+       .target = "/v1/scheduler" + client::As<client::Job>(job.value).Route(),
+       .body = json::ToText(job.value)});
   if (!stored.ok()) {
     session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
                               stored.status().message()));
@@ -149,9 +151,15 @@ DeployResult DeployJob(Session& session, const cli::Definition& job,
     result.warnings.push_back("warning: " + warning);
     session.Progress(result.warnings.back());
   }
-  const json::Value next = session.Chronos({.target = path + "/next?limit=1"})
-                               .value_or(json::Value());
-  const std::string due = cli::Printable(next["next"][size_t{0}].AsString());
+  const auto times =
+      session.AskChronos<client::DueTimes>({.target = path + "/next?limit=1"});
+  if (!times.ok()) {
+    session.Note(
+        absl::StrCat("the next run is not shown: ", times.status().message()));
+  }
+  const std::string due = times.ok() && !times->next.empty()
+                              ? cli::Printable(times->next.front())
+                              : "";
   result.message =
       absl::StrCat("job ", job.name, before.ok() ? " replaced" : " created",
                    due.empty() ? "" : "; next run at ", due);
@@ -161,9 +169,9 @@ DeployResult DeployJob(Session& session, const cli::Definition& job,
 // Keeps a definition that Marathon refuses, or a missing Chronos, from leaving
 // the work half done.
 void CheckAllParts(Session& session, const cli::DeployPlan& plan) {
-  for (const marathon::client::DefinitionFile& file : plan.deployments) {
+  for (const cli::DefinitionFile& file : plan.deployments) {
     Session::Client& client = session.marathon();
-    std::optional<marathon::client::Deployer> preview;
+    std::optional<cli::Deployer> preview;
     const DeployResult result = session.Await<DeployResult>([&](auto done) {
       preview.emplace(
           session.loop(), client, file, DeployOptions{.dry_run = true},
@@ -174,7 +182,8 @@ void CheckAllParts(Session& session, const cli::DeployPlan& plan) {
                               result.message));
   }
   if (!plan.jobs.empty()) {
-    session.Check(session.Chronos({.target = "/v1/scheduler/jobs/summary"}));
+    session.Check(session.AskChronos<client::JobSummaryList>(
+        {.target = "/v1/scheduler/jobs/summary"}));
   }
 }
 

@@ -8,8 +8,8 @@
 
 namespace quorate::prod {
 
-using marathon::client::DeployOptions;
-using marathon::client::DeployResult;
+using cli::DeployOptions;
+using cli::DeployResult;
 
 ChangeFlags::ChangeFlags(Session& session) : session_(session) {
   session.AddFlag(&options_.dry_run, "dry_run");
@@ -38,11 +38,10 @@ std::string ChangeFlags::Usage(const char* usage) {
 )");
 }
 
-DeployResult RunDeployment(Session& session,
-                           const marathon::client::DefinitionFile& change,
+DeployResult RunDeployment(Session& session, const cli::DefinitionFile& change,
                            const DeployOptions& options) {
   Session::Client& client = session.marathon();
-  std::optional<marathon::client::Deployer> deployer;
+  std::optional<cli::Deployer> deployer;
   DeployResult result = session.Await<DeployResult>([&](auto done) {
     deployer.emplace(
         session.loop(), client, change, options,

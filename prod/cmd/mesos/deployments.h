@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "core/cli/deploy/deployer.h"
 #include "core/json/value.h"
-#include "core/marathon/client/deployer.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
@@ -18,34 +18,31 @@ class ChangeFlags {
   explicit ChangeFlags(Session& session);
 
   // Valid after session.Parse(). Fails for flags that make no sense.
-  const marathon::client::DeployOptions& options() const;
+  const cli::DeployOptions& options() const;
 
   // Appends the lines about these flags to the help of a command.
   static std::string Usage(const char* usage);
 
  private:
   Session& session_;
-  marathon::client::DeployOptions options_ = {.verify = true};
+  cli::DeployOptions options_ = {.verify = true};
 };
 
 // Prints progress until the deployment ends. Fails if the change is refused.
-marathon::client::DeployResult RunDeployment(
-    Session& session, const marathon::client::DefinitionFile& change,
-    const marathon::client::DeployOptions& options);
+cli::DeployResult RunDeployment(Session& session,
+                                const cli::DefinitionFile& change,
+                                const cli::DeployOptions& options);
 
 // Prints the last line, which goes to standard error for a failure, and returns
 // the result for --json.
-json::Value ReportResult(Session& session,
-                         const marathon::client::DeployResult& result);
+json::Value ReportResult(Session& session, const cli::DeployResult& result);
 
 // Reports `result`, and exits with 0 or kFailed.
-[[noreturn]] void ExitWith(Session& session,
-                           const marathon::client::DeployResult& result);
+[[noreturn]] void ExitWith(Session& session, const cli::DeployResult& result);
 
 // Follows a deployment that has started to its end, and exits like ExitWith.
-[[noreturn]] void FollowDeployment(
-    Session& session, const std::string& id,
-    marathon::client::DeployOptions options = {});
+[[noreturn]] void FollowDeployment(Session& session, const std::string& id,
+                                   cli::DeployOptions options = {});
 
 }  // namespace quorate::prod
 

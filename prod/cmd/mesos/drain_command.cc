@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/service_mover.h"
+#include "core/client/maintenance.h"
 
 namespace quorate::prod {
 namespace {
@@ -22,6 +23,7 @@ instances within their upgradeStrategy, waits for its Chronos runs, and then
 kills what is left, such as instances with persistent volumes. If the command is
 interrupted, run it again. AGENT is an id or a host name. Without AGENT, lists
 the agents that are not active and the machines of the maintenance schedule.
+If no Marathon answers, it warns and kills the instances without moving them.
 
   --now             kill all tasks at once, without moving any
   --max_grace_period=TIME
@@ -69,11 +71,16 @@ ServiceMover::Outcome RunMover(Session& session, Session::Client* marathon,
 }
 
 // Returns only if the remaining tasks may be killed.
-void MoveServices(Session& session, const ServiceMover::Options& options) {
+void MoveServices(Session& session, ServiceMover::Options options) {
   using State = ServiceMover::Outcome::State;
   ServiceMover::Outcome outcome = RunMover(session, nullptr, options);
-  if (outcome.state == State::kNeedsMarathon)
-    outcome = RunMover(session, &session.marathon(), options);
+  if (outcome.state == State::kNeedsMarathon) {
+    options.marathon_is_optional = true;
+    outcome = RunMover(
+        session,
+        session.servers().chosen ? session.FindMarathon() : &session.marathon(),
+        options);
+  }
   if (outcome.state == State::kDone) return;
   session.Fail(
       absl::StrCat(
@@ -88,17 +95,16 @@ void MoveServices(Session& session, const ServiceMover::Options& options) {
 
 // The agent is active even if this fails, and a move causes no outage.
 void CancelMoves(Session& session, const std::string& report) {
-  const json::Value agent = session.Check(cli::AgentOfReport(report));
+  const client::AgentDrain agent =
+      session.Check(cli::DecodeAgentReport(report));
   if (!cli::MayRunServices(agent)) return;
   Session::Client* const marathon = session.FindMarathon();
   const absl::Status status =
       marathon == nullptr
           ? absl::NotFoundError("name Marathon with --marathon")
           : session
-                .Send(
-                    *marathon,
-                    {.method = "DELETE",
-                     .target = cli::DrainTarget(agent["agent_id"].AsString())})
+                .Send(*marathon, {.method = "DELETE",
+                                  .target = cli::DrainTarget(agent.id)})
                 .status();
   if (status.ok()) return;
   session.Note(
@@ -133,9 +139,9 @@ void Drain(Session& session) {
   if (words.empty()) {
     if (tunes || deactivate || reactivate)
       session.FailUsage("AGENT is missing");
-    const json::Value drains =
-        session.Check(session.MasterJson({.target = "/maintenance/drains"}));
-    return session.Show(drains, cli::DrainsLines(drains));
+    const auto drains = session.Check(session.AskMaster<client::DrainReport>(
+        {.target = "/maintenance/drains"}));
+    return session.Show(drains.source, cli::DrainsLines(drains));
   }
   options.agent = words.front();
   options.wait = !detach;

@@ -1,6 +1,11 @@
 #include "prod/cmd/mesos/names.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
+#include "core/client/deployments.h"
+#include "core/client/instances.h"
+#include "core/client/refusal.h"
 
 namespace quorate::prod {
 namespace {
@@ -14,15 +19,33 @@ Prints the name of each app, pod and job, one in a line. The shell's completion
 uses it.
 )";
 
+template <typename T>
+absl::StatusOr<json::Value> SourceOf(absl::StatusOr<client::Answer<T>> answer) {
+  if (!answer.ok()) return answer.status();
+  return std::move(answer->source);
+}
+
 // Null if the cluster has no such framework.
-absl::StatusOr<json::Value> ListOf(Session& session, Session::Client* client,
+template <typename T>
+absl::StatusOr<json::Value> ListOf(Session& session, Session::Client* framework,
                                    const char* target) {
-  if (client == nullptr) return json::Value();
-  absl::StatusOr<json::Value> list = session.Send(*client, {.target = target});
-  if (absl::IsUnavailable(list.status()) && session.guesses()) {
-    return json::Value();
+  if (framework == nullptr) {
+    if (session.search_error().ok()) return json::Value();
+    return absl::FailedPreconditionError(
+        absl::StrCat("the masters could not be asked for Marathon and Chronos; "
+                     "name them with --marathon and --chronos: ",
+                     session.search_error().message()));
   }
-  return list;
+  auto list = client::Decode<T>(session.Send(*framework, {.target = target}));
+  if (client::NobodyListens(list.status()) && session.guesses())
+    return json::Value();
+  return SourceOf(std::move(list));
+}
+
+// True if a framework has failed to give a list that the user may see.
+bool HidesNames(const absl::Status& error) {
+  return absl::IsUnavailable(error) || absl::IsInternal(error) ||
+         client::HttpStatusOf(error) >= 500;
 }
 
 }  // namespace
@@ -33,11 +56,15 @@ absl::StatusOr<cli::Workload> FindWorkload(Session& session,
   const bool may_be_job = cli::MayBeJob(word);
   absl::StatusOr<json::Value> apps = json::Value();
   absl::StatusOr<json::Value> jobs = json::Value();
-  if (may_be_app) apps = ListOf(session, session.FindMarathon(), kAppsTarget);
-  if (may_be_job) jobs = ListOf(session, session.FindChronos(), kJobsTarget);
+  if (may_be_app)
+    apps =
+        ListOf<client::AppList>(session, session.FindMarathon(), kAppsTarget);
+  if (may_be_job)
+    jobs = ListOf<client::JobSummaryList>(session, session.FindChronos(),
+                                          kJobsTarget);
   // A framework that refuses the user has nothing that the user can mean.
   for (const auto* list : {&apps, &jobs}) {
-    if (!absl::IsUnavailable(list->status())) continue;
+    if (!HidesNames(list->status())) continue;
     if (!may_be_app || !may_be_job) return list->status();
     return absl::UnavailableError(absl::StrCat(
         list->status().message(), "\nTo ask only one framework, write /", word,
@@ -46,6 +73,13 @@ absl::StatusOr<cli::Workload> FindWorkload(Session& session,
   absl::StatusOr<cli::Workload> found =
       cli::FindWorkload(word, cli::ListWorkloads(apps.value_or(json::Value()),
                                                  jobs.value_or(json::Value())));
+  for (const auto* list : {&apps, &jobs}) {
+    // The framework that the user has named stays usable without the masters.
+    if (found.ok() && absl::IsFailedPrecondition(list->status())) {
+      session.Note(absl::StrCat("taking the name for ", found->FullName(),
+                                ", because ", list->status().message()));
+    }
+  }
   if (!absl::IsNotFound(found.status())) return found;
   if (!apps.ok()) return apps.status();
   if (!jobs.ok()) return jobs.status();
@@ -65,24 +99,35 @@ cli::Workload FindApp(Session& session, const std::string& word) {
         "'stop', 'delete' and 'deploy'");
   }
   const json::Value apps =
-      session.Check(session.Marathon({.target = kAppsTarget}));
+      session
+          .Check(session.AskMarathon<client::AppList>({.target = kAppsTarget}))
+          .source;
   return session.Check(cli::FindWorkload(word, cli::ListWorkloads(apps, {})));
 }
 
 cli::Workload FindJob(Session& session, const std::string& word) {
   const json::Value jobs =
-      session.Check(session.Chronos({.target = kJobsTarget}));
+      session
+          .Check(session.AskChronos<client::JobSummaryList>(
+              {.target = kJobsTarget}))
+          .source;
   return session.Check(cli::FindWorkload(word, cli::ListWorkloads({}, jobs)));
+}
+
+absl::StatusOr<client::Answer<client::RunList>> FetchRuns(
+    Session& session, const cli::Workload& job) {
+  return session.AskChronos<client::RunList>({.target = job.Path() + "/runs"});
 }
 
 absl::StatusOr<json::Value> FetchTasks(Session& session,
                                        const cli::Workload& workload) {
-  if (workload.is_job()) {
-    return session.Chronos({.target = workload.Path() + "/runs"});
+  if (workload.is_job()) return SourceOf(FetchRuns(session, workload));
+  if (workload.is_pod()) {
+    return SourceOf(session.AskMarathon<client::PodStatus>(
+        {.target = workload.Path() + "::status"}));
   }
-  return session.Marathon(
-      {.target =
-           workload.Path() + (workload.is_pod() ? "::status" : "/tasks")});
+  return SourceOf(session.AskMarathon<client::AppTaskList>(
+      {.target = workload.Path() + "/tasks"}));
 }
 
 absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
@@ -94,6 +139,11 @@ absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
     return selection;
   }
   const auto workload = FindWorkload(session, query.task);
+  if (HidesNames(workload.status())) {
+    session.Note(
+        absl::StrCat("taking the name for the beginning of a task's id: ",
+                     workload.status().message()));
+  }
   if (!workload.ok()) return selection;
   return absl::NotFoundError(absl::StrCat(workload->FullName(),
                                           " has no task yet; 'mesos why ",
@@ -102,8 +152,10 @@ absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
 
 void ListNames(Session& session) {
   session.Parse({kNamesUsage});
-  const auto apps = ListOf(session, session.FindMarathon(), kAppsTarget);
-  const auto jobs = ListOf(session, session.FindChronos(), kJobsTarget);
+  const auto apps =
+      ListOf<client::AppList>(session, session.FindMarathon(), kAppsTarget);
+  const auto jobs = ListOf<client::JobSummaryList>(
+      session, session.FindChronos(), kJobsTarget);
   std::vector<std::string> names;
   json::Value::Array items;
   for (const cli::Workload& each : cli::ListWorkloads(

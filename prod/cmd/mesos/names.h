@@ -10,6 +10,7 @@
 #include "core/cli/views.h"
 #include "core/cli/workloads/names.h"
 #include "core/cli/workloads/task_selection.h"
+#include "core/client/jobs.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
@@ -23,7 +24,9 @@ absl::StatusOr<cli::Workload> FindWorkload(Session& session,
 cli::Workload FindApp(Session& session, const std::string& word);
 cli::Workload FindJob(Session& session, const std::string& word);
 
-// The answer to an app's /tasks, a pod's ::status or a job's /runs.
+absl::StatusOr<client::Answer<client::RunList>> FetchRuns(
+    Session& session, const cli::Workload& job);
+// The checked answer to an app's /tasks, a pod's ::status or a job's /runs.
 absl::StatusOr<json::Value> FetchTasks(Session& session,
                                        const cli::Workload& workload);
 

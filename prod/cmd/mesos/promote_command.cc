@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
+#include "core/client/deployments.h"
+#include "core/client/framework_client.h"
 #include "prod/cmd/mesos/deployments.h"
 #include "prod/cmd/mesos/names.h"
 
@@ -30,15 +32,14 @@ void Promote(Session& session) {
   session.AddFlag(&detach, "detach");
   const std::vector<std::string> words = session.Parse({kPromoteUsage, 1, 1});
   const std::string id = FindApp(session, words.front()).id;
-  const json::Value answer = session.Check(
-      session.Marathon({.method = "POST",
-                        .target = absl::StrCat("/v2/quorate/promote",
-                                               marathon::client::IdPath(id),
-                                               force ? "?force=true" : "")}));
+  const auto answer = session.Check(session.AskMarathon<client::AcceptedChange>(
+      {.method = "POST",
+       .target = absl::StrCat("/v2/quorate/promote", client::IdPath(id),
+                              force ? "?force=true" : "")}));
   const std::string line = cli::Printable(absl::StrCat(id, " is promoted"));
-  if (detach) return session.Show(answer, {line});
+  if (detach) return session.Show(answer.source, {line});
   session.Progress(line);
-  FollowDeployment(session, std::string(answer["deploymentId"].AsString()));
+  FollowDeployment(session, answer.deployment_id);
 }
 
 }  // namespace quorate::prod

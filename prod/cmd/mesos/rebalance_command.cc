@@ -10,6 +10,10 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/rebalance.h"
+#include "core/client/cluster.h"
+#include "core/client/deployments.h"
+#include "core/client/framework_client.h"
+#include "core/client/maintenance.h"
 
 namespace quorate::prod {
 namespace {
@@ -25,12 +29,12 @@ without it, all are rebalanced. Exits with 3 if a spread stays uneven.
   --cancel          cancel the moves that are under way
 )";
 
-// Repeats a read through a failover. `send` returns a StatusOr of JSON.
+// Repeats a read through a failover. `send` returns a StatusOr.
 template <typename Send>
-json::Value ThroughFailover(Session& session, Send send) {
+auto ThroughFailover(Session& session, Send send) {
   const io::Instant deadline =
       session.loop().Now() + cli::DrainClient::kMaxOutage;
-  absl::StatusOr<json::Value> answer = send();
+  auto answer = send();
   while (absl::IsUnavailable(answer.status()) &&
          session.loop().Now() < deadline) {
     session.Sleep(cli::DrainClient::kPollInterval);
@@ -39,14 +43,15 @@ json::Value ThroughFailover(Session& session, Send send) {
   return session.Check(std::move(answer));
 }
 
-absl::StatusOr<json::Value> RequestMoves(Session& session,
-                                         const std::string& path,
-                                         bool dry_run) {
-  const auto agents = session.MasterJson({.target = "/slaves"});
+absl::StatusOr<client::Answer<client::RebalancePlan>> RequestMoves(
+    Session& session, const std::string& path, bool dry_run) {
+  const auto agents =
+      session.AskMaster<client::AgentList>({.target = "/slaves"});
   if (!agents.ok()) return agents.status();
-  const auto drains = session.MasterJson({.target = "/maintenance/drains"});
+  const auto drains =
+      session.AskMaster<client::DrainReport>({.target = "/maintenance/drains"});
   if (!drains.ok()) return drains.status();
-  return session.Marathon(
+  return session.AskMarathon<client::RebalancePlan>(
       {.method = "POST",
        .target = absl::StrCat("/v2/quorate/rebalance", path,
                               dry_run ? "?dryRun=true" : ""),
@@ -54,13 +59,15 @@ absl::StatusOr<json::Value> RequestMoves(Session& session,
 }
 
 void AwaitMoves(Session& session, const std::string& path,
-                const json::Value& plan, std::optional<io::Duration> wait) {
+                const client::RebalancePlan& plan,
+                std::optional<io::Duration> wait) {
   const io::Instant start = session.loop().Now();
   for (std::vector<std::string> shown;;) {
-    std::vector<std::string> lines = cli::UnfinishedMoves(
-        plan, ThroughFailover(session, [&] {
-          return session.Marathon({.target = "/v2/quorate/apps" + path});
-        }));
+    std::vector<std::string> lines =
+        cli::UnfinishedMoves(plan, ThroughFailover(session, [&] {
+                               return session.AskMarathon<client::AppList>(
+                                   {.target = "/v2/quorate/apps" + path});
+                             }));
     if (lines.empty()) return;
     for (const std::string& line : lines) {
       if (std::ranges::count(shown, line) == 0) session.Progress(line);
@@ -88,30 +95,29 @@ void Rebalance(Session& session) {
   const std::vector<std::string> words = session.Parse({kRebalanceUsage, 0, 1});
   if (dry_run + cancel + wait.has_value() > 1)
     session.FailUsage("give only one of --dry-run, --wait and --cancel");
-  const std::string path =
-      words.empty() ? "" : marathon::client::IdPath(words.front());
+  const std::string path = words.empty() ? "" : client::IdPath(words.front());
   if (cancel) {
-    const json::Value answer = session.Check(session.Marathon(
-        {.method = "DELETE", .target = "/v2/quorate/rebalance" + path}));
-    return session.Show(answer,
-                        {absl::StrCat("cancelled moves: ",
-                                      answer["cancelled"].items().size())});
+    const auto answer =
+        session.Check(session.AskMarathon<client::CancelledMoves>(
+            {.method = "DELETE", .target = "/v2/quorate/rebalance" + path}));
+    return session.Show(answer.source, {absl::StrCat("cancelled moves: ",
+                                                     answer.cancelled.size())});
   }
-  const json::Value plan = session.Check(RequestMoves(session, path, dry_run));
-  if (dry_run || plan["apps"].items().empty())
-    return session.Show(plan, cli::RebalanceLines(plan));
+  const auto plan = session.Check(RequestMoves(session, path, dry_run));
+  if (dry_run || plan.apps.empty())
+    return session.Show(plan.source, cli::RebalanceLines(plan));
   for (const std::string& line : cli::RebalanceLines(plan))
     session.Progress(line);
   AwaitMoves(session, path, plan, wait);
   // A replacement goes elsewhere if its destination makes no fitting offer.
-  const json::Value rest = ThroughFailover(
+  const auto rest = ThroughFailover(
       session, [&] { return RequestMoves(session, path, /*dry_run=*/true); });
-  if (!rest["apps"].items().empty()) {
+  if (!rest.apps.empty()) {
     session.Fail(absl::StrCat("not every spread is even; what remains is:\n  ",
                               absl::StrJoin(cli::RebalanceLines(rest), "\n  ")),
                  Session::kFailed);
   }
-  session.Show(plan, {"The instances are spread evenly."});
+  session.Show(plan.source, {"The instances are spread evenly."});
 }
 
 }  // namespace quorate::prod

@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/cli/table.h"
+#include "core/client/credentials.h"
 #include "prod/runtime/posix.h"
 #include "prod/security/secret_files.h"
 
@@ -77,21 +78,20 @@ void SetSecret(Session& session, const std::string& name,
 
 void ListSecrets(Session& session, absl::string_view scope) {
   scope = absl::StripSuffix(absl::StripPrefix(scope, "/"), "/");
-  const json::Value all =
-      session.Check(session.MasterJson({.target = "/secrets"}));
+  const auto all = session.Check(
+      session.AskMaster<client::SecretList>({.target = "/secrets"}));
   json::Value::Array shown;
   cli::Table table({{"NAME"}, {"UPDATED"}, {"BY"}, {"KEY"}});
-  for (const json::Value& secret : all["secrets"].items()) {
-    const absl::string_view name = secret["name"].AsString();
+  for (const client::Secret& secret : all.secrets) {
+    const absl::string_view name = secret.name;
     if (!scope.empty() && !auth::ScopeIncludes(scope, name)) continue;
-    shown.push_back(secret);
-    table.Add({cli::Printable(name),
-               cli::Printable(secret["updated"].AsString()),
-               cli::Printable(secret["updater"].AsString()),
-               absl::StrCat(cli::Printable(secret["key"].AsString()),
-                            secret["readable"].AsBool()
-                                ? ""
-                                : " (not in the leader's --secrets_key)")});
+    shown.push_back(secret.source);
+    table.Add(
+        {cli::Printable(name), cli::Printable(secret.updated),
+         cli::Printable(secret.updater),
+         absl::StrCat(
+             cli::Printable(secret.key),
+             secret.readable ? "" : " (not in the leader's --secrets_key)")});
   }
   session.Show(json::Value(json::Value::Object{
                    {"secrets", json::Value(std::move(shown))}}),
@@ -127,11 +127,12 @@ void RunSecretCommand(Session& session) {
         {"deleted " + name});
   }
   if (verb == "rekey" && words.size() == 1) {
-    const json::Value answer = session.Check(
-        session.MasterJson({.method = "POST", .target = "/secrets"}));
+    const auto answer = session.Check(session.AskMaster<client::Rekeying>(
+        {.method = "POST", .target = "/secrets"}));
     return session.Show(
-        answer, {absl::StrCat("all secrets have the first key; re-encrypted: ",
-                              answer["rekeyed"].AsInt())});
+        answer.source,
+        {absl::StrCat("all secrets have the first key; re-encrypted: ",
+                      answer.rekeyed)});
   }
   session.FailUsage(
       "expected set SCOPE/SECRET, list, delete SCOPE/SECRET or rekey");

@@ -17,6 +17,8 @@
 #include "core/cli/setup/arguments.h"
 #include "core/cli/setup/settings.h"
 #include "core/cli/zookeeper_masters.h"
+#include "core/client/channel.h"
+#include "core/client/cluster.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
 #include "core/json/copy.h"
@@ -188,22 +190,17 @@ absl::StatusOr<json::Value> Session::MasterJson(const http::Request& request) {
 
 // Instances whose names do not resolve are skipped while any other does.
 absl::Status Session::Open(Framework& framework, const std::string& addresses) {
-  const marathon::client::Service& service = framework.service;
+  const client::Service& service = framework.service;
+  // Existing command lines rely on Chronos' port even with a scheme.
+  const absl::StatusOr<std::vector<client::Origin>> origins =
+      client::ParseOrigins(addresses, {.port = service.port},
+                           /*scheme_sets_port=*/&framework != &chronos_);
+  if (!origins.ok()) return origins.status();
   std::vector<io::Endpoint> endpoints;
-  absl::Status error = absl::OkStatus();
-  for (const std::string& text : flags::SplitList(addresses, ", \n")) {
-    const std::optional<http::Url> url = http::ParseUrl(text);
-    if (!url || !url->is_origin()) {
-      endpoints.clear();
-      error = absl::OkStatus();
-      break;
-    }
-    // Existing command lines rely on Chronos' port even with a scheme.
-    const uint16_t port = &framework == &chronos_
-                              ? url->port.value_or(service.port)
-                              : url->EffectivePort(service.port);
-    const absl::StatusOr<std::string> ip = options::ResolveIp(url->host);
-    if (ip.ok()) endpoints.push_back({*ip, port});
+  absl::Status error;
+  for (const client::Origin& origin : *origins) {
+    const absl::StatusOr<std::string> ip = options::ResolveIp(origin.host);
+    if (ip.ok()) endpoints.push_back({*ip, origin.port});
     error.Update(ip.status());
   }
   if (endpoints.empty()) {
@@ -253,20 +250,31 @@ Session::Client* Session::Find(Framework& framework, const std::string& named) {
     if (absl::IsInvalidArgument(opened)) FailUsage(text);
     if (!opened.ok()) Fail(text);
   } else if (HasMaster()) {
-    if (!frameworks_) {
-      frameworks_ =
-          MasterJson({.method = "POST",
-                      .target = "/api/v1",
-                      .headers = {{"Content-Type", "application/json"},
-                                  {"Accept", "application/json"}},
-                      .body = R"({"type":"GET_FRAMEWORKS"})"});
-    }
-    // Without a usable address there is no client, which callers report.
-    if (frameworks_->ok()) {
-      Open(framework, cli::FrameworkUrl(**frameworks_, flag)).IgnoreError();
-    }
+    FindAtMasters(framework);
   }
   return framework.client.get();
+}
+
+void Session::FindAtMasters(Framework& framework) {
+  if (!frameworks_) {
+    const auto list = AskMaster<client::FrameworkList>(
+        {.method = "POST",
+         .target = "/api/v1",
+         .headers = {{"Content-Type", "application/json"},
+                     {"Accept", "application/json"}},
+         .body = R"({"type":"GET_FRAMEWORKS"})"});
+    frameworks_ = list.ok() ? list->source : json::Value();
+    search_error_ = list.status();
+  }
+  const char* name = framework.service.name;
+  const std::string url =
+      cli::FrameworkUrl(*frameworks_, absl::AsciiStrToLower(name));
+  if (url.empty()) return;
+  const absl::Status opened = Open(framework, url);
+  if (opened.ok()) return;
+  search_error_ = absl::FailedPreconditionError(
+      absl::StrCat("the address that they have for ", name,
+                   " is of no use: ", opened.message()));
 }
 
 Session::Client& Session::Require(Framework& framework,
@@ -280,9 +288,9 @@ Session::Client& Session::Require(Framework& framework,
       "the address of ", name, " is not known; name it with --",
       absl::AsciiStrToLower(name), "=HOST:PORT or MESOS_",
       absl::AsciiStrToUpper(name),
-      frameworks_ && !frameworks_->ok()
+      !search_error_.ok()
           ? absl::StrCat(". The masters could not be asked for it: ",
-                         frameworks_->status().message())
+                         search_error_.message())
           : ""));
 }
 

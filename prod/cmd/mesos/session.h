@@ -30,10 +30,11 @@
 #include "absl/strings/string_view.h"
 #include "core/cli/leader/leader_client.h"
 #include "core/cli/survey.h"
+#include "core/client/decode.h"
+#include "core/client/framework_client.h"
 #include "core/flags/flags.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
-#include "core/marathon/client/client.h"
 #include "io/environment.h"
 #include "prod/cmd/mesos/servers.h"
 #include "prod/event_loop.h"
@@ -57,7 +58,7 @@ class Session {
     bool flags_first = false;  // What follows the first word is no flag.
   };
 
-  using Client = marathon::client::Client;
+  using Client = client::FrameworkClient;
 
   // `arguments` are the command line without the word `command`.
   Session(std::string command, std::vector<std::string> arguments);
@@ -104,6 +105,20 @@ class Session {
   // Parses the answer of Master().
   absl::StatusOr<json::Value> MasterJson(const http::Request& request);
 
+  // These decode the answer as one of the structs of core/client.
+  template <typename T>
+  absl::StatusOr<client::Answer<T>> AskMaster(const http::Request& request) {
+    return client::DecodeText<T>(Master(request));
+  }
+  template <typename T>
+  absl::StatusOr<client::Answer<T>> AskMarathon(const http::Request& request) {
+    return client::Decode<T>(Marathon(request));
+  }
+  template <typename T>
+  absl::StatusOr<client::Answer<T>> AskChronos(const http::Request& request) {
+    return client::Decode<T>(Chronos(request));
+  }
+
   // The masters that are named, or those that ZooKeeper lists.
   absl::StatusOr<std::vector<io::Endpoint>> MasterEndpoints();
   // Adds how to name the masters to an error that says that none answers.
@@ -120,6 +135,8 @@ class Session {
   bool HasMaster();
   Client* FindMarathon();
   Client* FindChronos();
+  // If one of these is null although the framework may exist, says why.
+  const absl::Status& search_error() const { return search_error_; }
   // True if no server is named, so that this host's default ports are tried.
   bool guesses() const { return servers_.empty(); }
 
@@ -174,7 +191,7 @@ class Session {
 
  private:
   struct Framework {
-    marathon::client::Service service;
+    client::Service service;
     std::unique_ptr<Client> client = {};
     bool uses_https = false;
     bool searched = false;
@@ -186,6 +203,7 @@ class Session {
   absl::StatusOr<election::MasterLocation> LocateMasters();
   bool AnswersByDefault(uint16_t port, const char* target);
   Client* Find(Framework& framework, const std::string& named);
+  void FindAtMasters(Framework& framework);
   Client& Require(Framework& framework, const std::string& named);
   absl::Status Open(Framework& framework, const std::string& addresses);
 
@@ -208,9 +226,10 @@ class Session {
   std::unique_ptr<io::Environment> https_environment_;
   std::optional<bool> has_master_;
   std::optional<cli::LeaderClient> leader_;
-  std::optional<absl::StatusOr<json::Value>> frameworks_;
-  Framework marathon_{marathon::client::kMarathon};
-  Framework chronos_{marathon::client::kChronos};
+  std::optional<json::Value> frameworks_;
+  absl::Status search_error_;
+  Framework marathon_{client::kMarathon};
+  Framework chronos_{client::kChronos};
 };
 
 }  // namespace quorate::prod

@@ -11,6 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/status_view.h"
+#include "core/client/cluster.h"
+#include "core/client/deployments.h"
+#include "core/client/jobs.h"
+#include "core/client/maintenance.h"
+#include "core/client/quorum.h"
+#include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "prod/cmd/mesos/cluster_commands.h"
 
@@ -39,26 +45,32 @@ Without HOST, shows the schedule.
 )";
 
 // Returns whether the framework has answered.
-bool AddFramework(Session& session, const char* name, Session::Client* client,
-                  const cli::State& state, std::vector<cli::Part>& parts) {
+bool AddFramework(Session& session, const char* name,
+                  Session::Client* framework, const cli::State& state,
+                  std::vector<cli::Part>& parts) {
   const bool is_registered = std::ranges::any_of(
       state.get_frameworks().frameworks(),
       [&](const auto& each) { return each.framework_info().name() == name; });
-  if (client == nullptr) {
+  if (framework == nullptr) {
     if (!is_registered) return false;
     parts.push_back({name, cli::Health::kDegraded,
                      absl::StrCat("its address is not known; pass --", name)});
     return false;
   }
-  const absl::StatusOr<json::Value> replicas =
-      session.Send(*client, {.target = "/quorate/replicas"});
+  const auto replicas = client::Decode<client::ReplicaList>(
+      session.Send(*framework, {.target = "/quorate/replicas"}));
   if (absl::IsNotFound(replicas.status())) {
     parts.push_back({name, cli::Health::kHealthy,
                      "answers, but its release does not report replicas"});
   } else if (replicas.ok()) {
     parts.push_back(cli::FrameworkPart(name, *replicas));
   } else {
-    if (session.guesses() && !is_registered) return false;
+    // Any other program may have a default port.
+    const int http_status = client::HttpStatusOf(replicas.status());
+    if (session.guesses() && !is_registered &&
+        (client::NobodyListens(replicas.status()) || http_status == 200 ||
+         http_status == 404))
+      return false;
     parts.push_back(cli::UnavailablePart(name, replicas.status()));
     return false;
   }
@@ -78,19 +90,27 @@ cli::State AddMastersAndAgents(Session& session,
     parts.push_back(cli::UnavailablePart("agents", state.status()));
     return {};
   }
+  const auto metrics =
+      session.AskMaster<client::MasterMetrics>({.target = "/metrics/snapshot"});
   parts.push_back(cli::AgentsPart(
-      *state, session.MasterJson({.target = "/metrics/snapshot"})
-                  .value_or(json::Value())));
+      *state, metrics.value_or(client::Answer<client::MasterMetrics>()),
+      metrics.status()));
   return *std::move(state);
 }
 
 // Notes in the last part why there is no answer.
-std::optional<json::Value> AskForPart(Session& session, Session::Client& client,
-                                      const char* target, const char* subject,
-                                      std::vector<cli::Part>& parts) {
-  const absl::StatusOr<json::Value> answer =
-      session.Send(client, {.target = target});
+template <typename T>
+std::optional<T> AskForPart(Session& session, Session::Client& framework,
+                            const char* target, const char* subject,
+                            std::vector<cli::Part>& parts) {
+  const auto answer =
+      client::Decode<T>(session.Send(framework, {.target = target}));
   if (answer.ok()) return *answer;
+  // A user may lack the right to a list, and an earlier release its route.
+  if (!client::IsDenied(answer.status()) &&
+      !absl::IsNotFound(answer.status())) {
+    parts.back().health = std::max(parts.back().health, cli::Health::kDegraded);
+  }
   parts.back().details.push_back(
       absl::StrCat(subject, " are not shown: ", answer.status().message()));
   return std::nullopt;
@@ -106,10 +126,15 @@ void PostToMaster(Session& session, const char* target,
 }
 
 void ShowSchedule(Session& session) {
-  const json::Value schedule =
-      session.Check(session.MasterJson({.target = "/maintenance/schedule"}));
+  const json::Value schedule = session
+                                   .Check(session.AskMaster<client::Schedule>(
+                                       {.target = "/maintenance/schedule"}))
+                                   .source;
   const json::Value status =
-      session.Check(session.MasterJson({.target = "/maintenance/status"}));
+      session
+          .Check(session.AskMaster<client::MaintenanceStatus>(
+              {.target = "/maintenance/status"}))
+          .source;
   session.Show(json::Value(json::Value::Object{{"schedule", schedule},
                                                {"status", status}}),
                cli::ScheduleLines(schedule, status));
@@ -123,17 +148,18 @@ void ShowStatus(Session& session) {
   const cli::State state =
       session.HasMaster() ? AddMastersAndAgents(session, parts) : cli::State();
   if (AddFramework(session, "chronos", session.FindChronos(), state, parts)) {
-    const auto jobs = AskForPart(session, session.chronos(),
-                                 "/v1/scheduler/jobs/summary", "jobs", parts);
+    const auto jobs = AskForPart<client::JobSummaryList>(
+        session, session.chronos(), "/v1/scheduler/jobs/summary", "jobs",
+        parts);
     if (jobs) cli::AddJobs(*jobs, parts.back());
   }
   if (AddFramework(session, "marathon", session.FindMarathon(), state, parts)) {
-    const auto apps = AskForPart(session, session.marathon(),
-                                 "/v2/quorate/apps", "apps", parts);
+    const auto apps = AskForPart<client::AppList>(
+        session, session.marathon(), "/v2/quorate/apps", "apps", parts);
     if (apps) cli::AddApps(*apps, parts.back());
-    const auto balancers =
-        AskForPart(session, session.marathon(), "/v2/quorate/balancers",
-                   "load balancers", parts);
+    const auto balancers = AskForPart<client::BalancerList>(
+        session, session.marathon(), "/v2/quorate/balancers", "load balancers",
+        parts);
     if (balancers) parts.push_back(cli::BalancersPart(*balancers));
   }
   session.Print(session.json() ? cli::Lines{cli::StatusJson(parts)}
@@ -168,9 +194,12 @@ void Maintain(Session& session) {
     session.FailUsage("--in may be at most 100 years");
   }
   const json::Value agents =
-      session.Check(session.MasterJson({.target = "/slaves"}));
-  const json::Value schedule =
-      session.Check(session.MasterJson({.target = "/maintenance/schedule"}));
+      session.Check(session.AskMaster<client::AgentList>({.target = "/slaves"}))
+          .source;
+  const json::Value schedule = session
+                                   .Check(session.AskMaster<client::Schedule>(
+                                       {.target = "/maintenance/schedule"}))
+                                   .source;
   json::Value::Array machines;
   for (const std::string& host : hosts) {
     machines.push_back(session.Check(cli::FindMachine(host, schedule, agents)));

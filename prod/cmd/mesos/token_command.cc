@@ -10,6 +10,7 @@
 #include "core/auth/access_token.h"
 #include "core/auth/secret.h"
 #include "core/cli/table.h"
+#include "core/client/credentials.h"
 #include "core/json/writer.h"
 #include "prod/cmd/mesos/security_command.h"
 
@@ -51,27 +52,29 @@ void CreateToken(Session& session, const TokenFlags& given) {
         .Int(*given.expires / std::chrono::seconds(1));
   }
   writer.EndObject();
-  const json::Value token = session.Check(session.MasterJson(request));
-  session.Show(token, {std::string(token["token"].AsString())});
-  session.Note(absl::StrCat("created the token ", token["id"].AsString(),
-                            " for ", token["principal"].AsString(),
-                            "; it expires at ", token["expires"].AsString()));
+  const auto created =
+      session.Check(session.AskMaster<client::NewToken>(request));
+  const client::Token& token = created.token;
+  session.Show(created.source, {created.text});
+  session.Note(absl::StrCat("created the token ", token.id, " for ",
+                            token.principal, "; it expires at ",
+                            token.expires));
 }
 
 void ListTokens(Session& session) {
-  const json::Value list =
-      session.Check(session.MasterJson({.target = "/tokens"}));
+  const auto list = session.Check(
+      session.AskMaster<client::TokenList>({.target = "/tokens"}));
   cli::Table table(
       {{"ID"}, {"PRINCIPAL"}, {"EXPIRES"}, {"CREATOR"}, {"DESCRIPTION"}});
-  for (const json::Value& token : list["tokens"].items()) {
+  for (const client::Token& token : list.tokens) {
     std::vector<std::string> cells;
-    for (const char* key :
-         {"id", "principal", "expires", "creator", "description"}) {
-      cells.push_back(cli::Printable(token[key].AsString()));
+    for (const std::string& cell : {token.id, token.principal, token.expires,
+                                    token.creator, token.description}) {
+      cells.push_back(cli::Printable(cell));
     }
     table.Add(std::move(cells));
   }
-  session.Show(list, table.Lines());
+  session.Show(list.source, table.Lines());
 }
 
 void RevokeToken(Session& session, const std::string& given) {

@@ -18,6 +18,9 @@
 #include "core/build/release.h"
 #include "core/cli/survey.h"
 #include "core/cli/table.h"
+#include "core/client/cluster.h"
+#include "core/client/quorum.h"
+#include "core/client/refusal.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
 #include "prod/cmd/mesos/cluster_commands.h"
@@ -89,41 +92,43 @@ void ListMastersAndAgents(Session& session,
   for (const cli::StatusReport& report : masters) {
     daemons.push_back({"master", report.master.ToString(), network});
   }
-  const absl::StatusOr<json::Value> agents =
-      session.MasterJson({.target = "/slaves"});
+  const auto agents =
+      session.AskMaster<client::AgentList>({.target = "/slaves"});
   if (!agents.ok()) {
     return session.Note(
         absl::StrCat("the agents are not shown: ", agents.status().message()));
   }
-  for (const json::Value& agent : (*agents)["slaves"].items()) {
-    const absl::string_view pid = agent["pid"].AsString();
-    daemons.push_back(
-        {"agent", std::string(pid.substr(pid.find('@') + 1)), network});
+  for (const client::Agent& agent : agents->agents) {
+    daemons.push_back({"agent", agent.Address(), network});
   }
 }
 
 // The leader knows the other instances only if they share a replicated log.
 void ListInstances(Session& session, const char* program,
-                   Session::Client* client, std::vector<Daemon>& daemons) {
-  if (client == nullptr) return;
-  const absl::StatusOr<json::Value> report =
-      session.Send(*client, {.target = "/quorate/replicas"});
-  if (absl::IsUnavailable(report.status()) && session.guesses()) return;
+                   Session::Client* framework, std::vector<Daemon>& daemons) {
+  if (framework == nullptr) return;
+  const auto report = client::Decode<client::ReplicaList>(
+      session.Send(*framework, {.target = "/quorate/replicas"}));
+  if (client::NobodyListens(report.status()) && session.guesses()) return;
+  if (!report.ok() && !absl::IsNotFound(report.status())) {
+    session.Note(absl::StrCat("further instances of ", program,
+                              " are not shown: ", report.status().message()));
+  }
   std::vector<std::string> addresses;
   if (report.ok()) {
-    for (const json::Value& replica : (*report)["replicas"].items()) {
-      addresses.emplace_back(replica["address"].AsString());
+    for (const client::Replica& replica : report->replicas) {
+      addresses.emplace_back(replica.address);
     }
   }
   if (addresses.empty()) {
-    for (const io::Endpoint& server : client->servers()) {
+    for (const io::Endpoint& server : framework->servers()) {
       addresses.push_back(server.ToString());
     }
   }
   std::ranges::sort(addresses);
   for (const std::string& address : addresses) {
     daemons.push_back({program, address,
-                       &session.EnvironmentOf(*client).network(),
+                       &session.EnvironmentOf(*framework).network(),
                        "/quorate/version"});
   }
 }
@@ -173,13 +178,13 @@ std::vector<std::string> VersionRow(const Daemon& daemon) {
   if (!daemon.build.ok()) {
     return {daemon.program, cli::Printable(daemon.address), "?", "?", "?"};
   }
-  const json::Value& build = *daemon.build;
+  const auto build = client::As<client::Build>(*daemon.build);
   // A hash has 40 digits, and may be followed by "-dirty".
-  std::string commit(build["git_sha"].AsString());
+  std::string commit(build.git_sha);
   if (commit.size() >= 40) commit.erase(12, 28);
   return {daemon.program, cli::Printable(daemon.address),
-          cli::Printable(build["quorate_version"].AsString(kEarlierRelease)),
-          cli::Printable(build["version"].AsString()), cli::Printable(commit)};
+          cli::Printable(build.quorate_version.value_or(kEarlierRelease)),
+          cli::Printable(build.version), cli::Printable(commit)};
 }
 
 json::Value DaemonsJson(const std::vector<Daemon>& daemons) {
@@ -244,11 +249,10 @@ void ShowVersion(Session& session) {
   json::Value::Object versions;
   for (const cli::StatusReport& report : masters) {
     const std::string address = report.master.ToString();
-    const json::Value& version = report.quorum["master"]["version"];
-    if (report.status.ok()) versions[address] = version;
+    const std::string version = report.Decoded().version;
+    if (report.status.ok()) versions[address] = json::Value(version);
     lines.push_back(cli::Printable(absl::StrCat(
-        "master ",
-        report.status.ok() ? version.AsString() : report.status.message(), ", ",
+        "master ", report.status.ok() ? version : report.status.message(), ", ",
         address)));
   }
   json::Value::Object answer = OwnBuild().members();

@@ -8,12 +8,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/cli/deploy/lines.h"
 #include "core/cli/job_views.h"
 #include "core/cli/why/why_view.h"
 #include "core/cli/workloads/history.h"
 #include "core/cli/workloads/task_selection.h"
 #include "core/cli/workloads/workload_views.h"
-#include "core/marathon/client/lines.h"
+#include "core/client/apps.h"
+#include "core/client/deployments.h"
+#include "core/client/framework_client.h"
+#include "core/client/jobs.h"
+#include "core/client/offers.h"
 #include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/cmd/mesos/names.h"
 
@@ -60,28 +65,34 @@ void AppendBlock(const std::vector<std::string>& block,
 
 json::Value FetchDefinition(Session& session, const cli::Workload& workload) {
   const http::Request request = {.target = workload.Path()};
-  const json::Value answer = session.Check(
-      workload.is_job() ? session.Chronos(request) : session.Marathon(request));
-  return answer["app"].is_object() ? answer["app"] : answer;
+  if (workload.is_job())
+    return session.Check(session.AskChronos<client::Job>(request)).source;
+  const json::Value answer = session.Check(session.Marathon(request));
+  return session
+      .Check(client::Decode<client::Definition>(
+          workload.is_pod() ? answer : answer["app"]))
+      .source;
 }
 
 void ExplainWorkload(Session& session, const cli::Workload& workload) {
   if (!workload.is_job()) {
     return session.Show(workload.summary, cli::WhyAppLines(workload));
   }
-  const json::Value runs = session.Check(FetchTasks(session, workload));
+  const auto runs = session.Check(FetchRuns(session, workload));
   json::Value::Object answer = workload.summary.members();
-  answer["lastRun"] = runs["runs"][size_t{0}];
+  answer["lastRun"] =
+      runs.runs.empty() ? json::Value() : runs.runs.front().source;
   session.Show(
       json::Value(answer),
-      cli::WhyJobLines(workload, FetchDefinition(session, workload), runs));
+      cli::WhyJobLines(
+          workload, client::As<client::Job>(FetchDefinition(session, workload)),
+          runs));
 }
 
 // Returns false if `word` names no single task.
 bool ExplainTask(Session& session, const std::string& word) {
-  const absl::StatusOr<cli::State> state = FetchState(session);
   const auto selection =
-      state.ok() ? cli::SelectTasks(*state, {word}) : state.status();
+      cli::SelectTasks(session.Check(FetchState(session)), {word});
   if (!selection.ok() || !selection->owner.empty()) return false;
   const cli::TaskSummary& task = selection->tasks.front();
   session.Show(json::Value(json::Value::Object{
@@ -98,40 +109,40 @@ bool ExplainTask(Session& session, const std::string& word) {
 json::Value::Array FetchVersions(Session& session, const cli::Workload& app) {
   const std::string path =
       app.Path() + (app.is_pod() ? "::versions" : "/versions");
-  const json::Value list = session.Check(session.Marathon({.target = path}));
-  std::vector<std::string> times;
-  for (const json::Value& time :
-       (app.is_pod() ? list : list["versions"]).items()) {
-    times.emplace_back(time.AsString());
-  }
+  std::vector<std::string> times =
+      session.Check(session.AskMarathon<client::VersionList>({.target = path}))
+          .versions;
   std::ranges::sort(times, std::greater());
   json::Value::Array versions;
   for (const std::string& time : times) {
-    versions.push_back(session.Check(
-        session.Marathon({.target = path + "/" + http::PercentEncode(time)})));
+    versions.push_back(
+        session
+            .Check(session.AskMarathon<client::Definition>(
+                {.target = path + "/" + http::PercentEncode(time)}))
+            .source);
   }
   return versions;
 }
 
 void ShowApps(Session& session) {
   const auto words = session.Parse({kAppsUsage, 0, 1});
-  const json::Value apps = session.Check(session.Marathon(
+  const auto apps = session.Check(session.AskMarathon<client::AppList>(
       {.target = "/v2/quorate/apps" +
-                 (words.empty() ? "" : marathon::client::IdPath(words[0]))}));
-  session.Show(apps, marathon::client::AppsLines(apps));
+                 (words.empty() ? "" : client::IdPath(words[0]))}));
+  session.Show(apps.source, cli::AppsLines(apps));
 }
 
 void ShowJobs(Session& session) {
   const auto words = session.Parse({kJobsUsage, 0, 1});
   if (words.empty()) {
-    const json::Value jobs = session.Check(
-        session.Chronos({.target = "/v1/scheduler/jobs/summary"}));
-    return session.Show(jobs, cli::JobLines(jobs));
+    const auto jobs = session.Check(session.AskChronos<client::JobSummaryList>(
+        {.target = "/v1/scheduler/jobs/summary"}));
+    return session.Show(jobs.source, cli::JobLines(jobs));
   }
-  const json::Value runs = session.Check(FetchTasks(
+  const auto runs = session.Check(FetchRuns(
       session, {cli::Workload::Kind::kJob,
                 std::string(absl::StripPrefix(words[0], cli::kJobPrefix))}));
-  session.Show(runs, cli::RunLines(runs));
+  session.Show(runs.source, cli::RunLines(runs));
 }
 
 void ShowWorkload(Session& session) {
@@ -139,12 +150,15 @@ void ShowWorkload(Session& session) {
       FindWorkload(session, session.Parse({kShowUsage, 1, 1})[0]));
   const json::Value definition = FetchDefinition(session, workload);
   const json::Value tasks = session.Check(FetchTasks(session, workload));
+  const auto runs = client::As<client::RunList>(tasks);
   std::vector<std::string> lines =
-      workload.is_job() ? cli::WhyJobLines(workload, definition, tasks)
-                        : cli::WhyAppLines(workload);
+      workload.is_job()
+          ? cli::WhyJobLines(workload, client::As<client::Job>(definition),
+                             runs)
+          : cli::WhyAppLines(workload);
   AppendBlock(cli::DefinitionLines(definition), lines);
   AppendBlock(
-      workload.is_job() ? cli::RunLines(tasks) : cli::InstanceLines(tasks),
+      workload.is_job() ? cli::RunLines(runs) : cli::InstanceLines(tasks),
       lines);
   session.Show(definition, lines);
 }
@@ -153,8 +167,8 @@ void ShowHistory(Session& session) {
   const cli::Workload workload = session.Check(
       FindWorkload(session, session.Parse({kHistoryUsage, 1, 1})[0]));
   if (workload.is_job()) {
-    const json::Value runs = session.Check(FetchTasks(session, workload));
-    return session.Show(runs, cli::RunLines(runs));
+    const auto runs = session.Check(FetchRuns(session, workload));
+    return session.Show(runs.source, cli::RunLines(runs));
   }
   const json::Value::Array versions = FetchVersions(session, workload);
   session.Show(
@@ -178,8 +192,9 @@ void Why(Session& session) {
                                 http::PercentEncode(role.value_or("")))});
   }
   if (report.ok() || role) {
-    const json::Value offers = session.Check(report);
-    return session.Show(offers, cli::WhyLines(offers));
+    const auto offers =
+        session.Check(client::Decode<client::OfferReport>(report));
+    return session.Show(offers.source, cli::WhyLines(offers));
   }
   const absl::StatusOr<cli::Workload> workload = FindWorkload(session, word);
   if (workload.ok()) return ExplainWorkload(session, *workload);

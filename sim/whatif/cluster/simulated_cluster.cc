@@ -19,7 +19,7 @@
 namespace quorate::whatif {
 namespace {
 
-using marathon::client::Client;
+using client::FrameworkClient;
 using std::chrono::seconds;
 
 constexpr uint16_t kMasterPort = 5050;
@@ -313,7 +313,7 @@ absl::Status SimulatedCluster::CallMarathon(const http::Request& request) {
 absl::Status SimulatedCluster::CallChronos(const http::Request& request) {
   Client client(console_->clock(), console_->network(),
                 {{kChronosIp, kFrameworkPort}}, kPatience / 2, "",
-                marathon::client::kChronos);
+                client::kChronos);
   return Write(client, request);
 }
 

@@ -14,7 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/leader/leader_client.h"
-#include "core/marathon/client/client.h"
+#include "core/client/framework_client.h"
 #include "sim/network/network.h"
 #include "sim/whatif/cluster/seeded_framework.h"
 #include "sim/whatif/cluster/stand_in_agent.h"
@@ -72,7 +72,7 @@ class SimulatedCluster {
   // The process of an operator, and clients in it.
   io::Environment& console() { return *console_; }
   std::unique_ptr<cli::LeaderClient> NewMasterClient();
-  std::unique_ptr<marathon::client::Client> NewMarathonClient();
+  std::unique_ptr<client::FrameworkClient> NewMarathonClient();
   // These run the world until the answer has arrived.
   absl::StatusOr<std::string> CallMaster(const http::Request& request);
   absl::Status CallOperatorApi(const std::string& body);
@@ -90,7 +90,7 @@ class SimulatedCluster {
                                   const store::State& state);
   absl::Status RestoreRegistry();
   absl::Status Await(const std::function<bool()>& condition, const char* what);
-  absl::Status Write(marathon::client::Client& client, http::Request request);
+  absl::Status Write(client::FrameworkClient& client, http::Request request);
   ProbeNetwork::Answer AnswerProbe(const io::Endpoint& target) const;
 
   const Snapshot& snapshot_;

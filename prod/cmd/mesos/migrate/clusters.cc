@@ -13,6 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/framework_client.h"
 #include "core/text/text.h"
 #include "prod/cmd/mesos/migrate/progress_bar.h"
 #include "prod/environment.h"
@@ -87,13 +88,12 @@ migration::ClusterAddress AddressOfThisCluster(Session& session) {
     masters.push_back({tls, master.ip, master.port});
   }
   const std::string& authorization = session.authorization();
-  return {{masters, authorization},
-          {OriginsOf(session, "--marathon", named.marathon,
-                     marathon::client::kMarathon.port),
-           authorization},
-          {OriginsOf(session, "--chronos", named.chronos,
-                     marathon::client::kChronos.port),
-           authorization}};
+  return {
+      {masters, authorization},
+      {OriginsOf(session, "--marathon", named.marathon, client::kMarathon.port),
+       authorization},
+      {OriginsOf(session, "--chronos", named.chronos, client::kChronos.port),
+       authorization}};
 }
 
 absl::StatusOr<migration::Export> ReadCluster(
@@ -148,13 +148,12 @@ void OldCluster::Open(const migration::Export& file) {
                   port),
         authorization(credential)};
   };
-  address_ = {
-      service("--from_master", master_flag_, file.cluster, 5050,
-              credential_flag_),
-      service("--from_marathon", marathon_flag_, file.marathon,
-              marathon::client::kMarathon.port, marathon_credential_flag_),
-      service("--from_chronos", chronos_flag_, file.chronos,
-              marathon::client::kChronos.port, chronos_credential_flag_)};
+  address_ = {service("--from_master", master_flag_, file.cluster, 5050,
+                      credential_flag_),
+              service("--from_marathon", marathon_flag_, file.marathon,
+                      client::kMarathon.port, marathon_credential_flag_),
+              service("--from_chronos", chronos_flag_, file.chronos,
+                      client::kChronos.port, chronos_credential_flag_)};
 }
 
 migration::Export OldCluster::Read() {
@@ -171,16 +170,15 @@ migration::Export OldCluster::Read() {
 }
 
 Session::Client& OldCluster::marathon() {
-  return ClientOf(address_.marathon, marathon::client::kMarathon);
+  return ClientOf(address_.marathon, client::kMarathon);
 }
 
 Session::Client& OldCluster::chronos() {
-  return ClientOf(address_.chronos, marathon::client::kChronos);
+  return ClientOf(address_.chronos, client::kChronos);
 }
 
-Session::Client& OldCluster::ClientOf(
-    const migration::Service& instances,
-    const marathon::client::Service& service) {
+Session::Client& OldCluster::ClientOf(const migration::Service& instances,
+                                      const client::Service& service) {
   const auto found = clients_.find(service.name);
   if (found != clients_.end()) return found->second;
   std::vector<io::Endpoint> endpoints;

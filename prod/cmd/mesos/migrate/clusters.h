@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/client/framework_client.h"
 #include "core/migration/file/export_file.h"
 #include "core/migration/reading/exporter.h"
 #include "prod/cmd/mesos/session.h"
@@ -50,7 +51,7 @@ class OldCluster {
 
  private:
   Session::Client& ClientOf(const migration::Service& instances,
-                            const marathon::client::Service& service);
+                            const client::Service& service);
 
   Session& session_;
   migration::Transport transport_;

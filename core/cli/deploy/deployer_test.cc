@@ -1,6 +1,6 @@
 // Failovers at chosen moments. prod/e2e/marathon covers the usual cases.
 
-#include "core/marathon/client/deployer.h"
+#include "core/cli/deploy/deployer.h"
 
 #include <deque>
 #include <memory>
@@ -10,11 +10,13 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
+#include "core/client/framework_client.h"
 #include "core/http/server.h"
 #include "core/http/testing/fakes.h"
 #include "gtest/gtest.h"
 
-namespace quorate::marathon::client {
+namespace quorate::cli {
 namespace {
 
 using Kind = DeployResult::Kind;
@@ -23,6 +25,8 @@ constexpr char kDryRun[] = "/v2/apps/a?partialUpdate=false&dryRun=true";
 constexpr char kPut[] = "/v2/apps/a?partialUpdate=false&force=false";
 constexpr char kPoll[] = "/v2/quorate/deployments/d";
 constexpr char kCreates[] = R"({"changes":[{"id":"/a","change":"create"}]})";
+
+constexpr char kCounts[] = R"("status":"Deploying","running":0,"instances":1)";
 
 class DeployerTest : public testing::Test {
  protected:
@@ -40,16 +44,18 @@ class DeployerTest : public testing::Test {
         clock, {}, [&](const http::Request& request, http::Responder to) {
           if (script.empty()) return to.Send(http::Response::Text(502, ""));
           EXPECT_EQ(request.target, script.front().target);
-          to.Send(
-              http::Response::Text(script.front().status, script.front().body));
+          to.Send(http::Response::Text(
+              script.front().status,
+              absl::StrReplaceAll(script.front().body, {{"COUNTS", kCounts}})));
           script.pop_front();
         });
     const auto acceptor = network.Listen(
         {"10.0.0.2", 80}, [&](std::unique_ptr<io::Connection> connection) {
           server.Adopt(std::move(connection), "");
         });
-    Client client(clock, network, {{"10.0.0.1", 80}, {"10.0.0.2", 80}},
-                  std::chrono::seconds(1));
+    client::FrameworkClient client(clock, network,
+                                   {{"10.0.0.1", 80}, {"10.0.0.2", 80}},
+                                   std::chrono::seconds(1));
     std::optional<DeployResult> result;
     const Deployer deployer(
         clock, client, ReadDefinitionFile(R"({"id":"a"})").value(), options,
@@ -67,14 +73,20 @@ TEST_F(DeployerTest, ALostResponseStillReportsTheDeploymentsFailure) {
   const DeployResult result = Deploy({
       {kDryRun, 200, kCreates},
       {kPut, 503, "{}"},
-      {kDryRun, 200, "{}"},
+      {kDryRun, 200, R"({"changes":[]})"},
       {"/v2/quorate/apps/a", 200,
-       R"({"apps":[{"id":"/a","deploymentId":"d"}]})"},
+       R"({"apps":[{"id":"/a",COUNTS,"deploymentId":"d"}]})"},
       {kPoll, 502, "{}"},
       {kPoll, 200, R"({"state":"failed","reason":"late"})"},
   });
   EXPECT_EQ(result.kind, Kind::kFailed);
   EXPECT_EQ(result.message, "deployment d failed: late");
+}
+
+TEST_F(DeployerTest, AnAnswerWithoutItsChangesIsNotTakenForNoChange) {
+  const DeployResult result = Deploy({{kDryRun, 200, "{}"}});
+  EXPECT_EQ(result.kind, Kind::kError);
+  EXPECT_TRUE(absl::StrContains(result.message, "'changes' is missing"));
 }
 
 TEST_F(DeployerTest, ALostRequestIsSentAgain) {
@@ -89,11 +101,12 @@ TEST_F(DeployerTest, ALostRequestIsSentAgain) {
 
 TEST_F(DeployerTest, PrintsEachWarningOnceIncludingThoseThatComeLate) {
   const DeployResult result = Deploy({
-      {kDryRun, 200, R"({"changes":[{"id":"/a","warnings":["Early."]}]})"},
+      {kDryRun, 200,
+       R"({"changes":[{"id":"/a","change":"create","warnings":["Early."]}]})"},
       {kPut, 200, R"({"deploymentId":"d"})"},
       {kPoll, 200, R"({"state":"succeeded"})"},
       {"/v2/quorate/apps/a", 200,
-       R"({"apps":[{"id":"/a","warnings":["Early.","Late."]}]})"},
+       R"({"apps":[{"id":"/a",COUNTS,"warnings":["Early.","Late."]}]})"},
   });
   EXPECT_EQ(result.kind, Kind::kSucceeded);
   EXPECT_EQ(result.warnings, (std::vector<std::string>{"warning: /a: Early.",
@@ -104,16 +117,16 @@ TEST_F(DeployerTest, PrintsEachWarningOnceIncludingThoseThatComeLate) {
 TEST_F(DeployerTest, StopsAtAHeldCanaryOnceTheOtherAppsAreDone) {
   const auto progress = [](const std::string& other) {
     return Exchange{kPoll, 200,
-                    R"({"state":"running","actions":[{"id":"/a",)"
+                    R"({"state":"running","actions":[{"id":"/a",COUNTS,)"
                     R"("reason":"held","canary":{"state":"held"}},)" +
                         other + "]}"};
   };
   const DeployResult result = Deploy(
       {{kDryRun, 200, kCreates},
        {std::string(kPut) + "&verify=true", 200, R"({"deploymentId":"d"})"},
-       progress(R"({"id":"/b","reason":"starting"})"),
-       progress(R"({"id":"/b"})"),
-       {"/v2/quorate/apps/a", 200, "{}"}},
+       progress(R"({"id":"/b",COUNTS,"reason":"starting"})"),
+       progress(R"({"id":"/b",COUNTS})"),
+       {"/v2/quorate/apps/a", 200, R"({"apps":[]})"}},
       {.verify = true});
   EXPECT_EQ(result.kind, Kind::kSucceeded);
   EXPECT_TRUE(absl::StartsWith(result.message, "deployment d is held"));
@@ -124,7 +137,7 @@ TEST_F(DeployerTest, DoesNotWaitForAnAppThatCannotStart) {
       {kDryRun, 200, kCreates},
       {kPut, 200, R"({"deploymentId":"d"})"},
       {kPoll, 200,
-       R"({"state":"running","actions":[{"id":"/a","obstacle":"no role"}]})"},
+       R"({"state":"running","actions":[{"id":"/a",COUNTS,"obstacle":"no role"}]})"},
   });
   EXPECT_EQ(result.kind, Kind::kFailed);
   EXPECT_EQ(result.message,
@@ -135,7 +148,7 @@ TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
   const auto waiting = [](const std::string& reason) {
     return Exchange{kPoll, 200,
                     R"({"state":"running","currentStep":1,"totalSteps":1,)"
-                    R"("actions":[{"id":"/a","instances":1,"reason":")" +
+                    R"("actions":[{"id":"/a",COUNTS,"reason":")" +
                         reason + R"("}]})"};
   };
   const DeployResult result = Deploy({{kDryRun, 200, kCreates},
@@ -151,4 +164,4 @@ TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
 }
 
 }  // namespace
-}  // namespace quorate::marathon::client
+}  // namespace quorate::cli

@@ -1,4 +1,4 @@
-#include "core/marathon/client/client.h"
+#include "core/client/framework_client.h"
 
 #include <utility>
 
@@ -7,13 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/cli/table.h"
-#include "core/marathon/json/object.h"
+#include "core/client/refusal.h"
+#include "core/text/text.h"
 
-namespace quorate::marathon::client {
+namespace quorate::client {
 namespace {
-
-using cli::Printable;
 
 // Marathon's codes for a wrong type, in words.
 absl::string_view Explain(absl::string_view path, absl::string_view error) {
@@ -33,27 +31,27 @@ absl::string_view Explain(absl::string_view path, absl::string_view error) {
   return error;
 }
 
-absl::Status ErrorOf(int status, const json::Value& body) {
-  std::string message = Printable(body["message"].AsString());
-  if (!body["deployments"].items().empty()) {
+absl::Status ErrorOf(int status, const Refusal& body) {
+  std::string message = text::Escaped(body.message.value_or(""));
+  if (!body.deployments.empty()) {
     return absl::AbortedError(absl::StrCat(
-        "deployment ", Printable(body["deployments"][0]["id"].AsString()),
+        "deployment ", text::Escaped(body.deployments[0].id),
         " is still running on the same apps; wait for it, or use --force to "
         "cancel it"));
   }
-  if (body["details"].is_string()) {
-    absl::StrAppend(&message, ": ", Printable(body["details"].AsString()));
+  if (!body.detail.empty()) {
+    absl::StrAppend(&message, ": ", text::Escaped(body.detail));
   }
-  for (const json::Value& detail : body["details"].items()) {
-    for (const json::Value& error : detail["errors"].items()) {
-      const absl::string_view path = detail["path"].AsString();
-      absl::StrAppend(&message, "\n  ", Printable(path), ": ",
-                      Printable(Explain(path, error.AsString())));
+  for (const RefusedField& detail : body.fields) {
+    for (const std::string& error : detail.errors) {
+      const absl::string_view path = detail.path;
+      absl::StrAppend(&message, "\n  ", text::Escaped(path), ": ",
+                      text::Escaped(Explain(path, error)));
     }
   }
   if (message.empty()) message = absl::StrCat("HTTP status ", status);
   if (status == 404) return absl::NotFoundError(message);
-  if (status >= 502 && status <= 504) return absl::UnavailableError(message);
+  if (MeansUnavailable(status)) return absl::UnavailableError(message);
   return absl::InvalidArgumentError(message);
 }
 
@@ -61,25 +59,25 @@ std::vector<std::string> WarningsOf(const http::Response& response) {
   std::vector<std::string> warnings;
   for (const auto& [name, value] : response.headers.fields()) {
     if (!absl::EqualsIgnoreCase(name, "Warning")) continue;
-    warnings.push_back(Printable(
+    warnings.push_back(text::Escaped(
         absl::StripSuffix(absl::StripPrefix(value, "299 - \""), "\"")));
   }
   return warnings;
 }
 
 absl::StatusOr<json::Value> Interpret(
-    const Service& service, const io::Endpoint& server,
+    const Service& service, const Origin& server,
     const absl::StatusOr<http::Response>& response, bool as_text) {
   const std::string flag = "--" + absl::AsciiStrToLower(service.name);
   if (!response.ok()) {
     return absl::UnavailableError(
-        absl::StrCat("no answer from ", service.name, " at ", server.ToString(),
+        absl::StrCat("no answer from ", service.name, " at ", server.Address(),
                      ": ", response.status().message(),
                      "; check that it runs, or name it with ", flag));
   }
   if (response->status == 401) {
     return absl::InvalidArgumentError(
-        absl::StrCat(service.name, " at ", server.ToString(),
+        absl::StrCat(service.name, " at ", server.Address(),
                      " requires a valid user and password, or a token; set "
                      "MESOS_CREDENTIAL or --credential"));
   }
@@ -90,7 +88,7 @@ absl::StatusOr<json::Value> Interpret(
     if (other.port != service.port &&
         response->headers.Get(absl::StrCat("X-", other.name, "-Leader"))) {
       return absl::InvalidArgumentError(
-          absl::StrCat(server.ToString(), " is ", other.name, advice));
+          absl::StrCat(server.Address(), " is ", other.name, advice));
     }
   }
   if (as_text && response->status == 200) return json::Value(response->body);
@@ -98,65 +96,62 @@ absl::StatusOr<json::Value> Interpret(
       response->body.empty() && response->status / 100 == 2
           ? json::Value()
           : json::Parse(response->body);
-  if (!body.ok() && response->status < 500) {
+  if (!body.ok() && response->status < 500 && response->status != 403) {
     return absl::InvalidArgumentError(
-        absl::StrCat(server.ToString(), " answered ", response->status,
+        absl::StrCat(server.Address(), " answered ", response->status,
                      " without JSON", advice));
   }
   if (response->status / 100 != 2) {
-    return ErrorOf(response->status, body.value_or(json::Value()));
+    return ErrorOf(response->status, As<Refusal>(body.value_or(json::Value())));
   }
   const auto deployment = response->headers.Get("Marathon-Deployment-Id");
   if (!deployment) return body;
-  return json::Parse(ObjectText(
-      [&](ObjectWriter& out) { out.Put("deploymentId", *deployment); }));
+  return json::Value(json::Value::Object{
+      {"deploymentId", json::Value(std::string(*deployment))}});
+}
+
+std::vector<Origin> OriginsAt(const std::vector<io::Endpoint>& servers) {
+  std::vector<Origin> origins;
+  origins.reserve(servers.size());
+  for (const io::Endpoint& each : servers)
+    origins.push_back({false, each.ip, each.port});
+  return origins;
 }
 
 }  // namespace
 
-Client::Client(io::Clock& clock, io::Network& network,
-               std::vector<io::Endpoint> servers, io::Duration timeout,
-               std::string authorization, Service service)
-    : clock_(clock),
-      network_(network),
-      servers_(std::move(servers)),
-      timeout_(timeout),
-      authorization_(std::move(authorization)),
-      service_(service) {}
+FrameworkClient::FrameworkClient(io::Clock& clock, io::Network& network,
+                                 std::vector<io::Endpoint> servers,
+                                 io::Duration timeout,
+                                 std::string authorization, Service service)
+    : servers_(std::move(servers)),
+      service_(service),
+      channel_(TransportOver(clock, network, timeout),
+               {.origins = OriginsAt(servers_),
+                .authorization = std::move(authorization),
+                .connect_timeout = timeout}) {}
 
-void Client::Read(http::Request request, Done done) {
-  Attempt(std::move(request), servers_.size(), std::move(done));
+void FrameworkClient::Read(http::Request request, Done done) {
+  Send(std::move(request), Channel::Retry::kEachInstance, std::move(done));
 }
 
-void Client::Write(http::Request request, Done done) {
-  Attempt(std::move(request), 1, std::move(done));
+void FrameworkClient::Write(http::Request request, Done done) {
+  Send(std::move(request), Channel::Retry::kNever, std::move(done));
 }
 
-void Client::Attempt(http::Request request, size_t attempts, Done done) {
-  if (!connection_) {
-    connection_ = std::make_unique<http::ClientConnection>(
-        clock_, network_, servers_[current_],
-        http::ClientOptions{.connect_timeout = timeout_,
-                            .response_timeout = timeout_});
-  }
-  if (!authorization_.empty())
-    request.headers.Set("Authorization", authorization_);
+void FrameworkClient::Send(http::Request request, Channel::Retry retry,
+                           Done done) {
   const bool as_text = request.headers.Get("Accept") == "text/plain";
   if (!as_text) request.headers.Set("Accept", "application/json");
   request.headers.Set("Content-Type", "application/json");
-  connection_->Send(
-      request, [this, request, attempts, as_text, done = std::move(done)](
-                   const absl::StatusOr<http::Response>& response) {
-        const absl::StatusOr<json::Value> result =
-            Interpret(service_, servers_[current_], response, as_text);
+  channel_.Send(
+      std::move(request), retry,
+      [this, as_text, done = std::move(done)](
+          const Origin& from, const absl::StatusOr<http::Response>& response) {
         if (response.ok()) warnings_ = WarningsOf(*response);
-        if (!absl::IsUnavailable(result.status())) return done(result);
-        // The connection owns this closure until the end of the
-        // call.
-        const auto failed = std::move(connection_);
-        current_ = (current_ + 1) % servers_.size();
-        if (attempts > 1) return Attempt(request, attempts - 1, done);
-        done(result);
+        const absl::StatusOr<json::Value> result =
+            Interpret(service_, from, response, as_text);
+        result.ok() ? done(result) : done(WithCause(result.status(), response));
       });
 }
 
@@ -168,4 +163,4 @@ std::string IdPath(absl::string_view id) {
   return path;
 }
 
-}  // namespace quorate::marathon::client
+}  // namespace quorate::client

@@ -1,7 +1,7 @@
 // Decides which request deploys the content of a file.
 
-#ifndef QUORATE_CORE_MARATHON_CLIENT_DEFINITION_FILE_H_
-#define QUORATE_CORE_MARATHON_CLIENT_DEFINITION_FILE_H_
+#ifndef QUORATE_CORE_CLI_DEPLOY_DEFINITION_FILE_H_
+#define QUORATE_CORE_CLI_DEPLOY_DEFINITION_FILE_H_
 
 #include <string>
 #include <vector>
@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace quorate::marathon::client {
+namespace quorate::cli {
 
 struct DefinitionFile {
   // The target of a PUT that creates or replaces the definitions. It ends in
@@ -27,6 +27,12 @@ struct DefinitionFile {
 // InvalidArgument if it is not JSON or lacks an id.
 absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text);
 
+}  // namespace quorate::cli
+
+// The released names.
+namespace quorate::marathon::client {
+using DefinitionFile [[deprecated]] = cli::DefinitionFile;
+using cli::ReadDefinitionFile;
 }  // namespace quorate::marathon::client
 
-#endif  // QUORATE_CORE_MARATHON_CLIENT_DEFINITION_FILE_H_
+#endif  // QUORATE_CORE_CLI_DEPLOY_DEFINITION_FILE_H_

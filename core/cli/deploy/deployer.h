@@ -5,8 +5,8 @@
 // apps that still runs. A retry after a lost response therefore reports the
 // outcome of the first attempt.
 
-#ifndef QUORATE_CORE_MARATHON_CLIENT_DEPLOYER_H_
-#define QUORATE_CORE_MARATHON_CLIENT_DEPLOYER_H_
+#ifndef QUORATE_CORE_CLI_DEPLOY_DEPLOYER_H_
+#define QUORATE_CORE_CLI_DEPLOY_DEPLOYER_H_
 
 #include <chrono>
 #include <functional>
@@ -16,12 +16,13 @@
 #include <string>
 #include <vector>
 
+#include "core/cli/deploy/definition_file.h"
+#include "core/client/deployments.h"
+#include "core/client/framework_client.h"
 #include "core/json/value.h"
-#include "core/marathon/client/client.h"
-#include "core/marathon/client/definition_file.h"
 #include "io/clock.h"
 
-namespace quorate::marathon::client {
+namespace quorate::cli {
 
 struct DeployOptions {
   bool dry_run = false;
@@ -59,33 +60,35 @@ class Deployer {
 
   // Starts at once. `clock` and `client` outlive the deployer. `done` is called
   // once, and must not destroy it.
-  Deployer(io::Clock& clock, Client& client, DefinitionFile file,
-           DeployOptions options, Print print, Done done);
+  Deployer(io::Clock& clock, client::FrameworkClient& client,
+           DefinitionFile file, DeployOptions options, Print print, Done done);
 
  private:
   using Step = void (Deployer::*)();
-  using OnAnswer = void (Deployer::*)(const json::Value&);
+  template <typename T>
+  using OnAnswer = void (Deployer::*)(const client::Answer<T>&);
 
   void Preview();
-  void OnPreview(const json::Value& dry_run);
-  void OnSubmitted(const json::Value& answer);
+  void OnPreview(const client::Answer<client::DryRun>& dry_run);
+  void OnSubmitted(const client::Answer<client::AcceptedChange>& answer);
   void Inspect();
-  void OnInspected(const json::Value& answer);
+  void OnInspected(const client::Answer<client::AppList>& answer);
   void Poll();
-  void OnProgress(const json::Value& progress);
-  void OnOutcome(const json::Value& outcome);
+  void OnProgress(const client::Answer<client::DeploymentProgress>& progress);
+  void OnOutcome(const client::DeploymentProgress& outcome);
   // Prints the warnings of the file's stored apps, and then finishes.
   void Conclude(std::string message);
 
   // Names the apps of an array by their ids instead of their positions.
   std::string WithIds(absl::string_view error) const;
   http::Request SummariesRequest() const;
-  bool IsInFile(const json::Value& app) const;
-  // Prints those warnings of `item` that have not been printed yet.
-  void Warn(const json::Value& item);
+  bool IsInFile(const client::AppSummary& app) const;
+  // Prints those warnings that have not been printed yet.
+  void Warn(const std::vector<std::string>& lines);
 
   // Calls `on_answer` on success, and `retry` later if Marathon is unavailable.
-  Client::Done Then(OnAnswer on_answer, Step retry);
+  template <typename T>
+  client::FrameworkClient::Done Then(OnAnswer<T> on_answer, Step retry);
   void RunLater(Step step);
   // Prints `line` unless the last line for `subject` had the same `gist`.
   void Report(const std::string& subject, const std::string& gist,
@@ -93,13 +96,14 @@ class Deployer {
   void Finish(DeployResult::Kind kind, std::string message);
 
   io::Clock& clock_;
-  Client& client_;
+  client::FrameworkClient& client_;
   const DefinitionFile file_;
   const DeployOptions options_;
   const Print print_;
   const Done done_;
 
   DeployResult result_;
+  client::DryRun preview_;
   bool submitted_ = false;  // A request that changes something was sent.
   bool finished_ = false;
   std::string following_;  // The deployment, or its rollback.
@@ -111,6 +115,13 @@ class Deployer {
   io::Timer deadline_;
 };
 
+}  // namespace quorate::cli
+
+// The released names.
+namespace quorate::marathon::client {
+using Deployer [[deprecated]] = cli::Deployer;
+using DeployOptions [[deprecated]] = cli::DeployOptions;
+using DeployResult [[deprecated]] = cli::DeployResult;
 }  // namespace quorate::marathon::client
 
-#endif  // QUORATE_CORE_MARATHON_CLIENT_DEPLOYER_H_
+#endif  // QUORATE_CORE_CLI_DEPLOY_DEPLOYER_H_

@@ -1,4 +1,4 @@
-#include "core/marathon/client/deployer.h"
+#include "core/cli/deploy/deployer.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,11 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/cli/deploy/lines.h"
 #include "core/cli/table.h"
-#include "core/marathon/client/lines.h"
 #include "core/marathon/spec/id.h"
 
-namespace quorate::marathon::client {
+namespace quorate::cli {
 namespace {
 
 using json::Value;
@@ -40,29 +40,26 @@ std::string Gist(const std::string& line) {
   return absl::StrCat(line.substr(0, end), reason);
 }
 
-bool CannotRun(const Value& app) {
-  return app["obstacle"].is_string() ||
-         app["status"].AsString() == "Unsupported";
+bool CannotRun(const client::AppSummary& app) {
+  return !app.obstacle.empty() || app.status == "Unsupported";
 }
 
-bool AwaitsPromotion(const Value& app) {
-  return app["canary"]["state"].AsString() == "held" &&
-         app["canary"]["promoteAfterSeconds"].is_null();
+bool AwaitsPromotion(const client::AppSummary& app) {
+  return app.canary && app.canary->state == "held" &&
+         !app.canary->promote_after_seconds;
 }
 
-std::string ObstacleLine(const Value& app) {
-  if (!app["obstacle"].is_string()) return SummaryLine(app);
-  return absl::StrCat(PrintableText(app["id"]), ": ",
-                      PrintableText(app["obstacle"]));
+std::string ObstacleLine(const client::AppSummary& app) {
+  if (app.obstacle.empty()) return SummaryLine(app);
+  return absl::StrCat(Printable(app.id), ": ", Printable(app.obstacle));
 }
 
 // The volumes that are gone after the change `dry_run` has been rolled back.
-std::string LostVolumes(const Value& dry_run) {
+std::string LostVolumes(const client::DryRun& dry_run) {
   std::string text;
-  for (const Value& change : dry_run["changes"].items()) {
-    if (change["resident"].AsBool() &&
-        change["change"].AsString() == "delete") {
-      absl::StrAppend(&text, "; ", PrintableText(change["id"]),
+  for (const client::Change& change : dry_run.changes) {
+    if (change.resident && change.kind == "delete") {
+      absl::StrAppend(&text, "; ", Printable(change.id),
                       " was deleted, and has lost the data of its persistent "
                       "volumes");
     }
@@ -72,8 +69,9 @@ std::string LostVolumes(const Value& dry_run) {
 
 }  // namespace
 
-Deployer::Deployer(io::Clock& clock, Client& client, DefinitionFile file,
-                   DeployOptions options, Print print, Done done)
+Deployer::Deployer(io::Clock& clock, client::FrameworkClient& client,
+                   DefinitionFile file, DeployOptions options, Print print,
+                   Done done)
     : clock_(clock),
       client_(client),
       file_(std::move(file)),
@@ -84,7 +82,7 @@ Deployer::Deployer(io::Clock& clock, Client& client, DefinitionFile file,
     deadline_ = clock_.RunAfter(*options_.wait, [this] {
       Finish(Kind::kFailed,
              absl::StrCat(failure_, failure_.empty() ? "" : "; ",
-                          "stopped waiting after ", cli::TextOf(*options_.wait),
+                          "stopped waiting after ", TextOf(*options_.wait),
                           "; 'mesos apps' shows what is still being deployed"));
     });
   }
@@ -92,9 +90,12 @@ Deployer::Deployer(io::Clock& clock, Client& client, DefinitionFile file,
   following_.empty() ? Preview() : Poll();
 }
 
-Client::Done Deployer::Then(OnAnswer on_answer, Step retry) {
-  return [=, this](const absl::StatusOr<Value>& answer) {
+template <typename T>
+client::FrameworkClient::Done Deployer::Then(OnAnswer<T> on_answer,
+                                             Step retry) {
+  return [=, this](const absl::StatusOr<Value>& body) {
     if (finished_) return;
+    const auto answer = client::Decode<T>(body);
     const std::string error(answer.status().message());
     if (answer.ok()) {
       last_answer_ = clock_.Now();
@@ -123,12 +124,14 @@ void Deployer::Preview() {
                Then(&Deployer::OnPreview, &Deployer::Preview));
 }
 
-void Deployer::OnPreview(const Value& dry_run) {
+void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
   const std::vector<std::string> changes = ChangeLines(dry_run);
   if (!submitted_) {
-    result_.dry_run = dry_run;
+    result_.dry_run = dry_run.source;
+    preview_ = dry_run;
     std::ranges::for_each(changes, print_);
-    for (const Value& change : dry_run["changes"].items()) Warn(change);
+    for (const client::Change& change : dry_run.changes)
+      Warn(WarningLines(change));
   }
   if (options_.dry_run) {
     std::ranges::for_each(StepLines(dry_run), print_);
@@ -143,8 +146,9 @@ void Deployer::OnPreview(const Value& dry_run) {
       Then(&Deployer::OnSubmitted, &Deployer::Preview));
 }
 
-void Deployer::OnSubmitted(const Value& answer) {
-  following_ = result_.deployment_id = PrintableText(answer["deploymentId"]);
+void Deployer::OnSubmitted(
+    const client::Answer<client::AcceptedChange>& answer) {
+  following_ = result_.deployment_id = Printable(answer.deployment_id);
   if (following_.empty()) {
     return Finish(Kind::kError, "Marathon's answer names no deployment");
   }
@@ -159,20 +163,20 @@ void Deployer::Inspect() {
                Then(&Deployer::OnInspected, &Deployer::Inspect));
 }
 
-void Deployer::OnInspected(const Value& answer) {
-  for (const Value& app : answer["apps"].items()) {
-    if (IsInFile(app)) Warn(app);
+void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
+  for (const client::AppSummary& app : answer.apps) {
+    if (IsInFile(app)) Warn(WarningLines(app));
   }
-  for (const Value& app : answer["apps"].items()) {
+  for (const client::AppSummary& app : answer.apps) {
     if (!IsInFile(app)) continue;
-    if (app["deploymentId"].is_string()) {
-      following_ = result_.deployment_id = PrintableText(app["deploymentId"]);
+    if (!app.deployment_id.empty()) {
+      following_ = result_.deployment_id = Printable(app.deployment_id);
       print_(absl::StrCat("the definition is stored already; deployment ",
                           following_, " is running"));
       return options_.detach ? Finish(Kind::kSucceeded, "not waiting") : Poll();
     }
-    const absl::string_view status = app["status"].AsString();
-    if (status == "Failed" || CannotRun(app) || app["outdated"].AsInt() > 0) {
+    const absl::string_view status = app.status;
+    if (status == "Failed" || CannotRun(app) || app.outdated > 0) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored already, but is not "
                                  "in effect; correct it or restart the app: ",
@@ -184,28 +188,29 @@ void Deployer::OnInspected(const Value& answer) {
 }
 
 void Deployer::Poll() {
-  client_.Read(Get(absl::StrCat("/v2/quorate/deployments", IdPath(following_))),
-               Then(&Deployer::OnProgress, &Deployer::Poll));
+  client_.Read(
+      Get(absl::StrCat("/v2/quorate/deployments", client::IdPath(following_))),
+      Then(&Deployer::OnProgress, &Deployer::Poll));
 }
 
-void Deployer::OnProgress(const Value& progress) {
-  if (progress["state"].AsString() != "running") return OnOutcome(progress);
-  const std::string step =
-      absl::StrCat("step ", progress["currentStep"].AsInt(), "/",
-                   progress["totalSteps"].AsInt(), " ");
-  for (const Value& app : progress["actions"].items()) {
-    Warn(app);
+void Deployer::OnProgress(
+    const client::Answer<client::DeploymentProgress>& progress) {
+  if (!progress.is_running()) return OnOutcome(progress);
+  const std::string step = absl::StrCat("step ", progress.current_step, "/",
+                                        progress.total_steps, " ");
+  for (const client::AppSummary& app : progress.actions) {
+    Warn(WarningLines(app));
     if (CannotRun(app)) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored, but cannot run: ",
                                  ObstacleLine(app)));
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
-    Report(PrintableText(app["id"]), Gist(line), line);
+    Report(Printable(app.id), Gist(line), line);
   }
-  const Value::Array& actions = progress["actions"].items();
-  const auto is_busy = [](const Value& app) {
-    return !AwaitsPromotion(app) && app["reason"].is_string();
+  const std::vector<client::AppSummary>& actions = progress.actions;
+  const auto is_busy = [](const client::AppSummary& app) {
+    return !AwaitsPromotion(app) && !app.reason.empty();
   };
   if (std::ranges::any_of(actions, AwaitsPromotion) &&
       std::ranges::none_of(actions, is_busy)) {
@@ -216,24 +221,23 @@ void Deployer::OnProgress(const Value& progress) {
   RunLater(&Deployer::Poll);
 }
 
-void Deployer::OnOutcome(const Value& outcome) {
-  const std::string state = PrintableText(outcome["state"]);
-  const std::string reason = PrintableText(outcome["reason"]);
+void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
+  const std::string state = Printable(outcome.state);
+  const std::string reason = Printable(outcome.reason);
   const std::string ending =
       absl::StrCat(state == "cancelled" ? "was " : "", state,
                    reason.empty() ? "" : ": ", reason);
   if (!failure_.empty()) {
-    return Finish(Kind::kFailed,
-                  absl::StrCat(failure_, "; the rollback ", ending,
-                               LostVolumes(result_.dry_run)));
+    return Finish(Kind::kFailed, absl::StrCat(failure_, "; the rollback ",
+                                              ending, LostVolumes(preview_)));
   }
   std::string message = absl::StrCat("deployment ", following_, " ", ending);
   if (state == "succeeded") return Conclude(std::move(message));
-  if (!outcome["rollbackId"].is_string()) {
+  if (outcome.rollback_id.empty()) {
     return Finish(Kind::kFailed, std::move(message));
   }
   failure_ = std::move(message);
-  following_ = PrintableText(outcome["rollbackId"]);
+  following_ = Printable(outcome.rollback_id);
   print_(absl::StrCat("rolling back in deployment ", following_));
   Poll();
 }
@@ -241,18 +245,19 @@ void Deployer::OnOutcome(const Value& outcome) {
 void Deployer::Conclude(std::string message) {
   deadline_.Cancel();
   client_.Read(SummariesRequest(), [this, message = std::move(message)](
-                                       const absl::StatusOr<Value>& answer) {
+                                       const absl::StatusOr<Value>& body) {
+    const auto answer = client::Decode<client::AppList>(body);
     // The warnings of a definition that a dry run would change are out of date.
     std::set<absl::string_view> replaced;
     if (options_.dry_run) {
-      for (const Value& change : result_.dry_run["changes"].items()) {
-        replaced.insert(change["id"].AsString());
+      for (const client::Change& change : preview_.changes) {
+        replaced.insert(change.id);
       }
     }
     if (answer.ok()) {
-      for (const Value& app : (*answer)["apps"].items()) {
-        if (IsInFile(app) && !replaced.contains(app["id"].AsString()))
-          Warn(app);
+      for (const client::AppSummary& app : answer->apps) {
+        if (IsInFile(app) && !replaced.contains(app.id))
+          Warn(WarningLines(app));
       }
     } else if (!absl::IsNotFound(answer.status())) {
       print_(absl::StrCat("could not ask for warnings: ",
@@ -271,7 +276,7 @@ std::string Deployer::WithIds(absl::string_view error) const {
     if (open < close && close != line.npos && line[open] == '(' &&
         absl::SimpleAtoi(line.substr(open + 1, close - open - 1), &index) &&
         index < file_.ids.size()) {
-      line = absl::StrCat("  ", cli::Printable(file_.ids[index]), ": ",
+      line = absl::StrCat("  ", Printable(file_.ids[index]), ": ",
                           line.substr(close + 1));
     }
   }
@@ -279,18 +284,19 @@ std::string Deployer::WithIds(absl::string_view error) const {
 }
 
 http::Request Deployer::SummariesRequest() const {
-  const std::string path = file_.ids.size() == 1 ? IdPath(file_.ids[0]) : "";
+  const std::string path =
+      file_.ids.size() == 1 ? client::IdPath(file_.ids[0]) : "";
   return Get(absl::StrCat("/v2/quorate/apps", path));
 }
 
-bool Deployer::IsInFile(const Value& app) const {
+bool Deployer::IsInFile(const client::AppSummary& app) const {
   return std::ranges::any_of(file_.ids, [&](const std::string& id) {
-    return IsWithin(app["id"].AsString(), id);
+    return marathon::IsWithin(app.id, id);
   });
 }
 
-void Deployer::Warn(const Value& item) {
-  for (const std::string& line : WarningLines(item)) {
+void Deployer::Warn(const std::vector<std::string>& lines) {
+  for (const std::string& line : lines) {
     if (!warned_.insert(line).second) continue;
     result_.warnings.push_back(line);
     print_(line);
@@ -312,4 +318,4 @@ void Deployer::Finish(Kind kind, std::string message) {
   done_(result_);
 }
 
-}  // namespace quorate::marathon::client
+}  // namespace quorate::cli

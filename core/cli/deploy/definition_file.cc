@@ -1,29 +1,29 @@
-#include "core/marathon/client/definition_file.h"
+#include "core/cli/deploy/definition_file.h"
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
-#include "core/marathon/client/client.h"
+#include "core/client/framework_client.h"
 #include "core/marathon/json/text.h"
 #include "core/marathon/spec/id.h"
 
-namespace quorate::marathon::client {
+namespace quorate::cli {
 
 absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text) {
-  const absl::StatusOr<json::Value> document = ParseDocument(text);
+  const absl::StatusOr<json::Value> document = marathon::ParseDocument(text);
   if (!document.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "not valid JSON: ", cli::Printable(document.status().message())));
+        "not valid JSON: ", Printable(document.status().message())));
   }
   const json::Value& value =
       (*document)["app"].is_object() && (*document)["id"].is_null()
           ? (*document)["app"]
           : *document;
   DefinitionFile file;
-  file.body = ToText(value);
+  file.body = marathon::ToText(value);
   if (value.is_array()) {
     file.target = "/v2/apps?partialUpdate=false&";
     for (const json::Value& app : value.items()) {
-      file.ids.push_back(ResolveId(app["id"].AsString()));
+      file.ids.push_back(marathon::ResolveId(app["id"].AsString()));
     }
     return file;
   }
@@ -32,8 +32,8 @@ absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text) {
     return absl::InvalidArgumentError(
         "the definition needs a top-level \"id\" that is a non-empty string");
   }
-  file.ids = {ResolveId(value["id"].AsString())};
-  const std::string path = IdPath(file.ids.front());
+  file.ids = {marathon::ResolveId(value["id"].AsString())};
+  const std::string path = client::IdPath(file.ids.front());
   if (!value["containers"].is_null()) {
     file.target = absl::StrCat("/v2/pods", path, "?");
   } else if (!value["apps"].is_null() || !value["groups"].is_null() ||
@@ -42,11 +42,12 @@ absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text) {
   } else {
     file.target = absl::StrCat("/v2/apps", path, "?partialUpdate=false&");
   }
-  if (const absl::Status status = ValidateId(file.ids.front()); !status.ok()) {
+  if (const absl::Status status = marathon::ValidateId(file.ids.front());
+      !status.ok()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("/id: ", cli::Printable(status.message())));
+        absl::StrCat("/id: ", Printable(status.message())));
   }
   return file;
 }
 
-}  // namespace quorate::marathon::client
+}  // namespace quorate::cli

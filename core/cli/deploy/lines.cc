@@ -1,0 +1,135 @@
+#include "core/cli/deploy/lines.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/table.h"
+#include "core/marathon/json/text.h"
+
+namespace quorate::cli {
+namespace {
+
+using json::Value;
+
+std::string FieldValue(const Value& value) {
+  constexpr size_t kMaxBytes = 200;
+  if (value.is_null()) return "(unset)";
+  return Printable(marathon::Abbreviate(marathon::ToText(value), kMaxBytes));
+}
+
+std::vector<std::string> WarningsAbout(const std::string& id,
+                                       std::vector<std::string> warnings) {
+  for (std::string& line : warnings)
+    line = Printable(absl::StrCat("warning: ", id, ": ", line));
+  return warnings;
+}
+
+std::string NoteOf(const client::AppSummary& app) {
+  std::string note = Printable(app.reason);
+  const size_t count = app.warnings.size();
+  if (count == 0) return note;
+  return absl::StrCat(count, count == 1 ? " warning" : " warnings", " below",
+                      note.empty() ? "" : "; ", note);
+}
+
+}  // namespace
+
+std::vector<std::string> AppsLines(const client::AppList& answer) {
+  constexpr auto kRight = Table::Align::kRight;
+  Table table({{"ID"},
+               {"KIND"},
+               {"STATUS"},
+               {"RUNNING", kRight},
+               {"HEALTHY", kRight},
+               {"NOTE"}});
+  for (const client::AppSummary& app : answer.apps) {
+    table.Add({Printable(app.id), Printable(app.kind), Printable(app.status),
+               absl::StrCat(app.running, "/", app.instances),
+               app.has_health_checks ? absl::StrCat(app.healthy) : "",
+               NoteOf(app)});
+  }
+  std::vector<std::string> lines = table.Lines();
+  for (const client::AppSummary& app : answer.apps) {
+    for (std::string& line : WarningLines(app))
+      lines.push_back(std::move(line));
+  }
+  return lines;
+}
+
+std::vector<std::string> WarningLines(const client::AppSummary& app) {
+  return WarningsAbout(app.id, app.warnings);
+}
+
+std::vector<std::string> WarningLines(const client::Change& change) {
+  std::vector<std::string> lines = WarningsAbout(change.id, change.warnings);
+  if (change.resident && change.kind == "delete") {
+    lines.push_back(absl::StrCat("warning: ", Printable(change.id),
+                                 ": deleting it destroys its persistent "
+                                 "volumes, which no rollback restores"));
+  }
+  return lines;
+}
+
+std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
+  std::vector<std::string> lines;
+  for (const client::Change& group : dry_run.groups) {
+    lines.push_back(
+        absl::StrCat(Printable(group.kind), " group ", Printable(group.id)));
+  }
+  for (const client::Change& change : dry_run.changes) {
+    const std::string kind = Printable(change.kind);
+    lines.push_back(absl::StrCat(
+        kind == "restart" ? "update" : kind, " ", Printable(change.id),
+        kind == "restart" ? " (replaces all instances)" : "",
+        kind == "scale" ? " (no restart)" : ""));
+    for (const client::FieldChange& field : change.fields) {
+      lines.push_back(absl::StrCat("  ", Printable(field.path), ": ",
+                                   FieldValue(field.before), " -> ",
+                                   FieldValue(field.after)));
+    }
+    if (!change.obstacle.empty()) {
+      lines.push_back(
+          absl::StrCat("  cannot run: ", Printable(change.obstacle)));
+    }
+  }
+  return lines;
+}
+
+std::vector<std::string> StepLines(const client::DryRun& dry_run) {
+  std::vector<std::string> lines;
+  for (const client::Step& step : dry_run.steps) {
+    std::vector<std::string> actions;
+    for (const client::StepAction& action : step.actions) {
+      actions.push_back(
+          absl::StrCat(Printable(action.name), " ", Printable(action.id)));
+    }
+    lines.push_back(absl::StrCat("step ", lines.size() + 1, ": ",
+                                 absl::StrJoin(actions, ", ")));
+  }
+  for (const std::string& id : dry_run.locked_by) {
+    lines.push_back(absl::StrCat("locked by deployment ", Printable(id)));
+  }
+  return lines;
+}
+
+std::string SummaryLine(const client::AppSummary& summary) {
+  std::string line = absl::StrCat(Printable(summary.id), ": ", summary.running,
+                                  " of ", summary.instances, " running");
+  if (summary.has_health_checks) {
+    absl::StrAppend(&line, ", ", summary.healthy, " healthy");
+  }
+  for (const auto& [count, word] : {std::pair(summary.unhealthy, "unhealthy"),
+                                    std::pair(summary.staged, "staged"),
+                                    std::pair(summary.outdated, "outdated")}) {
+    if (count > 0) {
+      absl::StrAppend(&line, ", ", count, " ", word);
+    }
+  }
+  if (!summary.reason.empty()) {
+    absl::StrAppend(&line, "; ", Printable(summary.reason));
+  }
+  return line;
+}
+
+}  // namespace quorate::cli

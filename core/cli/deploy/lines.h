@@ -1,0 +1,53 @@
+// The text that `mesos apps` and `mesos deploy` print for the API's answers.
+// It has no control characters, whatever the answers hold.
+
+#ifndef QUORATE_CORE_CLI_DEPLOY_LINES_H_
+#define QUORATE_CORE_CLI_DEPLOY_LINES_H_
+
+#include <string>
+#include <vector>
+
+#include "core/cli/table.h"
+#include "core/client/deployments.h"
+#include "core/json/value.h"
+
+namespace quorate::cli {
+
+// A table for the answer of GET /v2/quorate/apps, followed by the warnings.
+std::vector<std::string> AppsLines(const client::AppList& answer);
+
+std::vector<std::string> WarningLines(const client::AppSummary& app);
+std::vector<std::string> WarningLines(const client::Change& change);
+
+std::vector<std::string> ChangeLines(const client::DryRun& dry_run);
+std::vector<std::string> StepLines(const client::DryRun& dry_run);
+
+// "/web: 2 of 3 running, 1 healthy; <reason>".
+std::string SummaryLine(const client::AppSummary& summary);
+
+}  // namespace quorate::cli
+
+// The released names.
+namespace quorate::marathon::client {
+[[deprecated]] inline std::string PrintableText(const json::Value& value) {
+  return cli::Printable(value.AsString());
+}
+[[deprecated]] inline auto AppsLines(const json::Value& value) {
+  return cli::AppsLines(quorate::client::As<quorate::client::AppList>(value));
+}
+[[deprecated]] inline auto WarningLines(const json::Value& value) {
+  return cli::WarningLines(quorate::client::As<quorate::client::Change>(value));
+}
+[[deprecated]] inline auto ChangeLines(const json::Value& value) {
+  return cli::ChangeLines(quorate::client::As<quorate::client::DryRun>(value));
+}
+[[deprecated]] inline auto StepLines(const json::Value& value) {
+  return cli::StepLines(quorate::client::As<quorate::client::DryRun>(value));
+}
+[[deprecated]] inline auto SummaryLine(const json::Value& value) {
+  return cli::SummaryLine(
+      quorate::client::As<quorate::client::AppSummary>(value));
+}
+}  // namespace quorate::marathon::client
+
+#endif  // QUORATE_CORE_CLI_DEPLOY_LINES_H_

@@ -1,0 +1,147 @@
+#include "core/client/channel.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/http/url.h"
+
+namespace quorate::client {
+
+std::string Origin::Address() const { return absl::StrCat(host, ":", port); }
+
+std::string Origin::Url() const {
+  return (tls ? "https://" : "http://") + Address();
+}
+
+absl::StatusOr<std::vector<Origin>> ParseOrigins(absl::string_view text,
+                                                 const Origin& defaults,
+                                                 bool scheme_sets_port) {
+  std::vector<Origin> origins;
+  for (const absl::string_view item :
+       absl::StrSplit(text, absl::ByAnyChar(", \t\r\n"), absl::SkipEmpty())) {
+    const std::optional<http::Url> url = http::ParseUrl(item);
+    if (!url || !url->is_origin()) {
+      return absl::InvalidArgumentError(
+          "expected host:port,... or http://host:port, without a path or "
+          "credentials");
+    }
+    origins.push_back(
+        {url->scheme.empty() ? defaults.tls : url->scheme == "https", url->host,
+         scheme_sets_port ? url->EffectivePort(defaults.port)
+                          : url->port.value_or(defaults.port)});
+  }
+  return origins;
+}
+
+Transport TransportOver(io::Clock& clock, io::Network& network,
+                        io::Duration timeout) {
+  return {&clock, [&network](bool) -> io::Network& { return network; },
+          timeout};
+}
+
+bool MeansUnavailable(int http_status) {
+  return http_status >= 502 && http_status <= 504;
+}
+
+Channel::Channel(Transport transport, Options options)
+    : transport_(std::move(transport)), options_(std::move(options)) {
+  if (!options_.origins.empty()) origin_ = options_.origins.front();
+}
+
+void Channel::Send(http::Request request, Retry retry, Done done) {
+  if (std::exchange(done_, std::move(done)) != nullptr) {
+    timer_.Cancel();
+    lookup_.reset();
+    connection_.reset();
+  }
+  request_ = std::move(request);
+  if (!options_.authorization.empty()) {
+    request_.headers.Set("Authorization", options_.authorization);
+  }
+  retry_ = retry;
+  deadline_ = transport_.clock->Now() + kPatience;
+  failures_ = redirects_ = 0;
+  Attempt();
+}
+
+void Channel::Attempt() {
+  if (connection_ != nullptr) {
+    return connection_->Send(request_,
+                             std::bind_front(&Channel::OnResponse, this));
+  }
+  if (options_.locate == nullptr) return Connect();
+  options_.locate([this](const absl::StatusOr<Origin>& leader) {
+    if (!leader.ok()) return Finish({}, leader.status());
+    origin_ = *leader;
+    Connect();
+  });
+}
+
+void Channel::Connect() {
+  lookup_ = http::ResolveEndpoint(
+      transport_.network(origin_.tls), origin_.host, origin_.port, failures_,
+      [this](const absl::StatusOr<io::Endpoint>& endpoint) {
+        if (!endpoint.ok()) return OnUnavailable(endpoint.status());
+        connection_ = std::make_unique<http::ClientConnection>(
+            *transport_.clock, transport_.network(origin_.tls), *endpoint,
+            http::ClientOptions{.connect_timeout = options_.connect_timeout,
+                                .response_timeout = transport_.timeout,
+                                .max_body_bytes = options_.max_body_bytes});
+        Attempt();
+      });
+}
+
+void Channel::OnResponse(absl::StatusOr<http::Response> response) {
+  has_answered_ |= response.ok();
+  if (response.ok() && FollowRedirect(*response)) return;
+  if (!response.ok() || response->status == 307 ||
+      MeansUnavailable(response->status)) {
+    return OnUnavailable(std::move(response));
+  }
+  Finish(origin_, std::move(response));
+}
+
+bool Channel::FollowRedirect(const http::Response& response) {
+  constexpr size_t kMaxRedirects = 5;
+  if (response.status != 307 || !options_.follows_redirects) return false;
+  const std::optional<http::Url> leader =
+      http::ParseUrl(response.headers.Get("Location").value_or(""));
+  if (!leader || ++redirects_ > kMaxRedirects) return false;
+  // A redirect never takes the credential from TLS to plain text.
+  origin_ = {origin_.tls || leader->scheme == "https", leader->host,
+             leader->EffectivePort(origin_.port)};
+  connection_.reset();
+  timer_ = transport_.clock->RunAfter({}, [this] { Connect(); });
+  return true;
+}
+
+void Channel::OnUnavailable(absl::StatusOr<http::Response> response) {
+  constexpr io::Duration kRetryDelay = std::chrono::milliseconds(500);
+  const Origin failed = origin_;
+  if (!options_.origins.empty()) {
+    position_ = (position_ + 1) % options_.origins.size();
+    origin_ = options_.origins[position_];
+  }
+  redirects_ = 0;
+  connection_.reset();
+  const bool tried_all = ++failures_ >= options_.origins.size();
+  const bool waits = retry_ == Retry::kThroughFailover && has_answered_ &&
+                     transport_.clock->Now() < deadline_;
+  if (retry_ == Retry::kNever || (tried_all && !waits)) {
+    return Finish(failed, std::move(response));
+  }
+  timer_ = transport_.clock->RunAfter(tried_all ? kRetryDelay : io::Duration(),
+                                      [this] { Attempt(); });
+}
+
+void Channel::Finish(const Origin& from,
+                     absl::StatusOr<http::Response> response) {
+  timer_ = transport_.clock->RunAfter(
+      {}, [this, from, response = std::move(response)]() mutable {
+        std::exchange(done_, nullptr)(Origin(from), std::move(response));
+      });
+}
+
+}  // namespace quorate::client

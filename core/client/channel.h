@@ -1,0 +1,121 @@
+// Finds the instance of a service that answers, and sends requests to it. The
+// clients of the masters, Marathon and Chronos differ only in their options and
+// in how they word errors.
+//
+// It stays with an instance until that is unavailable: it does not answer, or
+// answers 502, 503 or 504. Then it turns to the next one.
+
+#ifndef QUORATE_CORE_CLIENT_CHANNEL_H_
+#define QUORATE_CORE_CLIENT_CHANNEL_H_
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/http/client.h"
+#include "io/clock.h"
+#include "io/network.h"
+
+namespace quorate::client {
+
+struct Origin {
+  bool tls = false;
+  std::string host;
+  uint16_t port = 0;
+
+  std::string Address() const;  // "host:port"
+  std::string Url() const;
+};
+
+// Reads "[http[s]://]host[:port]" items, separated by commas. `defaults` has
+// the scheme and the port of a bare host. With `scheme_sets_port`, a URL
+// without a port has 80 or 443.
+absl::StatusOr<std::vector<Origin>> ParseOrigins(absl::string_view text,
+                                                 const Origin& defaults,
+                                                 bool scheme_sets_port = true);
+
+struct Transport {
+  io::Clock* clock = nullptr;
+  std::function<io::Network&(bool tls)> network;
+  io::Duration timeout = std::chrono::seconds(30);  // For each attempt.
+};
+
+// Uses `network` for every origin.
+Transport TransportOver(io::Clock& clock, io::Network& network,
+                        io::Duration timeout);
+
+bool MeansUnavailable(int http_status);
+
+class Channel {
+ public:
+  static constexpr io::Duration kPatience = std::chrono::seconds(30);
+
+  enum class Retry {
+    kNever,  // For a change, which may have taken effect without an answer.
+    kEachInstance,
+    // Also goes on for kPatience if the service has ever answered.
+    kThroughFailover,
+  };
+
+  using OnLocated = std::function<void(const absl::StatusOr<Origin>&)>;
+  struct Options {
+    std::vector<Origin> origins = {};
+    // Replaces `origins` for a service that can be asked for its leader.
+    std::function<void(OnLocated)> locate = nullptr;
+    std::string authorization = {};  // The header's value, or empty.
+    // Otherwise a 307 is the result, and the next request goes elsewhere.
+    bool follows_redirects = false;
+    io::Duration connect_timeout = std::chrono::seconds(5);
+    size_t max_body_bytes = 256 << 20;
+  };
+
+  // Receives the result of the last attempt. `from` has no host if `locate` has
+  // failed.
+  using Done =
+      std::function<void(const Origin& from, absl::StatusOr<http::Response>)>;
+
+  Channel(Transport transport, Options options);
+
+  // Abandons a request that is under way. `done` runs in a later turn, and may
+  // destroy the channel.
+  void Send(http::Request request, Retry retry, Done done);
+
+  // Where the next request goes, and the position in Options::origins that has
+  // led there.
+  const Origin& origin() const { return origin_; }
+  size_t position() const { return position_; }
+
+ private:
+  void Attempt();
+  void Connect();
+  void OnResponse(absl::StatusOr<http::Response> response);
+  bool FollowRedirect(const http::Response& response);
+  void OnUnavailable(absl::StatusOr<http::Response> response);
+  void Finish(const Origin& from, absl::StatusOr<http::Response> response);
+
+  const Transport transport_;
+  const Options options_;
+  Origin origin_;
+  size_t position_ = 0;
+  bool has_answered_ = false;
+  std::unique_ptr<io::Connector> lookup_;
+  std::unique_ptr<http::ClientConnection> connection_;
+  io::Timer timer_;
+
+  // The current request.
+  http::Request request_;
+  Retry retry_ = Retry::kNever;
+  Done done_;
+  io::Instant deadline_;
+  size_t failures_ = 0;
+  size_t redirects_ = 0;
+};
+
+}  // namespace quorate::client
+
+#endif  // QUORATE_CORE_CLIENT_CHANNEL_H_

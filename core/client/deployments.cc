@@ -1,0 +1,105 @@
+#include "core/client/deployments.h"
+
+namespace quorate::client {
+
+void TaskFailure::Read(const Field& in) {
+  in.Required("taskId", task_id);
+  in.Required("state", state);
+  in.Optional("host", host);
+  in.Optional("slaveId", agent_id);
+  in.Optional("message", message);
+  in.Optional("timestamp", timestamp);
+}
+
+void Canary::Read(const Field& in) {
+  in.Required("state", state);
+  in.Optional("promoteAfterSeconds", promote_after_seconds);
+}
+
+void AppSummary::Read(const Field& in) {
+  in.Required("id", id);
+  in.Required("status", status);
+  in.Optional("kind", kind);
+  in.Required("instances", instances);
+  in.Required("running", running);
+  in.Optional("hasHealthChecks", has_health_checks);
+  in.RequiredIf(has_health_checks, "healthy", healthy);
+  in.Optional("unhealthy", unhealthy);
+  in.Optional("staged", staged);
+  in.Optional("outdated", outdated);
+  in.Optional("deploymentId", deployment_id);
+  in.Optional("reason", reason);
+  in.Optional("obstacle", obstacle);
+  in.Optional("warnings", warnings);
+  in.Optional("canary", canary);
+  in.Optional("lastTaskFailure", last_failure);
+}
+
+void AppList::Read(const Field& in) { in.Required("apps", apps); }
+
+void FieldChange::Read(const Field& in) {
+  in.Required("path", path);
+  in.Optional("before", before);
+  in.Optional("after", after);
+}
+
+void Change::Read(const Field& in) {
+  in.Required("id", id);
+  in.Required("change", kind);
+  in.Optional("resident", resident);
+  in.Optional("fields", fields);
+  in.Optional("warnings", warnings);
+  if (!in.Has("warnings")) in.Optional("warning", obstacle);
+}
+
+void StepAction::Read(const Field& in) {
+  in.Required("action", name);
+  is_pod = in.Has("pod");
+  in.Required(is_pod ? "pod" : "app", id);
+}
+
+void Step::Read(const Field& in) { in.Required("actions", actions); }
+
+void DryRun::Read(const Field& in) {
+  in.Required("changes", changes);
+  in.Optional("groups", groups);
+  in.Optional("steps", steps);
+  in.Optional("lockedBy", locked_by);
+}
+
+void AcceptedChange::Read(const Field& in) {
+  in.Required("deploymentId", deployment_id);
+}
+
+void Deployment::Read(const Field& in) {
+  in.Required("id", id);
+  in.Optional("affectedApps", affected);
+  in.Optional("affectedPods", affected);
+}
+
+void DeploymentPlan::Read(const Field& in) { in.Required("steps", steps); }
+
+void DeploymentProgress::Read(const Field& in) {
+  in.Required("state", state);
+  in.Optional("currentStep", current_step);
+  in.Optional("totalSteps", total_steps);
+  in.RequiredIf(is_running(), "actions", actions);
+  in.Optional("reason", reason);
+  in.Optional("rollbackId", rollback_id);
+  in.Optional("rollbackOf", rollback_of);
+}
+
+bool DeploymentProgress::is_running() const { return state == "running"; }
+
+void Balancer::Read(const Field& in) {
+  in.Required("name", name);
+  in.Required("reporting", reporting);
+  in.Optional("silentSeconds", silent_seconds);
+  in.Optional("problems", problems);
+}
+
+void BalancerList::Read(const Field& in) {
+  in.Required("balancers", balancers);
+}
+
+}  // namespace quorate::client

@@ -1,0 +1,175 @@
+// Marathon's summaries of apps and pods, its dry runs and its deployments.
+
+#ifndef QUORATE_CORE_CLIENT_DEPLOYMENTS_H_
+#define QUORATE_CORE_CLIENT_DEPLOYMENTS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/client/decode.h"
+
+namespace quorate::client {
+
+struct TaskFailure {
+  std::string task_id;
+  std::string state;
+  std::string host;
+  std::string agent_id;
+  std::string message;
+  std::string timestamp;
+
+  void Read(const Field& in);
+};
+
+struct Canary {
+  std::string state;  // "starting", "held" or "promoted".
+  std::optional<int64_t> promote_after_seconds;
+
+  void Read(const Field& in);
+};
+
+// An app or a pod.
+struct AppSummary {
+  std::string id;
+  std::string status;
+  // "app" or "pod"; empty while it is being removed.
+  std::string kind;
+  int64_t instances = 0;
+  int64_t running = 0;
+  bool has_health_checks = false;
+  int64_t healthy = 0;
+  int64_t unhealthy = 0;
+  int64_t staged = 0;
+  int64_t outdated = 0;
+  std::string deployment_id;
+  std::string reason;    // What it waits for.
+  std::string obstacle;  // Why no instance can start.
+  std::vector<std::string> warnings;
+  std::optional<Canary> canary;
+  std::optional<TaskFailure> last_failure;
+
+  void Read(const Field& in);
+};
+
+// /v2/quorate/apps.
+struct AppList {
+  static constexpr char kSubject[] = "Marathon's list of apps";
+
+  std::vector<AppSummary> apps;
+
+  void Read(const Field& in);
+};
+
+struct FieldChange {
+  std::string path;
+  json::Value before;
+  json::Value after;
+
+  void Read(const Field& in);
+};
+
+// The change of an app, a pod or a group.
+struct Change {
+  std::string id;
+  // "create", "delete", "restart", "scale", ...
+  std::string kind;
+  bool resident = false;
+  std::vector<FieldChange> fields;
+  std::vector<std::string> warnings;
+  // Set by an earlier release, which has no `warnings`.
+  std::string obstacle;
+
+  void Read(const Field& in);
+};
+
+struct StepAction {
+  std::string name;
+  std::string id;
+  bool is_pod = false;
+
+  void Read(const Field& in);
+};
+
+struct Step {
+  std::vector<StepAction> actions;
+
+  void Read(const Field& in);
+};
+
+// The answer to a request with dryRun=true.
+struct DryRun {
+  static constexpr char kSubject[] = "Marathon's dry run";
+
+  std::vector<Change> changes;
+  std::vector<Change> groups;
+  std::vector<Step> steps;
+  std::vector<std::string> locked_by;
+
+  void Read(const Field& in);
+};
+
+struct AcceptedChange {
+  static constexpr char kSubject[] = "Marathon's answer to the change";
+
+  std::string deployment_id;
+
+  void Read(const Field& in);
+};
+
+// An item of /v2/deployments.
+struct Deployment {
+  std::string id;
+  std::vector<std::string> affected;  // Apps and pods.
+
+  void Read(const Field& in);
+};
+
+// /v2/deployments/ID.
+struct DeploymentPlan {
+  static constexpr char kSubject[] = "Marathon's plan of the deployment";
+
+  std::vector<Step> steps;
+
+  void Read(const Field& in);
+};
+
+// /v2/quorate/deployments/ID.
+struct DeploymentProgress {
+  static constexpr char kSubject[] = "Marathon's report on the deployment";
+
+  // "running", "succeeded", "failed" or "cancelled".
+  std::string state;
+  int64_t current_step = 0;
+  int64_t total_steps = 0;
+  std::vector<AppSummary> actions;  // The apps of the current step.
+  std::string reason;
+  std::string rollback_id;  // The deployment that undoes this one.
+  std::string rollback_of;  // The deployment that this one undoes.
+
+  bool is_running() const;
+  void Read(const Field& in);
+};
+
+struct Balancer {
+  std::string name;
+  bool reporting = false;
+  int64_t silent_seconds = 0;
+  uint64_t problems = 0;
+
+  void Read(const Field& in);
+};
+
+// /v2/quorate/balancers.
+struct BalancerList {
+  static constexpr char kSubject[] = "Marathon's list of load balancers";
+
+  std::vector<Balancer> balancers;
+
+  void Read(const Field& in);
+};
+
+}  // namespace quorate::client
+
+#endif  // QUORATE_CORE_CLIENT_DEPLOYMENTS_H_
