@@ -14,7 +14,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/auth/access_token.h"
-#include "core/auth/cipher.h"
 #include "core/auth/config.h"
 #include "core/auth/secret.h"
 #include "core/json/value.h"
@@ -22,6 +21,7 @@
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/file_editor.h"
+#include "sim/auth/hash_cipher.h"
 #include "sim/cluster.h"
 #include "sim/containers/containers.h"
 #include "sim/frameworks/api_client.h"
@@ -43,35 +43,6 @@ constexpr io::Duration kPushTime = 3s;
 constexpr io::Duration kKeyReloadTime = 5s;
 
 std::string KeyLine(char digit) { return std::string(64, digit) + "\n"; }
-
-// Stands in for AES-GCM.
-class HashCipher final : public auth::Cipher {
- public:
-  std::string Seal(const Parameters& parameters,
-                   absl::string_view clear) const override {
-    return Mask(parameters, clear) + Tag(parameters, clear);
-  }
-  std::optional<std::string> Open(const Parameters& parameters,
-                                  absl::string_view sealed) const override {
-    const std::string clear =
-        Mask(parameters, sealed.substr(0, sealed.size() - kTagBytes));
-    if (!absl::EndsWith(sealed, Tag(parameters, clear))) return std::nullopt;
-    return clear;
-  }
-
- private:
-  static std::string Mask(const Parameters& with, absl::string_view bytes) {
-    const std::string pad = auth::HmacSha256(with.key, with.nonce);
-    std::string masked(bytes);
-    for (size_t i = 0; i < masked.size(); ++i) masked[i] ^= pad[i % pad.size()];
-    return masked;
-  }
-  static std::string Tag(const Parameters& with, absl::string_view clear) {
-    return auth::HmacSha256(with.key,
-                            StrCat(with.nonce, with.associated, clear))
-        .substr(0, kTagBytes);
-  }
-};
 
 auth::Config Protected() {
   auth::Config config;
@@ -204,7 +175,7 @@ class ProtectedCluster {
     auth::Config config = Protected();
     config.frameworks = true;
     config.secrets_key = auth::Source{text, "/keys"};
-    config.cipher = std::make_shared<HashCipher>();
+    config.cipher = std::make_shared<sim::HashCipher>();
     master.ChangeFlags([&config](master::MasterOptions& flags) {
       flags.security = std::make_shared<auth::Config>(config);
     });
