@@ -2,10 +2,12 @@
 """Runs clang-tidy over all C++ of the repository, on all processors.
 
 usage: clang_tidy.py [FILE...]
+       clang_tidy.py --save-plan=PLAN
 
-A file that was clean is skipped until it, a header of ours that it includes,
+The files of a target are checked together, as they are compiled. A unit that
+was clean is skipped until one of its files, a header of ours that they include,
 the configuration, a library or the tool changes. Run from the repository's
-root.
+root. With CLANG_TIDY_PLAN=PLAN in the environment, Bazel is not needed.
 """
 
 import collections
@@ -29,15 +31,17 @@ PACKAGES = pathlib.Path(".bazelrc.local")
 CONFIG = pathlib.Path(".clang-tidy")
 
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
-# Only gcc knows these, or they only concern the output.
-_DROPPED = {"-fno-canonical-system-headers", "-fpch-deps", "-MD", "-Werror",
-            "-Wno-restrict", "-Wno-stringop-overflow",
-            "-Wno-maybe-uninitialized"}
-# Without its precompiled header a file has to include what it uses.
-_DROPPED_WITH_VALUE = {"-MF", "-o", "-include", "-c"}
+# These only concern the output or the build's precompiled headers, which belong
+# to another version of clang.
+_DROPPED = {"-MD", "-Werror", "-fcolor-diagnostics", "-fno-exceptions", "-O0",
+            "-Os", "-U_FORTIFY_SOURCE", "-Wno-deprecated-declarations"}
+_DROPPED_WITH_VALUE = {"-MF", "-o", "-c", "-include-pch", "-isysroot",
+                       "-Xclang"}
+_LINE_MARKER = re.compile(r'^#line 1 "(.*)"$', re.MULTILINE)
 # Most of the time would go into these. They are precompiled, but only for
 # files that include them anyway.
-_HEAVY = ("core/api/mesos.pb.h", "core/log/paxos/log.pb.h", "gtest/gtest.h")
+_HEAVY = ("absl/status/statusor.h", "core/api/mesos.pb.h",
+          "core/api/master.pb.h", "core/log/paxos/log.pb.h", "gtest/gtest.h")
 
 
 def output_of(*command):
@@ -50,7 +54,8 @@ def bazel(*arguments):
 
 
 def build_generated_sources():
-    targets = bazel("query", "kind(genrule, //...)").split()
+    targets = bazel("query", "filter('_gen$', kind(genrule, //...)) + "
+                    "kind(_translation_unit, //...)").split()
     if targets:
         bazel("build", *targets)
 
@@ -66,6 +71,8 @@ def kept(arguments):
             next(words)
         elif word == "-iquote":
             folder = next(words)
+            if "external/" in folder:
+                continue  # It has no headers.
             # What protoc writes is not ours to check.
             yield "-isystem" if folder.startswith("bazel-out/") else word
             yield folder
@@ -74,16 +81,15 @@ def kept(arguments):
 
 
 def compiler_flags():
-    """Each .cc file of ours -> its flags."""
+    """Each translation unit of ours -> its flags."""
     actions = json.loads(bazel(
         "aquery", "--output=jsonproto", "--include_artifacts=false",
-        "--define=unity=off",
         "mnemonic('CppCompile', //...)"))
     flags = {}
     for action in actions.get("actions", []):
         arguments = action["arguments"]
         name = arguments[arguments.index("-c") + 1]
-        if name.startswith(("external/", "bazel-out/")):
+        if name.startswith(("external/", "bazel-out/")) and ".unit" not in name:
             continue
         # A BUILD file may name what is not there yet; the build says so.
         if not os.path.exists(name):
@@ -160,6 +166,24 @@ def with_precompiled_headers(flags, sources, folder, pool):
     return flags | {name: job.result() for name, job in shared.items()}
 
 
+def files_of(unit: str) -> list[str]:
+    text = pathlib.Path(unit).read_text(encoding="utf-8")
+    return _LINE_MARKER.findall(text) or [unit]
+
+
+def with_source_lines(report: str, unit: str) -> str:
+    """Replaces positions in a concatenated unit with those in its files."""
+    lines = pathlib.Path(unit).read_text(encoding="utf-8").split("\n")
+
+    def position(found: re.Match[str]) -> str:
+        for distance, line in enumerate(reversed(lines[:int(found[1])])):
+            if marker := _LINE_MARKER.match(line):
+                return f"{marker[1]}:{distance}"
+        return found[0]
+
+    return re.sub(rf"\S*{re.escape(unit)}:(\d+)", position, report)
+
+
 def check(name, flags):
     """(name, what clang-tidy says or "", seconds)."""
     start = time.monotonic()
@@ -171,7 +195,7 @@ def check(name, flags):
     if result.returncode:
         said = (result.stdout.strip() or result.stderr.strip() or
                 "%s ended with %d" % (TOOL, result.returncode))
-    return name, said, time.monotonic() - start
+    return name, with_source_lines(said, name), time.monotonic() - start
 
 
 def run(flags, read_sources):
@@ -183,7 +207,7 @@ def run(flags, read_sources):
     # The most work first, so that no processor is idle at the end.
     names.sort(key=lambda name: -pathlib.Path(name).stat().st_size)
     CLEAN.mkdir(parents=True, exist_ok=True)
-    print("clang-tidy: %d files, %d of them to check" %
+    print("clang-tidy: %d units, %d of them to check" %
           (len(marks), len(names)), flush=True)
     bad = 0
     with tempfile.TemporaryDirectory() as folder, \
@@ -206,11 +230,21 @@ def run(flags, read_sources):
 
 
 def main(argv):
-    build_generated_sources()
-    flags = compiler_flags()
-    if argv:
-        flags = {name: flags[name] for name in flags if name in argv}
-    generated = bazel("info", "bazel-genfiles").strip()
+    if plan := os.environ.get("CLANG_TIDY_PLAN"):
+        generated, flags = json.loads(pathlib.Path(plan).read_text())
+    else:
+        build_generated_sources()
+        generated = bazel("info", "bazel-genfiles").strip()
+        flags = compiler_flags()
+    if argv and argv[0].startswith("--save-plan="):
+        pathlib.Path(argv[0].partition("=")[2]).write_text(
+            json.dumps([generated, flags]))
+        return 0
+    flags = {name: tuple(flags[name]) for name in flags
+             if not argv or set(argv) & set(files_of(name))}
+    # Huge pages for the heap make clang faster.
+    os.environ["GLIBC_TUNABLES"] = (
+        "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=33554432")
     version = output_of("dpkg-query", "-W", TOOL)
     return 1 if run(flags, lambda: Sources(generated, version)) else 0
 

@@ -5,8 +5,9 @@ load("//third_party:python.bzl", "python_test")
 def process_test(name, data, size = "medium", tags = [], **kwargs):
     """Runs NAME.py with the end-to-end harness.
 
-    The test is `exclusive`, so that other tests cannot slow its processes past
-    their timeouts, and `local`, because the sandbox hides what pidfds and /proc
+    The test gets a network namespace of its own, and runs beside others. One
+    with the tag "requires-network" uses the host's network and its caches, and
+    runs alone. All are `local`, because the sandbox hides what pidfds and /proc
     show.
 
     Args:
@@ -16,11 +17,13 @@ def process_test(name, data, size = "medium", tags = [], **kwargs):
       tags: further tags; "slow" moves the test to `./dev test --all`.
       **kwargs: as for python_test.
     """
+    on_host = "requires-network" in tags
     python_test(
         name = name,
         size = size,
         src = name + ".py",
         data = data + ["//prod/e2e/harness"],
-        tags = tags + ["exclusive", "local"],
+        tags = tags + ["local"] + (["exclusive"] if on_host else []),
+        wrapper = None if on_host else "//prod/e2e/harness:own_network.sh",
         **kwargs
     )

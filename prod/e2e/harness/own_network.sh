@@ -1,0 +1,29 @@
+#!/bin/bash
+# Runs a command in a network namespace of its own, which has only a loopback
+# interface, so that tests can use the same ports at the same time. Where the
+# system permits no namespace, the commands take turns instead.
+#
+# usage: own_network.sh COMMAND [ARGUMENT...]
+#        own_network.sh --probe     succeeds if namespaces are permitted
+set -euo pipefail
+
+if [ "$1" = --inside ]; then
+  ip link set lo up
+  # Programs listen on the address of the host's name by default.
+  for address in $2; do ip address add "$address/32" dev lo; done
+  shift 2
+  [ "$(id -u)" = 0 ] || set -- setpriv --inh-caps=-all --ambient-caps=-all "$@"
+  exec "$@"
+fi
+
+unshare=(unshare --net)
+[ "$(id -u)" = 0 ] || unshare+=(--map-current-user --keep-caps)
+if reason=$("${unshare[@]}" ip link set lo up 2>&1); then
+  [ "$1" != --probe ] || exit 0
+  addresses=$({ getent ahostsv4 "$HOSTNAME" || true; } |
+    awk '$1 !~ /^127[.]/ { print $1 }' | sort -u)
+  exec "${unshare[@]}" "$0" --inside "$addresses" "$@"
+fi
+[ "$1" != --probe ] || exit 1
+echo "No network namespace ($reason); waiting for the other tests." >&2
+exec flock --close "/tmp/quorate-process-tests-$(id -u).lock" "$@"

@@ -1,0 +1,26 @@
+"""Tests that process tests cannot take each other's ports."""
+
+import os
+import socket
+import subprocess
+import sys
+import unittest
+
+SCRIPT = "prod/e2e/harness/own_network.sh"
+
+
+class OwnNetworkTest(unittest.TestCase):
+    def test_a_port_that_is_taken_outside_is_free_inside(self):
+        if subprocess.run([SCRIPT, "--probe"]).returncode:
+            self.skipTest("this system permits no network namespaces")
+        address = self.enterContext(
+            socket.create_server(("127.0.0.1", 0))).getsockname()
+        output = subprocess.check_output([
+            SCRIPT, sys.executable, "-c",
+            f"import os, socket; server = socket.create_server({address}); "
+            f"socket.create_connection({address}); print(os.getuid())"])
+        self.assertEqual(int(output), os.getuid())
+
+    def test_the_exit_status_is_the_commands(self):
+        done = subprocess.run([SCRIPT, "sh", "-c", "exit 7"])
+        self.assertEqual(done.returncode, 7)
