@@ -82,6 +82,12 @@ class ContainerRuntime {
   // already. Does nothing for any other kind of file.
   virtual absl::Status GrantAccess(const SandboxPath& path,
                                    const UserIds& user) = 0;
+  // Makes `user` the owner of a directory that belongs to root or to the user
+  // `from`. Otherwise, and in a runtime without owners, it is GrantAccess.
+  virtual absl::Status GiveDirectory(const SandboxPath& path,
+                                     const UserIds& user, uint32_t /*from*/) {
+    return GrantAccess(path, user);
+  }
   // A regular file of at most 1 MB, read with the rights of the host's user
   // `user`, or of this process if that is empty. If `path.relative` is empty,
   // `path.root` is the file.

@@ -236,15 +236,21 @@ Operations::Context Agent::Core::OperationsContext() {
 }
 
 Commands::Context Agent::Core::CommandsContext() {
-  return {.executors = executors_,
-          .operations = operations_,
-          .drain = drain_,
-          .shut_down = [this](const std::string& reason) {
-            // The master removes a running agent only on this confirmation.
-            Unregister();
-            Retire(io::kExitFailure,
-                   "the master refuses this agent: " + reason);
-          }};
+  return {
+      .executors = executors_,
+      .operations = operations_,
+      .drain = drain_,
+      .shut_down = [this](const std::string& reason) {
+        // Its supervisor would otherwise bring it back under a new id.
+        // Masters of all releases use these words.
+        if (reason.ends_with("marked gone by an operator")) {
+          store_.Write([](Checkpoints& files) { return files.WriteRetired(); },
+                       [] {});
+        }
+        // The master removes a running agent only on this confirmation.
+        Unregister();
+        Retire(io::kExitFailure, "the master refuses this agent: " + reason);
+      }};
 }
 
 Endpoints::Context Agent::Core::EndpointsContext() {

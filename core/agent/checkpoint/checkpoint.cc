@@ -223,6 +223,11 @@ absl::Status Checkpoints::ForgetFramework(absl::string_view agent_id,
   return disk_.RemoveTree(directory);
 }
 
+absl::Status Checkpoints::WriteRetired() {
+  return WriteFile(paths_.Meta(), "retired",
+                   "An operator has marked this agent as gone.\n");
+}
+
 absl::Status Checkpoints::Forget() {
   RETURN_IF_ERROR(CommitJournal());
   const absl::Status removed = disk_.Remove(paths_.MetaAgents() + "/latest");

@@ -160,6 +160,9 @@ class Checkpoints {
                                absl::string_view framework_id);
   // Makes the next process register as a new agent.
   absl::Status Forget();
+  // Makes CheckWorkDir refuse the directory, until an operator removes the
+  // file.
+  absl::Status WriteRetired();
 
   // Creates the run's sandbox and the link runs/latest, without syncing them.
   absl::Status MakeSandbox(const Run& run);

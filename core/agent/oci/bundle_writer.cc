@@ -153,6 +153,19 @@ absl::Status BundleWriter::AddUser(const StoredImage& image,
         << "'; --docker_enforce_task_user prevents that for type DOCKER";
     return absl::OkStatus();
   }
+  // The agent has given the volumes to the task's user on the host. In a pod,
+  // other containers may run as that user, unless it is only a substitute.
+  const ContainerConfig& config = plan->config;
+  uint32_t former = 0;
+  if (!plan->owned.empty() && !config.user.empty() &&
+      (!config.volumes.empty() || !config.image_user.empty())) {
+    const auto on_host = runtime_.FindHostUser(config.user);
+    if (!on_host.ok()) return on_host.status();
+    former = on_host->uid;
+  }
+  for (const io::SandboxPath& path : plan->owned) {
+    RETURN_IF_ERROR(runtime_.GiveDirectory(path, *user, former));
+  }
   for (const io::SandboxPath& path : plan->writable) {
     RETURN_IF_ERROR(runtime_.GrantAccess(path, *user));
   }

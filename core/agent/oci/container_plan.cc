@@ -121,7 +121,8 @@ void PlanMounts(const Launch& launch, const RuntimeOptions& options,
     const auto source = io::ParseGuarded(mount.source);
     // The root of a sandbox or volume may be closed, even for reading.
     if (source && (!mount.read_only || source->relative.empty())) {
-      plan->writable.push_back(*source);
+      const bool owns = !mount.read_only && source->root != sandbox.root;
+      (owns ? plan->owned : plan->writable).push_back(*source);
     }
     mounts.push_back(std::move(mount));
   }

@@ -33,6 +33,9 @@ struct ContainerPlan {
   bool init = false;            // Starts the command through kInitPath.
   // The sandbox and the volumes in it, where the container's user must write.
   std::vector<io::SandboxPath> writable;
+  // The writable directories in persistent volumes, which that user must own:
+  // databases change their mode, and check their owner.
+  std::vector<io::SandboxPath> owned;
   // Mounted before the runtime starts; see PinMounts.
   std::vector<io::Mount> pins;
   // For ContainerRuntime::ReadFileAs.

@@ -56,6 +56,15 @@ absl::Status CheckWorkDir(io::Disk& disk, const std::string& work_dir) {
         absl::StrCat("the migration of --work_dir=", work_dir,
                      " is unfinished; run 'mesos migrate ", step, "' again"));
   }
+  const std::string marker = work_dir + "/meta/retired";
+  const absl::StatusOr<bool> retired = Exists(disk, marker);
+  if (!retired.ok()) return retired.status();
+  if (*retired) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("this agent was marked as gone. Disable its service or, "
+                     "to let it join as a new agent with its volumes, remove ",
+                     marker));
+  }
   const absl::StatusOr<bool> is_mesos = IsMesosMeta(disk, work_dir + "/meta");
   if (!is_mesos.ok() || !*is_mesos) return is_mesos.status();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -25,8 +25,9 @@ absl::StatusOr<bool> Exists(io::Disk& disk, const std::string& path);
 // True if a Mesos agent has written to `meta`, and Quorate's has not.
 absl::StatusOr<bool> IsMesosMeta(io::Disk& disk, const std::string& meta);
 
-// FailedPrecondition, with the remedy, if `work_dir` belongs to Mesos or is in
-// the middle of a migration. Only reads.
+// FailedPrecondition, with the remedy, if `work_dir` belongs to Mesos, is in
+// the middle of a migration, or is that of an agent that was marked as gone.
+// Only reads.
 absl::Status CheckWorkDir(io::Disk& disk, const std::string& work_dir);
 
 }  // namespace quorate::agent

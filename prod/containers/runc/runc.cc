@@ -262,6 +262,21 @@ class Runc final : public io::ContainerRuntime {
                             : ErrnoStatus(errno, path.ToString());
   }
 
+  absl::Status GiveDirectory(const io::SandboxPath& path,
+                             const io::UserIds& user, uint32_t from) override {
+    const absl::StatusOr<UniqueFd> file = OpenInSandbox(path, O_PATH);
+    if (!file.ok()) return file.status();
+    struct stat info;
+    if (fstat(file->get(), &info) != 0)
+      return ErrnoStatus(errno, path.ToString());
+    if (!S_ISDIR(info.st_mode) || (info.st_uid != 0 && info.st_uid != from)) {
+      return GrantAccess(path, user);
+    }
+    return fchownat(file->get(), "", user.uid, user.gid, AT_EMPTY_PATH) == 0
+               ? absl::OkStatus()
+               : ErrnoStatus(errno, "chown " + path.ToString());
+  }
+
  private:
   Words Command(const std::string& bundle) const {
     return {FindTool(program_).value_or(program_), "--root", StateOf(bundle)};

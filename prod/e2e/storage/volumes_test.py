@@ -13,7 +13,7 @@ from prod.e2e.storage.storage_agent import (
 
 
 def setUpModule():
-    global AGENT, IMAGE
+    global AGENT, IMAGE, WITH_USER
     has_root = isolate()
     AGENT = StorageAgent()
     unittest.addModuleCleanup(AGENT.stop)
@@ -23,6 +23,7 @@ def setUpModule():
         server = registry.Registry(AGENT.folder / "registry")
         unittest.addModuleCleanup(server.stop)
         IMAGE = server.push("busybox", [registry.busybox_layer()])
+        WITH_USER = server.push("user", [registry.busybox_layer()], User="app")
         flags += ["--containerizers=docker,mesos",
                   "--docker_registry=http://" + server.address]
     AGENT.start(*flags)
@@ -150,6 +151,25 @@ class Containers(unittest.TestCase):
         self.assertEqual(
             ["command", "docker", "image", "pod-command", "pod-image",
              "pod-task"], sorted(os.listdir(directory)))
+
+    def test_the_user_of_an_image_owns_its_volume(self):
+        volume = AGENT.create("owned")
+        self.addCleanup(AGENT.destroy, volume)
+        directory = AGENT.work / "volumes/roles" / ROLE / "owned"
+        task = AGENT.task("chmod 700 /db", container={
+            **mesos(WITH_USER),
+            "volumes": [sandbox_path("PARENT", "data/content", "/db")]})
+        task["command"]["user"] = "app"
+        launch_pod("pod3", [task], [volume])
+        result = AGENT.await_end(task["name"])
+        self.assertEqual("TASK_FINISHED", result.state, result)
+        self.assertEqual(1234, (directory / "content").stat().st_uid)
+        absolute = {"mode": "RW", "host_path": "data", "container_path": "/db"}
+        for user in "root", "app":
+            AGENT.output({"value": "chmod 700 /db", "user": user},
+                         volume=volume,
+                         container={**docker(WITH_USER), "volumes": [absolute]})
+            self.assertEqual(1234, directory.stat().st_uid)
 
     def test_a_source_that_becomes_a_link_is_not_mounted(self):
         """The runtime is a script that swaps the source just before runc."""
