@@ -12,6 +12,8 @@ constexpr FormerName kFormerNames[] = {
      "AgentDisk.ARestoredBackupLosesLaterTasks"},
     {"BadClocks.TheLogBearsEachKind", "BadClocks.TheLogToleratesEachKind"},
     {"BadLinks.TheLogBearsEachKind", "BadLinks.TheLogToleratesEachKind"},
+    {"MarathonVolumes.AnInstanceWaitsForItsAgentUnlessThatIsGone",
+     "MarathonVolumes.AnInstanceWaitsForItsAgentEvenIfThatIsGone"},
     {"Builtin.ALeaderThatStoodStillDoesNoHarm",
      "Builtin.APausedLeaderIsFenced"},
     {"Builtin.ShortPausesElectNobody", "Builtin.ShortPausesStartNoElection"},

@@ -95,6 +95,15 @@ TEST(Variables, AreValuesAndNeverSyntax) {
   EXPECT_TRUE(absl::StrContains(Sent("id: ${var.x}"), "pass --var=x=VALUE"));
 }
 
+TEST(Variables, CannotRemoveASegmentOfAGroupsId) {
+  const auto sent = [](const std::string& id) {
+    return Sent("apps: []\nid: " + id, {{{"env", ""}}});
+  };
+  EXPECT_TRUE(absl::StrContains(sent("/${var.env}"), "${var.env} is empty"));
+  EXPECT_TRUE(absl::StrContains(sent("/shop/${var.env}"), "is empty"));
+  EXPECT_EQ(sent("/shop${var.env}"), R"({"apps":[],"id":"/shop"})");
+}
+
 TEST(Variables, AreTextInJsonUnlessOneIsGiven) {
   const std::string text = R"({"cmd":"${var.x} $${var.y} ${var.","id":"a"})";
   EXPECT_EQ(Sent(text), text);

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/cli/table.h"
 #include "io/status_macros.h"
 
@@ -46,6 +47,23 @@ absl::StatusOr<std::string> Expand(absl::string_view text,
   return absl::StrCat(result, text);
 }
 
+// Without one of its segments, the id of a group is that of another group,
+// whose members a deploy would delete.
+absl::Status CheckIdSegments(absl::string_view id,
+                             TemplateVariables& variables) {
+  for (const absl::string_view segment :
+       absl::StrSplit(id, '/', absl::SkipEmpty())) {
+    const absl::StatusOr<std::string> expanded = Expand(segment, variables);
+    if (!expanded.ok()) return expanded.status();
+    if (!expanded->empty()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        Printable(segment.substr(0, 100)), " is empty, so the id '",
+        Printable(id.substr(0, 200)),
+        "' would name something else; give it a value with --var"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SubstituteInto(const Value& typed, const Value& literal,
                             TemplateVariables& variables, Document& out) {
   if (typed.is_array()) {
@@ -58,6 +76,10 @@ absl::Status SubstituteInto(const Value& typed, const Value& literal,
     out = {Value(std::move(items[0])), Value(std::move(items[1]))};
   } else if (typed.is_object()) {
     Value::Object members[2];
+    if (!typed["apps"].is_null() || !typed["groups"].is_null() ||
+        !typed["pods"].is_null()) {
+      RETURN_IF_ERROR(CheckIdSegments(typed["id"].AsString(), variables));
+    }
     for (const auto& [key, member] : typed.members()) {
       const absl::StatusOr<std::string> name = Expand(key, variables);
       if (!name.ok()) return name.status();

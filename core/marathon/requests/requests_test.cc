@@ -55,7 +55,7 @@ TEST_F(AppRequests, SendingTheSameDefinitionChangesNothing) {
   EXPECT_TRUE(last_change().groups.empty());
 }
 
-TEST_F(AppRequests, AResidentAppKeepsItsReservationButCanBeSentAgain) {
+TEST_F(AppRequests, AResidentAppChangesItsResourcesButKeepsItsVolumes) {
   rules.mesos_role = "db";
   const std::string body =
       "{'id':'a','cmd':'true','ports':[0],'requirePorts':true,"
@@ -65,8 +65,14 @@ TEST_F(AppRequests, AResidentAppKeepsItsReservationButCanBeSentAgain) {
   ASSERT_EQ(PutApp("/a", body, UpdateMode::kReplace), "ok");
   EXPECT_TRUE(last_change().specs.empty());
   EXPECT_EQ(PutApp("/a", "{'cmd':'false','ports':[0]}"), "ok");
-  EXPECT_EQ(PutApp("/a", "{'ports':[31000]}"), "/");
-  EXPECT_EQ(PutApps("[{'id':'a','mem':1}]", UpdateMode::kMerge), "(0)");
+  EXPECT_EQ(PutApp("/a", "{'ports':[31000],'mem':1}"), "ok");
+  EXPECT_EQ(PutApp("/a",
+                   "{'container':{'type':'MESOS','volumes':[{'containerPath':'"
+                   "typo','mode':'RW','persistent':{'size':1}}]}}"),
+            "/");
+  EXPECT_EQ(
+      PutApps("[{'id':'a','container':{'type':'MESOS'}}]", UpdateMode::kMerge),
+      "(0)");
 }
 
 TEST_F(AppRequests, ModesDifferInAbsentFieldsAndUnknownIds) {

@@ -1,5 +1,6 @@
 #include "core/marathon/views/warnings.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <set>
 #include <utility>
@@ -8,18 +9,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "core/agent/docker/lint.h"
 #include "core/haproxy/lint.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/json/text.h"
+#include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
 namespace {
 
 constexpr size_t kMaxObstacles = 5;
 constexpr size_t kMaxObstacleBytes = 600;
+constexpr size_t kMaxPathBytes = 100;
 constexpr size_t kMaxHeaderBytes = 700;
 constexpr size_t kMaxHeadersBytes = 2400;
 
@@ -66,6 +70,26 @@ std::string ObstacleOf(const RunSpec& spec) {
     }
   }
   return absl::StrJoin(all, "; ");
+}
+
+// A relative hostPath is in the sandbox, which each task gets anew.
+void NoteMissedVolumes(const RunSpec& spec, std::vector<std::string>& notes) {
+  const std::vector<const VolumeSpec*> persistent = PersistentVolumesOf(spec);
+  if (persistent.empty() || !spec.app()) return;
+  for (const VolumeSpec& mount : VolumesOf(spec)) {
+    const absl::string_view path = absl::StripPrefix(mount.host_path, "./");
+    const std::string top(path.substr(0, path.find('/')));
+    if (top.empty() || mount.read_only ||
+        std::ranges::count(persistent, top, NameOfVolume) > 0) {
+      continue;
+    }
+    return notes.push_back(absl::StrCat(
+        "The hostPath '", Abbreviate(mount.host_path, kMaxPathBytes),
+        "' is in no persistent volume, so its files are lost at each restart; "
+        "use '",
+        Abbreviate(NameOfVolume(persistent.front()), kMaxPathBytes),
+        "', or the mode RO."));
+  }
 }
 
 // Those of `ids` that have HAPROXY_* labels, and all such definitions that a
@@ -131,6 +155,7 @@ WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
   WarningsById found;
   for (const std::string& id : ids) {
     if (const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(id)) {
+      NoteMissedVolumes(*spec, notes[id]);
       found.emplace(id, Warnings{.obstacle = ObstacleOf(*spec),
                                  .notes = std::move(notes[id])});
     }

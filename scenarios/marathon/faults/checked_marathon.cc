@@ -90,6 +90,18 @@ std::string PodJson(const TestApp& pod) {
       pod.constraint.empty() ? "" : constraint);
 }
 
+std::string Sized(const TestApp& app, const std::string& json) {
+  if (!app.resident()) return json;
+  const std::string ports = absl::StrCat(
+      R"(,"portDefinitions":[)",
+      absl::StrJoin(std::vector<std::string>(app.size, R"({"port":0})"), ","),
+      "]");
+  return absl::StrReplaceAll(
+      json, {{R"("mem":32)", absl::StrCat(R"("mem":)", 32 * app.size,
+                                          TestApp::IsPod(app.id) ? "" : ports)},
+             {R"("size":8)", absl::StrCat(R"("size":)", 8 * app.size)}});
+}
+
 }  // namespace
 
 std::string TestApp::Command() const {
@@ -99,7 +111,7 @@ std::string TestApp::Command() const {
 }
 
 std::string TestApp::ToJson() const {
-  if (IsPod(id)) return PodJson(*this);
+  if (IsPod(id)) return Sized(*this, PodJson(*this));
   std::string json = absl::Substitute(
       R"({"id":"$0","cmd":"$1","instances":$2,"cpus":0.01,"mem":32,)"
       R"("maxLaunchDelaySeconds":10,"upgradeStrategy":)"
@@ -124,7 +136,7 @@ std::string TestApp::ToJson() const {
                       : absl::StrCat(R"(["hostname",)", constraint, "]"),
                   R"(],"healthChecks":[)", HealthChecksOf(*this),
                   R"(],"labels":{)", LabelsOf(*this), "}}");
-  return json;
+  return Sized(*this, json);
 }
 
 framework_host::FrameworkFactory CheckedMarathon::Factory() {
@@ -292,6 +304,18 @@ void CheckedMarathon::KillTask(const sim::FrameworkHostNode& via,
           : absl::StrCat("/v2/apps", task.app, "/tasks/", task.id);
   client_.Send(via.address(), "DELETE", path + (wipe ? "?wipe=true" : ""), "",
                [](const http::Response&) {});
+}
+
+void CheckedMarathon::Purge(const sim::FrameworkHostNode& via,
+                            const std::string& app) {
+  if (state() == nullptr) return;
+  for (const marathon::Reservation* kept : state()->RetainedOf(app)) {
+    volumes_.MayRelease(kept->id);
+    client_.Send(
+        via.address(), "DELETE",
+        absl::StrCat("/v2/quorate/volumes", app, "?instance=", kept->id), "",
+        [](const http::Response&) {});
+  }
 }
 
 CheckedMarathon::Outcome CheckedMarathon::Promote(

@@ -51,6 +51,9 @@ struct TestApp {
   std::string dependency = "";
   // This needs CheckedMarathon::EnableProvisioning. A resident app ignores it.
   std::string image = "";
+  // A resident app or pod needs this many times the usual memory and volume. An
+  // app also has this many ports.
+  int size = 1;
 
   // Apps in the group /db have a persistent volume. They ignore `over_capacity`
   // and the two timeouts.
@@ -87,6 +90,8 @@ class CheckedMarathon {
                 const std::vector<TestApp>& apps, bool force);
   void KillTask(const sim::FrameworkHostNode& via,
                 const sim::RunningTasks::Task& task, bool wipe = false);
+  // Destroys the volumes that are now kept of the deleted `app`.
+  void Purge(const sim::FrameworkHostNode& via, const std::string& app);
   Outcome Promote(const sim::FrameworkHostNode& via, const std::string& app,
                   bool force);
 

@@ -63,6 +63,11 @@ sim::Plan DrawPlan(uint64_t seed) {
     const uint64_t rate = 1 + random->Below(60);
     plan.Add({work, Kind::kWork, random->Below(2) == 0 ? rate : 0, 0, 100000});
   }
+  plan.Add({"resize", Kind::kOption, random->Below(2), 0, 1});
+  for (const char* work : {"restore-app", "purge-volumes"}) {
+    const uint64_t rate = 1 + random->Below(100);
+    plan.Add({work, Kind::kWork, random->Below(2) == 0 ? rate : 0, 0, 100000});
+  }
   return plan;
 }
 
@@ -87,6 +92,7 @@ class MarathonSwarm {
     AddOtherRequests();
     AddOperations();
     AddRollouts();
+    AddVolumeRequests();
     operators_.emplace(world_, swarm_);
     swarm_.InjectFaults();
     operators_->Heal();
@@ -154,6 +160,7 @@ class MarathonSwarm {
     if (plan_.at("canaries") != 0)
       app.canaries = OneOf<int>(random, {0, 1, 1, 2});
     if (app.canaries > 0) app.promote_seconds = OneOf<int>(random, {0, 10});
+    if (plan_.at("resize") != 0) app.size = OneOf<int>(random, {1, 2, 3});
     return app;
   }
 
@@ -246,6 +253,19 @@ class MarathonSwarm {
     swarm_.Recur("drain", [this](io::Random& random) {
       sim::AgentNode& agent = *OneOf(random, swarm_.cluster().agents());
       random.Below(2) == 0 ? master_.Drain(agent) : master_.Reactivate(agent);
+    });
+  }
+
+  void AddVolumeRequests() {
+    swarm_.Recur("restore-app", [this](io::Random& random) {
+      const std::string target =
+          "/v2/quorate/volumes" + AnyApp(random) + "::restore";
+      swarm_.client().Send(Via(random).address(), "POST", target, "",
+                           [](const http::Response&) {});
+    });
+    swarm_.Recur("purge-volumes", [this](io::Random& random) {
+      const std::string id = AnyApp(random);
+      marathon_.Purge(Via(random), id);
     });
   }
 

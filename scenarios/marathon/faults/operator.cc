@@ -69,4 +69,13 @@ std::set<std::string> Operator::ReservedInstances() {
   return ids;
 }
 
+double Operator::Reserved(const std::string& name) {
+  double sum = 0;
+  const json::Value agents = Get("/slaves");
+  for (const json::Value& agent : agents["slaves"].items()) {
+    sum += agent["reserved_resources"]["db"][name].AsDouble();
+  }
+  return sum;
+}
+
 }  // namespace quorate::scenarios

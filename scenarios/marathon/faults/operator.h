@@ -29,6 +29,8 @@ class Operator {
   std::string MaintenanceAnswer();
   // The instances for which agents have resources reserved.
   std::set<std::string> ReservedInstances();
+  // The sum of a scalar resource that is reserved for them.
+  double Reserved(const std::string& name);
 
  private:
   json::Value Get(const std::string& path);

@@ -13,7 +13,9 @@
 namespace quorate::scenarios {
 
 struct MarathonSetup {
-  explicit MarathonSetup(sim::World& world, int instances = 3)
+  explicit MarathonSetup(sim::World& world, int instances = 3,
+                         const framework_host::FrameworkFactory& factory =
+                             CheckedMarathon::Factory())
       : world(world),
         random(world.NewRandom(kScenarioStream)),
         cluster(world, {.agents = 3, .frameworks = 0}),
@@ -21,7 +23,7 @@ struct MarathonSetup {
               {.name = CheckedMarathon::kName,
                .store = sim::AnyStore(world),
                .instances = instances},
-              CheckedMarathon::Factory()),
+              factory),
         client(world, cluster.network()),
         marathon(world, cluster, group, client),
         master(cluster, client) {

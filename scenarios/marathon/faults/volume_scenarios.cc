@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
 #include "scenarios/marathon/faults/setup.h"
@@ -14,8 +15,9 @@ namespace {
 
 struct VolumeSetup : MarathonSetup {
   VolumeSetup(sim::World& world, int instances,
-              const std::string& id = "/db/store")
-      : MarathonSetup(world) {
+              const std::string& id = "/db/store",
+              const marathon::MarathonOptions& options = {})
+      : MarathonSetup(world, 3, marathon::NewFactory(options)) {
     app.id = id;
     marathon.EnableVolumes();
     app.instances = instances;
@@ -39,8 +41,41 @@ struct VolumeSetup : MarathonSetup {
     marathon.AwaitSettled(2min);
   }
 
+  http::Response Ask(const std::string& method, const std::string& target,
+                     const std::string& body = "") {
+    return client.Call(group.AwaitLeader().address(), method, target, body);
+  }
+
+  void Delete() {
+    marathon.Delete(group.AwaitLeader(), app.id, /*force=*/false);
+    world.RunFor(10s);
+  }
+
+  void DeleteAndPurge() {
+    Delete();
+    marathon.Purge(group.AwaitLeader(), app.id);
+  }
+
+  std::string WaitReason() {
+    const marathon::Engine& engine =
+        marathon::EngineOf(*group.AwaitLeader().leader());
+    return engine.WaitReason(*engine.state().FindWorkload(app.id));
+  }
+
+  // `agent` is down.
+  void RestartWithNewId(sim::AgentNode& agent) {
+    const auto agents = agent.files().Find("/var/lib/mesos/meta/slaves", true);
+    REQUIRE_NOW(agents.ok());
+    agent.files().Link(**agents, "latest", nullptr);
+    agent.Restart();
+  }
+
   TestApp app{.id = "/db/store", .minimum_health = 0.5, .health_check = true};
 };
+
+std::string StoreOrPod(const sim::World& world) {
+  return world.seed() % 2 == 0 ? "/db/store" : "/db/pod";
+}
 
 SCENARIO(MarathonVolumes, InstancesReturnToTheirData) {
   VolumeSetup s(world, 3);
@@ -83,7 +118,7 @@ SCENARIO(MarathonVolumes, APodReturnsToItsDataUntilItIsWipedOrDeleted) {
   s.marathon.KillTask(s.group.AwaitLeader(), tasks.front(), /*wipe=*/true);
   world.RunFor(10s);
   EXPECT_NOW(s.master.ReservedInstances().size() == 1);
-  s.marathon.Delete(s.group.AwaitLeader(), s.app.id, /*force=*/false);
+  s.DeleteAndPurge();
   world.RunFor(10s);
   s.marathon.AwaitSettled(1min);
   EXPECT_NOW(s.master.ReservedInstances().empty());
@@ -148,17 +183,20 @@ SCENARIO(MarathonVolumes, TheWaitReasonNamesTheWaysOutAfterADiskIsLost) {
   REQUIRE_SOON(!agent->id().empty() && agent->id() != old_id, 2min);
   world.RunFor(2min);
   EXPECT_NOW(s.Running().empty());
-  const marathon::Engine& engine =
-      marathon::EngineOf(*s.group.AwaitLeader().leader());
-  const std::string reason =
-      engine.WaitReason(*engine.state().FindWorkload(s.app.id));
-  EXPECT_NOW(absl::StrContains(reason, "marking agent " + old_id + " as gone"));
-  EXPECT_NOW(absl::StrContains(
-      reason, "DELETE /v2/apps/db/store/tasks/" + task.id + "?wipe=true"));
+  EXPECT_NOW(absl::StrContains(s.WaitReason(), "start agent " + old_id));
+  EXPECT_NOW(!absl::StrContains(s.WaitReason(), "wipe"));
   if (world.seed() % 2 == 0) {
     s.marathon.KillTask(s.group.AwaitLeader(), task, /*wipe=*/true);
   } else {
     s.cluster.console().MarkGone(old_id);
+    world.RunFor(1min);
+    EXPECT_NOW(s.Running().empty());
+    EXPECT_NOW(
+        absl::StrContains(s.WaitReason(), "mesos volume show /db/store"));
+    const std::string volumes = "/v2/quorate/volumes/db/store";
+    EXPECT_NOW(s.Ask("DELETE", volumes).status == 409);
+    s.Ask("DELETE",
+          volumes + "?instance=" + sim::RunningTasks::InstanceOf(task.id));
   }
   EXPECT_SOON(s.Running().size() == 1, 30s);
 }
@@ -193,7 +231,7 @@ SCENARIO(MarathonVolumes, AWipedInstanceIsReplacedByAnEmptyOne) {
   EXPECT_NOW(s.master.ReservedInstances() == s.Running());
 }
 
-SCENARIO(MarathonVolumes, AnInstanceWaitsForItsAgentUnlessThatIsGone) {
+SCENARIO(MarathonVolumes, AnInstanceWaitsForItsAgentEvenIfThatIsGone) {
   VolumeSetup s(world, 1);
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
@@ -206,10 +244,11 @@ SCENARIO(MarathonVolumes, AnInstanceWaitsForItsAgentUnlessThatIsGone) {
   REQUIRE_NOW(s.Running() == first);
 
   agent->LosePower();
-  s.marathon.volumes().MayRelease(*first.begin());
   s.cluster.console().MarkGone(agent->id());
-  EXPECT_SOON(s.Running().size() == 1, 2min);
-  EXPECT_NOW(s.Running() != first);
+  world.RunFor(5min);
+  EXPECT_NOW(s.Running().empty());
+  s.RestartWithNewId(*agent);
+  EXPECT_SOON(s.Running() == first, 1min);
 }
 
 SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentReturnsLate) {
@@ -217,7 +256,7 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentReturnsLate) {
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
   s.cluster.Cut({*agent}, s.cluster.Others(*agent));
-  s.marathon.Delete(s.group.AwaitLeader(), s.app.id, /*force=*/false);
+  s.DeleteAndPurge();
   world.RunFor(20min);
   s.group.AwaitLeader().Kill();
   s.cluster.Heal();
@@ -235,12 +274,9 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
   s.Deploy(s.app);
   const std::string old_id = agent->id();
   agent->Kill();
-  const auto agents = agent->files().Find("/var/lib/mesos/meta/slaves", true);
-  REQUIRE_NOW(agents.ok());
-  agent->files().Link(**agents, "latest", nullptr);
-  agent->Restart();
+  s.RestartWithNewId(*agent);
   REQUIRE_SOON(agent->id() != old_id, 2min);
-  s.marathon.Delete(s.group.AwaitLeader(), s.app.id, /*force=*/false);
+  s.DeleteAndPurge();
   EXPECT_SOON(s.marathon.state() && s.marathon.state()->reservations.empty(),
               15min);
   s.marathon.AwaitSettled(5min);
@@ -321,9 +357,143 @@ SCENARIO(MarathonVolumes, AnInstanceStaysWithItsVolumeThroughADrain) {
   s.master.Drain(*agent);
   world.RunFor(5min);
   EXPECT_NOW(s.Running().empty());
+  EXPECT_NOW(absl::StrContains(s.WaitReason(), "--reactivate"));
   s.master.Reactivate(*agent);
   s.marathon.AwaitSettled(3min);
   EXPECT_NOW(s.Running() == first);
+}
+
+SCENARIO(MarathonVolumes, AFailedDeploymentNeverStopsTheAppsThatItOmits) {
+  VolumeSetup s(world, 1);
+  s.Require(s.app, 1, 1);
+  const TestApp renamed{.id = "/db/other",
+                        .minimum_health = 0.5,
+                        .crashes = true,
+                        .verified = true};
+  EXPECT_NOW(s.Ask("PUT", "/v2/groups/db?verify=true",
+                   R"({"apps":[)" + renamed.ToJson() + "]}")
+                 .status == 200);
+  REQUIRE_SOON(s.marathon.state() && s.marathon.state()->deployments.empty(),
+               3min);
+  world.RunFor(30s);
+  EXPECT_NOW(s.Runs(s.app) && s.marathon.state()->catalog.FindSpec(s.app.id));
+  s.marathon.truth().on_change = nullptr;
+}
+
+SCENARIO(MarathonVolumes, ADeletedAppComesBackWithItsData) {
+  VolumeSetup s(world, 3, StoreOrPod(world));
+  s.app.instances = 2;
+  s.Deploy(s.app);
+  const std::set<std::string> running = s.Running();
+  const std::string restore = "/v2/quorate/volumes" + s.app.id + "::restore";
+  EXPECT_NOW(s.Ask("POST", restore).status == 409);
+  s.Delete();
+  s.group.AwaitLeader().Kill();
+  s.cluster.EndDisturbances();
+  world.RunFor(5min);
+  EXPECT_NOW(s.master.Reserved("mem") == 0 && s.master.Reserved("disk") == 24);
+  EXPECT_NOW(s.Ask("POST", restore).status == 200);
+  s.marathon.AwaitSettled(2min);
+  EXPECT_NOW(s.Runs(s.app) && s.Running() == running);
+
+  s.Delete();
+  const std::string typo =
+      absl::StrReplaceAll(s.app.ToJson(), {{"data", "date"}});
+  EXPECT_NOW(absl::StrContains(
+      s.Ask("POST", TestApp::IsPod(s.app.id) ? "/v2/pods" : "/v2/apps", typo)
+          .body,
+      "would start without it"));
+  s.app.size = 2;
+  s.Deploy(s.app);
+  EXPECT_NOW(s.Running() == running && s.marathon.volumes().used() == 3);
+}
+
+SCENARIO(MarathonVolumes, AKeptVolumeIsDestroyedWhenItExpires) {
+  VolumeSetup s(world, 1, StoreOrPod(world),
+                {.engine = {.volume_retention = 10min}});
+  const std::string instance = *s.Running().begin();
+  s.Delete();
+  if (world.seed() % 4 < 2) s.group.AwaitLeader().Kill();
+  world.RunFor(9min);
+  s.marathon.volumes().MayRelease(instance);
+  world.RunFor(3min);
+  EXPECT_NOW(s.master.ReservedInstances().empty());
+  EXPECT_NOW(
+      s.Ask("POST", "/v2/quorate/volumes" + s.app.id + "::restore").status ==
+      404);
+}
+
+SCENARIO(MarathonVolumes, AnInstanceIsResizedWithItsData) {
+  VolumeSetup s(world, 2, StoreOrPod(world));
+  const std::set<std::string> instances = s.Running();
+  const double mem = s.master.Reserved("mem");
+  for (const int size : {3, 2}) {
+    s.app.size = size;
+    s.Put(s.app);
+    world.RunFor(s.random->Between(0s, 3s));
+    s.group.AwaitLeader().Kill();
+    s.cluster.EndDisturbances();
+    s.marathon.AwaitSettled(3min);
+    EXPECT_NOW(s.Running() == instances);
+    EXPECT_NOW(s.master.Reserved("disk") == 2 * 8 * size);
+    EXPECT_NOW(s.master.Reserved("mem") == mem + 2 * 32 * (size - 1));
+  }
+}
+
+SCENARIO(MarathonVolumes, AResizeWithoutRoomIsRolledBack) {
+  VolumeSetup s(world, 1);
+  const std::set<std::string> first = s.Running();
+  s.Ask("PUT", "/v2/apps/db/store?verify=true", R"({"mem":1e9})");
+  s.marathon.AwaitSettled(1min);
+  EXPECT_NOW(s.Running() == first && s.master.Reserved("mem") == 32);
+  EXPECT_NOW(std::ranges::any_of(s.marathon.state()->outcomes, [](auto& each) {
+    return absl::StrContains(each.reason, "definition (InsufficientMemory)");
+  }));
+}
+
+SCENARIO(MarathonVolumes, AnUnreachableAgentReturnsWithANewId) {
+  VolumeSetup s(world, 1, StoreOrPod(world));
+  sim::AgentNode* agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  const std::set<std::string> first = s.Running();
+  agent->LosePower();
+  world.RunFor(5min);
+  if (world.seed() % 4 < 2) s.group.AwaitLeader().Kill();
+  s.RestartWithNewId(*agent);
+  EXPECT_SOON(s.Running() == first, 1min);
+}
+
+SCENARIO(MarathonVolumes, AFirstLaunchIsLostOnAnAgentThatBecomesUnreachable) {
+  VolumeSetup s(world, 0);
+  sim::AgentNode& agent = *s.cluster.agents().front();
+  s.app.constraint = R"("CLUSTER",")" + agent.ip() + "\"";
+  s.app.instances = 1;
+  s.cluster.Cut({agent}, s.cluster.Others(agent));
+  s.Put(s.app);
+  world.RunFor(3min);
+  REQUIRE_NOW(s.marathon.state()->reservations.size() == 1);
+  agent.LosePower();
+  s.cluster.Heal();
+  s.RestartWithNewId(agent);
+  EXPECT_SOON(s.Runs(s.app), 90s);
+}
+
+SCENARIO(MarathonVolumes, TwoDrainsDoNotStopBothReplicas) {
+  VolumeSetup s(world, 0, StoreOrPod(world));
+  s.app.constraint = R"("UNIQUE")";
+  s.app.instances = 2;
+  s.Deploy(s.app);
+  const auto homes = s.marathon.state()->ReservationsOf(s.app.id);
+  REQUIRE_NOW(homes.size() == 2);
+  const std::string first = "/v2/quorate/drains/" + homes[0]->agent->id;
+  const std::string second = "/v2/quorate/drains/" + homes[1]->agent->id;
+  EXPECT_NOW(absl::StrContains(s.Ask("PUT", first).body, R"("resident")"));
+  s.group.AwaitLeader().Kill();
+  world.RunFor(1min);
+  EXPECT_NOW(absl::StrContains(s.Ask("PUT", second).body, R"("needed")"));
+  s.Ask("DELETE", first);
+  EXPECT_NOW(absl::StrContains(s.Ask("PUT", second).body, R"("resident")"));
+  EXPECT_NOW(s.marathon.truth().started() == 2);
 }
 
 }  // namespace

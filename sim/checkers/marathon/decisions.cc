@@ -159,8 +159,9 @@ void Decisions::CheckLaunch(const Workload& workload,
 void Decisions::CheckReservation(const Instance& launched) {
   const auto own = state_.reservations.find(launched.id);
   if (own == state_.reservations.end() || own->second.incarnation > 1 ||
-      std::ssize(state_.ReservationsOf(launched.spec->id)) <=
-          launched.spec->instances) {
+      (state_.RetainedOf(launched.spec->id).empty() &&
+       std::ssize(state_.ReservationsOf(launched.spec->id)) <=
+           launched.spec->instances)) {
     return;
   }
   world_.Fail(absl::StrCat("launching ", launched.id,

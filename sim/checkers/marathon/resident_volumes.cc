@@ -83,9 +83,6 @@ void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
 }
 
 void ResidentVolumes::Check(const marathon::State& state) {
-  for (const auto& [id, reservation] : state.reservations) {
-    if (!state.catalog.FindSpec(reservation.spec_id)) releasable_.insert(id);
-  }
   for (auto& [id, volume] : volumes_) {
     if (releasable_.contains(id) && !volume.adopted) continue;
     const auto record = state.reservations.find(id);

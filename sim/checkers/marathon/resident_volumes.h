@@ -2,8 +2,8 @@
 //
 // * each task of an instance gets the very directory that its first task got;
 // * two tasks never use one volume at once;
-// * a volume that a task has used is destroyed only after a wipe or the
-//   deletion of its app;
+// * a volume that a task has used is destroyed only after a wipe, a purge or
+//   its expiry, and not by the deletion of its app;
 // * a volume from another cluster is never destroyed;
 // * once all is quiet, every other volume that Marathon does not keep is gone.
 //
@@ -32,7 +32,7 @@ class ResidentVolumes {
 
   // `host` outlives this object.
   void Watch(Host& host);
-  // A client wipes the instance, or an operator gives up its agent.
+  // A client wipes the instance, or its retention is about to end.
   void MayRelease(const std::string& instance_id) {
     releasable_.insert(instance_id);
   }
