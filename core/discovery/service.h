@@ -71,6 +71,9 @@ struct Service {
     const auto it = contested_claims.find(claim);
     return it == contested_claims.end() ? 0 : it->second;
   }
+  // Empty unless the instances differ in their routes, as in an upgrade. Then
+  // it has the labels and the ports of each version, the oldest first.
+  std::vector<Service> versions = {};
   bool operator==(const Service&) const = default;
 };
 
@@ -81,6 +84,8 @@ struct MarathonInfo {
   std::string framework_name;
   std::string ip;       // Of the leading Marathon.
   io::Endpoint master;  // The leading master.
+  // The services are no older than this barrier; see marathon::NameServers.
+  int64_t barrier = 0;
   bool operator==(const MarathonInfo&) const = default;
 };
 

@@ -46,8 +46,9 @@ void AddIfServing(const json::Value& json, Service& service) {
                            .agent_ip = AddressOf(json["agentIp"]),
                            .container_ip = AddressOf(json["containerIp"]),
                            .bridged = json["bridged"].AsBool()};
-  if (json["state"].AsString() != "serving" || instance.agent_ip.empty())
-    return;
+  const bool listed =
+      json["state"].AsString() == "serving" || json["listed"].AsBool();
+  if (!listed || instance.agent_ip.empty()) return;
   for (const json::Value& item : json["ports"].items()) {
     InstancePort& port = instance.ports.emplace_back();
     port.name = std::string(item["name"].AsString());
@@ -79,6 +80,26 @@ void EncodePort(const ServicePort& port, json::JsonWriter& out) {
   out.EndArray().EndObject();
 }
 
+void EncodeRoutes(const Service& service, json::JsonWriter& out) {
+  out.Key("labels").StartObject();
+  for (const auto& [name, value] : service.labels) {
+    if (absl::StartsWithIgnoreCase(name, "HAPROXY"))
+      out.Key(name).String(value);
+  }
+  out.EndObject().Key("ports").StartArray();
+  for (const ServicePort& port : service.ports) EncodePort(port, out);
+  out.EndArray();
+}
+
+void ParseRoutes(const json::Value& json, Service& service) {
+  for (const auto& [name, value] : json["labels"].members()) {
+    service.labels.emplace(name, value.AsString());
+  }
+  for (const json::Value& port : json["ports"].items()) {
+    service.ports.push_back(ParsePort(port));
+  }
+}
+
 }  // namespace
 
 uint16_t PortOf(const json::Value& value) {
@@ -108,15 +129,17 @@ std::string EncodeServices(const Services& services) {
     for (const auto& [claim, since] : service.contested_claims) {
       out.Key(claim).Int(since);
     }
-    out.EndObject().Key("labels").StartObject();
-    for (const auto& [name, value] : service.labels) {
-      if (absl::StartsWithIgnoreCase(name, "HAPROXY")) {
-        out.Key(name).String(value);
+    out.EndObject();
+    EncodeRoutes(service, out);
+    if (!service.versions.empty()) {
+      out.Key("versions").StartArray();
+      for (const Service& version : service.versions) {
+        EncodeRoutes(version, out.StartObject());
+        out.EndObject();
       }
+      out.EndArray();
     }
-    out.EndObject().Key("ports").StartArray();
-    for (const ServicePort& port : service.ports) EncodePort(port, out);
-    out.EndArray().EndObject();
+    out.EndObject();
   }
   out.EndArray().EndObject();
   return text;
@@ -137,7 +160,8 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
   info = {.framework_name = std::string((*json)["frameworkName"].AsString()),
           .ip = AddressOf((*json)["marathonIp"]),
           .master = io::ParseEndpoint((*json)["master"].AsString())
-                        .value_or(io::Endpoint())};
+                        .value_or(io::Endpoint()),
+          .barrier = (*json)["barrier"].AsInt()};
   Services services;
   for (const json::Value& app : (*json)["services"].items()) {
     Service& service = services[std::string(app["id"].AsString())];
@@ -145,11 +169,9 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
     for (const auto& [claim, since] : app["contestedClaims"].members()) {
       service.contested_claims.emplace(claim, since.AsUint());
     }
-    for (const auto& [name, value] : app["labels"].members()) {
-      service.labels.emplace(name, value.AsString());
-    }
-    for (const json::Value& port : app["ports"].items()) {
-      service.ports.push_back(ParsePort(port));
+    ParseRoutes(app, service);
+    for (const json::Value& version : app["versions"].items()) {
+      ParseRoutes(version, service.versions.emplace_back());
     }
     for (const json::Value& instance : app["instances"].items()) {
       AddIfServing(instance, service);

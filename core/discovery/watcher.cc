@@ -199,6 +199,11 @@ class Watcher::Session {
     if (watcher_.options_.with_instances) {
       absl::StrAppend(&target, all ? "?" : "&", "embed=instances");
     }
+    if (watcher_.passed_barrier_) {
+      absl::StrAppend(&target, target == kServicesPath ? "?" : "&",
+                      "nameServer=", http::PercentEncode(watcher_.name_server_),
+                      "&barrier=", watcher_.passed_barrier_());
+    }
     if (original_) target = kOriginalAppsTarget;
     reads_->Send(
         RequestFor(std::move(target), "application/json"),
@@ -245,6 +250,12 @@ class Watcher::Session {
     Services& services = watcher_.services_;
     // A new leader does not know the master until it has subscribed.
     if (info.master.ip.empty()) info.master = watcher_.info_.master;
+    // Events may lag behind this answer, so only a complete read passes a
+    // barrier.
+    if (!all && info.barrier != watcher_.info_.barrier) {
+      info.barrier = watcher_.info_.barrier;
+      all_changed_ |= watcher_.passed_barrier_ != nullptr;
+    }
     bool changed = std::exchange(watcher_.info_, info) != info || all;
     if (all) {
       services = *std::move(read);
@@ -317,6 +328,12 @@ bool Watcher::following() const { return session_ && session_->following(); }
 
 void Watcher::SetAuthorization(std::string authorization) {
   options_.authorization = std::move(authorization);
+}
+
+void Watcher::ReportAsNameServer(std::string name,
+                                 std::function<int64_t()> passed) {
+  name_server_ = std::move(name);
+  passed_barrier_ = std::move(passed);
 }
 
 void Watcher::Put(std::string target, std::string body,

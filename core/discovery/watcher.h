@@ -88,6 +88,10 @@ class Watcher {
   // Replaces WatcherOptions::authorization for all later requests.
   void SetAuthorization(std::string authorization);
 
+  // Makes deployments wait for this name server. `name` is unique, and `passed`
+  // returns the MarathonInfo::barrier of the services that it answers from.
+  void ReportAsNameServer(std::string name, std::function<int64_t()> passed);
+
   // Sends a JSON document through the followed instance, or through the next
   // one that is followed, until Marathon answers. A later call replaces it.
   void Put(std::string target, std::string body,
@@ -113,6 +117,8 @@ class Watcher {
   const OnChange on_change_;
   Services services_;
   MarathonInfo info_;
+  std::string name_server_;
+  std::function<int64_t()> passed_barrier_;  // Null unless it is a name server.
   // What reads of an original Marathon remember.
   std::set<std::string> serving_tasks_;
   ServerResolver::Cache addresses_;

@@ -31,11 +31,16 @@ void Publisher::Step() {
   Report(std::move(zone.problems));
   statistics_.names = zone.records.size();
   std::string text = RenderZone(zone, settings_.domain, settings_.ttl_seconds);
-  if (text == served_) return;
+  if (text == served_) {
+    passed_barrier_ = marathon_->barrier;
+    return;
+  }
   served_ = text;
   busy_ = true;
   server_.Load(std::move(text),
-               [this, start = clock_.Now()](const absl::Status& status) {
+               [this, start = clock_.Now(),
+                barrier = marathon_->barrier](const absl::Status& status) {
+                 if (status.ok()) passed_barrier_ = barrier;
                  OnLoaded(status, clock_.Now() - start);
                });
 }

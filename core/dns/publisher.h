@@ -59,6 +59,8 @@ class Publisher {
               const discovery::MarathonInfo& marathon);
 
   const Statistics& statistics() const { return statistics_; }
+  // The MarathonInfo::barrier of the zone that is being served.
+  int64_t passed_barrier() const { return passed_barrier_; }
 
  private:
   void Step();
@@ -75,6 +77,7 @@ class Publisher {
   std::optional<std::string> served_;  // No value while it is not known.
   std::set<std::string> problems_;
   Statistics statistics_;
+  int64_t passed_barrier_ = 0;
   io::Timer pause_;
 };
 

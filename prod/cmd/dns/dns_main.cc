@@ -107,11 +107,13 @@ void AddMetrics(const dns::Publisher::Statistics& statistics,
       [&](auto& out) { AddMetrics(publisher.statistics(), out); });
   unbound->Start([&] {
     systemd->Ready();
-    marathon.Follow(
+    discovery::Watcher& watcher = marathon.Follow(
         [&](const discovery::Services& all) {
           publisher.Update(all, marathon.watcher()->info());
         },
         /*with_instances=*/true);
+    watcher.ReportAsNameServer(environment.random().Uuid(),
+                               [&] { return publisher.passed_barrier(); });
   });
   environment.Run();
 }
