@@ -37,6 +37,7 @@ void AddOldServers(const Service& old, Service& service) {
     port.servers.insert(same->servers.begin(), same->servers.end());
   }
   service.since = std::min(service.since, old.since);
+  for (Service& version : service.versions) AddOldServers(old, version);
 }
 
 std::optional<Services> RestoreCluster(absl::string_view config,

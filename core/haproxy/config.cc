@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/syntax.h"
+#include "core/haproxy/versions.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -39,7 +40,8 @@ std::string ProxyName(const PortRequest& port, const Exposure& exposure,
 // target, each of its servers beyond that number displaces an older one.
 std::set<io::Endpoint> ServersOf(const Grant& grant) {
   const auto servers_of = [](const PortRequest* port) -> const auto& {
-    return port->service->ports[port->index].servers;
+    return port->servers ? *port->servers
+                         : port->service->ports[port->index].servers;
   };
   const PortRequest* newest = grant.members.back();
   const std::set<io::Endpoint>& fresh = servers_of(newest);
@@ -185,13 +187,8 @@ BuiltConfig BuildConfig(const Services& services, const Settings& settings,
   BuiltConfig built{.holders = std::move(holders)};
   std::vector<PortRequest> ports;
   for (const auto& [id, service] : services) {
-    AppRequest app = ReadLabels(id, service);
-    for (PortRequest& port : app.ports) {
-      if (!ApplySettings(settings, port)) continue;
-      port.problems.merge(app.problems);
-      if (!port.problems.empty()) built.by_app[id].merge(port.problems);
-      ports.push_back(std::move(port));
-    }
+    std::ranges::move(RequestsOf(id, service, settings, built.by_app),
+                      std::back_inserter(ports));
   }
   std::vector<const PortRequest*> requests;
   requests.reserve(ports.size());
@@ -213,9 +210,38 @@ bool HaveSameProxies(const Config& a, const Config& b) {
   });
 }
 
+std::set<std::string> ProxiesToHandOver(const Config& wanted,
+                                        const Config& running) {
+  const auto differs = [](const auto& proxy, const Config& other) {
+    const auto namesake = other.find(proxy.first);
+    return namesake == other.end() ||
+           namesake->second.exposure != proxy.second.exposure;
+  };
+  std::set<std::string> claims;
+  for (const auto& proxy : wanted) {
+    if (differs(proxy, running)) claims.merge(ClaimsOf(proxy.second.exposure));
+  }
+  const auto is_wanted = [&](const auto& claim) {
+    return claims.contains(claim);
+  };
+  std::set<std::string> names;
+  for (const auto& proxy : running) {
+    if (differs(proxy, wanted) &&
+        std::ranges::any_of(ClaimsOf(proxy.second.exposure), is_wanted))
+      names.insert(proxy.first);
+  }
+  return names;
+}
+
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running) {
+  return UpdateServers(wanted, running, {});
+}
+
+std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
+                                       const std::set<std::string>& skipped) {
   std::vector<std::string> commands;
   for (auto& [name, proxy] : running) {
+    if (skipped.contains(name)) continue;
     const auto namesake = wanted.find(name);
     if (namesake == wanted.end()) {
       UpdateServers(name, {}, proxy, commands);

@@ -63,6 +63,16 @@ bool HaveSameProxies(const Config& a, const Config& b);
 // with templates gets new servers only from a reload.
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running);
 
+// The same for all proxies but those named in `skipped`.
+std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
+                                       const std::set<std::string>& skipped);
+
+// The running proxies with a port or a route that the next reload passes to
+// another proxy, or to other labels. Requests would fail, or reach the wrong
+// servers, if their servers changed before that reload.
+std::set<std::string> ProxiesToHandOver(const Config& wanted,
+                                        const Config& running);
+
 size_t CountRetired(const Config& config);
 
 // The text of haproxy.cfg.

@@ -63,6 +63,53 @@ TEST(ServicesTest, OnlyServingEndpointsWithAnAddressAreServers) {
   EXPECT_FALSE(ParseServices(R"({"message": "no leader"})").ok());
 }
 
+// An app whose old version has the server 10.0.0.1, and its new one 10.0.0.2.
+Services Upgrading(const Labels& old, const Labels& next) {
+  Service service = App(next);
+  service.versions = {
+      App(old, {{.number = 10000, .servers = {{"10.0.0.1", 1}}}}),
+      App(next, {{.number = 10000, .servers = {{"10.0.0.2", 1}}}})};
+  return ParseServices(EncodeServices({{"/a", service}})).value();
+}
+
+// Each claim, with the last digits of the servers that it leads to.
+std::string Destinations(const Services& services) {
+  std::map<std::string, std::string> digits;
+  for (const auto& [name, proxy] : Build(services).config) {
+    for (const std::string& claim : ClaimsOf(proxy.exposure)) {
+      for (const auto& server : proxy.servers)
+        digits[claim] += server.ip.back();
+    }
+  }
+  return absl::StrJoin(digits, " ", absl::PairFormatter("="));
+}
+
+TEST(VersionsTest, ARouteLeadsToTheVersionsThatAskForIt) {
+  const auto after = [](Labels next) {
+    next.emplace("HAPROXY_0_VHOST", "a");
+    return Destinations(Upgrading({{"HAPROXY_0_VHOST", "a"}}, next));
+  };
+  EXPECT_EQ(after({{"HAPROXY_0_VHOST", "b"}}), "a/=1 b/=2 port 10000=12");
+  EXPECT_EQ(after({{"HAPROXY_0_VHOST", "a,b"}}), "a/=12 b/=2 port 10000=12");
+  EXPECT_EQ(after({{"HAPROXY_0_PATH", "/x"}}), "a/=1 a/x=12 port 10000=12");
+  EXPECT_EQ(after({{"HAPROXY_0_PORT", "81"}}), "a/=12 port 10000=1 port 81=2");
+  EXPECT_EQ(after({{"HAPROXY_0_STICKY", "true"}}), "a/=12 port 10000=12");
+  EXPECT_EQ(after({{"HAPROXY_GROUP", "typo"}}), "a/=1 port 10000=1");
+  for (const char* network : {"10.0.0.0/8", "invalid"}) {
+    EXPECT_EQ(after({{"HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL", network}}),
+              "a/=1 port 10000=1");
+  }
+}
+
+TEST(VersionsTest, AProxyKeepsItsServersUntilItsRouteIsHandedOver) {
+  const Labels host = {{"HAPROXY_0_VHOST", "a"}};
+  const Config running = Build({{"/old", App(host, {{.number = 1}})},
+                                {"/deleted", App({}, {{.number = 2}})}})
+                             .config;
+  const Config wanted = Build({{"/new", App(host, {{.number = 3}})}}).config;
+  EXPECT_EQ(ProxiesToHandOver(wanted, running), std::set<std::string>{"old_1"});
+}
+
 TEST(ConfigTest, GroupsSelectPorts) {
   const Services services = {{"/a/b", App({{"HAPROXY_1_GROUP", "internal"},
                                            {"HAPROXY_2_ENABLED", "false"}},

@@ -41,6 +41,8 @@ struct PortRequest {
   bool needs_tcp = false;  // HAPROXY_n_MODE is tcp.
   bool refused = false;
   std::set<std::string> problems;  // See problems.h.
+  // If set, it replaces the servers of `service`; see versions.h.
+  std::optional<std::set<io::Endpoint>> servers = std::nullopt;
 };
 
 struct AppRequest {

@@ -66,7 +66,10 @@ void Updater::Step() {
   Report(std::move(wanted.by_app));
   // Servers come first: they must not wait for a reload, which may even fail.
   if (running_) {
-    std::vector<std::string> commands = UpdateServers(wanted.config, *running_);
+    std::vector<std::string> commands = UpdateServers(
+        wanted.config, *running_,
+        reload_failed_ ? std::set<std::string>()
+                       : ProxiesToHandOver(wanted.config, *running_));
     if (!commands.empty()) return Execute(std::move(commands));
   }
   const auto same_servers = [](const auto& a, const auto& b) {

@@ -153,6 +153,13 @@ TEST(JsonReaderTest, NamesLineAndPlace) {
             "syntax error at line 1 near: z]");
 }
 
+TEST(JsonReaderTest, NamesAWrongEncoding) {
+  EXPECT_EQ(ErrorOf("[\n\"caf\xE9 noir\"]"),
+            "the text is not in UTF-8, but perhaps in Windows-1252 or Latin-1; "
+            "convert it to UTF-8. The first invalid byte is at line 2 near:  "
+            "noir\"]");
+}
+
 TEST(JsonReaderTest, RefusesWhatIsNotJson) {
   for (absl::string_view text :
        {"{", "[1,]", "{\"a\":1,}", "nul", "01", "1.", "+1", "'a'", "\"a",

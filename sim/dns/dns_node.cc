@@ -19,7 +19,10 @@ class DnsNode::Bridge final : public Program, private dns::NameServer {
         watcher_(environment.clock(), Options(),
                  [this](const discovery::Services& all) {
                    publisher_.Update(all, watcher_.info());
-                 }) {}
+                 }) {
+    watcher_.ReportAsNameServer(node.name(),
+                                [this] { return publisher_.passed_barrier(); });
+  }
 
  private:
   discovery::WatcherOptions Options() const {

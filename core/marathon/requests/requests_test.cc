@@ -47,6 +47,22 @@ TEST_F(AppRequests, AnAppStaysScalableWhenItsFeatureIsDisabled) {
   EXPECT_EQ(PutApp("/a", "{'mem':1}"), "/gpus");
 }
 
+TEST_F(AppRequests, DeprecatedPortFieldsCanBeSentTwice) {
+  for (const auto& [id, fields] :
+       {std::pair("/a",
+                  "'ipAddress':{'networkName':'n','discovery':{'ports':[{'"
+                  "number':80,'name':'http'}]}}"),
+        {"/b",
+         "'container':{'docker':{'image':'i','network':'BRIDGE','portMappings':"
+         "[{'containerPort':80}]}}"},
+        {"/c", "'ports':[0]"}}) {
+    const std::string body = absl::StrCat("{'cmd':'true',", fields, "}");
+    ASSERT_EQ(PutApp(id, body), "ok");
+    ASSERT_EQ(PutApp(id, body), "ok");
+    EXPECT_TRUE(last_change().specs.empty()) << id;
+  }
+}
+
 TEST_F(AppRequests, SendingTheSameDefinitionChangesNothing) {
   const std::string body = "{'id':'a','cmd':'true','ports':[0,0]}";
   ASSERT_EQ(PostApp(body), "ok");

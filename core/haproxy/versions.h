@@ -1,0 +1,29 @@
+// The routes of an app whose instances have different labels or ports, as in an
+// upgrade or beside a canary.
+//
+// A port, or a pair of a host and a path, leads to the versions that ask for
+// it. If several do, the other labels of the oldest one that has servers apply.
+// A version that these labels would expose or break gets none of the requests.
+
+#ifndef QUORATE_CORE_HAPROXY_VERSIONS_H_
+#define QUORATE_CORE_HAPROXY_VERSIONS_H_
+
+#include <string>
+#include <vector>
+
+#include "core/haproxy/port_request.h"
+#include "core/haproxy/problems.h"
+#include "core/haproxy/settings.h"
+
+namespace quorate::haproxy {
+
+// What `service` asks of a load balancer with `settings`. The requests point to
+// `service`, and several may have the same index. Adds to `problems`.
+std::vector<PortRequest> RequestsOf(const std::string& id,
+                                    const Service& service,
+                                    const Settings& settings,
+                                    Problems& problems);
+
+}  // namespace quorate::haproxy
+
+#endif  // QUORATE_CORE_HAPROXY_VERSIONS_H_
