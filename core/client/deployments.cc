@@ -62,6 +62,9 @@ void Step::Read(const Field& in) { in.Required("actions", actions); }
 
 void DryRun::Read(const Field& in) {
   in.Required("changes", changes);
+  for (Change& change : changes) {
+    in.Optional("volumeRetentionSeconds", change.volume_retention_seconds);
+  }
   in.Optional("groups", groups);
   in.Optional("steps", steps);
   in.Optional("lockedBy", locked_by);

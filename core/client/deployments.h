@@ -76,11 +76,16 @@ struct Change {
   // "create", "delete", "restart", "scale", ...
   std::string kind;
   bool resident = false;
+  // How long its volumes are kept after a deletion. Earlier releases keep none.
+  int64_t volume_retention_seconds = 0;
   std::vector<FieldChange> fields;
   std::vector<std::string> warnings;
   // Set by an earlier release, which has no `warnings`.
   std::string obstacle;
 
+  bool DestroysVolumes() const {
+    return resident && kind == "delete" && volume_retention_seconds == 0;
+  }
   void Read(const Field& in);
 };
 

@@ -54,17 +54,24 @@ std::string ObstacleLine(const client::AppSummary& app) {
   return absl::StrCat(Printable(app.id), ": ", Printable(app.obstacle));
 }
 
-// The volumes that are gone after the change `dry_run` has been rolled back.
+// The volumes that may be gone after the change `dry_run` has been rolled back.
 std::string LostVolumes(const client::DryRun& dry_run) {
   std::string text;
   for (const client::Change& change : dry_run.changes) {
-    if (change.resident && change.kind == "delete") {
-      absl::StrAppend(&text, "; ", Printable(change.id),
-                      " was deleted, and has lost the data of its persistent "
-                      "volumes");
+    if (change.DestroysVolumes()) {
+      absl::StrAppend(
+          &text, "; ", Printable(change.id),
+          " was deleted, and may have lost the data of its persistent volumes");
     }
   }
   return text;
+}
+
+bool DeletesFromRoot(const DefinitionFile& file,
+                     const client::DryRun& dry_run) {
+  return file.method == "PUT" && std::ranges::count(file.ids, "/") > 0 &&
+         std::ranges::count(dry_run.changes, "delete", &client::Change::kind) >
+             0;
 }
 
 }  // namespace
@@ -132,6 +139,12 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
     std::ranges::for_each(changes, print_);
     for (const client::Change& change : dry_run.changes)
       Warn(WarningLines(change));
+  }
+  if (!options_.replace_root && DeletesFromRoot(file_, dry_run)) {
+    return Finish(
+        Kind::kError,
+        "the file defines the root group '/', and would delete the apps that "
+        "it does not list; correct its id, or add --replace-root");
   }
   if (options_.dry_run) {
     std::ranges::for_each(StepLines(dry_run), print_);

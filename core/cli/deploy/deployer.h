@@ -34,6 +34,8 @@ struct DeployOptions {
   bool detach = false;  // Succeeds as soon as the deployment has started.
   // If not empty, nothing is submitted, and this deployment is followed.
   std::string follow = {};
+  // Lets a definition of the root group delete the apps that it does not list.
+  bool replace_root = false;
 };
 
 struct DeployResult {

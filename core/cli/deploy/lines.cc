@@ -63,10 +63,17 @@ std::vector<std::string> WarningLines(const client::AppSummary& app) {
 
 std::vector<std::string> WarningLines(const client::Change& change) {
   std::vector<std::string> lines = WarningsAbout(change.id, change.warnings);
-  if (change.resident && change.kind == "delete") {
+  if (change.DestroysVolumes()) {
     lines.push_back(absl::StrCat("warning: ", Printable(change.id),
                                  ": deleting it destroys its persistent "
-                                 "volumes, which no rollback restores"));
+                                 "volumes, because this Marathon keeps none"));
+  } else if (change.resident && change.kind == "delete") {
+    const std::string id = Printable(change.id);
+    lines.push_back(absl::StrCat(
+        "warning: ", id, ": its persistent volumes are kept for ",
+        TextOf(io::Duration(
+            std::chrono::seconds(change.volume_retention_seconds))),
+        "; 'mesos volume restore ", id, "' brings it back"));
   }
   return lines;
 }

@@ -54,6 +54,8 @@ std::string CallBody(const DrainClient::Options& options) {
     type = "DEACTIVATE_AGENT";
   } else if (options.action == DrainClient::Action::kReactivate) {
     type = "REACTIVATE_AGENT";
+  } else if (options.action == DrainClient::Action::kMarkGone) {
+    type = "MARK_AGENT_GONE";
   }
   std::string text;
   json::JsonWriter writer(&text);
@@ -61,8 +63,9 @@ std::string CallBody(const DrainClient::Options& options) {
   writer.Key(absl::AsciiStrToLower(type)).StartObject();
   writer.Key("agent_id").StartObject().Key("value").String(options.agent);
   writer.EndObject();
-  if (options.mark_gone) writer.Key("mark_gone").Bool(true);
-  if (const auto& period = options.max_grace_period) {
+  const bool drains = options.action == DrainClient::Action::kDrain;
+  if (drains && options.mark_gone) writer.Key("mark_gone").Bool(true);
+  if (const auto& period = options.max_grace_period; drains && period) {
     writer.Key("max_grace_period").StartObject();
     writer.Key("seconds").Int(*period / std::chrono::seconds(1));
     writer.Key("nanos").Int((*period % std::chrono::seconds(1)).count());

@@ -24,7 +24,7 @@ std::vector<std::string> DrainsLines(const client::DrainReport& drains);
 
 class DrainClient {
  public:
-  enum class Action { kDrain, kDeactivate, kReactivate };
+  enum class Action { kDrain, kDeactivate, kReactivate, kMarkGone };
   struct Options {
     std::string agent;  // An id or a host name.
     Action action = Action::kDrain;

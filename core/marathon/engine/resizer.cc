@@ -11,46 +11,57 @@
 #include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
+namespace {
 
-Resizer::Taken Resizer::Take(const std::string& id, const Matcher& matcher,
-                             const MatchContext& match,
-                             const LaunchSettings& settings, OpenOffer& offer,
-                             Operations* operations) {
-  Reservation& reservation = context_.state.reservations.at(id);
-  const RunSpec& spec = *matcher.spec();
-  const auto take_from = [&](const OpenOffer& fitting) -> Taken {
-    const VolumeIds* ids = reservation.volume_ids.get();
-    const Rejections reasons = matcher.CheckReserved(fitting, id, match, ids);
-    if (reasons.any()) return {reasons};
-    deadlines_.erase(id);
-    return {.allocation = matcher.TakeReserved(fitting, id, ids)};
-  };
-  // An offer may have only a part of a reservation that needs no change.
-  if ((!reservation.resized && reservation.shape == ReservationShape(spec)) ||
-      Mutated(NamedBug("marathon.reservation_not_resized"))) {
-    return take_from(offer);
-  }
-  const auto outcome = std::make_shared<mesos::v1::Offer>(*offer.offer());
-  outcome->clear_resources();
+// An offer may have only a part of a reservation that needs no change.
+bool MayNeedResize(const Reservation& reservation, const RunSpec& spec) {
+  return (reservation.resized || reservation.shape != ReservationShape(spec)) &&
+         !Mutated(NamedBug("marathon.reservation_not_resized"));
+}
+
+OpenOffer WithResources(const OpenOffer& offer, const ResourceList& resources) {
+  const auto copy = std::make_shared<mesos::v1::Offer>(*offer.offer());
+  *copy->mutable_resources() = resources;
+  return OpenOffer(copy, /*seed=*/0);
+}
+
+}  // namespace
+
+Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
+                          const MatchContext& match, const OpenOffer& offer) {
+  const Reservation& reservation = context_.state.reservations.at(id);
+  const VolumeIds* ids = reservation.volume_ids.get();
+  if (!MayNeedResize(reservation, *matcher.spec()))
+    return matcher.CheckReserved(offer, id, match, ids);
   OpenOffer trial = offer;
-  Operations needed;
-  const Rejections lacking = BuildResize(spec, reservation, settings, trial,
-                                         outcome->mutable_resources(), &needed);
-  if (lacking.any()) {
-    AwaitRoom(reservation, lacking);
-    return {lacking};
-  }
-  Taken taken = take_from(OpenOffer(outcome, /*seed=*/0));
-  if (taken.reasons.any()) return taken;
-  LOG_IF(INFO, !needed.empty()) << "resizing the reservation of " << id;
-  // The trial has succeeded, so the same is now taken from the real offer.
-  ResourceList same;
-  CHECK(BuildResize(spec, reservation, settings, offer, &same, operations)
+  ResourceList resized;
+  Operations unused;
+  const Rejections lacking =
+      BuildResize(*matcher.spec(), reservation, {}, trial, &resized, &unused);
+  if (lacking.none())
+    return matcher.CheckReserved(WithResources(offer, resized), id, match, ids);
+  AwaitRoom(reservation, lacking);
+  return lacking;
+}
+
+Allocation Resizer::Take(const std::string& id, const Matcher& matcher,
+                         const LaunchSettings& settings, OpenOffer& offer,
+                         Operations* operations) {
+  deadlines_.erase(id);
+  Reservation& reservation = context_.state.reservations.at(id);
+  const VolumeIds* ids = reservation.volume_ids.get();
+  const RunSpec& spec = *matcher.spec();
+  if (!MayNeedResize(reservation, spec))
+    return matcher.TakeReserved(offer, id, ids);
+  const int before = operations->size();
+  ResourceList resized;
+  CHECK(BuildResize(spec, reservation, settings, offer, &resized, operations)
             .none());
   reservation.shape = ReservationShape(spec);
-  reservation.resized = !needed.empty();
+  reservation.resized = operations->size() > before;
+  LOG_IF(INFO, reservation.resized) << "resizing the reservation of " << id;
   context_.journal.Save(reservation);
-  return taken;
+  return matcher.TakeReserved(WithResources(offer, resized), id, ids);
 }
 
 void Resizer::AwaitRoom(const Reservation& reservation, Rejections reasons) {

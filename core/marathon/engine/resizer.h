@@ -24,14 +24,13 @@ class Resizer {
 
   explicit Resizer(Context& context) : context_(context) {}
 
-  struct Taken {
-    Rejections reasons;  // If there are any, nothing was taken.
-    Allocation allocation = {};
-  };
-  // `id` is a known reservation, and a key of offer.reserved().
-  Taken Take(const std::string& id, const Matcher& matcher,
-             const MatchContext& match, const LaunchSettings& settings,
-             OpenOffer& offer, Operations* operations);
+  // Like Matcher::CheckReserved and Matcher::TakeReserved. `id` is a known
+  // reservation. A lack of room starts the wait for it.
+  Rejections Check(const std::string& id, const Matcher& matcher,
+                   const MatchContext& match, const OpenOffer& offer);
+  Allocation Take(const std::string& id, const Matcher& matcher,
+                  const LaunchSettings& settings, OpenOffer& offer,
+                  Operations* operations);
 
  private:
   void AwaitRoom(const Reservation& reservation, Rejections reasons);

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/deploy/lines.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
@@ -50,8 +51,8 @@ again. For a job, ends its current runs and keeps its schedule.
 
 constexpr char kDeleteUsage[] = R"(usage: mesos delete [flags] NAME
 
-Deletes an app, a pod or a job, and ends its tasks. Persistent volumes are
-destroyed. A job that is the parent of others needs --force.
+Deletes an app, a pod or a job, and ends its tasks. Persistent volumes are kept
+for a week; see 'mesos volume'. A job that is the parent of others needs --force.
 
 )";
 
@@ -59,8 +60,8 @@ constexpr char kRollbackUsage[] = R"(usage: mesos rollback [flags] APP [VERSION]
 
 Undoes the running deployment of an app or a pod. If there is none, deploys the
 previous definition, or the VERSION that 'mesos history' shows, with the current
-number of instances. Undoing the creation of persistent volumes destroys them,
-and needs --force.
+number of instances. If Marathon keeps no volumes of deleted apps, undoing the
+creation of one that has some needs --force.
 
 )";
 
@@ -140,8 +141,14 @@ void CheckUndo(Session& session, const std::string& id, bool force) {
           cli::Printable(action.id)};
       const auto removal = session.Check(session.AskMarathon<client::DryRun>(
           {.method = "DELETE", .target = created.Path() + "?dryRun=true"}));
-      if (!removal.changes.empty() && removal.changes.front().resident)
-        residents.push_back(created.id);
+      for (const client::Change& change : removal.changes) {
+        if (change.DestroysVolumes()) {
+          residents.push_back(created.id);
+          continue;
+        }
+        for (const std::string& line : cli::WarningLines(change))
+          session.Progress(line);
+      }
     }
   }
   if (residents.empty()) return;

@@ -39,6 +39,7 @@ old ones are kept, and it exits with 3.
 
   --var=NAME=VALUE  the value of ${var.NAME}; may be repeated
   --strict          refuses a file with a key that would be ignored
+  --replace-root    lets the group "/" delete the apps that it does not list
 )";
 
 absl::StatusOr<std::string> ReadDefinitionBytes(const std::string& path) {
@@ -168,13 +169,15 @@ DeployResult DeployJob(Session& session, const cli::Definition& job,
 
 // Keeps a definition that Marathon refuses, or a missing Chronos, from leaving
 // the work half done.
-void CheckAllParts(Session& session, const cli::DeployPlan& plan) {
+void CheckAllParts(Session& session, const cli::DeployPlan& plan,
+                   bool replace_root) {
   for (const cli::DefinitionFile& file : plan.deployments) {
     Session::Client& client = session.marathon();
     std::optional<cli::Deployer> preview;
     const DeployResult result = session.Await<DeployResult>([&](auto done) {
       preview.emplace(
-          session.loop(), client, file, DeployOptions{.dry_run = true},
+          session.loop(), client, file,
+          DeployOptions{.dry_run = true, .replace_root = replace_root},
           [](const std::string&) {}, done);
     });
     if (result.kind != DeployResult::Kind::kError) continue;
@@ -192,7 +195,8 @@ void CheckAllParts(Session& session, const cli::DeployPlan& plan) {
                             const DeployOptions& options,
                             const std::vector<std::string>& warnings) {
   const size_t parts = plan.deployments.size() + plan.jobs.size();
-  if (parts > 1 && !options.dry_run) CheckAllParts(session, plan);
+  if (parts > 1 && !options.dry_run)
+    CheckAllParts(session, plan, options.replace_root);
   if (parts == 0) ExitWith(session, {.message = "nothing to change"});
   json::Value::Array results;
   bool succeeded = true;
@@ -226,11 +230,14 @@ void Deploy(Session& session) {
   ChangeFlags flags(session);
   std::vector<std::string> variables;
   bool strict = false;
+  bool replace_root = false;
   session.AddListFlag(&variables, "var");
   session.AddFlag(&strict, "strict");
+  session.AddFlag(&replace_root, "replace_root");
   const std::vector<std::string> paths =
       session.Parse({ChangeFlags::Usage(kDeployUsage).c_str(), 1, SIZE_MAX});
-  const DeployOptions& options = flags.options();
+  DeployOptions options = flags.options();
+  options.replace_root = replace_root;
   std::vector<cli::Definition> definitions =
       LoadDefinitions(session, paths, ParseVariables(session, variables));
   std::vector<std::string> warnings;

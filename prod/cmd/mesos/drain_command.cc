@@ -8,6 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/service_mover.h"
+#include "core/cli/table.h"
+#include "core/client/cluster.h"
 #include "core/client/maintenance.h"
 
 namespace quorate::prod {
@@ -30,7 +32,10 @@ If no Marathon answers, it warns and kills the instances without moving them.
                     give each Chronos run at most TIME to end, and each killed
                     task at most TIME to exit, such as 30secs
   --wait=TIME       exit with 3 if the moves take longer; they go on
-  --mark_gone       remove the agent for good once it is drained
+  --mark_gone       remove the agent for good once it is drained; with --now,
+                    also one that is not connected
+  --leave_volumes   let --mark_gone go on although the agent has persistent
+                    volumes; their apps stay down
   --detach          return after the moves, as soon as the kills have begun
   --deactivate      only stop offering the agent; its tasks keep running
   --reactivate      offer the agent again, and cancel its moves
@@ -113,6 +118,36 @@ void CancelMoves(Session& session, const std::string& report) {
                    status.message()));
 }
 
+void RequireNoVolumes(Session& session, const std::string& agent_id) {
+  const auto list = session.Check(session.AskMaster<client::AgentList>(
+      {.target = "/slaves?slave_id=" + http::PercentEncode(agent_id)}));
+  for (const client::Agent& agent : list.agents) {
+    const std::vector<std::string> ids = agent.VolumeIds();
+    if (ids.empty()) continue;
+    session.Fail(cli::Printable(absl::StrCat(
+        agent.hostname, " still has the persistent volume ", ids.front(),
+        ids.size() > 1 ? absl::StrCat(" and ", ids.size() - 1, " more") : "",
+        ", so nothing was changed; see 'mesos volume list'. --leave_volumes "
+        "retires it anyway, and its apps stay down")));
+  }
+}
+
+// The action for --mark_gone. An agent that is not connected cannot be drained.
+DrainClient::Action PlanRetirement(Session& session, const std::string& name,
+                                   bool now, bool leave_volumes) {
+  const auto agent =
+      cli::DecodeAgentReport(session.Master(cli::ReportRequest(name)));
+  FailUnlessOk(session, agent.status());
+  if (!leave_volumes) RequireNoVolumes(session, agent->id);
+  if (agent->connected) return DrainClient::Action::kDrain;
+  if (!now && agent->state != "DRAINED" && agent->state != "GONE") {
+    session.Fail(
+        "the agent is not connected, and may still run tasks; start it, or add "
+        "--now to give them up");
+  }
+  return DrainClient::Action::kMarkGone;
+}
+
 }  // namespace
 
 void Drain(Session& session) {
@@ -120,12 +155,14 @@ void Drain(Session& session) {
   std::optional<io::Duration> wait;
   bool now = false;
   bool detach = false;
+  bool leave_volumes = false;
   bool deactivate = false;
   bool reactivate = false;
   session.AddFlag(&now, "now");
   session.AddFlag(&options.max_grace_period, "max_grace_period");
   session.AddFlag(&wait, "wait");
   session.AddFlag(&options.mark_gone, "mark_gone");
+  session.AddFlag(&leave_volumes, "leave_volumes");
   session.AddFlag(&detach, "detach");
   session.AddFlag(&deactivate, "deactivate");
   session.AddFlag(&reactivate, "reactivate");
@@ -136,6 +173,8 @@ void Drain(Session& session) {
     session.FailUsage("--deactivate and --reactivate take no other drain flag");
   }
   if (wait && now) session.FailUsage("--wait cannot be used with --now");
+  if (leave_volumes && !options.mark_gone)
+    session.FailUsage("--leave_volumes needs --mark_gone");
   if (words.empty()) {
     if (tunes || deactivate || reactivate)
       session.FailUsage("AGENT is missing");
@@ -145,11 +184,13 @@ void Drain(Session& session) {
   }
   options.agent = words.front();
   options.wait = !detach;
+  if (options.mark_gone)
+    options.action = PlanRetirement(session, options.agent, now, leave_volumes);
   if (deactivate) {
     options.action = DrainClient::Action::kDeactivate;
   } else if (reactivate) {
     options.action = DrainClient::Action::kReactivate;
-  } else if (!now) {
+  } else if (!now && options.action == DrainClient::Action::kDrain) {
     // Also with --detach: the master finishes a drain only from its kills on.
     MoveServices(session, {options.agent, options.max_grace_period, wait});
   }

@@ -1,0 +1,35 @@
+#include "core/client/volumes.h"
+
+namespace quorate::client {
+
+void Volume::Read(const Field& in) {
+  in.Required("kind", kind);
+  in.Required("name", name);
+  in.Required("host", host);
+  in.Required("agentId", agent_id);
+  in.Required("agentGone", agent_gone);
+  in.Required("state", state);
+  in.RequiredIf(state == "kept", "expiresAt", expires_at);
+  const bool persistent = kind == "persistent";
+  in.RequiredIf(persistent, "appId", app_id);
+  in.RequiredIf(persistent, "instanceId", instance_id);
+  in.RequiredIf(persistent, "persistenceId", persistence_id);
+  in.RequiredIf(persistent, "role", role);
+  in.RequiredIf(persistent, "type", disk_type);
+  in.RequiredIf(persistent, "size", size_mib);
+}
+
+void VolumeList::Read(const Field& in) { in.Required("volumes", volumes); }
+
+void VolumeUse::Read(const Field& in) {
+  in.Optional("persistence.id", persistence_id);
+  in.Optional("used_bytes", used_bytes);
+}
+
+void ContainerVolumes::Read(const Field& in) {
+  in.Optional("statistics.disk_statistics", volumes);
+}
+
+void VolumeStatistics::Read(const Field& in) { in.Read(containers); }
+
+}  // namespace quorate::client

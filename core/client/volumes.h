@@ -1,0 +1,68 @@
+// The volumes that Marathon has a record of, and how full they are.
+
+#ifndef QUORATE_CORE_CLIENT_VOLUMES_H_
+#define QUORATE_CORE_CLIENT_VOLUMES_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/client/decode.h"
+
+namespace quorate::client {
+
+struct Volume {
+  std::string kind;  // "persistent".
+  std::string app_id;
+  std::string name;
+  std::string instance_id;
+  std::string persistence_id;
+  std::string role;
+  std::string disk_type;
+  int64_t size_mib = 0;
+  std::string host;
+  std::string agent_id;
+  bool agent_gone = false;
+  // "in-use", "unreachable", "waiting", "idle" or "kept".
+  std::string state;
+  std::string expires_at;  // Only for "kept".
+
+  void Read(const Field& in);
+};
+
+// /v2/quorate/volumes.
+struct VolumeList {
+  static constexpr char kSubject[] = "Marathon's list of volumes";
+
+  std::vector<Volume> volumes;
+
+  void Read(const Field& in);
+};
+
+struct VolumeUse {
+  std::string persistence_id;
+  std::optional<uint64_t> used_bytes;  // Once the agent has measured it.
+
+  void Read(const Field& in);
+};
+
+struct ContainerVolumes {
+  std::vector<VolumeUse> volumes;
+
+  void Read(const Field& in);
+};
+
+// An agent's /monitor/statistics.
+struct VolumeStatistics {
+  static constexpr char kSubject[] = "the agent's statistics";
+  static constexpr bool kMayBeArray = true;
+
+  std::vector<ContainerVolumes> containers;
+
+  void Read(const Field& in);
+};
+
+}  // namespace quorate::client
+
+#endif  // QUORATE_CORE_CLIENT_VOLUMES_H_
