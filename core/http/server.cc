@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -10,6 +11,12 @@
 #include "core/http/session.h"
 
 namespace quorate::http {
+
+struct ServerState : ServerContext {
+  std::map<uint64_t, std::shared_ptr<Session>> sessions;
+  uint64_t next_id = 0;
+};
+
 namespace {
 
 // Choosing takes a pass over all connections, so one pass sheds this fraction.
@@ -79,8 +86,9 @@ std::unique_ptr<Stream> Responder::StartDocument(int status, Headers headers) {
 }
 
 Server::Server(io::Clock& clock, ServerOptions options, Handler handler)
-    : state_(new ServerState{
-          .clock = clock, .options = options, .handler = std::move(handler)}) {}
+    : state_(new ServerState{{.clock = clock,
+                              .options = options,
+                              .handler = std::move(handler)}}) {}
 
 Server::~Server() {
   state_->stopped = true;
@@ -97,7 +105,9 @@ void Server::Adopt(std::unique_ptr<io::Connection> connection,
     return;
   }
   const uint64_t id = state_->next_id++;
-  auto session = std::make_shared<Session>(state_, id, std::move(connection));
+  auto session = std::make_shared<Session>(
+      state_, std::move(connection),
+      [state = state_.get(), id] { state->sessions.erase(id); });
   state_->sessions.emplace(id, session);
   session->Start(first_bytes);
 }
