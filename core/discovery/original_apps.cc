@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/discovery/services.h"
 #include "core/http/url.h"
+#include "core/json/large_json.h"
 #include "core/json/value.h"
-#include "core/migration/reading/large_json.h"
 #include "core/text/text.h"
 #include "io/status_macros.h"
 
@@ -125,7 +125,7 @@ absl::StatusOr<Services> ParseOriginalApps(absl::string_view body,
     return absl::OkStatus();
   };
   // Some thousand apps have more values than json::Parse allows.
-  RETURN_IF_ERROR(migration::ReadObject(body, {{"apps", add_app}}).status());
+  RETURN_IF_ERROR(json::ReadObject(body, {{"apps", add_app}}).status());
   if (services.empty() &&
       !json::Parse(body).value_or(json::Value())["apps"].is_array()) {
     return absl::InvalidArgumentError("the response has no list of apps");

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/wire/link.h"
 #include "io/random.h"
 

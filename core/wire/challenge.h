@@ -22,7 +22,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/wire/link.h"
 
 namespace quorate::wire {

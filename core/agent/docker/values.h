@@ -1,28 +1,16 @@
-// The syntax of values that several Docker parameters and images share.
+// The names of core/launch_spec/values.h in the namespace `agent`.
 
 #ifndef QUORATE_CORE_AGENT_DOCKER_VALUES_H_
 #define QUORATE_CORE_AGENT_DOCKER_VALUES_H_
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
-#include "absl/strings/string_view.h"
+#include "core/launch_spec/values.h"
 
 namespace quorate::agent {
 
-// Parses a positive size such as "512", "1.5m", "2GB" or "4KiB". Each unit is
-// `base` times the one before: Docker uses 1024 for memory and 1000 for logs.
-std::optional<uint64_t> ParseDockerSize(absl::string_view text, int base);
-
-// Parses "SIGQUIT", "quit", "SIGRTMIN+3" or a signal's number.
-std::optional<int> ParseSignal(absl::string_view text);
-
-// Whether `text` is not empty and has only printable ASCII other than spaces.
-bool IsWord(absl::string_view text);
-
-// Whether `text` is an IPv4 or IPv6 address.
-bool IsIpAddress(const std::string& text);
+using launch_spec::IsIpAddress;
+using launch_spec::IsWord;
+using launch_spec::ParseDockerSize;
+using launch_spec::ParseSignal;
 
 }  // namespace quorate::agent
 

@@ -1,31 +1,15 @@
-// Decides what a CommandInfo.URI asks the fetcher to do.
+// The names of core/launch_spec/uri.h in the namespace `agent`.
 
 #ifndef QUORATE_CORE_AGENT_FETCHER_URI_H_
 #define QUORATE_CORE_AGENT_FETCHER_URI_H_
 
-#include <string>
-
-#include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
-#include "core/api/mesos.pb.h"
-#include "io/fetcher.h"
+#include "core/launch_spec/uri.h"
 
 namespace quorate::agent {
 
-struct FetchItem {
-  std::string source;  // A URL or an absolute path.
-  std::string file;    // Relative to the sandbox, and inside it.
-  io::FetchTarget::Action action = io::FetchTarget::Action::kCopy;
-  bool cache = false;
-};
-
-// A relative path is resolved against `frameworks_home`, and refused if that is
-// empty.
-absl::StatusOr<FetchItem> PlanFetch(const mesos::v1::CommandInfo::URI& uri,
-                                    const std::string& frameworks_home);
-
-// The URI without user, password and query, which may be credentials.
-std::string RedactUri(absl::string_view uri);
+using launch_spec::FetchItem;
+using launch_spec::PlanFetch;
+using launch_spec::RedactUri;
 
 }  // namespace quorate::agent
 

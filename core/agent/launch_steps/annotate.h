@@ -1,21 +1,13 @@
-// Adds context to the message of an error.
+// The names of core/launch_spec/annotate.h in the namespace `agent`.
 
 #ifndef QUORATE_CORE_AGENT_LAUNCH_STEPS_ANNOTATE_H_
 #define QUORATE_CORE_AGENT_LAUNCH_STEPS_ANNOTATE_H_
 
-#include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
+#include "core/launch_spec/annotate.h"
 
 namespace quorate::agent {
 
-// Returns "<context>: <message>" with the code of `status`. OK stays OK.
-inline absl::Status Annotate(absl::string_view context,
-                             const absl::Status& status) {
-  if (status.ok()) return status;
-  return absl::Status(status.code(),
-                      absl::StrCat(context, ": ", status.message()));
-}
+using launch_spec::Annotate;
 
 }  // namespace quorate::agent
 

@@ -10,21 +10,21 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/agent/containerizer/launch_step.h"
+#include "core/launch_spec/docker_parameters.h"
+#include "core/launch_spec/values.h"
 #include "io/sandbox_path.h"
 
 namespace quorate::agent {
 
-bool IsDockerType(const mesos::v1::ContainerInfo& container);
+using launch_spec::IsDockerType;
+using launch_spec::NormalizePath;
+
 bool HasImage(const mesos::v1::ContainerInfo& container);
 
 // The container's sandbox, relative to that of its executor.
 io::SandboxPath SandboxOf(const Launch& launch);
 
 std::set<std::string> IdsOf(const std::vector<Launch*>& launches);
-
-// Removes empty components, "." and "..". The result of a relative path may be
-// empty. InvalidArgument if ".." leaves the starting directory, or for a NUL.
-absl::StatusOr<std::string> NormalizePath(absl::string_view path);
 
 }  // namespace quorate::agent
 

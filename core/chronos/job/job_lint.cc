@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/agent/docker/lint.h"
 #include "core/chronos/job/job_reader.h"
+#include "core/launch_spec/lint.h"
 
 namespace quorate::chronos {
 
@@ -18,9 +18,9 @@ std::vector<std::string> LintJob(const JobDefinition& job) {
         {"a job starts about once a second at most, so a shorter period "
          "produces missed runs; use PT1S or more"});
   }
-  for (const std::string& uri : job.uris()) add(agent::LintUri(uri));
+  for (const std::string& uri : job.uris()) add(launch_spec::LintUri(uri));
   for (const Fetch& fetch : job.fetch()) {
-    add(agent::LintUri(fetch.uri(), fetch.output_file()));
+    add(launch_spec::LintUri(fetch.uri(), fetch.output_file()));
   }
   if (job.container().parameters().empty()) return problems;
   if (job.container().type() != Container::DOCKER) {
@@ -31,7 +31,7 @@ std::vector<std::string> LintJob(const JobDefinition& job) {
   for (const KeyValue& pair : job.container().parameters()) {
     parameters.emplace_back(pair.key(), pair.value());
   }
-  add(agent::LintDockerParameters(parameters));
+  add(launch_spec::LintDockerParameters(parameters));
   return problems;
 }
 

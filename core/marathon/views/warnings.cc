@@ -10,8 +10,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "core/agent/docker/lint.h"
 #include "core/haproxy/lint.h"
+#include "core/launch_spec/lint.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/engine/wait_reason.h"
@@ -55,13 +55,13 @@ std::string ObstacleOf(const RunSpec& spec) {
   };
   const auto add_uris = [&](const std::vector<Artifact>& artifacts) {
     for (const Artifact& artifact : artifacts) {
-      add(agent::LintUri(artifact.uri, artifact.dest_path));
+      add(launch_spec::LintUri(artifact.uri, artifact.dest_path));
     }
   };
   add({LaunchObstacle(spec)});
   if (const App* app = spec.app()) {
     if (app->container) {
-      add(agent::LintDockerParameters(app->container->parameters));
+      add(launch_spec::LintDockerParameters(app->container->parameters));
     }
     add_uris(app->fetch);
   } else {

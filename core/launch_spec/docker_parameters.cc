@@ -1,4 +1,4 @@
-#include "core/agent/docker/docker_parameters.h"
+#include "core/launch_spec/docker_parameters.h"
 
 #include <sys/resource.h>
 
@@ -12,11 +12,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/agent/docker/values.h"
-#include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/values.h"
 #include "io/status_macros.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 namespace {
 
 using mesos::v1::CapabilityInfo;
@@ -377,4 +376,9 @@ std::string RlimitName(int resource) {
   return absl::StrCat("RLIMIT_", resource);
 }
 
-}  // namespace quorate::agent
+bool IsDockerType(const mesos::v1::ContainerInfo& container) {
+  return container.has_type() &&
+         container.type() == mesos::v1::ContainerInfo::DOCKER;
+}
+
+}  // namespace quorate::launch_spec

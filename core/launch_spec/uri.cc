@@ -1,4 +1,4 @@
-#include "core/agent/fetcher/uri.h"
+#include "core/launch_spec/uri.h"
 
 #include <algorithm>
 
@@ -6,10 +6,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/agent/launch_steps/annotate.h"
-#include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/annotate.h"
+#include "core/launch_spec/values.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 namespace {
 
 using Action = io::FetchTarget::Action;
@@ -119,4 +119,4 @@ std::string RedactUri(absl::string_view uri) {
   return absl::StrCat(scheme, "://", uri);
 }
 
-}  // namespace quorate::agent
+}  // namespace quorate::launch_spec

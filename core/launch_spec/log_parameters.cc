@@ -1,4 +1,4 @@
-#include "core/agent/docker/log_parameters.h"
+#include "core/launch_spec/log_parameters.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,9 +9,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/agent/docker/values.h"
+#include "core/launch_spec/values.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 namespace {
 
 using Driver = LogParameters::Driver;
@@ -160,4 +160,4 @@ std::string ExpandLogTag(absl::string_view tag, absl::string_view container_id,
                 {"{{.DaemonName}}", "docker"}});
 }
 
-}  // namespace quorate::agent
+}  // namespace quorate::launch_spec

@@ -1,9 +1,9 @@
-#include "core/agent/docker/lint.h"
+#include "core/launch_spec/lint.h"
 
-#include "core/agent/docker/docker_parameters.h"
-#include "core/agent/fetcher/uri.h"
+#include "core/launch_spec/docker_parameters.h"
+#include "core/launch_spec/uri.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 
 std::vector<std::string> LintDockerParameters(
     const std::vector<std::pair<std::string, std::string>>& parameters) {
@@ -31,4 +31,4 @@ std::vector<std::string> LintUri(const std::string& uri,
   return {std::string(item.status().message())};
 }
 
-}  // namespace quorate::agent
+}  // namespace quorate::launch_spec

@@ -1,4 +1,4 @@
-#include "core/migration/reading/large_json.h"
+#include "core/json/large_json.h"
 
 #include <cstddef>
 #include <string>
@@ -8,7 +8,7 @@
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
 
-namespace quorate::migration {
+namespace quorate::json {
 namespace {
 
 // Splits what lies between `brackets` at the commas of the outermost level.
@@ -50,7 +50,7 @@ absl::Status ReadItems(absl::string_view array, const OnItem& on_item) {
   return SplitAtCommas(array, "[]", on_item);
 }
 
-absl::StatusOr<json::Value> ReadObject(
+absl::StatusOr<Value> ReadObject(
     absl::string_view object,
     const std::map<absl::string_view, OnItem>& lists) {
   std::string rest;
@@ -68,7 +68,7 @@ absl::StatusOr<json::Value> ReadObject(
     }
     return absl::OkStatus();
   }));
-  return json::Parse(absl::StrCat("{", rest, "}"));
+  return Parse(absl::StrCat("{", rest, "}"));
 }
 
-}  // namespace quorate::migration
+}  // namespace quorate::json

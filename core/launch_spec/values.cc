@@ -1,4 +1,4 @@
-#include "core/agent/docker/values.h"
+#include "core/launch_spec/values.h"
 
 #include <arpa/inet.h>
 
@@ -7,10 +7,14 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 namespace {
 
 constexpr std::pair<const char*, int> kSignals[] = {
@@ -80,4 +84,24 @@ bool IsIpAddress(const std::string& text) {
                           inet_pton(AF_INET6, text.c_str(), &address) == 1);
 }
 
-}  // namespace quorate::agent
+absl::StatusOr<std::string> NormalizePath(absl::string_view path) {
+  if (path.find('\0') != path.npos) {
+    return absl::InvalidArgumentError("a path must not contain a NUL byte");
+  }
+  std::vector<absl::string_view> parts;
+  for (absl::string_view part : absl::StrSplit(path, '/', absl::SkipEmpty())) {
+    if (part == ".") continue;
+    if (part != "..") {
+      parts.push_back(part);
+    } else if (!parts.empty()) {
+      parts.pop_back();
+    } else {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", path, "' leaves its directory through '..'"));
+    }
+  }
+  return absl::StrCat(absl::StartsWith(path, "/") ? "/" : "",
+                      absl::StrJoin(parts, "/"));
+}
+
+}  // namespace quorate::launch_spec

@@ -1,4 +1,4 @@
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 
 #include <glog/logging.h>
 #include <openssl/crypto.h>
