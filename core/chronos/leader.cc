@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/mutation.h"
 #include "core/base/version.h"
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/views.h"
@@ -97,6 +98,12 @@ std::optional<framework_host::TaskLocation> Leader::FindTask(
     }
   }
   return location;
+}
+
+std::string Leader::Isolation() const {
+  if (subscribed() || Mutated(NamedBug("framework.leads_without_master")))
+    return "";
+  return "this instance is not subscribed to a Mesos master";
 }
 
 Millis Leader::WallNow() const {

@@ -38,6 +38,7 @@ class Leader final : public framework_host::Leader, private Session::Host {
   void Serve(http::Request request, http::Responder responder) override;
   std::optional<framework_host::TaskLocation> FindTask(
       const std::string& task_id) const override;
+  std::string Isolation() const override;
 
   Engine& engine() { return engine_; }
   bool subscribed() const { return session_.subscribed(); }

@@ -18,6 +18,7 @@
 #include "core/build/git_sha.h"
 #include "core/build/release.h"
 #include "core/framework_host/dispatcher.h"
+#include "core/framework_host/isolation_watch.h"
 #include "core/framework_host/replica_report.h"
 #include "core/framework_host/request_audit.h"
 #include "core/framework_host/task_proxy.h"
@@ -38,11 +39,14 @@ struct TermResponses {
   std::string leader_header;  // "X-Marathon-Leader"
   std::string leader_url;
   std::optional<http::Response> after_end;  // Set when the term ends.
+  // The answer to a change that waits while the store cannot write.
+  std::optional<http::Response> while_stuck;
 };
 
 namespace {
 
 constexpr io::Duration kLeaderlessWarningInterval = std::chrono::seconds(15);
+constexpr io::Duration kStuckCheckInterval = std::chrono::seconds(5);
 
 // Names the leader in each response, and replaces the 500 of a responder that
 // is destroyed with its term.
@@ -52,7 +56,16 @@ class LeaderSink final : public http::Responder::Sink {
              std::shared_ptr<const TermResponses> term)
       : responder_(std::move(responder)), term_(std::move(term)) {}
 
+  // Keeps a change from waiting for a store that cannot write. Its response
+  // must not be a stream.
+  void AnswerIfStuck(io::Clock& clock) {
+    stuck_check_ = clock.RunAfter(kStuckCheckInterval, [this, &clock] {
+      term_->while_stuck ? Send(*term_->while_stuck) : AnswerIfStuck(clock);
+    });
+  }
+
   void Send(http::Response response) override {
+    if (std::exchange(answered_, true)) return;
     if (term_->after_end) return responder_.Send(*term_->after_end);
     response.headers.Set(term_->leader_header, term_->leader_url);
     responder_.Send(std::move(response));
@@ -61,6 +74,7 @@ class LeaderSink final : public http::Responder::Sink {
   std::unique_ptr<http::Stream> StartStream(
       int status, http::Headers headers,
       std::optional<uint64_t> length) override {
+    stuck_check_.Cancel();
     headers.Set(term_->leader_header, term_->leader_url);
     return responder_.StartStream(status, std::move(headers), length);
   }
@@ -68,6 +82,8 @@ class LeaderSink final : public http::Responder::Sink {
  private:
   http::Responder responder_;
   const std::shared_ptr<const TermResponses> term_;
+  bool answered_ = false;
+  io::Timer stuck_check_;
 };
 
 http::ServerOptions RequiringHost(http::ServerOptions options) {
@@ -348,9 +364,10 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   }
 
   void ServeAsLeader(http::Request request, http::Responder client) override {
-    http::Responder responder(
-        std::make_unique<LeaderSink>(std::move(client), responses_));
     const bool reads = request.method == "GET" || request.method == "HEAD";
+    auto sink = std::make_unique<LeaderSink>(std::move(client), responses_);
+    if (!reads) sink->AnswerIfStuck(environment_.clock());
+    http::Responder responder(std::move(sink));
     if (reads && request.path == kBackupPath) {
       if (IsFromReplica(request) ||
           Allows(request, rights::kAdministerAll, responder)) {
@@ -365,6 +382,11 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     }
     if (reads && absl::StartsWith(request.path, TaskProxy::kPrefix)) {
       return ServeTask(request, std::move(responder));
+    }
+    // A read waits for all earlier changes.
+    if (!write_obstacle_.empty() &&
+        (!reads || term_->store.pending_bytes() > 0)) {
+      return responder.Send(Error(503, write_obstacle_));
     }
     if (reads && rules_ != nullptr) {
       streams_.Watch(responder,
@@ -408,7 +430,8 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         .leader_header = absl::StrCat("X-", options_.name, "-Leader"),
         .leader_url =
             absl::StrCat(io::UrlPrefix(environment_.network()), address_),
-        .after_end = std::nullopt});
+        .after_end = std::nullopt,
+        .while_stuck = std::nullopt});
     auto leader = framework_->Lead(*term_);
     if (!leader.ok()) {
       return environment_.Exit(
@@ -418,7 +441,25 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
                        leader.status().message()));
     }
     leader_ = *std::move(leader);
+    isolation_.OnElected();
+    CheckTerm();
     OnLeaderChanged();
+  }
+
+  void CheckTerm() {
+    term_check_ = environment_.clock().RunAfter(IsolationWatch::kTick,
+                                                [this] { CheckTerm(); });
+    write_obstacle_ = WriteObstacle(address_, candidate_.log());
+    responses_->while_stuck.reset();
+    if (!write_obstacle_.empty()) {
+      responses_->while_stuck = Error(
+          503, write_obstacle_ + " The request may still take effect then.");
+    }
+    const std::string isolation = leader_->Isolation();
+    if (isolation_.OnTick(!isolation.empty()) && candidate_.HasStandby()) {
+      isolation_.OnHandover();
+      Abdicate(isolation);
+    }
   }
 
   void OnDeposed(const absl::Status& reason) override {
@@ -448,6 +489,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     leader_.reset();
     term_.reset();
     abdication_.Cancel();
+    term_check_.Cancel();
   }
 
   void WarnWhileLeaderless() {
@@ -482,6 +524,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   std::shared_ptr<TermResponses> responses_;
   std::unique_ptr<Leader> leader_;
   std::optional<TaskProxy> tasks_;  // Created on first use in each term.
+  IsolationWatch isolation_;
+  std::string write_obstacle_;  // As of the last CheckTerm.
+  io::Timer term_check_;
   io::Timer abdication_;
   io::Timer leaderless_;
 };

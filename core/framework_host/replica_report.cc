@@ -1,9 +1,30 @@
 #include "core/framework_host/replica_report.h"
 
+#include <vector>
+
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/json/writer.h"
 
 namespace quorate::framework_host {
+namespace {
+
+// The leader's own replica comes first.
+std::vector<log::LogStatus::Peer> ReplicasOf(const std::string& address,
+                                             const log::LogNode* log) {
+  if (log == nullptr) return {};
+  log::LogStatus status = log->status();
+  const bool full = status.metrics.at("log/disk_full") > 0;
+  status.peers.insert(status.peers.begin(),
+                      {.id = status.member_id,
+                       .address = address,
+                       .member = true,
+                       .state = full ? "disk full" : "ok"});
+  return status.peers;
+}
+
+}  // namespace
 
 std::string ReplicasJson(const std::string& address, const log::LogNode* log) {
   std::string text;
@@ -17,18 +38,29 @@ std::string ReplicasJson(const std::string& address, const log::LogNode* log) {
   out.StartObject().Key("leader").String(address);
   out.Key("store").String(log == nullptr ? "zookeeper" : "log");
   out.Key("replicas").StartArray();
-  if (log != nullptr) {
-    const log::LogStatus status = log->status();
-    write({.id = status.member_id,
-           .address = address,
-           .member = true,
-           .state = "ok"});
-    for (const log::LogStatus::Peer& peer : status.peers) {
-      if (peer.member || peer.state != "silent") write(peer);
-    }
+  for (const log::LogStatus::Peer& replica : ReplicasOf(address, log)) {
+    if (replica.member || replica.state != "silent") write(replica);
   }
   out.EndArray().EndObject();
   return text;
+}
+
+std::string WriteObstacle(const std::string& address, const log::LogNode* log) {
+  size_t members = 0;
+  bool any_full = false;
+  std::vector<std::string> unable;
+  for (const log::LogStatus::Peer& replica : ReplicasOf(address, log)) {
+    if (!replica.member) continue;
+    ++members;
+    const std::string& state = replica.state;
+    if (state == "ok" || state == "behind" || state == "damaged") continue;
+    any_full |= state == "disk full";
+    unable.push_back(absl::StrCat(replica.address, ": ", state));
+  }
+  if (!any_full || 2 * unable.size() < members) return "";
+  return absl::StrCat(
+      "Too few replicas can store changes (", absl::StrJoin(unable, "; "),
+      "). Make space on the full disks, and start the replicas that are down.");
 }
 
 }  // namespace quorate::framework_host

@@ -15,6 +15,10 @@ inline constexpr char kReplicasPath[] = "/quorate/replicas";
 // the state is in ZooKeeper.
 std::string ReplicasJson(const std::string& address, const log::LogNode* log);
 
+// Explains that full disks leave the leader without a quorum for writes. Empty
+// if that is not so. The arguments are the same.
+std::string WriteObstacle(const std::string& address, const log::LogNode* log);
+
 }  // namespace quorate::framework_host
 
 #endif  // QUORATE_CORE_FRAMEWORK_HOST_REPLICA_REPORT_H_

@@ -18,6 +18,7 @@
 #include "core/election/announcer.h"
 #include "core/files/files.h"
 #include "core/http/server.h"
+#include "core/master/agents/agent_suspicion.h"
 #include "core/master/agents/agents.h"
 #include "core/master/agents/registration_queue.h"
 #include "core/master/auth/master_gate.h"
@@ -34,6 +35,7 @@
 #include "core/master/offers/offers.h"
 #include "core/master/operations/operation_api.h"
 #include "core/master/operations/operations.h"
+#include "core/master/reach/handover.h"
 #include "core/master/roles/role_settings.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/secrets/secret_routes.h"
@@ -131,6 +133,7 @@ struct MasterComponents {
             [this, &leadership] { return Report(leadership); }, proxy,
             scheduler_api, operator_api, files),
         maintenance(context, offers, tasks, agents, endpoints),
+        handover(context, leadership, endpoints),
         tokens(context, [&own_tokens] { own_tokens.Renew(); }),
         token_routes(context, endpoints, tokens),
         secret_routes(context, endpoints),
@@ -198,11 +201,13 @@ struct MasterComponents {
   Frameworks frameworks;
   RegistrationQueue registrations;
   Agents agents;
+  AgentSuspicion suspicion{context, offers};
   RoleSettings roles;
   SchedulerApi scheduler_api;
   OperatorApi operator_api;
   Endpoints endpoints;
   Maintenance maintenance;
+  Handover handover;
   TokenPublisher tokens;
   TokenRoutes token_routes;
   SecretRoutes secret_routes;
@@ -387,6 +392,8 @@ class Master::Core final : public Leadership::Listener {
     components_->frameworks.Start();
     components_->maintenance.Start();
     components_->agents.Start();
+    components_->suspicion.Start();
+    components_->handover.Start();
     components_->tokens.Start();
     components_->ui.OnLeading();
     // This comes last, because it starts the offers.

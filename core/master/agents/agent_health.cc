@@ -39,6 +39,7 @@ void AgentHealth::Ping(const std::string& id) {
 void AgentHealth::OnPong(Agent& agent) {
   agent.awaits_pong = false;
   agent.missed_pings = 0;
+  agent.silent_rounds = 0;
   CancelUnreachable(agent.id);
 }
 

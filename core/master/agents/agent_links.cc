@@ -37,6 +37,7 @@ void AgentLinks::Attach(Agent& agent, AgentConnection& connection) {
   if (connection.agent_id().empty()) --unregistered_;
   connection.set_agent_id(agent.id);
   agent.missed_pings = 0;
+  agent.silent_rounds = 0;
   agent.awaits_pong = false;
   agent.reregister_timer.Cancel();
 }

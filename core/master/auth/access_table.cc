@@ -68,6 +68,8 @@ constexpr RouteRule kRouteRules[] = {
     {"*", "/static/ui.js", kPublic},
     {"*", "/static/ui.css", kPublic},
     {"*", "/static/icon.svg", kPublic},
+    // For the other masters. It takes no input, and answers with one bit.
+    {"GET", "/quorum/reach", kPublic},
 
     // Each call is authorized when it has been parsed.
     {"*", "/api/v1", kCalls},

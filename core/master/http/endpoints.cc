@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/master/http/confirmed_read.h"
 #include "core/master/http/framework_metrics.h"
 #include "core/master/http/operator_routes.h"
 #include "core/master/http/process_routes.h"
@@ -176,9 +177,18 @@ void Endpoints::Serve(const RouteInfo& route, const Handler& handler,
       return responder.Send(*std::move(refusal));
     }
   }
-  if (route.scope == Scope::kLocal ||
-      leadership_state_.phase == LeadershipState::Phase::kLeading) {
+  const bool leads =
+      leadership_state_.phase == LeadershipState::Phase::kLeading;
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (route.scope == Scope::kLocal || (leads && !reads)) {
     return handler(std::move(request), std::move(responder));
+  }
+  if (leads) {
+    return ReadWhenConfirmed(
+        context_, std::move(responder),
+        [&handler, request = std::move(request)](Responder confirmed) mutable {
+          handler(std::move(request), std::move(confirmed));
+        });
   }
   if (leadership_state_.phase == LeadershipState::Phase::kRecovering) {
     return responder.Send(

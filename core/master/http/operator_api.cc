@@ -7,6 +7,7 @@
 #include "core/api/media.h"
 #include "core/auth/view_filter.h"
 #include "core/master/http/calls.h"
+#include "core/master/http/confirmed_read.h"
 #include "core/master/roles/role_views.h"
 #include "core/master/state/events.h"
 #include "core/master/tasks/validation.h"
@@ -86,7 +87,15 @@ void OperatorApi::Handle(const http::Request& request,
         501, absl::StrCat("Calls of type ", Call::Type_Name(call.type()),
                           " are not supported by this version")));
   }
-  registered->second.handler(request, call, *accept.type, std::move(responder));
+  const Dispatch::OperatorHandler& handler = registered->second.handler;
+  if (!Call::Type_Name(call.type()).starts_with("GET_")) {
+    return handler(request, call, *accept.type, std::move(responder));
+  }
+  ReadWhenConfirmed(
+      context_, std::move(responder),
+      [&handler, request, call, type = *accept.type](Responder confirmed) {
+        handler(request, call, type, std::move(confirmed));
+      });
 }
 
 void OperatorApi::AddCall(Call::Type type, std::string help,

@@ -441,6 +441,22 @@ void Leadership::OnDeposed(const absl::Status& reason) {
 
 void Leadership::OnLost(absl::string_view reason) {
   if (leadership_state_.phase == LeadershipState::Phase::kFollowing) return;
+  EndTerm();
+  if (options_.on_lost_leadership == LostLeadership::kExit) {
+    return environment_.Exit(io::kExitLostLeadership, reason);
+  }
+  StandBy(reason);
+}
+
+void Leadership::HandOver(const std::string& successor,
+                          absl::string_view reason) {
+  if (leadership_state_.phase != LeadershipState::Phase::kLeading) return;
+  EndTerm();
+  if (elects_itself()) registrar_.log().TransferLeadershipTo(successor);
+  StandBy(reason);
+}
+
+void Leadership::EndTerm() {
   leadership_state_.phase = LeadershipState::Phase::kFollowing;
   leadership_state_.epoch = 0;
   stall_timer_.Cancel();
@@ -455,9 +471,9 @@ void Leadership::OnLost(absl::string_view reason) {
     SetProblem(&election_problem_, "");
   }
   ForgetOwnTerm();
-  if (options_.on_lost_leadership == LostLeadership::kExit) {
-    return environment_.Exit(io::kExitLostLeadership, reason);
-  }
+}
+
+void Leadership::StandBy(absl::string_view reason) {
   LOG(WARNING) << reason << "; standing by";
   registrar_.Resign();
   listener_->OnStandby();

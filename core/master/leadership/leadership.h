@@ -61,6 +61,10 @@ class Leadership final : public RegistryWriter,
   void Start();
   // Begins to campaign, with `me` as this master's identity.
   void Contend(const mesos::v1::MasterInfo& me);
+  // Ends the term, if there is one, and becomes a standby even if the master
+  // would exit on a loss of leadership. The master at `successor` leads next,
+  // unless ZooKeeper elects: then the next in line does.
+  void HandOver(const std::string& successor, absl::string_view reason);
 
   const LeadershipState& leadership_state() const { return leadership_state_; }
   [[deprecated]] const LeadershipState& standing() const {
@@ -129,6 +133,8 @@ class Leadership final : public RegistryWriter,
   void OnRecovered(const absl::StatusOr<uint64_t>& epoch);
   void OnLogLeader(const std::optional<registry::Registrar::Leader>& leader);
   void OnLost(absl::string_view reason);
+  void EndTerm();
+  void StandBy(absl::string_view reason);
   void ForgetOwnTerm();
   void SetProblem(std::string* problem, const std::string& words);
   void JoinReplicas();

@@ -1,0 +1,18 @@
+#include "core/framework_host/isolation_watch.h"
+
+#include <algorithm>
+
+namespace quorate::framework_host {
+
+bool IsolationWatch::OnTick(bool isolated) {
+  isolated_for_ = isolated ? isolated_for_ + kTick : io::Duration::zero();
+  well_for_ = isolated ? io::Duration::zero() : well_for_ + kTick;
+  if (well_for_ >= kRecovery) patience_ = kFirstPatience;
+  return isolated_for_ >= patience_;
+}
+
+void IsolationWatch::OnHandover() {
+  patience_ = std::min(4 * patience_, kMaxPatience);
+}
+
+}  // namespace quorate::framework_host

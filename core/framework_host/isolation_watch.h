@@ -1,0 +1,38 @@
+// Decides when a leader that is cut off lets another instance try.
+//
+// The leader cannot know whether a standby would do better: the masters may be
+// down. Each handover therefore makes this instance wait four times as long
+// before its next one, until it has led for a minute without trouble.
+
+#ifndef QUORATE_CORE_FRAMEWORK_HOST_ISOLATION_WATCH_H_
+#define QUORATE_CORE_FRAMEWORK_HOST_ISOLATION_WATCH_H_
+
+#include <chrono>
+
+#include "io/clock.h"
+
+namespace quorate::framework_host {
+
+class IsolationWatch {
+ public:
+  static constexpr io::Duration kTick = std::chrono::seconds(1);
+  // This is longer than a failover of the masters through ZooKeeper.
+  static constexpr io::Duration kFirstPatience = std::chrono::seconds(15);
+  static constexpr io::Duration kMaxPatience = std::chrono::hours(1);
+  static constexpr io::Duration kRecovery = std::chrono::minutes(1);
+
+  void OnElected() { isolated_for_ = well_for_ = {}; }
+  // Call this after each kTick of a term. Returns true if the leader has been
+  // isolated for long enough. A stall of the process counts as one tick.
+  bool OnTick(bool isolated);
+  void OnHandover();
+
+ private:
+  io::Duration patience_ = kFirstPatience;
+  io::Duration isolated_for_{};
+  io::Duration well_for_{};
+};
+
+}  // namespace quorate::framework_host
+
+#endif  // QUORATE_CORE_FRAMEWORK_HOST_ISOLATION_WATCH_H_

@@ -1,0 +1,35 @@
+#include "core/master/reach/agent_survey.h"
+
+#include <utility>
+
+namespace quorate::master {
+
+void AgentSurvey::Run(OnResult done) {
+  waiting_.push_back(std::move(done));
+  if (waiting_.size() > 1) return;
+  const auto& admitted = context_.registry->state().admitted();
+  const size_t stride = (admitted.size() + kSampleSize - 1) / kSampleSize;
+  size_t index = 0;
+  for (const auto& [id, agent] : admitted) {
+    if (index++ % stride != 0) continue;
+    // An entry may have no address.
+    const absl::StatusOr<io::Endpoint> address =
+        io::ParseEndpoint(agent.address());
+    if (!address.ok()) continue;
+    asked_.push_back(std::make_unique<http::ClientConnection>(
+        context_.clock(), context_.environment.network(), *address,
+        http::ClientOptions{}));
+    asked_.back()->Send({.target = "/health"}, [this](const auto& response) {
+      answered_ += response.ok();
+    });
+  }
+  end_.Start(context_.clock(), kDuration, [this] { Finish(); });
+}
+
+void AgentSurvey::Finish() {
+  const bool reaches_most = 2 * std::exchange(answered_, 0) > asked_.size();
+  asked_.clear();
+  for (const OnResult& done : std::exchange(waiting_, {})) done(reaches_most);
+}
+
+}  // namespace quorate::master
