@@ -52,7 +52,8 @@ again. For a job, ends its current runs and keeps its schedule.
 constexpr char kDeleteUsage[] = R"(usage: mesos delete [flags] NAME
 
 Deletes an app, a pod or a job, and ends its tasks. Persistent volumes are kept
-for a week; see 'mesos volume'. A job that is the parent of others needs --force.
+for a time; see 'mesos volume'. A job that is the parent of others needs
+--force.
 
 )";
 

@@ -29,6 +29,7 @@
 #include "prod/cmd/mesos/token_command.h"
 #include "prod/cmd/mesos/version_command.h"
 #include "prod/cmd/mesos/view_commands.h"
+#include "prod/cmd/mesos/volume_command.h"
 
 namespace quorate::prod {
 namespace {
@@ -59,6 +60,7 @@ constexpr Command kCommands[] = {
     {"promote", "continues an upgrade that is held at its canaries", Promote},
     {"run", "runs a job now", RunJob},
     {"names", "the names of all apps and jobs, for completion", ListNames},
+    {"volume", "lists volumes, and restores or purges kept ones", RunVolumeCommand},
     {"secret", "sets, lists and deletes the secrets of tasks", RunSecretCommand},
 
     {"the cluster"},

@@ -22,7 +22,7 @@ def sleeper(app_id: str, **fields: Any) -> dict[str, Any]:
 
 
 class MarathonTest(unittest.TestCase):
-    """Each test starts and ends with no apps."""
+    """Each test starts and ends with no apps and no volumes."""
 
     MASTER_FLAGS: tuple[str, ...] = ()
     AGENT_FLAGS: tuple[str, ...] = ()
@@ -50,6 +50,9 @@ class MarathonTest(unittest.TestCase):
     def tearDown(self) -> None:
         self.call("DELETE", "/v2/groups?force=true", status=200)
         self.await_deployments()
+        kept = self.get("/v2/quorate/volumes")["volumes"]
+        for app in {volume["appId"] for volume in kept}:
+            self.call("DELETE", "/v2/quorate/volumes" + app, status=200)
 
     def call(self, method: str, target: str, body: Any = None,
              status: int | None = None, **headers: str) -> http_client.Response:

@@ -1,6 +1,7 @@
 """Resident apps, draining and maintenance on real agents."""
 
 import os
+import shutil
 import signal
 import stat
 import time
@@ -25,6 +26,8 @@ def store(revision, instances=1):
 
 
 class VolumesTest(fixture.MarathonTest):
+    AGENT_FLAGS = ("--container_disk_watch_interval=200ms",)
+
     def tearDown(self):
         super().tearDown()
         self.await_volumes([])
@@ -56,6 +59,130 @@ class VolumesTest(fixture.MarathonTest):
     def tasks(self, app=APP):
         return self.get(app + "/tasks?status=running")["tasks"]
 
+    def command(self, *arguments, **options):
+        master = "--master=%s:%d" % (HOST, self.cluster.layout.master_port(0))
+        return self.mesos(*arguments, master, **options)
+
+    def reserved(self):
+        return [{name: amount for name, amount in role.items() if amount}
+                for agent in self.agents()
+                for role in agent["reserved_resources"].values()]
+
+    def test_no_single_command_loses_the_data(self):
+        self.deploy("PUT", APP, store("a"))
+        broken = {"id": "/db", "apps": [fixture.sleeper("web", cmd="exit 1")]}
+        self.mesos("deploy", "-", definition=broken, status=fixture.FAILED)
+        root = {"id": "/", "apps": [], "groups": []}
+        self.assertIn("--replace-root",
+                      self.deploy_file(root, status=fixture.ERROR))
+        self.mesos("volume", "delete", "db/store", status=fixture.ERROR)
+        self.await_volumes(["a"])
+
+        self.assertIn("kept for 7 d", self.deploy_file(root, "--replace-root"))
+        await_true("only the volume is reserved",
+                   lambda: self.reserved() == [{"disk": 8}])
+        self.assertRegex(self.mesos("volume", "list"),
+                         "/db/store +data .* 8 +kept until")
+        self.mesos("volume", "delete", "db/store", "--dry-run")
+        self.mesos("volume", "delete", "db", status=fixture.ERROR)
+        self.mesos("volume", "delete", "", status=fixture.USAGE)
+        self.assertNotIn("destroying", self.mesos(
+            "volume", "delete", "db/store", "--instance=",
+            status=fixture.ERROR))
+        self.mesos("volume", "restore", "db/store", "--no-verify")
+        self.await_volumes(["aa"])
+        self.mesos("delete", "/db/store")
+        self.mesos("volume", "delete", "db/store")
+        self.await_volumes([])
+
+    def test_resources_ports_and_size_change_with_the_data(self):
+        self.deploy("PUT", APP, store("a"))
+        self.await_volumes(["a"])
+        port = self.tasks()[0]["ports"][0] ^ 1
+        app = {**store("b"), "cpus": 0.5, "mem": 64, "requirePorts": True,
+               "portDefinitions": [{"port": port}]}
+        app["cmd"] = "head -c 3M /dev/zero > data/big; " + app["cmd"]
+        app["container"]["volumes"][0]["persistent"]["size"] = 20
+        self.deploy_file(app)
+        self.await_volumes(["ab"])
+        self.assertEqual(self.reserved(), [{
+            "cpus": 0.5, "mem": 64, "disk": 20, "ports": f"[{port}-{port}]"}])
+        await_true("its use is shown", lambda: "used      3" in self.command(
+            "volume", "show", "db/store"))
+
+    def test_a_host_path_that_misses_the_volume_is_reported(self):
+        for path, missed in ("pgdata", True), ("data/pg", False):
+            app = store("a")
+            app["container"]["volumes"].append(
+                {"containerPath": "db", "hostPath": path, "mode": "RW"})
+            self.assertEqual("is in no persistent volume"
+                             in self.deploy_file(app, "--dry-run"), missed)
+
+    def test_a_second_drain_waits_for_the_last_replica(self):
+        first, second = (agent["id"] for agent in self.agents())
+        for count, other in (1, first), (2, second):
+            self.command("drain", other, "--deactivate")
+            self.deploy("PUT", APP, store("a", count))
+            self.command("drain", other, "--reactivate")
+        self.command("drain", first)
+        self.assertIn("minimumHealthCapacity needs 1", self.command(
+            "drain", second, "--wait=1secs", status=fixture.FAILED))
+        self.assertEqual(len(self.tasks()), 1)
+        self.command("drain", second, "--now")
+        for agent in first, second:
+            self.command("drain", agent, "--reactivate")
+        self.await_volumes(["aa", "aa"])
+
+    def test_a_retired_host_stays_out_and_its_app_waits(self):
+        self.deploy("PUT", APP, store("a"))
+        self.await_volumes(["a"])
+        agent_id = self.tasks()[0]["slaveId"]
+        index, agent = next(
+            (index, agent) for index, agent in enumerate(self.cluster.agents)
+            if list(agent.folder.glob("work/volumes/roles/db/*")))
+        retire = "drain", agent_id, "--mark_gone"
+        self.assertIn("still has the persistent volume",
+                      self.command(*retire, status=fixture.ERROR))
+        self.command("drain", agent_id)
+        agent.stop(5)
+        self.assertIn("is gone", self.command(*retire, "--leave_volumes"))
+        # It learns of its retirement at the first start.
+        for _ in range(2):
+            self.cluster.start_agent(index)
+            await_true("the agent exits", lambda: not agent.running())
+        self.assertIn("meta/retired", agent.log_tail())
+        self.assertEqual(self.tasks(), [])
+        (agent.folder / "work/meta/retired").unlink()
+        self.cluster.up()
+        self.await_volumes(["aa"])
+
+    def test_a_task_that_a_restored_store_lacks_is_replaced_at_once(self):
+        (marathon,) = self.cluster.frameworks
+        work, backup = marathon.folder / "work", marathon.folder / "backup"
+        self.deploy("PUT", APP, store("a"))
+        marathon.stop(5)
+        shutil.copytree(work, backup)
+        self.cluster.up()
+        self.deploy("PUT", APP, {"mem": 8})
+        self.await_volumes(["aa"])
+        for process in self.cluster.processes():
+            process.signal(signal.SIGKILL)
+            await_true("it dies", lambda: not process.running())
+        shutil.rmtree(work)
+        backup.rename(work)
+        self.cluster.start_master(0)
+        self.cluster.await_leader()
+        marathon.launch(self.cluster.bin, self.cluster.layout.url)
+        await_true("Marathon has subscribed", lambda: any(
+            each["active"] for each in local.get_json(
+                self.cluster.layout.master_port(0),
+                "/frameworks")["frameworks"]))
+        start = time.monotonic()
+        self.cluster.up()
+        self.await_volumes(["aaa"])
+        # The next routine reconciliation comes after a minute.
+        self.assertLess(time.monotonic() - start, 40)
+
     def test_an_instance_returns_to_its_data(self):
         self.deploy("PUT", APP, store("a"))
         self.await_volumes(["a"])
@@ -74,7 +201,7 @@ class VolumesTest(fixture.MarathonTest):
         self.assertEqual(last["id"], first["id"][:-1] + "4")
         for key in "slaveId", "ports", "localVolumes":
             self.assertEqual(last[key], first[key])
-        self.call("PUT", APP, {"mem": 64}, 422)
+        self.call("PUT", APP, {"container": {"type": "MESOS"}}, 422)
 
     def test_scaling_down_keeps_a_volume_until_it_is_wiped(self):
         self.deploy("PUT", APP, store("a", 2))

@@ -109,7 +109,7 @@ class WorkingDayTest(unittest.TestCase):
         for step in (self.deploy_a_directory, self.survive_a_typo,
                      self.read_the_right_logs, self.follow_through_changes,
                      self.explain_what_waits, self.operate_a_pod,
-                     self.warn_of_lost_volumes,
+                     self.warn_of_kept_volumes,
                      self.run_jobs, self.complete_names, self.get_told_the_way,
                      self.maintain_hosts, self.see_the_status):
             with self.subTest(step.__name__):
@@ -225,23 +225,21 @@ class WorkingDayTest(unittest.TestCase):
         self.assertEqual(len(self.json("history pod")["versions"]), 3)
         self.mesos("delete pod")
 
-    def warn_of_lost_volumes(self):
+    def warn_of_kept_volumes(self):
         store = {"id": "/g/store", "role": "g", "cmd": "sleep 600", **SMALL,
                  "container": {"type": "MESOS", "volumes": [
                      {"containerPath": "data", "mode": "RW",
                       "persistent": {"size": 1}}]}}
         self.mesos("deploy - --detach", stdin={**store, "cpus": 640})
-        self.assertIn("destroys its persistent volumes; add --force",
-                      self.mesos("rollback g/store", ERROR))
-        self.mesos("rollback g/store --force")
+        self.assertIn("volumes are kept", self.mesos("rollback g/store"))
         self.mesos("deploy -", stdin=store)
         self.assertNotIn("volumes", self.mesos("stop g/store"))
-        self.assertIn("destroys its persistent volumes",
+        self.assertIn("its persistent volumes are kept for 7 d",
                       self.mesos("delete g/store --dry-run"))
         self.assertRegex(
             self.mesos("deploy -", FAILED, {"id": "g", "apps": [
                 {"id": "web", "cmd": "false", **SMALL}]}),
-            r"(?s)warning: /g/store: .*/g/store was deleted, and has lost")
+            r"(?s)warning: /g/store: .*the rollback succeeded\n")
         self.mesos("delete g/store")
 
     def run_jobs(self):

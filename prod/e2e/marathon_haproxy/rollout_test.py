@@ -103,19 +103,16 @@ class RolloutTest(BridgeTest):
         await_true("it returns to its volume",
                    lambda: instance + "._app.2" in self.task_ids("db/store"))
 
-    def test_giving_up_a_canary_destroys_other_volumes_only_by_force(self):
+    def test_giving_up_a_canary_keeps_the_volumes_of_new_apps(self):
         self.deploy("PUT", "/v2/apps/web", self.web("1"))
         self.call("PUT", "/v2/apps", [
             self.web("2", QUORATE_CANARY_INSTANCES="1", **QUICK),
             {**resident("/db/a"), "dependencies": ["/db/b"]},
             resident("/db/b")]).check()
         await_true("/db/b runs", lambda: self.task_ids("db/b"))
-        tasks = self.task_ids("db/b")
-        loss = "deletes /db/a, /db/b and destroys their persistent volumes"
-        self.assertIn(loss + "; add --force",
-                      self.mesos("rollback", "web", status=ERROR))
-        self.assertEqual(self.task_ids("db/b"), tasks)
-        self.assertIn(loss, self.mesos("rollback", "web", "--force"))
+        self.assertIn("mesos volume restore /db/b",
+                      self.mesos("rollback", "web"))
+        self.assertRegex(self.mesos("volume", "list"), "/db/b .* kept until")
         self.assertEqual(self.call("GET", "/v2/apps/db/b").status, 404)
 
     def test_a_typo_and_a_canary_leave_the_old_instances_serving(self):

@@ -478,6 +478,28 @@ SCENARIO(MarathonVolumes, AFirstLaunchIsLostOnAnAgentThatBecomesUnreachable) {
   EXPECT_SOON(s.Runs(s.app), 90s);
 }
 
+SCENARIO(MarathonVolumes, AnInstanceFollowsItsVolumeToANewHost) {
+  VolumeSetup s(world, 1);
+  sim::AgentNode* from = s.AgentOf(s.app);
+  REQUIRE_NOW(from != nullptr);
+  const auto& agents = s.cluster.agents();
+  sim::AgentNode* to = agents[agents[0] == from ? 1 : 0];
+  const std::set<std::string> first = s.Running();
+  s.master.Drain(*from);
+  world.RunFor(30s);
+  from->Kill();
+  to->Kill();
+  for (const auto& [parent, name] :
+       {std::pair("/var/lib/mesos/", "volumes"),
+        std::pair("/var/lib/mesos/meta/", "resources")}) {
+    to->files().Link(
+        *to->files().Find(parent, true).value(), name,
+        from->files().Find(std::string(parent) + name, true).value());
+  }
+  s.RestartWithNewId(*to);
+  EXPECT_SOON(s.Running() == first && s.RunsOn(s.app, *to), 1min);
+}
+
 SCENARIO(MarathonVolumes, TwoDrainsDoNotStopBothReplicas) {
   VolumeSetup s(world, 0, StoreOrPod(world));
   s.app.constraint = R"("UNIQUE")";

@@ -24,7 +24,7 @@ export function askToEnd(id: string, rollBack: boolean): void {
     body: rollBack ? (
       <p>
         A new deployment restores the definitions as they were before this one. Apps and pods that
-        this one created are deleted, and their persistent volumes are destroyed.
+        this one created are deleted, and their persistent volumes are kept for a limited time.
       </p>
     ) : (
       <p>The new definitions stay, but instances that have not been replaced keep running.</p>

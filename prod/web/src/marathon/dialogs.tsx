@@ -68,7 +68,12 @@ export function askToPromote(id: string): void {
 function askToRemove(url: string, id: string, consequence: string): void {
   ask({
     title: `Destroy ${id}?`,
-    body: <p>{consequence} This cannot be undone.</p>,
+    body: (
+      <p>
+        {consequence} Persistent volumes are kept for a week, unless Marathon is set otherwise; see{" "}
+        <code>mesos volume</code>. Nothing else can be brought back.
+      </p>
+    ),
     verb: "Destroy",
     danger: true,
     done: `Destroying ${id}`,
@@ -80,13 +85,12 @@ function askToRemove(url: string, id: string, consequence: string): void {
 }
 
 export function askToDestroy(kind: Kind, id: string): void {
-  const consequence =
-    "Its instances are killed, and its definition and any persistent volumes are deleted.";
+  const consequence = "Its instances are killed, and its definition is deleted.";
   askToRemove(urls.spec(kind, id), id, consequence);
 }
 
 export function askToDestroyGroup(id: string): void {
-  const consequence = "Every app and pod in the group is deleted, with any persistent volumes.";
+  const consequence = "Every app and pod in the group is deleted.";
   askToRemove(urls.group(id), id, consequence);
 }
 
