@@ -58,6 +58,8 @@ class MarathonLeader final : public framework_host::Leader {
         .in_task_group = !task_id.starts_with(parts->instance_id + "._app.")};
   }
 
+  std::string Isolation() const override { return engine_->Isolation(); }
+
   Engine& engine() { return *engine_; }
   const Api& api() const { return api_; }
 

@@ -56,6 +56,8 @@ class Framework(processes.Process):  # type: ignore[misc]  # untyped base
         # Jobs run as root by default, which only a root agent can do.
         if self.name == "chronos":
             flags.append("--user=" + pwd.getpwuid(os.geteuid()).pw_name)
+        if self.name == "marathon":
+            flags.append("--replace_on_suspicion")
         return flags
 
     def serves(self) -> bool:

@@ -24,6 +24,7 @@
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/storage/load.h"
 #include "core/scheduler/scheduler.h"
+#include "core/wire/suspected_agents.h"
 #include "io/environment.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
@@ -95,6 +96,9 @@ class Engine::Core final : public scheduler::Scheduler {
   }
 
  private:
+  // A new master does not report the tasks of a late agent unless it is asked.
+  void OnAgentReturned() { reconciler.OnSubscribed(); }
+
   void OnEndOfTurn() {
     supervisor.Settle();
     demand.Flush();
@@ -152,6 +156,11 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
   if (event.has_offers()) {
+    bool returned = false;
+    for (const mesos::v1::Offer& offer : event.offers().offers()) {
+      returned |= tracker.suspicions().OnOffer(offer.agent_id().value());
+    }
+    if (returned) OnAgentReturned();
     stranded.OnOffers(event.offers());
     supervisor.Settle();
     launcher.OnOffers(event.offers());
@@ -163,6 +172,10 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
     tracker.OnStatus(event.update().status());
     stranded.OnStatus(event.update().status());
     calls.Acknowledge(event.update().status());
+  } else if (event.message().executor_id().value() == wire::kSuspectedAgents &&
+             event.message().agent_id().value().empty()) {
+    if (tracker.suspicions().OnSuspectedAgents(event.message().data()))
+      OnAgentReturned();
   } else if (event.has_message()) {
     context.Emit({.type = Event::Type::kFrameworkMessage,
                   .id = event.message().executor_id().value(),
@@ -223,6 +236,16 @@ const std::string& Engine::master() const { return core_->master; }
 
 const io::Endpoint& Engine::master_endpoint() const {
   return core_->master_endpoint;
+}
+
+std::string Engine::Isolation() const {
+  if (master().empty() &&
+      !Mutated(NamedBug("framework.leads_without_master"))) {
+    return "this instance is not subscribed to a Mesos master";
+  }
+  return core_->tracker.survey().is_cut_off()
+             ? "this instance cannot reach most agents"
+             : "";
 }
 
 std::string Engine::master_url() const {

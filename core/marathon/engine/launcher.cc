@@ -9,6 +9,7 @@
 
 #include "core/marathon/health/monitor.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/state/suspects.h"
 #include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
@@ -304,6 +305,8 @@ Rejections Launcher::CheckNew(const Candidate& candidate,
   const auto check = [&](const Spread& spread) {
     return candidate.matcher.Check(offer, spread, ContextFor(candidate));
   };
+  if (HasSuspectOn(workload.instances, offer.agent()->id))
+    return Only(Rejection::kUnfulfilledConstraint);
   if (!HasPersistentVolumes(spec)) {
     return is_active ? check(workload.instances.spread())
                      : check(SpreadOf(workload.instances, spec));

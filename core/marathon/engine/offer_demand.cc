@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "core/wire/suspected_agents.h"
+
 namespace quorate::marathon {
 namespace {
 
@@ -39,6 +41,9 @@ mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
   }
   if (options.gpu_resources) {
     info.add_capabilities()->set_type(Capability::GPU_RESOURCES);
+  }
+  if (options.replace_on_suspicion) {
+    info.mutable_labels()->add_labels()->set_key(wire::kSuspectedAgents);
   }
   std::set<std::string> roles = {options.mesos_role};
   for (const auto& [id, spec] : state.catalog.specs()) roles.insert(spec->role);

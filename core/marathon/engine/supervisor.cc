@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/marathon/engine/definitions.h"
+#include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
 namespace {
@@ -58,6 +59,10 @@ void Supervisor::Evaluate(Workload& workload) {
   // After a cancelled deployment, the catalog's definition applies at once.
   if (workload.deployment_id.empty()) {
     Activate(context_, workload, state.catalog.FindSpec(workload.id));
+  }
+  const int wanted = workload.active ? workload.active->instances : 0;
+  for (Instance* replaced : ChooseExpired(workload.instances, wanted)) {
+    tracker_.Decommission(*replaced);
   }
   for (Instance* victim : VictimsOf(workload)) tracker_.Decommission(*victim);
   reservations_.Evaluate(workload);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include <vector>
 
 #include "core/base/mutation.h"
 #include "core/marathon/engine/failures.h"
@@ -63,13 +64,22 @@ Tracker::Tracker(Context& context, Killer& killer, io::Network& network)
     : context_(context),
       killer_(killer),
       prober_(context.clock, network, context.options.tls_network),
-      monitor_(context.clock, context.random, prober_, *this) {}
+      monitor_(context.clock, context.random, prober_, *this),
+      survey_(context.clock, network, context.state),
+      suspicions_(context.clock, context.options.replace_on_suspicion,
+                  [this] { ReassessAll(); }) {}
 
 void Tracker::Recover() {
   for (auto& [id, workload] : context_.state.workloads) {
     for (const auto& [instance_id, stored] : workload.instances.all()) {
       Instance& instance = *workload.instances.Find(instance_id);
       if (instance.decommissioned) KillTasks(instance);
+      if (instance.unreachable_since) {
+        suspicions_.OnReported(instance);
+      } else if (instance.inactive) {
+        workload.instances.Update(
+            instance, [&] { instance.suspicion = Suspicion::kSuspected; });
+      }
       if (!HasOwnHealthChecks(*instance.spec)) continue;
       workload.instances.Update(instance, [&] { instance.probed = false; });
     }
@@ -103,6 +113,7 @@ void Tracker::SetMoveRequested(Instance& instance, bool requested) {
 }
 
 void Tracker::OnSubscribed() {
+  suspicions_.OnSubscribed();
   confirmation_wait_ = context_.clock.RunAfter(kTimeToConfirm, [this] {
     probes_decide_ = true;
     for (auto& [id, workload] : context_.state.workloads) {
@@ -118,6 +129,7 @@ void Tracker::OnSubscribed() {
 }
 
 void Tracker::OnDisconnected() {
+  suspicions_.OnDisconnected();
   probes_decide_ = false;
   confirmation_wait_.Cancel();
   for (auto& [id, workload] : context_.state.workloads) {
@@ -167,7 +179,9 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
   StatusEffect effect;
   Update(instance, [&] {
     effect = ApplyStatus(status, instance, index, context_.clock.WallNow());
+    if (!was_reachable && !instance.unreachable_since) instance.expired = false;
   });
+  suspicions_.OnReported(instance);
   if (effect.task_changed || !effect.changed_checks.empty()) {
     context_.journal.Save(instance);
     context_.Emit({.type = Type::kStatusUpdate, .task = index}, instance);
@@ -228,6 +242,14 @@ void Tracker::OnHealth(Instance& instance, int check,
                        const std::optional<Verdict>& verdict, bool all_probed) {
   Task& task = instance.tasks.front();
   const bool counts = instance.confirmed || probes_decide_;
+  const int limit =
+      instance.spec->app()->health_checks[check].max_consecutive_failures;
+  const bool spared =
+      verdict && NoteSilence(instance, counts ? limit : 0, *verdict);
+  if (spared && survey_.most_hosts_silent()) {
+    Update(instance, [&] { instance.probed = false; });
+    return Reassess(instance);
+  }
   bool changed = false;
   Update(instance, [&] {
     instance.probed |= all_probed;
@@ -239,6 +261,7 @@ void Tracker::OnHealth(Instance& instance, int check,
     }
     changed = RecordResult(task, check, *verdict, context_.clock.WallNow());
   });
+  Reassess(instance);
   if (!verdict) return;
   Event event{.check = static_cast<size_t>(check),
               .alive = verdict->alive,
@@ -252,9 +275,7 @@ void Tracker::OnHealth(Instance& instance, int check,
     context_.journal.Save(instance);
     emit(Type::kHealthStatusChanged);
   }
-  const int limit =
-      instance.spec->app()->health_checks[check].max_consecutive_failures;
-  if (limit == 0 || !counts ||
+  if (limit == 0 || !counts || spared ||
       FindResult(task, check)->consecutive_failures < limit) {
     return;
   }
@@ -265,6 +286,27 @@ void Tracker::OnHealth(Instance& instance, int check,
       context_, instance, task, Ending::kUnhealthy, Condition::kKilled,
       "Task was killed since its health check failed: " + verdict->cause);
   Decommission(instance);
+}
+
+// An instance on a silent host may work, and may return. At the limit of
+// failures it therefore expires: it is replaced first, and killed afterwards.
+bool Tracker::NoteSilence(Instance& instance, int limit,
+                          const Verdict& verdict) {
+  const bool was_silent = instance.unanswered_probes > 0;
+  if (!verdict.host_silent && !was_silent) return false;
+  const bool spared = verdict.host_silent && (survey_.most_hosts_silent() ||
+                                              AllowsSurplus(*instance.spec));
+  Update(instance, [&] {
+    instance.unanswered_probes =
+        verdict.host_silent ? instance.unanswered_probes + 1 : 0;
+    instance.expired =
+        spared && (instance.expired ||
+                   (limit > 0 && instance.unanswered_probes >= limit));
+  });
+  if (instance.expired) context_.Touch(context_.state.WorkloadOf(instance));
+  if (verdict.host_silent != was_silent)
+    context_.Emit({.type = Type::kInstanceChanged}, instance);
+  return spared;
 }
 
 void Tracker::OnReadiness(Instance& instance, ReadinessResult result) {
@@ -299,13 +341,48 @@ void Tracker::Follow(Instance& instance) {
       (instance.decommissioned && instance.unreachable_since)) {
     return Expunge(instance);
   }
+  Reassess(instance);
   if (instance.decommissioned) KillTasks(instance);
+  // Nothing should wait for a kill that its agent is unlikely to receive.
+  if (instance.decommissioned && instance.inactive) return Expunge(instance);
   if (condition == Condition::kRunning && !instance.decommissioned) {
     monitor_.Watch(instance);
   } else {
     monitor_.Forget(instance);
   }
   ArmTimeout(instance);
+}
+
+void Tracker::Reassess(Instance& instance) {
+  const Suspicions::Assessment next = suspicions_.Assess(instance);
+  if (next == Suspicions::Assessment{instance.suspicion, instance.inactive,
+                                     instance.address_reused})
+    return;
+  const bool was_inactive = instance.inactive;
+  LOG_IF(INFO, next.inactive && !was_inactive)
+      << "replacing instance " << instance.id << ": its host "
+      << instance.agent->hostname << " is silent";
+  Update(instance, [&] {
+    instance.suspicion = next.suspicion;
+    instance.inactive = next.inactive;
+    instance.address_reused = next.address_reused;
+  });
+  if (next.inactive != was_inactive) context_.journal.Save(instance);
+  context_.Touch(context_.state.WorkloadOf(instance));
+  context_.Emit({.type = Type::kInstanceChanged}, instance);
+}
+
+void Tracker::ReassessAll() {
+  std::vector<Instance*> given_up;
+  for (auto& [id, workload] : context_.state.workloads) {
+    for (const auto& [instance_id, stored] : workload.instances.all()) {
+      Instance& instance = *workload.instances.Find(instance_id);
+      Reassess(instance);
+      if (instance.decommissioned && instance.inactive)
+        given_up.push_back(&instance);
+    }
+  }
+  for (const Instance* instance : given_up) Expunge(*instance);
 }
 
 // The stored times are wall times, so that a timeout survives a failover.
@@ -339,7 +416,15 @@ void Tracker::OnTimeout(Instance& instance) {
                  "The task did not start within --task_launch_timeout");
     return Decommission(instance);
   }
-  if (instance.inactive) return Decommission(instance);
+  if (instance.inactive) {
+    // The successor of a resident instance needs its reservation.
+    if (HasPersistentVolumes(*instance.spec) ||
+        Mutated(NamedBug("master.never_suspects_itself"))) {
+      return Decommission(instance);
+    }
+    Update(instance, [&] { instance.expired = true; });
+    return context_.Touch(context_.state.WorkloadOf(instance));
+  }
   Update(instance, [&] { instance.inactive = true; });
   context_.journal.Save(instance);
   ArmTimeout(instance);

@@ -15,6 +15,8 @@
 #include "core/http/timeout.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/killer.h"
+#include "core/marathon/engine/suspicions.h"
+#include "core/marathon/health/host_survey.h"
 #include "core/marathon/health/monitor.h"
 #include "core/marathon/health/prober.h"
 #include "io/clock.h"
@@ -30,8 +32,8 @@ class Tracker final : private HealthMonitor::Listener {
   void Recover();
 
   const Instance& Add(Instance instance);
-  // Kills the instance's tasks. An unreachable instance is expunged at once,
-  // which destroys `instance`; its tasks are killed if they return.
+  // Kills the instance's tasks. An unreachable or inactive one is expunged at
+  // once, which destroys `instance`; its tasks are killed if they return.
   void Decommission(Instance& instance);
 
   void SetEvacuating(Instance& instance, bool evacuating);
@@ -43,11 +45,17 @@ class Tracker final : private HealthMonitor::Listener {
   // Makes every instance unconfirmed.
   void OnDisconnected();
 
+  Suspicions& suspicions() { return suspicions_; }
+  const HostSurvey& survey() const { return survey_; }
+
  private:
   void OnHealth(Instance& instance, int check,
                 const std::optional<Verdict>& verdict,
                 bool all_probed) override;
   void OnReadiness(Instance& instance, ReadinessResult result) override;
+  void OnNoResponse() override { survey_.Refresh(); }
+  // Returns true if the verdict must not lead to a kill.
+  bool NoteSilence(Instance& instance, int limit, const Verdict& verdict);
 
   void OnTaskStatus(const mesos::v1::TaskStatus& status, Instance& instance,
                     size_t task);
@@ -60,6 +68,8 @@ class Tracker final : private HealthMonitor::Listener {
   void Update(Instance& instance, const std::function<void()>& change);
   // Starts and stops what the instance's condition calls for. May expunge it.
   void Follow(Instance& instance);
+  void Reassess(Instance& instance);
+  void ReassessAll();
   void ArmTimeout(Instance& instance);
   void KillTasks(const Instance& instance);
   void Expunge(const Instance& instance);
@@ -68,6 +78,8 @@ class Tracker final : private HealthMonitor::Listener {
   Killer& killer_;
   Prober prober_;
   HealthMonitor monitor_;
+  HostSurvey survey_;
+  Suspicions suspicions_;
   std::unordered_map<std::string, http::Timeout> timeouts_;  // By instance id.
   // The subscription is old enough that an instance which is still unconfirmed
   // is judged by Marathon's own health checks.

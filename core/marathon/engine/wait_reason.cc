@@ -1,5 +1,6 @@
 #include "core/marathon/engine/wait_reason.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <set>
@@ -165,7 +166,14 @@ std::string WaitReason(const State& state, const Workload& workload,
     }
   }
   if (const int count = instances.Count(Availability::kUnconfirmed)) {
-    parts.push_back(StrCat(InstancesAre(count), " being reconciled"));
+    const bool silent =
+        std::ranges::any_of(instances.all(), [](const auto& entry) {
+          return entry.second.suspicion != Suspicion::kNone ||
+                 entry.second.unanswered_probes > 0;
+        });
+    parts.push_back(StrCat(
+        InstancesAre(count),
+        silent ? " in doubt because of a silent host" : " being reconciled"));
   }
   if (const int count = instances.Count(Availability::kLeaving)) {
     parts.push_back(StrCat(InstancesAre(count), " due to move"));

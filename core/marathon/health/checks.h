@@ -24,7 +24,8 @@ absl::StatusOr<ProbeTarget> TargetOf(const Instance& instance,
 
 struct Verdict {
   bool alive = false;
-  std::string cause;  // Empty if alive.
+  std::string cause;         // Empty if alive.
+  bool host_silent = false;  // Nothing on the task's host has answered.
 };
 
 // No value if the result must be ignored: a 1xx status with ignoreHttp1xx, or a

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/mutation.h"
+#include "core/marathon/health/host_probe.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 
@@ -68,6 +70,7 @@ class HealthMonitor::Checks {
   struct Loop {
     io::Timer timer;
     std::unique_ptr<Prober::Probe> probe;
+    std::optional<HostProbe> host;
     bool has_run = false;
   };
 
@@ -86,20 +89,47 @@ class HealthMonitor::Checks {
   }
 
   void ScheduleHealth(int index, io::Duration delay) {
-    health_[index].timer = monitor_.clock_.RunAfter(delay, [this, index] {
-      Run(health_[index],
-          TargetOf(instance_, instance_.spec->app()->health_checks[index]),
-          /*read_body=*/false, [this, index](const Response& response) {
-            OnHealth(index, response);
-          });
-    });
+    health_[index].timer = monitor_.clock_.RunAfter(
+        delay, [this, index] { ProbeHealth(index, /*is_repeat=*/false); });
   }
 
-  void OnHealth(int index, const Response& response) {
+  void ProbeHealth(int index, bool is_repeat) {
+    const HealthCheckSpec& check = instance_.spec->app()->health_checks[index];
+    absl::StatusOr<ProbeTarget> target = TargetOf(instance_, check);
+    if (!target.ok()) return OnHealth(index, target.status());
+    if (is_repeat) target->timeout = std::min(target->timeout, kHostPatience);
+    Run(health_[index], std::move(target), /*read_body=*/false,
+        [this, index, is_repeat](const Response& response) {
+          if (response.ok() || is_repeat || IsRefusal(response.status()) ||
+              Mutated(NamedBug("marathon.trusts_failed_probes"))) {
+            return OnHealth(index, response);
+          }
+          ProbeHost(index, response.status());
+        });
+  }
+
+  void ProbeHost(int index, const absl::Status& failure) {
+    monitor_.listener_.OnNoResponse();
+    health_[index].host.emplace(
+        monitor_.clock_, monitor_.prober_, instance_, kHostPatience,
+        [this, index, failure](bool answered) {
+          // A partition may have ended since the probe was sent.
+          const HealthResult* last = FindResult(instance_.tasks.front(), index);
+          const bool was_serving =
+              last && (last->alive || instance_.unanswered_probes > 0);
+          if (answered && was_serving && absl::IsDeadlineExceeded(failure)) {
+            return ProbeHealth(index, /*is_repeat=*/true);
+          }
+          OnHealth(index, failure, /*host_silent=*/!answered);
+        });
+  }
+
+  void OnHealth(int index, const Response& response, bool host_silent = false) {
     const HealthCheckSpec& check = instance_.spec->app()->health_checks[index];
     const Task& task = instance_.tasks.front();
-    const std::optional<Verdict> verdict =
+    std::optional<Verdict> verdict =
         Judge(task, index, check, response, monitor_.clock_.WallNow());
+    if (verdict) verdict->host_silent = host_silent;
     const io::Duration interval = FromSeconds(check.interval_seconds);
     const bool starting = !verdict && FindResult(task, index) == nullptr;
     health_[index].probe.reset();

@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_MARATHON_HEALTH_MONITOR_H_
 #define QUORATE_CORE_MARATHON_HEALTH_MONITOR_H_
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,7 +28,10 @@ bool NeedsReadiness(const RunSpec& spec);
 
 class HealthMonitor {
  public:
-  // Either method may call Forget.
+  // After a probe without a response, the task's host has this long to answer.
+  static constexpr io::Duration kHostPatience = std::chrono::seconds(2);
+
+  // OnHealth and OnReadiness may call Forget.
   class Listener {
    public:
     virtual ~Listener() = default;
@@ -37,6 +41,9 @@ class HealthMonitor {
                           const std::optional<Verdict>& verdict,
                           bool all_probed) = 0;
     virtual void OnReadiness(Instance& instance, ReadinessResult result) = 0;
+    // A probe has had no response. If its host is silent too, the verdict
+    // follows after kHostPatience.
+    virtual void OnNoResponse() {}
   };
 
   // All arguments outlive the monitor.

@@ -9,6 +9,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
 namespace {
@@ -158,7 +159,7 @@ void ChooseLeaving(const InstanceSet& instances, const RunSpec& spec,
 // How many more instances the maximum capacity allows; may be negative.
 int Room(const InstanceSet& instances, const RunSpec& spec) {
   return CapacityOf(spec).maximum - instances.Live() -
-         instances.Count(Availability::kStopping) -
+         CountSuspects(instances) - instances.Count(Availability::kStopping) -
          instances.Count(Availability::kLeaving);
 }
 

@@ -16,8 +16,14 @@
 namespace quorate::marathon {
 namespace {
 
-struct Endpoint {
+// An instance as load balancers and name servers are told of it.
+struct ListedInstance {
   const Instance* instance = nullptr;
+  absl::string_view state;
+};
+
+struct Endpoint {
+  ListedInstance listed;
   const std::string* ip = nullptr;
   int port = 0;
 };
@@ -26,8 +32,29 @@ absl::string_view StateOf(const Instance& instance) {
   if (instance.decommissioned) return "stopping";
   const std::optional<bool> healthy = instance.healthy();
   if (healthy == false) return "unhealthy";
+  if (instance.suspicion != Suspicion::kNone) return "suspected";
   const bool passed = healthy.has_value() || !HasHealthChecks(*instance.spec);
   return passed && !instance.awaits_readiness ? "serving" : "starting";
+}
+
+// The running instances. If none is known to serve, those that only the master
+// or Marathon has lost count as serving, since no address would be worse.
+std::vector<ListedInstance> ListInstances(const State& state,
+                                          const std::string& id) {
+  const Instances all = InstancesOf(state, id);
+  const bool in_doubt = std::ranges::none_of(all, [](const Instance* each) {
+    return each->condition() == Condition::kRunning && Serves(*each) &&
+           each->unanswered_probes == 0;
+  });
+  std::vector<ListedInstance> listed;
+  for (const Instance* instance : all) {
+    if (in_doubt && instance->MayStillServe()) {
+      listed.push_back({instance, "serving"});
+    } else if (instance->condition() == Condition::kRunning) {
+      listed.push_back({instance, StateOf(*instance)});
+    }
+  }
+  return listed;
 }
 
 // The port of an instance that serves wanted[index]: the one with that service
@@ -88,18 +115,19 @@ const std::string* ContainerIpOf(const Instance& instance) {
 }
 
 // No value for a container that has neither a host port nor an IPv4 address.
-std::optional<Endpoint> EndpointOf(const Instance& instance,
+std::optional<Endpoint> EndpointOf(const ListedInstance& listed,
                                    const BoundPort& port) {
-  if (port.host) return Endpoint{&instance, &instance.agent->ip, *port.host};
+  const Instance& instance = *listed.instance;
+  if (port.host) return Endpoint{listed, &instance.agent->ip, *port.host};
   const std::string* ip = ContainerIpOf(instance);
   if (ip == nullptr) return std::nullopt;
-  return Endpoint{&instance, ip, port.container};
+  return Endpoint{listed, ip, port.container};
 }
 
 void WriteEndpoint(const Endpoint& endpoint, ObjectWriter& out) {
-  out.Put("taskId", endpoint.instance->tasks.front().id);
+  out.Put("taskId", endpoint.listed.instance->tasks.front().id);
   out.Put("ip", *endpoint.ip).Put("port", endpoint.port);
-  out.Put("state", StateOf(*endpoint.instance));
+  out.Put("state", endpoint.listed.state);
 }
 
 void WriteBoundPort(const BoundPort& port, ObjectWriter& out) {
@@ -108,9 +136,10 @@ void WriteBoundPort(const BoundPort& port, ObjectWriter& out) {
   out.PutIfSet("hostPort", port.host).Put("containerPort", port.container);
 }
 
-void WriteServiceInstance(const Instance* instance, ObjectWriter& out) {
+void WriteServiceInstance(const ListedInstance& listed, ObjectWriter& out) {
+  const Instance* const instance = listed.instance;
   out.Put("taskId", instance->tasks.front().id);
-  out.Put("state", StateOf(*instance)).Put("agentIp", instance->agent->ip);
+  out.Put("state", listed.state).Put("agentIp", instance->agent->ip);
   if (const std::string* ip = ContainerIpOf(*instance)) {
     out.Put("containerIp", *ip);
     out.Put("bridged",
@@ -125,11 +154,7 @@ bool Serves(const Instance& instance) { return StateOf(instance) == "serving"; }
 
 void PutServiceInstances(const State& state, const RunSpec& app,
                          ObjectWriter& out) {
-  Instances running = InstancesOf(state, app.id);
-  std::erase_if(running, [](const Instance* instance) {
-    return instance->condition() != Condition::kRunning;
-  });
-  out.PutEach("instances", running, WriteServiceInstance);
+  out.PutEach("instances", ListInstances(state, app.id), WriteServiceInstance);
 }
 
 void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
@@ -137,8 +162,8 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
   std::vector<int> wanted = ServicePorts(app);
   wanted.resize(declared.size());
   std::vector<std::vector<Endpoint>> endpoints(wanted.size());
-  for (const Instance* instance : InstancesOf(state, app.id)) {
-    if (instance->condition() != Condition::kRunning) continue;
+  for (const ListedInstance& listed : ListInstances(state, app.id)) {
+    const Instance* const instance = listed.instance;
     const std::vector<int> own = ServicePorts(*instance->spec);
     const std::vector<BoundPort> ports = BoundPorts(*instance);
     for (size_t i = 0; i < wanted.size(); ++i) {
@@ -146,7 +171,7 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
           app.pod() ? PortNamed(ports, declared[i].name)
                     : PortFor(own, wanted, i);
       const auto endpoint =
-          port ? EndpointOf(*instance, ports[*port]) : std::nullopt;
+          port ? EndpointOf(listed, ports[*port]) : std::nullopt;
       if (endpoint) endpoints[i].push_back(*endpoint);
     }
   }

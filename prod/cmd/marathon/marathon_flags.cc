@@ -126,6 +126,10 @@ void MarathonFlags::AddFrameworkFlags(flags::FlagSet* flags) {
              "of the leader.");
   flags->Add(&engine.checkpoint, "checkpoint",
              "Lets tasks survive a restart of their agent.");
+  flags->Add(
+      &engine.replace_on_suspicion, "replace_on_suspicion",
+      "Replaces the instances of an agent that has been silent for 8 s, "
+      "without killing them, if their definition allows a surplus instance.");
   flags
       ->Add(&failover_timeout_seconds_, "failover_timeout",
             "How long Mesos keeps the tasks while no Marathon is connected.")

@@ -1,0 +1,49 @@
+#include "core/marathon/state/suspects.h"
+
+#include <algorithm>
+
+namespace quorate::marathon {
+namespace {
+
+// Outdated instances come first, and older ones before newer ones.
+template <typename Predicate>
+std::vector<Instance*> InactiveWhere(const InstanceSet& instances,
+                                     Predicate matches) {
+  std::vector<Instance*> found;
+  for (const Config config : {Config::kOutdated, Config::kCurrent}) {
+    for (Instance* each : instances.bucket(config, Availability::kInactive)) {
+      if (matches(*each)) found.push_back(each);
+    }
+  }
+  return found;
+}
+
+bool IsSuspect(const Instance& instance) {
+  return instance.suspicion == Suspicion::kSuspected;
+}
+
+}  // namespace
+
+int CountSuspects(const InstanceSet& instances) {
+  return static_cast<int>(InactiveWhere(instances, IsSuspect).size());
+}
+
+bool HasSuspectOn(const InstanceSet& instances, const std::string& agent_id) {
+  const auto is_there = [&](const Instance& instance) {
+    return IsSuspect(instance) && instance.agent->id == agent_id;
+  };
+  return !InactiveWhere(instances, is_there).empty();
+}
+
+std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted) {
+  const int available = instances.Count(Availability::kAvailable) +
+                        instances.Count(Availability::kLeaving);
+  const int kept = available < wanted ? wanted : 0;
+  if (instances.Count(Availability::kInactive) <= kept) return {};
+  std::vector<Instance*> expired = InactiveWhere(
+      instances, [](const Instance& each) { return each.expired; });
+  expired.resize(std::max(0, static_cast<int>(expired.size()) - kept));
+  return expired;
+}
+
+}  // namespace quorate::marathon

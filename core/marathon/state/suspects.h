@@ -1,0 +1,27 @@
+// Queries about the instances of one app or pod that are suspected or
+// unreachable.
+
+#ifndef QUORATE_CORE_MARATHON_STATE_SUSPECTS_H_
+#define QUORATE_CORE_MARATHON_STATE_SUSPECTS_H_
+
+#include <string>
+#include <vector>
+
+#include "core/marathon/state/instance_set.h"
+
+namespace quorate::marathon {
+
+// The inactive instances that are only suspected. They probably still run, so
+// they count toward the maximum capacity.
+int CountSuspects(const InstanceSet& instances);
+
+// True if one of those is on this agent, which is no place for its replacement.
+bool HasSuspectOn(const InstanceSet& instances, const std::string& agent_id);
+
+// The expired instances that are no longer worth keeping: all of them if
+// `wanted` others are available, and otherwise those beyond that number.
+std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_STATE_SUSPECTS_H_
