@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/base/mutation.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
 #include "core/json/value.h"
@@ -132,6 +133,9 @@ class Watcher::Session {
                  return Fail(StatusOf(head, is_old_cluster()));
                }
                subscribed_ = true;
+               if (Mutated(NamedBug("dns.reconnect_reads_nothing"))) {
+                 all_changed_ = watcher_.services_.empty();
+               }
                Read();
              },
          .on_data = [this](absl::string_view bytes) { OnData(bytes); },
@@ -258,6 +262,9 @@ class Watcher::Session {
     }
     bool changed = std::exchange(watcher_.info_, info) != info || all;
     if (all) {
+      if (!following_ && Mutated(NamedBug("dns.reconnect_keeps_deleted"))) {
+        read->merge(services);
+      }
       services = *std::move(read);
     } else {
       for (const std::string& id : ids) {
@@ -379,6 +386,10 @@ void Watcher::OnFailure(Session& session, const absl::Status& status) {
   if (&session == rival_.get()) return rival_.reset();
   session_ = std::move(rival_);
   if (session_) return;
+  if (Mutated(NamedBug("dns.outage_empties_zone"))) {
+    services_.clear();
+    on_change_(services_);
+  }
   patience_.Cancel();
   reconnect_ = clock_.RunAfter(kReconnectPause, [this] { Connect(); });
 }

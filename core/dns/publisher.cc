@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutation.h"
 #include "core/dns/zone.h"
 
 namespace quorate::dns {
@@ -61,7 +62,7 @@ void Publisher::OnLoaded(const absl::Status& status, io::Duration duration) {
   statistics_.load_failed = !status.ok();
   ++(status.ok() ? statistics_.loads : statistics_.failed_loads);
   if (!status.ok()) {
-    served_.reset();
+    if (!Mutated(NamedBug("dns.failed_load_counts"))) served_.reset();
     changed_ = true;
   }
   const io::Duration pause =

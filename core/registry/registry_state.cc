@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/registry/registrar.h"
 
 namespace quorate::registry {
@@ -422,9 +423,11 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
         maintenance_;
   }
   for (Registry::Token& token : *whole.mutable_tokens()) {
+    if (Mutated(NamedBug("tokens.not_in_snapshots"))) break;
     *parts.RoomFor(token.ByteSizeLong()).add_tokens() = std::move(token);
   }
   for (Registry::Secret& secret : *whole.mutable_secrets()) {
+    if (Mutated(NamedBug("secrets.not_in_snapshots"))) break;
     *parts.RoomFor(secret.ByteSizeLong()).add_secrets() = std::move(secret);
   }
   return parts.Finish();
