@@ -111,9 +111,10 @@ class ProcessContainers final : public io::Containers {
   absl::Status AddTreeUsage(const Container& container,
                             io::ContainerUsage* usage);
 
-  // Runs `call` on the next turn of the loop, unless this goes away.
   void Measure(std::function<absl::StatusOr<uint64_t>()> count,
                OnMeasured done);
+
+  // Runs `call` on the next turn of the loop, unless this goes away.
   void Defer(std::function<void()> call);
 
   EventLoop* const loop_;

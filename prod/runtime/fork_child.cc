@@ -13,6 +13,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <charconv>
@@ -81,6 +82,24 @@ void Redirect(const ForkPlan& plan, int target, const char* path, int flags,
   if (given < 0) close(fd);
 }
 
+void AcquireTerminal(const ForkPlan& plan) {
+  bool ready = ioctl(STDIN_FILENO, TIOCSCTTY, 0) == 0;
+  if (plan.isolation.runtime) {
+    // The runtime relays input to a terminal of its own, and later makes this
+    // one raw. Until then it would echo, and turn an end-of-file into a NUL
+    // byte.
+    termios mode = {};
+    ready = ready && tcgetattr(STDIN_FILENO, &mode) == 0;
+    mode.c_iflag &= ~(ICRNL | IXON);
+    mode.c_lflag &= ~(ICANON | ECHO | ISIG | IEXTEN);
+    ready = ready && tcsetattr(STDIN_FILENO, TCSANOW, &mode) == 0;
+  } else if (plan.identity.has_value()) {
+    // Only its owner can open it again, as /dev/stdout.
+    ready = ready && fchown(STDIN_FILENO, plan.identity->uid, -1) == 0;
+  }
+  if (!ready) Fail(plan, LaunchFailure::kTerminal);
+}
+
 // The output files are in a directory that the user controls, so they are
 // opened with the user's rights.
 void OpenStandardStreams(const ForkPlan& plan) {
@@ -105,9 +124,7 @@ void OpenStandardStreams(const ForkPlan& plan) {
            LaunchFailure::kStderr);
   setfsuid(geteuid());
   setfsgid(getegid());
-  if (plan.isolation.terminal && ioctl(STDIN_FILENO, TIOCSCTTY, 0) != 0) {
-    Fail(plan, LaunchFailure::kTerminal);
-  }
+  if (plan.isolation.terminal) AcquireTerminal(plan);
 }
 
 // Works on descriptors, so that each path is resolved exactly once.

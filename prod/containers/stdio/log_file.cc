@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cstdio>
 #include <thread>
@@ -19,6 +20,9 @@ namespace {
 
 constexpr int kLockRetries = 50;
 constexpr std::chrono::milliseconds kLockRetryInterval{2};
+// A file is rotated at the first end of a line in its last eighth, or in this
+// many last bytes if that is less. Only a longer line can be cut.
+constexpr uint64_t kMaxWholeLineBytes = 64 << 10;
 
 // The task controls the directory and may have fewer rights than the relay.
 // Opening a device or a FIFO has effects, so the type is checked first.
@@ -41,16 +45,16 @@ absl::StatusOr<UniqueFd> OpenRegularFile(const std::string& path, int flags) {
 
 // Fails if the name exists, even as a link.
 UniqueFd CreateNewFile(const std::string& path) {
-  return UniqueFd(open(
-      path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  return UniqueFd(open(path.c_str(),
+                       O_RDWR | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
 }
 
 absl::StatusOr<UniqueFd> OpenLog(const std::string& path) {
-  absl::StatusOr<UniqueFd> file = OpenRegularFile(path, O_WRONLY | O_APPEND);
+  absl::StatusOr<UniqueFd> file = OpenRegularFile(path, O_RDWR | O_APPEND);
   if (!absl::IsNotFound(file.status())) return file;
   if (UniqueFd created = CreateNewFile(path)) return created;
   if (errno != EEXIST) return ErrnoStatus(errno, path);
-  return OpenRegularFile(path, O_WRONLY | O_APPEND);
+  return OpenRegularFile(path, O_RDWR | O_APPEND);
 }
 
 files::LogIndex LoadIndex(const std::string& log) {
@@ -113,6 +117,34 @@ absl::Status Rotate(const std::string& path, const struct stat& full,
   return shifted;
 }
 
+bool EndsWithNewline(const UniqueFd& file, uint64_t size) {
+  char last = 0;
+  return pread(file.get(), &last, 1, static_cast<off_t>(size) - 1) == 1 &&
+         last == '\n';
+}
+
+// Returns how many of `bytes` belong in `file` before it is rotated.
+size_t BytesBeforeRotation(const UniqueFd& file, uint64_t size,
+                           uint64_t max_bytes, absl::string_view bytes) {
+  if (max_bytes == 0) return bytes.size();
+  const uint64_t enough =
+      max_bytes - std::min(max_bytes / 8, kMaxWholeLineBytes);
+  if (size >= max_bytes || (size >= enough && EndsWithNewline(file, size)))
+    return 0;
+  const uint64_t room = max_bytes - size;
+  bytes = bytes.substr(0, room);
+  const size_t newline =
+      bytes.find('\n', size < enough ? enough - size - 1 : 0);
+  if (newline != bytes.npos) return newline + 1;
+  // The first byte of a UTF-8 character has as many leading ones as it has
+  // bytes.
+  for (size_t i = room - std::min<uint64_t>(room, 3); i < bytes.size(); ++i) {
+    const int length = std::countl_one(static_cast<unsigned char>(bytes[i]));
+    if (i + length > room && size + i > 0) return i;
+  }
+  return bytes.size();
+}
+
 absl::Status AppendToLog(const std::string& path, const Rotation& rotation,
                          LogLocker& locker, absl::string_view bytes) {
   while (!bytes.empty()) {
@@ -134,10 +166,10 @@ absl::Status AppendToLog(const std::string& path, const Rotation& rotation,
     }
     absl::string_view part = bytes;
     const auto size = static_cast<uint64_t>(current.st_size);
-    if (size < rotation.max_bytes) {
-      part = bytes.substr(0, rotation.max_bytes - size);
-    } else if (locked && rotation.max_bytes > 0 &&
-               Rotate(path, current, rotation.max_files).ok()) {
+    if (const size_t fitting =
+            BytesBeforeRotation(*file, size, rotation.max_bytes, bytes)) {
+      part = bytes.substr(0, fitting);
+    } else if (locked && Rotate(path, current, rotation.max_files).ok()) {
       continue;
     }
     const ssize_t n =

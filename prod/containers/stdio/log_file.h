@@ -20,6 +20,7 @@ struct Rotation {
 
 // Appends `bytes` to the file `name` in `directory`. A full file becomes
 // NAME.1, the former NAME.1 becomes NAME.2, and so on; the oldest is deleted.
+// A file ends with a whole line, unless the line is very long.
 // The log's index (core/files/log_index.h) is kept up to date.
 // If the rotation fails, or another process keeps the file locked, the file
 // grows on. Several processes may append to the same file. Anything but a

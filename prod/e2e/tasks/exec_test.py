@@ -58,6 +58,9 @@ class CommandTest(TaskTest):
         # The end of the input also reaches a command with a terminal.
         self.mesos("exec", "-it", "web", "cat", stdin=b"line\n")
         self.mesos("exec", "-it", "web", "cat", stdin=b"no line end")
+        self.assertEqual(
+            self.mesos("exec", "-t", "web", "sh", "-c",
+                       "echo text > /dev/stdout").stdout, b"text\r\n")
         # None of this reached the task's own files.
         logs = self.mesos("logs", "web")
         self.assertEqual(logs.stdout, b"out\n")

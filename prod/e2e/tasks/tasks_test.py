@@ -148,24 +148,33 @@ class RotationTest(TaskTest):
                                    in ("stdout.2", "stdout.1", "stdout"))
                 except FileNotFoundError:
                     return ""
-            await_true("the output", lambda: len(kept()) > 2 << 16
+            await_true("the output", lambda: len(kept()) > 112 << 10
                        and expected.endswith(kept())
                        and (sandbox / "stderr.2").exists())
-            self.assertEqual((sandbox / "stdout.1").stat().st_size, 1 << 16)
+            for name in ("stdout.2", "stdout.1"):
+                rotated = (sandbox / name).read_text()
+                self.assertLessEqual(len(rotated), 1 << 16)
+                self.assertEqual(rotated[-1], "\n")
             self.assertFalse((sandbox / "stdout.3").exists())
         self.cluster.start_agent(0)
         for run in runs:
             self.assertEqual(run.wait(), 0, run.text)
 
+    def test_an_overlong_line_is_cut_between_characters(self):
+        run = self.start(task("euro", "yes € | head -30000 | tr -d '\\n'"))
+        self.assertEqual(run.wait(), 0)
+        self.assertEqual((self.sandbox("euro") / "stdout.1").read_bytes(),
+                         "€".encode() * ((1 << 16) // 3))
+
     def test_following_continues_across_a_rotation(self):
-        self.start(task("follow", "seq 12000; " + AWAIT_GO + "seq 12001 14000"))
+        self.start(task("follow", "seq 11000; " + AWAIT_GO + "seq 11001 14000"))
         with subprocess.Popen([MESOS, "logs", self.master, "-f", "follow"],
                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                               text=True) as logs:
             numbers = []
             for line in logs.stdout:
                 numbers.append(int(line))
-                if numbers[-1] == 12000:
+                if numbers[-1] == 11000:
                     (self.sandbox("follow") / "go").touch()
         self.assertEqual(numbers, list(range(1, 14001)))
         self.assertEqual(logs.returncode, 0)
