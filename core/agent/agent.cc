@@ -15,6 +15,7 @@
 #include "core/agent/containerizer/requirements.h"
 #include "core/agent/drain/drain.h"
 #include "core/agent/executors/executors.h"
+#include "core/agent/full_disk/disk_monitor.h"
 #include "core/agent/http/endpoints.h"
 #include "core/agent/http/executor_api.h"
 #include "core/agent/http/metrics.h"
@@ -134,6 +135,9 @@ class Agent::Core final : private Registration::Listener,
   // Registration::Listener
   void Describe(wire::ReregisterAgent* message) override;
   bool CanDescribe() const override { return !operations_.busy(); }
+  void DescribeCondition(wire::Pong* pong) const override {
+    if (disk_.full()) *pong->mutable_full_disk() = *disk_.full();
+  }
   void OnRegistered(const std::string& agent_id) override;
   void OnDisconnected() override;
   void OnMessage(wire::AgentMessage message) override;
@@ -155,6 +159,7 @@ class Agent::Core final : private Registration::Listener,
   Consoles consoles_;
   Containerizer containerizer_;
   Executors executors_;
+  DiskMonitor disk_;
   Operations operations_;
   Drain drain_;
   Commands commands_;
@@ -181,7 +186,7 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
       started_(environment.clock().Now()),
       security_(environment, options_.security, options_.hostname),
       tokens_(environment.clock()),
-      store_(environment, options_.work_dir),
+      store_(environment, options_.work_dir, options_.long_journal_bytes),
       files_(environment),
       registration_(environment, options_, store_, this),
       sandboxes_(environment, options_, store_, metrics_),
@@ -190,6 +195,12 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
                      LaunchSteps(options_, consoles_, SecretsContext()),
                      options_.work_dir),
       executors_(ExecutorsContext()),
+      disk_({.environment = environment,
+             .store = store_,
+             .sandboxes = sandboxes_,
+             .workload = executors_.workload(),
+             .containerizer = containerizer_,
+             .on_change = [this] { registration_.SendPong(); }}),
       operations_(OperationsContext()),
       drain_(environment.clock(), store_, executors_),
       commands_(CommandsContext()),
@@ -385,6 +396,10 @@ void Agent::Core::AddMetrics() {
       });
   metrics_.AddGauge("slave/draining",
                     [this] { return drain_.record().has_value() ? 1.0 : 0.0; });
+  metrics_.AddGauge(
+      "slave/disk_full",
+      "1 while the agent takes no launches for lack of bytes or inodes.",
+      [this] { return disk_.full() ? 1.0 : 0.0; });
   metrics_.AddGauge("slave/operations_unacknowledged", [this] {
     return static_cast<double>(operations_.unacknowledged().size());
   });
@@ -424,6 +439,7 @@ void Agent::Core::OnReconnecting() {
   executor_api_.SetOpen(true);
   v0_gateway_->Reconnect();
   sandboxes_.Start([this] { return executors_.workload().Containers(); });
+  disk_.Start();
 }
 
 void Agent::Core::OnRecovered(Registration::Identity identity) {
@@ -483,6 +499,7 @@ void Agent::Core::Describe(wire::ReregisterAgent* message) {
 void Agent::Core::OnRegistered(const std::string& agent_id) {
   info_.mutable_id()->set_value(agent_id);
   executors_.SetAgentId(agent_id);
+  if (disk_.full()) registration_.SendPong();
   executors_.OnMasterUp();
   operations_.OnMasterUp(agent_id);
   if (security_.config().credentials) {
@@ -518,6 +535,7 @@ std::optional<Executor::Cause> Agent::Core::Screen(
     return Executor::Cause{mesos::v1::TaskStatus::REASON_AGENT_DRAINING,
                            "The agent is draining"};
   }
+  if (disk_.full()) return FullDiskCause(disk_.full()->shortage());
   return CheckTaskVolumes(workload(), total(), framework, task);
 }
 

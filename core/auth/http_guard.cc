@@ -65,7 +65,9 @@ class AuditSink final : public http::Responder::Sink {
 
 absl::Status Check(const Approver& approver, const Needs& needs) {
   for (const auto& [action, object] : needs) {
-    if (approver.Allows(action, object ? Name(*object) : std::nullopt)) {
+    if (object == kEveryObject
+            ? approver.AllowsEverything(action)
+            : approver.Allows(action, object ? Name(*object) : std::nullopt)) {
       continue;
     }
     const Name principal = approver.principal();

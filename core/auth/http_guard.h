@@ -42,6 +42,8 @@ struct Need {
   Action action;
   std::optional<std::string> object = std::nullopt;
 };
+// As the object of a Need: it is unknown, so every object must be allowed.
+inline constexpr char kEveryObject[] = "(all)";
 using Needs = std::vector<Need>;
 
 // What a request is about to do.

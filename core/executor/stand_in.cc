@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/executor/containers/command_probe.h"
 #include "core/executor/recorded_task.h"
 #include "io/isolation.h"
@@ -66,6 +67,10 @@ class StandIn::Task final : public RecordedTask {
       : RecordedTask(environment, records, id, std::move(recorded),
                      /*sends_killing=*/false),
         world_(environment) {
+    if (Mutated(NamedBug("agent.stand_in_restarts_time_limit"))) {
+      record().mutable_progress()->set_start_time(
+          environment.clock().Now().time_since_epoch().count());
+    }
     runner().Restore(record().progress());
     runner().Resume();
     abandon_ = environment.clock().RunAfter(
@@ -151,6 +156,9 @@ void StandIn::Adopt(TaskRecords::Map records,
         std::make_unique<Task>(environment_, records_, id, std::move(record));
     // The container keeps its exit for the next agent.
     environment_.containers().Wait(id, [this, id](const io::ContainerExit&) {
+      if (Mutated(NamedBug("agent.stand_in_drops_exit_status"))) {
+        environment_.containers().Destroy(id);
+      }
       tasks_.erase(id);
       ExitIfDone();
     });

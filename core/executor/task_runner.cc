@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/task_validation.h"
 #include "core/base/logging.h"
+#include "core/http/timeout.h"
 #include "io/status_macros.h"
 
 namespace quorate::executor {
@@ -158,11 +159,11 @@ void TaskRunner::ArmTimer() {
   }
   const io::Duration limit = ToDuration(task_.max_completion_time());
   if (phase_ != Phase::kRunning || limit <= io::Duration::zero()) return;
-  timer_ = clock_.RunAfter(limit + io::Duration(progress_.start_time() - now),
-                           [this] {
-                             progress_.mutable_kill()->set_timed_out(true);
-                             Kill(Grace());
-                           });
+  http::StartTimeout(clock_, limit + io::Duration(progress_.start_time() - now),
+                     timer_, [this] {
+                       progress_.mutable_kill()->set_timed_out(true);
+                       Kill(Grace());
+                     });
 }
 
 void TaskRunner::OnLaunchFailed(const absl::Status& why) {

@@ -209,6 +209,7 @@ class Files::Core {
         work_queue_(environment.NewWorkQueue("files")) {}
 
   std::map<std::string, std::string>& attached() { return attached_; }
+  void set_fallback(Lookup lookup) { fallback_ = std::move(lookup); }
 
   // The longest attached name that is `path` or a parent of it.
   absl::StatusOr<Attached> Find(absl::string_view path) const {
@@ -218,6 +219,9 @@ class Files::Core {
       auto it = attached_.find(name);
       if (it != attached_.end()) {
         return Attached{it->second, wanted.substr(name.size())};
+      }
+      if (const auto root = fallback_ ? fallback_(name) : std::nullopt) {
+        return Attached{*root, wanted.substr(name.size())};
       }
       const size_t slash = name.rfind('/');
       if (slash == name.npos || name.empty()) {
@@ -375,6 +379,7 @@ class Files::Core {
 
   io::Environment& environment_;
   std::map<std::string, std::string> attached_;
+  Lookup fallback_;
   size_t pending_ = 0;
   std::list<io::Timer> retries_;
   Transfers transfers_;
@@ -392,6 +397,10 @@ void Files::Attach(absl::string_view name, absl::string_view path) {
 
 void Files::Detach(absl::string_view name) {
   core_->attached().erase(Trimmed(name));
+}
+
+void Files::SetFallback(Lookup lookup) {
+  core_->set_fallback(std::move(lookup));
 }
 
 void Files::AddRoutes(http::Router& router) {

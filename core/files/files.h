@@ -73,6 +73,10 @@ class Files {
   // attachment of that name. Both are absolute.
   void Attach(absl::string_view name, absl::string_view path);
   void Detach(absl::string_view name);
+  // `lookup` returns the path to serve under a name that is not attached.
+  using Lookup =
+      std::function<std::optional<std::string>(absl::string_view name)>;
+  void SetFallback(Lookup lookup);
 
   // The router must not route requests after this object is destroyed.
   void AddRoutes(http::Router& router);

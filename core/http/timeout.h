@@ -46,6 +46,17 @@ class Timeout {
   io::Timer timer_;
 };
 
+// Does the same on a plain timer, which must not be moved while it is pending.
+template <typename Callback>
+void StartTimeout(io::Clock& clock, io::Duration limit, io::Timer& timer,
+                  Callback expired) {
+  timer = clock.RunAfter(limit, [&clock, &timer, limit, started = clock.Now(),
+                                 expired = std::move(expired)] {
+    if (clock.Now() - started - Timeout::kStall <= limit) return expired();
+    timer = clock.RunAfter(Timeout::kTimeToRead, expired);
+  });
+}
+
 }  // namespace quorate::http
 
 #endif  // QUORATE_CORE_HTTP_TIMEOUT_H_

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/master/state/cluster.h"
 #include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
@@ -132,6 +133,43 @@ SCENARIO(AgentDisk, ACloneDoesNotDisturbTheOriginal) {
   EXPECT_NOW(original.id() == id && copy.id() != id);
   EXPECT_NOW(Undisturbed(c.framework().States("steady")));
   c.AwaitSettled();
+}
+
+// A task fills its agent's disk. The agent stays in service through a failover
+// and its own restart, is not offered, names the task, and obeys its kill.
+SCENARIO(FullDisk, AnAgentNamesTheTaskAndObeysKills) {
+  Cluster c(world, AnyElection(world));
+  c.AwaitRegistered(60s);
+  AgentNode& agent = *c.agents().front();
+  LaunchEndlessTask(c, "steady");
+  LaunchEndlessTask(c, "other");
+  agent.files().capacity = 4 << 20;
+  c.framework().Launch("hog", "fill 5 big; sleep 1000000");
+  const auto is_named = [&] {
+    if (c.Leader() == nullptr) return false;
+    const master::Agent* known =
+        c.Leader()->role()->cluster().FindAgent(agent.id());
+    return known != nullptr && known->full_disk &&
+           known->full_disk->task_id() == "hog";
+  };
+  EXPECT_SOON(is_named(), 30s);
+  world.RunFor(1s);
+  c.framework().Launch("waiting", "true");
+  world.RunFor(30s);
+  EXPECT_NOW(c.framework().States("waiting").empty());
+  sim::MasterNode& old = c.AwaitLeader(60s);
+  old.Kill();
+  c.AwaitLeaderOtherThan(old, 60s);
+  EXPECT_SOON(is_named(), 60s);
+  agent.Kill();
+  agent.Restart();
+  c.framework().KillTask("other");
+  c.AwaitTask("other", "TASK_KILLED", 120s);
+  c.framework().KillTask("hog");
+  c.AwaitTask("hog", "TASK_KILLED", 60s);
+  EXPECT_SOON(!is_named(), 15s);
+  c.AwaitService();
+  EXPECT_NOW(Undisturbed(c.framework().States("steady")));
 }
 
 // All disks fill up within one minute. Once there is space again, the cluster

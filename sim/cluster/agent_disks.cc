@@ -7,6 +7,7 @@ namespace {
 
 void Replace(Cluster& cluster, AgentNode& agent, FileSystem::NodePtr disk,
              Fault how) {
+  disk->children.erase("run");  // It is in memory, and so in no backup.
   agent.files().Replace(std::move(disk));
   agent.world().Took(how, agent.name());
   cluster.checks().task_truth().DiskReplaced(agent.name());

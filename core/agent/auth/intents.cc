@@ -114,7 +114,9 @@ auth::Needs FileNeeds(const Workload& workload, absl::string_view path) {
       needs.push_back({Action::kAccessSandbox, Named(executor.user)});
     }
   });
-  if (needs.empty()) needs.push_back({Action::kAccessSandbox});
+  // A sandbox that the agent has forgotten may be any user's.
+  if (needs.empty())
+    needs.push_back({Action::kAccessSandbox, auth::kEveryObject});
   return needs;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/disk_space.h"
 #include "core/agent/checkpoint/journal.h"
 #include "core/agent/checkpoint/records.h"
 #include "io/status_macros.h"
@@ -73,7 +74,14 @@ std::string Paths::Sandbox(const Run& run) const {
 }
 
 Checkpoints::Checkpoints(io::Disk& disk, std::string work_dir)
-    : disk_(disk), paths_(std::move(work_dir)) {}
+    : Checkpoints(disk, std::move(work_dir), Journal::Options().long_bytes) {}
+
+Checkpoints::Checkpoints(io::Disk& disk, std::string work_dir,
+                         uint64_t long_journal_bytes)
+    : disk_(disk),
+      paths_(std::move(work_dir)),
+      long_journal_bytes_(long_journal_bytes),
+      spares_(disk, paths_.Meta() + "/spare") {}
 
 Checkpoints::~Checkpoints() = default;
 
@@ -108,7 +116,7 @@ absl::Status Checkpoints::WriteFile(const std::string& directory,
                                     absl::string_view content) {
   RETURN_IF_ERROR(CommitJournal());
   RETURN_IF_ERROR(MakeDirectories(directory));
-  return disk_.WriteFileDurably(absl::StrCat(directory, "/", name), content);
+  return spares_.WriteDurably(absl::StrCat(directory, "/", name), content);
 }
 
 absl::Status Checkpoints::WriteLink(const std::string& directory,
@@ -189,8 +197,9 @@ absl::Status Checkpoints::ChangeJournal(const Run& run, const Change& change) {
     RETURN_IF_ERROR(CommitJournal());
     RETURN_IF_ERROR(MakeDirectories(paths_.MetaRuns(run.agent_id)));
     journal_agent_id_ = run.agent_id;
-    journal_ =
-        std::make_unique<Journal>(disk_, paths_.MetaJournal(run.agent_id));
+    journal_ = std::make_unique<Journal>(
+        disk_, paths_.MetaJournal(run.agent_id),
+        Journal::Options{long_journal_bytes_, &spares_});
   }
   RETURN_IF_ERROR(change(*journal_));
   return is_in_batch_ ? absl::OkStatus() : journal_->Commit();
@@ -234,6 +243,14 @@ absl::Status Checkpoints::Forget() {
   if (absl::IsNotFound(removed)) return absl::OkStatus();
   if (!removed.ok()) return removed;
   return disk_.SyncDirectory(paths_.MetaAgents());
+}
+
+absl::Status Checkpoints::CheckSpace() {
+  const auto space = DiskSpace::Of(disk_, paths_.work_dir());
+  if (!space.ok()) return space.status();
+  const DiskSupply* shortage = space->Shortage();
+  if (shortage == nullptr) return absl::OkStatus();
+  return absl::ResourceExhaustedError(shortage->Describe(paths_.work_dir()));
 }
 
 absl::Status Checkpoints::MakeSandbox(const Run& run) {

@@ -6,6 +6,7 @@
 //   meta/lock
 //   meta/resources/reservations  outlasts the agent's id
 //   meta/drain
+//   meta/spare/                  space for a full disk (spare_files.h)
 //   meta/slaves/latest -> <agent id>
 //   meta/slaves/<agent id>/slave.info
 //   meta/slaves/<agent id>/reign     the newest accepted term
@@ -15,8 +16,9 @@
 //
 // Files hold records: little-endian u32 length, u32 CRC-32C of the payload,
 // payload. Every file but the journal is one record and is replaced as a whole.
-// When a call outside a batch returns OK, its data survives a power loss. After
-// an error the state on disk is unknown, and the process must exit.
+// When a call outside a batch returns OK, its data survives a power loss. A
+// call that returns ResourceExhausted may be repeated. After any other error
+// the state on disk is unknown, and the process must exit.
 
 #ifndef QUORATE_CORE_AGENT_CHECKPOINT_CHECKPOINT_H_
 #define QUORATE_CORE_AGENT_CHECKPOINT_CHECKPOINT_H_
@@ -33,6 +35,7 @@
 #include "absl/strings/string_view.h"
 #include "core/agent/checkpoint/checkpoint.pb.h"
 #include "core/agent/checkpoint/run_log.h"
+#include "core/agent/checkpoint/spare_files.h"
 #include "io/disk.h"
 
 namespace quorate::agent {
@@ -104,9 +107,16 @@ class Checkpoints {
  public:
   // `disk` outlives the object.
   Checkpoints(io::Disk& disk, std::string work_dir);
+  // `long_journal_bytes` is Journal::Options::long_bytes.
+  Checkpoints(io::Disk& disk, std::string work_dir,
+              uint64_t long_journal_bytes);
   ~Checkpoints();
 
   const Paths& paths() const { return paths_; }
+  SpareFiles& spares() { return spares_; }
+
+  // Returns ResourceExhausted if the disk is too full for another task.
+  absl::Status CheckSpace();
 
   // Locks the work directory until this object is destroyed. Returns
   // FailedPrecondition if another agent holds the lock.
@@ -186,6 +196,8 @@ class Checkpoints {
 
   io::Disk& disk_;
   const Paths paths_;
+  const uint64_t long_journal_bytes_;
+  SpareFiles spares_;
   // A cache of the directories and framework records that this process has made
   // durable.
   std::map<std::string, std::string> durable_;

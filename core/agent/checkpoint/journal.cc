@@ -1,10 +1,13 @@
 #include "core/agent/checkpoint/journal.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/records.h"
 #include "core/agent/checkpoint/run_log.h"
+#include "core/agent/checkpoint/spare_files.h"
+#include "core/base/mutation.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -13,10 +16,6 @@ namespace {
 constexpr uint32_t kJournalVersion = 1;
 // A record takes no more changes once it has this size.
 constexpr size_t kFullRecord = 1 << 20;
-// The journal is considered for compaction from this size on.
-constexpr uint64_t kLongJournal = 1 << 20;
-// Compaction copies shorter logs as they are, with their completed tasks.
-constexpr size_t kLongLog = 256 << 10;
 
 // A change holds the payload without its header. A torn JournalRecord would
 // otherwise seem to be followed by intact records, which means damage.
@@ -44,11 +43,14 @@ void Replay(const JournalRecord& record, RunLogs* logs) {
     } else {
       logs->erase(log);
     }
+    if (Mutated(NamedBug("agent.journal_replays_one_change"))) return;
   }
 }
 
 // Decodes a journal that was synced in full, and encodes what is still needed.
-absl::StatusOr<std::string> ShortJournal(absl::string_view file) {
+// Logs shorter than `long_log` are copied with their completed tasks.
+absl::StatusOr<std::string> ShortJournal(absl::string_view file,
+                                         size_t long_log) {
   auto contents = DecodeJournal(file);
   if (!contents.ok()) return contents.status();
   RETURN_IF_ERROR(contents->damage);
@@ -56,12 +58,19 @@ absl::StatusOr<std::string> ShortJournal(absl::string_view file) {
     return absl::DataLossError("its last record is damaged");
   }
   for (auto& [container_id, log] : contents->logs) {
-    if (log.size() < kLongLog) continue;
+    if (log.size() < long_log) continue;
     auto shorter = ShortRunLog(log);
     if (!shorter.ok()) return shorter.status();
     log = *std::move(shorter);
   }
   return EncodeJournal(contents->logs);
+}
+
+// Keeps the caller from repeating a call that has failed for lack of space.
+absl::Status Unrepeatable(const absl::Status& status) {
+  return absl::IsResourceExhausted(status)
+             ? absl::UnavailableError(status.message())
+             : status;
 }
 
 }  // namespace
@@ -114,7 +123,10 @@ std::string EncodeJournal(const RunLogs& logs) {
 }
 
 Journal::Journal(io::Disk& disk, std::string path)
-    : disk_(disk), path_(std::move(path)) {}
+    : Journal(disk, std::move(path), Options()) {}
+
+Journal::Journal(io::Disk& disk, std::string path, Options options)
+    : disk_(disk), path_(std::move(path)), options_(options) {}
 
 absl::Status Journal::Begin(const std::string& container_id,
                             absl::string_view record) {
@@ -132,50 +144,83 @@ absl::Status Journal::End(const std::string& container_id) {
 
 absl::Status Journal::Add(const std::string& container_id,
                           absl::string_view payload, bool begins) {
+  if (pending_bytes_ >= kFullRecord) RETURN_IF_ERROR(Commit());
   AddChange(container_id, payload, begins, &pending_);
   pending_bytes_ += payload.size();
-  return pending_bytes_ < kFullRecord ? failure_ : Commit();
-}
-
-absl::Status Journal::Commit() {
-  if (failure_.ok() && !pending_.changes().empty()) {
-    pending_bytes_ = 0;
-    failure_ = Write(Seal(&pending_));
-  }
   return failure_;
 }
 
-absl::Status Journal::Write(absl::string_view record) {
-  if (file_ == nullptr) {
-    auto opened = disk_.Open(path_, io::Disk::Mode::kReadWrite);
-    if (absl::IsNotFound(opened.status())) {
-      return disk_.WriteFileDurably(path_, record);
-    }
-    if (!opened.ok()) return opened.status();
-    file_ = *std::move(opened);
+absl::Status Journal::Commit() {
+  if (!failure_.ok() || pending_.changes().empty()) return failure_;
+  pending_.set_version(kJournalVersion);
+  absl::Status status = Write(FrameRecord(pending_.SerializeAsString()));
+  // The next attempt is at least as long, and overwrites any part of this one.
+  if (absl::IsResourceExhausted(status)) return status;
+  pending_ = {};
+  pending_bytes_ = 0;
+  if (status.ok() &&
+      size_ >= std::max(options_.long_bytes, 2 * compacted_bytes_)) {
+    status = Compact();
   }
-  RETURN_IF_ERROR(file_->Append(record));
-  RETURN_IF_ERROR(file_->Sync());
-  const auto size = file_->Size();
-  if (!size.ok()) return size.status();
-  const bool is_long = *size >= kLongJournal && *size >= 2 * compacted_bytes_;
-  return is_long ? Compact(*size) : absl::OkStatus();
+  if (status.ok()) status = Reserve();
+  return failure_ = Unrepeatable(status);
 }
 
-absl::Status Journal::Compact(uint64_t size) {
+absl::Status Journal::Open() {
+  if (file_ != nullptr) return absl::OkStatus();
+  auto file = disk_.Open(path_, io::Disk::Mode::kReadWrite);
+  if (!file.ok()) return file.status();
+  const auto size = (*file)->Size();
+  if (!size.ok()) return size.status();
+  file_ = *std::move(file);
+  reserved_ = size_ = *size;
+  return absl::OkStatus();
+}
+
+absl::Status Journal::Write(absl::string_view record) {
+  const absl::Status opened = Open();
+  if (absl::IsNotFound(opened)) {
+    const absl::Status created =
+        options_.spares != nullptr
+            ? options_.spares->WriteDurably(path_, record)
+            : disk_.WriteFileDurably(path_, record);
+    // If the file exists after all, another attempt would repeat the record.
+    return created.ok() || disk_.Stat(path_).ok() ? Unrepeatable(created)
+                                                  : created;
+  }
+  RETURN_IF_ERROR(opened);
+  RETURN_IF_ERROR(file_->WriteAt(size_, record));
+  size_ += record.size();
+  return Unrepeatable(file_->Sync());
+}
+
+absl::Status Journal::Reserve() {
+  RETURN_IF_ERROR(Open());
+  if (reserved_ >= size_ + options_.long_bytes / 2 ||
+      Mutated(NamedBug("agent.full_disk_is_fatal")))
+    return absl::OkStatus();
+  const absl::Status status = file_->Reserve(size_ + options_.long_bytes);
+  // The next commit tries again.
+  if (absl::IsResourceExhausted(status)) return absl::OkStatus();
+  reserved_ = size_ + options_.long_bytes;
+  return absl::IsUnimplemented(status) ? absl::OkStatus() : status;
+}
+
+absl::Status Journal::Compact() {
   std::string file;
-  RETURN_IF_ERROR(file_->ReadAt(0, size, &file));
-  const auto shorter = ShortJournal(file);
+  RETURN_IF_ERROR(file_->ReadAt(0, size_, &file));
+  const auto shorter = ShortJournal(file, options_.long_bytes / 4);
   if (!shorter.ok()) {
     return absl::DataLossError(
         absl::StrCat(path_, ": ", shorter.status().message()));
   }
   compacted_bytes_ = shorter->size();
-  file_.reset();  // Replaced by another file.
+  if (!Mutated(NamedBug("agent.journal_appends_to_replaced_file")))
+    file_.reset();
   const absl::Status written = disk_.WriteFileDurably(path_, *shorter);
   if (!absl::IsResourceExhausted(written)) return written;
   // The long journal is still valid. Try again when it has doubled.
-  compacted_bytes_ = size;
+  compacted_bytes_ = size_;
   const absl::Status removed = disk_.Remove(path_ + ".tmp");
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
   return disk_.SyncDirectory(path_.substr(0, path_.rfind('/')));

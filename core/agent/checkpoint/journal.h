@@ -9,7 +9,9 @@
 // The file is a series of JournalRecords (records.h), each synced before the
 // next is written, so a crash can tear only the last one. It never exists
 // without a record. Whenever it has doubled, it is rewritten without the runs
-// that have ended. After a failed write, all later writes fail as well.
+// that have ended. Space beyond its end is reserved, so it outlasts a full
+// disk. A call that returns ResourceExhausted may be repeated. After any other
+// failed write, all later writes fail as well.
 
 #ifndef QUORATE_CORE_AGENT_CHECKPOINT_JOURNAL_H_
 #define QUORATE_CORE_AGENT_CHECKPOINT_JOURNAL_H_
@@ -44,11 +46,21 @@ struct JournalContents {
 absl::StatusOr<JournalContents> DecodeJournal(absl::string_view file);
 std::string EncodeJournal(const RunLogs& logs);
 
+class SpareFiles;
+
 class Journal {
  public:
+  struct Options {
+    // The file is compacted from this size on, and reserves as many bytes.
+    uint64_t long_bytes = 1 << 20;
+    // Creates the file on a full disk. It outlives the journal, or is null.
+    SpareFiles* spares = nullptr;
+  };
+
   // `disk` outlives the object. The directory of `path` must be durable, and
   // the file, if there is one, must not end in a torn record.
   Journal(io::Disk& disk, std::string path);
+  Journal(io::Disk& disk, std::string path, Options options);
 
   // These three are durable after the next Commit. `record` is a result of
   // EncodeRecord.
@@ -63,11 +75,16 @@ class Journal {
   absl::Status Add(const std::string& container_id, absl::string_view payload,
                    bool begins);
   absl::Status Write(absl::string_view record);
-  absl::Status Compact(uint64_t size);
+  absl::Status Open();
+  absl::Status Reserve();
+  absl::Status Compact();
 
   io::Disk& disk_;
   const std::string path_;
+  const Options options_;
   std::unique_ptr<io::File> file_;  // Opened when it is needed.
+  uint64_t size_ = 0;      // The length of the whole records in `file_`.
+  uint64_t reserved_ = 0;  // The size up to which `file_` has reserved space.
   JournalRecord pending_;
   size_t pending_bytes_ = 0;
   uint64_t compacted_bytes_ = 0;  // The size after the last compaction.

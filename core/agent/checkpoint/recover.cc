@@ -14,6 +14,7 @@
 #include "core/agent/checkpoint/checkpoint.h"
 #include "core/agent/checkpoint/journal.h"
 #include "core/agent/checkpoint/records.h"
+#include "core/base/mutation.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -264,9 +265,17 @@ absl::Status Reader::Secure(const std::string& path,
                             absl::string_view content) {
   auto file = disk_.Open(path, io::Disk::Mode::kReadWrite);
   if (!file.ok()) return file.status();
-  absl::Status status = (*file)->Truncate(content.size());
-  if (status.ok()) status = (*file)->WriteAt(0, content);
-  return status.ok() ? (*file)->Sync() : status;
+  const auto size = (*file)->Size();
+  if (!size.ok()) return size.status();
+  // A needless truncation would release the reserved space.
+  if (*size != content.size() &&
+      !Mutated(NamedBug("agent.journal_keeps_torn_record"))) {
+    RETURN_IF_ERROR((*file)->Truncate(content.size()));
+  }
+  if (Mutated(NamedBug("agent.journal_trusts_page_cache")))
+    return absl::OkStatus();
+  RETURN_IF_ERROR((*file)->WriteAt(0, content));
+  return (*file)->Sync();
 }
 
 // Reads a file of one record that need not exist.

@@ -9,6 +9,7 @@
 #include "core/agent/checkpoint/outline.pb.h"
 #include "core/agent/checkpoint/records.h"
 #include "core/agent/updates/status_updates.h"
+#include "core/base/mutation.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -58,8 +59,10 @@ void Follow(const RunOutline& record, absl::string_view payload,
   OpenTask& task = it->second;
   const RunOutline::Update& update = record.update();
   const RunOutline::Status& status = update.update().status();
-  if (update.has_acknowledged_uuid() &&
-      update.acknowledged_uuid() == task.last_uuid) {
+  if ((update.has_acknowledged_uuid() &&
+       update.acknowledged_uuid() == task.last_uuid) ||
+      (api::IsTerminal(status.state()) &&
+       Mutated(NamedBug("agent.journal_drops_unacknowledged_end")))) {
     tasks->erase(it);
     return;
   }

@@ -1,15 +1,34 @@
 #include "core/agent/checkpoint/store.h"
 
+#include <glog/logging.h>
+
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/journal.h"
+#include "core/base/mutation.h"
 
 namespace quorate::agent {
+namespace {
+
+constexpr io::Duration kNoSpaceRetry = std::chrono::seconds(1);
+
+bool IsWorthRepeating(const absl::Status& status) {
+  return absl::IsResourceExhausted(status) &&
+         !Mutated(NamedBug("agent.full_disk_is_fatal"));
+}
+
+}  // namespace
 
 Store::Store(io::Environment& environment, const std::string& work_dir)
+    : Store(environment, work_dir, Journal::Options().long_bytes) {}
+
+Store::Store(io::Environment& environment, const std::string& work_dir,
+             uint64_t long_journal_bytes)
     : environment_(environment),
       paths_(work_dir),
-      checkpoints_(std::make_unique<Checkpoints>(environment.disk(), work_dir)),
+      checkpoints_(std::make_unique<Checkpoints>(environment.disk(), work_dir,
+                                                 long_journal_bytes)),
       work_queue_(environment.NewWorkQueue("checkpoints")) {}
 
 Store::~Store() = default;
@@ -30,28 +49,50 @@ void Store::Enqueue(Job job) {
 
 void Store::StartBatch() {
   running_.swap(waiting_);
-  work_queue_->Run([this] { RunBatch(); }, [this] { OnBatchDone(); });
+  next_ = 0;
+  ContinueBatch();
 }
 
-void Store::RunBatch() {
+void Store::ContinueBatch() {
+  work_queue_->Run(
+      [this] {
+        do {
+          failure_ = RunJobs();
+        } while (IsWorthRepeating(failure_) &&
+                 checkpoints_->spares().ReleaseOne());
+      },
+      [this] { OnBatchDone(); });
+}
+
+absl::Status Store::RunJobs() {
   checkpoints_->BeginBatch();
-  for (Job& job : running_) {
+  for (; next_ < running_.size(); ++next_) {
+    Job& job = running_[next_];
     job.result = job.work(*checkpoints_);
-    if (job.must_succeed && !job.result.ok()) {
-      failure_ = job.result;
-      return;
-    }
+    if (job.must_succeed && !job.result.ok()) return job.result;
   }
-  failure_ = checkpoints_->EndBatch();
+  return checkpoints_->EndBatch();
 }
 
 void Store::OnBatchDone() {
+  if (IsWorthRepeating(failure_)) {
+    LOG_IF(WARNING, blocked_.ok())
+        << "waiting for space: " << failure_.message();
+    blocked_ = failure_;
+    retry_ = environment_.clock().RunAfter(kNoSpaceRetry,
+                                           [this] { ContinueBatch(); });
+    return on_no_space_();
+  }
+  blocked_ = absl::OkStatus();
   if (!failure_.ok()) {
     return environment_.Exit(io::kExitDiskFailure,
                              absl::StrCat("cannot write to ", paths_.work_dir(),
                                           "/meta: ", failure_.ToString()));
   }
-  for (const Job& job : running_) job.done(job.result);
+  for (const Job& job : running_) {
+    if (absl::IsResourceExhausted(job.result)) on_no_space_();
+    job.done(job.result);
+  }
   running_.clear();
   if (!waiting_.empty()) StartBatch();
 }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,17 +24,27 @@ class Store {
 
   // `environment` outlives the store.
   Store(io::Environment& environment, const std::string& work_dir);
+  Store(io::Environment& environment, const std::string& work_dir,
+        uint64_t long_journal_bytes);
   // Waits for the work that is running. No `done` callback runs afterwards.
   ~Store();
 
-  // Runs work that must succeed. After an error the process exits with
-  // kExitDiskFailure, `done` does not run, and no other work begins.
+  // Runs work that must succeed. While it returns ResourceExhausted it is
+  // repeated, and all later work waits. After any other error the process exits
+  // with kExitDiskFailure, `done` does not run, and no other work begins.
   void Write(Work work, std::function<void()> done);
 
   // Runs work that may fail, and passes its result to `done`.
   void Try(Work work, std::function<void(const absl::Status&)> done);
 
   const Paths& paths() const { return paths_; }
+
+  // Returns the error of the write that waits for space, or OK.
+  const absl::Status& blocked() const { return blocked_; }
+  // Sets what is called whenever work has found no space.
+  void OnNoSpace(std::function<void()> callback) {
+    on_no_space_ = std::move(callback);
+  }
 
  private:
   struct Job {
@@ -45,14 +56,19 @@ class Store {
 
   void Enqueue(Job job);
   void StartBatch();
-  void RunBatch();
+  void ContinueBatch();
+  absl::Status RunJobs();
   void OnBatchDone();
 
   io::Environment& environment_;
   const Paths paths_;
   std::vector<Job> waiting_;
-  // While `running_` is not empty, only the work queue changes these three.
+  absl::Status blocked_;
+  std::function<void()> on_no_space_ = [] {};
+  io::Timer retry_;
+  // While `running_` is not empty, only the work queue changes these four.
   std::vector<Job> running_;
+  size_t next_ = 0;  // The first job of `running_` that has yet to run.
   std::unique_ptr<Checkpoints> checkpoints_;
   absl::Status failure_;
   std::unique_ptr<io::WorkQueue> work_queue_;

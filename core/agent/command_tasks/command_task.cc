@@ -10,6 +10,7 @@
 #include "core/agent/command_tasks/check_probe.h"
 #include "core/agent/nested/nested_config.h"
 #include "core/api/task_validation.h"
+#include "core/base/mutation.h"
 
 namespace quorate::agent {
 namespace {
@@ -93,6 +94,7 @@ void CommandTask::Restore(const TaskRecord& saved, bool exited) {
   record().set_abandoned(saved.abandoned());
   // The checkpoint may be ahead of the record, or the record may be lost.
   TaskProgress progress = saved.progress();
+  if (Mutated(NamedBug("agent.stand_in_kill_forgotten"))) progress.clear_kill();
   const TaskStatus last = LastStatus();
   const int64_t now =
       context_.environment.clock().Now().time_since_epoch().count();
@@ -145,6 +147,13 @@ void CommandTask::OnExited(const Termination& termination) {
         TaskStatus::REASON_EXECUTOR_TERMINATED,
         "The task was killed because its agent was down for longer than "
         "--recovery_timeout"};
+  }
+  // The previous agent may have died just before it let the command start.
+  if (restored_ && !termination.wait_status.has_value() &&
+      !owner_.cause.has_value() && !runner().progress().has_start_time()) {
+    owner_.cause = Executor::Cause{.reason = TaskStatus::REASON_AGENT_RESTARTED,
+                                   .message = termination.message,
+                                   .state = mesos::v1::TASK_GONE};
   }
   if (listener() == nullptr || owner_.cause.has_value()) return;
   if (std::exchange(restored_, false)) {

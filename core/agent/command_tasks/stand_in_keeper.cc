@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "core/base/mutation.h"
 #include "core/executor/task_records.h"
 #include "io/isolation.h"
 
@@ -79,7 +80,7 @@ void StandInKeeper::Watch() {
 void StandInKeeper::OnEnded(absl::string_view why) {
   id_.clear();
   lifeline_.reset();
-  if (tasks_ == 0) return;
+  if (tasks_ == 0 || Mutated(NamedBug("agent.stand_in_not_replaced"))) return;
   LOG(WARNING) << "starting another stand-in for the command tasks: " << why;
   timer_ = environment_.clock().RunAfter(kRelaunchDelay, [this] { Launch(); });
 }

@@ -45,6 +45,9 @@ Executor& ExecutorLauncher::AddExecutor(Framework& framework, ExecutorInfo info,
   executor.sandbox = context_.store.paths().Sandbox(*executor.run);
   framework.executors[executor.id()] = std::move(owned);
   context_.files.Attach(executor);
+  if (executor.in_agent && executor.checkpointed) {
+    context_.marks->Add(executor.run->container_id);
+  }
   return executor;
 }
 
@@ -96,6 +99,7 @@ void ExecutorLauncher::OnLaunched(const Run& run, int64_t pid) {
     return context_.containerizer.Destroy(run.container_id);
   }
   executor->pid = pid;
+  context_.marks->Remove(run.container_id);
   if (executor->in_agent) return executor->command_task->OnStarted();
   // The executor may have subscribed before its launch was confirmed.
   if (executor->state != Executor::State::kRegistering) return;
@@ -105,9 +109,25 @@ void ExecutorLauncher::OnLaunched(const Run& run, int64_t pid) {
                       "Executor did not register in time"});
 }
 
+void ExecutorLauncher::OnNoSpace(const Run& run, const absl::Status& why) {
+  Executor* executor = context_.workload.FindRun(run);
+  if (executor == nullptr) return;
+  if (!executor->cause) executor->cause = FullDiskCause(why.message());
+  OnLaunchFailed(run, why);
+}
+
 void ExecutorLauncher::OnLaunchFailed(const Run& run, const absl::Status& why) {
   Executor* executor = context_.workload.FindRun(run);
   if (executor == nullptr) return;
+  // The restart may be the cause: it loses secrets that were not stored yet.
+  if (executor->recovered && !executor->cause && !absl::IsCancelled(why)) {
+    executor->cause = Executor::Cause{
+        .reason = TaskStatus::REASON_AGENT_RESTARTED,
+        .message = absl::StrCat(
+            "Failed to resume the launch after the agent restarted: ",
+            why.message()),
+        .state = mesos::v1::TASK_DROPPED};
+  }
   if (executor->in_agent) executor->command_task->OnLaunchFailed(why);
   if (absl::IsCancelled(why) &&
       (executor->state == Executor::State::kTerminating ||

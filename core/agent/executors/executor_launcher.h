@@ -14,6 +14,7 @@
 #include "core/agent/command_tasks/command_tasks.h"
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/executor_terminator.h"
+#include "core/agent/executors/launch_marks.h"
 #include "core/agent/executors/runner.h"
 #include "core/agent/executors/sandbox_files.h"
 #include "core/agent/options.h"
@@ -37,6 +38,7 @@ class ExecutorLauncher final : private Runner::Listener {
     const std::string& agent_id;
     const io::Endpoint& self;
     CommandTasks* command_tasks = nullptr;  // Never null.
+    LaunchMarks* marks = nullptr;           // Never null.
   };
 
   ExecutorLauncher(Context context, metrics::Metrics& metrics);
@@ -67,6 +69,7 @@ class ExecutorLauncher final : private Runner::Listener {
   absl::StatusOr<ContainerConfig> ConfigOf(const Run& run) override;
   void OnLaunched(const Run& run, int64_t pid) override;
   void OnLaunchFailed(const Run& run, const absl::Status& why) override;
+  void OnNoSpace(const Run& run, const absl::Status& why) override;
   void OnExited(const Run& run, const Termination& termination) override;
 
   const Context context_;

@@ -2,8 +2,10 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "core/agent/executors/launching.h"
@@ -13,6 +15,33 @@
 namespace quorate::agent {
 
 using mesos::v1::TaskStatus;
+
+namespace {
+
+Executor::Cause CauseOfAbsence(const Executor& executor, bool rebooted) {
+  const auto is_starting = [](const auto& task) {
+    return task.second.state == mesos::v1::TASK_STAGING ||
+           task.second.state == mesos::v1::TASK_STARTING;
+  };
+  // The agent's own tasks leave an exit status. An executor's process does not.
+  if (!rebooted && !executor.in_agent &&
+      !std::ranges::all_of(executor.tasks, is_starting)) {
+    return {TaskStatus::REASON_EXECUTOR_TERMINATED,
+            "Executor terminated while the agent was not running"};
+  }
+  return {
+      .reason = TaskStatus::REASON_AGENT_RESTARTED,
+      .message = rebooted
+                     ? "The machine of the agent restarted"
+                     : "The agent restarted and found no container of the task",
+      .state = mesos::v1::TASK_GONE};
+}
+
+bool MustSubscribe(const Executor& executor) {
+  return executor.state == Executor::State::kRegistering && !executor.in_agent;
+}
+
+}  // namespace
 
 void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
                                const std::vector<io::ContainerInfo>& running,
@@ -24,6 +53,7 @@ void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
   std::vector<std::shared_ptr<const Run>> missing;
   std::vector<std::shared_ptr<const Run>> found;
   std::vector<ContainerConfig> configs;
+  std::set<std::string> relaunched;
   for (RecoveredFramework& entry : frameworks) {
     Framework& framework = context_.workload.AddFramework(entry.info);
     for (RecoveredExecutor& executor : entry.executors) {
@@ -32,6 +62,7 @@ void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
     for (const auto& [id, executor] : framework.executors) {
       const auto pid = pids.find(executor->run->container_id);
       if (!rebooted && pid == pids.end() && Relaunch(framework, *executor)) {
+        relaunched.insert(executor->run->container_id);
         continue;
       }
       if (rebooted || pid == pids.end() || Mutated(Bug::kExecutorsForgotten)) {
@@ -54,16 +85,14 @@ void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
     }
   }
   context_.command_tasks->RemoveUnclaimed();
+  context_.marks->RemoveAllBut(relaunched);
   // The containerizer destroys the other containers: those of frameworks
   // without checkpoints, and those of completed executors.
   context_.containerizer.Recover(std::move(configs), running);
   for (const auto& run : found) context_.launcher.Watch(run);
   for (const auto& run : missing) {
     Executor& executor = *context_.workload.FindRun(*run);
-    executor.cause = Executor::Cause{
-        TaskStatus::REASON_EXECUTOR_TERMINATED,
-        rebooted ? "The machine of the agent restarted"
-                 : "Executor terminated while the agent was not running"};
+    executor.cause = CauseOfAbsence(executor, rebooted);
     context_.terminator.End(executor, {});
   }
 }
@@ -72,16 +101,26 @@ void ExecutorRecovery::Restore(std::vector<RecoveredFramework> frameworks,
 bool ExecutorRecovery::Relaunch(const Framework& framework,
                                 Executor& executor) {
   if (!executor.in_agent || !executor.HasLiveTasks()) return false;
-  const Task& task = executor.tasks.begin()->second;
-  if (task.state != mesos::v1::TASK_STARTING ||
-      !api::NeedsOwnContainer(task.info)) {
+  Task& task = executor.tasks.begin()->second;
+  const std::string& container_id = executor.run->container_id;
+  // Earlier versions left no mark for a task that waits for its image.
+  const bool is_pending = context_.marks->Has(container_id) ||
+                          (task.state == mesos::v1::TASK_STARTING &&
+                           api::NeedsOwnContainer(task.info));
+  if (!is_pending || task.state == mesos::v1::TASK_RUNNING ||
+      Mutated(NamedBug("agent.pending_launch_forgotten"))) {
     return false;
   }
   const executor::TaskRecord record =
-      context_.command_tasks->Claim(executor.run->container_id);
-  context_.command_tasks->Add(framework.info, executor)
-      .Restore(record, /*exited=*/false);
+      context_.command_tasks->Claim(container_id);
+  CommandTask& command = context_.command_tasks->Add(framework.info, executor);
   if (record.progress().has_start_time()) return false;
+  if (task.state == mesos::v1::TASK_STAGING && !record.progress().has_kill()) {
+    task.phase = Task::Phase::kQueued;
+    executor.queue.push_back(task.id());
+  } else {
+    command.Restore(record, /*exited=*/false);
+  }
   context_.launcher.Launch(executor);
   return true;
 }
@@ -103,7 +142,7 @@ void ExecutorRecovery::RestoreExecutor(Framework& framework,
   executor.generated = recovered.record.generated();
   executor.in_agent = recovered.record.in_agent();
   executor.checkpointed = executor.recorded = true;
-  executor.launched = true;
+  executor.launched = executor.recovered = true;
   executor.user = UserOf(framework.info, executor.info,
                          executor.generated && !recovered.tasks.empty()
                              ? recovered.tasks.begin()->second.info
@@ -144,7 +183,7 @@ void ExecutorRecovery::RestoreTask(Executor& executor,
 bool ExecutorRecovery::AwaitsExecutors() const {
   for (const auto& [framework_id, framework] : context_.workload.frameworks()) {
     for (const auto& [id, executor] : framework->executors) {
-      if (executor->state == Executor::State::kRegistering) return true;
+      if (MustSubscribe(*executor)) return true;
     }
   }
   return false;
@@ -154,7 +193,7 @@ void ExecutorRecovery::GiveUpMissing() {
   std::vector<std::shared_ptr<const Run>> missing;
   for (const auto& [framework_id, framework] : context_.workload.frameworks()) {
     for (const auto& [id, executor] : framework->executors) {
-      if (executor->state == Executor::State::kRegistering) {
+      if (MustSubscribe(*executor)) {
         missing.push_back(executor->run);
       }
     }

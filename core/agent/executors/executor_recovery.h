@@ -12,6 +12,7 @@
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/executor_launcher.h"
 #include "core/agent/executors/executor_terminator.h"
+#include "core/agent/executors/launch_marks.h"
 #include "core/agent/executors/sandbox_files.h"
 #include "core/agent/options.h"
 #include "core/agent/state/model.h"
@@ -35,6 +36,7 @@ class ExecutorRecovery {
     const std::string& agent_id;
     const io::Endpoint& self;
     CommandTasks* command_tasks = nullptr;  // Never null.
+    LaunchMarks* marks = nullptr;           // Never null.
   };
 
   explicit ExecutorRecovery(Context context) : context_(context) {}
@@ -53,7 +55,7 @@ class ExecutorRecovery {
 
  private:
   void RestoreExecutor(Framework& framework, RecoveredExecutor recovered);
-  // Repeats the launch of a task that was waiting for its image or its network.
+  // Repeats the launch of a command that has not started.
   // Returns false if the executor has no such task.
   bool Relaunch(const Framework& framework, Executor& executor);
   void RestoreTask(Executor& executor, RecoveredTask recovered);

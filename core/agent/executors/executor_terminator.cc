@@ -13,6 +13,7 @@
 #include "core/agent/executors/launching.h"
 #include "core/agent/executors/task_groups.h"
 #include "core/base/logging.h"
+#include "core/http/timeout.h"
 
 namespace quorate::agent {
 
@@ -102,10 +103,10 @@ void ExecutorTerminator::Terminate(Executor& executor,
 
 void ExecutorTerminator::ArmDeadline(Executor& executor, io::Duration delay,
                                      std::optional<Executor::Cause> cause) {
-  executor.deadline = context_.clock.RunAfter(
-      delay, [this, &executor, cause = std::move(cause)] {
-        Terminate(executor, cause);
-      });
+  const auto terminate = [this, &executor, cause = std::move(cause)] {
+    Terminate(executor, cause);
+  };
+  http::StartTimeout(context_.clock, delay, executor.deadline, terminate);
 }
 
 void ExecutorTerminator::KillTask(Executor& executor, Task& task,
@@ -167,6 +168,7 @@ void ExecutorTerminator::End(Executor& executor,
   if (executor.command_task != nullptr) executor.command_task->Stop();
   ++terminated_;
   executor.secrets.clear();
+  context_.marks->Remove(executor.run->container_id);
   // The sandbox becomes garbage before the tasks are acknowledged, because on a
   // full disk the acknowledgements may need the space that it frees.
   if (executor.launched) context_.sandboxes.Add(executor.sandbox);
@@ -181,10 +183,14 @@ void ExecutorTerminator::End(Executor& executor,
 }
 
 void ExecutorTerminator::EndTasks(Executor& executor) {
-  const bool framework_removed =
-      context_.workload.FindFramework(executor.run->framework_id)->terminating;
-  const Executor::Cause cause = executor.cause.value_or(Executor::Cause{
+  const Framework& framework =
+      *context_.workload.FindFramework(executor.run->framework_id);
+  const bool framework_removed = framework.terminating;
+  Executor::Cause cause = executor.cause.value_or(Executor::Cause{
       TaskStatus::REASON_EXECUTOR_TERMINATED, "Executor terminated"});
+  if (DroppedState(framework.info) == mesos::v1::TASK_LOST) {
+    cause.state = mesos::v1::TASK_FAILED;
+  }
   std::vector<std::string> ids;
   for (const auto& [task_id, task] : executor.tasks) ids.push_back(task_id);
   for (const std::string& task_id : ids) {
@@ -195,8 +201,7 @@ void ExecutorTerminator::EndTasks(Executor& executor) {
       if (live) {
         context_.reporter.Report(
             executor, task,
-            {task.kill_overdue ? mesos::v1::TASK_KILLED
-                               : mesos::v1::TASK_FAILED,
+            {task.kill_overdue ? mesos::v1::TASK_KILLED : cause.state,
              cause.reason, cause.message, cause.limitation});
       }
       continue;

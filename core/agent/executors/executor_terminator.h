@@ -15,6 +15,7 @@
 
 #include "core/agent/checkpoint/store.h"
 #include "core/agent/containerizer/containerizer.h"
+#include "core/agent/executors/launch_marks.h"
 #include "core/agent/executors/master_channel.h"
 #include "core/agent/executors/sandbox_files.h"
 #include "core/agent/executors/task_reporter.h"
@@ -40,6 +41,7 @@ class ExecutorTerminator {
     SandboxFiles& files;
     TaskReporter& reporter;
     const std::string& agent_id;
+    LaunchMarks* marks = nullptr;  // Never null.
   };
 
   ExecutorTerminator(Context context, metrics::Metrics& metrics);

@@ -18,6 +18,7 @@ Executors::Executors(Context context)
     : master_(std::move(context.send)),
       relay_(workload_, master_, context.metrics),
       files_(context.files, context.store.paths(), workload_),
+      marks_(context.environment, context.options, context.store),
       reporter_({.environment = context.environment,
                  .containerizer = context.containerizer,
                  .metrics = context.metrics,
@@ -44,7 +45,8 @@ Executors::Executors(Context context)
                    .master = master_,
                    .files = files_,
                    .reporter = reporter_,
-                   .agent_id = agent_id_},
+                   .agent_id = agent_id_,
+                   .marks = &marks_},
                   context.metrics),
       launcher_({.environment = context.environment,
                  .options = context.options,
@@ -55,7 +57,8 @@ Executors::Executors(Context context)
                  .terminator = terminator_,
                  .agent_id = agent_id_,
                  .self = self_,
-                 .command_tasks = &command_tasks_},
+                 .command_tasks = &command_tasks_,
+                 .marks = &marks_},
                 context.metrics),
       dispatcher_({.store = context.store,
                    .containerizer = context.containerizer,
@@ -88,7 +91,10 @@ Executors::Executors(Context context)
                  .launcher = launcher_,
                  .agent_id = agent_id_,
                  .self = self_,
-                 .command_tasks = &command_tasks_}) {}
+                 .command_tasks = &command_tasks_,
+                 .marks = &marks_}) {
+  files_.ServeForgotten(agent_id_);
+}
 
 Executors::~Executors() = default;
 

@@ -104,7 +104,8 @@ class Executors final {
   // These take over the executors of the previous agent process, as
   // CommandTasks and ExecutorRecovery describe.
   void TakeOver(std::function<void()> done) {
-    command_tasks_.TakeOver(std::move(done));
+    command_tasks_.TakeOver(
+        [this, done = std::move(done)] { marks_.Load(done); });
   }
   void Restore(std::vector<RecoveredFramework> frameworks,
                const std::vector<io::ContainerInfo>& running, bool rebooted);
@@ -127,6 +128,7 @@ class Executors final {
   MasterChannel master_;
   MessageRelay relay_;
   SandboxFiles files_;
+  LaunchMarks marks_;
   TaskReporter reporter_;
   CommandTasks command_tasks_;
   ExecutorTerminator terminator_;

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "io/status_macros.h"
+
 namespace quorate::agent {
 
 Runner::Runner(Containerizer& containerizer, Store& store, Listener* listener)
@@ -11,8 +13,13 @@ Runner::Runner(Containerizer& containerizer, Store& store, Listener* listener)
 
 void Runner::Launch(std::shared_ptr<const Run> run) {
   store_.Try(
-      [run](Checkpoints& checkpoints) { return checkpoints.MakeSandbox(*run); },
+      [run](Checkpoints& checkpoints) {
+        RETURN_IF_ERROR(checkpoints.CheckSpace());
+        return checkpoints.MakeSandbox(*run);
+      },
       [this, run](const absl::Status& made) {
+        if (absl::IsResourceExhausted(made))
+          return listener_->OnNoSpace(*run, made);
         if (!made.ok()) return listener_->OnLaunchFailed(*run, made);
         Start(run);
       });

@@ -26,6 +26,10 @@ class Runner {
     virtual void OnLaunchFailed(const Run& run, const absl::Status& why) = 0;
     // Called once, after OnLaunched or Watch.
     virtual void OnExited(const Run& run, const Termination& termination) = 0;
+    // The launch has failed because there is no space for a sandbox.
+    virtual void OnNoSpace(const Run& run, const absl::Status& why) {
+      OnLaunchFailed(run, why);
+    }
   };
 
   // All arguments outlive the runner.

@@ -1,8 +1,11 @@
 #include "core/agent/executors/sandbox_files.h"
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
 namespace quorate::agent {
 
@@ -24,6 +27,24 @@ void SandboxFiles::Detach(const Executor& executor) {
   const Executor* newer =
       workload_.FindExecutor(run.framework_id, run.executor_id);
   if (newer != nullptr) Attach(*newer);
+}
+
+void SandboxFiles::ServeForgotten(const std::string& agent_id) {
+  files_.SetFallback([this, &agent_id](
+                         absl::string_view name) -> std::optional<std::string> {
+    const std::vector<absl::string_view> parts =
+        absl::StrSplit(name, absl::MaxSplits('/', 6));
+    if (parts.size() != 7 || !parts[0].empty() || parts[1] != "frameworks" ||
+        parts[3] != "executors" || parts[5] != "runs") {
+      return std::nullopt;
+    }
+    for (const auto id :
+         {absl::string_view(agent_id), parts[2], parts[4], parts[6]}) {
+      if (!ValidateId(id).ok()) return std::nullopt;
+    }
+    return paths_.Sandbox({agent_id, std::string(parts[2]),
+                           std::string(parts[4]), std::string(parts[6])});
+  });
 }
 
 }  // namespace quorate::agent

@@ -22,6 +22,9 @@ class SandboxFiles {
   // If the workload has a newer run of the same executor, the "runs/latest"
   // paths keep leading to that run.
   void Detach(const Executor& executor);
+  // Serves /frameworks/F/executors/E/runs/R for every sandbox that is still on
+  // disk, also from before a restart. `agent_id` outlives this object.
+  void ServeForgotten(const std::string& agent_id);
 
  private:
   files::Files& files_;

@@ -86,6 +86,9 @@ std::string UsageMetrics::Collect(const Workload& workload,
       const double seconds =
           usage->cpus_user_time_secs() + usage->cpus_system_time_secs();
       cpu_seconds_by_container_[id] = seconds;
+      // After a restart the sums begin at 0. Prometheus would take any other
+      // value below the previous one for new usage.
+      if (executor->recovered) containers_before.emplace(id, seconds);
       sum.cpu_seconds += std::max(0.0, seconds - containers_before[id]);
     }
   }

@@ -9,6 +9,7 @@
 #include "core/agent/images/manifest.h"
 #include "core/agent/images/pull_messages.h"
 #include "core/flags/values.h"
+#include "core/http/timeout.h"
 
 namespace quorate::agent {
 
@@ -33,11 +34,12 @@ ImagePull::ImagePull(Context context, io::PullSpec spec, StoredImage record,
     downloaded_bytes_ = bytes;
     ExpectData();
   };
-  deadline_ = context_.environment.clock().RunAfter(timeout, [this, timeout] {
-    Finish(absl::DeadlineExceededError(
-        absl::StrCat("it took longer than the agent's --image_pull_timeout of ",
-                     flags::ValueToText(timeout))));
-  });
+  http::StartTimeout(
+      context_.environment.clock(), timeout, deadline_, [this, timeout] {
+        Finish(absl::DeadlineExceededError(absl::StrCat(
+            "it took longer than the agent's --image_pull_timeout of ",
+            flags::ValueToText(timeout))));
+      });
   MakeStaging();
 }
 
@@ -67,13 +69,15 @@ void ImagePull::MakeStaging() {
 }
 
 void ImagePull::ExpectData() {
-  stall_ = context_.environment.clock().RunAfter(stall_timeout_, [this] {
-    Finish(absl::DeadlineExceededError(absl::StrCat(
-        "the registry sent no data for ", flags::ValueToText(stall_timeout_),
-        ", after ", DownloadSizeText(downloaded_bytes_),
-        "; check the registry and the network, or raise the agent's "
-        "--fetcher_stall_timeout")));
-  });
+  http::StartTimeout(
+      context_.environment.clock(), stall_timeout_, stall_, [this] {
+        Finish(absl::DeadlineExceededError(absl::StrCat(
+            "the registry sent no data for ",
+            flags::ValueToText(stall_timeout_), ", after ",
+            DownloadSizeText(downloaded_bytes_),
+            "; check the registry and the network, or raise the agent's "
+            "--fetcher_stall_timeout")));
+      });
 }
 
 void ImagePull::Download() {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/networks/cni.h"
+#include "core/http/timeout.h"
 #include "core/json/value.h"
 
 namespace quorate::agent {
@@ -56,7 +57,7 @@ void PluginRunner::CallFirst(const std::string& plugin) {
                     [this, plugin](const absl::StatusOr<std::string>& output) {
                       OnResult(plugin, output);
                     });
-  queue.deadline = clock_.RunAfter(kPluginTimeout, [this, plugin] {
+  http::StartTimeout(clock_, kPluginTimeout, queue.deadline, [this, plugin] {
     OnResult(plugin,
              absl::DeadlineExceededError("it did not finish in a minute"));
   });

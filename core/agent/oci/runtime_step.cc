@@ -10,6 +10,7 @@
 #include "core/agent/oci/bundle_writer.h"
 #include "core/agent/oci/container_plan.h"
 #include "core/agent/volumes/volume_plan.h"
+#include "core/http/timeout.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -235,7 +236,7 @@ void RuntimeStep::Delete(const std::string& id, Done done) {
   };
   Deletion& deletion = deletions_[id];
   deletion.job = runtime_->Delete(options_.BundleDir(id), finish);
-  deletion.deadline = clock_.RunAfter(kDeleteTimeout, [finish] {
+  http::StartTimeout(clock_, kDeleteTimeout, deletion.deadline, [finish] {
     finish(absl::DeadlineExceededError("timed out"));
   });
 }

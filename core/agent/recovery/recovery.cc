@@ -186,8 +186,9 @@ void Recovery::OnListed(
   step_ = Step::kReconnecting;
   listener_->OnReconnecting();
   if (!executors_.AwaitsExecutors() || !options_.reconnect) return Finish();
-  timer_ = environment_.clock().RunAfter(
-      options_.executor_reregistration_timeout, [this] { Finish(); });
+  reconnection_.Start(environment_.clock(),
+                      options_.executor_reregistration_timeout,
+                      [this] { Finish(); });
 }
 
 void Recovery::OnSubscribed() {
@@ -196,7 +197,7 @@ void Recovery::OnSubscribed() {
 
 void Recovery::Finish() {
   step_ = Step::kDone;
-  timer_.Cancel();
+  reconnection_.Cancel();
   executors_.GiveUpMissing();
   Secure();
 }
@@ -211,13 +212,12 @@ void Recovery::Secure() {
   std::optional<AgentRecord> record;
   if (recovered_.has_value()) record = UpdatedRecord(recovered_->record, info_);
   store_.Try(
-      [&options = options_, &disk = environment_.disk(), term,
-       record](Checkpoints& checkpoints) {
+      [&options = options_, term, record](Checkpoints& checkpoints) {
         absl::Status status = checkpoints.WriteBootId(options.boot_id);
         if (status.ok() && record) status = checkpoints.WriteAgent(*record);
         if (status.ok()) {
-          status = disk.WriteFileDurably(AddressFile(checkpoints.paths()),
-                                         options.advertise.ip);
+          status = checkpoints.spares().WriteDurably(
+              AddressFile(checkpoints.paths()), options.advertise.ip);
         }
         if (!status.ok() || !term.has_value()) return status;
         return checkpoints.WriteTerm(term->first, term->second);

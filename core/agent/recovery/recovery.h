@@ -13,6 +13,7 @@
 #include "core/agent/executors/executors.h"
 #include "core/agent/options.h"
 #include "core/agent/registration/registration.h"
+#include "core/http/timeout.h"
 #include "io/environment.h"
 
 namespace quorate::agent {
@@ -69,6 +70,7 @@ class Recovery {
   bool rebooted_ = false;
   std::optional<RecoveredAgent> recovered_;
   int errors_ = 0;
+  http::Timeout reconnection_;
   io::Timer timer_;
   // Callbacks from io::Containers, which may outlive this object, check this.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -382,11 +382,15 @@ void Registration::Dispatch(wire::AgentMessage message) {
   listener_->OnMessage(std::move(message));
 }
 
+void Registration::SendPong() {
+  wire::AgentMessage message;
+  listener_->DescribeCondition(message.mutable_pong());
+  Send(message);
+}
+
 void Registration::OnPing(const wire::Ping& ping) {
   ArmPingTimeout();
-  wire::AgentMessage pong;
-  pong.mutable_pong();
-  Send(pong);
+  SendPong();
   if (ping.connected()) return;
   LOG(WARNING)
       << "the master lists this agent as disconnected; registering again";
@@ -399,7 +403,7 @@ void Registration::OnPing(const wire::Ping& ping) {
 }
 
 void Registration::ArmPingTimeout() {
-  ping_timer_ = environment_.clock().RunAfter(ping_timeout_, [this] {
+  ping_timer_.Start(environment_.clock(), ping_timeout_, [this] {
     LOG(WARNING) << "no ping from the master within the timeout; detecting the "
                     "leader again";
     HangUp();

@@ -23,6 +23,7 @@
 #include "core/base/backoff.h"
 #include "core/base/queue_size.h"
 #include "core/election/election.h"
+#include "core/http/timeout.h"
 #include "core/wire/agent.pb.h"
 #include "core/wire/link.h"
 #include "io/environment.h"
@@ -38,6 +39,8 @@ class Registration final : private wire::Dialer::Listener {
     virtual void Describe(wire::ReregisterAgent* message) = 0;
     // While this is false, the agent does not ask to be registered.
     virtual bool CanDescribe() const { return true; }
+    // Adds the agent's condition to the answer to a ping.
+    virtual void DescribeCondition(wire::Pong*) const {}
     virtual void OnRegistered(const std::string& agent_id) = 0;
     // The registration that OnRegistered announced has ended.
     virtual void OnDisconnected() = 0;
@@ -71,6 +74,8 @@ class Registration final : private wire::Dialer::Listener {
 
   // Drops the message unless the agent is registered.
   void Send(const wire::AgentMessage& message);
+  // Sends the agent's condition without waiting for the next ping.
+  void SendPong();
 
   bool registered() const { return phase_ == Phase::kRegistered; }
   const Identity& identity() const { return identity_; }
@@ -133,7 +138,7 @@ class Registration final : private wire::Dialer::Listener {
   Backoff backoff_;
   io::Timer register_;
   io::Duration ping_timeout_;
-  io::Timer ping_timer_;
+  http::Timeout ping_timer_;
   // The messages that arrive while the answer is being made durable.
   std::deque<wire::AgentMessage> deferred_;
 };

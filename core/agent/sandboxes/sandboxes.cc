@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/disk_space.h"
 
 namespace quorate::agent {
 namespace {
@@ -32,10 +33,7 @@ std::string ContainerOf(const std::string& path) {
 
 // Returns 0 if the disk does not report its usage.
 double ShareUsed(io::Disk& disk, const std::string& path) {
-  const auto total = disk.TotalBytes(path);
-  const auto free = disk.FreeBytes(path);
-  if (!total.ok() || !free.ok() || *total == 0) return 0;
-  return 1 - static_cast<double>(*free) / static_cast<double>(*total);
+  return DiskSpace::Of(disk, path).value_or(DiskSpace()).ShareUsed();
 }
 
 }  // namespace
@@ -210,15 +208,21 @@ void Sandboxes::TidyUp(const std::vector<std::string>& deleted) {
         }
         return absl::OkStatus();
       },
-      // There may be more to do, if the disk is still as full.
-      [this](const absl::Status&) { Survey(); });
+      [](const absl::Status&) {});
+  // The Store may be waiting for the space that further deletions free.
+  Survey();
 }
 
 void Sandboxes::Rest() {
-  timer_ = clock_.RunAfter(options_.disk_watch_interval, [this] {
-    if (kept_.empty()) return Rest();
-    Survey();
-  });
+  is_resting_ = true;
+  timer_ = clock_.RunAfter(options_.disk_watch_interval,
+                           [this] { kept_.empty() ? Rest() : CollectNow(); });
+}
+
+void Sandboxes::CollectNow() {
+  if (kept_.empty() || !std::exchange(is_resting_, false)) return;
+  timer_.Cancel();
+  Survey();
 }
 
 }  // namespace quorate::agent

@@ -56,8 +56,7 @@ class SandboxWalk {
 
 class Sandboxes {
  public:
-  // At most this many sandboxes are kept, because a disk can run out of inodes
-  // before it is full.
+  // At most this many sandboxes are kept, which bounds the memory for them.
   static constexpr size_t kMaxKept = 100000;
 
   // Returns the container ids of all runs that have not been passed to Add. The
@@ -72,6 +71,8 @@ class Sandboxes {
   void Start(Known known);
   // Schedules the deletion of a sandbox whose run has ended.
   void Add(const std::string& sandbox);
+  // Deletes what is due without waiting for --disk_watch_interval.
+  void CollectNow();
 
  private:
   // These are the steps of the collection. Each one starts the next.
@@ -96,6 +97,7 @@ class Sandboxes {
   std::multimap<io::Instant, std::string> kept_;
   // The number of kept sandboxes of each framework.
   std::map<std::string, size_t> frameworks_;
+  bool is_resting_ = false;
   io::Timer timer_;
   SandboxWalk walk_;
   // Large trees are slow to delete, so they do not use the Store's queue. The

@@ -173,6 +173,12 @@ std::set<std::string> Workload::Containers() const {
   return ids;
 }
 
+Executor::Cause FullDiskCause(absl::string_view shortage) {
+  return {.reason = TaskStatus::REASON_CONTAINER_LAUNCH_FAILED,
+          .message = "The agent's disk is full: " + std::string(shortage),
+          .state = mesos::v1::TASK_DROPPED};
+}
+
 absl::string_view StateName(Executor::State state) {
   switch (state) {
     case Executor::State::kRegistering:

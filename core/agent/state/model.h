@@ -87,6 +87,9 @@ struct Executor {
     mesos::v1::TaskStatus::Reason reason;
     std::string message;
     std::optional<mesos::v1::TaskResourceLimitation> limitation;
+    // TASK_GONE or TASK_DROPPED if the tasks are not at fault. A framework that
+    // is not PARTITION_AWARE always gets TASK_FAILED.
+    mesos::v1::TaskState state = mesos::v1::TASK_FAILED;
   };
 
   std::shared_ptr<const Run> run;  // Never null.
@@ -121,6 +124,7 @@ struct Executor {
   io::Timer comparison;
   // What the master has sent with its tasks, until the secrets step takes it.
   std::vector<wire::StoredSecret> secrets;
+  bool recovered = false;  // True if an earlier agent process admitted it.
 
   const std::string& id() const { return run->executor_id; }
   bool HasLiveTasks() const;
@@ -185,6 +189,9 @@ class Workload {
   std::map<std::string, std::unique_ptr<Framework>> frameworks_;
   std::deque<std::unique_ptr<Framework>> completed_;  // Oldest first.
 };
+
+// The cause of a launch that is refused for lack of space.
+Executor::Cause FullDiskCause(absl::string_view shortage);
 
 absl::string_view StateName(Executor::State state);
 

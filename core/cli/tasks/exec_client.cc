@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/nested_calls.h"
 #include "core/cli/tasks/task_lookup.h"
+#include "core/http/timeout.h"
 
 namespace quorate::cli {
 namespace {
@@ -150,7 +151,7 @@ void ExecClient::OnClosed(const absl::Status& end) {
 }
 
 void ExecClient::WatchSilence() {
-  silence_ = environment_.clock().RunAfter(kSilenceTimeout, [this] {
+  http::StartTimeout(environment_.clock(), kSilenceTimeout, silence_, [this] {
     Finish(absl::DeadlineExceededError(agent_name_ + " no longer responds"));
   });
 }

@@ -16,7 +16,8 @@ using mesos::v1::agent::Call;
 constexpr uint64_t kChunkBytes = 64 << 10;  // The most that an agent returns.
 constexpr uint64_t kRoundsPerTaskCheck = 4;
 
-// From the agent's /state. Empty if the agent does not know the executor.
+// From the agent's /state. If that no longer lists the executor, the result is
+// the name under which the agent serves a sandbox that is still on its disk.
 std::string SandboxOf(const json::Value& state, const FoundTask& found) {
   const mesos::v1::Task& task = found.task;
   const bool nested = found.container.has_parent();
@@ -25,7 +26,9 @@ std::string SandboxOf(const json::Value& state, const FoundTask& found) {
   const std::string& executor_id = task.has_executor_id()
                                        ? task.executor_id().value()
                                        : task.task_id().value();
-  std::string sandbox;
+  std::string sandbox = absl::StrCat(
+      "/frameworks/", task.framework_id().value(), "/executors/", executor_id,
+      "/runs/", container.empty() ? "latest" : container);
   for (const char* frameworks : {"completed_frameworks", "frameworks"}) {
     for (const json::Value& framework : state[frameworks].items()) {
       if (framework["id"].AsString() != task.framework_id().value()) continue;
@@ -41,7 +44,7 @@ std::string SandboxOf(const json::Value& state, const FoundTask& found) {
     }
   }
   // A command task shares its executor's sandbox, even if it is nested.
-  if (sandbox.empty() || !nested || !task.has_executor_id()) return sandbox;
+  if (!nested || !task.has_executor_id()) return sandbox;
   return absl::StrCat(sandbox, "/containers/", found.container.value());
 }
 
@@ -90,13 +93,7 @@ void LogReader::OnAgentState(const absl::StatusOr<http::Response>& response) {
   }
   const absl::StatusOr<json::Value> state = json::Parse(response->body);
   if (!state.ok()) return callbacks_.on_done(state.status());
-  const std::string sandbox = SandboxOf(*state, task_);
-  if (sandbox.empty()) {
-    return callbacks_.on_done(absl::NotFoundError(absl::StrCat(
-        agent_name_, " knows no sandbox of this task: it never ran there, or ",
-        "it ended long ago or before the agent restarted")));
-  }
-  Start(sandbox);
+  Start(SandboxOf(*state, task_));
 }
 
 void LogReader::Ask(const http::Request& request,

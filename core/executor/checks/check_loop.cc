@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/http/timeout.h"
 
 namespace quorate::executor {
 
@@ -26,7 +27,7 @@ CheckLoop::CheckLoop(io::Clock& clock, Schedule schedule, StartProbe start,
 void CheckLoop::Run() {
   probe_ = start_([this](const ProbeResult& result) { Finish(result); });
   if (schedule_.timeout == io::Duration::zero()) return;
-  timer_ = clock_.RunAfter(schedule_.timeout, [this] {
+  http::StartTimeout(clock_, schedule_.timeout, timer_, [this] {
     const std::chrono::duration<double> timeout = schedule_.timeout;
     Finish({.error = absl::StrCat("timed out after ", timeout.count(), " s"),
             .inconclusive = !probe_->reached_task()});

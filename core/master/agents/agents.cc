@@ -17,6 +17,16 @@ constexpr char kValidMessages[] = "master/valid_executor_to_framework_messages";
 constexpr char kInvalidMessages[] =
     "master/invalid_executor_to_framework_messages";
 
+void NoteFullDisk(Agent& agent, const wire::Pong& pong, Offers& offers) {
+  const bool was_full = agent.full_disk.has_value();
+  agent.full_disk.reset();
+  if (pong.has_full_disk()) agent.full_disk = pong.full_disk();
+  if (pong.has_full_disk() == was_full) return;
+  LOG(WARNING) << "the disk of agent " << agent.id
+               << (was_full ? " has space again" : " is full");
+  offers.Reconsider(agent);
+}
+
 }  // namespace
 
 Agents::Agents(Context& context, Offers& offers, Tasks& tasks,
@@ -125,6 +135,7 @@ bool Agents::OnRepeatedReregistration(AgentConnection& connection) {
 void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
   switch (message.kind_case()) {
     case wire::AgentMessage::kPong:
+      NoteFullDisk(agent, message.pong(), offers_);
       return health_.OnPong(agent);
     case wire::AgentMessage::kStatusUpdate:
       ++context_.metrics.AddCounter("master/messages_status_update");

@@ -56,7 +56,10 @@ class Report {
 
   std::string Finish(bool with_machines) {
     writer_.EndArray();
-    if (with_machines) WriteMachines();
+    if (with_machines) {
+      WriteMachines();
+      WriteFullDisks();
+    }
     writer_.EndObject();
     return std::move(text_);
   }
@@ -83,6 +86,34 @@ class Report {
       writer_.EndArray().EndObject();
     }
     writer_.EndArray();
+  }
+
+  void WriteFullDisks() {
+    writer_.Key("full_disks").StartArray();
+    for (const auto& [id, agent] : context_.cluster.agents()) {
+      if (!agent->full_disk || !agent->connected()) continue;
+      const wire::FullDisk& disk = *agent->full_disk;
+      writer_.StartObject().Key("agent_id").String(id);
+      writer_.Key("hostname").String(agent->info.hostname());
+      writer_.Key("shortage").String(disk.shortage());
+      if (IsVisible(disk.framework_id(), disk.task_id())) {
+        writer_.Key("framework_id").String(disk.framework_id());
+        writer_.Key("task_id").String(disk.task_id());
+        writer_.Key("task_usage").String(disk.task_usage());
+      }
+      writer_.EndObject();
+    }
+    writer_.EndArray();
+  }
+
+  bool IsVisible(const std::string& framework_id,
+                 const std::string& task_id) const {
+    const Framework* framework = context_.cluster.FindFramework(framework_id);
+    if (framework == nullptr || !framework->tasks.contains(task_id))
+      return false;
+    mesos::v1::Task info;
+    framework->tasks.at(task_id).info.Unpack(&info);
+    return filter_.Task(info, framework->info);
   }
 
   void WriteState(const std::string& id) {

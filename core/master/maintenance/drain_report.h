@@ -15,8 +15,8 @@ namespace quorate::master {
 
 struct Context;
 
-// All agents that are deactivated, draining or drained, and all machines of the
-// maintenance schedule.
+// All agents that are deactivated, draining or drained, all machines of the
+// maintenance schedule, and all full disks.
 std::string DrainsJson(const Context& context, const auth::ViewFilter& filter);
 
 // The same for one agent, in any state. `agent` is an id or a host name.

@@ -210,7 +210,8 @@ void Maintenance::AddDrainCalls(Dispatch& dispatch) {
   dispatch.AddRoute(
       {"GET", "/maintenance/drains", Scope::kLeader,
        "Lists deactivated, draining and drained agents with their remaining "
-       "tasks. ?agent_id= selects one agent by ID or host name."},
+       "tasks, and full disks. ?agent_id= selects one agent by ID or host "
+       "name."},
       [this](const Request& request, Responder responder) {
         responder.Send(ReportDrains(context_, request));
       });

@@ -66,6 +66,18 @@ bool IsRemote(const Agent& agent, const MasterOptions& options) {
          domain.fault_domain().region().name() != options.region;
 }
 
+// An agent with a full disk takes no launches. Its dynamic reservations and
+// volumes are still offered, so that frameworks can destroy them to make space.
+Resources Offerable(const Agent& agent) {
+  if (!agent.full_disk) return Cluster::Available(agent);
+  return Cluster::Available(agent).Select([](const mesos::v1::Resource& each) {
+    return each.disk().has_persistence() ||
+           (!each.reservations().empty() &&
+            each.reservations().rbegin()->type() ==
+                mesos::v1::Resource::ReservationInfo::DYNAMIC);
+  });
+}
+
 }  // namespace
 
 Offers::Offers(Context& context)
@@ -182,7 +194,7 @@ void Offers::UpdateSupplies() {
         (!agent->deactivated || Mutated(Bug::kDrainedAgentOffered));
     allocator_->SetSupplyFrom(
         {.agent_id = agent->id,
-         .available = gives ? Cluster::Available(*agent) : Resources(),
+         .available = gives ? Offerable(*agent) : Resources(),
          .has_gpus = agent->total.Scalar("gpus") > 0,
          .total = agent->total,
          .held = agent->held,

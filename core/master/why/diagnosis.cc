@@ -76,6 +76,7 @@ class Survey {
   std::optional<Obstacle> StateOf(const Agent& agent) const {
     if (!agent.connected()) return Obstacle::kAgentDisconnected;
     if (agent.deactivated) return Obstacle::kDeactivated;
+    if (agent.full_disk) return Obstacle::kDiskFull;
     for (const std::string& id : agent.offers) {
       const Offer& offer = cluster_.offers().at(id);
       if (offer.framework_id == demand_.framework_id &&

@@ -36,6 +36,7 @@ enum class Obstacle {
   kDeactivated,
   kNotWhitelisted,
   kAgentDisconnected,
+  kDiskFull,
 };
 
 struct Finding {

@@ -77,6 +77,9 @@ constexpr struct Wording {
      "The agents are not in the master's --whitelist."},
     {Obstacle::kAgentDisconnected, "agent_disconnected",
      "The agents are not connected to this master."},
+    {Obstacle::kDiskFull, "disk_full",
+     "The agents' disks are full. 'mesos agents' names the tasks that use the "
+     "most."},
 };
 
 const Wording& WordingOf(Obstacle obstacle) {

@@ -1,7 +1,9 @@
 """mesos-execute, `mesos exec` and `mesos logs` with images from a registry on
-loopback."""
+loopback, and a work directory on a small file system."""
+import subprocess
 import unittest
 
+from prod.e2e.harness.harness import await_true
 from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
 from prod.e2e.images.single_agent import docker, isolate, mesos
 from prod.e2e.tasks.task_cluster import TaskTest, health_check, task
@@ -59,6 +61,10 @@ class ImageTest(TaskTest):
                          b"^/dev/pts/")
         self.assertIn(b"PIPED", self.mesos(
             "exec", "-it", "box", "tr", "a-z", "A-Z", stdin=b"piped\n").stdout)
+        self.mesos("exec", "-it", "box", "sh", "-c", "cat > /tmp/input",
+                   stdin=b"hi\n")
+        self.assertEqual(self.mesos("exec", "box", "cat", "/tmp/input").stdout,
+                         b"hi\n")
 
     def test_a_pod_with_images_and_a_failing_health_check(self):
         run = self.start(
@@ -72,6 +78,43 @@ class ImageTest(TaskTest):
         self.mesos("exec", "first", "rm", "/tmp/ok")
         self.assertEqual(run.wait(), 1)
         self.assertIn("TASK_KILLED for task 'second'", run.text)
+
+
+class FullDiskTest(TaskTest):
+    @classmethod
+    def prepare_folder(cls):
+        work = cls.folder / "agent1/work"
+        work.mkdir(parents=True)
+        subprocess.run(["mount", "-n", "-t", "tmpfs", "-o",
+                        "size=64m,nr_inodes=2000,mode=755", "none", work],
+                       check=True)
+        cls.addClassCleanup(subprocess.run, ["umount", "-nl", work], check=True)
+
+    def agents(self):
+        return self.mesos("agents").stdout.decode()
+
+    def check_containment(self, name, script, unit):
+        neighbour = self.start(task("beside-" + name, "sleep 1000"))
+        hog = self.start(task(name, "while :; do %s; sleep 0.1; done" % script))
+        await_true("the report", lambda: f"task {name} uses" in self.agents())
+        self.assertRegex(self.agents(), "disk full")
+        self.assertRegex(self.mesos("status", status=3).stdout.decode(),
+                         rf"work has \d+ {unit} of .*task {name} uses")
+        waiting = self.execute("--name=after-" + name, "--command=true")
+        self.kill_agent()
+        self.cluster.start_agent(0)
+        await_true("the report", lambda: f"task {name} uses" in self.agents())
+        self.assertNotIn("TASK_", waiting.text)
+        hog.stop()
+        self.assertEqual(waiting.wait(), 0, waiting.text)
+        self.assertIsNone(neighbour.process.poll(), neighbour.text)
+        self.assertNotIn("full", self.agents())
+
+    def test_a_task_uses_all_bytes(self):
+        self.check_containment("bytes", "cat /dev/zero >> big", "MB")
+
+    def test_a_task_uses_all_inodes(self):
+        self.check_containment("files", "seq 2100 | xargs touch 2>&-", "inodes")
 
 
 if __name__ == "__main__":

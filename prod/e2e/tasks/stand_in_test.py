@@ -1,8 +1,13 @@
 """Command tasks while their agent, or its stand-in, is dead."""
+import http.server
+import json
 import os
 import pathlib
+import re
 import signal
+import time
 import unittest
+import urllib.request
 
 from prod.e2e.harness.harness import await_true, free_base_port
 from prod.e2e.tasks.task_cluster import AWAIT_GO, TaskTest, health_check, task
@@ -123,6 +128,58 @@ class StandIn(TaskTest):
             return log.count("read client hello")
         before = probes()
         await_true("the stand-in's probes", lambda: probes() >= before + 3)
+
+
+class Restarts(TaskTest):
+    def restart_agent(self):
+        self.kill_agent()
+        self.cluster.start_agent(0)
+        await_true("the agent is back",
+                   lambda: b" active " in self.mesos("agents").stdout)
+
+    def test_a_launch_continues_after_a_restart_during_its_fetch(self):
+        actions = [self.restart_agent]
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                if actions:
+                    return actions.pop()()
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(b"fetched")
+        with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+            server.timeout = 30
+            slow = task("slow", "grep fetched file")
+            slow["command"]["uris"] = [
+                {"value": "http://127.0.0.1:%d/file" % server.server_port}]
+            run = self.execute("--task=" + json.dumps(slow))
+            server.handle_request()
+            server.handle_request()
+        self.assertEqual(run.wait(), 0, run.text)
+
+    def test_a_task_that_ends_in_time_during_a_stall_has_finished(self):
+        run = self.start(task("stalled", "sleep 1", max_completion_time={
+            "nanoseconds": 2_000_000_000}))
+        agent = self.cluster.agents[0]
+        agent.signal(signal.SIGSTOP)
+        time.sleep(2.5)  # The length of the stall.
+        agent.signal(signal.SIGCONT)
+        self.assertEqual(run.wait(), 0, run.text)
+
+    def test_logs_outlast_a_restart_and_cpu_time_begins_at_zero(self):
+        def cpu_seconds():
+            opener = urllib.request.build_opener(
+                urllib.request.ProxyHandler({}))
+            with opener.open("http://%s:%d/metrics" % self.agent) as page:
+                return sum(map(float, re.findall(
+                    rb"\nmesos_tasks_cpu_seconds_total{.*} (.*)", page.read())))
+        self.assertEqual(self.start(task("job", "echo why; exit 1")).wait(), 1)
+        self.start(task("busy", "while :; do :; done"))
+        await_true("some CPU time", lambda: cpu_seconds() > 0.05)
+        self.restart_agent()
+        self.assertEqual(cpu_seconds(), 0)
+        await_true("more CPU time", lambda: cpu_seconds() > 0)
+        self.assertEqual(self.mesos("logs", "job").stdout, b"why\n")
 
 
 if __name__ == "__main__":

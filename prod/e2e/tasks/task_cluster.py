@@ -78,6 +78,7 @@ class TaskTest(unittest.TestCase):
         cls.addClassCleanup(shutil.rmtree, cls.folder)
         cls.folder.chmod(0o755)
         (cls.folder / "secrets").mkdir(mode=0o700)
+        cls.prepare_folder()
         layout = local.Layout(
             masters=1, agents=1, base_port=free_base_port(2),
             agent_flags=("--secrets_dir=%s/secrets" % cls.folder,
@@ -90,6 +91,10 @@ class TaskTest(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()
         cls.addClassCleanup(cls.shut_down_agent)
+
+    @classmethod
+    def prepare_folder(cls) -> None:
+        """Runs before the cluster starts."""
 
     @classmethod
     def shut_down_agent(cls) -> None:

@@ -44,7 +44,7 @@ class Reader {
     for (const auto& [role, resources] : agent.total.Reserved()) {
       AddAll(resources, &sharing_.reserved[TopLevelOf(role)]);
     }
-    if (agent.connected() && !agent.deactivated) {
+    if (agent.connected() && !agent.deactivated && !agent.full_disk) {
       const Resources free = master::Cluster::Available(agent).Unreserved();
       AddAll(free, &sharing_.free);
       if (IsWorthOffering(free)) AddAll(free, &sharing_.offerable);

@@ -250,7 +250,7 @@ TEST(AgentTest, WithoutCheckpointsTasksEndWithTheirAgent) {
   EXPECT_EQ(*running, 0u);
 }
 
-TEST(AgentTest, AfterARebootTasksAreReportedFailedUnderTheSameId) {
+TEST(AgentTest, AfterARebootTasksAreReportedGoneUnderTheSameId) {
   AgentWorld w(1);
   w.Begin();
   w.Launch("t", "sleep 1000");
@@ -261,7 +261,7 @@ TEST(AgentTest, AfterARebootTasksAreReportedFailedUnderTheSameId) {
   w.agent_host.Boot();
   w.options.boot_id = "boot-2";
   w.StartAgent();
-  ASSERT_TRUE(w.AwaitState("t", mesos::v1::TASK_FAILED));
+  ASSERT_TRUE(w.AwaitState("t", mesos::v1::TASK_GONE));
   EXPECT_EQ(w.Last("t").message(), "The machine of the agent restarted");
   EXPECT_EQ(w.agent()->view().id, "master-S0");
 }

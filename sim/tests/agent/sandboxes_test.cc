@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/auth/config.h"
 #include "sim/tests/agent/agent_world.h"
 
 namespace quorate::sim {
@@ -154,6 +155,33 @@ TEST_F(SandboxesTest, FrameworksThatAreForgottenLeaveNoRecords) {
   w.world.RunFor(minutes(1));
   EXPECT_FALSE(Exists(absl::StrCat(kRecords, "/f9")));
   EXPECT_TRUE(Exists(absl::StrCat(kRecords, "/f10")));
+}
+
+TEST_F(SandboxesTest, AreServedAfterARestartToThoseWhoMayReadAll) {
+  const auto read = [&](const std::string& path) {
+    return w
+        .Exchange({.target = "/files/read?offset=0&path=/frameworks/"
+                             "framework-1/executors/" +
+                             path})
+        .status;
+  };
+  const auto restart = [&] {
+    w.agent_process->Kill();
+    w.StartAgent();
+    ASSERT_TRUE(w.AwaitRegistered());
+  };
+  w.Begin();
+  Run("t");
+  restart();
+  EXPECT_EQ(read("t/runs/latest/stdout"), 200);
+  EXPECT_EQ(read("other/runs/latest/stdout"), 404);
+  EXPECT_EQ(read("t/runs/../runs/latest/stdout"), 404);
+  w.options.security = std::make_shared<auth::Config>(auth::Config{
+      .acls =
+          auth::Source{R"({"access_sandboxes": [{"principals": {"type": "NONE"},
+                              "users": {"values": ["root"]}}]})"}});
+  restart();
+  EXPECT_EQ(read("t/runs/latest/stdout"), 403);
 }
 
 }  // namespace

@@ -194,5 +194,19 @@ TEST_P(ChecksTest, WhatCannotRunFailsWithAMessage) {
   EXPECT_TRUE(w.commands.empty());
 }
 
+TEST_P(ChecksTest, AStallOfTheAgentFailsNoTaskAndNoCheck) {
+  w.Run(MakeTask("checked", "sleep 20",
+                 HealthCheck(R"("command":{"value":"sleep 1"})", 1)));
+  w.Run(MakeTask("t", "sleep 4",
+                 R"("max_completion_time":{"nanoseconds":5000000000})"));
+  ASSERT_HISTORY("t", "STARTING RUNNING");
+  w.world.RunFor(std::chrono::milliseconds(1500));  // A check is running.
+  w.agent_process->Pause();
+  w.world.RunFor(seconds(7));
+  w.agent_process->Resume();
+  ASSERT_HISTORY("t", "STARTING RUNNING FINISHED");
+  ASSERT_TRUE(w.AwaitState("checked", mesos::v1::TASK_FINISHED));
+}
+
 }  // namespace
 }  // namespace quorate::sim

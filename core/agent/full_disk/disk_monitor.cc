@@ -1,0 +1,114 @@
+#include "core/agent/full_disk/disk_monitor.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "core/agent/checkpoint/store.h"
+#include "core/agent/sandboxes/sandboxes.h"
+
+namespace quorate::agent {
+namespace {
+
+constexpr io::Duration kMeasureInterval = std::chrono::seconds(5);
+// Measuring the tasks reads all their directories.
+constexpr io::Duration kSearchInterval = std::chrono::minutes(1);
+// A task that uses less of the disk is not named.
+constexpr uint64_t kNotablePercent = 5;
+// A full disk must regain this multiple of its minimum, so that it does not
+// flap.
+constexpr uint64_t kRecoveryFactor = 2;
+
+}  // namespace
+
+DiskMonitor::DiskMonitor(Context context)
+    : context_(std::move(context)),
+      work_queue_(context_.environment.NewWorkQueue("space")) {}
+
+void DiskMonitor::Start() {
+  context_.store.OnNoSpace([this] { Measure(); });
+  RefillSpares();
+  Measure();
+}
+
+void DiskMonitor::RefillSpares() {
+  context_.store.Try(
+      [](Checkpoints& checkpoints) { return checkpoints.spares().Refill(); },
+      [](const absl::Status& status) {
+        LOG_IF(WARNING, !status.ok())
+            << "failed to reserve space for a full disk: " << status;
+      });
+}
+
+void DiskMonitor::Measure() {
+  if (std::exchange(is_measuring_, true)) return;
+  const auto space = std::make_shared<absl::StatusOr<DiskSpace>>();
+  work_queue_->Run(
+      [this, space] {
+        *space = DiskSpace::Of(context_.environment.disk(),
+                               context_.store.paths().work_dir());
+      },
+      [this, space] {
+        is_measuring_ = false;
+        timer_ = context_.environment.clock().RunAfter(kMeasureInterval,
+                                                       [this] { Measure(); });
+        if (space->ok()) return OnMeasured(**space);
+        LOG(WARNING) << "failed to measure the disk: " << space->status();
+      });
+}
+
+void DiskMonitor::OnMeasured(const DiskSpace& space) {
+  const bool was_full = full_.has_value();
+  const DiskSupply* shortage = space.Shortage(was_full ? kRecoveryFactor : 1);
+  // A quota can refuse writes although the file system has space.
+  const absl::Status& blocked = context_.store.blocked();
+  if (shortage == nullptr && blocked.ok()) {
+    if (!was_full) return;
+    LOG(INFO) << "the disk has space again; taking launches";
+    full_.reset();
+    next_search_ = io::Instant::min();
+    RefillSpares();
+    return context_.on_change();
+  }
+  if (!was_full) full_.emplace();
+  full_->set_shortage(
+      shortage != nullptr
+          ? shortage->Describe(context_.store.paths().work_dir())
+          : std::string(blocked.message()));
+  if (!was_full) {
+    LOG(WARNING) << "the disk is full; taking no launches: "
+                 << full_->shortage();
+    context_.on_change();
+  }
+  context_.sandboxes.CollectNow();
+  FindTask(shortage != nullptr ? *shortage : space.bytes);
+}
+
+void DiskMonitor::FindTask(const DiskSupply& supply) {
+  io::Clock& clock = context_.environment.clock();
+  if (clock.Now() < next_search_ || std::exchange(is_searching_, true)) return;
+  FindLargestTask(context_.environment.containers(), supply.unit,
+                  ListTaskFiles(context_.workload, context_.containerizer,
+                                context_.store.paths().work_dir()),
+                  [this, &clock, supply,
+                   alive = std::weak_ptr<bool>(alive_)](const TaskFiles& task) {
+                    if (alive.expired()) return;
+                    is_searching_ = false;
+                    if (!full_.has_value()) return;
+                    next_search_ = clock.Now() + kSearchInterval;
+                    wire::FullDisk report;
+                    report.set_shortage(full_->shortage());
+                    if (task.amount > supply.total / 100 * kNotablePercent) {
+                      report.set_framework_id(task.framework_id);
+                      report.set_task_id(task.task_id);
+                      report.set_task_usage(supply.Format(task.amount));
+                      LOG_IF(WARNING, task.task_id != full_->task_id())
+                          << "task '" << task.task_id << "' uses "
+                          << report.task_usage() << " of the full disk";
+                    }
+                    full_ = std::move(report);
+                    context_.on_change();
+                  });
+}
+
+}  // namespace quorate::agent
