@@ -152,7 +152,13 @@ void ScriptedMaster::Ping() {
 // -----------------------------------------------------------------------------
 
 AgentWorld::AgentWorld(uint64_t seed)
-    : world(seed),
+    : AgentWorld(std::make_unique<World>(seed), nullptr) {}
+
+AgentWorld::AgentWorld(World& outer) : AgentWorld(nullptr, &outer) {}
+
+AgentWorld::AgentWorld(std::unique_ptr<World> own, World* outer)
+    : own_world_(std::move(own)),
+      world(outer != nullptr ? *outer : *own_world_),
       network(world, NetworkOptions{}),
       master_host(world, network, "master", "10.0.0.1"),
       agent_host(world, network, "agent", "10.0.0.2") {

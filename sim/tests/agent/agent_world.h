@@ -69,8 +69,13 @@ class ScriptedMaster final : public Program, private wire::Link::Listener {
 };
 
 class AgentWorld {
+  // Null if the world is a scenario's. It outlives the other members.
+  const std::unique_ptr<World> own_world_;
+
  public:
   explicit AgentWorld(uint64_t seed);
+  // `outer` outlives the object, and does not run afterwards.
+  explicit AgentWorld(World& outer);
 
   void StartMaster();
   void StartAgent();
@@ -98,7 +103,7 @@ class AgentWorld {
   // An HTTP exchange with the agent, from the master's host.
   http::Response Exchange(http::Request request);
 
-  World world;
+  World& world;
   Network network;
   Host master_host;
   Host agent_host;
@@ -111,6 +116,8 @@ class AgentWorld {
   Process* agent_process = nullptr;
 
  private:
+  AgentWorld(std::unique_ptr<World> own, World* outer);
+
   uint64_t launches_ = 0;
 };
 

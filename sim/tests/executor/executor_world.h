@@ -17,6 +17,7 @@ mesos::v1::TaskInfo MakeTask(const std::string& id, const std::string& script,
 class ExecutorWorld : public AgentWorld {
  public:
   ExecutorWorld() : AgentWorld(1) {}
+  explicit ExecutorWorld(World& outer) : AgentWorld(outer) {}
 
   void Run(const mesos::v1::TaskInfo& task);
   // Runs the group on the default executor "pod". Only the first `sent` tasks
