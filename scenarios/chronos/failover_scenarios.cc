@@ -124,6 +124,19 @@ SCENARIO(Chronos, OutageIsRecordedAsMissedRuns) {
   EXPECT_NOW(c.user.Count("strict", "missed") == 3);
 }
 
+// The job is not at fault, so the run has not failed.
+SCENARIO(Chronos, ARebootLosesTheRun) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 1, 60s, "'command':'sleep 100','retries':0");
+  EXPECT_SOON(c.user.runs().starts("job").size() == 1, 60s);
+  for (sim::AgentNode* agent : c.cluster.agents()) {
+    agent->LosePower();
+    agent->Restart();
+  }
+  c.user.Verify(5min);
+  EXPECT_NOW(c.user.Count("job", "lost") == 1);
+}
+
 // Runs continue across a failover of the Mesos master.
 SCENARIO(Chronos, MasterFailoverMissesNoRun) {
   ChronosCluster c(world, SimulatedOptions(), /*masters=*/3);

@@ -91,6 +91,17 @@ SCENARIO(Verification, ASlowStartAndALostAgentAreNoFailures) {
   EXPECT_NOW(c.state().catalog.FindSpec("/web")->labels.empty());
 }
 
+SCENARIO(Verification, ARebootRollsNothingBack) {
+  MarathonCluster c(world);
+  const std::string app = c.Put("/web", "'instances': 1", kVerify);
+  EXPECT_SOON(c.Count("/web") == 1, 30s);
+  sim::AgentNode& agent = *c.Running("/web").front()->agent;
+  agent.LosePower();
+  agent.Restart();
+  EXPECT_SOON(c.Succeeded(app), 2min);
+  EXPECT_NOW(c.Count("/web") == 1 && c.Starts("/web").size() == 2);
+}
+
 SCENARIO(Verification, MaxFailuresToleratesSomeFailures) {
   MarathonCluster c(world);
   const std::string broken =

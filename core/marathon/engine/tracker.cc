@@ -45,7 +45,11 @@ std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
       return Ending::kFinished;
     case Condition::kFailed:
     case Condition::kError:
-      return Ending::kCrashed;
+      // A restarted agent has given up on the executor, whatever the task did.
+      return status.reason() ==
+                     TaskStatus::REASON_EXECUTOR_REREGISTRATION_TIMEOUT
+                 ? Ending::kLost
+                 : Ending::kCrashed;
     case Condition::kKilled:
       return unhealthy ? std::optional(Ending::kUnhealthy) : std::nullopt;
     case Condition::kDropped:
