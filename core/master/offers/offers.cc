@@ -190,7 +190,7 @@ void Offers::UpdateSupplies() {
     // The resources in use on a disconnected agent still count towards the
     // shares of their holders.
     const bool gives =
-        agent->connected() && IsWhitelisted(*agent) &&
+        agent->connected() && !agent->suspected && IsWhitelisted(*agent) &&
         (!agent->deactivated || Mutated(Bug::kDrainedAgentOffered));
     allocator_->SetSupplyFrom(
         {.agent_id = agent->id,
