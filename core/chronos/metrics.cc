@@ -57,6 +57,9 @@ constexpr struct {
        const auto& durations = job.state.durations_ms();
        return durations.empty() ? 0 : *durations.rbegin() / 1e3;
      }},
+    {"chronos_job_failing", "gauge",
+     "1 if the last run failed, unless a user has disabled the job since.",
+     [](const Job& job) -> double { return job.IsFailing(); }},
     {"chronos_job_disabled", "gauge", "1 while the job is disabled.",
      [](const Job& job) -> double { return job.definition.disabled(); }},
 };

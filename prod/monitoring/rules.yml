@@ -275,7 +275,8 @@ groups:
 
       - alert: JobFailing
         expr: |
-          chronos_job_consecutive_failures > 0 and chronos_job_disabled == 0
+          chronos_job_consecutive_failures > 0
+            and (chronos_job_failing == 1 or chronos_job_disabled == 0)
         labels: {severity: warning}
         annotations:
           summary: >-

@@ -256,7 +256,9 @@ tests:
       - series: chronos_job_consecutive_failures{job="chronos", job_name="backup"}
         values: 0x19 1x60
       - series: chronos_job_disabled{job="chronos", job_name="backup"}
-        values: 0x80
+        values: 0x19 1x60
+      - series: chronos_job_failing{job="chronos", job_name="backup"}
+        values: 0x19 1x60
     promql_expr_test:
       - *quiet
       - expr: *firing

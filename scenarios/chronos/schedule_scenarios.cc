@@ -7,6 +7,7 @@
 #include "absl/time/time.h"
 #include "scenarios/chronos/chronos_user.h"
 #include "scenarios/scenario.h"
+#include "sim/containers/containers.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -34,6 +35,19 @@ SCENARIO(Chronos, RunsStartOnTime) {
     EXPECT_NOW(start.at >= FromMillis(start.due_ms));
     EXPECT_NOW(start.at < FromMillis(start.due_ms) + 2s);
   }
+}
+
+// Only one agent can start commands. Each of the others costs at most one run.
+SCENARIO(Chronos, RunsAvoidAgentsOnWhichTheyFail) {
+  ChronosCluster c(world);
+  const auto& agents = c.cluster.agents();
+  c.user.AddPeriodic("job", 10, 30s, "'command':'true','retries':0");
+  for (size_t i = 0; i < agents.size(); ++i) {
+    agents[i]->containers().faults.fork_fails =
+        i != world.seed() % agents.size();
+  }
+  world.RunFor(6min);
+  EXPECT_NOW(c.user.Count("job", "succeeded") > 10 - std::ssize(agents));
 }
 
 // The clock jumps over five due times and is corrected later. The five are

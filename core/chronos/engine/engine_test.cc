@@ -158,6 +158,42 @@ TEST(ScheduleTest, PostingTheSameJobAgainDoesNotRunItAgain) {
             "2027-03-31T00:00:00.000Z");
 }
 
+TEST(ScheduleTest, ReplacingAJobMakesNoPastTimeDue) {
+  TestEngine e;
+  e.AdvanceTo("2027-01-01T09:00");
+  e.Post("{'name':'a','schedule':'R/2024-01-01T03:00:00Z/P1D'}");
+  e.Launch();
+  e.Report("a", TASK_FINISHED);
+  for (const char* edit :
+       {"'R/2024-01-01T04:00:00Z/P1D'",
+        "'R/2024-01-01T04:00:00Z/P1D','scheduleTimeZone':'Europe/Berlin'",
+        "'R/2024-01-01T08:50:00Z/P1D','epsilon':'PT1H'", "'R1/2024-01-01/P'",
+        "'R/2024-01-01T23:00:00Z/P1D'"}) {
+    e.Post(absl::StrCat("{'name':'a','schedule':", edit, "}"));
+    EXPECT_EQ(e.Outcomes("a"), "succeeded") << edit;
+  }
+  e.AdvanceTo("2027-01-01T23:00");
+  EXPECT_EQ(e.Launch(), "a");
+  e.Report("a", TASK_FINISHED);
+  e.Post("{'name':'a','schedule':'R1/2027-01-01T22:59:58Z/P1D'}");
+  EXPECT_EQ(e.Launch(), "a");
+}
+
+TEST(RetryTest, AJobIsFailingUntilAUserDisablesIt) {
+  TestEngine e({.disable_after_failures = 1});
+  e.Post("{'name':'a','retries':0}");
+  e.Launch();
+  e.Report("a", TASK_FAILED);
+  EXPECT_TRUE(e.job("a").definition.disabled());
+  EXPECT_TRUE(e.job("a").IsFailing());
+  e.Post("{'name':'a','disabled':true}");
+  EXPECT_FALSE(e.job("a").IsFailing());
+  e.Call("PUT", "/job/a");
+  e.Launch();
+  e.Report("a", TASK_FAILED);
+  EXPECT_TRUE(e.job("a").IsFailing());
+}
+
 TEST(ScheduleTest, DisabledJobHasNoDueTimesButRunsByHand) {
   TestEngine e;
   e.Post("{'name':'a','schedule':'R5//PT1H'}");

@@ -37,6 +37,11 @@ struct Job {
   std::optional<Millis> NextDue() const;
   // The earliest time at which the passage of time changes the job.
   std::optional<Millis> NextWake() const;
+  // True if the last run failed, unless a user has disabled the job since.
+  bool IsFailing() const {
+    return state.errors_since_last_success() > 0 &&
+           (!definition.disabled() || state.failed_since_posted());
+  }
   int CountRuns(Run::State in_state) const;
   // The oldest queued run, unless it has to wait for a running one; or null.
   const Run* NextToLaunch() const;

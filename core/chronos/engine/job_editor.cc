@@ -74,7 +74,16 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now,
   const bool continues = was_scheduled && posted->has_value() && !begins_anew &&
                          old->schedule->IsContinuedBy(**posted, old->cursor());
   if (continues) CopySchedule(old->definition, definition);
+  // A job that was created disabled is still new when it is enabled.
+  const bool is_new =
+      old == nullptr || (was_disabled && old->state.last_run_number() == 0);
+  std::optional<Millis> first = definition.posted_ms();
+  if (!is_new && !continues && posted->has_value()) {
+    first = (*posted)->FirstTimeAsReplacement(now);
+    definition.set_posted_ms(first.value_or(now));
+  }
   Job& job = table_.Define(std::move(definition));
+  job.state.clear_failed_since_posted();
   if (old == nullptr) SetCounters(counters, job.state);
   if (KeepCurrentParents(job.definition, *job.state.mutable_parents())) {
     ledger_.RecordDiscardedSet(job, now);
@@ -82,6 +91,7 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now,
 
   ScheduleCursor cursor;
   if (job.schedule) cursor = continues ? job.cursor() : job.schedule->Begin();
+  if (!first) cursor.next.reset();
   if (was_disabled && !job.definition.disabled()) {
     if (job.schedule && !begins_anew) job.schedule->Resume(now, cursor);
     job.state.clear_automatic_errors_since_last_success();

@@ -217,6 +217,7 @@ void RunLedger::CountError(Job& job, const Run& run, Millis now) {
   state.set_error_count(state.error_count() + 1);
   state.set_errors_since_last_success(state.errors_since_last_success() + 1);
   state.set_last_error_ms(now);
+  state.set_failed_since_posted(true);
   if (run.manual_origin()) return;
   const int64_t errors = state.automatic_errors_since_last_success() + 1;
   state.set_automatic_errors_since_last_success(errors);

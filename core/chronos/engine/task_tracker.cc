@@ -248,6 +248,14 @@ void TaskTracker::LoseAll(absl::string_view reason, Millis now) {
   }
 }
 
+std::pair<const Job*, const Attempt*> TaskTracker::Find(
+    const std::string& task_id) const {
+  const auto task = tasks_.find(task_id);
+  if (task == tasks_.end()) return {};
+  const Job* job = table_.Find(task->second.first);
+  return {job, &LastAttempt(job->open_runs.at(task->second.second))};
+}
+
 std::vector<TaskRef> TaskTracker::Tracked() const {
   std::vector<TaskRef> tracked;
   tracked.reserve(tasks_.size() + table_.orphans().size());

@@ -89,6 +89,8 @@ class TaskTracker {
   // The master has removed the framework, and no task will be reported again.
   void LoseAll(absl::string_view reason, Millis now);
 
+  // The job and the attempt of a task that has not ended; otherwise both null.
+  std::pair<const Job*, const Attempt*> Find(const std::string& task_id) const;
   // The tasks of open runs, and the orphans.
   std::vector<TaskRef> Tracked() const;
 

@@ -182,6 +182,12 @@ TEST(ApiTest, BadJobIsRefusedWithItsFieldAndChangesNothing) {
       {"'environmentVariables':[{'name':'a=b'}]", "contains '='"},
       {"'container':{'image':'i','volumes':[{}]}",
        "'container.volumes[0].containerPath'"},
+      {"'container':{'type':'DOCKER','docker':{'image':'i'}}",
+       "'container.image'"},
+      {"'image':'i'", "'container.image'"},
+      {"'shedule':'R//P1D'", "did you mean 'schedule'?"},
+      {"'Corn':'@daily'", "did you mean 'cron'?"},
+      {"'parent':['b']", "did you mean 'parents'?"},
       {"'a':", "not valid JSON"}};
   TestEngine e;
   e.Post("{'name':'a'}");

@@ -12,6 +12,7 @@
 #include "core/budget/pattern_budget.h"
 #include "core/chronos/job/constraints.h"
 #include "core/chronos/job/json_field.h"
+#include "core/flags/text.h"
 #include "core/json/value.h"
 
 namespace quorate::chronos {
@@ -106,10 +107,22 @@ void ReadNetwork(const JsonField& field, Container::NetworkInfo& network) {
   }
 }
 
+// The original ignores a container without an image, and forms send one with
+// their defaults. Anything more shows that the job must not run on the host.
+void RefuseUnlessDefaults(const JsonField& container) {
+  for (const std::string& key : container.KeysWithValues()) {
+    if (key == "type" || key == "network" || key == "forcePullImage") continue;
+    container.Fail(absl::StrCat(
+        "has ", Quoted(key),
+        " but no 'image', so the job would run on its "
+        "agent's own files; unlike an app, a job names its image in "
+        "'container.image'"));
+  }
+}
+
 void ReadContainer(const JsonField& field, JobDefinition& job) {
-  // The original ignores a container without an image, and forms send one.
   const std::string image = field["image"].Text();
-  if (image.empty()) return;
+  if (image.empty()) return RefuseUnlessDefaults(field);
   Container& container = *job.mutable_container();
   container.set_image(image);
   container.set_type(
@@ -161,6 +174,10 @@ void ReadCommand(const JsonField& root, const JobDefaults& defaults,
   job.set_task_info_data(root["taskInfoData"].Text());
   ReadFetch(root, job);
   ReadContainer(root["container"], job);
+  for (const std::string& key : root.KeysWithValues()) {
+    if (job.has_container() || (key != "image" && key != "docker")) continue;
+    root[key].Fail("a job names its image in 'container.image'");
+  }
   job.set_run_as_user(root["runAsUser"].Text());
   // A container of type DOCKER runs as the USER of its image.
   if (job.run_as_user().empty() &&
@@ -199,6 +216,22 @@ void ReadConstraints(const JsonField& field, JobDefinition& job) {
   if (!compiled.ok()) field.Fail(compiled.status().message());
 }
 
+void RefuseMisspeltTrigger(const JsonField& root) {
+  for (const std::string& key : root.KeysWithValues()) {
+    const std::string lower = absl::AsciiStrToLower(key);
+    const std::optional<std::string> meant =
+        lower.starts_with("cron")
+            ? "cron"
+            : flags::Nearest(lower, {"schedule", "cron", "parents"},
+                             /*max_edits=*/key.size() > 5 ? 2 : 1);
+    if (!meant) continue;
+    root.Fail(absl::StrCat(
+        "the key ", Quoted(key),
+        " is unknown, so the job would run at once; did you mean '", *meant,
+        "'?"));
+  }
+}
+
 void ReadTrigger(const JsonField& root, Millis now, JobDefinition& job) {
   std::set<std::string> parents;
   for (const JsonField& item : root["parents"].Items()) {
@@ -214,6 +247,7 @@ void ReadTrigger(const JsonField& root, Millis now, JobDefinition& job) {
   }
   if (!parents.empty()) return;
   if (triggers == 0) {
+    RefuseMisspeltTrigger(root);
     // An unset variable in a template must not start the job at once.
     for (const char* key : {"schedule", "cron"}) {
       if (!root[key].present()) continue;

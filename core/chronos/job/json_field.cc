@@ -37,6 +37,17 @@ std::vector<JsonField> JsonField::Items() const {
   return items;
 }
 
+std::vector<std::string> JsonField::KeysWithValues() const {
+  std::vector<std::string> keys;
+  for (const auto& [key, member] : value_.members()) {
+    const bool empty = member.is_array() || member.is_object()
+                           ? member.items().empty() && member.members().empty()
+                           : JsonField(member, status_).blank();
+    if (!empty) keys.push_back(key);
+  }
+  return keys;
+}
+
 std::string JsonField::Text(absl::string_view fallback) const {
   if (trace_ != nullptr && present()) trace_->Record(value_).as_text = true;
   if (value_.is_bool() || value_.is_number()) return json::ToText(value_);

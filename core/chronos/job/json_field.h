@@ -40,6 +40,8 @@ class JsonField {
 
   JsonField operator[](absl::string_view key) const;
   std::vector<JsonField> Items() const;
+  // The keys of the members that are neither null nor empty.
+  std::vector<std::string> KeysWithValues() const;
 
   // Refuses NUL, which no command line or environment can carry.
   std::string Text(absl::string_view fallback = "") const;

@@ -17,20 +17,6 @@ using mesos::v1::TaskStatus;
 // Keeps an ACCEPT call far below the master's limit on the size of a request.
 constexpr size_t kMaxLaunchBytes = 8 << 20;
 
-std::vector<AgentAttribute> AttributesOf(const Offer& offer) {
-  std::vector<AgentAttribute> attributes = {{"hostname", offer.hostname()}};
-  for (const mesos::v1::Attribute& attribute : offer.attributes()) {
-    if (attribute.has_text()) {
-      attributes.push_back({attribute.name(), attribute.text().value()});
-    } else if (attribute.has_scalar()) {
-      attributes.push_back(
-          {attribute.name(),
-           absl::StrFormat("%.15g", attribute.scalar().value())});
-    }
-  }
-  return attributes;
-}
-
 Placement PlacementOf(const Offer& offer) {
   const mesos::v1::Address& address = offer.url().address();
   return {.agent_id = offer.agent_id().value(),
@@ -90,8 +76,28 @@ TaskFate FateOf(const TaskStatus& status) {
 
 }  // namespace
 
+std::vector<AgentAttribute> AttributesOf(const Offer& offer) {
+  std::vector<AgentAttribute> attributes = {{"hostname", offer.hostname()}};
+  for (const mesos::v1::Attribute& attribute : offer.attributes()) {
+    if (attribute.has_text()) {
+      attributes.push_back({attribute.name(), attribute.text().value()});
+    } else if (attribute.has_scalar()) {
+      attributes.push_back(
+          {attribute.name(),
+           absl::StrFormat("%.15g", attribute.scalar().value())});
+    }
+  }
+  return attributes;
+}
+
 Offer::Operation::Launch MatchOffer(const Offer& offer, Millis now,
                                     Engine& engine) {
+  return MatchOffer(offer, now, engine, [](const Job&) { return true; });
+}
+
+Offer::Operation::Launch MatchOffer(
+    const Offer& offer, Millis now, Engine& engine,
+    const std::function<bool(const Job&)>& accepts) {
   Offer::Operation::Launch launch;
   OfferPool pool(offer);
   const std::vector<AgentAttribute> attributes = AttributesOf(offer);
@@ -101,7 +107,8 @@ Offer::Operation::Launch MatchOffer(const Offer& offer, Millis now,
   for (const auto& [key, job] : engine.table().agenda().queue()) {
     if (!pool.HasCpusAndMemory()) break;
     while (bytes < kMaxLaunchBytes && pool.Fits(job->definition) &&
-           job->constraints.Allow(attributes) && job->NextToLaunch()) {
+           job->constraints.Allow(attributes) && job->NextToLaunch() &&
+           accepts(*job)) {
       mesos::v1::TaskInfo& task = *launch.add_task_infos();
       const std::vector<uint32_t> ports = pool.Take(job->definition, task);
       BuildTask(job->definition, engine.tasks().Launch(*job, placement, now),

@@ -3,6 +3,9 @@
 #ifndef QUORATE_CORE_CHRONOS_MESOS_MATCHING_H_
 #define QUORATE_CORE_CHRONOS_MESOS_MATCHING_H_
 
+#include <functional>
+#include <vector>
+
 #include "core/api/mesos.pb.h"
 #include "core/chronos/engine/engine.h"
 
@@ -12,6 +15,14 @@ namespace quorate::chronos {
 // `offer`. The tasks may be sent once the engine's changes are durable.
 mesos::v1::Offer::Operation::Launch MatchOffer(const mesos::v1::Offer& offer,
                                                Millis now, Engine& engine);
+// The same for the jobs that `accepts` the offer. It is asked only about a job
+// whose next run would otherwise be launched.
+mesos::v1::Offer::Operation::Launch MatchOffer(
+    const mesos::v1::Offer& offer, Millis now, Engine& engine,
+    const std::function<bool(const Job&)>& accepts);
+
+// What constraints see of the offer's agent.
+std::vector<AgentAttribute> AttributesOf(const mesos::v1::Offer& offer);
 
 TaskUpdate ToTaskUpdate(const mesos::v1::TaskStatus& status);
 

@@ -15,7 +15,7 @@ using mesos::v1::TaskInfo;
 TaskInfo TaskOf(absl::string_view job) {
   TestEngine e;
   e.Post(job);
-  return e.Offer("cpus:1;mem:999;disk:999;ports:[31000-31009]").at(0);
+  return e.Offer("cpus:1;mem:999;disk:999;ports:[80-80,31000-31009]").at(0);
 }
 
 std::string ResourcesOf(const TaskInfo& task) {

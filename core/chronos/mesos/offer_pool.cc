@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <optional>
 #include <set>
+#include <utility>
 
 namespace quorate::chronos {
 namespace {
@@ -24,15 +26,14 @@ std::vector<uint32_t> WantedPorts(const JobDefinition& job) {
   return wanted;
 }
 
-// `wanted` if the resource has it, or for 0 its lowest port that is not `used`.
-std::optional<uint32_t> FindPort(const Resource& resource, uint32_t wanted,
+// `wanted` if the range has it, or for 0 its lowest port that is not `used`.
+std::optional<uint32_t> FindPort(const mesos::v1::Value::Range& range,
+                                 uint32_t wanted,
                                  const std::set<uint32_t>& used) {
-  for (const auto& range : resource.ranges().range()) {
-    const uint64_t end = std::min(range.end(), wanted ? wanted : kMaxPort);
-    for (uint64_t port = std::max<uint64_t>({range.begin(), wanted, 1});
-         port <= end; ++port) {
-      if (wanted != 0 || !used.contains(port)) return port;
-    }
+  const uint64_t end = std::min(range.end(), wanted ? wanted : kMaxPort);
+  for (uint64_t port = std::max<uint64_t>({range.begin(), wanted, 1});
+       port <= end; ++port) {
+    if (wanted != 0 || !used.contains(port)) return port;
   }
   return std::nullopt;
 }
@@ -78,9 +79,20 @@ std::vector<OfferPool::Port> OfferPool::ChoosePorts(
     if (used.contains(port)) return chosen;
   }
   used.insert(wanted.begin(), wanted.end());
+  // The longest range comes first, so that a lone port such as 80 stays free.
+  std::vector<std::pair<const Resource*, const mesos::v1::Value::Range*>>
+      ranges;
+  for (const Resource* resource : port_ranges_) {
+    for (const auto& range : resource->ranges().range()) {
+      ranges.emplace_back(resource, &range);
+    }
+  }
+  std::ranges::stable_sort(ranges, std::greater<>(), [](const auto& each) {
+    return each.second->end() - each.second->begin();
+  });
   for (const uint32_t port : wanted) {
-    for (const Resource* resource : port_ranges_) {
-      if (const auto found = FindPort(*resource, port, used)) {
+    for (const auto& [resource, range] : ranges) {
+      if (const auto found = FindPort(*range, port, used)) {
         chosen.push_back({resource, *found});
         used.insert(*found);
         break;

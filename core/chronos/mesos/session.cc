@@ -73,7 +73,9 @@ Session::Connection::Connection(Session& session,
            .all = std::bind_front(VisitTracked, std::ref(session.engine_)),
            .unconfirmed =
                std::bind_front(&Session::VisitUnconfirmed, &session)}),
-      demand(session.environment_.clock(), calls, {}) {}
+      demand(session.environment_.clock(), calls, {}),
+      agents(session.environment_.clock(),
+             [this, &session] { demand.Revive(session.options_.role); }) {}
 
 void Session::Start() {
   scheduler::DriverOptions options = driver_options_;
@@ -133,12 +135,18 @@ void Session::OnEvent(const Event& event) {
   if (event.type() == Event::UPDATE) return OnUpdate(event.update().status());
   if (event.type() != Event::OFFERS) return;
   const Millis now = host_.Advance();
+  for (const Offer& offer : event.offers().offers()) {
+    connection_->agents.OnOffer(offer);
+  }
   for (const Offer& offer : event.offers().offers()) OnOffer(offer, now);
   host_.Commit(nullptr);
 }
 
 void Session::OnOffer(const Offer& offer, Millis now) {
-  Offer::Operation::Launch launch = MatchOffer(offer, now, engine_);
+  Offer::Operation::Launch launch =
+      MatchOffer(offer, now, engine_, [&](const Job& job) {
+        return connection_->agents.Accepts(job, offer.agent_id().value(), now);
+      });
   if (launch.task_infos().empty()) {
     Call call = NewCall(Call::DECLINE);
     *call.mutable_decline()->add_offer_ids() = offer.id();
@@ -170,7 +178,9 @@ void Session::OnUpdate(const mesos::v1::TaskStatus& status) {
   unconfirmed_.erase(update.task.task_id);
   // The engine asks for the kill again if the task comes back.
   if (!IsAlive(update.fate)) connection_->killer.Forget(update.task.task_id);
-  engine_.tasks().OnUpdate(update, host_.Advance());
+  const Millis now = host_.Advance();
+  connection_->agents.OnUpdate(update, engine_.tasks(), now);
+  engine_.tasks().OnUpdate(update, now);
   if (Mutated(Bug::kChronosAckBeforeDurable)) {
     connection_->driver.Acknowledge(status);
   }

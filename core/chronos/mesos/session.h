@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/chronos/engine/engine.h"
+#include "core/chronos/mesos/agent_filter.h"
 #include "core/chronos/options.h"
 #include "core/scheduler/call_queue.h"
 #include "core/scheduler/killer.h"
@@ -65,6 +66,7 @@ class Session final : private scheduler::Scheduler {
     scheduler::Killer killer;
     scheduler::Reconciler reconciler;
     scheduler::OfferDemand demand;
+    AgentFilter agents;
   };
 
   void OnEvent(const mesos::v1::scheduler::Event& event) override;

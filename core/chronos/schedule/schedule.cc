@@ -50,6 +50,12 @@ Millis Schedule::FirstTimeWithin(Millis epsilon) const {
   return next ? std::max(*next, posted_) : interval()->start();
 }
 
+std::optional<Millis> Schedule::FirstTimeAsReplacement(Millis now) const {
+  if (interval() == nullptr || interval()->start() > now - kMinute)
+    return posted_;
+  return recurrence().After(now);
+}
+
 DueTimes Schedule::TakeDue(Millis now, ScheduleCursor& cursor) const {
   const std::optional<Millis> first = cursor.due();
   if (!first || *first > now) return {};

@@ -69,6 +69,11 @@ class Schedule {
   // the start if there is none.
   Millis FirstTimeWithin(Millis epsilon) const;
 
+  // The time to use as `posted` if this schedule replaces another at `now`, so
+  // that no past time becomes due. No value if all its times are past. A start
+  // within the last minute is a client's way to say "now".
+  std::optional<Millis> FirstTimeAsReplacement(Millis now) const;
+
   // Moves `cursor` past all due times up to `now`. Each uses one repetition.
   DueTimes TakeDue(Millis now, ScheduleCursor& cursor) const;
 

@@ -52,6 +52,9 @@ class TestEngine {
   // The outcomes of the job's runs, oldest first: "succeeded missed running".
   std::string Outcomes(const std::string& job);
 
+  const Job& job(const std::string& name) {
+    return *engine_->table().Find(name);
+  }
   const store::State& stored() const { return store_.state(); }
 
   // Everything that the engine has asked for so far.

@@ -132,7 +132,7 @@ TEST(IgnoredKeys, ComeWithTheKeyThatWasMeant) {
   EXPECT_EQ(Ignored("id: p\ncontainers: []\ninstances: 2"),
             "/p: the key 'instances' is ignored; did you mean "
             "'scaling.instances'?");
-  EXPECT_EQ(Ignored("name: j\ncommand: a\nshedule: x"),
+  EXPECT_EQ(Ignored("name: j\ncommand: a\nparents: [p]\nshedule: x"),
             "j: the key 'shedule' is ignored; did you mean 'schedule'?");
   EXPECT_EQ(Ignored(R"({"id":"a","mem":1,"mem":2})"),
             "the key 'mem' occurs twice, and only the last counts");
