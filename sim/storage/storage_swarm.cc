@@ -14,6 +14,7 @@
 #include "sim/storage/storage_cluster.h"
 #include "sim/swarm/acl_changes.h"
 #include "sim/swarm/fault_injector.h"
+#include "sim/swarm/node_faults.h"
 
 namespace quorate::sim {
 namespace {
@@ -51,6 +52,7 @@ class StorageSwarm {
     for (StatefulNode* framework : storage_.frameworks()) {
       framework->reconciles = plan_.at("reconcile-operations") != 0;
     }
+    SetThresholds(cluster, plan_);
     AddVictims();
     AddVolumeWork();
     AddOperatorWork();
@@ -83,7 +85,9 @@ class StorageSwarm {
 
   void AddVictims() {
     Cluster& cluster = storage_.cluster();
-    const auto add = [this](Node* node) {
+    std::vector<Node*> nodes;
+    const auto add = [&](Node* node) {
+      nodes.push_back(node);
       injector_.Add({.host = node,
                      .process = [node] { return node->process(); },
                      .start = [node] { node->Restart(); }});
@@ -91,6 +95,7 @@ class StorageSwarm {
     std::ranges::for_each(cluster.masters(), add);
     std::ranges::for_each(cluster.agents(), add);
     std::ranges::for_each(storage_.frameworks(), add);
+    AddCrashLoops(injector_, nodes);
     for (Host* server : cluster.zookeepers()) {
       injector_.Add({.host = server, .start = [server] { server->Boot(); }});
     }
@@ -234,6 +239,7 @@ Plan DrawStoragePlan(uint64_t seed) {
   const uint64_t changes = 1 + random->Below(80);
   plan.Add({"acl-change", Kind::kWork, random->Below(3) == 0 ? changes : 0, 0,
             10000});
+  DrawRecoveryKnobs(*random, plan);
   return plan;
 }
 

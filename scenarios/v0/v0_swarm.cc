@@ -1,0 +1,52 @@
+// Swarm.V0: schedulers and executors on v0 drivers launch and kill tasks while
+// all nodes have faults. The cluster's checkers judge the tasks.
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "scenarios/scenario.h"
+#include "scenarios/support/cluster_steps.h"
+#include "sim/swarm/node_faults.h"
+
+namespace quorate::scenarios {
+namespace {
+
+sim::Plan DrawV0Plan(uint64_t seed) {
+  using Kind = sim::Plan::Kind;
+  const auto random = io::SeededRandom(seed).Split("v0 plan");
+  sim::Plan plan = sim::NodeFaults::Draw(*random);
+  plan.Add({"agents", Kind::kSize, 1 + random->Below(3), 1, 100});
+  plan.Add({"launch", Kind::kWork, 100 + random->Below(600), 0, 10000});
+  plan.Add({"kill-task", Kind::kWork, random->Below(200), 0, 10000});
+  return plan;
+}
+
+void RunV0Swarm(sim::World& world, const sim::Plan& plan) {
+  sim::ClusterOptions options = AnyElection(world);
+  options.agents = static_cast<int>(plan.at("agents"));
+  options.framework.has_executor = true;
+  options.framework.v0 = {.scheduler = true, .executor = true};
+  sim::Cluster cluster(world, options);
+  cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+  sim::NodeFaults faults(world, cluster, plan);
+  faults.Add(cluster.masters());
+  faults.Add(cluster.agents());
+  faults.Add(cluster.frameworks());
+  uint64_t tasks = 0;
+  faults.Recur("launch", [&](io::Random& random) {
+    cluster.framework().Launch(absl::StrCat("task", tasks++),
+                               absl::StrCat("sleep ", random.Below(40)));
+  });
+  faults.Recur("kill-task", [&](io::Random& random) {
+    if (tasks == 0) return;
+    cluster.framework().KillTask(absl::StrCat("task", random.Below(tasks)));
+  });
+  faults.Run();
+  cluster.AwaitService();
+  cluster.AwaitSettled();
+}
+
+const Registration v0_swarm({"Swarm.V0", nullptr, DrawV0Plan, RunV0Swarm});
+
+}  // namespace
+}  // namespace quorate::scenarios
