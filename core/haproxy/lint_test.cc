@@ -50,12 +50,10 @@ TEST(LintTest, WhatDependsOnTheBalancerIsNoProblem) {
   EXPECT_TRUE(Lint({{"/plain", {.ports = {{.number = 1}}}}}).empty());
 }
 
-TEST(LintTest, ARedirectOnTheHttpPortNeedsAHost) {
+TEST(LintTest, ARedirectOnTheHttpPortNeedsNoHost) {
   std::map<std::string, std::string> labels = {
       {"HAPROXY_0_PORT", "80"}, {"HAPROXY_0_REDIRECT_TO_HTTPS", "true"}};
-  EXPECT_TRUE(absl::StrContains(
-      Lint({{"/a", InGroup("external", 1, 0, labels)}}).at("/a").at(0),
-      "serves plain HTTP; add a VHOST label"));
+  EXPECT_TRUE(Lint({{"/a", InGroup("external", 1, 0, labels)}}).empty());
   labels["HAPROXY_0_VHOST"] = "a.test";
   EXPECT_TRUE(Lint({{"/a", InGroup("external", 1, 0, labels)}}).empty());
 }

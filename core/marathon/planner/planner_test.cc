@@ -129,6 +129,17 @@ TEST_F(RolloutTest, ScalingDownKillsTheLeastUsefulFirst) {
   EXPECT_EQ(Kills(spec, Mode::kMaintain), "3 1 2 4");
 }
 
+TEST_F(RolloutTest, KillsLeaveTheRestOnSeveralHosts) {
+  set_.SetCurrent(Spec(1, 2));
+  for (const char* host : {"a", "a", "b"})
+    Add(Spec(1, 2), Condition::kRunning, host);
+  EXPECT_EQ(Kills(*Spec(1, 2), Mode::kMaintain), "2");
+  set_.Remove(*set_.Find("2"));
+  set_.SetCurrent(Spec(2, 2));
+  Add(Spec(2, 2), Condition::kRunning, "a");
+  EXPECT_EQ(Kills(*Spec(2, 2), Mode::kReplace), "1");
+}
+
 TEST_F(RolloutTest, ScalingDownKeepsGroupsBalanced) {
   RunSpec spec = *Spec(1, 2);
   spec.constraints = {{.field = "hostname", .op = Constraint::Op::kGroupBy}};

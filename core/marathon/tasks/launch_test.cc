@@ -111,6 +111,18 @@ class LaunchTest : public testing::Test {
   MatchSettings settings_;
 };
 
+TEST(OpenOfferTest, ALonePortIsNoMoreLikelyThanAnyOther) {
+  const auto offer =
+      std::make_shared<Offer>(NewOffer("ports:[80-80,20001-20099]"));
+  std::map<int, int> draws;
+  for (uint64_t seed = 0; seed < 200; ++seed) {
+    ResourceList taken;
+    ++draws[OpenOffer(offer, seed).TakePort(0, {"*"}, &taken)];
+  }
+  EXPECT_EQ(draws.size(), 100);
+  EXPECT_EQ(draws[80], 2);
+}
+
 TEST_F(LaunchTest, NamesEveryMissingResource) {
   Define("'cmd': 'run', 'disk': 5, 'gpus': 1, 'ports': [0, 0]");
   EXPECT_EQ(Reasons(NewOffer("cpus:0.999;mem:127;ports:[1-1]")),

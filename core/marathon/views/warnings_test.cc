@@ -99,8 +99,22 @@ TEST_F(WarningsTest, OnlyAnAppWithoutAHostCanLoseTheHttpPort) {
   Expose("/c", "c.test", ",'HAPROXY_0_PORT':'80'");
   EXPECT_EQ(Of("/c"), "");
   Expose("/a", "", ",'HAPROXY_0_PORT':'80'");
-  EXPECT_TRUE(StrContains(Of("/a"), "already belongs to port 0 of /b"));
-  EXPECT_EQ(Of("/b"), "");
+  EXPECT_EQ(Of("/a") + Of("/b"), "");
+  Expose("/d", "", ",'HAPROXY_0_PORT':'80'");
+  EXPECT_TRUE(StrContains(Of("/d"), "already belongs to port 0 of /a"));
+}
+
+TEST_F(WarningsTest, AskingForOneThingCostsNeitherANameNorAHost) {
+  Expose("/third", "third.test", ",'HAPROXY_0_PORT':'80'");
+  Expose("/shop/db", "db.test");
+  Expose("/db-shop", "db.test");
+  EXPECT_TRUE(StrContains(Of("/db-shop"), "name db-shop leads to /shop/db"));
+  Expose("/shop/db", "db.test", ",'HAPROXY_0_PORT':'80'");
+  EXPECT_EQ(Of("/shop/db"), "");
+  EXPECT_TRUE(StrContains(Of("/db-shop"), "name db-shop leads to /shop/db"));
+  const RunSpecPtr holder = catalog().FindSpec("/shop/db");
+  EXPECT_EQ(DecodeSpec(EncodeSpec(*holder)).value()->contested_claims,
+            (std::map<std::string, Version>{{"port 80", holder->version}}));
 }
 
 TEST_F(WarningsTest, CoversPodsAndTheMembersOfOneGroup) {

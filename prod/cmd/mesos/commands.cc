@@ -73,7 +73,7 @@ constexpr Command kCommands[] = {
     {"roles", "each role with its weight, resources and quota", ShowRoles},
     {"drain", "moves services away and empties an agent", Drain},
     {"maintain", "schedules the downtime of hosts", Maintain},
-    {"rebalance", "spreads instances as their constraints ask", Rebalance},
+    {"rebalance", "spreads instances over hosts and zones", Rebalance},
     {"log", "the masters' replicated log", ShowReplicatedLog},
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},

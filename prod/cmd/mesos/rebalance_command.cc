@@ -20,9 +20,10 @@ namespace {
 
 constexpr char kRebalanceUsage[] = R"(usage: mesos rebalance [flags] [APP]
 
-Moves instances until they are spread as their GROUP_BY, UNIQUE and MAX_PER
-constraints ask, within their upgradeStrategy. APP is an app, a pod or a group;
-without it, all are rebalanced. Exits with 3 if a spread stays uneven.
+Moves instances, within their upgradeStrategy, until they are spread over hosts
+and zones, and as their GROUP_BY, UNIQUE and MAX_PER constraints ask. APP is an
+app, a pod or a group; without it, all are rebalanced. Exits with 3 if the
+spread of a constraint stays uneven.
 
   --dry-run         show the moves, and change nothing
   --wait=TIME       exit with 3 if the moves take longer; they go on

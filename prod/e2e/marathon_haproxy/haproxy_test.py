@@ -77,6 +77,14 @@ class HaproxyTest(BridgeTest):
         self.assertEqual(fetch(self.ports[2]).status, 403)
         self.assertEqual(fetch(http, Host="unknown.test").status, 503)
 
+    def test_a_request_that_crashes_an_instance_reaches_no_other(self):
+        self.put("web", self.ports[0], instances=3)
+        self.await_service(self.ports[0], 3)
+        self.assertEqual(fetch(self.ports[0], "/crash").status, 502)
+        self.assertEqual(len(list(self.folder.glob("crashed-*"))), 1)
+        self.assertEqual([fetch(self.ports[0]).status for _ in range(4)],
+                         [200] * 4)
+
     def test_a_bad_app_affects_no_other(self):
         self.put("web", self.ports[0], VHOST="a.test")
         self.await_service(self.ports[0])

@@ -154,6 +154,40 @@ class LabelsTest(BridgeTest):
             self.bridge.launch()
         self.assertEqual(self.bridge.count_in_log("did not start"), 0)
 
+    def test_of_two_templates_that_clash_the_served_one_stays(self):
+        self.relaunch("--allow_template_labels=true")
+        head = "backend {backend}\n id 77\n"
+        self.put("old", self.ports[0], BACKEND_HEAD=head)
+        self.await_service(self.ports[0])
+        self.put("new", self.ports[1], BACKEND_HEAD=head)
+        self.await_note("not serving port 0 of /new")
+        self.relaunch()
+        self.put("plain", self.ports[2])
+        self.await_service(self.ports[2])
+        self.assertEqual([fetch(port).status for port in self.ports[:2]],
+                         [200, 0])
+        self.call("DELETE", "/v2/apps/old?force=true")
+        self.await_service(self.ports[1])
+        self.assertEqual(self.bridge.count_in_log("failed to reload"), 0)
+
+    def test_only_an_app_without_a_host_is_the_default(self):
+        http, https = self.bridge.http_port, self.bridge.https_port
+        self.put("a", self.ports[0], PORT=str(http), VHOST="a.test",
+                 PATH="/public")
+        await_true("/a is served",
+                   lambda: fetch(http, "/public", Host="a.test").status == 200)
+        self.assertIsNone(self.revision_at("a.test"))
+        self.assertIsNone(self.revision_at("b.test"))
+
+        self.put("rest", self.ports[1], PORT=str(http),
+                 REDIRECT_TO_HTTPS="true")
+        tls = ssl.create_default_context(cafile=self.certificate)
+        await_true("HTTPS",
+                   lambda: fetch(https, tls=tls, Host="b.test").status == 200)
+        self.assertEqual(fetch(http, "/x", Host="b.test").headers["location"],
+                         "https://b.test:%d/x" % https)
+        self.assertEqual(fetch(http, "/public", Host="a.test").status, 200)
+
     def test_marathon_shows_what_only_the_balancer_knows(self):
         taken = "not serving port %d" % self.ports[0]
         with socket.create_server((HOST, self.ports[0])):

@@ -2,8 +2,9 @@
 
     web.py DIRECTORY REVISION
 
-/health fails while DIRECTORY has a file named after the port. Any other request
-gets a JSON description of itself.
+/health fails while DIRECTORY has a file named after the port. /crash ends the
+process, and leaves a file there. Any other request gets a JSON
+description of itself.
 """
 
 import http.server
@@ -22,6 +23,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.path == "/crash":
+            pathlib.Path(sys.argv[1], "crashed-" + PORT).touch()
+            os._exit(1)
         sick = pathlib.Path(sys.argv[1], PORT).exists()
         body = json.dumps({
             "revision": sys.argv[2], "port": int(PORT), "path": self.path,
