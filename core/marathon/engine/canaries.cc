@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/policy.h"
 
 namespace quorate::marathon {
@@ -26,6 +27,18 @@ bool AreCanariesAvailable(const Workload& workload) {
   };
   return count(Availability::kAvailable) + count(Availability::kLeaving) >=
          CanaryPolicyOf(*workload.active).instances;
+}
+
+// True if the deployment has changed the number of stable instances, and they
+// are not all available yet.
+bool IsScalingStable(const Workload& workload) {
+  const RunSpec& stable = *workload.canary->stable;
+  const auto count = [&](Availability availability) {
+    return workload.instances.Count(Config::kOutdated, availability);
+  };
+  return stable.last_scaling_at == workload.active->version &&
+         count(Availability::kAvailable) + count(Availability::kLeaving) <
+             HoldOf(*workload.active, stable).stable;
 }
 
 }  // namespace
@@ -71,8 +84,10 @@ void Canaries::OnEvaluated(Workload& workload) {
     healthy_periods_.erase(workload.id);
     return;
   }
-  if (workload.canary->phase == Canary::Phase::kStarting)
+  if (workload.canary->phase == Canary::Phase::kStarting) {
+    if (IsScalingStable(workload)) return;
     Enter(workload, Canary::Phase::kHeld);
+  }
   const auto period = CanaryPolicyOf(*workload.active).promote_after;
   if (!period || healthy_periods_.contains(workload.id)) return;
   healthy_periods_[workload.id] =

@@ -13,6 +13,8 @@
 #include "absl/strings/str_split.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/definitions.h"
+#include "core/marathon/engine/pinned_images.h"
+#include "core/marathon/engine/takeover.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/planner/rollout.h"
@@ -29,6 +31,7 @@ constexpr absl::string_view kLocksPayload = "quorate/marathon/locks";
 
 // A new leader needs time to confirm instances before it judges a deadline.
 constexpr io::Duration kTimeAfterFailover = std::chrono::seconds(30);
+constexpr io::Duration kBarrierPollInterval = std::chrono::milliseconds(100);
 
 absl::Status Locked(const std::set<std::string>& deployments) {
   absl::Status status = absl::AbortedError(
@@ -48,7 +51,7 @@ absl::Status NoSuchDeployment(const std::string& id) {
 absl::Status KeepsVolumes(const Change& change) {
   for (const auto& [id, spec] : change.specs) {
     if (!spec.before || !spec.after || !HasPersistentVolumes(*spec.before) ||
-        ReservationShape(*spec.before) == ReservationShape(*spec.after)) {
+        VolumeLayout(*spec.before) == VolumeLayout(*spec.after)) {
       continue;
     }
     return InvalidField(
@@ -68,7 +71,7 @@ std::vector<std::string> IdsWithNewData(const State& state,
     if (!spec.after || !HasPersistentVolumes(*spec.after)) continue;
     const bool existed =
         spec.before && HasPersistentVolumes(*spec.before) &&
-        ReservationShape(*spec.before) == ReservationShape(*spec.after);
+        VolumeLayout(*spec.before) == VolumeLayout(*spec.after);
     if (!existed &&
         std::ranges::any_of(state.ReservationsOf(id), &Reservation::has_data)) {
       ids.push_back(id);
@@ -77,31 +80,31 @@ std::vector<std::string> IdsWithNewData(const State& state,
   return ids;
 }
 
-// Makes the upgrades in `change` start from the definition that still serves,
-// where they supersede a verified upgrade. A rollback is not verified, so one
-// to the superseded definition could replace the only instances that work.
-void SkipUnverifiedDefinitions(const State& state, Change& change) {
-  for (auto& [id, spec] : change.specs) {
-    const Workload* workload = state.FindWorkload(id);
-    if (workload == nullptr || !workload->verifying || !workload->replacing ||
-        workload->canary || !spec.Restarts() ||
-        workload->instances.Live(Config::kOutdated) == 0) {
-      continue;
-    }
-    const Deployment& running = state.deployments.at(workload->deployment_id);
-    const RunSpecPtr& serving = running.plan->change->specs.at(id).before;
-    if (serving &&
-        serving->last_config_change_at < spec.after->last_config_change_at) {
-      spec.before = serving;
-    }
-  }
+// True if `step` scales or upgrades, or did so before a takeover emptied it.
+bool LaunchesInstances(const Step& step) {
+  return step.empty() || step.front().type == Action::Type::kScale ||
+         step.front().type == Action::Type::kRestart;
 }
 
-// What a deployment of `change` carries out if it supersedes others.
-ChangePtr PlanForced(const State& state, const Change& change, bool verify) {
-  Change planned = FromStableDefinitions(state, change);
-  if (verify) SkipUnverifiedDefinitions(state, planned);
-  return std::make_shared<const Change>(std::move(planned));
+// A deployment that `plan` awaits and that has failed or been undone, or null.
+const DeploymentOutcome* FailedAwaited(const State& state,
+                                       const DeploymentPlan& plan) {
+  if (!plan.rollback_of.empty()) return nullptr;
+  for (const std::string& id : plan.awaited) {
+    const DeploymentOutcome* outcome = state.FindOutcome(id);
+    if (outcome != nullptr &&
+        (outcome->result == DeploymentOutcome::Result::kFailed ||
+         !outcome->rollback_id.empty())) {
+      return outcome;
+    }
+  }
+  return nullptr;
+}
+
+bool AwaitsAnother(const State& state, const DeploymentPlan& plan) {
+  return std::ranges::any_of(plan.awaited, [&](const std::string& id) {
+    return state.deployments.contains(id);
+  });
 }
 
 bool IsComplete(const Workload& workload, const SpecChange& change) {
@@ -118,6 +121,8 @@ bool IsComplete(const Workload& workload, const SpecChange& change) {
   return HasConverged(instances, *change.after, Mode::kMaintain);
 }
 
+bool HoldsPorts() { return !Mutated(NamedBug("marathon.frees_ports_at_once")); }
+
 bool RollsBack(const RunSpec& spec) {
   return FailurePolicyOf(spec).on_failure ==
          FailurePolicy::OnFailure::kRollback;
@@ -132,10 +137,14 @@ std::vector<std::string> LockingDeployments(const absl::Status& status) {
 }
 
 Deployer::Deployer(Context& context)
-    : context_(context), canaries_(context, [this](const Workload& workload) {
-        StartDeadlines(context_.state.deployments.at(workload.deployment_id),
-                       io::Duration::zero());
-      }) {}
+    : context_(context),
+      canaries_(context,
+                [this](const Workload& workload) {
+                  StartDeadlines(
+                      context_.state.deployments.at(workload.deployment_id),
+                      io::Duration::zero());
+                }),
+      name_servers_(context.clock) {}
 
 void Deployer::Recover() {
   for (const DeploymentOutcome& outcome : context_.state.outcomes) {
@@ -184,13 +193,72 @@ absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force,
   }
   const std::string id = context_.random.Uuid();
   const auto stored = std::make_shared<const Change>(*std::move(change));
-  const ChangePtr planned =
-      locks.empty() ? stored : PlanForced(state, *stored, verify);
+  const DeploymentPlan draft{.id = id, .change = stored, .verify = verify};
+  return locks.empty() ? Start(stored, draft)
+                       : StartForced(stored, draft, locks);
+}
+
+Submitted Deployer::StartForced(const ChangePtr& change, DeploymentPlan draft,
+                                const std::set<std::string>& locks) {
+  State& state = context_.state;
+  Takeover takeover = PlanTakeover(state, *change, draft.verify);
+  std::vector<Deployment> remainders;
+  std::map<std::string, std::set<std::string>> successors;
   for (const std::string& lock : locks) {
-    End(lock, Result::kCancelled,
-        absl::StrCat("The forced deployment ", id, " has superseded it."));
+    std::string reason =
+        absl::StrCat("The forced deployment ", draft.id, " has superseded it.");
+    successors[lock] = {draft.id};
+    if (const auto rest = RemainderOf(state, state.deployments.at(lock), draft,
+                                      context_.random.Uuid())) {
+      for (const auto& [id, entry] : rest->plan->change->specs)
+        state.WorkloadFor(id).deployment_id = rest->plan->id;
+      absl::StrAppend(&reason, " Deployment ", rest->plan->id,
+                      " continues with its other apps and pods.");
+      successors[lock].insert(rest->plan->id);
+      remainders.push_back(*rest);
+    }
+    End(lock, Result::kCancelled, reason);
   }
-  return Start(stored, {.id = id, .change = planned, .verify = verify});
+  for (const auto& [id, canary] : takeover.promoted)
+    state.WorkloadFor(id).canary = canary;
+  ChangePtr unapplied = change;
+  if (!takeover.abandoned.specs.empty()) {
+    ApplyChange(context_, change);
+    const absl::StatusOr<Change> undo =
+        Revert(state.catalog, takeover.abandoned, NextVersion());
+    LOG_IF(WARNING, !undo.ok()) << "deployment " << draft.id
+                                << " cannot restore the stable definitions: "
+                                << undo.status().message();
+    unapplied = std::make_shared<const Change>(undo.value_or(Change()));
+    for (const auto& [id, entry] : unapplied->specs)
+      takeover.change.specs.at(id).after = entry.after;
+  }
+  draft.change = std::make_shared<const Change>(std::move(takeover.change));
+  draft.verify = takeover.verify;
+  Start(unapplied, draft);
+  for (const Deployment& rest : remainders)
+    state.deployments[rest.plan->id] = rest;
+  for (const auto& [lock, ids] : successors) ReplaceAwaited(lock, ids);
+  for (const Deployment& rest : remainders) {
+    Deployment& deployment = state.deployments.at(rest.plan->id);
+    context_.journal.Save(*deployment.plan);
+    Track(deployment, kTimeAfterFailover);
+    RunSteps(deployment);
+  }
+  return {.deployment_id = draft.id, .change = change};
+}
+
+void Deployer::ReplaceAwaited(const std::string& id,
+                              const std::set<std::string>& successors) {
+  for (auto& [own_id, deployment] : context_.state.deployments) {
+    if (!deployment.plan->awaited.contains(id)) continue;
+    DeploymentPlan plan = *deployment.plan;
+    plan.awaited.erase(id);
+    plan.awaited.insert(successors.begin(), successors.end());
+    context_.journal.Save(plan);
+    deployment.plan = std::make_shared<const DeploymentPlan>(std::move(plan));
+    StartDeadlines(deployment, io::Duration::zero());
+  }
 }
 
 absl::Status Deployer::Cancel(const std::string& id) {
@@ -205,7 +273,8 @@ absl::StatusOr<Submitted> Deployer::RollBack(const std::string& id) {
 }
 
 Submitted Deployer::Start(const ChangePtr& change, DeploymentPlan draft) {
-  draft.steps = Plan(context_.state.catalog, *draft.change);
+  draft.steps = Plan(context_.state.catalog, *draft.change,
+                     draft.rollback_of.empty() ? Stops::kLast : Stops::kFirst);
   const auto plan = std::make_shared<const DeploymentPlan>(std::move(draft));
   const std::string& id = plan->id;
   LOG(INFO) << "starting deployment " << id << " of "
@@ -213,6 +282,7 @@ Submitted Deployer::Start(const ChangePtr& change, DeploymentPlan draft) {
             << plan->steps.size() << " steps";
   ++counters_.started;
   last_version_ = std::max(last_version_, plan->change->version);
+  PinReplacedImages(*plan->change, context_.state);
   ApplyChange(context_, change);
   context_.journal.Save(*plan);
   context_.Emit({.type = Type::kGroupChangeSuccess, .plan = plan});
@@ -228,6 +298,7 @@ void Deployer::Track(const Deployment& deployment, io::Duration least_time) {
   for (const auto& [id, change] : plan.change->specs) {
     context_.state.WorkloadFor(id).deployment_id = plan.id;
   }
+  if (HoldsPorts()) context_.state.catalog.HoldPorts(*plan.change);
   canaries_.Begin(plan);
   StartDeadlines(deployment, least_time);
 }
@@ -237,8 +308,12 @@ void Deployer::StartDeadlines(const Deployment& deployment,
   const DeploymentPlan& plan = *deployment.plan;
   Progress& progress = progress_[plan.id];
   progress.deadlines.clear();
-  if (!plan.rollback_of.empty()) return;
+  if (!plan.rollback_of.empty() || AwaitsAnother(context_.state, plan)) return;
   io::WallTime start = plan.change->version;
+  for (const std::string& id : plan.awaited) {
+    if (const DeploymentOutcome* outcome = context_.state.FindOutcome(id))
+      start = std::max(start, outcome->finished_at);
+  }
   for (const auto& [id, change] : plan.change->specs) {
     const std::optional<Canary>& canary = context_.state.WorkloadFor(id).canary;
     if (!canary) continue;
@@ -251,8 +326,7 @@ void Deployer::StartDeadlines(const Deployment& deployment,
       const RunSpecPtr& spec = plan.change->specs.at(action.id).after;
       const std::optional<io::Duration> deadline =
           spec ? FailurePolicyOf(*spec).deploy_deadline : std::nullopt;
-      const bool finished = step == deployment.step &&
-                            !progress.unfinished.empty() &&
+      const bool finished = step == deployment.step && progress.started &&
                             !progress.unfinished.contains(action.id);
       if (!deadline || finished) continue;
       progress.deadlines[action.id].Start(
@@ -267,7 +341,7 @@ void Deployer::RunSteps(Deployment& deployment) {
   const DeploymentPlanPtr plan = deployment.plan;
   while (deployment.step < plan->steps.size()) {
     StartStep(deployment);
-    if (!progress_.at(plan->id).unfinished.empty()) {
+    if (!MayCompleteStep(deployment)) {
       return context_.journal.SaveStep(deployment);
     }
     CompleteStep(deployment);
@@ -279,6 +353,7 @@ void Deployer::StartStep(const Deployment& deployment) {
   const DeploymentPlanPtr& plan = deployment.plan;
   context_.Emit(
       {.type = Type::kDeploymentInfo, .plan = plan, .step = deployment.step});
+  progress_.at(plan->id).started = true;
   for (const Action& action : plan->steps[deployment.step]) {
     // A new definition gets its instances from a later kScale.
     if (action.type == Action::Type::kStart) continue;
@@ -301,6 +376,33 @@ void Deployer::CompleteStep(Deployment& deployment) {
   ++deployment.step;
 }
 
+bool Deployer::MayCompleteStep(const Deployment& deployment) {
+  const DeploymentPlan& plan = *deployment.plan;
+  Progress& progress = progress_.at(plan.id);
+  if (!progress.unfinished.empty()) return false;
+  const size_t next = deployment.step + 1;
+  if (next == plan.steps.size()) return true;
+  if (AwaitsAnother(context_.state, plan)) return false;
+  if (!LaunchesInstances(plan.steps[deployment.step]) ||
+      !LaunchesInstances(plan.steps[next]))
+    return true;
+  if (!progress.barrier) progress.barrier = name_servers_.Raise();
+  if (name_servers_.HavePassed(*progress.barrier)) {
+    progress.barrier.reset();
+    return true;
+  }
+  progress.barrier_poll = context_.clock.RunAfter(
+      kBarrierPollInterval,
+      [this, id = plan.id] { Advance(context_.state.deployments.at(id)); });
+  return false;
+}
+
+void Deployer::Advance(Deployment& deployment) {
+  if (!MayCompleteStep(deployment)) return;
+  CompleteStep(deployment);
+  RunSteps(deployment);
+}
+
 void Deployer::OnEvaluated(Workload& workload) {
   Deployment& deployment =
       context_.state.deployments.at(workload.deployment_id);
@@ -309,7 +411,17 @@ void Deployer::OnEvaluated(Workload& workload) {
     return Fail(plan->id, absl::StrCat(workload.id, ": ", workload.rejection),
                 RollsBack(*workload.active));
   }
-  if (!workload.deploying) return;
+  if (const DeploymentOutcome* failed = FailedAwaited(context_.state, *plan)) {
+    return Fail(
+        plan->id,
+        absl::StrCat("deployment ", failed->id,
+                     ", which took over one of its steps, did not succeed"),
+        /*roll_back=*/true);
+  }
+  if (!workload.deploying) {
+    if (progress_.at(plan->id).started) Advance(deployment);
+    return;
+  }
   const SpecChange& change = plan->change->specs.at(workload.id);
   if (workload.suspended) {
     // A user who sets just QUORATE_MAX_FAILURES expects to find the app
@@ -331,9 +443,7 @@ void Deployer::OnEvaluated(Workload& workload) {
   Progress& progress = progress_.at(plan->id);
   progress.deadlines.erase(workload.id);
   progress.unfinished.erase(workload.id);
-  if (!progress.unfinished.empty()) return;
-  CompleteStep(deployment);
-  RunSteps(deployment);
+  Advance(deployment);
 }
 
 void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
@@ -354,7 +464,7 @@ void Deployer::Fail(const std::string& id, const std::string& reason,
   std::string text = reason;
   if (!kept.empty()) {
     absl::StrAppend(&text,
-                    "; a rollback would destroy persistent volumes, so these "
+                    "; these have data in new persistent volumes, and "
                     "stay until they are deployed again or deleted: ",
                     absl::StrJoin(kept, ", "));
   }
@@ -393,6 +503,7 @@ void Deployer::End(const std::string& id, Result result,
   const auto [plan, step] = state.deployments.at(id);
   for (const auto& [spec_id, change] : plan->change->specs) {
     Workload& workload = state.WorkloadFor(spec_id);
+    if (workload.deployment_id != plan->id) continue;  // A remainder has it.
     workload.deployment_id.clear();
     workload.deploying = workload.replacing = workload.verifying = false;
     workload.rejection.clear();
@@ -423,6 +534,12 @@ void Deployer::End(const std::string& id, Result result,
   context_.journal.Delete(*plan);
   state.deployments.erase(plan->id);
   progress_.erase(plan->id);
+  if (HoldsPorts()) state.catalog.ReleasePorts(*plan->change);
+  for (const auto& [other_id, other] : state.deployments) {
+    if (!other.plan->awaited.contains(plan->id)) continue;
+    StartDeadlines(other, io::Duration::zero());
+    context_.Touch(state.WorkloadFor(other.plan->change->specs.begin()->first));
+  }
 }
 
 }  // namespace quorate::marathon

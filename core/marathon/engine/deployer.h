@@ -8,6 +8,7 @@
 #define QUORATE_CORE_MARATHON_ENGINE_DEPLOYER_H_
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -17,6 +18,7 @@
 #include "core/marathon/engine/canaries.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/engine.h"
+#include "core/marathon/engine/name_servers.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -41,6 +43,8 @@ class Deployer {
   // Completes or fails the action that acts on `workload`, if it is time to.
   void OnEvaluated(Workload& workload);
 
+  NameServers& name_servers() { return name_servers_; }
+
   struct Counters {
     int64_t started = 0;
     int64_t dismissed = 0;  // Refused at max_running_deployments.
@@ -55,19 +59,33 @@ class Deployer {
   struct Progress {
     std::set<std::string> unfinished;  // The ids in the running step.
     std::map<std::string, http::Timeout> deadlines;  // By the id that has one.
+    bool started = false;  // Whether `unfinished` has been filled in.
+    // Set while the next step waits for the name servers.
+    std::optional<NameServers::Barrier> barrier;
+    io::Timer barrier_poll;
   };
 
   // Applies `change` to the catalog and carries out `draft`, whose steps it
   // fills in.
   Submitted Start(const ChangePtr& change, DeploymentPlan draft);
+  // Like Start, for a change of ids that the deployments `locks` hold.
+  Submitted StartForced(const ChangePtr& change, DeploymentPlan draft,
+                        const std::set<std::string>& locks);
+  // Makes the deployments that await `id` await `successors` instead.
+  void ReplaceAwaited(const std::string& id,
+                      const std::set<std::string>& successors);
   // Locks the workloads and starts the deadlines.
   void Track(const Deployment& deployment, io::Duration least_time);
-  // Deadlines pause while canaries are held, and start again at a promotion.
+  // Deadlines pause while canaries are held or another deployment is awaited,
+  // and then start again.
   void StartDeadlines(const Deployment& deployment, io::Duration least_time);
   // Starts the deployment's step, and the next ones while they need no waiting.
   void RunSteps(Deployment& deployment);
   void StartStep(const Deployment& deployment);
   void CompleteStep(Deployment& deployment);
+  bool MayCompleteStep(const Deployment& deployment);
+  // Goes on to the next steps if the running one may complete.
+  void Advance(Deployment& deployment);
 
   void OnDeadline(const std::string& id, const RunSpec& spec);
   void Fail(const std::string& id, const std::string& reason, bool roll_back);
@@ -79,6 +97,7 @@ class Deployer {
 
   Context& context_;
   Canaries canaries_;
+  NameServers name_servers_;
   std::map<std::string, Progress> progress_;  // By deployment id.
   // That of the latest deployment. The catalog's is older if it changed
   // nothing.

@@ -360,6 +360,8 @@ std::string Engine::WaitReason(const Workload& workload) const {
   return absl::StrCat("Marathon is not connected to a Mesos master; ", reason);
 }
 
+NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
+
 void Engine::SetObserver(Observer observer) {
   core_->context.observer = std::move(observer);
 }

@@ -40,6 +40,7 @@ class Store;
 namespace quorate::marathon {
 
 struct Adoption;
+class NameServers;
 
 struct Submitted {
   std::string deployment_id;
@@ -77,8 +78,9 @@ class Engine {
   // Evaluates `edit`, applies its change and starts a deployment. An empty
   // change is a deployment that succeeds at once. Errors, which change nothing:
   // those of `edit`; Aborted if other deployments lock an affected id, unless
-  // `force` cancels them; ResourceExhausted at max_running_deployments.
-  // With `verify`, the deployment fails unless its new instances stay up.
+  // `force` takes the id from them; ResourceExhausted at
+  // max_running_deployments. With `verify`, the deployment fails unless its new
+  // instances stay up.
   absl::StatusOr<Submitted> Submit(const Edit& edit, bool force,
                                    bool verify = false);
   // The version that Submit would give to an edit now; for dry runs.
@@ -135,6 +137,9 @@ class Engine {
   // "2 instances wait for offers: InsufficientCpus on 3 agents". Empty if it
   // is.
   std::string WaitReason(const Workload& workload) const;
+
+  // The name servers report their progress to this.
+  NameServers& name_servers();
 
   // Events are built only while there is an observer. Null removes it.
   void SetObserver(Observer observer);

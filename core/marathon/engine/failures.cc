@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/pinned_images.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 
@@ -118,6 +119,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
                              .time = now,
                              .version = instance.spec->version};
   }
+  UnpinMissingImages(message, workload);
   const bool delays = ending != Ending::kUnhealthy && ending != Ending::kLost;
   if (workload.instances.IsCurrent(instance)) {
     const BackoffStrategy& strategy = workload.active->backoff;

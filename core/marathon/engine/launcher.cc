@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/marathon/engine/pinned_images.h"
 #include "core/marathon/health/monitor.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/state/suspects.h"
@@ -351,8 +352,10 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
     context_.Save(workload);
   }
   VLOG(1) << "launching " << instance.id << " on " << agent->hostname;
+  mesos::v1::Offer::Operation& launch = *slot.operations()->Add();
   BuildLaunch(tracker_.Add(std::move(instance)), std::move(allocation),
-              SettingsFor(*spec), slot.operations()->Add());
+              SettingsFor(*spec), &launch);
+  UsePinnedImages(workload, *spec, launch);
   ++slot.launches;
   workload.queue->offers.RecordUsed(agent->id, now);
   ++counters_.launches;

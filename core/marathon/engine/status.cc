@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/marathon/engine/pinned_images.h"
 #include "core/marathon/health/checks.h"
 #include "core/marathon/tasks/checks.h"
 
@@ -101,6 +102,10 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
   }
   effect.task_changed |= UpdateAddresses(status, task);
   effect.task_changed |= UpdateCheck(status, task);
+  if (task.image_digest.empty()) {
+    task.image_digest = ImageDigestOf(status);
+    effect.task_changed |= !task.image_digest.empty();
+  }
   instance.confirmed = true;
   if (instance.condition() == Condition::kUnreachable) {
     instance.unreachable_since = instance.unreachable_since.value_or(now);

@@ -113,8 +113,7 @@ std::string ProblemOf(const Instance& instance) {
   const RunSpec& spec = *instance.spec;
   if (HasHealthChecks(spec) && !instance.healthy().has_value())
     return "not yet healthy";
-  if (spec.app() && !spec.app()->readiness_checks.empty())
-    return "not yet ready";
+  if (!instance.PassesChecks()) return "not yet ready";
   return StrCat("not yet up for ", WholeSeconds(MinUptimeOf(spec)), " s");
 }
 
@@ -144,7 +143,16 @@ std::string RoleObstacle(const State& state, const std::string& role) {
 std::string WaitReason(const State& state, const Workload& workload,
                        io::Instant now) {
   if (!workload.deployment_id.empty() && !workload.deploying) {
-    return "its deployment is at another step";
+    const Deployment& deployment = state.deployments.at(workload.deployment_id);
+    for (const std::string& id : deployment.plan->awaited) {
+      if (state.deployments.contains(id))
+        return StrCat("its deployment waits for deployment ", id);
+    }
+    // An action of the running step may have finished before the others.
+    if (!std::ranges::binary_search(deployment.plan->steps.at(deployment.step),
+                                    workload.id, {}, &Action::id)) {
+      return "its deployment is at another step";
+    }
   }
   const InstanceSet& instances = workload.instances;
   std::vector<std::string> parts;

@@ -1,0 +1,118 @@
+#include "core/marathon/engine/takeover.h"
+
+#include <memory>
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "core/marathon/engine/canaries.h"
+
+namespace quorate::marathon {
+namespace {
+
+bool TakesOverAll() {
+  return Mutated(NamedBug("marathon.force_takes_over_all"));
+}
+
+// The definition that a verified upgrade of `workload` has yet to replace, or
+// null.
+RunSpecPtr StillServing(const State& state, const Workload& workload) {
+  const DeploymentPlan& plan =
+      *state.deployments.at(workload.deployment_id).plan;
+  const SpecChange& upgrade = plan.change->specs.at(workload.id);
+  if (!upgrade.Restarts() || !(plan.verify || workload.canary)) return nullptr;
+  const bool is_due = SpecChange{workload.active, upgrade.after}.Restarts();
+  return is_due || workload.instances.Live(Config::kOutdated) > 0
+             ? upgrade.before
+             : nullptr;
+}
+
+RunSpecPtr ScaledLike(RunSpec stable, const RunSpec& wanted) {
+  stable.instances = wanted.instances;
+  stable.last_scaling_at = wanted.version;
+  return std::make_shared<const RunSpec>(std::move(stable));
+}
+
+void TakeOverByScaling(const State& state, const Workload& workload,
+                       Takeover& takeover) {
+  SpecChange& entry = takeover.change.specs.at(workload.id);
+  const std::optional<Canary>& canary = workload.canary;
+  const bool stops = entry.after->instances == 0;
+  if (canary && canary->phase != Canary::Phase::kPromoted) {
+    const RunSpecPtr stable = ScaledLike(*canary->stable, *entry.after);
+    if (stops) {
+      takeover.abandoned.specs[workload.id] = {stable, entry.after};
+    } else {
+      entry.before = stable;
+    }
+    return;
+  }
+  const RunSpecPtr serving = StillServing(state, workload);
+  if (!serving || stops) return;
+  entry.before = serving;
+  takeover.verify = true;
+  if (canary) takeover.promoted[workload.id] = *canary;
+}
+
+}  // namespace
+
+Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
+  Takeover takeover{.change = FromStableDefinitions(state, forced),
+                    .verify = verify};
+  for (const auto& [id, entry] : forced.specs) {
+    if (!entry.before || !entry.after) continue;
+    const Workload& workload = *state.FindWorkload(id);
+    if (workload.deployment_id.empty()) continue;
+    if (!entry.Restarts()) {
+      if (!TakesOverAll()) TakeOverByScaling(state, workload, takeover);
+      continue;
+    }
+    // A rollback is not verified, so one to the superseded definition could
+    // replace the only instances that work.
+    const RunSpecPtr serving = StillServing(state, workload);
+    if (verify && serving && !workload.canary &&
+        serving->last_config_change_at < entry.after->last_config_change_at) {
+      takeover.change.specs.at(id).before = serving;
+    }
+  }
+  return takeover;
+}
+
+std::optional<Deployment> RemainderOf(const State& state,
+                                      const Deployment& running,
+                                      const DeploymentPlan& forced,
+                                      const std::string& id) {
+  DeploymentPlan plan = *running.plan;
+  plan.id = id;
+  plan.steps.clear();
+  Change change = *plan.change;
+  size_t current = 0;
+  bool has_work = false;
+  bool follows_forced = false;
+  for (size_t i = 0; i < running.plan->steps.size(); ++i) {
+    Step step;
+    bool lost_work = false;
+    for (const Action& action : running.plan->steps[i]) {
+      const bool unfinished =
+          i > running.step ||
+          (i == running.step && state.FindWorkload(action.id)->deploying);
+      if (forced.change->specs.contains(action.id)) {
+        change.specs.erase(action.id);
+        lost_work |= unfinished;
+      } else {
+        step.push_back(action);
+        has_work |= unfinished;
+      }
+    }
+    if (follows_forced && !step.empty()) plan.awaited.insert(forced.id);
+    follows_forced |= lost_work;
+    if (i == running.step) current = plan.steps.size();
+    if (i == running.step || !step.empty())
+      plan.steps.push_back(std::move(step));
+  }
+  if (!has_work || TakesOverAll()) return std::nullopt;
+  plan.change = std::make_shared<const Change>(std::move(change));
+  return Deployment{std::make_shared<const DeploymentPlan>(std::move(plan)),
+                    current};
+}
+
+}  // namespace quorate::marathon
