@@ -3,7 +3,8 @@
 //   load --master=127.0.0.1:5050 --agents=500
 //
 // runs scripted agents, which report every task as running at once. It prints
-// "registered" when all have registered.
+// "registered" when all have registered. With --shapes=FILE, it runs one agent
+// for each line of the file, such as "cpus:32;mem:4096".
 //
 //   load --master=127.0.0.1:5050 --launch=10000
 //
@@ -15,10 +16,12 @@
 #include <chrono>
 #include <cstdio>
 #include <deque>
+#include <fstream>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/flags/flags.h"
@@ -158,18 +161,28 @@ void Main(int argc, char** argv) {
   std::string master;
   int agents = 0;
   int launch = 0;
+  std::string shapes_file;
   std::string ports = "31000-32000";
   flags::FlagSet flags({.name = "load",
                         .summary = "scripted agents, or a bare framework",
                         .synopsis = "load --master=IP:PORT [flags]"});
   flags.Add(&master, "master", "The master's address.").Required();
   flags.Add(&agents, "agents", "How many agents to run.");
+  flags.Add(&shapes_file, "shapes",
+            "A file with the resources of more agents.");
   flags.Add(&ports, "ports", "The range of ports that each agent offers.");
   flags.Add(&launch, "launch", "How many tasks to launch.");
   prod::LoadFlags(argc, argv, &flags);
   prod::InitLogging("load", {.logging_level = "ERROR"});
   const absl::StatusOr<io::Endpoint> endpoint = io::ParseEndpoint(master);
   if (!endpoint.ok()) prod::FailUsage("load", endpoint.status().message());
+  std::vector<std::string> shapes(agents, kAgentResources);
+  if (!shapes_file.empty()) {
+    std::ifstream file(shapes_file);
+    if (!file) prod::FailUsage("load", "cannot read " + shapes_file);
+    for (std::string line; std::getline(file, line);) shapes.push_back(line);
+  }
+  agents = static_cast<int>(shapes.size());
 
   prod::EventLoop loop;
   prod::Environment environment(&loop, {});
@@ -177,7 +190,7 @@ void Main(int argc, char** argv) {
   std::deque<ScriptedAgent> scripted;
   for (int i = 0; i < agents; ++i) {
     scripted.emplace_back(environment, *endpoint, i,
-                          absl::StrCat(kAgentResources, ";ports:[", ports, "]"),
+                          absl::StrCat(shapes[i], ";ports:[", ports, "]"),
                           unregistered);
   }
   std::optional<BareFramework> framework;
