@@ -17,6 +17,10 @@ namespace {
 // 100 * 0.07 is slightly more than 7 in floating point.
 constexpr double kEpsilon = 1e-9;
 
+// Ranking all instances at each step of a larger upgrade would take quadratic
+// time, and so many do not end up on one host by the order of kills.
+constexpr size_t kMaxBalancedUpgrade = 100;
+
 using Victims = std::vector<Instance*>;
 
 // Appends up to `limit` instances of `bucket`, in the order of killSelection.
@@ -32,26 +36,38 @@ int Take(const InstanceSet::Bucket& bucket, KillSelection selection, int limit,
   return count;
 }
 
-// Like Take, but always takes from the largest group of the first GROUP_BY
-// constraint, so that scaling down keeps the instances evenly spread.
+// Like Take, but takes from the largest groups of the first GROUP_BY
+// constraint, then from the most crowded hosts, zones and racks, so that the
+// rest stays spread. The instances in `staying` count toward that too.
 void TakeBalanced(const InstanceSet::Bucket& bucket, const RunSpec& spec,
-                  int limit, Victims& victims) {
+                  int limit, Victims& victims,
+                  const InstanceSet::Bucket& staying = {}) {
+  if (limit <= 0) return;
+  std::vector<std::string> fields = {"hostname", "@zone", "rack"};
+  if (Mutated(NamedBug("marathon.instances_gather"))) fields.clear();
   const auto group_by = std::ranges::find(
       spec.constraints, Constraint::Op::kGroupBy, &Constraint::op);
-  if (group_by == spec.constraints.end() || limit <= 0) {
-    Take(bucket, spec.kill_selection, limit, victims);
-    return;
-  }
+  if (group_by != spec.constraints.end())
+    fields.insert(fields.begin(), group_by->field);
+  // An instance's rank is the sizes of its groups at the time when it is taken.
+  using Rank = std::vector<int>;
+  std::vector<std::map<std::string, int>> sizes(fields.size());
+  const auto count = [&](const Instance* instance) {
+    Rank rank(fields.size());
+    for (size_t i = 0; i < fields.size(); ++i) {
+      if (const std::string* value = instance->agent->Field(fields[i]))
+        rank[i] = ++sizes[i][*value];
+    }
+    return rank;
+  };
+  for (const Instance* instance : staying) count(instance);
   Victims ordered;
   Take(bucket, spec.kill_selection, static_cast<int>(bucket.size()), ordered);
-  // An instance's rank is the size of its group at the time when it is taken.
-  std::map<std::string, int> sizes;
-  std::vector<std::pair<int, Instance*>> ranked;
+  std::vector<std::pair<Rank, Instance*>> ranked;
   for (Instance* instance : std::views::reverse(ordered)) {
-    const std::string* value = instance->agent->Field(group_by->field);
-    ranked.emplace_back(++sizes[value ? *value : ""], instance);
+    ranked.emplace_back(count(instance), instance);
   }
-  std::ranges::stable_sort(ranked, {}, &std::pair<int, Instance*>::first);
+  std::ranges::stable_sort(ranked, {}, &std::pair<Rank, Instance*>::first);
   for (; limit > 0 && !ranked.empty(); --limit, ranked.pop_back()) {
     victims.push_back(ranked.back().second);
   }
@@ -140,7 +156,13 @@ void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
          instances.Count(Config::kOutdated, Availability::kInactive));
   }
   take(Availability::kUnconfirmed, surplus);
-  take(Availability::kAvailable, spare);
+  if (instances.all().size() > kMaxBalancedUpgrade) {
+    take(Availability::kAvailable, spare);
+    return;
+  }
+  TakeBalanced(instances.bucket(Config::kOutdated, Availability::kAvailable),
+               spec, spare, victims,
+               instances.bucket(Config::kCurrent, Availability::kAvailable));
 }
 
 // Like an outdated instance, one that leaves its agent goes as soon as the
