@@ -2,7 +2,7 @@
 
 namespace quorate::client {
 
-void Volume::Read(const Field& in) {
+void VolumeRecord::Read(const Field& in) {
   in.Required("kind", kind);
   in.Required("name", name);
   in.Required("host", host);

@@ -12,7 +12,7 @@
 
 namespace quorate::client {
 
-struct Volume {
+struct VolumeRecord {
   std::string kind;  // "persistent".
   std::string app_id;
   std::string name;
@@ -35,7 +35,7 @@ struct Volume {
 struct VolumeList {
   static constexpr char kSubject[] = "Marathon's list of volumes";
 
-  std::vector<Volume> volumes;
+  std::vector<VolumeRecord> volumes;
 
   void Read(const Field& in);
 };

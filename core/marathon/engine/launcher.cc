@@ -212,9 +212,11 @@ int Launcher::LaunchOnReservations(Candidate& candidate, RoleOffers& offers,
           CheckReserved(candidate, slot->offer, id).any()) {
         continue;
       }
-      const VolumeIds* ids =
-          context_.state.reservations.at(id).volume_ids.get();
-      Launch(candidate, *slot, id, matcher.TakeReserved(slot->offer, id, ids));
+      Launch(candidate, *slot, id,
+             reservations_.resizer().Take(id, matcher,
+                                          SettingsFor(*matcher.spec()),
+                                          slot->offer, slot->operations()));
+      offers.pool.Put(*slot);
       ++launched;
       if (slot->launches >= context_.options.max_instances_per_offer)
         offers.pool.Close(*slot);
@@ -325,9 +327,8 @@ Rejections Launcher::CheckNew(const Candidate& candidate,
 Rejections Launcher::CheckReserved(const Candidate& candidate,
                                    const OpenOffer& offer,
                                    const std::string& id) const {
-  return candidate.matcher.CheckReserved(
-      offer, id, ContextFor(candidate),
-      context_.state.reservations.at(id).volume_ids.get());
+  return reservations_.resizer().Check(id, candidate.matcher,
+                                       ContextFor(candidate), offer);
 }
 
 void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,

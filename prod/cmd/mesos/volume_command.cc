@@ -37,7 +37,7 @@ std::string VolumesPath(const std::string& id) {
                       id == marathon::kRootId ? "" : client::IdPath(id));
 }
 
-std::string VolumeState(const client::Volume& volume) {
+std::string VolumeState(const client::VolumeRecord& volume) {
   return cli::Printable(
       absl::StrCat(volume.state, volume.expires_at.empty() ? "" : " until ",
                    volume.expires_at,
@@ -63,7 +63,7 @@ void ListVolumes(Session& session, const std::string& id) {
                     {"HOST"},
                     {"MIB", cli::Table::Align::kRight},
                     {"STATE"}});
-  for (const client::Volume& volume : answer.volumes) {
+  for (const client::VolumeRecord& volume : answer.volumes) {
     table.Add({cli::Printable(volume.app_id), cli::Printable(volume.name),
                cli::Printable(volume.host), absl::StrCat(volume.size_mib),
                VolumeState(volume)});
@@ -92,7 +92,7 @@ AgentStatistics AskForStatistics(Session& session,
       session.Send(connection, {.target = "/monitor/statistics"}));
 }
 
-std::string DescribeUse(const client::Volume& volume,
+std::string DescribeUse(const client::VolumeRecord& volume,
                         const AgentStatistics& statistics) {
   if (!statistics.ok())
     return absl::StrCat("unknown: ", statistics.status().message());
@@ -108,7 +108,7 @@ std::string DescribeUse(const client::Volume& volume,
 }
 
 // Destroying the data is named only after an operator has given up its agent.
-std::string VolumeAdvice(const client::Volume& volume) {
+std::string VolumeAdvice(const client::VolumeRecord& volume) {
   if (volume.state == "kept") {
     return absl::StrCat("'mesos volume restore ", volume.app_id,
                         "' brings the app back");
@@ -137,7 +137,7 @@ void ShowVolumes(Session& session, const std::string& id) {
   const auto print = [&](const auto&... parts) {
     session.Print(cli::Printable(absl::StrCat(parts...)));
   };
-  for (const client::Volume& volume : answer.volumes) {
+  for (const client::VolumeRecord& volume : answer.volumes) {
     print(volume.app_id, ": volume ", volume.name);
     print("  state     ", VolumeState(volume));
     print("  instance  ", volume.instance_id);
@@ -164,7 +164,7 @@ void PurgeVolumes(Session& session, const std::string& id,
            instance ? "&instance=" + http::PercentEncode(*instance) : "")}));
   std::vector<std::string> lines;
   lines.reserve(answer.volumes.size());
-  for (const client::Volume& volume : answer.volumes) {
+  for (const client::VolumeRecord& volume : answer.volumes) {
     lines.push_back(cli::Printable(
         absl::StrCat(dry_run ? "would destroy " : "destroying ",
                      volume.persistence_id, " on ", volume.host)));
