@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "core/agent/v0/executor_translation.h"
 #include "core/http/server.h"
 #include "core/http/testing/fakes.h"
-#include "core/v0/executor_translation.h"
 #include "core/v0/message.h"
 #include "core/v0/scheduler_translation.h"
 #include "fuzz/pieces.h"

@@ -29,6 +29,7 @@
 #include "core/agent/secrets/secrets_step.h"
 #include "core/agent/stdio/stdio_step.h"
 #include "core/agent/transport/executor_requests.h"
+#include "core/agent/v0/executor_gateway.h"
 #include "core/auth/tokens/token_table.h"
 #include "core/base/version.h"
 #include "core/files/files.h"
@@ -40,7 +41,6 @@
 #include "core/resources/attributes.h"
 #include "core/resources/domain/domain.h"
 #include "core/v0/agent_id.h"
-#include "core/v0/executor_gateway.h"
 #include "core/wire/port.h"
 
 namespace quorate::agent {

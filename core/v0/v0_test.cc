@@ -2,10 +2,10 @@
 #include <string>
 #include <vector>
 
+#include "core/agent/v0/executor_translation.h"
 #include "core/auth/config.h"
 #include "core/v0/agent_id.h"
 #include "core/v0/authenticator.h"
-#include "core/v0/executor_translation.h"
 #include "core/v0/messages.pb.h"
 #include "core/v0/upid.h"
 #include "gtest/gtest.h"

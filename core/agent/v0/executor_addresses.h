@@ -5,8 +5,8 @@
 //
 // The first word is the version of the format.
 
-#ifndef QUORATE_CORE_V0_EXECUTOR_ADDRESSES_H_
-#define QUORATE_CORE_V0_EXECUTOR_ADDRESSES_H_
+#ifndef QUORATE_CORE_AGENT_V0_EXECUTOR_ADDRESSES_H_
+#define QUORATE_CORE_AGENT_V0_EXECUTOR_ADDRESSES_H_
 
 #include <functional>
 #include <map>
@@ -40,4 +40,4 @@ class ExecutorAddresses {
 
 }  // namespace quorate::v0
 
-#endif  // QUORATE_CORE_V0_EXECUTOR_ADDRESSES_H_
+#endif  // QUORATE_CORE_AGENT_V0_EXECUTOR_ADDRESSES_H_

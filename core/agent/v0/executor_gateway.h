@@ -1,18 +1,18 @@
 // Serves v0 executor drivers in the agent's process, as a client of the v1
 // executor API. The agent sees ordinary v1 executors.
 
-#ifndef QUORATE_CORE_V0_EXECUTOR_GATEWAY_H_
-#define QUORATE_CORE_V0_EXECUTOR_GATEWAY_H_
+#ifndef QUORATE_CORE_AGENT_V0_EXECUTOR_GATEWAY_H_
+#define QUORATE_CORE_AGENT_V0_EXECUTOR_GATEWAY_H_
 
 #include <map>
 #include <optional>
 #include <string>
 
 #include "core/agent/checkpoint/store.h"
+#include "core/agent/v0/executor_addresses.h"
+#include "core/agent/v0/executor_session.h"
 #include "core/auth/config.h"
 #include "core/http/server.h"
-#include "core/v0/executor_addresses.h"
-#include "core/v0/executor_session.h"
 #include "core/v0/messenger.h"
 #include "core/v0/options.h"
 #include "io/environment.h"
@@ -54,4 +54,4 @@ class ExecutorGateway {
 
 }  // namespace quorate::v0
 
-#endif  // QUORATE_CORE_V0_EXECUTOR_GATEWAY_H_
+#endif  // QUORATE_CORE_AGENT_V0_EXECUTOR_GATEWAY_H_

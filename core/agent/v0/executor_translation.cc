@@ -1,4 +1,4 @@
-#include "core/v0/executor_translation.h"
+#include "core/agent/v0/executor_translation.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "core/v0/executor_addresses.h"
+#include "core/agent/v0/executor_addresses.h"
 
 #include <glog/logging.h>
 

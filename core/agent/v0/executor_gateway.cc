@@ -1,4 +1,4 @@
-#include "core/v0/executor_gateway.h"
+#include "core/agent/v0/executor_gateway.h"
 
 #include <cstddef>
 #include <optional>

@@ -1,8 +1,8 @@
 // Pure translations between the messages of a v0 executor driver and the calls
 // and events of the v1 executor API.
 
-#ifndef QUORATE_CORE_V0_EXECUTOR_TRANSLATION_H_
-#define QUORATE_CORE_V0_EXECUTOR_TRANSLATION_H_
+#ifndef QUORATE_CORE_AGENT_V0_EXECUTOR_TRANSLATION_H_
+#define QUORATE_CORE_AGENT_V0_EXECUTOR_TRANSLATION_H_
 
 #include <memory>
 
@@ -35,4 +35,4 @@ std::unique_ptr<google::protobuf::MessageLite> ToExecutorMessage(
 
 }  // namespace quorate::v0
 
-#endif  // QUORATE_CORE_V0_EXECUTOR_TRANSLATION_H_
+#endif  // QUORATE_CORE_AGENT_V0_EXECUTOR_TRANSLATION_H_

@@ -5,8 +5,8 @@
 // sends that after a restart of the agent, after the loss of either connection,
 // and after the agent has refused an update for lack of room.
 
-#ifndef QUORATE_CORE_V0_EXECUTOR_SESSION_H_
-#define QUORATE_CORE_V0_EXECUTOR_SESSION_H_
+#ifndef QUORATE_CORE_AGENT_V0_EXECUTOR_SESSION_H_
+#define QUORATE_CORE_AGENT_V0_EXECUTOR_SESSION_H_
 
 #include <functional>
 #include <memory>
@@ -15,8 +15,8 @@
 
 #include "absl/strings/string_view.h"
 #include "core/agent/state/model.h"
+#include "core/agent/v0/executor_translation.h"
 #include "core/http/server.h"
-#include "core/v0/executor_translation.h"
 #include "core/v0/link.h"
 #include "core/v0/local_api.h"
 #include "core/v0/message.h"
@@ -90,4 +90,4 @@ class ExecutorSession {
 
 }  // namespace quorate::v0
 
-#endif  // QUORATE_CORE_V0_EXECUTOR_SESSION_H_
+#endif  // QUORATE_CORE_AGENT_V0_EXECUTOR_SESSION_H_

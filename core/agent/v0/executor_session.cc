@@ -1,4 +1,4 @@
-#include "core/v0/executor_session.h"
+#include "core/agent/v0/executor_session.h"
 
 #include <glog/logging.h>
 
