@@ -107,7 +107,7 @@ void Task::Read(const Field& in) {
 }
 
 void MasterState::Read(const Field& in) {
-  in.Required("activated_slaves", activated_agents);
+  in.Optional("activated_slaves", activated_agents);
   in.Optional("unreachable_slaves", unreachable_agents);
   in.Optional("id", id);
   in.Optional("cluster", name);

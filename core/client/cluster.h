@@ -136,7 +136,8 @@ struct Task {
 struct MasterState {
   static constexpr char kSubject[] = "the master's state";
 
-  double activated_agents = 0;
+  // Tells it from the state of an agent.
+  std::optional<double> activated_agents;
   int64_t unreachable_agents = 0;
   std::string id;
   std::string name;

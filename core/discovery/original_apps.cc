@@ -10,6 +10,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/apps.h"
+#include "core/client/instances.h"
 #include "core/discovery/services.h"
 #include "core/http/url.h"
 #include "core/json/large_json.h"
@@ -20,88 +22,79 @@
 namespace quorate::discovery {
 namespace {
 
-// Marathon 1.4 has them inside `docker`.
-const json::Value::Array& PortMappingsOf(const json::Value& app) {
-  const json::Value& container = app["container"];
-  return (container["portMappings"].is_array()
-              ? container
-              : container["docker"])["portMappings"]
-      .items();
-}
-
-std::optional<HealthCheck> CheckOfPort(const json::Value& app, size_t index,
-                                       uint16_t number) {
-  for (const json::Value& check : app["healthChecks"].items()) {
-    if (check["protocol"].AsString() == "COMMAND") continue;
-    if (check["port"].is_null() ? check["portIndex"].AsUint() == index
-                                : PortOf(check["port"]) == number) {
+std::optional<HealthCheck> CheckOfPort(const client::AppWithTasks& app,
+                                       size_t index, uint16_t number) {
+  for (const client::HealthCheck& check : app.definition.health_checks) {
+    if (check.protocol == "COMMAND") continue;
+    if (!check.port ? check.port_index == index
+                    : PortOf(*check.port) == number) {
       return ParseHealthCheck(check);
     }
   }
   return std::nullopt;
 }
 
-bool TaskServes(const json::Value& app, const json::Value& task, bool served) {
-  if (task["state"].AsString() != "TASK_RUNNING") return false;
-  for (const json::Value& result : app["readinessCheckResults"].items()) {
-    if (result["taskId"].AsString() == task["id"].AsString() &&
-        !result["ready"].AsBool()) {
+bool TaskServes(const client::AppWithTasks& app, const client::AppTask& task,
+                bool served) {
+  if (task.state != "TASK_RUNNING") return false;
+  for (const client::ReadinessResult& result : app.readiness) {
+    if (result.task_id == task.id && !result.ready) {
       return false;
     }
   }
   size_t passed = 0;
-  for (const json::Value& result : task["healthCheckResults"].items()) {
-    if (result["alive"].AsBool()) {
+  for (const client::HealthResult& result : task.health) {
+    if (result.alive) {
       ++passed;
-    } else if (!result["lastFailure"].AsString().empty()) {
+    } else if (!result.last_failure.empty()) {
       return false;
     }
   }
-  return served || passed >= app["healthChecks"].items().size();
+  return served || passed >= app.definition.health_checks.size();
 }
 
-std::string ContainerAddressOf(const json::Value& task) {
-  for (const json::Value& item : task["ipAddresses"].items()) {
-    const absl::string_view ip = item["ipAddress"].AsString();
+std::string ContainerAddressOf(const client::AppTask& task) {
+  for (const client::IpAddress& item : task.addresses) {
+    const absl::string_view ip = item.ip;
     if (http::IsIpv4Address(ip)) return std::string(ip);
   }
   return "";
 }
 
 // A task's `ports` has an item only for each port with a host port.
-void AddServers(const json::Value& app, const json::Value& task,
+void AddServers(const client::AppWithTasks& app, const client::AppTask& task,
                 Service& service) {
-  const json::Value::Array& mappings = PortMappingsOf(app);
+  const std::vector<client::PortMapping>& mappings = app.mappings;
+  std::vector<int64_t> host_ports = task.ports;
+  host_ports.resize(service.ports.size());
   size_t host_index = 0;
   for (size_t i = 0; i < service.ports.size(); ++i) {
     const io::Endpoint server =
-        mappings.empty() || !mappings[i]["hostPort"].is_null()
-            ? io::Endpoint{std::string(task["host"].AsString()),
-                           PortOf(task["ports"][host_index++])}
+        mappings.empty() || mappings[i].host_port
+            ? io::Endpoint{task.host, PortOf(host_ports[host_index++])}
             : io::Endpoint{ContainerAddressOf(task),
-                           PortOf(mappings[i]["containerPort"])};
+                           PortOf(mappings[i].container_port)};
     if (!server.ip.empty() && server.port != 0) {
       service.ports[i].servers.insert(server);
     }
   }
 }
 
-Service ServiceWithoutServers(const json::Value& app) {
+Service ServiceWithoutServers(const client::AppWithTasks& app) {
   Service service;
-  for (const auto& [name, value] : app["labels"].members()) {
-    service.labels.emplace(name, value.AsString());
-  }
-  const json::Value::Array& mappings = PortMappingsOf(app);
-  const bool mapped = !mappings.empty();
-  for (const json::Value& port :
-       mapped ? mappings : app["portDefinitions"].items()) {
+  service.labels = app.definition.labels;
+  const auto add = [&](int64_t number, int64_t inner,
+                       const std::string& protocol) {
     service.ports.push_back(
-        {.number = PortOf(port[mapped ? "servicePort" : "port"]),
-         .tcp = absl::StrContains(port["protocol"].AsString("tcp"), "tcp"),
-         .check =
-             CheckOfPort(app, service.ports.size(),
-                         PortOf(port[mapped ? "containerPort" : "port"]))});
-  }
+        {.number = PortOf(number),
+         .tcp = absl::StrContains(protocol, "tcp"),
+         .check = CheckOfPort(app, service.ports.size(), PortOf(inner))});
+  };
+  for (const client::PortMapping& each : app.mappings)
+    add(each.service_port, each.container_port, each.protocol);
+  if (!app.mappings.empty()) return service;
+  for (const client::PortDefinition& each : app.ports)
+    add(each.port, each.port, each.protocol);
   return service;
 }
 
@@ -112,24 +105,23 @@ absl::StatusOr<Services> ParseOriginalApps(absl::string_view body,
   Services services;
   std::set<std::string> now_serving;
   const auto add_app = [&](absl::string_view text) {
-    const absl::StatusOr<json::Value> app = json::Parse(text);
+    const auto app = client::Decode<client::AppWithTasks>(json::Parse(text));
     if (!app.ok()) return app.status();
     Service service = ServiceWithoutServers(*app);
-    for (const json::Value& task : (*app)["tasks"].items()) {
-      const std::string id(task["id"].AsString());
+    for (const client::AppTask& task : app->tasks) {
+      const std::string& id = task.id;
       if (!TaskServes(*app, task, serving.contains(id))) continue;
       now_serving.insert(id);
       AddServers(*app, task, service);
     }
-    services.emplace((*app)["id"].AsString(), std::move(service));
+    services.emplace(app->definition.id, std::move(service));
     return absl::OkStatus();
   };
   // Some thousand apps have more values than json::Parse allows.
-  RETURN_IF_ERROR(json::ReadObject(body, {{"apps", add_app}}).status());
-  if (services.empty() &&
-      !json::Parse(body).value_or(json::Value())["apps"].is_array()) {
-    return absl::InvalidArgumentError("the response has no list of apps");
-  }
+  RETURN_IF_ERROR(
+      json::ReadObject(body, {{"apps", add_app}}, /*required=*/"apps")
+          .status());
+
   serving = std::move(now_serving);
   return services;
 }

@@ -8,26 +8,23 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/client/services.h"
 #include "core/json/value.h"
 #include "core/json/writer.h"
 
 namespace quorate::discovery {
 namespace {
 
-ServicePort ParsePort(const json::Value& json) {
-  ServicePort port{
-      .number = PortOf(json["servicePort"]),
-      .tcp = absl::StrContains(json["protocol"].AsString(), "tcp")};
-  if (const json::Value& check = json["healthCheck"]; check.is_object()) {
-    port.check = ParseHealthCheck(check);
-  }
-  for (const json::Value& endpoint : json["endpoints"].items()) {
-    const absl::string_view state = endpoint["state"].AsString();
+ServicePort ParsePort(const client::ServicePort& given) {
+  ServicePort port{.number = PortOf(given.number),
+                   .tcp = absl::StrContains(given.protocol, "tcp")};
+  if (given.check) port.check = ParseHealthCheck(*given.check);
+  for (const client::ServiceEndpoint& endpoint : given.endpoints) {
+    const absl::string_view state = endpoint.state;
     const bool serves =
         state == "serving" ||
         (state == "unhealthy" && Mutated(Bug::kHaproxyKeepsUnhealthy));
-    const io::Endpoint server{std::string(endpoint["ip"].AsString()),
-                              PortOf(endpoint["port"])};
+    const io::Endpoint server{endpoint.ip, PortOf(endpoint.port)};
     if (serves && IsIpv4Address(server.ip) && server.port != 0) {
       port.servers.insert(server);
     }
@@ -35,28 +32,24 @@ ServicePort ParsePort(const json::Value& json) {
   return port;
 }
 
-// Empty unless `value` is an IPv4 address.
-std::string AddressOf(const json::Value& value) {
-  const std::string text(value.AsString());
+// Empty unless `text` is an IPv4 address.
+std::string AddressOf(const std::string& text) {
   return IsIpv4Address(text) ? text : "";
 }
 
-void AddIfServing(const json::Value& json, Service& service) {
-  ServingInstance instance{.task_id = std::string(json["taskId"].AsString()),
-                           .agent_ip = AddressOf(json["agentIp"]),
-                           .container_ip = AddressOf(json["containerIp"]),
-                           .bridged = json["bridged"].AsBool()};
-  const bool listed =
-      json["state"].AsString() == "serving" || json["listed"].AsBool();
+void AddIfServing(const client::ServiceInstance& given, Service& service) {
+  ServingInstance instance{.task_id = given.task_id,
+                           .agent_ip = AddressOf(given.agent_ip),
+                           .container_ip = AddressOf(given.container_ip),
+                           .bridged = given.bridged};
+  const bool listed = given.state == "serving" || given.listed;
   if (!listed || instance.agent_ip.empty()) return;
-  for (const json::Value& item : json["ports"].items()) {
+  for (const client::BoundPort& item : given.ports) {
     InstancePort& port = instance.ports.emplace_back();
-    port.name = std::string(item["name"].AsString());
-    for (const json::Value& protocol : item["protocols"].items()) {
-      port.protocols.emplace_back(protocol.AsString());
-    }
-    port.host_port = PortOf(item["hostPort"]);
-    port.container_port = PortOf(item["containerPort"]);
+    port.name = item.name;
+    port.protocols = item.protocols;
+    port.host_port = PortOf(item.host_port);
+    port.container_port = PortOf(item.container_port);
   }
   service.instances.push_back(std::move(instance));
 }
@@ -91,31 +84,29 @@ void EncodeRoutes(const Service& service, json::JsonWriter& out) {
   out.EndArray();
 }
 
-void ParseRoutes(const json::Value& json, Service& service) {
-  for (const auto& [name, value] : json["labels"].members()) {
-    service.labels.emplace(name, value.AsString());
-  }
-  for (const json::Value& port : json["ports"].items()) {
+void ParseRoutes(const client::Routes& given, Service& service) {
+  service.labels = given.labels;
+  for (const client::ServicePort& port : given.ports) {
     service.ports.push_back(ParsePort(port));
   }
 }
 
 }  // namespace
 
-uint16_t PortOf(const json::Value& value) {
-  return value.AsUint() <= 65535 ? static_cast<uint16_t>(value.AsUint()) : 0;
+uint16_t PortOf(int64_t number) {
+  return number >= 0 && number <= 65535 ? static_cast<uint16_t>(number) : 0;
 }
 
-HealthCheck ParseHealthCheck(const json::Value& check) {
-  const auto number = [&](const char* name) {
-    return static_cast<int>(std::min<uint64_t>(check[name].AsUint(), 1 << 30));
+HealthCheck ParseHealthCheck(const client::HealthCheck& check) {
+  const auto number = [](uint64_t given) {
+    return static_cast<int>(std::min<uint64_t>(given, 1 << 30));
   };
-  return {.protocol = std::string(check["protocol"].AsString()),
-          .path = std::string(check["path"].AsString()),
-          .grace_period_seconds = number("gracePeriodSeconds"),
-          .interval_seconds = number("intervalSeconds"),
-          .timeout_seconds = number("timeoutSeconds"),
-          .max_failures = number("maxConsecutiveFailures")};
+  return {.protocol = check.protocol,
+          .path = check.path,
+          .grace_period_seconds = number(check.grace_period_seconds),
+          .interval_seconds = number(check.interval_seconds),
+          .timeout_seconds = number(check.timeout_seconds),
+          .max_failures = number(check.max_failures)};
 }
 
 std::string EncodeServices(const Services& services) {
@@ -152,28 +143,24 @@ absl::StatusOr<Services> ParseServices(absl::string_view body) {
 
 absl::StatusOr<Services> ParseServices(absl::string_view body,
                                        MarathonInfo& info) {
-  const absl::StatusOr<json::Value> json = json::Parse(body);
+  absl::StatusOr<json::Value> json = json::Parse(body);
   if (!json.ok()) return json.status();
-  if (!(*json)["services"].is_array()) {
-    return absl::InvalidArgumentError("the response has no list of services");
-  }
-  info = {.framework_name = std::string((*json)["frameworkName"].AsString()),
-          .ip = AddressOf((*json)["marathonIp"]),
-          .master = io::ParseEndpoint((*json)["master"].AsString())
-                        .value_or(io::Endpoint()),
-          .barrier = (*json)["barrier"].AsInt()};
+  const auto list = client::Decode<client::ServiceList>(std::move(json));
+  if (!list.ok()) return absl::InvalidArgumentError(list.status().message());
+  info = {.framework_name = list->framework_name,
+          .ip = AddressOf(list->marathon_ip),
+          .master = io::ParseEndpoint(list->master).value_or(io::Endpoint()),
+          .barrier = list->barrier};
   Services services;
-  for (const json::Value& app : (*json)["services"].items()) {
-    Service& service = services[std::string(app["id"].AsString())];
-    service.since = static_cast<int64_t>(app["claimsSince"].AsUint());
-    for (const auto& [claim, since] : app["contestedClaims"].members()) {
-      service.contested_claims.emplace(claim, since.AsUint());
-    }
-    ParseRoutes(app, service);
-    for (const json::Value& version : app["versions"].items()) {
+  for (const client::ServedApp& app : list->services) {
+    Service& service = services[app.id];
+    service.since = app.claims_since;
+    service.contested_claims = app.contested_claims;
+    ParseRoutes(app.routes, service);
+    for (const client::Routes& version : app.versions) {
       ParseRoutes(version, service.versions.emplace_back());
     }
-    for (const json::Value& instance : app["instances"].items()) {
+    for (const client::ServiceInstance& instance : app.instances) {
       AddIfServing(instance, service);
     }
   }

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/client/apps.h"
 #include "core/discovery/service.h"
 #include "core/http/url.h"
 
@@ -27,9 +28,15 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
 std::string EncodeServices(const Services& services);
 
 // 0 unless `value` is a port number.
-uint16_t PortOf(const json::Value& value);
+uint16_t PortOf(int64_t number);
+inline uint16_t PortOf(const json::Value& value) {
+  return PortOf(value.AsInt());
+}
 // `check` is a health check of an app's definition.
-HealthCheck ParseHealthCheck(const json::Value& check);
+HealthCheck ParseHealthCheck(const client::HealthCheck& check);
+inline HealthCheck ParseHealthCheck(const json::Value& check) {
+  return ParseHealthCheck(client::As<client::HealthCheck>(check));
+}
 
 using http::IsIpv4Address;
 

@@ -53,6 +53,13 @@ absl::Status ReadItems(absl::string_view array, const OnItem& on_item) {
 absl::StatusOr<Value> ReadObject(
     absl::string_view object,
     const std::map<absl::string_view, OnItem>& lists) {
+  return ReadObject(object, lists, "");
+}
+
+absl::StatusOr<Value> ReadObject(
+    absl::string_view object, const std::map<absl::string_view, OnItem>& lists,
+    absl::string_view required) {
+  bool is_complete = required.empty();
   std::string rest;
   RETURN_IF_ERROR(SplitAtCommas(object, "{}", [&](absl::string_view member) {
     const size_t colon = member.find(':');
@@ -60,6 +67,9 @@ absl::StatusOr<Value> ReadObject(
     const bool is_key = colon != member.npos &&
                         absl::ConsumePrefix(&key, "\"") &&
                         absl::ConsumeSuffix(&key, "\"");
+    is_complete |=
+        is_key && key == required &&
+        absl::StripAsciiWhitespace(member.substr(colon + 1)) != "null";
     const auto list = is_key ? lists.find(key) : lists.end();
     if (list == lists.end()) {
       absl::StrAppend(&rest, rest.empty() ? "" : ",", member);
@@ -68,6 +78,10 @@ absl::StatusOr<Value> ReadObject(
     }
     return absl::OkStatus();
   }));
+  if (!is_complete) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the answer has no list of ", required));
+  }
   return Parse(absl::StrCat("{", rest, "}"));
 }
 

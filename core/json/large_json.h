@@ -23,6 +23,10 @@ absl::Status ReadItems(absl::string_view array, const OnItem& on_item);
 // the functions in `lists`; a member whose function is null is skipped.
 absl::StatusOr<Value> ReadObject(
     absl::string_view object, const std::map<absl::string_view, OnItem>& lists);
+// Also fails if the object lacks the list `required`.
+absl::StatusOr<Value> ReadObject(
+    absl::string_view object, const std::map<absl::string_view, OnItem>& lists,
+    absl::string_view required);
 
 }  // namespace quorate::json
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/chronos/leader.h"
+#include "core/client/offers.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/spec/policy.h"
@@ -88,13 +89,16 @@ std::string QuotaReason(SimulatedCluster& cluster, const std::string& role) {
   const auto body = cluster.CallMaster(
       {.target = absl::StrCat("/why?framework=", kMarathonId,
                               "&role=", http::PercentEncode(role))});
-  const json::Value why =
-      json::Parse(body.value_or("")).value_or(json::Value());
-  for (const json::Value& each : why["roles"][size_t{0}]["reasons"].items()) {
-    if (each["reason"].AsString() == "quota_limit") {
+  const auto why = client::DecodeText<client::OfferReport>(body);
+  if (!why.ok())
+    return absl::StrCat("; the master could not be asked about quotas: ",
+                        why.status().message());
+  if (why->roles.empty()) return "";
+  for (const client::OfferObstacle& each : why->roles.front().reasons) {
+    if (each.reason == "quota_limit") {
       return absl::StrCat("; the role ", role, " is at its quota limit");
     }
-    if (each["reason"].AsString() == "quota_headroom") {
+    if (each.reason == "quota_headroom") {
       return "; free resources are held back for other roles' guarantees";
     }
   }

@@ -8,6 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "core/api/json.h"
 #include "core/api/quota.pb.h"
+#include "core/client/cluster.h"
+#include "core/client/jobs.h"
 #include "core/flags/text.h"
 #include "core/json/copy.h"
 #include "core/marathon/engine/engine.h"
@@ -196,12 +198,10 @@ Operator::Result Operator::Do(const Event::Deploy& event) {
                                .body = file.body}));
   }
   for (const cli::Definition& job : event.plan.jobs) {
-    const bool scheduled = job.value["parents"].items().empty();
-    RETURN_IF_ERROR(
-        cluster_.CallChronos({.method = "POST",
-                              .target = scheduled ? "/v1/scheduler/iso8601"
-                                                  : "/v1/scheduler/dependency",
-                              .body = json::ToText(job.value)}));
+    RETURN_IF_ERROR(cluster_.CallChronos(
+        {.method = "POST",
+         .target = "/v1/scheduler" + client::As<client::Job>(job.value).Route(),
+         .body = json::ToText(job.value)}));
   }
   return 0;
 }
@@ -227,7 +227,7 @@ Operator::Result Operator::Do(const Event::Scale& event) {
 Operator::Result Operator::Do(const Event::Quota& event) {
   const auto body = cluster_.CallMaster({.target = "/roles"});
   RETURN_IF_ERROR(body.status());
-  const absl::StatusOr<json::Value> roles = json::Parse(*body);
+  const auto roles = client::DecodeText<client::RoleList>(body);
   RETURN_IF_ERROR(roles.status());
   mesos::v1::quota::QuotaConfig config;
   config.set_role(event.role);
@@ -235,16 +235,15 @@ Operator::Result Operator::Do(const Event::Quota& event) {
     (*config.mutable_limits())[name].set_value(limit);
   }
   std::vector<std::string> known;
-  for (const json::Value& role : (*roles)["roles"].items()) {
-    known.emplace_back(role["name"].AsString());
+  for (const client::Role& role : roles->roles) {
+    known.emplace_back(role.name);
     if (known.back() != event.role) continue;
-    for (const auto& [name, amount] : role["quota"]["guarantee"].members()) {
+    for (const auto& [name, amount] : role.guarantee) {
       const auto limit = event.limits.find(name);
-      if (amount.AsDouble() == 0) continue;
+      if (amount == 0) continue;
       (*config.mutable_guarantees())[name].set_value(
-          limit == event.limits.end()
-              ? amount.AsDouble()
-              : std::min(amount.AsDouble(), limit->second));
+          limit == event.limits.end() ? amount
+                                      : std::min(amount, limit->second));
     }
   }
   for (const auto& [id, spec] : cluster_.marathon().state().catalog.specs()) {

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
+#include "core/client/tasks.h"
 
 namespace quorate::cli {
 namespace {
@@ -23,9 +24,9 @@ constexpr size_t kMaxStateBytes = 1 << 30;
 // True if `prefix`, with which `id` begins, may be meant as the name of another
 // app or job, as "db" for a task of the app "db-prod".
 bool MayBeAnotherName(absl::string_view prefix, absl::string_view id) {
-  if (absl::StartsWith(id, "ct:")) return !absl::StrContains(prefix, ':');
-  const size_t name_size = id.rfind(".instance-");
-  return name_size != id.npos && prefix.size() < name_size;
+  const client::TaskId parts = client::ParseTaskId(id);
+  if (parts.is_run()) return !absl::StrContains(prefix, ':');
+  return parts.is_service() && prefix.size() < parts.name.size();
 }
 
 Matches BestMatches(const State& state, const TaskQuery& query) {

@@ -2,7 +2,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "core/client/tasks.h"
 #include "core/marathon/spec/id.h"
 
 namespace quorate::marathon {
@@ -37,23 +37,11 @@ std::string PodExecutorId(absl::string_view instance_id) {
 }
 
 std::optional<TaskIdParts> ParseTaskId(absl::string_view task_id) {
-  absl::string_view instance_id = task_id;
-  // Drops the incarnation and the container.
-  for (int i = 0; i < 2; ++i) {
-    instance_id = instance_id.substr(0, instance_id.rfind('.'));
-  }
-  if (instance_id.size() <= kSuffixBytes) return std::nullopt;
-  const size_t end = instance_id.size() - kSuffixBytes;
-  if (instance_id.substr(end, kMarker.size()) != kMarker) return std::nullopt;
-  int incarnation = 0;
-  if (!absl::SimpleAtoi(task_id.substr(task_id.rfind('.') + 1), &incarnation)) {
-    incarnation = 0;
-  }
-  return TaskIdParts{
-      .spec_id = absl::StrCat(
-          "/", absl::StrReplaceAll(instance_id.substr(0, end), {{"_", "/"}})),
-      .instance_id = std::string(instance_id),
-      .incarnation = incarnation};
+  const client::TaskId id = client::ParseTaskId(task_id);
+  if (id.form != client::TaskId::Form::kMarathon ||
+      id.instance.size() != kUuidBytes)
+    return std::nullopt;
+  return TaskIdParts{.spec_id = id.AppId(), .instance_id = id.InstanceId()};
 }
 
 }  // namespace quorate::marathon

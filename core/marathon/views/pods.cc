@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/tasks.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/views/tasks.h"
@@ -90,9 +91,8 @@ void WriteContainer(const Instance& instance, size_t index, ObjectWriter& out) {
 
 void WriteTermination(const TaskFailure& failure, ObjectWriter& out) {
   const std::string& task = failure.task_id;
-  // A pod's task id is the instance id, the container's name and a number.
-  const size_t end = task.find('.', task.rfind(".instance-") + 1);
-  out.Put("instanceID", task.substr(0, end)).Put("message", failure.message);
+  out.Put("instanceID", client::ParseTaskId(task).InstanceId())
+      .Put("message", failure.message);
   out.Put("terminatedAt", failure.time);
   out.PutEach("containers", std::vector<int>(1), [&](int, ObjectWriter& item) {
     item.Put("containerId", task);

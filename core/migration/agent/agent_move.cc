@@ -12,6 +12,7 @@
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/work_dir/work_dir.h"
 #include "core/api/mesos.pb.h"
+#include "core/client/refusal.h"
 #include "core/migration/agent/activity.h"
 #include "core/migration/agent/directories.h"
 #include "core/migration/agent/stored_reservations.h"
@@ -168,7 +169,10 @@ absl::Status Announce(const Resident& resident,
           .marathon(AdoptionRequest(
               resident, {.host = options.hostname, .dry_run = dry_run}))
           .status();
-  if (added.ok() || absl::IsUnavailable(added)) return added;
+  // Only a verdict on the instance says that its volumes would stay unused.
+  if (added.ok() || absl::IsUnavailable(added) || client::IsDenied(added) ||
+      client::HttpStatusOf(added) >= 500)
+    return added;
   const std::string problem = absl::StrCat(
       resident.id, " could not return to its data: ", added.message());
   if (!options.allow_unused_volumes) {

@@ -7,8 +7,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/apps.h"
+#include "core/client/cluster.h"
 #include "core/migration/check/parts.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
@@ -17,17 +20,16 @@ using absl::StrCat;
 using json::Value;
 
 void CheckCompleteness(const Export& file, Findings& out) {
-  for (const Value& omission : file.omissions) {
-    out.Block(std::string(omission["object"].AsString()),
-              StrCat("not in the export: ", omission["error"].AsString()),
+  for (const auto& omission : client::AllAs<Omission>(file.omissions)) {
+    out.Block(omission.object, StrCat("not in the export: ", omission.error),
               "make it readable, for example with a credential that the ACLs "
               "allow everything, and export again");
   }
   const auto has_flags = [](const Value& server) {
-    return server["type"].AsString() == "agent";
+    return client::As<ServerRecord>(server).type == "agent";
   };
   const auto is_of_agent = [](const Value& omission) {
-    return absl::StartsWith(omission["object"].AsString(),
+    return absl::StartsWith(client::As<Omission>(omission).object,
                             "the flags of agent");
   };
   if (!file.agents.empty() && std::ranges::none_of(file.servers, has_flags) &&
@@ -36,41 +38,40 @@ void CheckCompleteness(const Export& file, Findings& out) {
               "export again without --no-agent_flags");
   }
   for (const Value& deployment : file.deployments) {
-    out.Block(StrCat("deployment ", deployment["id"].AsString()),
+    out.Block(StrCat("deployment ", IdOf(deployment)),
               "it was in progress, so the export has no settled state",
               "let it finish or cancel it, and export again");
   }
 }
 
 void CheckFrameworks(const Export& file, Findings& out) {
-  std::map<absl::string_view, int> tasks;
-  for (const Value& task : file.tasks) ++tasks[task["framework_id"].AsString()];
+  std::map<std::string, int> tasks;
+  for (const Value& task : file.tasks)
+    ++tasks[client::As<client::Allocation>(task).framework_id];
   std::map<std::string, int> agents_of_role;
-  for (const Value& agent : file.agents) {
-    for (const auto& [role, list] :
-         agent["reserved_resources_full"].members()) {
+  for (const auto& agent : client::AllAs<client::Agent>(file.agents)) {
+    for (const auto& [role, list] : agent.reserved) {
       ++agents_of_role[role];
     }
   }
-  for (const Value& framework : file.frameworks) {
-    const absl::string_view id = framework["id"].AsString();
-    if (id == file.marathon["frameworkId"].AsString() ||
-        id == file.chronos["frameworkId"].AsString()) {
+  for (const auto& framework :
+       client::AllAs<client::Framework>(file.frameworks)) {
+    const std::string& id = framework.id;
+    if (id == client::As<Source>(file.marathon).framework_id ||
+        id == client::As<Source>(file.chronos).framework_id) {
       continue;
     }
     std::string reason =
         StrCat("only the exported Marathon and Chronos are moved; its tasks (",
                tasks[id], ") end when their agents move");
-    Value::Array roles = framework["roles"].items();
-    if (roles.empty()) roles.push_back(framework["role"]);
-    for (const Value& role : roles) {
-      const auto reserved = agents_of_role.find(std::string(role.AsString()));
+    for (const std::string& role : framework.roles) {
+      const auto reserved = agents_of_role.find(role);
       if (reserved == agents_of_role.end()) continue;
       absl::StrAppend(&reason, "; its role '", reserved->first,
                       "' has reservations on agents (", reserved->second, ")");
     }
-    const bool uses_v0 = !framework["pid"].AsString().empty();
-    out.Block(StrCat("framework ", framework["name"].AsString(), " (", id, ")"),
+    const bool uses_v0 = !framework.pid.empty();
+    out.Block(StrCat("framework ", framework.name, " (", id, ")"),
               uses_v0 ? reason + "; it uses a v0 driver" : reason,
               StrCat("retire it, or start it against the new masters",
                      uses_v0 ? ", which then need --v0_drivers" : ""));
@@ -79,19 +80,21 @@ void CheckFrameworks(const Export& file, Findings& out) {
 
 // While an agent moves, its tasks must fit on the others.
 void CheckRoom(const Export& file, Findings& out) {
-  for (const char* name : {"cpus", "mem"}) {
-    const auto used = [name](const Value& agent) {
-      return agent["used_resources"][name].AsDouble();
+  const auto agents = client::AllAs<client::Agent>(file.agents);
+  for (const auto& [name, member] : {std::pair("cpus", &client::Amounts::cpus),
+                                     std::pair("mem", &client::Amounts::mem)}) {
+    const auto used = [member](const client::Agent& agent) {
+      return agent.used.*member;
     };
-    const auto spare = [name, &used](const Value& agent) {
-      return agent["resources"][name].AsDouble() - used(agent);
+    const auto spare = [member](const client::Agent& agent) {
+      return agent.total.*member - agent.used.*member;
     };
-    const auto largest = std::ranges::max_element(file.agents, {}, used);
-    if (largest == file.agents.end()) return;
+    const auto largest = std::ranges::max_element(agents, {}, used);
+    if (largest == agents.end()) return;
     double room = -spare(*largest);
-    for (const Value& agent : file.agents) room += spare(agent);
+    for (const client::Agent& agent : agents) room += spare(agent);
     if (used(*largest) <= room) continue;
-    out.Warn(StrCat("agent ", (*largest)["hostname"].AsString()),
+    out.Warn(StrCat("agent ", largest->hostname),
              StrCat("its tasks use ", used(*largest), " ", name,
                     ", and the other agents have only ", room, " to spare"),
              "add an agent to the new cluster first; 'mesos simulate FILE "
@@ -101,7 +104,7 @@ void CheckRoom(const Export& file, Findings& out) {
 
 void CheckMarathonSettings(const Export& file, Findings& out) {
   for (const Value& plugin : file.plugins) {
-    out.Block(StrCat("Marathon plugin ", plugin["id"].AsString()),
+    out.Block(StrCat("Marathon plugin ", IdOf(plugin)),
               "JVM plugins cannot be loaded",
               "do without it; authentication, teams and secrets are built in");
   }
@@ -118,7 +121,7 @@ void CheckMarathonSettings(const Export& file, Findings& out) {
     out.Warn("Marathon", "its flags decide which definitions are accepted",
              "start the new one with" + flags);
   }
-  if (!file.marathon["event_subscriber"].is_null()) {
+  if (client::As<client::MarathonInfo>(file.marathon).posts_events) {
     out.Warn("Marathon",
              "it posts events to subscribers, and Quorate's does not",
              "have them read /v2/events");
@@ -127,7 +130,7 @@ void CheckMarathonSettings(const Export& file, Findings& out) {
 
 // What the APIs do not show.
 void ListManualChecks(const Export& file, Findings& out) {
-  if (!file.cluster["flags"]["acls"].AsString().empty()) {
+  if (!client::As<client::MasterState>(file.cluster).flags["acls"].empty()) {
     out.Warn("the export", "ACLs may have hidden tasks, roles or reservations",
              "export with a principal that may view everything");
   }

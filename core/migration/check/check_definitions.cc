@@ -7,10 +7,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/chronos/job/job_lint.h"
+#include "core/client/apps.h"
+#include "core/client/jobs.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/views/warnings.h"
 #include "core/migration/check/parts.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
@@ -83,7 +86,7 @@ class DefinitionChecker {
 
  private:
   // Returns whether the definition was accepted.
-  bool Report(absl::string_view kind, const Value& name,
+  bool Report(absl::string_view kind, absl::string_view name,
               const absl::Status& status);
   void CheckSpecs();
   void CheckAvailability(const std::string& object, const RunSpec& spec);
@@ -98,17 +101,17 @@ class DefinitionChecker {
 
 void DefinitionChecker::Run() {
   for (const Value* group : GroupsToCreate(file_)) {
-    Report("group", (*group)["id"], rehearsal_.AddGroup(PortableGroup(*group)));
+    Report("group", IdOf(*group), rehearsal_.AddGroup(PortableGroup(*group)));
   }
   for (const Value& app : file_.apps) {
-    Report("app", app["id"], rehearsal_.AddApp(PortableApp(file_, app)));
-    if (app["storeUrls"].items().empty()) continue;
-    out_.Block(StrCat("app ", app["id"].AsString()),
+    Report("app", IdOf(app), rehearsal_.AddApp(PortableApp(file_, app)));
+    if (client::As<client::Definition>(app).store_urls.empty()) continue;
+    out_.Block(StrCat("app ", IdOf(app)),
                "there is no artifact store for its storeUrls",
                "list them in 'fetch', and export again");
   }
   for (const Value& pod : file_.pods) {
-    Report("pod", pod["id"], rehearsal_.AddPod(PortablePod(file_, pod)));
+    Report("pod", IdOf(pod), rehearsal_.AddPod(PortablePod(file_, pod)));
   }
   CheckSpecs();
   for (const Value* job : JobsParentsFirst(file_)) CheckJob(*job);
@@ -120,10 +123,10 @@ void DefinitionChecker::Run() {
   }
 }
 
-bool DefinitionChecker::Report(absl::string_view kind, const Value& name,
+bool DefinitionChecker::Report(absl::string_view kind, absl::string_view name,
                                const absl::Status& status) {
   if (status.ok()) return true;
-  out_.Block(StrCat(kind, " ", name.AsString()),
+  out_.Block(StrCat(kind, " ", name),
              StrCat("it is refused: ", status.message()), kChangeIt);
   return false;
 }
@@ -177,7 +180,8 @@ void DefinitionChecker::CheckAvailability(const std::string& object,
 void DefinitionChecker::CheckJob(const Value& exported) {
   const absl::StatusOr<chronos::JobDefinition> job =
       rehearsal_.AddJob(PortableJob(exported));
-  if (!Report("job", exported["name"], job.status())) return;
+  if (!Report("job", client::As<client::Job>(exported).name, job.status()))
+    return;
   const std::string object = "job " + job->name();
   for (const std::string& problem : chronos::LintJob(*job)) {
     out_.Block(object, "it cannot run as written: " + problem, kChangeIt);

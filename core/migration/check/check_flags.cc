@@ -15,6 +15,7 @@
 #include "core/auth/acls.h"
 #include "core/json/copy.h"
 #include "core/migration/check/parts.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
@@ -102,20 +103,17 @@ FlagVerdict JudgeAcls(const std::string& shown) {
 void CheckFlags(const Export& file, const FlagJudge& judge, Findings& out) {
   if (IsFromQuorate(file)) return;
   // Most flags are the same on all agents.
-  std::map<std::tuple<bool, absl::string_view, absl::string_view>, FlagVerdict>
-      verdicts;
-  for (const Value& server : file.servers) {
-    const bool of_agent = server["type"].AsString() == "agent";
-    const std::string object =
-        StrCat(server["type"].AsString(), " ",
-               server["hostname"].AsString(server["address"].AsString()));
+  std::map<std::tuple<bool, std::string, std::string>, FlagVerdict> verdicts;
+  for (const Value& record : file.servers) {
+    const auto server = client::As<ServerRecord>(record);
+    const bool of_agent = server.type == "agent";
+    const std::string object = StrCat(server.type, " ", server.name);
     std::map<FlagVerdict::Kind, std::vector<absl::string_view>> names;
-    for (const auto& [name, shown] : server["flags"].members()) {
+    for (const auto& [name, value] : server.flags) {
       const auto [entry, is_new] =
-          verdicts.try_emplace({of_agent, name, shown.AsString()});
+          verdicts.try_emplace({of_agent, name, value});
       FlagVerdict& verdict = entry->second;
       if (is_new) {
-        const std::string value(shown.AsString());
         verdict =
             name == "acls" ? JudgeAcls(value) : judge(of_agent, name, value);
       }

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -6,9 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/client/cluster.h"
+#include "core/client/instances.h"
 #include "core/marathon/spec/residency.h"
 #include "core/migration/check/parts.h"
 #include "core/migration/file/mesos_objects.h"
+#include "core/migration/file/records.h"
 #include "core/migration/residents/residents.h"
 
 namespace quorate::migration {
@@ -20,13 +24,11 @@ using json::Value;
 constexpr char kBringItBack[] = "bring the agent back, and export again";
 
 // Empty if the resource is supported.
-absl::string_view UnsupportedKind(const Value& resource) {
-  const Value& disk = resource["disk"];
-  return !resource["shared"].is_null()               ? "shared volume"
-         : disk["volume"]["mode"].AsString() == "RO" ? "read-only volume"
-         : !resource["provider_id"].is_null()
-             ? "disk of a CSI plugin or resource provider"
-             : "";
+absl::string_view UnsupportedKind(const client::DiskUse& resource) {
+  return resource.shared         ? "shared volume"
+         : resource.mode == "RO" ? "read-only volume"
+         : resource.has_provider ? "disk of a CSI plugin or resource provider"
+                                 : "";
 }
 
 // Empty if `spec` asks for `volume`, whose id is "app#path or name#uuid".
@@ -62,44 +64,39 @@ class VolumeChecker {
                 Findings& out)
       : file_(file), accepted_(accepted), out_(out) {
     for (const Export::Records* list : {&file.apps, &file.pods}) {
-      for (const Value& spec : *list) spec_ids_.insert(spec["id"].AsString());
+      for (const Value& spec : *list) spec_ids_.insert(IdOf(spec));
     }
   }
 
-  void CheckAgent(const Value& agent);
+  void CheckAgent(const Value& record);
   // Follows all calls of CheckAgent.
   void CheckAbsentAgents();
 
  private:
-  void CheckKinds(const Value& resources, const std::string& host);
+  void CheckKinds(const std::vector<client::DiskUse>& resources,
+                  const std::string& host);
   void CheckResident(const Resident& resident, const std::string& host);
 
   const Export& file_;
   const marathon::Catalog& accepted_;
   Findings& out_;
   std::set<absl::string_view> spec_ids_;
-  std::set<absl::string_view> volume_ids_;
+  std::set<std::string> volume_ids_;
   std::map<std::string, std::string> host_of_resident_;
 };
 
-void VolumeChecker::CheckAgent(const Value& agent) {
-  const std::string host(agent["hostname"].AsString(agent["id"].AsString()));
-  bool has_volumes = false;
-  CheckKinds(agent["unreserved_resources_full"], host);
-  for (const auto& [role, list] : agent["reserved_resources_full"].members()) {
-    CheckKinds(list, host);
-    for (const Value& resource : list.items()) {
-      const Value& id = resource["disk"]["persistence"]["id"];
-      has_volumes |= id.is_string();
-      if (id.is_string()) volume_ids_.insert(id.AsString());
-    }
-  }
-  if (has_volumes && !agent["active"].AsBool(true) &&
-      !agent["deactivated"].AsBool()) {
+void VolumeChecker::CheckAgent(const Value& record) {
+  const auto agent = client::As<client::Agent>(record);
+  const std::string& host = agent.hostname;
+  CheckKinds(agent.unreserved, host);
+  for (const auto& [role, list] : agent.reserved) CheckKinds(list, host);
+  const std::vector<std::string> ids = agent.VolumeIds();
+  volume_ids_.insert(ids.begin(), ids.end());
+  if (!ids.empty() && agent.is_disconnected()) {
     out_.Block("agent " + host, "it has volumes, and is disconnected",
                kBringItBack);
   }
-  const absl::StatusOr<Resources> total = TotalResourcesOf(agent);
+  const absl::StatusOr<Resources> total = TotalResourcesOf(record);
   if (!total.ok()) {
     return out_.Block(
         "agent " + host,
@@ -111,13 +108,12 @@ void VolumeChecker::CheckAgent(const Value& agent) {
   }
 }
 
-void VolumeChecker::CheckKinds(const Value& resources,
+void VolumeChecker::CheckKinds(const std::vector<client::DiskUse>& resources,
                                const std::string& host) {
-  for (const Value& resource : resources.items()) {
+  for (const client::DiskUse& resource : resources) {
     const absl::string_view kind = UnsupportedKind(resource);
     if (kind.empty()) continue;
-    const absl::string_view id =
-        resource["disk"]["persistence"]["id"].AsString();
+    const absl::string_view id = resource.volume_id;
     out_.Block(StrCat(id.empty() ? "a disk" : "volume ", id, " on ", host),
                StrCat("a ", kind, " is not supported"),
                "copy its data to an ordinary volume or a host path, and "
@@ -127,9 +123,9 @@ void VolumeChecker::CheckKinds(const Value& resources,
 
 void VolumeChecker::CheckResident(const Resident& resident,
                                   const std::string& host) {
-  const bool has_app =
-      resident.framework_id == file_.marathon["frameworkId"].AsString() &&
-      spec_ids_.contains(resident.app_id);
+  const bool has_app = resident.framework_id ==
+                           client::As<Source>(file_.marathon).framework_id &&
+                       spec_ids_.contains(resident.app_id);
   const auto [first, is_first] = host_of_resident_.emplace(resident.id, host);
   if (!is_first) {
     out_.Block(
@@ -165,28 +161,27 @@ void VolumeChecker::CheckResident(const Resident& resident,
 }
 
 void VolumeChecker::CheckAbsentAgents() {
-  for (const Export::Records* list : {&file_.instances, &file_.pod_instances}) {
-    for (const Value& instance : *list) {
-      for (const Value& volume : instance["localVolumes"].items()) {
-        const absl::string_view id = volume["persistenceId"].AsString();
-        if (volume_ids_.contains(id)) continue;
-        out_.Block(
-            StrCat("volume ", id, " on ",
-                   instance["host"].AsString(
-                       instance["agentHostname"].AsString())),
-            "no registered agent has it: its agent is unreachable, or ACLs "
-            "hide its role",
-            kBringItBack);
-      }
+  const auto check = [this](const auto& instance) {
+    for (const client::LocalVolume& volume : instance.volumes) {
+      if (volume_ids_.contains(volume.id)) continue;
+      out_.Block(StrCat("volume ", volume.id, " on ", instance.host),
+                 "no registered agent has it: its agent is unreachable, or "
+                 "ACLs hide its role",
+                 kBringItBack);
     }
-  }
-  for (const Value& agent : file_.recovered_agents) {
-    out_.Block(StrCat("agent ", agent["hostname"].AsString()),
+  };
+  std::ranges::for_each(client::AllAs<client::AppTask>(file_.instances), check);
+  std::ranges::for_each(client::AllAs<client::PodInstance>(file_.pod_instances),
+                        check);
+  for (const auto& agent :
+       client::AllAs<client::Agent>(file_.recovered_agents)) {
+    out_.Block(StrCat("agent ", agent.hostname),
                "it has not returned since the masters' failover, so its "
                "volumes are not known",
                kBringItBack);
   }
-  if (const int64_t count = file_.cluster["unreachable_slaves"].AsInt()) {
+  if (const int64_t count =
+          client::As<client::MasterState>(file_.cluster).unreachable_agents) {
     out_.Warn(StrCat("unreachable agents (", count, ")"),
               "their tasks and reservations are not in the export",
               "if any is to move, " + std::string(kBringItBack));

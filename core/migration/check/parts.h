@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MIGRATION_CHECK_PARTS_H_
 
 #include "core/base/version.h"
+#include "core/client/cluster.h"
 #include "core/marathon/catalog/catalog.h"
 #include "core/migration/check/findings.h"
 #include "core/migration/definitions/rehearsal.h"
@@ -12,7 +13,7 @@
 namespace quorate::migration {
 
 inline bool IsFromQuorate(const Export& file) {
-  return file.cluster["build_user"].AsString() == kBuildUser;
+  return client::As<client::MasterState>(file.cluster).build_user == kBuildUser;
 }
 
 // Leaves the accepted definitions in `rehearsal`.

@@ -6,7 +6,10 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "core/client/apps.h"
+#include "core/client/jobs.h"
 #include "core/marathon/spec/id.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
@@ -68,40 +71,40 @@ Value PortableGroup(const Value& group) {
 std::vector<const Value*> GroupsToCreate(const Export& file) {
   std::set<absl::string_view> taken = {marathon::kRootId};
   for (const Export::Records* list : {&file.apps, &file.pods}) {
-    for (const Value& spec : *list) taken.insert(spec["id"].AsString());
+    for (const Value& spec : *list) taken.insert(IdOf(spec));
   }
   std::vector<const Value*> groups;
   for (const Value& group : file.groups) {
-    if (!taken.contains(group["id"].AsString())) groups.push_back(&group);
+    if (!taken.contains(IdOf(group))) groups.push_back(&group);
   }
   return groups;
 }
 
 int64_t InstancesOf(const Value& definition) {
-  return definition["instances"].AsInt(
-      definition["scaling"]["instances"].AsInt(1));
+  return client::As<client::Definition>(definition).instances;
 }
 
 std::vector<const Value*> JobsParentsFirst(const Export& file) {
-  std::map<absl::string_view, const Value*> unvisited;
-  for (const Value& job : file.jobs) unvisited[job["name"].AsString()] = &job;
+  const auto jobs = client::AllAs<client::Job>(file.jobs);
+  std::map<absl::string_view, size_t> unvisited;
+  for (size_t i = 0; i < jobs.size(); ++i) unvisited[jobs[i].name] = i;
   std::vector<const Value*> sorted;
   // Each job with the number of its parents that have been visited. A chain may
   // be too long for recursion.
-  std::vector<std::pair<const Value*, size_t>> path;
-  const auto visit = [&](const Value& name) {
-    const auto node = unvisited.extract(name.AsString());
+  std::vector<std::pair<size_t, size_t>> path;
+  const auto visit = [&](absl::string_view name) {
+    const auto node = unvisited.extract(name);
     if (node) path.emplace_back(node.mapped(), 0);
   };
-  for (const Value& start : file.jobs) {
-    visit(start["name"]);
+  for (const client::Job& start : jobs) {
+    visit(start.name);
     while (!path.empty()) {
-      const Value& job = *path.back().first;
+      const size_t job = path.back().first;
       const size_t next = path.back().second++;
-      if (next < job["parents"].items().size()) {
-        visit(job["parents"][next]);
+      if (next < jobs[job].parents.size()) {
+        visit(jobs[job].parents[next]);
       } else {
-        sorted.push_back(&job);
+        sorted.push_back(&file.jobs[job]);
         path.pop_back();
       }
     }
@@ -110,20 +113,18 @@ std::vector<const Value*> JobsParentsFirst(const Export& file) {
 }
 
 marathon::SpecRules RulesOf(const Value& info) {
-  const Value& config = info["marathon_config"];
+  const auto config = client::As<client::MarathonInfo>(info).config;
   marathon::SpecRules rules;
-  rules.mesos_role = std::string(config["mesos_role"].AsString("*"));
-  rules.default_network_name =
-      std::string(config["default_network_name"].AsString());
-  for (const Value& feature : config["features"].items()) {
-    rules.features.emplace(feature.AsString());
+  rules.mesos_role = config.mesos_role;
+  rules.default_network_name = config.default_network_name;
+  for (const std::string& feature : config.features) {
+    rules.features.emplace(feature);
   }
-  const auto read_port = [&](const char* key, int& port) {
-    const uint64_t given = config[key].AsUint();
+  const auto read_port = [](int64_t given, int& port) {
     if (given > 0 && given <= 65536) port = static_cast<int>(given);
   };
-  read_port("local_port_min", rules.local_port_min);
-  read_port("local_port_max", rules.local_port_max);
+  read_port(config.local_port_min, rules.local_port_min);
+  read_port(config.local_port_max, rules.local_port_max);
   return rules;
 }
 

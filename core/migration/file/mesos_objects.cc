@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
+#include "core/client/cluster.h"
 #include "core/json/copy.h"
 #include "core/resources/attributes.h"
 #include "io/status_macros.h"
@@ -18,9 +19,9 @@ absl::Status ToMessage(const json::Value& value,
   return status.ok() ? status : absl::InvalidArgumentError(status.message());
 }
 
-absl::Status AppendResources(const json::Value& list,
+absl::Status AppendResources(const json::Value::Array& list,
                              Resources::Protos& protos) {
-  for (const json::Value& item : list.items()) {
+  for (const json::Value& item : list) {
     mesos::v1::Resource* resource = protos.Add();
     RETURN_IF_ERROR(ToMessage(item, resource));
     resource->clear_shared();
@@ -30,12 +31,13 @@ absl::Status AppendResources(const json::Value& list,
 
 }  // namespace
 
-absl::StatusOr<mesos::v1::AgentInfo> AgentInfoOf(const json::Value& agent) {
+absl::StatusOr<mesos::v1::AgentInfo> AgentInfoOf(const json::Value& record) {
+  const auto agent = client::As<client::Agent>(record);
   mesos::v1::AgentInfo info;
-  info.mutable_id()->set_value(std::string(agent["id"].AsString()));
-  info.set_hostname(std::string(agent["hostname"].AsString()));
-  info.set_port(static_cast<int32_t>(agent["port"].AsInt(info.port())));
-  for (const auto& [name, value] : agent["attributes"].members()) {
+  info.mutable_id()->set_value(agent.id);
+  info.set_hostname(agent.hostname);
+  info.set_port(static_cast<int32_t>(agent.port));
+  for (const auto& [name, value] : agent.attributes) {
     if (absl::StartsWith(value.AsString(), "[")) {
       RETURN_IF_ERROR(ParseAttributes(absl::StrCat(name, ":", value.AsString()),
                                       info.mutable_attributes()));
@@ -51,24 +53,25 @@ absl::StatusOr<mesos::v1::AgentInfo> AgentInfoOf(const json::Value& agent) {
       attribute.mutable_text()->set_value(std::string(value.AsString()));
     }
   }
-  if (agent["domain"].is_object()) {
-    RETURN_IF_ERROR(ToMessage(agent["domain"], info.mutable_domain()));
+  const json::Value domain = client::As<client::AgentMessages>(record).domain;
+  if (domain.is_object()) {
+    RETURN_IF_ERROR(ToMessage(domain, info.mutable_domain()));
   }
   return info;
 }
 
-absl::StatusOr<Resources> TotalResourcesOf(const json::Value& agent) {
+absl::StatusOr<Resources> TotalResourcesOf(const json::Value& record) {
+  const auto agent = client::As<client::AgentMessages>(record);
   Resources::Protos protos;
-  for (const auto& [role, list] : agent["reserved_resources_full"].members()) {
+  for (const auto& [role, list] : agent.reserved) {
     RETURN_IF_ERROR(AppendResources(list, protos));
   }
-  const json::Value& unreserved = agent["unreserved_resources_full"];
-  RETURN_IF_ERROR(AppendResources(unreserved, protos));
+  RETURN_IF_ERROR(AppendResources(agent.unreserved, protos));
   absl::StatusOr<Resources> total = Resources::FromProto(protos);
-  if (!total.ok() || unreserved.is_array()) return total;
+  if (!total.ok() || agent.unreserved_summary.is_null()) return total;
   // Old releases list only the reserved resources in full.
   const absl::StatusOr<Resources> rest =
-      SummaryResources(agent["unreserved_resources"]);
+      SummaryResources(agent.unreserved_summary);
   if (!rest.ok()) return rest;
   return *total + *rest;
 }

@@ -12,11 +12,11 @@
 namespace quorate::migration {
 
 // The id, host name, port, attributes and domain, but no resources.
-absl::StatusOr<mesos::v1::AgentInfo> AgentInfoOf(const json::Value& agent);
+absl::StatusOr<mesos::v1::AgentInfo> AgentInfoOf(const json::Value& record);
 
 // All resources of an agent, with their reservations and volumes. A shared
 // volume counts as an ordinary one.
-absl::StatusOr<Resources> TotalResourcesOf(const json::Value& agent);
+absl::StatusOr<Resources> TotalResourcesOf(const json::Value& record);
 
 // Reads {"cpus":1,"ports":"[80-80]"} as unreserved resources. Revocable ones
 // are left out.

@@ -2,6 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/version.h"
+#include "core/client/cluster.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
@@ -9,17 +11,17 @@ namespace {
 constexpr io::Duration kRestartDelay = std::chrono::seconds(1);
 
 absl::Status CheckIsUsable(const Export& cluster) {
-  if (cluster.cluster["build_user"].AsString() != kBuildUser) {
+  if (client::As<client::MasterState>(cluster.cluster).build_user !=
+      kBuildUser) {
     return absl::FailedPreconditionError(
-        absl::StrCat(cluster.cluster["address"].AsString(),
+        absl::StrCat(client::As<Source>(cluster.cluster).address,
                      " is not Quorate; name the new cluster with --master"));
   }
   if (cluster.omissions.empty()) return absl::OkStatus();
   // What cannot be seen could be overwritten.
-  const json::Value& first = cluster.omissions.front();
-  return absl::UnavailableError(absl::StrCat("cannot read ",
-                                             first["object"].AsString(), ": ",
-                                             first["error"].AsString()));
+  const auto first = client::As<Omission>(cluster.omissions.front());
+  return absl::UnavailableError(
+      absl::StrCat("cannot read ", first.object, ": ", first.error));
 }
 
 }  // namespace
@@ -54,7 +56,7 @@ void Importer::OnCluster(const absl::StatusOr<Export>& cluster) {
     if (record.is_null()) return;
     clients_.try_emplace(
         server, options_.transport,
-        Service{ParseOrigins(record["address"].AsString(), {}).value(),
+        Service{ParseOrigins(client::As<Source>(record).address, {}).value(),
                 given.authorization});
   };
   const ClusterAddress& given = options_.cluster;

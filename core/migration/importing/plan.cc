@@ -7,12 +7,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/apps.h"
+#include "core/client/cluster.h"
 #include "core/client/framework_client.h"
+#include "core/client/instances.h"
+#include "core/client/jobs.h"
+#include "core/client/maintenance.h"
+#include "core/client/tasks.h"
 #include "core/json/copy.h"
 #include "core/marathon/json/read.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/definitions/rehearsal.h"
 #include "core/migration/file/mesos_objects.h"
+#include "core/migration/file/records.h"
 #include "core/migration/residents/residents.h"
 
 namespace quorate::migration {
@@ -46,11 +53,9 @@ Value PodToPost(const Export& source, const Value& pod) {
                                   {"instances", Value(int64_t{0})}}));
 }
 
-std::set<absl::string_view> DependenciesOf(const Value& group) {
-  std::set<absl::string_view> ids;
-  for (const Value& id : group["dependencies"].items())
-    ids.insert(id.AsString());
-  return ids;
+std::set<std::string> DependenciesOf(const Value& group) {
+  const auto ids = client::As<client::Group>(group).dependencies;
+  return {ids.begin(), ids.end()};
 }
 
 bool SameSpec(const Value& a, const Value& b, bool is_pod) {
@@ -61,30 +66,27 @@ bool SameSpec(const Value& a, const Value& b, bool is_pod) {
 }
 
 // Maps the id of each persistent volume to whether a task uses it.
-std::map<absl::string_view, bool> VolumesOfInstances(const Export& source) {
-  std::map<absl::string_view, bool> volumes;
-  for (const Export::Records* list :
-       {&source.instances, &source.pod_instances}) {
-    for (const Value& instance : *list) {
-      const absl::string_view state = instance["state"].AsString();
-      const bool runs = state == "TASK_STAGING" || state == "TASK_STARTING" ||
-                        state == "TASK_RUNNING" ||
-                        instance["status"].AsString("TERMINAL") != "TERMINAL";
-      for (const Value& volume : instance["localVolumes"].items()) {
-        volumes[volume["persistenceId"].AsString()] |= runs;
-      }
-    }
+std::map<std::string, bool> VolumesOfInstances(const Export& source) {
+  std::map<std::string, bool> volumes;
+  for (const auto& task : client::AllAs<client::AppTask>(source.instances)) {
+    for (const client::LocalVolume& volume : task.volumes)
+      volumes[volume.id] |= client::MayBeLive(task.state);
+  }
+  for (const auto& pod :
+       client::AllAs<client::PodInstance>(source.pod_instances)) {
+    for (const client::LocalVolume& volume : pod.volumes)
+      volumes[volume.id] |= pod.may_be_live();
   }
   return volumes;
 }
 
-std::string MachineName(const Value& machine) {
-  return std::string(machine["hostname"].AsString(machine["ip"].AsString()));
+std::string MachineName(const client::Machine& machine) {
+  return machine.hostname.empty() ? machine.ip : machine.hostname;
 }
 
 bool SameFramework(const Value& a, const Value& b) {
-  const absl::string_view id = a["frameworkId"].AsString();
-  return !id.empty() && id == b["frameworkId"].AsString();
+  const std::string id = client::As<Source>(a).framework_id;
+  return !id.empty() && id == client::As<Source>(b).framework_id;
 }
 
 class Planner {
@@ -131,10 +133,10 @@ class Planner {
 void Planner::Weights() {
   const Index present = IndexBy(cluster_.weights, "role");
   for (const Value& weight : file_.weights) {
-    const absl::string_view role = weight["role"].AsString();
-    const double value = weight["weight"].AsDouble();
+    const auto [role, value] = client::As<client::Weight>(weight);
     if (const auto it = present.find(role); it != present.end()) {
-      Keep("weight", role, (*it->second)["weight"].AsDouble() == value);
+      Keep("weight", role,
+           client::As<client::Weight>(*it->second).weight == value);
     } else if (value != 1) {
       Add("weight", role, Server::kMaster,
           RequestWith("PUT", "/weights", Value(Value::Array{weight})));
@@ -145,7 +147,7 @@ void Planner::Weights() {
 void Planner::Groups() {
   const Index present = IndexBy(cluster_.groups, "id");
   for (const Value* group : GroupsToCreate(file_)) {
-    const absl::string_view id = (*group)["id"].AsString();
+    const absl::string_view id = IdOf(*group);
     const Value body = PortableGroup(*group);
     const absl::Status expected = rehearsal_.AddGroup(body);
     if (const auto it = present.find(id); it != present.end()) {
@@ -162,7 +164,7 @@ void Planner::Specs(bool pods) {
   const auto to_post = pods ? PodToPost : AppToPost;
   const Index present = IndexBy(pods ? cluster_.pods : cluster_.apps, "id");
   for (const Value& spec : pods ? file_.pods : file_.apps) {
-    const absl::string_view id = spec["id"].AsString();
+    const absl::string_view id = IdOf(spec);
     const Value body = to_post(file_, spec);
     const absl::Status expected =
         pods ? rehearsal_.AddPod(body) : rehearsal_.AddApp(body);
@@ -178,10 +180,11 @@ void Planner::Specs(bool pods) {
 void Planner::EnforcedRoles() {
   const Index present = IndexBy(cluster_.groups, "id");
   for (const Value* group : GroupsToCreate(file_)) {
-    if (!(*group)["enforceRole"].AsBool()) continue;
-    const absl::string_view id = (*group)["id"].AsString();
+    if (!client::As<client::Group>(*group).enforce_role) continue;
+    const absl::string_view id = IdOf(*group);
     const auto it = present.find(id);
-    if (it != present.end() && (*it->second)["enforceRole"].AsBool()) {
+    if (it != present.end() &&
+        client::As<client::Group>(*it->second).enforce_role) {
       Keep("enforced role", id);
     } else {
       Add("enforced role", id, Server::kMarathon,
@@ -201,16 +204,18 @@ void Planner::Residents() {
   const auto has_app = [&](const std::string& id) {
     return specs.contains(id) || rehearsal_.state().catalog.FindSpec(id);
   };
-  for (const Value& agent : file_.agents) {
-    if (agent["reserved_resources_full"].members().empty()) continue;
-    const std::string host(agent["hostname"].AsString());
-    const absl::StatusOr<Resources> total = TotalResourcesOf(agent);
+  for (const Value& record : file_.agents) {
+    const auto agent = client::As<client::Agent>(record);
+    if (agent.reserved.empty()) continue;
+    const std::string& host = agent.hostname;
+    const absl::StatusOr<Resources> total = TotalResourcesOf(record);
     if (!total.ok()) {
       Skip("agent", host, std::string(total.status().message()));
       continue;
     }
     for (const Resident& resident : ResidentsOf(*total)) {
-      if (resident.framework_id != file_.marathon["frameworkId"].AsString()) {
+      if (resident.framework_id !=
+          client::As<Source>(file_.marathon).framework_id) {
         continue;
       }
       Resources::Protos protos;
@@ -238,18 +243,15 @@ void Planner::Residents() {
 void Planner::Jobs() {
   const Index present = IndexBy(cluster_.jobs, "name");
   for (const Value* job : JobsParentsFirst(file_)) {
-    const absl::string_view name = (*job)["name"].AsString();
+    const auto decoded = client::As<client::Job>(*job);
+    const std::string& name = decoded.name;
     const Value body = With(PortableJob(*job), "disabled", Value(true));
     const absl::Status expected = rehearsal_.AddJob(body).status();
     if (present.contains(name)) {
       Keep("job", name);
     } else {
       Add("job", name, Server::kChronos,
-          RequestWith("POST",
-                      body["parents"].items().empty()
-                          ? "/v1/scheduler/iso8601"
-                          : "/v1/scheduler/dependency",
-                      body),
+          RequestWith("POST", "/v1/scheduler" + decoded.Route(), body),
           expected);
     }
   }
@@ -281,18 +283,17 @@ void Planner::Quotas() {
 // A schedule is posted as a whole, so this is a single step.
 void Planner::Maintenance() {
   std::set<std::string> scheduled;
-  for (const Value& window : cluster_.windows) {
-    for (const Value& machine : window["machine_ids"].items()) {
+  for (const auto& window : client::AllAs<client::Window>(cluster_.windows)) {
+    for (const client::Machine& machine : window.machines) {
       scheduled.insert(MachineName(machine));
     }
   }
   Value::Array windows = cluster_.windows;
   std::vector<std::string> added;
-  for (const Value& window : file_.windows) {
-    const double start =
-        window["unavailability"]["start"]["nanoseconds"].AsDouble() / 1e9;
-    Value::Array machines;
-    for (const Value& machine : window["machine_ids"].items()) {
+  for (const auto& window : client::AllAs<client::Window>(file_.windows)) {
+    const double start = static_cast<double>(window.start_ns) / 1e9;
+    std::vector<client::Machine> machines;
+    for (const client::Machine& machine : window.machines) {
       const std::string name = MachineName(machine);
       if (scheduled.contains(name)) {
         Keep("maintenance", name);
@@ -305,7 +306,7 @@ void Planner::Maintenance() {
       }
     }
     if (machines.empty()) continue;
-    windows.push_back(With(window, "machine_ids", Value(std::move(machines))));
+    windows.push_back(window.For(machines));
   }
   if (added.empty()) return;
   Add("maintenance", absl::StrJoin(added, ","), Server::kMaster,

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/jobs.h"
 #include "core/json/copy.h"
 #include "core/text/text.h"
 
@@ -14,7 +15,7 @@ namespace {
 JobsByName IndexByName(const json::Value& list) {
   JobsByName jobs;
   for (const json::Value& job : list.items()) {
-    jobs.emplace(job["name"].AsString(), job);
+    jobs.emplace(client::As<client::Job>(job).name, job);
   }
   return jobs;
 }
@@ -40,11 +41,10 @@ void JobSwitch::Read(const Server& server, const std::string& path,
   server.client.Read(
       std::move(request),
       [this, is_text, done = std::move(done)](const auto& answer) {
-        if (answer.ok() && (is_text || answer->is_array()))
-          return done(*answer);
         const absl::Status error =
-            answer.ok() ? absl::UnknownError("Chronos sent no list of jobs")
-                        : answer.status();
+            is_text ? answer.status()
+                    : client::Decode<client::JobList>(answer).status();
+        if (error.ok()) return done(*answer);
         // A wrong address should not take the whole wait to show.
         has_read_&& absl::IsUnavailable(error) ? RetryOrEnd(error)
                                                : callbacks_.on_done(error);
@@ -109,10 +109,9 @@ void JobSwitch::NextWrite() {
   has_written_ = true;
   const JobWrite& write = plan_.writes[written_];
   const Server& server = write.to_target ? target_ : source_;
-  const bool is_dependent = !write.job["parents"].items().empty();
   server.client.Write(
       {.method = "POST",
-       .target = server.api + (is_dependent ? "/dependency" : "/iso8601"),
+       .target = server.api + client::As<client::Job>(write.job).Route(),
        .body = json::ToText(write.job)},
       [this](const auto& answer) { OnWritten(answer.status()); });
 }
@@ -125,8 +124,8 @@ void JobSwitch::OnWritten(const absl::Status& status) {
     NoteRemaining(refused_[graph.front()] = absl::StrCat(
                       "the ", write.to_target ? "receiving" : "sending",
                       " Chronos refuses ",
-                      text::Escaped(write.job["name"].AsString()), ": ",
-                      status.message()));
+                      text::Escaped(client::As<client::Job>(write.job).name),
+                      ": ", status.message()));
   } else if (++written_ < plan_.writes.size()) {
     return NextWrite();
   } else if (outcome_.switched.contains(graph.front())) {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "core/chronos/job/job_reader.h"
+#include "core/client/jobs.h"
 #include "core/json/copy.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/text/text.h"
@@ -31,9 +32,13 @@ const json::Value& FindJob(const JobsByName& jobs, const std::string& name) {
   return found == jobs.end() ? *kNone : found->second;
 }
 
+client::Job Decoded(const json::Value& job) {
+  return client::As<client::Job>(job);
+}
+
 json::Value InMode(const json::Value& job, JobMode mode) {
   std::string description =
-      absl::StrReplaceAll(job["description"].AsString(), {{kMark, ""}});
+      absl::StrReplaceAll(Decoded(job).description, {{kMark, ""}});
   if (mode == JobMode::kMarked) description += kMark;
   return With(With(job, "description", json::Value(std::move(description))),
               "disabled", json::Value(mode != JobMode::kEnabled));
@@ -60,22 +65,21 @@ std::vector<io::WallTime> DueTimesOf(const json::Value& job, io::WallTime now) {
   return times;
 }
 
-absl::Time TimeIn(const json::Value& text) {
+absl::Time TimeIn(const std::string& text) {
   absl::Time time;
-  return absl::ParseTime(absl::RFC3339_full, text.AsString(), &time, nullptr)
+  return absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)
              ? time
              : absl::InfinitePast();
 }
 
 // The target would not know which parents have already succeeded.
-bool WaitsForSomeParents(const json::Value& job, const JobsByName& jobs) {
-  const json::Value::Array& parents = job["parents"].items();
+bool WaitsForSomeParents(const client::Job& job, const JobsByName& jobs) {
+  const std::vector<std::string>& parents = job.parents;
   const absl::Time ended =
-      std::max(TimeIn(job["lastSuccess"]), TimeIn(job["lastError"]));
+      std::max(TimeIn(job.last_success), TimeIn(job.last_error));
   return parents.size() > 1 &&
-         std::ranges::any_of(parents, [&](const json::Value& parent) {
-           const std::string name(parent.AsString());
-           return TimeIn(FindJob(jobs, name)["lastSuccess"]) > ended;
+         std::ranges::any_of(parents, [&](const std::string& parent) {
+           return TimeIn(Decoded(FindJob(jobs, parent)).last_success) > ended;
          });
 }
 
@@ -84,7 +88,7 @@ bool WaitsForSomeParents(const json::Value& job, const JobsByName& jobs) {
 bool MayHaveHiddenRun(const json::Value& job,
                       const std::vector<io::WallTime>& due,
                       io::WallTime read_at, io::Duration margin) {
-  if (job["async"].is_null() || due.size() < 2) return false;
+  if (!Decoded(job).of_chronos_2 || due.size() < 2) return false;
   const io::Duration ahead = (due[0] - read_at) - (due[1] - due[0]);
   return ahead > io::Duration::zero() &&
          ahead <= std::max<io::Duration>(margin, std::chrono::minutes(1));
@@ -111,7 +115,8 @@ void AwaitQuiet(const JobSnapshot& snapshot, const JobGraph& graph,
           "is enabled on both sides; disable one, or check that --chronos "
           "names the new Chronos");
     }
-    if (!rules.force && !resumes && WaitsForSomeParents(job, snapshot.source)) {
+    if (!rules.force && !resumes &&
+        WaitsForSomeParents(Decoded(job), snapshot.source)) {
       return wait("waits for some of its parents");
     }
     const std::vector<io::WallTime> due = DueTimesOf(job, snapshot.time);
@@ -165,10 +170,9 @@ JobGraph SortParentsFirst(const std::set<std::string>& names,
   std::map<std::string, size_t> missing;
   JobGraph sorted;
   for (const std::string& name : names) {
-    const json::Value::Array& parents =
-        FindJob(source, name)["parents"].items();
-    for (const json::Value& parent : parents) {
-      children[std::string(parent.AsString())].push_back(name);
+    const auto parents = Decoded(FindJob(source, name)).parents;
+    for (const std::string& parent : parents) {
+      children[parent].push_back(name);
     }
     missing[name] = source.contains(name) ? parents.size() : 1;
     if (missing[name] == 0) sorted.push_back(name);
@@ -187,11 +191,11 @@ JobGraph SortParentsFirst(const std::set<std::string>& names,
 }  // namespace
 
 bool IsEnabled(const json::Value& job) {
-  return job.is_object() && !job["disabled"].AsBool();
+  return job.is_object() && !Decoded(job).disabled;
 }
 
 bool IsMarked(const json::Value& job) {
-  return absl::StrContains(job["description"].AsString(), kMark);
+  return absl::StrContains(Decoded(job).description, kMark);
 }
 
 std::set<std::string> BusyJobs(absl::string_view graph_csv) {
@@ -211,8 +215,7 @@ std::vector<JobGraph> JobGraphsOf(const JobSnapshot& snapshot) {
   for (const JobsByName* jobs : {&snapshot.source, &snapshot.target}) {
     for (const auto& [name, job] : *jobs) {
       neighbours.try_emplace(name);
-      for (const json::Value& item : job["parents"].items()) {
-        const std::string parent(item.AsString());
+      for (const std::string& parent : Decoded(job).parents) {
         if (!jobs->contains(parent)) continue;
         neighbours[name].push_back(parent);
         neighbours[parent].push_back(name);

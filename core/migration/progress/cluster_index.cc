@@ -5,52 +5,48 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "core/client/apps.h"
+#include "core/client/deployments.h"
+#include "core/client/instances.h"
+#include "core/client/jobs.h"
+#include "core/client/maintenance.h"
+#include "core/client/tasks.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
 
-std::string TextAt(const json::Value& object, const char* key) {
-  return std::string(object[key].AsString());
-}
-
-IndexedApp IndexDefinition(const json::Value& definition, bool is_pod) {
-  const json::Value& volumes =
-      (is_pod ? definition : definition["container"])["volumes"];
+IndexedApp IndexDefinition(const json::Value& record, bool is_pod) {
+  auto definition = client::As<client::Definition>(record);
   const bool resident =
-      std::ranges::any_of(volumes.items(), [](const json::Value& volume) {
-        return volume["persistent"].is_object();
-      });
-  const json::Value& strategy = is_pod ? definition["scheduling"]["upgrade"]
-                                       : definition["upgradeStrategy"];
-  return {.definition = &definition,
+      std::ranges::any_of(definition.volumes, &client::Volume::persistent);
+  return {.definition = &record,
           .is_pod = is_pod,
           .resident = resident,
-          .stops_first = resident ||
-                         (strategy["maximumOverCapacity"].AsDouble(1) == 0 &&
-                          InstancesOf(definition) == 1) ||
-                         TextAt(definition["labels"],
-                                "MARATHON_SINGLE_INSTANCE_APP") == "true",
-          .count = InstancesOf(definition)};
+          .stops_first =
+              resident ||
+              (definition.maximum_over_capacity == 0 &&
+               definition.instances == 1) ||
+              definition.labels["MARATHON_SINGLE_INSTANCE_APP"] == "true",
+          .count = definition.instances,
+          .health_checks = std::ssize(definition.health_checks),
+          .tasks_per_instance = is_pod ? std::ssize(definition.containers) : 1};
 }
 
-// The original lists a suspended resident instance with its last state.
-constexpr absl::string_view kIdleStates[] = {
-    "TASK_DROPPED", "TASK_ERROR",  "TASK_FAILED", "TASK_FINISHED",
-    "TASK_GONE",    "TASK_KILLED", "TASK_UNKNOWN"};
-
-void IndexTask(const json::Value& task, IndexedApp& app) {
-  const absl::string_view state = task["state"].AsString();
-  if (state.empty() || std::ranges::count(kIdleStates, state) > 0) {
-    return app.idle.push_back(&task);
-  }
-  app.instances.push_back({TextAt(task, "id"), TextAt(task, "host")});
-  const auto passed = std::ranges::count_if(
-      task["healthCheckResults"].items(),
-      [](const json::Value& result) { return result["alive"].AsBool(); });
+void IndexTask(const json::Value& record,
+               std::map<std::string, IndexedApp>& apps) {
+  const auto task = client::As<client::AppTask>(record);
+  const auto found = apps.find(task.app_id);
+  if (found == apps.end()) return;
+  IndexedApp& app = found->second;
+  // The original lists a suspended resident instance with its last state.
+  if (!client::MayBeLive(task.state)) return app.idle.push_back(&record);
+  app.instances.push_back({task.id, task.host});
   app.healthy +=
-      state == "TASK_RUNNING" &&
-      passed >= std::ssize((*app.definition)["healthChecks"].items());
+      task.state == "TASK_RUNNING" &&
+      std::ranges::count_if(task.health, &client::HealthResult::alive) >=
+          app.health_checks;
 }
 
 }  // namespace
@@ -61,43 +57,43 @@ int64_t IndexedApp::CountOn(const std::string& host) const {
 
 ClusterIndex::ClusterIndex(const Export& cluster) : cluster(cluster) {
   for (const json::Value& app : cluster.apps) {
-    apps[TextAt(app, "id")] = IndexDefinition(app, /*is_pod=*/false);
+    apps[std::string(IdOf(app))] = IndexDefinition(app, /*is_pod=*/false);
   }
   for (const json::Value& pod : cluster.pods) {
-    apps[TextAt(pod, "id")] = IndexDefinition(pod, /*is_pod=*/true);
+    apps[std::string(IdOf(pod))] = IndexDefinition(pod, /*is_pod=*/true);
   }
-  for (const json::Value& task : cluster.instances) {
-    const auto app = apps.find(TextAt(task, "appId"));
-    if (app != apps.end()) IndexTask(task, app->second);
+  for (const json::Value& task : cluster.instances) IndexTask(task, apps);
+  for (const auto& instance :
+       client::AllAs<client::PodInstance>(cluster.pod_instances)) {
+    const auto pod = apps.find(instance.pod_id);
+    if (pod == apps.end() || !instance.may_be_live()) continue;
+    pod->second.instances.push_back({instance.id, instance.host});
+    pod->second.healthy += instance.status == "STABLE";
   }
-  for (const json::Value& instance : cluster.pod_instances) {
-    const auto pod = apps.find(TextAt(instance, "podId"));
-    const absl::string_view status = instance["status"].AsString();
-    if (pod == apps.end() || status == "TERMINAL") continue;
-    pod->second.instances.push_back(
-        {TextAt(instance, "id"), TextAt(instance, "agentHostname")});
-    pod->second.healthy += status == "STABLE";
-  }
-  for (const json::Value& deployment : cluster.deployments) {
-    for (const char* key : {"affectedApps", "affectedPods"}) {
-      for (const json::Value& id : deployment[key].items()) {
-        const auto app = apps.find(std::string(id.AsString()));
-        if (app != apps.end()) app->second.deploying = true;
-      }
+  for (const auto& deployment :
+       client::AllAs<client::Deployment>(cluster.deployments)) {
+    for (const std::string& id : deployment.affected) {
+      const auto app = apps.find(id);
+      if (app != apps.end()) app->second.deploying = true;
     }
   }
-  for (const json::Value& agent : cluster.agents) {
+  for (const json::Value& record : cluster.agents) {
+    const auto agent = client::As<client::Agent>(record);
     // The master may still list an earlier agent of the host.
-    const json::Value*& entry = agents[TextAt(agent, "hostname")];
-    if (entry == nullptr || agent["registered_time"].AsDouble() >
-                                (*entry)["registered_time"].AsDouble()) {
-      entry = &agent;
+    if (!agents.contains(agent.hostname) ||
+        agent.registered_time > AgentOn(agent.hostname).registered_time) {
+      agents[agent.hostname] = &record;
     }
   }
-  for (const json::Value& job : cluster.jobs) jobs[TextAt(job, "name")] = &job;
+  for (const json::Value& job : cluster.jobs)
+    jobs[client::As<client::Job>(job).name] = &job;
   for (const json::Value& machine : cluster.down_machines) {
-    down_machines[TextAt(machine, "hostname")] = &machine;
+    down_machines[client::As<client::Machine>(machine).hostname] = &machine;
   }
+}
+
+client::Agent ClusterIndex::AgentOn(const std::string& host) const {
+  return client::As<client::Agent>(*agents.at(host));
 }
 
 const IndexedApp& ClusterIndex::App(const std::string& id) const {
@@ -107,39 +103,30 @@ const IndexedApp& ClusterIndex::App(const std::string& id) const {
 }
 
 bool ClusterIndex::Serves(const std::string& host) const {
-  const auto agent = agents.find(host);
-  return agent != agents.end() && ((*agent->second)["active"].AsBool() ||
-                                   (*agent->second)["deactivated"].AsBool());
+  if (!agents.contains(host)) return false;
+  const client::Agent agent = AgentOn(host);
+  return agent.is_active() || agent.deactivated;
 }
 
 std::vector<std::string> ClusterIndex::TasksOn(const std::string& host) const {
-  const absl::string_view agent_id = (*agents.at(host))["id"].AsString();
+  const std::string agent_id = AgentOn(host).id;
   std::vector<std::string> ids;
-  for (const json::Value& task : cluster.tasks) {
-    if (task["slave_id"].AsString() == agent_id) {
-      ids.push_back(TextAt(task, "id"));
-    }
+  for (const json::Value& record : cluster.tasks) {
+    const auto task = client::As<client::Task>(record);
+    if (task.allocation.agent_id == agent_id) ids.push_back(task.id);
   }
   return ids;
 }
 
 std::set<std::string> ClusterIndex::VolumesOn(const std::string& host) const {
-  std::set<std::string> ids;
-  const auto agent = agents.find(host);
-  if (agent == agents.end()) return ids;
-  for (const auto& [role, resources] :
-       (*agent->second)["reserved_resources_full"].members()) {
-    for (const json::Value& resource : resources.items()) {
-      ids.insert(TextAt(resource["disk"]["persistence"], "id"));
-    }
-  }
-  ids.erase("");
-  return ids;
+  if (!agents.contains(host)) return {};
+  const std::vector<std::string> ids = AgentOn(host).VolumeIds();
+  return {ids.begin(), ids.end()};
 }
 
-bool IsAtLeast(const json::Value& version, int major, int minor) {
+bool IsAtLeast(absl::string_view version, int major, int minor) {
   const std::pair<absl::string_view, absl::string_view> parts =
-      absl::StrSplit(version.AsString(), '.');
+      absl::StrSplit(version, '.');
   std::pair<int, int> numbers;
   return absl::SimpleAtoi(parts.first, &numbers.first) &&
          absl::SimpleAtoi(parts.second, &numbers.second) &&

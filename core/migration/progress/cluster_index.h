@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/client/cluster.h"
 #include "core/json/value.h"
 #include "core/migration/file/export_file.h"
 
@@ -34,6 +35,9 @@ struct IndexedApp {
   std::vector<Instance> instances;       // Those with a task.
   std::vector<const json::Value*> idle;  // Reservations without a task.
 
+  int64_t health_checks = 0;
+  int64_t tasks_per_instance = 1;
+
   int64_t CountOn(const std::string& host) const;
 };
 
@@ -42,6 +46,8 @@ struct ClusterIndex {
   explicit ClusterIndex(const Export& cluster);
 
   const IndexedApp& App(const std::string& id) const;
+  // The host must be among `agents`.
+  client::Agent AgentOn(const std::string& host) const;
   // False if the host has no agent, or one that has lost its connection.
   bool Serves(const std::string& host) const;
   // The ids of the tasks of all frameworks on the host's agent.
@@ -64,7 +70,11 @@ struct Migration {
 };
 
 // True if the dotted `version` is at least major.minor.
-bool IsAtLeast(const json::Value& version, int major, int minor);
+bool IsAtLeast(absl::string_view version, int major, int minor);
+[[deprecated]] inline bool IsAtLeast(const json::Value& version, int major,
+                                     int minor) {
+  return IsAtLeast(version.AsString(), major, minor);
+}
 
 }  // namespace quorate::migration
 

@@ -9,9 +9,12 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "core/client/cluster.h"
 #include "core/client/framework_client.h"
+#include "core/client/maintenance.h"
 #include "core/json/copy.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
@@ -31,7 +34,7 @@ std::string ShellWords(const std::vector<std::string>& words) {
 
 // The first address is the one that answered.
 std::string UrlOf(const Value& service, absl::string_view path) {
-  const absl::string_view list = service["address"].AsString();
+  const std::string list = client::As<Source>(service).address;
   return ShellWord(absl::StrCat(list.substr(0, list.find(',')), path));
 }
 
@@ -57,21 +60,22 @@ Value ObjectOf(const char* key, Value::Data data) {
 
 // The --master of an agent. A password in --zk is not repeated.
 std::string MastersOf(const Export& cluster) {
+  auto flags = client::As<client::MasterState>(cluster.cluster).flags;
   for (const char* flag : {"masters", "zk"}) {
-    const absl::string_view value = cluster.cluster["flags"][flag].AsString();
+    const absl::string_view value = flags[flag];
     if (!value.empty() && !absl::StrContains(value, '@') &&
         !absl::StartsWith(value, "file:") && absl::StrContains(value, ':')) {
       return std::string(value);
     }
   }
-  return absl::StrReplaceAll(cluster.cluster["address"].AsString(),
+  return absl::StrReplaceAll(client::As<Source>(cluster.cluster).address,
                              {{"http://", ""}, {"https://", ""}});
 }
 
 // Nothing if the cluster has no Marathon.
 std::string MarathonFlag(const char* flag, const ClusterIndex& index) {
-  const absl::string_view address =
-      index.cluster.marathon["address"].AsString();
+  const std::string address =
+      client::As<Source>(index.cluster.marathon).address;
   return address.empty() ? "" : " " + ShellWord(absl::StrCat(flag, address));
 }
 
@@ -111,14 +115,12 @@ std::string Commands::Scale(const std::string& app, int64_t count) const {
 }
 
 std::string Commands::AdoptInstances(const std::string& host) const {
-  const Value& agent = *migration_.current.agents.at(host);
   return Mesos(
-      {"migrate", "adopt-instances", std::string(agent["id"].AsString())});
+      {"migrate", "adopt-instances", migration_.current.AgentOn(host).id});
 }
 
 std::string Commands::Drain(const std::string& host) const {
-  const Value& agent = *migration_.current.agents.at(host);
-  return Mesos({"drain", std::string(agent["id"].AsString())});
+  return Mesos({"drain", migration_.current.AgentOn(host).id});
 }
 
 std::string Commands::SwitchJobs(bool back) const {
@@ -155,29 +157,27 @@ std::string Commands::PostToOldMaster(const char* path,
 
 std::string Commands::SetActive(const std::string& host, bool active) const {
   const std::string call = active ? "reactivate_agent" : "deactivate_agent";
-  const Value id = With({}, "value", (*migration_.old.agents.at(host))["id"]);
+  const Value id = With({}, "value", Value(migration_.old.AgentOn(host).id));
   return PostToOldMaster(
       "/api/v1", With(ObjectOf("type", absl::AsciiStrToUpper(call)), call,
                       With({}, "agent_id", id)));
 }
 
 Value Commands::MachineOf(const std::string& host) const {
-  // "slave(1)@10.0.0.1:5051"
-  absl::string_view ip = (*migration_.old.agents.at(host))["pid"].AsString();
-  ip.remove_prefix(ip.find('@') + 1);
   return With(ObjectOf("hostname", host), "ip",
-              Value(std::string(ip.substr(0, ip.rfind(':')))));
+              Value(migration_.old.AgentOn(host).Ip()));
 }
 
 std::string Commands::Schedule(const std::string& host, bool from_now) const {
   Value::Array windows;
-  for (const Value& window : migration_.old.cluster.windows) {
-    Value::Array machines = window["machine_ids"].items();
-    std::erase_if(machines, [&](const Value& machine) {
-      return absl::EqualsIgnoreCase(machine["hostname"].AsString(), host);
+  for (const auto& window :
+       client::AllAs<client::Window>(migration_.old.cluster.windows)) {
+    std::vector<client::Machine> machines = window.machines;
+    std::erase_if(machines, [&](const client::Machine& machine) {
+      return absl::EqualsIgnoreCase(machine.hostname, host);
     });
     if (machines.empty()) continue;
-    windows.push_back(With(window, "machine_ids", Value(std::move(machines))));
+    windows.push_back(window.For(machines));
   }
   if (from_now) {
     const int64_t start =
@@ -194,20 +194,19 @@ std::string Commands::MachineDown(const std::string& host) const {
   return PostToOldMaster("/machine/down", Value(Value::Array{MachineOf(host)}));
 }
 
-const Value& Commands::AgentFlags(const std::string& host) const {
-  static const auto* const kUnknown = new Value;
-  const auto agent = migration_.file.agents.find(host);
-  if (agent == migration_.file.agents.end()) return *kUnknown;
-  for (const Value& server : migration_.file.cluster.servers) {
-    if (server["id"].AsString() == (*agent->second)["id"].AsString()) {
-      return server["flags"];
-    }
+std::string Commands::AgentFlag(const std::string& host,
+                                const char* name) const {
+  if (!migration_.file.agents.contains(host)) return "";
+  const std::string id = migration_.file.AgentOn(host).id;
+  for (const Value& record : migration_.file.cluster.servers) {
+    auto server = client::As<ServerRecord>(record);
+    if (server.agent_id == id) return server.flags[name];
   }
-  return *kUnknown;
+  return "";
 }
 
 std::string Commands::WorkDirFlag(const std::string& host) const {
-  const absl::string_view path = AgentFlags(host)["work_dir"].AsString();
+  const std::string path = AgentFlag(host, "work_dir");
   return path.empty()
              ? R"(--work_dir="${WORK_DIR:?set it to the work_dir of the agent}")"
              : ShellWord(absl::StrCat("--work_dir=", path));
@@ -216,7 +215,7 @@ std::string Commands::WorkDirFlag(const std::string& host) const {
 std::vector<std::string> Commands::AdoptAgent(const std::string& host) const {
   std::string adopt = "mesos migrate adopt-agent " + WorkDirFlag(host);
   for (const char* flag : {"resources", "default_role"}) {
-    const absl::string_view value = AgentFlags(host)[flag].AsString();
+    const std::string value = AgentFlag(host, flag);
     if (value.empty()) continue;
     absl::StrAppend(&adopt, " ",
                     ShellWord(absl::StrCat("--", flag, "=", value)));

@@ -60,7 +60,8 @@ class Commands {
   std::string Mesos(std::vector<std::string> words) const;
   std::string PostToOldMaster(const char* path, const json::Value& body) const;
   json::Value MachineOf(const std::string& host) const;
-  const json::Value& AgentFlags(const std::string& host) const;
+  // Empty if the export does not have it.
+  std::string AgentFlag(const std::string& host, const char* name) const;
   std::string WorkDirFlag(const std::string& host) const;
 
   const Migration& migration_;

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/maintenance.h"
 #include "core/migration/jobs/switch_plan.h"
 
 namespace quorate::migration {
@@ -30,18 +31,20 @@ bool HasJobsToSwitch(const ClusterIndex& from, const ClusterIndex& to) {
 }
 
 bool IsInMaintenance(const ClusterIndex& cluster, const std::string& host) {
-  const auto is_host = [&](const json::Value& machine) {
-    return absl::EqualsIgnoreCase(machine["hostname"].AsString(), host);
+  const auto is_host = [&](const client::Machine& machine) {
+    return absl::EqualsIgnoreCase(machine.hostname, host);
   };
-  return std::ranges::any_of(cluster.cluster.windows, [&](const auto& window) {
-    const json::Value& span = window["unavailability"];
-    const json::Value& duration = span["duration"]["nanoseconds"];
-    const double age =
-        cluster.cluster.time * 1e9 - span["start"]["nanoseconds"].AsDouble();
-    // The master keeps a window that is over.
-    return age >= 0 && (duration.is_null() || age < duration.AsDouble()) &&
-           std::ranges::any_of(window["machine_ids"].items(), is_host);
-  });
+  return std::ranges::any_of(
+      client::AllAs<client::Window>(cluster.cluster.windows),
+      [&](const auto& window) {
+        const double age =
+            cluster.cluster.time * 1e9 - static_cast<double>(window.start_ns);
+        // The master keeps a window that is over.
+        return age >= 0 &&
+               (!window.duration_ns ||
+                age < static_cast<double>(*window.duration_ns)) &&
+               std::ranges::any_of(window.machines, is_host);
+      });
 }
 
 bool IsBetweenClusters(const Migration& migration, const std::string& host) {

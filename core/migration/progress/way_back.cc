@@ -33,7 +33,7 @@ class WayBack {
     for (const auto& [host, agent] : file_.agents) {
       if (options_.host.value_or(host) != host) continue;
       if (old_.agents.contains(host)) {
-        if (Step step = ResumeLaunches(host, *agent)) return *step;
+        if (Step step = ResumeLaunches(host)) return *step;
       } else if (IsBetweenClusters(migration_, host)) {
         return ReturnAgent(host);
       } else if (!current_.Serves(host)) {
@@ -61,11 +61,9 @@ class WayBack {
 
  private:
   // Undoes only what the export does not show.
-  Step ResumeLaunches(const std::string& host,
-                      const json::Value& exported) const {
+  Step ResumeLaunches(const std::string& host) const {
     NextStep step{absl::StrCat("Allow launches on ", host, " again.")};
-    if ((*old_.agents.at(host))["deactivated"].AsBool() &&
-        !exported["deactivated"].AsBool()) {
+    if (old_.AgentOn(host).deactivated && !file_.AgentOn(host).deactivated) {
       step.commands.push_back(commands_.SetActive(host, true));
     }
     if (IsInMaintenance(old_, host) && !IsInMaintenance(file_, host)) {
@@ -147,8 +145,7 @@ class WayBack {
     if (!tasks.empty())
       step.commands.push_back(commands_.StopTasks(current_, tasks));
     if (!step.commands.empty()) return step;
-    if (current_.TasksOn(host).empty() &&
-        !(*current_.agents.at(host))["active"].AsBool()) {
+    if (current_.TasksOn(host).empty() && !current_.AgentOn(host).is_active()) {
       return ReturnAgent(host);
     }
     return {absl::StrCat("Move the tasks on ", host,

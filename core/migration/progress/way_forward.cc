@@ -7,6 +7,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/apps.h"
+#include "core/client/cluster.h"
+#include "core/client/instances.h"
+#include "core/client/maintenance.h"
 #include "core/migration/progress/next_step.h"
 
 namespace quorate::migration {
@@ -69,19 +73,19 @@ class WayForward {
   }
 
   // True if the record of a resident instance names an agent that is here.
-  bool IsAdopted(const json::Value& record) const {
-    const std::string host(record["host"].AsString());
+  bool IsAdopted(const client::Reservation& record) const {
+    const std::string& host = record.host;
     return current_.Serves(host) &&
-           (*current_.agents.at(host))["id"].AsString() ==
-               record["slaveId"].AsString();
+           current_.AgentOn(host).id == record.agent_id;
   }
 
   Step AdoptInstances() const {
     for (const auto& [id, app] : current_.apps) {
-      for (const json::Value* record : app.idle) {
-        const std::string host((*record)["host"].AsString());
-        if ((*record)["adopted"].AsBool() && !IsAdopted(*record) &&
-            current_.Serves(host) && HasVolumeOf(*record, host)) {
+      for (const json::Value* idle : app.idle) {
+        const auto record = client::As<client::Reservation>(*idle);
+        const std::string& host = record.host;
+        if (record.adopted && !IsAdopted(record) && current_.Serves(host) &&
+            HasVolumeOf(record, host)) {
           return NextStep{
               absl::StrCat("Tell Marathon about the volumes on ", host, "."),
               {commands_.AdoptInstances(host)}};
@@ -91,17 +95,19 @@ class WayForward {
     return std::nullopt;
   }
 
-  bool HasVolumeOf(const json::Value& record, const std::string& host) const {
-    return current_.VolumesOn(host).contains(
-        std::string(record["localVolumes"][0]["persistenceId"].AsString()));
+  bool HasVolumeOf(const client::Reservation& record,
+                   const std::string& host) const {
+    return !record.volumes.empty() &&
+           current_.VolumesOn(host).contains(record.volumes.front().id);
   }
 
   bool CanDeactivate() const {
-    return IsAtLeast(old_.cluster.cluster["version"], 1, 9);
+    return IsAtLeast(
+        client::As<client::MasterState>(old_.cluster.cluster).version, 1, 9);
   }
 
   bool TakesNoTasks(const std::string& host) const {
-    return CanDeactivate() ? (*old_.agents.at(host))["deactivated"].AsBool()
+    return CanDeactivate() ? old_.AgentOn(host).deactivated
                            : IsInMaintenance(old_, host);
   }
 
@@ -145,8 +151,9 @@ class WayForward {
     // A further instance would start without its data.
     return std::min<int64_t>(
         free, std::ssize(current.instances) +
-                  std::ranges::count_if(current.idle, [&](const auto* record) {
-                    return IsAdopted(*record) && !(*record)["spare"].AsBool();
+                  std::ranges::count_if(current.idle, [&](const auto* idle) {
+                    const auto record = client::As<client::Reservation>(*idle);
+                    return IsAdopted(record) && !record.spare;
                   }));
   }
 
@@ -174,7 +181,7 @@ class WayForward {
 
   NextStep BeginHost(const std::string& host) const {
     if (std::ranges::none_of(current_.cluster.agents, [](const auto& agent) {
-          return agent["active"].AsBool();
+          return client::As<client::Agent>(agent).is_active();
         })) {
       return {"Add a spare agent to the new cluster."};
     }
@@ -187,7 +194,8 @@ class WayForward {
       return step;
     }
     step.commands = {commands_.Schedule(host, /*from_now=*/true)};
-    const json::Value& version = old_.cluster.marathon["version"];
+    const std::string version =
+        client::As<client::MarathonInfo>(old_.cluster.marathon).version;
     absl::StrAppend(
         &step.description, " Chronos ",
         IsAtLeast(version, 1, 7) ? "ignores" : "and this Marathon ignore",
@@ -237,10 +245,7 @@ class WayForward {
     for (const std::string& id : apps_) {
       const IndexedApp& old = old_.App(id);
       if (!old.resident) continue;
-      resident_tasks +=
-          old.CountOn(host) *
-          (old.is_pod ? std::ssize((*old.definition)["containers"].items())
-                      : 1);
+      resident_tasks += old.CountOn(host) * old.tasks_per_instance;
     }
     const std::vector<std::string> tasks = old_.TasksOn(host);
     if (std::ssize(tasks) <= resident_tasks) {
@@ -258,19 +263,20 @@ class WayForward {
   }
 
   bool LacksQuotasOrWindows() const {
-    std::set<absl::string_view> roles;
-    for (const json::Value& quota : current_.cluster.quotas) {
-      roles.insert(quota["role"].AsString());
+    std::set<std::string> roles;
+    for (const auto& quota :
+         client::AllAs<client::Quota>(current_.cluster.quotas)) {
+      roles.insert(quota.role);
     }
     // The import skips the windows that have begun.
     const auto is_ahead = [this](const json::Value& window) {
-      return window["unavailability"]["start"]["nanoseconds"].AsDouble() >
+      return static_cast<double>(client::As<client::Window>(window).start_ns) >
              current_.cluster.time * 1e9;
     };
     return std::ranges::any_of(
-               file_.cluster.quotas,
-               [&](const json::Value& quota) {
-                 return !roles.contains(quota["role"].AsString());
+               client::AllAs<client::Quota>(file_.cluster.quotas),
+               [&](const client::Quota& quota) {
+                 return !roles.contains(quota.role);
                }) ||
            (std::ranges::any_of(file_.cluster.windows, is_ahead) &&
             current_.cluster.windows.empty());

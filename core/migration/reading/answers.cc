@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/cluster.h"
+#include "core/client/instances.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/reading/large_json.h"
 #include "io/status_macros.h"
@@ -36,37 +38,47 @@ OnItem Into(Export::Records& records, const char* id) {
 
 absl::Status ReadList(absl::string_view object, const char* key,
                       OnItem on_item) {
+  return json::ReadObject(object, {{key, std::move(on_item)}}, /*required=*/key)
+      .status();
+}
+
+// For the JSON of a protobuf, which omits an empty list.
+absl::Status ReadListIfAny(absl::string_view object, const char* key,
+                           OnItem on_item) {
   return ReadObject(object, {{key, std::move(on_item)}}).status();
 }
 
 absl::Status AddFramework(absl::string_view text, Export& out) {
-  return Append(
-      ReadObject(text, {{"tasks", Into(out.tasks, "id")},
-                        {"unreachable_tasks", Into(out.tasks, "id")},
-                        {"executors", Into(out.executors, "executor_id")},
-                        {"completed_tasks", nullptr},
-                        {"offers", nullptr}}),
-      "id", out.frameworks);
+  return Append(ReadObject(text,
+                           {{"tasks", Into(out.tasks, "id")},
+                            {"unreachable_tasks", Into(out.tasks, "id")},
+                            {"executors", Into(out.executors, "executor_id")},
+                            {"completed_tasks", nullptr},
+                            {"offers", nullptr}},
+                           /*required=*/"tasks"),
+                "id", out.frameworks);
 }
 
 // Before Mesos 1.9, a guarantee was also a limit.
-Value ConfigOfQuotaInfo(const Value& info) {
+Value ConfigOfQuotaInfo(const client::QuotaInfo& info) {
   Value::Object amounts;
-  for (const Value& resource : info["guarantee"].items()) {
-    amounts.emplace(resource["name"].AsString(), resource["scalar"]);
+  for (const client::NamedScalar& resource : info.guarantee) {
+    amounts.emplace(resource.name, resource.scalar);
   }
-  return Value(Value::Object{{"role", info["role"]},
+  return Value(Value::Object{{"role", Value(info.role)},
                              {"guarantees", Value(amounts)},
                              {"limits", Value(amounts)}});
 }
 
 // Older Marathons show a suspended resident instance as if it were starting: a
 // pod's as pending, and an app's as a task that stages since no time.
-bool IsOnlyReserved(const Value& instance) {
-  return !instance["localVolumes"].items().empty() &&
-         (instance["status"].AsString() == "PENDING" ||
-          (instance["state"].AsString() == "TASK_STAGING" &&
-           instance["stagedAt"].is_null()));
+bool IsOnlyReserved(const client::AppTask& task) {
+  return !task.volumes.empty() && task.state == "TASK_STAGING" &&
+         task.staged_at.empty();
+}
+
+bool IsOnlyReserved(const client::PodInstance& instance) {
+  return !instance.volumes.empty() && instance.status == "PENDING";
 }
 
 absl::Status AddGroup(absl::string_view text, int depth, Export& out) {
@@ -101,13 +113,15 @@ absl::Status AddState(absl::string_view body, Export& out) {
     return AddFramework(text, out);
   };
   absl::StatusOr<Value> cluster =
-      ReadObject(body, {{"frameworks", add},
-                        {"orphan_tasks", Into(out.tasks, "id")},
-                        {"completed_frameworks", nullptr},
-                        {"slaves", nullptr},
-                        {"recovered_slaves", nullptr}});
+      ReadObject(body,
+                 {{"frameworks", add},
+                  {"orphan_tasks", Into(out.tasks, "id")},
+                  {"completed_frameworks", nullptr},
+                  {"slaves", nullptr},
+                  {"recovered_slaves", nullptr}},
+                 /*required=*/"frameworks");
   if (!cluster.ok()) return cluster.status();
-  if (!(*cluster)["activated_slaves"].is_number()) {
+  if (!client::As<client::MasterState>(*cluster).activated_agents) {
     return absl::InvalidArgumentError("the answer is not a master's state");
   }
   out.cluster = *std::move(cluster);
@@ -117,7 +131,8 @@ absl::Status AddState(absl::string_view body, Export& out) {
 absl::Status AddAgents(absl::string_view body, Export& out) {
   return ReadObject(body,
                     {{"slaves", Into(out.agents, "id")},
-                     {"recovered_slaves", Into(out.recovered_agents, "id")}})
+                     {"recovered_slaves", Into(out.recovered_agents, "id")}},
+                    /*required=*/"slaves")
       .status();
 }
 
@@ -135,16 +150,21 @@ absl::Status AddQuotas(absl::string_view body, Export& out) {
                                     {"infos", Into(infos, "role")}})
                       .status());
   if (!out.quotas.empty()) return absl::OkStatus();
-  for (const Value& info : infos) out.quotas.push_back(ConfigOfQuotaInfo(info));
+  for (const Value& record : infos) {
+    client::QuotaInfo info;
+    const std::string problem = client::ReadInto(record, info);
+    if (!problem.empty()) return client::NotUnderstood("a quota", problem);
+    out.quotas.push_back(ConfigOfQuotaInfo(info));
+  }
   return absl::OkStatus();
 }
 
 absl::Status AddSchedule(absl::string_view body, Export& out) {
-  return ReadList(body, "windows", Into(out.windows, nullptr));
+  return ReadListIfAny(body, "windows", Into(out.windows, nullptr));
 }
 
 absl::Status AddDownMachines(absl::string_view body, Export& out) {
-  return ReadList(body, "down_machines", Into(out.down_machines, nullptr));
+  return ReadListIfAny(body, "down_machines", Into(out.down_machines, nullptr));
 }
 
 absl::Status AddInfo(absl::string_view body, Export& out) {
@@ -167,7 +187,8 @@ absl::Status AddGroups(absl::string_view body, Export& out) {
 absl::Status AddInstances(absl::string_view body, Export& out) {
   return ReadList(body, "tasks", [&out](absl::string_view text) {
     absl::StatusOr<Value> task = json::Parse(text);
-    if (task.ok() && IsOnlyReserved(*task)) task = With(*task, "state", {});
+    if (task.ok() && IsOnlyReserved(client::As<client::AppTask>(*task)))
+      task = With(*task, "state", {});
     return Append(std::move(task), "appId", out.instances);
   });
 }
@@ -179,7 +200,7 @@ absl::Status AddPodInstances(absl::string_view body, Export& out) {
         ReadObject(text, {{"instances", Into(instances, nullptr)}});
     if (!pod.ok()) return pod.status();
     for (Value& instance : instances) {
-      if (IsOnlyReserved(instance)) {
+      if (IsOnlyReserved(client::As<client::PodInstance>(instance))) {
         instance = With(instance, "status", Value(std::string("TERMINAL")));
       }
       RETURN_IF_ERROR(Append(With(instance, "podId", (*pod)["id"]), "podId",
@@ -196,10 +217,11 @@ absl::Status AddDeployments(absl::string_view body, Export& out) {
 absl::Status AddIdleResidents(absl::string_view body, Export& out) {
   Export::Records reservations;
   RETURN_IF_ERROR(ReadList(body, "reservations", Into(reservations, "appId")));
-  for (const Value& each : reservations) {
-    if (each["inUse"].AsBool() || each["goal"].AsString() == "release")
-      continue;
-    out.instances.push_back(With(each, "id", each["instanceId"]));
+  for (const Value& record : reservations) {
+    const auto each = client::Decode<client::Reservation>(record);
+    RETURN_IF_ERROR(each.status());
+    if (each->in_use || each->is_released()) continue;
+    out.instances.push_back(With(record, "id", Value(each->instance_id)));
   }
   return absl::OkStatus();
 }

@@ -9,8 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/version.h"
+#include "core/client/apps.h"
+#include "core/client/cluster.h"
 #include "core/client/framework_client.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/migration/file/records.h"
 #include "core/migration/reading/answers.h"
 #include "io/status_macros.h"
 
@@ -96,19 +99,21 @@ void Exporter::ReadMasters(const Origin& leader) {
 }
 
 void Exporter::ReadAgentFlags() {
-  for (const Value& agent : export_.agents) {
-    const absl::string_view pid = agent["pid"].AsString();
+  for (const auto& agent : client::AllAs<client::Agent>(export_.agents)) {
     const std::vector<Origin> origins =
-        OriginsIn(pid.substr(pid.find('@') + 1), first_client_.origin().tls);
+        OriginsIn(agent.Address(), first_client_.origin().tls);
     if (origins.empty()) {
-      Omit(absl::StrCat("the flags of agent ", agent["id"].AsString()),
+      Omit(absl::StrCat("the flags of agent ", agent.id),
            "the master has no address for it");
       continue;
     }
-    ReadServer(origins[0], Value(Value::Object{{"type", Text("agent")},
-                                               {"id", agent["id"]},
-                                               {"hostname", agent["hostname"]},
-                                               {"version", agent["version"]}}));
+    ReadServer(
+        origins[0],
+        Value(Value::Object{
+            {"type", Text("agent")},
+            {"id", Text(agent.id)},
+            {"hostname", Text(agent.hostname)},
+            {"version", agent.version ? Text(*agent.version) : Value()}}));
   }
 }
 
@@ -144,7 +149,7 @@ void Exporter::ReadServer(const Origin& origin, Value record) {
 // whose name begins with `name`. Gives `service` its address if it has none.
 const Value* Exporter::FindFramework(absl::string_view name, Service& service) {
   const auto origins_of = [this](const Value& framework) {
-    return OriginsIn(framework["webui_url"].AsString(),
+    return OriginsIn(client::As<client::Framework>(framework).webui_url,
                      first_client_.origin().tls);
   };
   std::vector<const Value*> named;
@@ -154,9 +159,7 @@ const Value* Exporter::FindFramework(absl::string_view name, Service& service) {
         return &framework;
       }
     }
-    // Chronos 2 appends its version to its name.
-    const absl::string_view given = framework["name"].AsString();
-    if (given == name || absl::StartsWith(given, absl::StrCat(name, "-2."))) {
+    if (client::IsNameOf(client::As<client::Framework>(framework).name, name)) {
       named.push_back(&framework);
     }
   }
@@ -197,7 +200,7 @@ void Exporter::ReadMarathon() {
 
 void Exporter::ReadInstances(Queue& queue) {
   for (const Value& app : export_.apps) {
-    const absl::string_view id = app["id"].AsString();
+    const absl::string_view id = IdOf(app);
     Push(queue, {absl::StrCat("the tasks of ", id),
                  absl::StrCat("/v2/apps", client::IdPath(id), "/tasks"),
                  Adding(answers::AddInstances)});
@@ -206,7 +209,9 @@ void Exporter::ReadInstances(Queue& queue) {
     Push(queue, {"the instances of pods", "/v2/pods/::status",
                  Adding(answers::AddPodInstances)});
   }
-  if (absl::StartsWith(export_.marathon["buildref"].AsString(), kBuildUser)) {
+  if (absl::StartsWith(
+          client::As<client::MarathonInfo>(export_.marathon).buildref,
+          kBuildUser)) {
     Push(queue, {"Marathon's reservations", "/v2/quorate/reservations",
                  Adding(answers::AddIdleResidents)});
   }
@@ -219,7 +224,7 @@ void Exporter::ReadChronos() {
   const Value* framework = FindFramework("chronos", chronos);
   if (chronos.origins.empty()) return;
   const Value record =
-      With({}, "frameworkId", framework ? (*framework)["id"] : Value());
+      With({}, "frameworkId", framework ? Text(IdOf(*framework)) : Value());
   Queue& queue = NewQueue(chronos);
   const auto jobs_below = [this, &queue, record](const std::string& api) {
     const auto on_jobs = [this, &queue, record, api](absl::string_view body) {
@@ -262,6 +267,9 @@ void Exporter::StartQueues() {
     SendNext(std::prev(active_.end()));
   }
   if (!active_.empty()) return;
+  if (const absl::Status whole = CheckRecords(export_); !whole.ok()) {
+    Omit("a record", whole.message());
+  }
   // The order of the answers must not show in the file.
   std::ranges::sort(export_.servers, {}, [](const Value& server) {
     return server["address"].AsString();

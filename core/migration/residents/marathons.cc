@@ -5,8 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "core/api/mesos.pb.h"
+#include "core/client/apps.h"
+#include "core/client/framework_client.h"
+#include "core/client/instances.h"
+#include "core/client/refusal.h"
 #include "core/resources/operations.h"
 
 namespace quorate::migration {
@@ -16,18 +19,17 @@ constexpr char kRecords[] = "/v2/quorate/reservations";
 
 absl::Status SuggestCounts(const Ask& marathon,
                            const std::set<std::string>& apps, Report& report) {
-  const absl::StatusOr<json::Value> answer = marathon({.target = kRecords});
+  const auto answer =
+      client::Decode<client::ReservationList>(marathon({.target = kRecords}));
   if (!answer.ok()) return answer.status();
   std::map<std::string, int> counts;
-  for (const json::Value& record : (*answer)["reservations"].items()) {
-    const std::string app(record["appId"].AsString());
-    if (!apps.contains(app) || record["goal"].AsString() == "release") continue;
-    counts[app] +=
-        !record["slaveId"].AsString().empty() && !record["spare"].AsBool();
-    if (record["adopted"].AsBool()) continue;
+  for (const client::Reservation& record : answer->reservations) {
+    const std::string& app = record.app_id;
+    if (!apps.contains(app) || record.is_released()) continue;
+    counts[app] += !record.agent_id.empty() && !record.spare;
+    if (record.adopted) continue;
     report.push_back(
-        absl::StrCat("warning: ", record["instanceId"].AsString(), " on ",
-                     record["host"].AsString(),
+        absl::StrCat("warning: ", record.instance_id, " on ", record.host,
                      " began with empty volumes in this cluster; wipe it if ",
                      app, " was scaled up too early"));
   }
@@ -38,13 +40,12 @@ absl::Status SuggestCounts(const Ask& marathon,
   return absl::OkStatus();
 }
 
-void CollectVolumeIds(const json::Value& instances,
+template <typename Instance>
+void CollectVolumeIds(const std::vector<Instance>& instances,
                       std::set<std::string>& ids) {
-  for (const json::Value& instance : instances.items()) {
-    if (instance["goal"].AsString() == "release") continue;
-    for (const json::Value& volume : instance["localVolumes"].items()) {
-      ids.emplace(volume["persistenceId"].AsString());
-    }
+  for (const Instance& instance : instances) {
+    for (const client::LocalVolume& volume : instance.volumes)
+      ids.insert(volume.id);
   }
 }
 
@@ -53,19 +54,30 @@ void CollectVolumeIds(const json::Value& instances,
 absl::StatusOr<std::set<std::string>> KnownVolumeIds(
     const Ask& marathon, const std::set<std::string>& apps) {
   std::set<std::string> ids;
-  const auto collect = [&](const std::string& target, const char* list) {
-    const absl::StatusOr<json::Value> answer = marathon({.target = target});
-    if (answer.ok()) CollectVolumeIds((*answer)[list], ids);
-    return answer.status();
-  };
+  auto records =
+      client::Decode<client::ReservationList>(marathon({.target = kRecords}));
+  if (records.ok()) {
+    std::erase_if(records->reservations, [](const client::Reservation& each) {
+      return each.is_released();
+    });
+    CollectVolumeIds(records->reservations, ids);
+    return ids;
+  }
   // The original's 404 for an unknown route need not be JSON.
-  if (collect(kRecords, "reservations").ok()) return ids;
+  if (!absl::IsNotFound(records.status()) &&
+      client::HttpStatusOf(records.status()) != 404)
+    return records.status();
   for (const std::string& app : apps) {
-    const std::string path =
-        absl::StrReplaceAll(http::PercentEncode(app), {{"%2F", "/"}});
-    absl::Status status = collect("/v2/apps" + path + "/tasks", "tasks");
+    const std::string path = client::IdPath(app);
+    const auto list = client::Decode<client::AppTaskList>(
+        marathon({.target = "/v2/apps" + path + "/tasks"}));
+    if (list.ok()) CollectVolumeIds(list->tasks, ids);
+    absl::Status status = list.status();
     if (absl::IsNotFound(status)) {
-      status = collect("/v2/pods" + path + "::status", "instances");
+      const auto pod = client::Decode<client::PodStatus>(
+          marathon({.target = "/v2/pods" + path + "::status"}));
+      if (pod.ok()) CollectVolumeIds(pod->instances, ids);
+      status = pod.status();
     }
     if (!status.ok() && !absl::IsNotFound(status)) return status;
   }
@@ -75,9 +87,10 @@ absl::StatusOr<std::set<std::string>> KnownVolumeIds(
 }  // namespace
 
 absl::StatusOr<std::string> FrameworkIdOf(const Ask& marathon) {
-  const absl::StatusOr<json::Value> info = marathon({.target = "/v2/info"});
+  const auto info =
+      client::Decode<client::MarathonInfo>(marathon({.target = "/v2/info"}));
   if (!info.ok()) return info.status();
-  const absl::string_view id = (*info)["frameworkId"].AsString();
+  const absl::string_view id = info->framework_id;
   if (!id.empty()) return std::string(id);
   return absl::UnavailableError(
       "Marathon has no framework id yet; wait until it has reached its "
@@ -98,13 +111,14 @@ absl::Status AdoptInstances(const Ask& marathon, const Resources& total,
                                     resident.framework_id));
       continue;
     }
-    const auto record = marathon(AdoptionRequest(resident, options));
+    const auto record = client::Decode<client::Reservation>(
+        marathon(AdoptionRequest(resident, options)));
     result.Update(record.status());
     if (!record.ok()) {
       report.push_back(absl::StrCat(
           resident.id,
           " is refused, and keeps its volumes: ", record.status().message()));
-    } else if ((*record)["goal"].AsString() == "release") {
+    } else if (record->is_released()) {
       report.push_back(resident.id + " has been wiped in this cluster");
     } else {
       apps.insert(resident.app_id);

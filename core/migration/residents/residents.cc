@@ -5,12 +5,11 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "absl/strings/strip.h"
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
+#include "core/client/tasks.h"
 #include "core/json/writer.h"
 
 namespace quorate::migration {
@@ -20,7 +19,6 @@ using mesos::v1::Resource;
 
 constexpr char kFrameworkLabel[] = "marathon_framework_id";
 constexpr char kInstanceLabel[] = "marathon_task_id";
-constexpr size_t kUuidBytes = 36;
 
 // `resource` is in the refined form.
 std::string LabelOf(const Resource& resource, absl::string_view key) {
@@ -36,20 +34,15 @@ std::string LabelOf(const Resource& resource, absl::string_view key) {
 std::optional<Resident> OwnerOf(const Resource& resource) {
   const std::string label = LabelOf(resource, kInstanceLabel);
   const std::string framework_id = LabelOf(resource, kFrameworkLabel);
-  if (label.size() <= kUuidBytes || framework_id.empty()) return std::nullopt;
-  absl::string_view app(label.data(), label.size() - kUuidBytes);
-  const std::string uuid = label.substr(app.size());
-  const auto is_of_uuid = [](char c) {
-    return absl::ascii_isxdigit(c) || c == '-';
-  };
-  if (!std::ranges::all_of(uuid, is_of_uuid)) return std::nullopt;
-  for (const char* separator : {".instance-", ".marathon-", ".", "_"}) {
-    if (!absl::ConsumeSuffix(&app, separator)) continue;
-    return Resident{.id = absl::StrCat(app, ".instance-", uuid),
-                    .app_id = "/" + absl::StrReplaceAll(app, {{"_", "/"}}),
-                    .framework_id = framework_id};
+  const client::TaskId id = client::ParseTaskId(label);
+  if (framework_id.empty() || !id.may_be_service() ||
+      id.form == client::TaskId::Form::kMarathon ||
+      !absl::EndsWith(label, id.instance)) {
+    return std::nullopt;
   }
-  return std::nullopt;
+  return Resident{.id = id.InstanceId(),
+                  .app_id = id.AppId(),
+                  .framework_id = framework_id};
 }
 
 std::string Target(absl::string_view collection, const Resident& resident,

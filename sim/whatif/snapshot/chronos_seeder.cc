@@ -7,7 +7,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "core/client/jobs.h"
+#include "core/client/tasks.h"
 #include "core/json/copy.h"
 #include "core/migration/definitions/definitions.h"
 #include "io/status_macros.h"
@@ -17,11 +18,10 @@ namespace {
 
 // Chronos does not tell its role, so it is taken from the master's list.
 std::string RoleOfChronos(const migration::Export& file) {
-  for (const json::Value& framework : file.frameworks) {
-    if (absl::StrContains(absl::AsciiStrToLower(framework["name"].AsString()),
-                          "chronos")) {
-      return std::string(framework["roles"][size_t{0}].AsString(
-          framework["role"].AsString("*")));
+  for (const auto& framework :
+       client::AllAs<client::Framework>(file.frameworks)) {
+    if (absl::StrContains(absl::AsciiStrToLower(framework.name), "chronos")) {
+      return framework.roles.front();
     }
   }
   return "*";
@@ -30,8 +30,8 @@ std::string RoleOfChronos(const migration::Export& file) {
 }  // namespace
 
 std::string JobOfTask(absl::string_view task_id) {
-  const std::vector<absl::string_view> parts = absl::StrSplit(task_id, ':');
-  return parts.size() >= 4 && parts[0] == "ct" ? std::string(parts[3]) : "";
+  const client::TaskId id = client::ParseTaskId(task_id);
+  return id.is_run() ? std::string(id.name) : "";
 }
 
 ChronosSeeder::ChronosSeeder(const migration::Export& file, Snapshot& snapshot)
@@ -44,8 +44,8 @@ ChronosSeeder::ChronosSeeder(const migration::Export& file, Snapshot& snapshot)
     const absl::Status defined = Define(*job);
     if (defined.ok()) continue;
     snapshot.gaps.push_back(absl::StrCat("Chronos refuses the job ",
-                                         (*job)["name"].AsString(), ": ",
-                                         defined.message()));
+                                         client::As<client::Job>(*job).name,
+                                         ": ", defined.message()));
   }
 }
 
@@ -66,8 +66,8 @@ absl::Status ChronosSeeder::Define(const json::Value& job) {
   return absl::OkStatus();
 }
 
-bool ChronosSeeder::Adopt(const json::Value& task, TaskPlacer& placer) {
-  chronos::Job* job = engine_.table().Find(JobOfTask(task["id"].AsString()));
+bool ChronosSeeder::Adopt(const client::Task& task, TaskPlacer& placer) {
+  chronos::Job* job = engine_.table().Find(JobOfTask(task.id));
   if (job == nullptr ||
       (!job->open_runs.empty() && !job->definition.concurrent())) {
     return false;
@@ -75,7 +75,7 @@ bool ChronosSeeder::Adopt(const json::Value& task, TaskPlacer& placer) {
   engine_.ledger().OpenManualRun(*job, "", now_);
   if (job->NextToLaunch() == nullptr) return false;
   const marathon::Agent& agent =
-      *placer.FindAgent(task["slave_id"].AsString())->fields;
+      *placer.FindAgent(task.allocation.agent_id)->fields;
   const std::string id =
       chronos::LastAttempt(
           engine_.tasks().Launch(*job, {agent.id, agent.hostname, ""}, now_))

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/chronos/engine/engine.h"
+#include "core/client/cluster.h"
 #include "core/json/value.h"
 #include "sim/whatif/snapshot/snapshot.h"
 #include "sim/whatif/snapshot/task_placer.h"
@@ -21,7 +22,10 @@ class ChronosSeeder {
   ChronosSeeder(const migration::Export& file, Snapshot& snapshot);
 
   // Returns false if `task` is no run of a simulated job.
-  bool Adopt(const json::Value& task, TaskPlacer& placer);
+  bool Adopt(const client::Task& task, TaskPlacer& placer);
+  [[deprecated]] bool Adopt(const json::Value& task, TaskPlacer& placer) {
+    return Adopt(client::As<client::Task>(task), placer);
+  }
   // Fills Snapshot::chronos_store.
   void Finish();
 

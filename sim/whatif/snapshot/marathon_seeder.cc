@@ -1,7 +1,5 @@
 #include "sim/whatif/snapshot/marathon_seeder.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -9,8 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/client/apps.h"
+#include "core/client/tasks.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/spec/id.h"
@@ -20,6 +19,7 @@
 #include "core/marathon/storage/keys.h"
 #include "core/marathon/tasks/ids.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::whatif {
 namespace {
@@ -65,10 +65,10 @@ bool ExecutorChecksHealth(const RunSpec& spec, size_t task) {
 
 // The index of a task in its instance. A pod's task is named after its
 // container.
-size_t IndexOfTask(const RunSpec& spec, const json::Value& task) {
+size_t IndexOfTask(const RunSpec& spec, const client::Task& task) {
   if (spec.app()) return 0;
   const auto& containers = spec.pod()->containers;
-  return std::ranges::find(containers, std::string(task["name"].AsString()),
+  return std::ranges::find(containers, task.name,
                            &marathon::PodContainer::name) -
          containers.begin();
 }
@@ -107,17 +107,17 @@ MarathonSeeder::MarathonSeeder(const migration::Export& file,
                                Snapshot& snapshot)
     : file_(file),
       snapshot_(snapshot),
-      framework_id_(file.marathon["frameworkId"].AsString()),
+      framework_id_(client::As<migration::Source>(file.marathon).framework_id),
       definitions_(migration::RulesOf(file.marathon), file.time) {
   ReadOptions();
   ReadDefinitions();
-  for (const json::Value& instance : file.instances) {
-    exported_[instance["id"].AsString()] = &instance;
+  for (const auto& instance : client::AllAs<client::AppTask>(file.instances)) {
+    health_[instance.id] = instance.health;
     Measure(instance);
   }
   for (const json::Value& deployment : file.deployments) {
     snapshot.gaps.push_back(absl::StrCat(
-        "Deployment ", deployment["id"].AsString(),
+        "Deployment ", migration::IdOf(deployment),
         " was running; its instances count as those of its target version"));
   }
 }
@@ -125,11 +125,11 @@ MarathonSeeder::MarathonSeeder(const migration::Export& file,
 void MarathonSeeder::ReadOptions() {
   snapshot_.marathon.rules = migration::RulesOf(file_.marathon);
   marathon::EngineOptions& engine = snapshot_.marathon.engine;
-  const json::Value& config = file_.marathon["marathon_config"];
-  for (const auto& [name, value] :
-       {std::pair("decline_offer_duration", &engine.decline_offer_duration),
-        std::pair("task_launch_timeout", &engine.task_launch_timeout)}) {
-    const int64_t millis = config[name].AsInt();
+  const auto config = client::As<client::MarathonInfo>(file_.marathon).config;
+  for (const auto& [millis, value] :
+       {std::pair(config.decline_offer_ms, &engine.decline_offer_duration),
+        std::pair(config.task_launch_timeout_ms,
+                  &engine.task_launch_timeout)}) {
     if (millis > 0 && millis <= INT32_MAX) {
       *value = std::chrono::milliseconds(millis);
     }
@@ -141,7 +141,7 @@ void MarathonSeeder::ReadDefinitions() {
                         const absl::Status& added) {
     if (added.ok()) return;
     snapshot_.gaps.push_back(absl::StrCat(
-        "Marathon refuses ", definition["id"].AsString(),
+        "Marathon refuses ", migration::IdOf(definition),
         ", whose tasks only hold their resources: ", added.message()));
   };
   for (const json::Value* group : migration::GroupsToCreate(file_)) {
@@ -155,10 +155,10 @@ void MarathonSeeder::ReadDefinitions() {
   }
 }
 
-void MarathonSeeder::Measure(const json::Value& instance) {
-  const auto spec = catalog().FindSpec(instance["appId"].AsString());
-  const auto staged = marathon::ParseTimestamp(instance["stagedAt"].AsString());
-  const auto ran = marathon::ParseTimestamp(instance["startedAt"].AsString());
+void MarathonSeeder::Measure(const client::AppTask& instance) {
+  const auto spec = catalog().FindSpec(instance.app_id);
+  const auto staged = marathon::ParseTimestamp(instance.staged_at);
+  const auto ran = marathon::ParseTimestamp(instance.started_at);
   if (!spec || !spec->app() || !staged || !ran || *ran < *staged ||
       *ran - *staged >= snapshot_.marathon.engine.task_launch_timeout) {
     return;
@@ -174,9 +174,8 @@ void MarathonSeeder::Measure(const json::Value& instance) {
                                         check.interval_seconds));
   }
   std::optional<io::WallTime> healthy;
-  for (const json::Value& result : instance["healthCheckResults"].items()) {
-    healthy = std::max(
-        healthy, marathon::ParseTimestamp(result["firstSuccess"].AsString()));
+  for (const client::HealthResult& result : instance.health) {
+    healthy = std::max(healthy, marathon::ParseTimestamp(result.first_success));
   }
   if (healthy && *healthy >= *ran && *healthy - *ran <= tolerated) {
     timings.health.push_back(*healthy - *ran);
@@ -185,16 +184,11 @@ void MarathonSeeder::Measure(const json::Value& instance) {
 
 std::optional<MarathonSeeder::Identity> MarathonSeeder::Identify(
     absl::string_view id) const {
-  static const auto& form =
-      *new RE2(R"((.+?)[._](?:instance-|marathon-)?([0-9a-f-]{36})(?:\..*)?)");
-  std::string app, uuid;
-  if (!RE2::FullMatch({id.data(), id.size()}, form, &app, &uuid)) {
-    return std::nullopt;
-  }
-  marathon::RunSpecPtr spec =
-      catalog().FindSpec("/" + absl::StrReplaceAll(app, {{"_", "/"}}));
+  const client::TaskId parts = client::ParseTaskId(id);
+  if (!parts.may_be_service()) return std::nullopt;
+  marathon::RunSpecPtr spec = catalog().FindSpec(parts.AppId());
   if (!spec) return std::nullopt;
-  return Identity{spec, marathon::InstanceId(spec->id, uuid)};
+  return Identity{spec, parts.InstanceId()};
 }
 
 // Marathon turns kKeep into kRun while an app has too few instances.
@@ -253,31 +247,30 @@ marathon::Instance MarathonSeeder::NewInstance(
   return instance;
 }
 
-Health MarathonSeeder::HealthOf(const json::Value& task,
+Health MarathonSeeder::HealthOf(const client::Task& task,
                                 const RunSpec& spec) const {
-  if (task["state"].AsString() != "TASK_RUNNING") return Health::kStarting;
-  const json::Value::Array& statuses = task["statuses"].items();
-  if (!statuses.empty() && !statuses.back()["healthy"].AsBool(true)) {
+  if (task.state != "TASK_RUNNING") return Health::kStarting;
+  if (!task.updates.empty() && task.updates.back().healthy == false) {
     return Health::kUnhealthy;
   }
-  const auto exported = exported_.find(task["id"].AsString());
-  if (exported == exported_.end()) return Health::kHealthy;
-  const auto& results = (*exported->second)["healthCheckResults"].items();
-  for (const json::Value& result : results) {
-    if (!result["alive"].AsBool()) return Health::kUnhealthy;
+  const auto exported = health_.find(task.id);
+  if (exported == health_.end()) return Health::kHealthy;
+  const auto& results = exported->second;
+  for (const client::HealthResult& result : results) {
+    if (!result.alive) return Health::kUnhealthy;
   }
   return results.empty() && marathon::HasHealthChecks(spec) ? Health::kStarting
                                                             : Health::kHealthy;
 }
 
-bool MarathonSeeder::Adopt(const json::Value& task, TaskPlacer& placer) {
-  if (task["framework_id"].AsString() != framework_id_) return false;
-  const std::optional<Identity> identity = Identify(task["id"].AsString());
+bool MarathonSeeder::Adopt(const client::Task& task, TaskPlacer& placer) {
+  if (task.allocation.framework_id != framework_id_) return false;
+  const std::optional<Identity> identity = Identify(task.id);
   if (!identity) return false;
   const RunSpec& spec = *identity->spec;
   const size_t index = IndexOfTask(spec, task);
   if (spec.pod() && index == spec.pod()->containers.size()) return false;
-  const auto& agent = placer.FindAgent(task["slave_id"].AsString())->fields;
+  const auto& agent = placer.FindAgent(task.allocation.agent_id)->fields;
   const auto [entry, is_first] = instances_.try_emplace(identity->instance_id);
   marathon::Instance& instance = entry->second;
   if (is_first) instance = NewInstance(*identity, agent);
@@ -313,14 +306,12 @@ bool MarathonSeeder::Adopt(const json::Value& task, TaskPlacer& placer) {
 
 void MarathonSeeder::Finish() {
   // A volume on an agent that is away still binds its instance to that agent.
-  for (const json::Value& instance : file_.instances) {
-    const std::optional<Identity> identity =
-        Identify(instance["id"].AsString());
+  for (const auto& instance : client::AllAs<client::AppTask>(file_.instances)) {
+    const std::optional<Identity> identity = Identify(instance.id);
     if (!identity || !marathon::HasPersistentVolumes(*identity->spec)) continue;
     Reserve(*identity,
             std::make_shared<const marathon::Agent>(marathon::Agent{
-                .id = std::string(instance["slaveId"].AsString()),
-                .hostname = std::string(instance["host"].AsString())}));
+                .id = instance.agent_id, .hostname = instance.host}));
   }
   namespace keys = marathon::keys;
   using absl::StrCat;

@@ -8,7 +8,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "core/client/cluster.h"
+#include "core/client/instances.h"
 #include "core/json/value.h"
 #include "core/marathon/catalog/catalog.h"
 #include "core/marathon/state/reservation.h"
@@ -27,7 +30,10 @@ class MarathonSeeder {
   // Marathon.
   void Relabel(const marathon::AgentPtr& agent, mesos::v1::Resource& resource);
   // Returns false if `task` belongs to no simulated definition.
-  bool Adopt(const json::Value& task, TaskPlacer& placer);
+  bool Adopt(const client::Task& task, TaskPlacer& placer);
+  [[deprecated]] bool Adopt(const json::Value& task, TaskPlacer& placer) {
+    return Adopt(client::As<client::Task>(task), placer);
+  }
   // Fills Snapshot::marathon_store.
   void Finish();
 
@@ -42,20 +48,21 @@ class MarathonSeeder {
   }
   void ReadOptions();
   void ReadDefinitions();
-  void Measure(const json::Value& instance);
+  void Measure(const client::AppTask& instance);
   // Takes a task id or a reservation's label, in any of Marathon's forms.
   std::optional<Identity> Identify(absl::string_view id) const;
   void Reserve(const Identity& identity, const marathon::AgentPtr& agent);
   marathon::Instance NewInstance(const Identity& identity,
                                  const marathon::AgentPtr& agent) const;
-  TaskSeed::Health HealthOf(const json::Value& task,
+  TaskSeed::Health HealthOf(const client::Task& task,
                             const marathon::RunSpec& spec) const;
 
   const migration::Export& file_;
   Snapshot& snapshot_;
   const std::string framework_id_;  // The exported one.
   migration::Rehearsal definitions_;
-  std::map<absl::string_view, const json::Value*> exported_;  // By task id.
+  std::map<std::string, std::vector<client::HealthResult>>
+      health_;  // By task id.
   std::map<std::string, marathon::Instance> instances_;
   std::map<std::string, marathon::Reservation> reservations_;
 };

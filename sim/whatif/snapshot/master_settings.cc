@@ -11,6 +11,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/client/cluster.h"
+#include "core/client/maintenance.h"
 #include "core/flags/values.h"
 #include "core/json/copy.h"
 #include "core/migration/definitions/definitions.h"
@@ -40,11 +42,11 @@ bool ParseFlag(absl::string_view text, std::optional<master::RateLimit>& rate) {
          ParseFlag(parts[1], rate->period);
 }
 
-void ReadFlags(const json::Value& flags, Snapshot& snapshot) {
+void ReadFlags(std::map<std::string, std::string> flags, Snapshot& snapshot) {
   const auto read = [&](const char* name, auto& value) {
-    if (flags[name].is_null()) return;
+    if (!flags.contains(name)) return;
     auto parsed = value;
-    if (ParseFlag(flags[name].AsString(), parsed)) {
+    if (ParseFlag(flags[name], parsed)) {
       value = parsed;
     } else {
       snapshot.gaps.push_back(
@@ -62,10 +64,10 @@ void ReadFlags(const json::Value& flags, Snapshot& snapshot) {
   read("allocation_interval", master.allocation_interval);
   master.quorum = std::min(master.quorum, kMaxQuorum);
   snapshot.masters = 2 * master.quorum - 1;
-  if (flags.is_null()) {
+  if (flags.empty()) {
     snapshot.gaps.emplace_back("The export lacks the master's flags");
   }
-  const absl::string_view whitelist = flags["whitelist"].AsString();
+  const absl::string_view whitelist = flags["whitelist"];
   if (!whitelist.empty() && whitelist != "*") {
     snapshot.gaps.emplace_back(
         "The export lacks the master's --whitelist, so all agents are offered");
@@ -81,18 +83,18 @@ migration::Export::Records WindowsOf(const migration::Export& file,
     addresses.emplace(agent.fields->hostname, agent.fields->ip);
   }
   migration::Export::Records windows;
-  for (const json::Value& window : file.windows) {
+  for (const auto& window : client::AllAs<client::Window>(file.windows)) {
     json::Value::Array machines;
-    for (const json::Value& machine : window["machine_ids"].items()) {
-      const absl::string_view name = machine["hostname"].AsString();
+    for (const client::Machine& machine : window.machines) {
+      const absl::string_view name = machine.hostname;
       while (const auto address = addresses.extract(name)) {
-        machines.push_back(
-            migration::With(machine, "ip", json::Value(address.mapped())));
+        machines.push_back(migration::With(machine.source, "ip",
+                                           json::Value(address.mapped())));
       }
     }
     if (machines.empty()) continue;
     windows.push_back(
-        migration::With(window, "machine_ids", json::Value(machines)));
+        migration::With(window.source, "machine_ids", json::Value(machines)));
   }
   return windows;
 }
@@ -100,10 +102,10 @@ migration::Export::Records WindowsOf(const migration::Export& file,
 }  // namespace
 
 void ReadMasterSettings(const migration::Export& file, Snapshot& snapshot) {
-  ReadFlags(file.cluster["flags"], snapshot);
-  const json::Value& domain = file.cluster["domain"]["fault_domain"];
-  snapshot.master.region = std::string(domain["region"]["name"].AsString());
-  snapshot.master.zone = std::string(domain["zone"]["name"].AsString());
+  const auto state = client::As<client::MasterState>(file.cluster);
+  ReadFlags(state.flags, snapshot);
+  snapshot.master.region = state.region;
+  snapshot.master.zone = state.zone;
   const auto add_call = [&](const char* head,
                             const migration::Export::Records& records,
                             const char* tail) {

@@ -8,9 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
 #include "core/base/version.h"
+#include "core/client/cluster.h"
+#include "core/client/tasks.h"
 #include "core/json/copy.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/migration/file/mesos_objects.h"
+#include "core/migration/file/records.h"
 #include "core/resources/operations.h"
 #include "io/status_macros.h"
 #include "sim/whatif/snapshot/chronos_seeder.h"
@@ -28,7 +31,8 @@ constexpr double kForeverSeconds = 10 * 365 * 86400.0;
 // Empty if the agent's record has no valid list of them.
 Resources UsedResourcesOf(const json::Value& agent) {
   Resources::Protos protos;
-  for (const json::Value& resource : agent["used_resources_full"].items()) {
+  for (const json::Value& resource :
+       client::As<client::AgentMessages>(agent).used) {
     if (!api::JsonToMessage(json::ToText(resource), protos.Add()).ok()) {
       return {};
     }
@@ -65,7 +69,7 @@ absl::Status ReadAgent(const json::Value& record, size_t number,
   }
   AgentSeed agent{.info = *std::move(info),
                   .total = *std::move(total),
-                  .deactivated = record["deactivated"].AsBool()};
+                  .deactivated = client::As<client::Agent>(record).deactivated};
   CompleteAgent(number, agent);
   Resources used;
   if (agent.total.HasReservations()) {
@@ -82,25 +86,19 @@ void ReadAgents(const migration::Export& file, MarathonSeeder& marathon,
                 TaskPlacer& placer, Snapshot& snapshot) {
   size_t away = file.recovered_agents.size();
   for (const json::Value& agent : file.agents) {
-    if (!agent["active"].AsBool(true) && !agent["deactivated"].AsBool()) {
+    if (client::As<client::Agent>(agent).is_disconnected()) {
       ++away;
       continue;
     }
     const absl::Status read =
         ReadAgent(agent, snapshot.agents.size(), marathon, placer);
     if (read.ok()) continue;
-    snapshot.gaps.push_back(absl::StrCat("Agent ", agent["id"].AsString(),
+    snapshot.gaps.push_back(absl::StrCat("Agent ", migration::IdOf(agent),
                                          " is left out: ", read.message()));
   }
   if (away == 0) return;
   snapshot.assumptions.push_back(absl::StrCat(
       "The agents that were not connected (", away, ") do not return"));
-}
-
-bool IsLive(const json::Value& task) {
-  const absl::string_view state = task["state"].AsString();
-  return state == "TASK_RUNNING" || state == "TASK_STARTING" ||
-         state == "TASK_STAGING";
 }
 
 // The master must never remove a framework for which no scheduler subscribes.
@@ -121,13 +119,14 @@ void AddFramework(const std::string& id, absl::string_view name,
 void ReadFrameworks(const migration::Export& file, Snapshot& snapshot) {
   AddFramework(kMarathonId, "marathon", snapshot);
   AddFramework(kChronosId, "chronos", snapshot);
-  for (const json::Value& framework : file.frameworks) {
-    AddFramework(std::string(framework["id"].AsString()),
-                 framework["name"].AsString(), snapshot);
+  for (const auto& framework :
+       client::AllAs<client::Framework>(file.frameworks)) {
+    AddFramework(framework.id, framework.name, snapshot);
   }
   for (const auto* holders : {&file.tasks, &file.executors}) {
     for (const json::Value& holder : *holders) {
-      const std::string id(holder["framework_id"].AsString());
+      const std::string id =
+          client::As<client::Allocation>(holder).framework_id;
       AddFramework(id, id, snapshot);
     }
   }
@@ -154,15 +153,20 @@ std::string TaskAddress(const std::string& agent_ip, uint64_t serial) {
 
 Snapshot ReadSnapshot(const migration::Export& file) {
   Snapshot snapshot;
-  snapshot.name = std::string(file.cluster["cluster"].AsString());
+  snapshot.name = client::As<client::MasterState>(file.cluster).name;
   snapshot.time += std::chrono::duration_cast<io::Duration>(
       std::chrono::duration<double>(std::clamp(file.time, 0.0, kLatestTime)));
-  for (const json::Value& omission : file.omissions) {
-    snapshot.gaps.push_back(absl::StrCat("The export lacks ",
-                                         omission["object"].AsString(), ": ",
-                                         omission["error"].AsString()));
+  for (const auto& omission :
+       client::AllAs<migration::Omission>(file.omissions)) {
+    snapshot.gaps.push_back(absl::StrCat("The export lacks ", omission.object,
+                                         ": ", omission.error));
   }
-  if (const absl::string_view version = file.cluster["version"].AsString();
+  if (const absl::Status whole = migration::CheckRecords(file); !whole.ok()) {
+    snapshot.gaps.push_back(
+        absl::StrCat("The export is incomplete: ", whole.message()));
+  }
+  if (const std::string version =
+          client::As<client::MasterState>(file.cluster).version;
       version != kVersion) {
     snapshot.assumptions.push_back(
         absl::StrCat("The export is of version ", version,
@@ -173,13 +177,14 @@ Snapshot ReadSnapshot(const migration::Export& file) {
   ChronosSeeder chronos(file, snapshot);
   TaskPlacer placer(file, snapshot);
   ReadAgents(file, marathon, placer, snapshot);
-  for (const json::Value& task : file.tasks) {
-    if (!IsLive(task) || !placer.FindAgent(task["slave_id"].AsString()) ||
+  for (const json::Value& record : file.tasks) {
+    const auto task = client::As<client::Task>(record);
+    if (!client::IsLive(task.state) ||
+        !placer.FindAgent(task.allocation.agent_id) ||
         marathon.Adopt(task, placer) || chronos.Adopt(task, placer)) {
       continue;
     }
-    placer.Place(task, std::string(task["id"].AsString()),
-                 {std::string(task["framework_id"].AsString())});
+    placer.Place(task, task.id, {task.allocation.framework_id});
   }
   placer.PlaceExecutorsWithoutTasks();
   marathon.Finish();

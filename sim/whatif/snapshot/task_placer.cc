@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/cluster.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/migration/file/mesos_objects.h"
 #include "core/resources/match.h"
@@ -60,15 +61,16 @@ const std::string* FindReservationLabel(const Resource& resource,
 
 TaskPlacer::TaskPlacer(const migration::Export& file, Snapshot& snapshot)
     : snapshot_(snapshot) {
-  for (const json::Value& executor : file.executors) {
-    unplaced_executors_[KeyOf(executor)] = &executor;
+  for (const auto& executor :
+       client::AllAs<client::Allocation>(file.executors)) {
+    unplaced_executors_[KeyOf(executor)] = executor;
   }
 }
 
-TaskPlacer::ExecutorKey TaskPlacer::KeyOf(const json::Value& task_or_executor) {
-  return {std::string(task_or_executor["slave_id"].AsString()),
-          std::string(task_or_executor["framework_id"].AsString()),
-          std::string(task_or_executor["executor_id"].AsString())};
+TaskPlacer::ExecutorKey TaskPlacer::KeyOf(
+    const client::Allocation& task_or_executor) {
+  return {task_or_executor.agent_id, task_or_executor.framework_id,
+          task_or_executor.executor_id};
 }
 
 void TaskPlacer::AddAgent(AgentSeed agent, Resources used) {
@@ -84,26 +86,27 @@ AgentSeed* TaskPlacer::FindAgent(absl::string_view id) {
                                : &snapshot_.agents[pools->second.agent];
 }
 
-TaskSeed& TaskPlacer::Place(const json::Value& task, const std::string& task_id,
-                            const Owner& owner) {
-  AgentSeed& agent = *FindAgent(task["slave_id"].AsString());
+TaskSeed& TaskPlacer::Place(const client::Task& task,
+                            const std::string& task_id, const Owner& owner) {
+  AgentSeed& agent = *FindAgent(task.allocation.agent_id);
   TaskSeed& seed = agent.tasks.emplace_back();
   seed.address = TaskAddress(agent.fields->ip, agent.tasks.size());
   seed.listing.mutable_framework_id()->set_value(owner.framework_id);
   seed.listing.set_state(mesos::v1::TASK_RUNNING);
   mesos::v1::TaskInfo& info = *seed.listing.mutable_task_info();
-  info.set_name(std::string(task["name"].AsString()));
+  info.set_name(task.name);
   info.mutable_task_id()->set_value(task_id);
   *info.mutable_agent_id() = agent.info.id();
-  const std::string executor_id(task["executor_id"].AsString());
+  const std::string& executor_id = task.allocation.executor_id;
   if (!executor_id.empty()) {
     info.mutable_executor()->mutable_executor_id()->set_value(executor_id);
     // The executor goes first, because a pod's volumes are among its resources.
-    if (const auto executor = unplaced_executors_.extract(KeyOf(task))) {
-      PlaceExecutor(*executor.mapped(), owner);
+    if (const auto executor =
+            unplaced_executors_.extract(KeyOf(task.allocation))) {
+      PlaceExecutor(executor.mapped(), owner);
     }
   }
-  Charge(task, task["id"].AsString(), owner, info.mutable_resources());
+  Charge(task.allocation, task.id, owner, info.mutable_resources());
   ++snapshot_.task_count;
   return seed;
 }
@@ -111,32 +114,32 @@ TaskSeed& TaskPlacer::Place(const json::Value& task, const std::string& task_id,
 void TaskPlacer::PlaceExecutorsWithoutTasks() {
   for (const auto& [key, executor] : std::exchange(unplaced_executors_, {})) {
     const auto& [agent_id, framework_id, executor_id] = key;
-    if (FindAgent(agent_id)) PlaceExecutor(*executor, {framework_id});
+    if (FindAgent(agent_id)) PlaceExecutor(executor, {framework_id});
   }
 }
 
-void TaskPlacer::PlaceExecutor(const json::Value& executor,
+void TaskPlacer::PlaceExecutor(const client::Allocation& executor,
                                const Owner& owner) {
-  auto& listed =
-      FindAgent(executor["slave_id"].AsString())->executors.emplace_back();
+  auto& listed = FindAgent(executor.agent_id)->executors.emplace_back();
   listed.mutable_framework_id()->set_value(owner.framework_id);
   mesos::v1::ExecutorInfo& info = *listed.mutable_executor_info();
-  const std::string id(executor["executor_id"].AsString());
+  const std::string& id = executor.executor_id;
   info.mutable_executor_id()->set_value(id);
   Charge(executor, id, owner, info.mutable_resources());
 }
 
-void TaskPlacer::Charge(const json::Value& holder, absl::string_view name,
-                        const Owner& owner, Resources::Protos* resources) {
+void TaskPlacer::Charge(const client::Allocation& holder,
+                        absl::string_view name, const Owner& owner,
+                        Resources::Protos* resources) {
   absl::StatusOr<Resources> wanted =
-      migration::SummaryResources(holder["resources"]);
+      migration::SummaryResources(holder.resources);
   if (!wanted.ok()) {
     return snapshot_.gaps.push_back(
         absl::StrCat("The resources of ", name,
                      " cannot be read: ", wanted.status().message()));
   }
-  const absl::string_view role = holder["role"].AsString("*");
-  Pools& pools = pools_.find(holder["slave_id"].AsString())->second;
+  const absl::string_view role = holder.role;
+  Pools& pools = pools_.find(holder.agent_id)->second;
   Resources held;
   for (Resources* pool : {&pools.used, &pools.rest}) {
     if (pool->empty() || wanted->empty()) continue;

@@ -11,6 +11,7 @@
 #include <string>
 #include <tuple>
 
+#include "core/client/cluster.h"
 #include "core/json/value.h"
 #include "sim/whatif/snapshot/snapshot.h"
 
@@ -37,8 +38,13 @@ class TaskPlacer {
 
   // Adds `task`, whose agent exists, as a running task named `task_id`. Its
   // executor comes with it. The reference is valid until the next call.
-  TaskSeed& Place(const json::Value& task, const std::string& task_id,
+  TaskSeed& Place(const client::Task& task, const std::string& task_id,
                   const Owner& owner);
+  [[deprecated]] TaskSeed& Place(const json::Value& task,
+                                 const std::string& task_id,
+                                 const Owner& owner) {
+    return Place(client::As<client::Task>(task), task_id, owner);
+  }
   void PlaceExecutorsWithoutTasks();
 
  private:
@@ -50,15 +56,15 @@ class TaskPlacer {
   // The ids of the agent, the framework and the executor.
   using ExecutorKey = std::tuple<std::string, std::string, std::string>;
 
-  static ExecutorKey KeyOf(const json::Value& task_or_executor);
-  void PlaceExecutor(const json::Value& executor, const Owner& owner);
+  static ExecutorKey KeyOf(const client::Allocation& task_or_executor);
+  void PlaceExecutor(const client::Allocation& executor, const Owner& owner);
   // Takes the resources of a task or an executor from its agent's pools.
-  void Charge(const json::Value& holder, absl::string_view name,
+  void Charge(const client::Allocation& holder, absl::string_view name,
               const Owner& owner, Resources::Protos* resources);
 
   Snapshot& snapshot_;
   std::map<std::string, Pools, std::less<>> pools_;  // By agent id.
-  std::map<ExecutorKey, const json::Value*> unplaced_executors_;
+  std::map<ExecutorKey, client::Allocation> unplaced_executors_;
 };
 
 }  // namespace quorate::whatif

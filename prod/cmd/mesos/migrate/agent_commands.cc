@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/cli/table.h"
+#include "core/client/cluster.h"
 #include "core/migration/agent/agent_move.h"
 #include "core/migration/file/mesos_objects.h"
 #include "prod/cmd/agent/agent_options.h"
@@ -123,12 +124,12 @@ void FinishStep(Session& session, const absl::Status& status, bool dry_run,
 const json::Value& FindActiveAgent(Session& session, const json::Value& agents,
                                    const std::string& name) {
   std::vector<const json::Value*> found;
-  for (const json::Value& agent : agents.items()) {
-    const absl::string_view host = agent["hostname"].AsString();
-    if (agent["active"].AsBool() &&
-        (name == agent["id"].AsString() || name == host ||
-         name == absl::StrCat(host, ":", agent["port"].AsInt()))) {
-      found.push_back(&agent);
+  for (const json::Value& record : agents.items()) {
+    const auto agent = client::As<client::Agent>(record);
+    const absl::string_view host = agent.hostname;
+    if (agent.is_active() && (name == agent.id || name == host ||
+                              name == absl::StrCat(host, ":", agent.port))) {
+      found.push_back(&record);
     }
   }
   if (found.size() == 1) return *found.front();
@@ -179,11 +180,13 @@ void MigrateAdoptInstances(Session& session) {
   session.AddFlag(&step.dry_run, "dry_run");
   const std::string name = session.Parse({kAdoptInstancesUsage, 2, 2}).back();
   const json::Value answer =
-      session.Check(session.MasterJson({.target = "/slaves"}));
-  const json::Value& agent = FindActiveAgent(session, answer["slaves"], name);
-  step.host = std::string(agent["hostname"].AsString());
-  step.agent_id = std::string(agent["id"].AsString());
-  const Resources total = session.Check(migration::TotalResourcesOf(agent));
+      session.Check(session.AskMaster<client::AgentList>({.target = "/slaves"}))
+          .source;
+  const json::Value& record = FindActiveAgent(session, answer["slaves"], name);
+  const auto agent = client::As<client::Agent>(record);
+  step.host = agent.hostname;
+  step.agent_id = agent.id;
+  const Resources total = session.Check(migration::TotalResourcesOf(record));
   migration::Report report;
   const absl::Status status =
       migration::AdoptInstances(AskNewMarathon(session), total, step, report);

@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/client/framework_client.h"
+#include "core/migration/file/records.h"
 #include "core/text/text.h"
 #include "prod/cmd/mesos/migrate/progress_bar.h"
 #include "prod/environment.h"
@@ -58,7 +59,12 @@ migration::Export LoadExport(Session& session, const std::string& path) {
   const absl::StatusOr<std::string> bytes = ReadExportBytes(path);
   absl::StatusOr<migration::Export> file =
       bytes.ok() ? migration::ParseExport(*bytes) : bytes.status();
-  if (file.ok()) return *std::move(file);
+  if (file.ok()) {
+    const absl::Status whole = migration::CheckRecords(*file);
+    if (whole.ok()) return *std::move(file);
+    file = absl::InvalidArgumentError(absl::StrCat(
+        whole.message(), "; correct the record, or run 'mesos export' again"));
+  }
   session.Fail(
       absl::StrCat(text::Escaped(path), ": ", file.status().message()));
 }
@@ -144,7 +150,8 @@ void OldCluster::Open(const migration::Export& file) {
                            const json::Value& record, uint16_t port,
                            const std::optional<std::string>& credential) {
     return migration::Service{
-        OriginsOf(session_, name, flag ? *flag : record["address"].AsString(),
+        OriginsOf(session_, name,
+                  flag ? *flag : client::As<migration::Source>(record).address,
                   port),
         authorization(credential)};
   };

@@ -14,6 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/migration/file/records.h"
 #include "core/text/text.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
@@ -93,9 +94,9 @@ void ShowSummary(Session& session, const std::string& path,
                              absl::StrJoin(parts, ", "))});
   const size_t omitted = cluster.omissions.size();
   for (size_t i = 0; i < std::min(omitted, kMaxOmissionsShown); ++i) {
+    const auto omission = client::As<migration::Omission>(cluster.omissions[i]);
     session.Note(text::Escaped(
-        absl::StrCat("cannot read ", cluster.omissions[i]["object"].AsString(),
-                     ": ", cluster.omissions[i]["error"].AsString())));
+        absl::StrCat("cannot read ", omission.object, ": ", omission.error)));
   }
   if (omitted > kMaxOmissionsShown) {
     session.Note(absl::StrCat("'mesos migrate check' lists ",

@@ -10,6 +10,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/cluster.h"
+#include "core/migration/file/records.h"
 #include "core/migration/jobs/job_switch.h"
 #include "core/migration/progress/report.h"
 #include "core/text/text.h"
@@ -89,12 +91,13 @@ migration::CommandLine CommandLineOf(const Session& session,
 // A step that is derived from a part of a cluster could stop the wrong tasks.
 void RequireComplete(Session& session, const migration::Export& file,
                      const migration::Export& cluster, const char* side) {
-  for (const json::Value& omission : cluster.omissions) {
-    const absl::string_view object = omission["object"].AsString();
+  for (const auto& omission :
+       client::AllAs<migration::Omission>(cluster.omissions)) {
+    const absl::string_view object = omission.object;
     if (absl::StartsWith(object, "the flags of")) continue;
-    session.Fail(text::Escaped(
-        absl::StrCat("cannot read ", object, " in the ", side,
-                     " cluster: ", omission["error"].AsString())));
+    session.Fail(
+        text::Escaped(absl::StrCat("cannot read ", object, " in the ", side,
+                                   " cluster: ", omission.error)));
   }
   for (const auto& [name, is_missing] :
        {std::pair("Marathon",
@@ -130,9 +133,11 @@ void MigrateStatus(Session& session) {
   RequireComplete(session, file, old, "old");
   const migration::Export current = ReadThisCluster(session);
   RequireComplete(session, file, current, "new");
-  if (current.cluster["id"].AsString() == old.cluster["id"].AsString() ||
-      (!old.marathon.is_null() && current.marathon["frameworkId"].AsString() ==
-                                      old.marathon["frameworkId"].AsString())) {
+  if (client::As<client::MasterState>(current.cluster).id ==
+          client::As<client::MasterState>(old.cluster).id ||
+      (!old.marathon.is_null() &&
+       client::As<migration::Source>(current.marathon).framework_id ==
+           client::As<migration::Source>(old.marathon).framework_id)) {
     session.Fail(
         "--master and --marathon must name the new cluster, not the old one");
   }
@@ -179,9 +184,8 @@ void MigrateJobs(Session& session) {
   }
   const migration::Export file = LoadExport(session, words[1]);
   old_cluster.Open(file);
-  const JobSwitch::Server old{
-      old_cluster.chronos(),
-      std::string(file.chronos["api"].AsString("/scheduler"))};
+  const JobSwitch::Server old{old_cluster.chronos(),
+                              client::As<migration::Source>(file.chronos).api};
   const JobSwitch::Server current{session.chronos()};
   std::optional<JobSwitch> job_switch;
   const JobSwitch::Outcome outcome = session.Check(

@@ -1,0 +1,62 @@
+#include "core/client/services.h"
+
+namespace quorate::client {
+
+void ServiceEndpoint::Read(const Field& in) {
+  in.Required("ip", ip);
+  in.Required("port", port);
+  in.Required("state", state);
+}
+
+void ServicePort::Read(const Field& in) {
+  in.Required("servicePort", number);
+  in.Required("protocol", protocol);
+  in.Optional("healthCheck", check);
+  in.Required("endpoints", endpoints);
+}
+
+void BoundPort::Read(const Field& in) {
+  in.Optional("name", name);
+  in.Required("protocols", protocols);
+  in.Optional("hostPort", host_port);
+  in.Optional("containerPort", container_port);
+}
+
+void ServiceInstance::Read(const Field& in) {
+  in.Required("taskId", task_id);
+  in.Required("state", state);
+  in.Required("agentIp", agent_ip);
+  in.Optional("containerIp", container_ip);
+  in.Optional("bridged", bridged);
+  in.Optional("listed", listed);
+  in.Required("ports", ports);
+}
+
+void Routes::Read(const Field& in) {
+  in.Optional("labels", labels);
+  in.Required("ports", ports);
+}
+
+void ServedApp::Read(const Field& in) {
+  in.Required("id", id);
+  in.Optional("claimsSince", claims_since);
+  in.Optional("contestedClaims", contested_claims);
+  in.Read(routes);
+  in.Optional("versions", versions);
+  in.Optional("instances", instances);
+}
+
+void ServiceList::Read(const Field& in) {
+  in.Required("services", services);
+  in.Optional("frameworkName", framework_name);
+  in.Optional("marathonIp", marathon_ip);
+  in.Optional("master", master);
+  in.Optional("barrier", barrier);
+}
+
+void Event::Read(const Field& in) {
+  in.Optional("appId", app_id);
+  in.Optional("runSpecId", app_id);
+}
+
+}  // namespace quorate::client
