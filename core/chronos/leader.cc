@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "core/base/mutation.h"
 #include "core/base/version.h"
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/views.h"
+#include "core/client/tasks.h"
 #include "core/framework_host/framework_host.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
@@ -81,10 +81,9 @@ void Leader::Serve(http::Request request, http::Responder responder) {
 
 std::optional<framework_host::TaskLocation> Leader::FindTask(
     const std::string& task_id) const {
-  // "ct:DUE:ATTEMPT:JOB:ARGUMENTS"
-  const std::vector<std::string> parts = absl::StrSplit(task_id, ':');
-  if (parts.size() < 4 || parts[0] != "ct") return std::nullopt;
-  framework_host::TaskLocation location{parts[3],
+  const client::TaskId id = client::ParseTaskId(task_id);
+  if (!id.is_run()) return std::nullopt;
+  framework_host::TaskLocation location{std::string(id.name),
                                         engine_.table().framework_id()};
   const Job* job = engine_.table().Find(location.owner);
   if (job == nullptr) return location;

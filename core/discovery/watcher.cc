@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
+#include "core/client/services.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
 #include "core/json/value.h"
@@ -171,9 +172,10 @@ class Watcher::Session {
   }
 
   void OnEvent(absl::string_view data) {
-    const json::Value event = json::Parse(data).value_or(json::Value());
-    const absl::string_view id =
-        event["runSpecId"].AsString(event["appId"].AsString());
+    // After an event that is not understood, everything is read again.
+    const std::string id =
+        client::As<client::Event>(json::Parse(data).value_or(json::Value()))
+            .app_id;
     if (id.empty()) {
       all_changed_ = true;
     } else {

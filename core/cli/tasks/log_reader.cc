@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/sandboxes.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
 
@@ -18,7 +19,7 @@ constexpr uint64_t kRoundsPerTaskCheck = 4;
 
 // From the agent's /state. If that no longer lists the executor, the result is
 // the name under which the agent serves a sandbox that is still on its disk.
-std::string SandboxOf(const json::Value& state, const FoundTask& found) {
+std::string SandboxOf(const client::AgentState& state, const FoundTask& found) {
   const mesos::v1::Task& task = found.task;
   const bool nested = found.container.has_parent();
   const std::string& container =
@@ -29,17 +30,12 @@ std::string SandboxOf(const json::Value& state, const FoundTask& found) {
   std::string sandbox = absl::StrCat(
       "/frameworks/", task.framework_id().value(), "/executors/", executor_id,
       "/runs/", container.empty() ? "latest" : container);
-  for (const char* frameworks : {"completed_frameworks", "frameworks"}) {
-    for (const json::Value& framework : state[frameworks].items()) {
-      if (framework["id"].AsString() != task.framework_id().value()) continue;
-      for (const char* executors : {"completed_executors", "executors"}) {
-        for (const json::Value& executor : framework[executors].items()) {
-          if (container.empty()
-                  ? executor["id"].AsString() == executor_id
-                  : executor["container"].AsString() == container) {
-            sandbox = std::string(executor["directory"].AsString());
-          }
-        }
+  for (const client::FrameworkRuns& framework : state.frameworks) {
+    if (framework.id != task.framework_id().value()) continue;
+    for (const client::ExecutorRun& executor : framework.executors) {
+      if (container.empty() ? executor.id == executor_id
+                            : executor.container == container) {
+        sandbox = executor.directory;
       }
     }
   }
@@ -91,7 +87,7 @@ void LogReader::OnAgentState(const absl::StatusOr<http::Response>& response) {
   if (!response.ok() || response->status != 200) {
     return callbacks_.on_done(ParseReply(agent_name_, response, nullptr));
   }
-  const absl::StatusOr<json::Value> state = json::Parse(response->body);
+  const auto state = client::DecodeText<client::AgentState>(response->body);
   if (!state.ok()) return callbacks_.on_done(state.status());
   Start(SandboxOf(*state, task_));
 }
@@ -126,20 +122,19 @@ void LogReader::Read(int64_t offset, uint64_t length, const OnPiece& on_piece) {
       relay_query_.value_or("&path=" + http::PercentEncode(path)));
   Ask({.target = target}, [=, this](const http::Response* response) {
     if (response == nullptr) return on_piece(nullptr);
-    const absl::StatusOr<json::Value> reply = json::Parse(response->body);
+    const auto reply = client::DecodeText<client::FilePiece>(response->body);
     Piece piece;
-    if (!reply.ok() ||
-        !absl::Base64Unescape((*reply)["base64"].AsString(), &piece.data)) {
+    if (!reply.ok() || !absl::Base64Unescape(reply->base64, &piece.data)) {
       return callbacks_.on_done(absl::UnknownError(
           absl::StrCat(agent_name_, " sent a malformed response")));
     }
-    piece.offset = (*reply)["offset"].AsInt();
-    piece.begin = (*reply)["begin"].AsInt();
-    piece.end = (*reply)["end"].AsInt();
-    if ((*reply)["data"].is_string()) {
+    piece.offset = reply->offset;
+    piece.begin = reply->begin;
+    piece.end = reply->end;
+    if (reply->text) {
       // An older agent sends text from the current file. If that has shrunk,
       // the offset is its size.
-      piece.data = std::string((*reply)["data"].AsString());
+      piece.data = *reply->text;
       if (offset > static_cast<int64_t>(piece.offset)) piece.offset = 0;
       piece.end = piece.offset + piece.data.size() + !piece.data.empty();
     }
