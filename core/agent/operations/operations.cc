@@ -81,6 +81,8 @@ absl::Status Operations::Restore(ResourcesRecord record) {
         path));
   }
   total_ = available - needed + *stored;
+  if (Mutated(NamedBug("storage.reservations_not_recovered")))
+    total_ = available;
   restored_ = std::move(record);
   return absl::OkStatus();
 }
@@ -89,9 +91,12 @@ void Operations::OnRecovered(const std::string& agent_id) {
   agent_id_ = agent_id;
   if (!restored_.has_value()) return;
   const ResourcesRecord record = *std::exchange(restored_, std::nullopt);
-  for (const Resource& volume : record.destroyed_volumes())
+  for (const Resource& volume : record.destroyed_volumes()) {
+    if (Mutated(NamedBug("storage.deletion_not_resumed"))) break;
     storage_.Delete(volume);
+  }
   if (record.agent_id() != agent_id) return;
+  if (Mutated(NamedBug("storage.statuses_not_recovered"))) return;
   for (const Operation& operation : record.operations())
     statuses_.Add(operation);
 }

@@ -6,6 +6,7 @@
 
 #include "core/auth/secret.h"
 #include "core/auth/token.h"
+#include "core/base/mutation.h"
 #include "core/v0/agent_id.h"
 #include "core/v0/messages.pb.h"
 
@@ -49,6 +50,9 @@ void ExecutorGateway::Resume(ExecutorAddresses::ByContainer senders) {
       const auto stored = senders.extract(container_id);
       if (stored && !sessions_.contains(container_id)) {
         Add(stored.mapped(), *executor).Resume();
+        if (Mutated(NamedBug("v0.address_lasts_one_restart"))) {
+          addresses_.Remove(container_id);
+        }
       }
     }
   }
@@ -113,7 +117,7 @@ absl::Status ExecutorGateway::Register(const Sender& sender,
         "that executor is built in, has subscribed already, or is ending");
   }
   ExecutorSession& session = Add(sender, executor);
-  if (executor.checkpointed) {
+  if (executor.checkpointed && !Mutated(NamedBug("v0.address_not_saved"))) {
     // A session ends only after it has started, so it still exists.
     addresses_.Save(executor.run->container_id, sender,
                     [&session] { session.Register(); });

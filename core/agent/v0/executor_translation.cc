@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/api/task_state.h"
+#include "core/base/mutation.h"
 #include "core/v0/messages.pb.h"
 #include "io/status_macros.h"
 
@@ -59,6 +60,7 @@ ExecutorRequest FromExecutor(internal::ReregisterExecutorMessage& from) {
       updates.pointer_begin(), updates.pointer_end(),
       [](const auto* a, const auto* b) { return OrderOf(*a) < OrderOf(*b); });
   for (internal::StatusUpdate& update : updates) {
+    if (Mutated(NamedBug("v0.reregistration_drops_updates"))) break;
     *subscribe.add_unacknowledged_updates()->mutable_status() =
         TakeStatus(update);
   }
