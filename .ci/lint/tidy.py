@@ -19,6 +19,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+import imports  # pylint: disable=wrong-import-position
 import source  # pylint: disable=wrong-import-position
 
 MAX_FILE_LINES = 800
@@ -285,6 +286,8 @@ def check_cpp(path, text, header=""):
     """All rules for one C++ file but the ratchet. Yields (line, rule, why)."""
     code, lines = source.strip(text), source.Lines(text)
     yield from check_layers(path, text, lines)
+    yield from imports.check_core_order(path, text)
+    yield from imports.check_outside_program(path, text)
     yield from check_include_guard(path, text, lines)
     yield from check_using_namespace(code, lines)
     if folder_of(path) in (*DETERMINISTIC, "scenarios"):
@@ -297,6 +300,8 @@ def check_cpp(path, text, header=""):
 def check_file(path, text, header=""):
     """Findings (line, rule, message) of one file, by line."""
     lines = source.Lines(text)
+    if path.endswith(".proto"):
+        return list(imports.check_core_order(path, text))
     findings = list(check_file_size(text))
     if not path.startswith(".ci/lint/"):
         findings += check_leftovers(text, lines)
@@ -304,6 +309,8 @@ def check_file(path, text, header=""):
         findings += check_cpp(path, text, header)
     elif path.endswith("BUILD.bazel"):
         findings += check_visibility(path, text, lines)
+    elif path == imports.PUBLIC_HEADERS:
+        findings += imports.check_public_headers(text)
     excused = allowed(text)
     return sorted(f for f in findings if (f[0], f[1]) not in excused)
 
@@ -359,7 +366,8 @@ def updated_baseline(found, baseline):
 
 
 def our_files():
-    patterns = ["*.cc", "*.h", "*.py", "*.sh", "*.bzl", "*BUILD.bazel", "dev"]
+    patterns = ["*.cc", "*.h", "*.py", "*.sh", "*.bzl", "*BUILD.bazel", "dev",
+                "*.proto"]
     names = subprocess.check_output(
         ["git", "ls-files", "-co", "--exclude-standard", "--", *patterns],
         text=True)
@@ -389,7 +397,7 @@ def main(argv):
         text = file.read_text(encoding="utf-8")
         for finding in check_file(path, text, header_of(path)):
             findings.append((path, *finding))
-        if path.endswith((".cc", ".h")):
+        if path.endswith((".cc", ".h")) and not imports.is_outside(path):
             functions += long_functions(path, text)
             findings += [(path, *finding) for finding in
                          check_former_paths(text, source.Lines(text))]

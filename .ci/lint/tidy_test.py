@@ -162,6 +162,32 @@ class FrameTest(unittest.TestCase):
         self.assertEqual(rules('#include "io/clock.h"\n'), set())
         self.assertEqual(rules('#include "core/x.h"\n', "prod/m.cc"), set())
 
+    def test_core_order(self):
+        agent = '#include "core/agent/agent.h"\n'
+        for path in "core/marathon/a.cc", "core/v0/a.h", "core/unlisted/a.cc":
+            self.assertEqual(rules(agent, path), {"core-order"})
+        for path in "core/agent/b/a.cc", "core/cli/a.cc", "core/v0/a_test.cc":
+            self.assertEqual(rules(agent, path), set())
+        self.assertEqual(rules('import "core/log/a.proto";', "core/api/b.proto"),
+                         {"core-order"})
+
+    def test_public_headers(self):
+        listing = "third_party/public_headers.bzl"
+        files = {listing: '    "io": "old.h moved.h",', "io/old.h": "",
+                 "io/new.h": "",
+                 "third_party/former_names.bzl": '"io/moved.h": "io/new.h",'}
+        with tempfile.TemporaryDirectory() as root, contextlib.chdir(root):
+            for name, text in files.items():
+                pathlib.Path(name).parent.mkdir(exist_ok=True)
+                pathlib.Path(name).write_text(text)
+            self.assertEqual(rules(files[listing], listing), set())
+            self.assertEqual(rules('    "io": "gone.h",', listing),
+                             {"public-header"})
+            self.assertEqual(rules('#include "io/new.h"', "mine/a.cc"),
+                             {"internal-header"})
+            self.assertEqual(rules('#include "io/old.h"', "mine/a.cc"), set())
+            self.assertEqual(rules('#include "io/new.h"', "prod/a.cc"), set())
+
     def test_include_guard(self):
         good = ("#ifndef QUORATE_IO_CLOCK_H_\n#define QUORATE_IO_CLOCK_H_\n"
                 "#endif\n")

@@ -1,0 +1,100 @@
+"""The order of core's directories, and the rule for public headers."""
+
+import functools
+import pathlib
+import re
+from collections.abc import Iterator
+
+# A directory of core may include only those on earlier lines.
+CORE_ORDER = (
+    "base budget build crypto text",
+    "flags http json",
+    "api client files metrics web",
+    "discovery launch_spec monitoring resources wire",
+    "allocator dns election haproxy log",
+    "auth registry store",
+    "rights scheduler v0",
+    "executor framework_host",
+    "agent chronos marathon master",
+    "cli",
+    "migration",
+)
+_RANKS = {name: rank for rank, line in enumerate(CORE_ORDER)
+          for name in line.split()}
+_PROJECT = ("bench", "core", "fuzz", "io", "prod", "scenarios", "sim",
+            "third_party")
+_IMPORT = re.compile(r'\s*(?:#\s*include|import)\s*"([^"]+)"')
+
+PUBLIC_HEADERS = "third_party/public_headers.bzl"
+_FORMER_NAMES = "third_party/former_names.bzl"
+
+Finding = tuple[int, str, str]  # The line, the rule and the message.
+
+
+def _imports(text: str) -> Iterator[tuple[int, str]]:
+    for number, line in enumerate(text.splitlines(), 1):
+        if match := _IMPORT.match(line):
+            yield number, match[1]
+
+
+def _core_directory(path: str) -> str | None:
+    match = re.match(r"core/(\w+)/", path)
+    return match[1] if match else None
+
+
+def check_core_order(path: str, text: str) -> Iterator[Finding]:
+    """Nothing includes a test, so a test may include any directory."""
+    own = _core_directory(path)
+    if own is None or path.endswith("_test.cc"):
+        return
+    if own not in _RANKS:
+        yield 1, "core-order", (
+            f"add {own} to CORE_ORDER in .ci/lint/imports.py")
+        return
+    for number, name in _imports(text):
+        other = _core_directory(name) or own
+        if other != own and _RANKS.get(other, -1) >= _RANKS[own]:
+            yield number, "core-order", (
+                f"core/{own} must not see {name}: move the shared part to a "
+                "directory that precedes both in .ci/lint/imports.py")
+
+
+def _listed(text: str) -> Iterator[tuple[int, str]]:
+    for number, line in enumerate(text.splitlines(), 1):
+        if match := re.fullmatch(r' +"(.+)": "(.+)",', line):
+            for header in match[2].split():
+                yield number, f"{match[1]}/{header}"
+
+
+@functools.cache
+def _public() -> set[str]:
+    text = pathlib.Path(PUBLIC_HEADERS).read_text(encoding="utf-8")
+    return {header for _, header in _listed(text)}
+
+
+def _in_tree(header: str) -> bool:
+    return pathlib.Path(re.sub(r"\.pb\.h$", ".proto", header)).exists()
+
+
+def is_outside(path: str) -> bool:
+    return path.split("/")[0] not in _PROJECT
+
+
+def check_outside_program(path: str, text: str) -> Iterator[Finding]:
+    """Bazel cannot hide an internal header of a library with public ones."""
+    if not is_outside(path):
+        return
+    for number, name in _imports(text):
+        if (name.endswith(".h") and not is_outside(name) and _in_tree(name)
+                and name not in _public()):
+            yield number, "internal-header", (
+                f"{name} is internal: use a header of {PUBLIC_HEADERS}")
+
+
+def check_public_headers(text: str) -> Iterator[Finding]:
+    """`text` is that of PUBLIC_HEADERS."""
+    former = pathlib.Path(_FORMER_NAMES).read_text(encoding="utf-8")
+    for number, header in _listed(text):
+        if not _in_tree(header) and f'"{header}":' not in former:
+            yield number, "public-header", (
+                f"{header} is gone: forward it in {_FORMER_NAMES}")
