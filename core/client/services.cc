@@ -51,6 +51,7 @@ void ServiceList::Read(const Field& in) {
   in.Optional("frameworkName", framework_name);
   in.Optional("marathonIp", marathon_ip);
   in.Optional("master", master);
+  in.Optional("agents", agents);
   in.Optional("barrier", barrier);
 }
 

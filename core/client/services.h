@@ -77,6 +77,7 @@ struct ServiceList {
   std::string framework_name;
   std::string marathon_ip;
   std::string master;
+  std::vector<std::string> agents;  // Each is "ip:port".
   int64_t barrier = 0;
 
   void Read(const Field& in);

@@ -86,6 +86,7 @@ struct MarathonInfo {
   io::Endpoint master;  // The leading master.
   // The services are no older than this barrier; see marathon::NameServers.
   int64_t barrier = 0;
+  std::set<io::Endpoint> agents = {};  // Only together with the instances.
   bool operator==(const MarathonInfo&) const = default;
 };
 

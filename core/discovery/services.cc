@@ -151,6 +151,10 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
           .ip = AddressOf(list->marathon_ip),
           .master = io::ParseEndpoint(list->master).value_or(io::Endpoint()),
           .barrier = list->barrier};
+  for (const std::string& item : list->agents) {
+    const absl::StatusOr<io::Endpoint> agent = io::ParseEndpoint(item);
+    if (agent.ok() && IsIpv4Address(agent->ip)) info.agents.insert(*agent);
+  }
   Services services;
   for (const client::ServedApp& app : list->services) {
     Service& service = services[app.id];

@@ -256,6 +256,7 @@ class Watcher::Session {
     Services& services = watcher_.services_;
     // A new leader does not know the master until it has subscribed.
     if (info.master.ip.empty()) info.master = watcher_.info_.master;
+    if (info.agents.empty()) info.agents = watcher_.info_.agents;
     // Events may lag behind this answer, so only a complete read passes a
     // barrier.
     if (!all && info.barrier != watcher_.info_.barrier) {

@@ -62,6 +62,13 @@ class ZoneBuilder {
     }
   }
 
+  void AddAgents(const std::set<io::Endpoint>& agents) {
+    for (const io::Endpoint& agent : agents) {
+      Add("slave", "A " + agent.ip);
+      Add("_slave._tcp", absl::StrCat("SRV 0 1 ", agent.port, " slave"));
+    }
+  }
+
   void AddApp(const std::string& id, const discovery::Service& service) {
     const std::string label = ToLabel(Reversed(id));
     if (label.empty()) return;
@@ -169,6 +176,7 @@ Zone BuildZone(const discovery::Services& services,
   });
   ZoneBuilder builder(framework, domain);
   builder.AddLeaders(marathon);
+  builder.AddAgents(marathon.agents);
   for (const auto* app : apps) builder.AddApp(app->first, app->second);
   return builder.Take();
 }

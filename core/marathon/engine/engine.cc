@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/agent_addresses.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployer.h"
@@ -113,6 +114,7 @@ class Engine::Core final : public scheduler::Scheduler {
   const std::unique_ptr<State> state;
   std::string master;
   io::Endpoint master_endpoint;
+  AgentAddresses agent_addresses{environment_, options.authorization};
   const char* const url_prefix = io::UrlPrefix(environment_.network());
   int64_t status_updates = 0;
   int64_t refused_calls = 0;
@@ -246,6 +248,10 @@ std::string Engine::Isolation() const {
   return core_->tracker.survey().is_cut_off()
              ? "this instance cannot reach most agents"
              : "";
+}
+
+const std::vector<std::string>& Engine::GetAgentAddresses() {
+  return core_->agent_addresses.Get(core_->master_endpoint);
 }
 
 std::string Engine::master_url() const {

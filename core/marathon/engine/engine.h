@@ -72,6 +72,8 @@ class Engine {
   std::string master_url() const;
   // The master of the latest subscription. Its `ip` is empty before the first.
   const io::Endpoint& master_endpoint() const;
+  // See AgentAddresses::Get.
+  const std::vector<std::string>& GetAgentAddresses();
   // As framework_host::Leader::Isolation.
   std::string Isolation() const;
 

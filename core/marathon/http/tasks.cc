@@ -226,6 +226,7 @@ http::Response ListServices(const Call& call) {
         !master.ip.empty()) {
       out.Put("master", master.ToString());
     }
+    if (with_instances) out.Put("agents", call.engine.GetAgentAddresses());
     out.PutEach("services", apps,
                 [&](const RunSpecPtr& app, ObjectWriter& item) {
                   WriteService(call.state(), *app, item);

@@ -33,6 +33,7 @@ UPSTREAM = """server:
   module-config: "iterator"
   local-zone: "." static
   local-data: "www.example.com. A 192.0.2.80"
+  local-data: "www.shop.test. A 192.0.2.81"
 """ % (HOST, UPSTREAM_PORT)
 SETTING = {"dns": {"nameservers": [SERVER]}}
 
@@ -160,6 +161,10 @@ class DnsTest(fixture.MarathonTest):
 
     def check_other_names_and_clients(self):
         self.assertEqual(records("www.example.com"), ["192.0.2.80"])
+        self.assertEqual(records("www.shop.test"), ["192.0.2.81"])
+        await_true("the agents have names",
+                   lambda: endpoints("_slave._tcp.mesos"))
+        self.assertEqual(records("slave.mesos"), [HOST])
         for name in ("www.example.com", "pod.marathon.mesos"):
             self.assertEqual(status("-b", STRANGER, name), "REFUSED")
 
