@@ -22,7 +22,7 @@ void AgentState::Read(const Field& in) {
 void FilePiece::Read(const Field& in) {
   in.Required("offset", offset);
   in.Optional("data", text);
-  in.Optional("base64", base64);
+  in.RequiredIf(!text, "base64", base64);
   in.RequiredIf(!text, "begin", begin);
   in.RequiredIf(!text, "end", end);
 }

@@ -294,6 +294,7 @@ TEST_F(WhatIfTest, IsNeverFineAboutWhatItDidNotSimulate) {
            std::tuple("job", R"({"name":"odd"})", "refuses the job odd"),
            std::tuple("omission", R"({"object":"jobs","error":"403"})",
                       "lacks jobs"),
+           std::tuple("task", R"({"id":"t"})", "'state' is missing"),
            std::tuple("deployment", R"({"id":"d1"})", "d1 was running"),
            std::tuple("agent", R"({"id":"odd"})", "odd is left out"),
        }) {

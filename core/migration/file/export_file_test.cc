@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/migration/file/mesos_objects.h"
+#include "core/migration/file/records.h"
 
 namespace quorate::migration {
 namespace {
@@ -42,6 +43,7 @@ TEST(ExportFileTest, ReadsVersion1) {
   const absl::StatusOr<Export> file = ParseExport(Version1());
   ASSERT_TRUE(file.ok()) << file.status();
   EXPECT_EQ(file->cluster["version"].AsString(), "1.11.0");
+  EXPECT_EQ(CheckRecords(*file), absl::OkStatus());
   EXPECT_EQ(file->tasks.size(), 5);
   EXPECT_EQ(file->apps.size(), 3);
   EXPECT_EQ(file->jobs.size(), 2);
@@ -65,6 +67,12 @@ TEST(ExportFileTest, ReadsTheRecordsThatTheFixtureLacks) {
       {"deployment":{"id":"d"}}
       {"omission":{"object":"o"}})"))
                   .ok());
+}
+
+TEST(ExportFileTest, NamesARecordThatLacksANeededKey) {
+  const Export file = ParseExport(Edited(R"({"task":{"id":"t"}})")).value();
+  EXPECT_EQ(CheckRecords(file).message(),
+            "in task number 1, t, 'state' is missing");
 }
 
 TEST(ExportFileTest, RefusesEveryTruncation) {

@@ -86,8 +86,11 @@ class Commands(unittest.TestCase):
                 http.server.ThreadingHTTPServer((HOST, 0), FakeMaster))
             for _ in range(2)]
         addresses = ["%s:%d" % server.server_address for server in servers]
-        leading = {"phase": "leading",
-                   "masters": [{"address": each} for each in addresses]}
+        leading = {"phase": "leading", "status": "healthy", "problems": [],
+                   "masters": [{"address": each, "state": "ok"}
+                               for each in addresses]}
+        agent = {"agent_id": "S1", "state": "ACTIVE", "connected": True,
+                 "task_count": 0, "tasks": []}
         failed = threading.Event()
 
         def lead_and_fail(path):
@@ -95,7 +98,7 @@ class Commands(unittest.TestCase):
                 failed.set()
             if failed.is_set():
                 return 503, "stopping"
-            return 200, leading if path == "/quorum" else {"agents": [{}]}
+            return 200, leading if path == "/quorum" else {"agents": [agent]}
 
         def take_over(path):
             failed.wait(60)

@@ -161,10 +161,6 @@ Snapshot ReadSnapshot(const migration::Export& file) {
     snapshot.gaps.push_back(absl::StrCat("The export lacks ", omission.object,
                                          ": ", omission.error));
   }
-  if (const absl::Status whole = migration::CheckRecords(file); !whole.ok()) {
-    snapshot.gaps.push_back(
-        absl::StrCat("The export is incomplete: ", whole.message()));
-  }
   if (const std::string version =
           client::As<client::MasterState>(file.cluster).version;
       version != kVersion) {
@@ -190,6 +186,10 @@ Snapshot ReadSnapshot(const migration::Export& file) {
   marathon.Finish();
   chronos.Finish();
   ReadMasterSettings(file, snapshot);
+  if (const absl::Status whole = migration::CheckRecords(file); !whole.ok()) {
+    snapshot.gaps.push_back(
+        absl::StrCat("The export is incomplete: ", whole.message()));
+  }
   return snapshot;
 }
 
