@@ -24,8 +24,11 @@ http::Request Get(std::string target) {
   return request;
 }
 
-http::Request Put(const DefinitionFile& file, absl::string_view parameter) {
-  http::Request request = Get(absl::StrCat(file.target, parameter));
+http::Request Put(const DefinitionFile& file, const DeployOptions& options,
+                  absl::string_view parameter) {
+  http::Request request = Get(absl::StrCat(
+      file.target, options.keep_instances ? "keepInstances=true&" : "",
+      parameter));
   request.method = file.method;
   request.body = file.body;
   return request;
@@ -72,6 +75,13 @@ bool DeletesFromRoot(const DefinitionFile& file,
   return file.method == "PUT" && std::ranges::count(file.ids, "/") > 0 &&
          std::ranges::count(dry_run.changes, "delete", &client::Change::kind) >
              0;
+}
+
+bool ChangesInstances(const client::Change& change) {
+  return std::ranges::any_of(
+      change.fields, [](const client::FieldChange& field) {
+        return field.path == "/instances" || field.path == "/scaling/instances";
+      });
 }
 
 }  // namespace
@@ -127,7 +137,7 @@ void Deployer::RunLater(Step step) {
 }
 
 void Deployer::Preview() {
-  client_.Read(Put(file_, "dryRun=true"),
+  client_.Read(Put(file_, options_, "dryRun=true"),
                Then(&Deployer::OnPreview, &Deployer::Preview));
 }
 
@@ -146,6 +156,12 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
         "the file defines the root group '/', and would delete the apps that "
         "it does not list; correct its id, or add --replace-root");
   }
+  if (options_.keep_instances &&
+      std::ranges::any_of(dry_run.changes, ChangesInstances)) {
+    return Finish(Kind::kError,
+                  "this Marathon does not support --keep-instances; upgrade "
+                  "it, or put the numbers into the file");
+  }
   if (options_.dry_run) {
     std::ranges::for_each(StepLines(dry_run), print_);
     return Conclude(changes.empty() ? "nothing to change"
@@ -153,10 +169,10 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
   }
   if (changes.empty()) return Inspect();
   submitted_ = true;
-  client_.Write(
-      Put(file_, absl::StrCat(options_.force ? "force=true" : "force=false",
-                              options_.verify ? "&verify=true" : "")),
-      Then(&Deployer::OnSubmitted, &Deployer::Preview));
+  client_.Write(Put(file_, options_,
+                    absl::StrCat(options_.force ? "force=true" : "force=false",
+                                 options_.verify ? "&verify=true" : "")),
+                Then(&Deployer::OnSubmitted, &Deployer::Preview));
 }
 
 void Deployer::OnSubmitted(

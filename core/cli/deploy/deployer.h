@@ -36,6 +36,8 @@ struct DeployOptions {
   std::string follow = {};
   // Lets a definition of the root group delete the apps that it does not list.
   bool replace_root = false;
+  // Existing apps and pods keep their numbers of instances.
+  bool keep_instances = false;
 };
 
 struct DeployResult {

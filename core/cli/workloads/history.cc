@@ -100,8 +100,8 @@ absl::StatusOr<Value> RollbackTarget(const Value::Array& versions,
     } else if (is_current(*each)) {
       newest = std::min(newest, stored.last_config_change.value_or(time));
     } else if (time <= newest) {
-      // A pod's versions lack that time.
-      if (IsPodDefinition(*each) &&
+      // Earlier releases do not report that time for a pod.
+      if (IsPodDefinition(*each) && !stored.last_config_change &&
           std::any_of(each, versions.end(), is_current)) {
         return absl::FailedPreconditionError(refusal(
             " has returned to an earlier definition, so the previous one may "

@@ -85,9 +85,10 @@ Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
 
 [[noreturn]] void ReplaceDefinition(Session& session, const cli::Workload& app,
                                     const json::Value& definition,
-                                    const DeployOptions& options) {
+                                    const DeployOptions& options,
+                                    const std::string& query = "") {
   SubmitChange(session, app, "PUT",
-               app.is_pod() ? "?" : "?partialUpdate=false&",
+               (app.is_pod() ? "?" : "?partialUpdate=false&") + query,
                json::ToText(definition), options);
 }
 
@@ -260,11 +261,14 @@ void Rollback(Session& session) {
   const cli::Workload app = FindApp(session, words[0]);
   const std::string running = cli::Printable(app.app().deployment_id);
   if (running.empty() || words.size() > 1) {
+    const json::Value target = session.Check(cli::RollbackTarget(
+        FetchVersions(session, app), words.size() > 1 ? words[1] : ""));
+    const std::string version =
+        http::PercentEncode(client::As<client::Definition>(target).version);
+    // A forced change must be a new configuration to take an upgrade over.
     ReplaceDefinition(
-        session, app,
-        session.Check(cli::RollbackTarget(FetchVersions(session, app),
-                                          words.size() > 1 ? words[1] : "")),
-        flags.options());
+        session, app, target, flags.options(),
+        running.empty() ? absl::StrCat("restores=", version, "&") : "");
   }
   CheckUndo(session, running, flags.options().force);
   session.Progress(

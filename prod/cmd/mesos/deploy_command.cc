@@ -39,6 +39,7 @@ old ones are kept, and it exits with 3.
 
   --var=NAME=VALUE  the value of ${var.NAME}; may be repeated
   --strict          refuses a file with a key that would be ignored
+  --keep-instances  existing apps and pods keep their numbers of instances
   --replace-root    lets the group "/" delete the apps that it does not list
 )";
 
@@ -230,14 +231,17 @@ void Deploy(Session& session) {
   ChangeFlags flags(session);
   std::vector<std::string> variables;
   bool strict = false;
+  bool keep_instances = false;
   bool replace_root = false;
   session.AddListFlag(&variables, "var");
   session.AddFlag(&strict, "strict");
+  session.AddFlag(&keep_instances, "keep_instances");
   session.AddFlag(&replace_root, "replace_root");
   const std::vector<std::string> paths =
       session.Parse({ChangeFlags::Usage(kDeployUsage).c_str(), 1, SIZE_MAX});
   DeployOptions options = flags.options();
   options.replace_root = replace_root;
+  options.keep_instances = keep_instances;
   std::vector<cli::Definition> definitions =
       LoadDefinitions(session, paths, ParseVariables(session, variables));
   std::vector<std::string> warnings;

@@ -118,7 +118,8 @@ json::Value::Array FetchVersions(Session& session, const cli::Workload& app) {
     versions.push_back(
         session
             .Check(session.AskMarathon<client::Definition>(
-                {.target = path + "/" + http::PercentEncode(time)}))
+                {.target = absl::StrCat(path, "/", http::PercentEncode(time),
+                                        "?embed=versionInfo")}))
             .source);
   }
   return versions;
