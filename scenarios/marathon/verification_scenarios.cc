@@ -38,6 +38,84 @@ void FailOver(MarathonCluster& c) {
   old.Restart();
 }
 
+// The instances of /web that load balancers and name servers are told to use.
+int CountServing(MarathonCluster& c) {
+  const json::Value answer =
+      c.Get("/v2/quorate/services?id=/web&embed=instances");
+  int count = 0;
+  for (const json::Value& each :
+       answer["services"][size_t{0}]["instances"].items()) {
+    count += each["state"].AsString() == "serving";
+  }
+  return count;
+}
+
+// Deploys version `v` of /web, which has a canary, together with that of /api.
+std::string PutWebAndApi(MarathonCluster& c, int v,
+                         absl::string_view api_dependency = "") {
+  const char* const small = "'cmd': 'sleep 100000', 'cpus': 0.1, 'mem': 32";
+  return c
+      .Call("PUT", "/v2/apps?verify=true",
+            StrCat("[{'id': '/web', ", small, ", ", WithCanary(v),
+                   "}, {'id': '/api', ", small, ", 'env': {'V': '", v,
+                   "'}, 'dependencies': [", api_dependency, "]}]"))
+      .headers.Get("Marathon-Deployment-Id")
+      .value_or("");
+}
+
+SCENARIO(Verification, AnInstanceServesThroughoutItsMinimumUptime) {
+  MarathonCluster c(world);
+  for (const char* checks :
+       {"'healthChecks': [{'intervalSeconds': 2}]",
+        "'healthChecks': [], 'readinessChecks': [{'portName': 'default', "
+        "'intervalSeconds': 2, 'timeoutSeconds': 1}]"}) {
+    const int old = c.Count("/web");
+    const std::string deployment =
+        c.Put("/web",
+              StrCat(checks,
+                     ", 'env': {'STATUS': '503'}, 'labels': "
+                     "{'QUORATE_DEPLOY_MIN_UPTIME_SECONDS': '120'}"),
+              kVerify);
+    world.RunFor(150s);
+    EXPECT_NOW(CountServing(c) == old);
+    for (RunningCommand* command : c.Running("/web"))
+      command->env["STATUS"] = "200";
+    world.RunFor(5s);
+    EXPECT_NOW(CountServing(c) == old + 1);
+    FailOver(c);
+    EXPECT_NOW(CountServing(c) == old + 1);
+    world.RunFor(1min);
+    EXPECT_NOW(!c.Succeeded(deployment) && c.Count("/web") == old + 1);
+    EXPECT_SOON(c.Succeeded(deployment), 2min);
+  }
+}
+
+SCENARIO(Verification, AForcedScalingFinishesTheUpgrade) {
+  MarathonCluster c(world);
+  const std::string first = c.Put("/web", "'instances': 2, 'env': {'V': '1'}");
+  EXPECT_SOON(c.Succeeded(first), 30s);
+  c.Put("/web", "'env': {'V': '2'}", kVerify);
+  const std::string forced = c.Put("/web", "'instances': 3", "?force=true");
+  EXPECT_SOON(c.Succeeded(forced), 1min);
+  EXPECT_NOW(c.Count("/web", "2") == 3 && c.Count("/web") == 3);
+}
+
+SCENARIO(Verification, APortIsNotAssignedWhileItsDeletionCanBeUndone) {
+  MarathonCluster c(world);
+  const auto create = [&](const std::string& id) {
+    c.Put(id, "'labels': {'QUORATE_DRAIN_SECONDS': '300'}");
+    return c.Get("/v2/apps" + id)["app"]["portDefinitions"][size_t{0}]["port"]
+        .AsInt();
+  };
+  EXPECT_NOW(create("/shop") == 10000);
+  EXPECT_SOON(c.state().deployments.empty(), 30s);
+  c.Call("DELETE", "/v2/apps/shop");
+  if (world.seed() % 2 == 0) FailOver(c);
+  EXPECT_NOW(create("/test") == 10001);
+  EXPECT_SOON(c.state().deployments.empty(), 10min);
+  EXPECT_NOW(create("/later") == 10000);
+}
+
 SCENARIO(Verification, InstancesThatDoNotStayUpLeaveTheOldOnesRunning) {
   MarathonCluster c(world);
   const std::string first = c.Put("/web", "'instances': 2, 'env': {'V': '1'}");
@@ -192,20 +270,47 @@ SCENARIO(Canary, AnOldInstanceIsReplacedOnlyAfterTheCanariesArePlaced) {
   EXPECT_SOON(c.Count("/web", "1") == 3, 1min);
 }
 
-SCENARIO(Canary, AForcedChangeOfAnotherAppCancelsTheHold) {
+SCENARIO(Canary, AForcedChangeOfAnotherAppKeepsTheHold) {
   MarathonCluster c(world);
-  const std::string first = c.Put("/web", WithCanary(1));
+  const std::string first = PutWebAndApi(c, 1);
   EXPECT_SOON(c.Succeeded(first), 30s);
-  const char* const small = "'cmd': 'sleep 100000', 'cpus': 0.1, 'mem': 32";
-  c.Call("PUT", "/v2/apps",
-         StrCat("[{'id': '/web', ", small, ", ", WithCanary(2),
-                "}, {'id': '/other', ", small, "}]"));
+  const std::string upgrade = PutWebAndApi(c, 2);
   EXPECT_SOON(IsHeld(c), 30s);
-  c.Put("/other", "'instances': 2", "?force=true");
+  c.Call("PUT", "/v2/apps/api?force=true", "{'instances': 2}");
+  EXPECT_NOW(IsHeld(c) && c.Ended(upgrade, Result::kCancelled));
+  if (world.seed() % 2 == 0) FailOver(c);
+  c.Running("/web", "1").front()->env["STATUS"] = "500";
   world.RunFor(5min);
-  EXPECT_NOW(!IsHeld(c) && c.Count("/web", "1") == 2 &&
+  EXPECT_NOW(c.Count("/api") == 2 && c.Count("/api", "2") == 2);
+  EXPECT_NOW(IsHeld(c) && c.Count("/web", "1") == 3 &&
              c.Count("/web", "2") == 1);
-  EXPECT_NOW(c.Get("/v2/apps/web")["app"]["env"]["V"].AsString() == "2");
+  EXPECT_NOW(c.Call("POST", "/v2/quorate/promote/web").status == 200);
+  EXPECT_SOON(c.state().deployments.empty(), 1min);
+  EXPECT_NOW(c.Count("/web", "2") == 3 && c.Count("/web") == 3);
+}
+
+SCENARIO(Canary, ADependentFollowsTheUpgradeThatWasTakenOver) {
+  MarathonCluster c(world);
+  const std::string first = PutWebAndApi(c, 1, "'/web'");
+  EXPECT_SOON(c.Succeeded(first), 1min);
+  for (const bool promote : {false, true}) {
+    PutWebAndApi(c, 2, "'/web'");
+    EXPECT_SOON(IsHeld(c), 1min);
+    c.Call("PUT", "/v2/apps/web?force=true", "{'instances': 2}");
+    c.Call("PUT", "/v2/apps/web?force=true", "{'instances': 4}");
+    if (world.seed() % 2 == 0) FailOver(c);
+    world.RunFor(2min);
+    const std::string forced = c.workload("/web").deployment_id;
+    EXPECT_NOW(
+        c.Count("/api", "2") == 0 &&
+        StrContains(c.WaitReason("/api"), "waits for deployment " + forced));
+    promote ? c.Call("POST", "/v2/quorate/promote/web")
+            : c.Call("DELETE", "/v2/deployments/" + forced);
+    EXPECT_SOON(c.state().deployments.empty(), 1min);
+    const std::string v = promote ? "2" : "1";
+    EXPECT_NOW(c.Count("/web", v) == 4 && c.Count("/api", v) == 1);
+    EXPECT_NOW(c.Get("/v2/apps/api")["app"]["env"]["V"].AsString() == v);
+  }
 }
 
 SCENARIO(Canary, AForcedChangeNeverSpreadsAVersionThatWasNotPromoted) {
@@ -213,7 +318,7 @@ SCENARIO(Canary, AForcedChangeNeverSpreadsAVersionThatWasNotPromoted) {
   const std::string first = c.Put("/web", WithCanary(1));
   EXPECT_SOON(c.Succeeded(first), 30s);
   c.on_change = [&] {
-    EXPECT_NOW(c.Count("/web", "1") == 3 && c.Count("/web", "2") <= 1);
+    EXPECT_NOW(c.Count("/web", "1") >= 3 && c.Count("/web", "2") <= 1);
   };
   c.Put("/web", WithCanary(2));
   EXPECT_SOON(IsHeld(c), 30s);
@@ -224,7 +329,7 @@ SCENARIO(Canary, AForcedChangeNeverSpreadsAVersionThatWasNotPromoted) {
   EXPECT_SOON(IsHeld(c) && c.Count("/web", "3") == 1, 30s);
   c.Running("/web", "3").front()->env["STATUS"] = "500";
   EXPECT_SOON(c.Ended(third, Result::kFailed), 1min);
-  EXPECT_SOON(c.state().deployments.empty() && c.Count("/web") == 3, 1min);
+  EXPECT_SOON(c.state().deployments.empty() && c.Count("/web") == 4, 1min);
   EXPECT_NOW(c.Get("/v2/apps/web")["app"]["env"]["V"].AsString() == "1");
 }
 

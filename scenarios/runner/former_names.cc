@@ -4,6 +4,8 @@ namespace quorate::scenarios {
 namespace {
 
 constexpr FormerName kFormerNames[] = {
+    {"Canary.AForcedChangeOfAnotherAppCancelsTheHold",
+     "Canary.AForcedChangeOfAnotherAppKeepsTheHold"},
     {"AgentDisk.ACopyOfAMachineHarmsNobody",
      "AgentDisk.ACloneDoesNotDisturbTheOriginal"},
     {"AgentDisk.AnEmptyOneMakesANewAgent",

@@ -62,5 +62,31 @@ SCENARIO(MarathonCanaries, AFailedCanaryEndsWithTheOldVersion) {
   EXPECT_NOW(s.Runs(old));
 }
 
+SCENARIO(MarathonCanaries, ScalingAndStoppingUseTheStableVersion) {
+  MarathonSetup s(world);
+  const TestApp old = AnyKindOfApp(s);
+  s.Deploy(old);
+  TestApp next = old;
+  next.revision = 2;
+  s.Put(next);
+  world.RunFor(1min);
+  for (const int count : {6, 3, 0}) {
+    next.instances = count;
+    const auto scaled =
+        s.marathon.Put(s.group.AwaitLeader(), next, /*force=*/true);
+    EXPECT_SOON(*scaled == 200, 30s);
+    ReplaceLeaderSoon(s);
+    world.RunFor(3min);
+    const int canaries = std::min(count, 2);
+    EXPECT_NOW(CountRunning(s, next) == canaries);
+    EXPECT_NOW(CountRunning(s, old) ==
+               (old.resident() ? count - canaries : count));
+  }
+  s.marathon.AwaitSettled(1min);
+  REQUIRE_NOW(s.marathon.state() != nullptr);
+  const auto stored = s.marathon.state()->catalog.FindSpec(old.id);
+  EXPECT_NOW(sim::RunningTasks::CommandOf(*stored) == old.Command());
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

@@ -100,5 +100,27 @@ SCENARIO(MarathonDns, TheNamesStayWhileMarathonIsAway) {
   EXPECT_NOW(s.dns.Addresses("leader").size() == 1);
 }
 
+SCENARIO(MarathonDns, ADependentWaitsForTheNameOfItsDependency) {
+  DnsSetup s(world);
+  const TestApp db{.id = "/shop/db"};
+  const TestApp api{.id = "/shop/api", .dependency = db.id};
+  s.dns.PauseFor(s.random->Between(2s, 6s));
+  s.marathon.PutGroup(s.group.AwaitLeader(), "/shop", {db, api},
+                      /*force=*/false);
+  EXPECT_SOON(!s.marathon.truth().Of(api.id).empty(), 9s);
+  EXPECT_NOW(!s.dns.Addresses("db-shop.marathon").empty());
+}
+
+SCENARIO(MarathonDns, ABrokenNameServerOnlyDelaysADependent) {
+  DnsSetup s(world);
+  s.dns.failure_chance = 1;
+  const TestApp db{.id = "/shop/db"};
+  const TestApp api{.id = "/shop/api", .dependency = db.id};
+  s.marathon.PutGroup(s.group.AwaitLeader(), "/shop", {db, api},
+                      /*force=*/false);
+  EXPECT_NOW(!world.RunUntil([&] { return s.Runs(api); }, 9s));
+  EXPECT_SOON(s.Runs(api), 20s);
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

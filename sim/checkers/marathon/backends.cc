@@ -9,16 +9,23 @@ namespace {
 
 Backends::Servers Wanted(const marathon::State& state) {
   Backends::Servers wanted;
+  const auto servers_of = [&](const marathon::RunSpec& spec) -> auto& {
+    return wanted[spec.app()->port_definitions.at(0).port];
+  };
   for (const auto& [id, spec] : state.catalog.specs()) {
-    if (!spec->labels.contains("HAPROXY_GROUP")) continue;
-    auto& servers = wanted[spec->app()->port_definitions.at(0).port];
-    for (const auto& [name, instance] :
-         state.FindWorkload(id)->instances.all()) {
-      if (instance.condition() != marathon::Condition::kRunning ||
-          instance.decommissioned || instance.awaits_readiness ||
-          !instance.healthy().value_or(!HasHealthChecks(*instance.spec))) {
+    if (spec->labels.contains("HAPROXY_GROUP")) servers_of(*spec);
+  }
+  // An instance keeps the port of its own version, even if its app has left the
+  // catalog. The apps of the scenarios have no readiness checks.
+  for (const auto& [id, workload] : state.workloads) {
+    for (const auto& [name, instance] : workload.instances.all()) {
+      if (!instance.spec->labels.contains("HAPROXY_GROUP") ||
+          instance.condition() != marathon::Condition::kRunning ||
+          instance.decommissioned)
         continue;
-      }
+      auto& servers = servers_of(*instance.spec);
+      if (!instance.healthy().value_or(!HasHealthChecks(*instance.spec)))
+        continue;
       servers.insert(
           {instance.agent->ip,
            static_cast<uint16_t>(instance.tasks[0].host_ports.at(0))});

@@ -32,7 +32,8 @@ void CanaryLimits::Check(const marathon::State& state) {
     for (const auto& [app, change] : deployment.plan->change->specs) {
       if (!IsCanaryUpgrade(change)) continue;
       const io::Instant start =
-          starts_.try_emplace(id, world_.now()).first->second;
+          starts_.try_emplace(change.after->last_config_change_at, world_.now())
+              .first->second;
       const auto upgrade =
           upgrades_.try_emplace({id, app}, Upgrade{change, start}).first;
       CheckHold(*state.FindWorkload(app), upgrade->second);

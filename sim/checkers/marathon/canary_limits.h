@@ -44,8 +44,9 @@ class CanaryLimits {
   std::set<std::string> requested_;
   // By deployment and app, until the outcome has been seen.
   std::map<std::pair<std::string, std::string>, Upgrade> upgrades_;
-  // By deployment. One whose outcome was not durable runs again.
-  std::map<std::string, io::Instant> starts_;
+  // By the new configuration, whose upgrade may pass from one deployment to
+  // another.
+  std::map<marathon::Version, io::Instant> starts_;
   std::set<std::string> seen_tasks_;
 };
 
