@@ -85,6 +85,17 @@ SCENARIO(Chronos, DeposedLeaderLaunchesNothing) {
   EXPECT_NOW(c.user.Count("job", "succeeded") >= 7);
 }
 
+SCENARIO(Chronos, ALeaderWithoutItsMasterHandsOver) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 2, 120s, "'command':'true'");
+  world.RunFor(25s);
+  FrameworkHostNode& old = c.group.AwaitLeader();
+  c.cluster.Cut({old}, {c.cluster.AwaitLeader(60s)});
+  c.group.AwaitLeaderOtherThan(old, 1min);
+  c.user.Verify(10min);
+  EXPECT_NOW(c.user.Count("job", "succeeded") == 2);
+}
+
 // The old leader is idle, and has not noticed that it was deposed.
 SCENARIO(Chronos, ReadsAreCurrentWithoutAWrite) {
   ChronosCluster c(world);

@@ -131,5 +131,33 @@ SCENARIO(FrameworkHost, ChangesAreRefusedWhileTheStoreIsBehind) {
   EXPECT_NOW(c.Get(only, "b").status == 404);
 }
 
+SCENARIO(FrameworkHost, FullDisksAreReportedAndDelayNoAnswer) {
+  KeyValueCluster c(world, sim::StoreKind::kLog);
+  FrameworkHostNode& leader = c.group.AwaitLeader();
+  world.RunFor(10s);
+  FrameworkHostNode& standby = c.group.Other(leader);
+  FrameworkHostNode& full = world.seed() % 2 == 0 ? leader : standby;
+  const auto is_reported = [&] {
+    return absl::StrContains(
+        c.client.Call(leader.address(), "GET", "/quorate/replicas").body,
+        "disk full");
+  };
+  full.files().SetFull(true);
+  for (int i = 0; i < 200 && !is_reported(); ++i) {
+    EXPECT_NOW(c.Put(leader, "a", std::string(4000, 'x')) == 200);
+  }
+  EXPECT_NOW(is_reported());
+  for (FrameworkHostNode* node : c.group.instances()) {
+    if (node != &leader && node != &standby) node->Kill();
+  }
+  const io::Instant start = world.now();
+  EXPECT_NOW(c.Put(leader, "b", "1") == 503);
+  EXPECT_NOW(absl::StrContains(c.Get(leader, "b").body, "disk full"));
+  EXPECT_NOW(world.now() - start < 12s);
+  full.files().SetFull(false);
+  world.RunFor(1min);
+  EXPECT_NOW(c.Put(leader, "b", "2") == 200);
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

@@ -131,6 +131,20 @@ void ClusterChecks::GaveUp(MasterNode& master, absl::string_view reason) {
     if (other.node->zookeeper_elects() == master.zookeeper_elects()) continue;
     return world_.Tolerate("a leader stepped down: election modes were mixed");
   }
+  // A master that hands over stays up. It must have lost the way to at least
+  // half of the admitted agents.
+  const auto is_lost = [&](const WatchedAgent& agent) {
+    const io::Instant trouble =
+        std::max(agent.node->last_trouble(),
+                 world_.network->LastTrouble(master.ip(), agent.node->ip()));
+    return !agent.node->running() ||
+           world_.now() - trouble <= SteadyLeader::kPatience;
+  };
+  const size_t lost = std::ranges::count_if(agents_, is_lost);
+  if (master.running() && lost > 0 &&
+      2 * lost >= master.role()->registry().admitted().size()) {
+    return world_.Tolerate("a leader stepped down: it had lost most agents");
+  }
   steady_leader_.GaveUp(master, reason,
                         master.zookeeper_elects() ? master.ensemble : nullptr);
 }

@@ -53,6 +53,17 @@ class Partitions:
             cluster.heal()
             load.await_progress()
 
+    def test_a_leader_without_agents_hands_over(self):
+        cluster = self.begin()
+        with self.load(cluster) as load:
+            old = cluster.await_leader()
+            cluster.cut([old], cluster.agents)
+            await_true("the leader hands over",
+                       lambda: "cannot reach most agents" in old.log(), 70)
+            load.await_progress()
+            self.assertIsNot(cluster.await_leader(), old)
+            cluster.heal()
+
     def test_one_way(self):
         cluster = self.begin()
         with self.load(cluster) as load:

@@ -139,8 +139,10 @@ std::string TestApp::ToJson() const {
   return Sized(*this, json);
 }
 
-framework_host::FrameworkFactory CheckedMarathon::Factory() {
-  return marathon::NewFactory({});
+framework_host::FrameworkFactory CheckedMarathon::Factory(
+    bool replace_on_suspicion) {
+  return marathon::NewFactory(
+      {.engine = {.replace_on_suspicion = replace_on_suspicion}});
 }
 
 CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,

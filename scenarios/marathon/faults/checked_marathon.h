@@ -71,7 +71,8 @@ struct TestApp {
 class CheckedMarathon {
  public:
   static constexpr char kName[] = "Marathon";
-  static framework_host::FrameworkFactory Factory();
+  static framework_host::FrameworkFactory Factory(
+      bool replace_on_suspicion = false);
 
   // The HTTP status, once there is one; 0 if the connection failed.
   using Outcome = std::shared_ptr<const std::optional<int>>;

@@ -68,6 +68,7 @@ sim::Plan DrawPlan(uint64_t seed) {
     const uint64_t rate = 1 + random->Below(100);
     plan.Add({work, Kind::kWork, random->Below(2) == 0 ? rate : 0, 0, 100000});
   }
+  plan.Add({"suspicion", Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
 
@@ -76,7 +77,8 @@ class MarathonSwarm {
   MarathonSwarm(sim::World& world, const sim::Plan& plan)
       : world_(world),
         plan_(plan),
-        swarm_(world, plan, CheckedMarathon::kName, CheckedMarathon::Factory()),
+        swarm_(world, plan, CheckedMarathon::kName,
+               CheckedMarathon::Factory(plan.at("suspicion") != 0)),
         marathon_(world, swarm_.cluster(), swarm_.group(), swarm_.client()),
         master_(swarm_.cluster(), swarm_.client()) {}
 

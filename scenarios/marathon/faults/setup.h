@@ -16,12 +16,19 @@ struct MarathonSetup {
   explicit MarathonSetup(sim::World& world, int instances = 3,
                          const framework_host::FrameworkFactory& factory =
                              CheckedMarathon::Factory())
+      : MarathonSetup(world, instances, factory, sim::AnyStore(world),
+                      /*builtin_election=*/false) {}
+  MarathonSetup(sim::World& world, int instances,
+                const framework_host::FrameworkFactory& factory,
+                sim::StoreKind store, bool builtin_election)
       : world(world),
         random(world.NewRandom(kScenarioStream)),
-        cluster(world, {.agents = 3, .frameworks = 0}),
+        cluster(world, {.agents = 3,
+                        .builtin_election = builtin_election,
+                        .frameworks = 0}),
         group(world, cluster,
               {.name = CheckedMarathon::kName,
-               .store = sim::AnyStore(world),
+               .store = store,
                .instances = instances},
               factory),
         client(world, cluster.network()),
