@@ -258,6 +258,8 @@ const Mutation kMutations[] = {
      "launches return to an agent on which they keep failing",
      "Placement.LaunchesAvoidAnAgentOnWhichTheyKeepFailing",
      "Succeeded(first)"},
+    {NamedBug("master.suspicion_never_ends"),
+     "an agent that answers again stays suspected", "Swarm.Marathon", "settle"},
     {Bug::kMarathonIgnoresConstraints, "Marathon ignores constraints",
      "MarathonFaults.ConstraintsHoldAcrossAFailover", "violates a constraint"},
     {Bug::kMarathonDeploymentNotResumed,

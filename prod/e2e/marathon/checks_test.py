@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -73,6 +74,18 @@ class ChecksTest(MarathonTest):
         for app_id in ids.values():
             await_true(app_id, lambda: self.app(app_id)["tasksHealthy"] == 1)
             self.assertEqual(self.task_ids(app_id), tasks[app_id])
+
+    def test_the_instance_of_a_silent_agent_is_replaced_but_not_killed(self):
+        self.deploy("POST", "/v2/apps", sleeper("pair", instances=2))
+        first = self.task_ids("pair")
+        agent = self.cluster.agents[0]
+        agent.signal(signal.SIGSTOP)
+        try:
+            await_true("a replacement runs",
+                       lambda: self.task_ids("pair") > first, 40)
+        finally:
+            agent.signal(signal.SIGCONT)
+        await_true("the surplus ends", lambda: self.task_ids("pair") == first)
 
     def test_https_fails_against_a_server_without_tls(self):
         self.post_server("plain", healthChecks=[{
