@@ -28,10 +28,15 @@ JUDGED = re.compile(r"core/(log/(paxos|storage|node)|registry)/\w+\.cc$"
                     r"|core/agent/\w+/"
                     r"(checkpoint|records|recover|recovery|run_log"
                     r"|status_updates|store|updates)\.cc$")
+# Findings here are counted and reported, and do not fail the run.
+MEASURED = re.compile(
+    r"core/(agent/(checkpoint|command_tasks|operations|secrets|v0)|auth/tokens"
+    r"|master/(operations|secrets|tokens)|discovery|dns|v0)/\w+\.cc$"
+    r"|core/executor/(recorded_task|stand_in|task_records)\.cc$")
 NOT_JUDGED = re.compile(r"_test\.cc$")
 # Planted bugs, which `./dev sim --mutations` runs, and what a check would say.
-NOT_FOR_SEEDS = re.compile(r"\bPlanted\(|\bplanted_|^CHECK\w*\(|^VLOG\("
-                           r"|^LOG\(FATAL\)")
+NOT_FOR_SEEDS = re.compile(r"\b(Mutated|Planted)\(|\bplanted_|^CHECK\w*\("
+                           r"|^VLOG\(|^LOG\(FATAL\)")
 ASKS_FOR_ERROR = re.compile(r"\bok\(\)|\babsl::Is[A-Z]\w*\(")
 # What Bazel calls the place where it compiles.
 _SANDBOX = "/proc/self/cwd/"
@@ -67,7 +72,7 @@ def jobs_of(program, tests, seeds):
                 yield [*program, "--scenario=" + name,
                        "--first_seed=%d" % first, "--shrink_seconds=0",
                        "--seeds=%d" % min(SWARM_CHUNK, seeds + 1 - first)]
-    for kept in sorted(pathlib.Path("scenarios").glob("*/seeds.txt")):
+    for kept in sorted(pathlib.Path("scenarios").glob("**/seeds.txt")):
         yield [*program, "--seeds_file=%s" % kept]
     for name in names:
         if not name.startswith("Swarm."):
@@ -249,7 +254,7 @@ def sort_out(findings, excuses):
 
 
 def print_totals(counts, findings, new):
-    print("%-34s %9s %9s %9s %9s" % ("", "regions", "executed", "excused",
+    print("%-48s %9s %9s %9s %9s" % ("", "regions", "executed", "excused",
                                      "not yet"))
     total = [0, 0, 0, 0]
     for path in sorted(counts):
@@ -258,14 +263,15 @@ def print_totals(counts, findings, new):
         row = [len(regions), sum(c > 0 for c in regions),
                sum(f.path == path for f in findings) - not_yet, not_yet]
         total = [a + b for a, b in zip(total, row)]
-        print("%-34s %9d %9d %9d %9d" % (path, *row))
-    print("%-34s %9d %9d %9d %9d" % ("all", *total))
+        print("%-48s %9d %9d %9d %9d" % (path, *row))
+    print("%-48s %9d %9d %9d %9d" % ("all", *total))
 
 
 def judge(exported, report):
     """Prints what was not executed; whether that is what is excused."""
     counts = {path: both for path, both in counts_of(exported).items()
-              if JUDGED.match(path) and not NOT_JUDGED.search(path)}
+              if (JUDGED.match(path) or MEASURED.match(path))
+              and not NOT_JUDGED.search(path)}
     findings = []
     for path, (regions, branches) in sorted(counts.items()):
         source = Source(pathlib.Path(path).read_text(encoding="utf-8"))
@@ -277,12 +283,14 @@ def judge(exported, report):
     new, unneeded = sort_out(
         findings, parse_excuses(EXCUSED.read_text(encoding="utf-8")))
     print_totals(counts, findings, new)
+    excused = len(findings) - len(new)
+    new = [finding for finding in new if JUDGED.match(finding.path)]
     for key in unneeded:
         print("executed, or gone, but still in %s: %s %s: %s" % (EXCUSED, *key))
     for finding in new:
         print(finding)
     print("%d error paths that no seed has executed, %d excused, %d excuses "
-          "too many" % (len(new), len(findings) - len(new), len(unneeded)))
+          "too many" % (len(new), excused, len(unneeded)))
     return bool(counts) and not new and not unneeded
 
 

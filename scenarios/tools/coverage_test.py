@@ -72,7 +72,7 @@ class FindingsTest(unittest.TestCase):
         self.assertEqual(findings({}, {SMALL: [3, 0]}), [])
 
     def test_planted_bugs_are_not_judged(self):
-        text = "  if (Planted(Bug::kForgets)) return;"
+        text = "  if (Mutated(Bug::kForgets)) return;"
         self.assertEqual(coverage.findings_of(
             "a.cc", coverage.Source(text), {Span(1, 31, 1, 38): 0}, {}), [])
 
@@ -128,24 +128,28 @@ class JudgeTest(unittest.TestCase):
     EXCUSE = ("core/log/storage/disk.cc Disk::Write: it is never opened.\n"
               "    if (!file_.ok()) return file_;\n")
 
-    def judge(self, count, excuses):
+    def judge(self, count, excuses, path="core/log/storage/disk.cc"):
         """Whether it passes when `return file_` has run so often."""
         exported = {"data": [{"functions": [
-            {"filenames": ["/proc/self/cwd/core/log/storage/disk.cc"],
+            {"filenames": ["/proc/self/cwd/" + path],
              "regions": [[*RETURN_FILE, count, 0, 0, coverage.CODE]],
              "branches": []}]}]}
         with (tempfile.TemporaryDirectory() as folder,
               contextlib.chdir(folder),
               mock.patch.object(coverage, "EXCUSED", pathlib.Path("excused")),
               contextlib.redirect_stdout(io.StringIO())):
-            pathlib.Path("core/log/storage").mkdir(parents=True)
-            pathlib.Path("core/log/storage/disk.cc").write_text(TEXT, encoding="utf-8")
+            pathlib.Path(path).parent.mkdir(parents=True)
+            pathlib.Path(path).write_text(TEXT, encoding="utf-8")
             coverage.EXCUSED.write_text(excuses, encoding="utf-8")
             return coverage.judge(exported, None)
 
     def test_what_never_ran_needs_an_excuse(self):
         self.assertFalse(self.judge(0, ""))
         self.assertTrue(self.judge(0, self.EXCUSE))
+
+    def test_a_measured_part_counts_without_excuses(self):
+        self.assertTrue(self.judge(0, "", "core/dns/zone.cc"))
+        self.assertFalse(self.judge(0, "", "core/web/files.cc"))
 
     def test_what_ran_has_none(self):
         self.assertTrue(self.judge(1, ""))
