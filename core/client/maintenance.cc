@@ -34,9 +34,17 @@ void MachineDrain::Read(const Field& in) {
   in.Required("agent_ids", agent_ids);
 }
 
+void FullDisk::Read(const Field& in) {
+  in.Required("hostname", hostname);
+  in.Required("shortage", shortage);
+  in.Optional("task_id", task_id);
+  in.Optional("task_usage", task_usage);
+}
+
 void DrainReport::Read(const Field& in) {
   in.Required("agents", agents);
   in.Optional("machines", machines);
+  in.Optional("full_disks", full_disks);
 }
 
 void Machine::Read(const Field& in) {

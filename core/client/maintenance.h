@@ -47,6 +47,16 @@ struct MachineDrain {
   void Read(const Field& in);
 };
 
+struct FullDisk {
+  std::string hostname;
+  std::string shortage;
+  // Both are empty if no task uses much, or if that task may not be seen.
+  std::string task_id;
+  std::string task_usage;
+
+  void Read(const Field& in);
+};
+
 // /maintenance/drains.
 struct DrainReport {
   static constexpr char kSubject[] =
@@ -54,6 +64,7 @@ struct DrainReport {
 
   std::vector<AgentDrain> agents;
   std::vector<MachineDrain> machines;
+  std::vector<FullDisk> full_disks;
 
   void Read(const Field& in);
 };

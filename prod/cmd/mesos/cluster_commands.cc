@@ -10,6 +10,7 @@
 #include "core/api/media.h"
 #include "core/auth/security.h"
 #include "core/cli/disagreements.h"
+#include "core/cli/status/full_disks.h"
 #include "core/cli/table.h"
 #include "core/client/cluster.h"
 #include "core/client/maintenance.h"
@@ -186,6 +187,8 @@ void ShowAgents(Session& session) {
   session.Print(
       cli::AgentsLines(state, session.loop().WallNow(),
                        maintenance.ok() ? maintenance->source : json::Value()));
+  session.Print(cli::FullDiskLines(session.AskMaster<client::DrainReport>(
+      {.target = "/maintenance/drains"})));
 }
 
 void ShowTasks(Session& session) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/status/full_disks.h"
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/status_view.h"
 #include "core/client/cluster.h"
@@ -95,6 +96,9 @@ cli::State AddMastersAndAgents(Session& session,
   parts.push_back(cli::AgentsPart(
       *state, metrics.value_or(client::Answer<client::MasterMetrics>()),
       metrics.status()));
+  cli::AddFullDisks(
+      session.AskMaster<client::DrainReport>({.target = "/maintenance/drains"}),
+      parts.back());
   return *std::move(state);
 }
 
