@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/framework_host/framework_host.h"
+#include "core/marathon/engine/name_servers.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
@@ -134,6 +136,41 @@ class Targets {
   std::deque<Instance> stopped_;
 };
 
+std::vector<RunSpecPtr> PublishedApps(const Call& call) {
+  const State& state = call.state();
+  std::vector<RunSpecPtr> apps;
+  const auto add = [&](const Workload& workload) {
+    if (!call.caller.May(rights::Right::kMonitor, workload.id)) return;
+    if (RunSpecPtr spec = PublishedDefinition(state, workload))
+      apps.push_back(std::move(spec));
+  };
+  const std::vector<std::string> ids = call.query.All("id");
+  if (ids.empty()) {
+    for (const auto& [id, workload] : state.workloads) add(workload);
+  }
+  for (const std::string& id : std::set(ids.begin(), ids.end())) {
+    if (const Workload* workload = state.FindWorkload(id)) add(*workload);
+  }
+  return apps;
+}
+
+absl::Status NoteNameServer(const Call& call) {
+  const std::optional<std::string> name = call.query.Last("nameServer");
+  if (!name) return absl::OkStatus();
+  int64_t passed = 0;
+  if (name->size() > NameServers::kMaxNameBytes ||
+      !absl::SimpleAtoi(call.query.Last("barrier").value_or(""), &passed)) {
+    return absl::InvalidArgumentError(
+        "'nameServer' may have at most 260 bytes, and needs a number in "
+        "'barrier'");
+  }
+  // One team's server must not delay the deployments of the others.
+  if (call.caller.May(rights::Right::kMonitor, kRootId)) {
+    call.engine.name_servers().OnReport(*name, passed);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 http::Response ListTasks(const Call& call) {
@@ -208,19 +245,14 @@ http::Response KillAppTask(const Call& call) {
 }
 
 http::Response ListServices(const Call& call) {
-  const std::vector<std::string> ids = call.query.All("id");
-  std::vector<RunSpecPtr> apps;
-  if (ids.empty()) apps = call.catalog().SpecsBelow(kRootId);
-  for (const std::string& id : std::set(ids.begin(), ids.end())) {
-    const RunSpecPtr spec = call.catalog().FindSpec(id);
-    if (spec) apps.push_back(spec);
+  if (const absl::Status noted = NoteNameServer(call); !noted.ok()) {
+    return MessageResponse(400, noted.message());
   }
-  std::erase_if(apps, [&](const RunSpecPtr& app) {
-    return !call.caller.May(rights::Right::kMonitor, app->id);
-  });
+  const std::vector<RunSpecPtr> apps = PublishedApps(call);
   const bool with_instances = call.query.Last("embed") == "instances";
   return ObjectResponse([&](ObjectWriter& out) {
     out.Put("frameworkName", call.engine.options().framework_name);
+    out.Put("barrier", call.engine.name_servers().latest_barrier());
     out.Put("marathonIp", call.shell.options().advertise.ip);
     if (const io::Endpoint& master = call.engine.master_endpoint();
         !master.ip.empty()) {

@@ -38,6 +38,12 @@ constexpr std::array kPrecedence = {
     Condition::kFailed,      Condition::kGone,    Condition::kDropped,
     Condition::kUnknown,     Condition::kKilled,  Condition::kFinished};
 
+bool AwaitsReadinessCheck(const Instance& instance) {
+  const App* app = instance.spec->app();
+  return instance.awaits_readiness && app && !app->readiness_checks.empty() &&
+         !(instance.readiness && instance.readiness->ready);
+}
+
 size_t HealthChecksOfTask(const RunSpec& spec, size_t task) {
   if (const App* app = spec.app()) return app->health_checks.size();
   return spec.pod()->containers[task].health_check ? 1 : 0;
@@ -87,10 +93,8 @@ std::optional<bool> Instance::healthy() const {
 }
 
 bool Instance::PassesChecks() const {
-  if (!healthy().value_or(!HasHealthChecks(*spec))) return false;
-  return !awaits_readiness || !spec->app() ||
-         spec->app()->readiness_checks.empty() ||
-         (readiness && readiness->ready);
+  return healthy().value_or(!HasHealthChecks(*spec)) &&
+         !AwaitsReadinessCheck(*this);
 }
 
 Availability Instance::availability() const {
@@ -113,7 +117,8 @@ Availability Instance::availability() const {
 }
 
 bool Instance::MayStillServe() const {
-  if (decommissioned || awaits_readiness || address_reused) return false;
+  if (decommissioned || AwaitsReadinessCheck(*this) || address_reused)
+    return false;
   const bool doubted_by_master =
       unreachable_since ||
       (suspicion != Suspicion::kNone && unanswered_probes == 0);

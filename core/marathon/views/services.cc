@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,7 +10,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
+#include "core/base/mutation.h"
+#include "core/discovery/service.h"
+#include "core/marathon/catalog/claims.h"
 #include "core/marathon/spec/names.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/views/tasks.h"
 
@@ -28,20 +33,25 @@ struct Endpoint {
   int port = 0;
 };
 
+bool IsInService(const Instance& instance) {
+  return instance.condition() == Condition::kRunning ? !instance.decommissioned
+                                                     : instance.MayStillServe();
+}
+
 absl::string_view StateOf(const Instance& instance) {
   if (instance.decommissioned) return "stopping";
   const std::optional<bool> healthy = instance.healthy();
   if (healthy == false) return "unhealthy";
   if (instance.suspicion != Suspicion::kNone) return "suspected";
-  const bool passed = healthy.has_value() || !HasHealthChecks(*instance.spec);
-  return passed && !instance.awaits_readiness ? "serving" : "starting";
+  if (instance.awaits_readiness &&
+      Mutated(NamedBug("marathon.uptime_withholds_traffic")))
+    return "starting";
+  return instance.PassesChecks() ? "serving" : "starting";
 }
 
 // The running instances. If none is known to serve, those that only the master
 // or Marathon has lost count as serving, since no address would be worse.
-std::vector<ListedInstance> ListInstances(const State& state,
-                                          const std::string& id) {
-  const Instances all = InstancesOf(state, id);
+std::vector<ListedInstance> ListInstances(const Instances& all) {
   const bool in_doubt = std::ranges::none_of(all, [](const Instance* each) {
     return each->condition() == Condition::kRunning && Serves(*each) &&
            each->unanswered_probes == 0;
@@ -140,6 +150,9 @@ void WriteServiceInstance(const ListedInstance& listed, ObjectWriter& out) {
   const Instance* const instance = listed.instance;
   out.Put("taskId", instance->tasks.front().id);
   out.Put("state", listed.state).Put("agentIp", instance->agent->ip);
+  if (!instance->decommissioned && instance->suspicion == Suspicion::kNone &&
+      ListsAllRunning(*instance->spec))
+    out.Put("listed", true);
   if (const std::string* ip = ContainerIpOf(*instance)) {
     out.Put("containerIp", *ip);
     out.Put("bridged",
@@ -148,21 +161,13 @@ void WriteServiceInstance(const ListedInstance& listed, ObjectWriter& out) {
   out.PutEach("ports", BoundPorts(*instance), WriteBoundPort);
 }
 
-}  // namespace
-
-bool Serves(const Instance& instance) { return StateOf(instance) == "serving"; }
-
-void PutServiceInstances(const State& state, const RunSpec& app,
-                         ObjectWriter& out) {
-  out.PutEach("instances", ListInstances(state, app.id), WriteServiceInstance);
-}
-
-void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
+void PutServicePorts(const RunSpec& app, const Instances& instances,
+                     ObjectWriter& out) {
   const std::vector<DeclaredPort> declared = DeclaredPorts(app);
   std::vector<int> wanted = ServicePorts(app);
   wanted.resize(declared.size());
   std::vector<std::vector<Endpoint>> endpoints(wanted.size());
-  for (const ListedInstance& listed : ListInstances(state, app.id)) {
+  for (const ListedInstance& listed : ListInstances(instances)) {
     const Instance* const instance = listed.instance;
     const std::vector<int> own = ServicePorts(*instance->spec);
     const std::vector<BoundPort> ports = BoundPorts(*instance);
@@ -175,6 +180,68 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
       if (endpoint) endpoints[i].push_back(*endpoint);
     }
   }
+  size_t index = 0;
+  out.PutEach(
+      "ports", declared, [&](const DeclaredPort& port, ObjectWriter& item) {
+        item.Put("servicePort", wanted[index]).PutIfSet("name", port.name);
+        item.Put("protocol", absl::StrJoin(port.protocols, ","));
+        if (const auto* check = HealthCheckOfPort(app, port, index)) {
+          WritePortCheck(*check, item.Object("healthCheck"));
+        }
+        item.PutEach("endpoints", endpoints[index++], WriteEndpoint);
+      });
+}
+
+// The instances whose definitions ask the same of a load balancer.
+struct RoutedVersion {
+  const RunSpec* spec = nullptr;
+  Instances instances;
+  discovery::Service service;
+};
+
+// Those of `app` and of the instances in service, the oldest first. Empty if
+// all have the configuration of `app`.
+std::vector<RoutedVersion> RoutedVersions(const RunSpec& app,
+                                          const Instances& instances) {
+  std::map<Version, RoutedVersion> configs;
+  for (const Instance* instance : instances) {
+    if (!IsInService(*instance)) continue;
+    RoutedVersion& config = configs[instance->spec->last_config_change_at];
+    config.spec = instance->spec.get();
+    config.instances.push_back(instance);
+  }
+  configs[app.last_config_change_at].spec = &app;
+  std::vector<RoutedVersion> versions;
+  if (configs.size() == 1) return versions;
+  for (auto& entry : configs) {
+    RoutedVersion& config = entry.second;
+    config.service = ServiceOf(*config.spec);
+    const auto same = std::ranges::find_if(versions, [&](const auto& other) {
+      return other.service.labels == config.service.labels &&
+             other.service.ports == config.service.ports;
+    });
+    if (same == versions.end()) {
+      versions.push_back(std::move(config));
+    } else {
+      same->instances.insert(same->instances.end(), config.instances.begin(),
+                             config.instances.end());
+    }
+  }
+  return versions;
+}
+
+}  // namespace
+
+bool Serves(const Instance& instance) { return StateOf(instance) == "serving"; }
+
+void PutServiceInstances(const State& state, const RunSpec& app,
+                         ObjectWriter& out) {
+  out.PutEach("instances", ListInstances(InstancesOf(state, app.id)),
+              WriteServiceInstance);
+}
+
+void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
+  const Instances instances = InstancesOf(state, app.id);
   out.Put("id", app.id).Put("labels", app.labels);
   out.Put("claimsSince", std::chrono::floor<std::chrono::milliseconds>(
                              app.claims_since.time_since_epoch())
@@ -186,16 +253,23 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
                  since.time_since_epoch() / std::chrono::milliseconds(1));
     }
   }
-  size_t index = 0;
-  out.PutEach(
-      "ports", declared, [&](const DeclaredPort& port, ObjectWriter& item) {
-        item.Put("servicePort", wanted[index]).PutIfSet("name", port.name);
-        item.Put("protocol", absl::StrJoin(port.protocols, ","));
-        if (const auto* check = HealthCheckOfPort(app, port, index)) {
-          WritePortCheck(*check, item.Object("healthCheck"));
-        }
-        item.PutEach("endpoints", endpoints[index++], WriteEndpoint);
-      });
+  PutServicePorts(app, instances, out);
+  const std::vector<RoutedVersion> versions = RoutedVersions(app, instances);
+  if (versions.size() < 2 || Mutated(NamedBug("marathon.newest_routes_only")))
+    return;
+  out.PutEach("versions", versions,
+              [](const RoutedVersion& version, ObjectWriter& item) {
+                item.Put("labels", version.service.labels);
+                PutServicePorts(*version.spec, version.instances, item);
+              });
+}
+
+RunSpecPtr PublishedDefinition(const State& state, const Workload& workload) {
+  if (RunSpecPtr spec = state.catalog.FindSpec(workload.id)) return spec;
+  const bool serves = std::ranges::any_of(
+      workload.instances.all(),
+      [](const auto& entry) { return IsInService(entry.second); });
+  return serves ? workload.active : nullptr;
 }
 
 }  // namespace quorate::marathon
