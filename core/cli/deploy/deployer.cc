@@ -77,6 +77,17 @@ bool DeletesFromRoot(const DefinitionFile& file,
              0;
 }
 
+// True if `dry_run` supersedes a deployment, and `file` may define more than it
+// changes.
+bool TakesOverPartOf(const DefinitionFile& file,
+                     const client::DryRun& dry_run) {
+  return !dry_run.locked_by.empty() && file.method != "DELETE" &&
+         std::ranges::any_of(file.ids, [&](const std::string& id) {
+           return std::ranges::find(dry_run.changes, id, &client::Change::id) ==
+                  dry_run.changes.end();
+         });
+}
+
 bool ChangesInstances(const client::Change& change) {
   return std::ranges::any_of(
       change.fields, [](const client::FieldChange& field) {
@@ -196,7 +207,10 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
   for (const client::AppSummary& app : answer.apps) {
     if (IsInFile(app)) Warn(WarningLines(app));
   }
-  for (const client::AppSummary& app : answer.apps) {
+  // Another deployment may wait for the one that is held, and would never end.
+  std::vector<client::AppSummary> apps = answer.apps;
+  std::ranges::stable_partition(apps, AwaitsPromotion);
+  for (const client::AppSummary& app : apps) {
     if (!IsInFile(app)) continue;
     if (!app.deployment_id.empty()) {
       following_ = result_.deployment_id = Printable(app.deployment_id);
@@ -261,7 +275,14 @@ void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
                                               ending, LostVolumes(preview_)));
   }
   std::string message = absl::StrCat("deployment ", following_, " ", ending);
-  if (state == "succeeded") return Conclude(std::move(message));
+  if (state == "succeeded") {
+    // The deployment that a forced one has divided may have other apps of the
+    // file.
+    if (!TakesOverPartOf(file_, preview_)) return Conclude(std::move(message));
+    print_(message);
+    preview_.locked_by.clear();
+    return Inspect();
+  }
   if (outcome.rollback_id.empty()) {
     return Finish(Kind::kFailed, std::move(message));
   }

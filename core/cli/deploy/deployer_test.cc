@@ -89,6 +89,29 @@ TEST_F(DeployerTest, AnAnswerWithoutItsChangesIsNotTakenForNoChange) {
   EXPECT_TRUE(absl::StrContains(result.message, "'changes' is missing"));
 }
 
+TEST_F(DeployerTest, AForcedDeployAnswersForTheRestOfItsGroup) {
+  const DeployResult result = Deploy(
+      {{kDryRun, 200,
+        R"({"changes":[{"id":"/a/db","change":"scale"}],"lockedBy":["c"]})"},
+       {"/v2/apps/a?partialUpdate=false&force=true", 200,
+        R"({"deploymentId":"d"})"},
+       {kPoll, 200, R"({"state":"succeeded"})"},
+       {"/v2/quorate/apps/a", 200,
+        R"({"apps":[{"id":"/a/web",COUNTS,"deploymentId":"e"}]})"},
+       {"/v2/quorate/deployments/e", 200, R"({"state":"failed"})"}},
+      {.force = true});
+  EXPECT_EQ(result.message, "deployment e failed");
+}
+
+TEST_F(DeployerTest, AMarathonThatCannotKeepTheInstancesGetsNoChange) {
+  const DeployResult result = Deploy(
+      {{"/v2/apps/a?partialUpdate=false&keepInstances=true&dryRun=true", 200,
+        R"({"changes":[{"id":"/a","change":"scale",)"
+        R"("fields":[{"path":"/instances","before":6,"after":1}]}]})"}},
+      {.keep_instances = true});
+  EXPECT_TRUE(absl::StrContains(result.message, "does not support"));
+}
+
 TEST_F(DeployerTest, ALostRequestIsSentAgain) {
   EXPECT_EQ(Deploy({{kDryRun, 200, kCreates},
                     {kPut, 503, "{}"},
