@@ -126,6 +126,7 @@ class Registry:
             "version": "0.1",
             "http": {"addr": self.address},
             "log": {"level": "error"},
+            "compatibility": {"schema1": {"enabled": True}},
             "storage": {"filesystem": {"rootdirectory": str(folder / "data")}},
         }
         if private:

@@ -1,12 +1,13 @@
-"""What `mesos apps` says about an image that does not arrive."""
+"""What `mesos apps` says about an image that does not arrive, and the image
+that a rollback runs."""
 import re
 import socket
 import unittest
 
 from prod.e2e.harness.harness import HOST, await_true
-from prod.e2e.images.registry import Registry
+from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
 from prod.e2e.images.single_agent import isolate
-from prod.e2e.marathon.fixture import MarathonTest, sleeper
+from prod.e2e.marathon.fixture import FAILED, MarathonTest, sleeper
 
 
 def setUpModule():
@@ -21,6 +22,36 @@ class PullTest(MarathonTest):
         registry = Registry(self.cluster.folder / name, private)
         self.addCleanup(registry.stop)
         return registry.address
+
+    def test_a_rollback_runs_the_image_that_ran_before(self):
+        registry = Registry(self.cluster.folder / "moving")
+        self.addCleanup(registry.stop)
+        base = busybox_layer()
+
+        def push(script, manifest):
+            layers = [base, tar(Entry("start", script))]
+            return registry.push("app", layers, "--format=" + manifest)
+
+        image = push(b"exec sleep 600", "v2s2")
+        upgrade = {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}
+        labels = {"QUORATE_DEPLOY_MIN_UPTIME_SECONDS": "2"}
+        self.deploy("POST", "/v2/apps", sleeper(
+            "app", cmd="exec sh /start", upgradeStrategy=upgrade, labels=labels,
+            container={"docker": {"image": image, "forcePullImage": True}}))
+        self.deploy("POST", "/v2/pods", {
+            "id": "/pod", "scheduling": {"upgrade": upgrade}, "labels": labels,
+            "containers": [{
+                "name": "main", "resources": {"cpus": 0.1, "mem": 32},
+                "exec": {"command": {"shell": "exec sh /start"}},
+                "image": {"kind": "DOCKER", "id": image, "forcePull": True}}]})
+        push(b"exit 7", "v2s2")
+        for name in "app", "pod":
+            self.assertRegex(self.mesos("restart", name, status=FAILED),
+                             "status 7.*the rollback succeeded")
+        # A restart resolves the tag again, also to an image of the old schema.
+        push(b"exit 8", "v2s1")
+        self.assertRegex(self.mesos("restart", "app", status=FAILED),
+                         "status 8.*the rollback succeeded")
 
     def test_the_cause_or_the_progress_is_shown(self):
         silent = socket.create_server((HOST, 0))

@@ -128,6 +128,23 @@ class DnsTest(fixture.MarathonTest):
         self.check_no_gap_in_updates()
         self.check_without_marathon()
 
+    def test_dependencies_and_starting_peers_have_names(self):
+        self.launch()
+        await_true("it follows Marathon", lambda: records("marathon.mesos"))
+        lookup = "dig -r +short @%s %%s.marathon.mesos" % SERVER
+        found = self.folder / "found"
+        self.deploy("PUT", "/v2/apps", [sleeper("/c0")] + [
+            sleeper("/c%d" % (i + 1), dependencies=["/c%d" % i], mem=64,
+                    cmd="echo =$(%s) >>%s; exec sleep 600"
+                    % (lookup % ("c%d" % i), found)) for i in range(3)])
+        await_true("all have asked", lambda: found.read_text().count("=") == 3)
+        self.assertEqual(found.read_text().split(), ["=" + HOST] * 3)
+        self.deploy("POST", "/v2/apps", sleeper(
+            "/peer", mem=64, labels={"QUORATE_DNS_INSTANCES": "running"},
+            healthChecks=[{
+                "protocol": "COMMAND", "intervalSeconds": 1, "delaySeconds": 0,
+                "command": {"value": lookup % "peer" + " | grep " + HOST}}]))
+
     def check_apps_and_pods(self):
         healthy = self.folder / "healthy"
         self.call("POST", "/v2/apps", sleeper(

@@ -21,7 +21,9 @@ def fetch(port: int, path: str = "/", tls: ssl.SSLContext | None = None,
 class Load:
     """Sends GET and POST requests without a pause and without retries."""
 
-    def __init__(self, ports: list[int], keep_alive: bool) -> None:
+    def __init__(self, ports: list[int], keep_alive: bool,
+                 **headers: str) -> None:
+        self._headers = headers
         self.replies: list[http_client.Response] = []
         self._keep_alive = keep_alive
         self._done = threading.Event()
@@ -49,7 +51,8 @@ class Load:
         body = b"x" if method == "POST" else None
         while not self._done.is_set():
             try:
-                reply = http_client.exchange(connection, method, "/", body)
+                reply = http_client.exchange(connection, method, "/", body,
+                                             self._headers)
             except OSError as error:
                 reply = http_client.failure(error)
             self.replies.append(reply)

@@ -153,6 +153,60 @@ class RolloutTest(BridgeTest):
         self.assertEqual(load.failures(), [])
         self.assertEqual(self.revisions(), {"2"})
 
+    def test_a_hold_keeps_the_old_name_through_everyday_commands(self):
+        def deploy(revision, host):
+            return self.mesos("deploy", "-", definition=[
+                self.web(revision, HAPROXY_0_VHOST=host,
+                         QUORATE_CANARY_INSTANCES="1", **QUICK),
+                sleeper("/api", env={"V": revision}, labels=QUICK)])
+
+        port = self.bridge.http_port
+        deploy("1", "shop")
+        self.await_service(self.ports[0], 2)
+        with Load([port], keep_alive=False, Host="shop") as load:
+            self.assertIn("is held", deploy("2", "sohp"))
+            await_true("both serve", lambda: self.revisions() == {"1", "2"})
+            self.assertEqual(fetch(port, Host="sohp").json["revision"], "2")
+            self.mesos("scale", "--force", "api", "2")
+            self.assertIn("is held", self.mesos("scale", "--force", "web", "3"))
+            self.assertEqual(len(self.task_ids("web")), 4)
+            self.mesos("rollback", "web")
+        self.assertEqual(load.failures(), [])
+        self.assertEqual({r.json["revision"] for r in load.replies}, {"1"})
+        self.assertEqual(len(self.task_ids("web")), 3)
+
+    def test_no_request_fails_while_an_app_is_renamed(self):
+        def deploy(name, port):
+            self.mesos("deploy", "-", definition={"id": "/g", "apps": [{
+                **self.web(name, HAPROXY_0_VHOST="shop", **QUICK),
+                "id": name, "portDefinitions": [{"port": port}]}]})
+            self.await_service(port, 2)
+
+        deploy("old", self.ports[0])
+        with Load([self.bridge.http_port], False, Host="shop") as load:
+            deploy("new", self.ports[1])
+        self.assertEqual(load.failures(), [])
+        self.assertEqual(load.replies[-1].json["revision"], "new")
+
+    def test_each_rollback_goes_further_back_and_the_count_can_stay(self):
+        pod = {"id": "/pod", "containers": [{
+            "name": "main", "resources": {"cpus": 0.01, "mem": 32},
+            "exec": {"command": {"shell": "exec sleep 600"}}}]}
+        for kind, definition in ("app", sleeper("/app")), ("pod", pod):
+            self.deploy_file({**definition, "labels": {"v": "1"}})
+            self.mesos("stop", kind)
+            for version in "23":
+                self.deploy_file({**definition, "labels": {"v": version}},
+                                 "--keep-instances")
+            for version in "21":
+                self.mesos("rollback", kind)
+                stored = self.get("/v2/%ss/%s" % (kind, kind))
+                stored = stored.get("app", stored)
+                self.assertEqual(stored["labels"], {"v": version})
+                self.assertEqual(stored.get("scaling", stored)["instances"], 0)
+            self.assertIn("has no earlier definition",
+                          self.mesos("rollback", kind, status=ERROR))
+
     def test_the_agents_of_a_machine_that_is_down_wait_for_it(self):
         def post(path, body):
             http_client.request((HOST, self.master), "POST", path, body).check()
