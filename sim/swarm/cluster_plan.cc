@@ -88,6 +88,8 @@ Plan DrawClusterPlan(uint64_t seed) {
     const uint64_t on = drivers->Below(6) == 0 ? 1 : 0;
     plan.Add({option, Kind::kOption, on, 0, 1});
   }
+  const uint64_t doublings = io::SeededRandom(seed).Split("journal")->Below(11);
+  plan.Add({"journal-kb", Kind::kOption, uint64_t{1} << doublings, 1024, 1024});
   return plan;
 }
 

@@ -254,8 +254,8 @@ void ClusterSwarm::SetFlags() {
   for (MasterNode* master : cluster_.masters()) SetFlags(*master, *random);
   const bool processes = NeedsExecutorProcesses(plan_);
   for (AgentNode* agent : cluster_.agents()) {
-    if (!hostile && !alike && !processes) break;
     BeginWith(*agent, [&](auto& flags) {
+      flags.long_journal_bytes = plan_.at("journal-kb") << 10;
       flags.executor_processes = processes && agent == cluster_.agents()[0];
       if (hostile) DrawTimeouts(*random, flags);
       if (alike) flags.hostname = "machine";  // As on cloned machines.

@@ -87,7 +87,9 @@ void CommandTask::Begin() {
 }
 
 void CommandTask::Restore(const TaskRecord& saved, bool exited) {
-  owner_.state = Executor::State::kRunning;
+  // The previous agent may have seen the exit, and deleted the sandbox.
+  owner_.state =
+      exited ? Executor::State::kTerminating : Executor::State::kRunning;
   restored_ = true;
   exited_ = exited;
   record().set_signalled(saved.signalled());

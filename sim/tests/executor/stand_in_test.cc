@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "core/agent/command_tasks/stand_in_keeper.h"
+#include "core/agent/state/model.h"
 #include "sim/tests/executor/executor_world.h"
 
 namespace quorate::sim {
@@ -91,6 +92,22 @@ TEST_F(StandInTest, ExitStatusesOutliveTheAgentAndTheStandIn) {
   EXPECT_EQ(w.Last("t").message(), "Command exited with status 7");
   ASSERT_HISTORY("in-time", "STARTING RUNNING FINISHED");
   ExpectNothingLeft();
+}
+
+TEST_F(StandInTest, ATaskThatHasExitedIsNotRestoredAsRunning) {
+  w.Run(MakeTask("t", "sleep 10"));
+  ASSERT_HISTORY("t", "STARTING RUNNING");
+  KillAgent();
+  w.world.RunFor(minutes(1));
+  w.StartAgent();
+  const agent::Executor* restored = nullptr;
+  ASSERT_TRUE(w.RunUntil([&] {
+    if (w.agent())
+      restored = w.agent()->workload().FindExecutor("framework-1", "t");
+    return restored != nullptr;
+  }));
+  EXPECT_NE(restored->state, agent::Executor::State::kRunning);
+  ASSERT_HISTORY("t", "STARTING RUNNING FINISHED");
 }
 
 TEST_F(StandInTest, ItContinuesTheCountOfFailuresAndKills) {
