@@ -38,7 +38,7 @@ void Writer::WriteSoon() {
 }
 
 void Writer::WriteBatch() {
-  writing_.emplace();
+  writing_.emplace(Writing{});
   Transaction::Changes changes;
   while (!waiting_.empty() && writing_->bytes < kMaxMergedBytes) {
     Waiting next = std::move(waiting_.front());
@@ -58,7 +58,7 @@ void Writer::WriteBatch() {
   batch.set_framework(options_.framework);
   batch.set_digest(DigestAfter(changes));
   if (!snapshot_ && SnapshotIsDue()) {
-    snapshot_.emplace();
+    snapshot_.emplace(Snapshot{});
     batch.set_begins_snapshot(true);
   }
   if (snapshot_) {
