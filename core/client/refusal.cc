@@ -28,7 +28,8 @@ constexpr char kNoConnection[] = "no connection";
 absl::Status WithCause(absl::Status error,
                        const absl::StatusOr<http::Response>& response) {
   if (response.ok()) {
-    error.SetPayload(kCauseUrl, absl::Cord(absl::StrCat(response->status)));
+    const std::string status = absl::StrCat(response->status);
+    error.SetPayload(kCauseUrl, absl::Cord(status));
   } else if (absl::IsUnavailable(response.status())) {
     error.SetPayload(kCauseUrl, absl::Cord(kNoConnection));
   }
