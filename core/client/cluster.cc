@@ -109,6 +109,7 @@ void Task::Read(const Field& in) {
 void MasterState::Read(const Field& in) {
   in.Optional("activated_slaves", activated_agents);
   in.Optional("unreachable_slaves", unreachable_agents);
+  in.Optional("master/slaves_suspected", suspected_agents);
   in.Optional("id", id);
   in.Optional("cluster", name);
   in.Optional("version", version);

@@ -155,6 +155,7 @@ struct MasterMetrics {
   static constexpr char kSubject[] = "the master's list of metrics";
 
   double unreachable_agents = 0;
+  double suspected_agents = 0;
 
   void Read(const Field& in);
 };

@@ -30,6 +30,29 @@ TEST(Status, ALostReplicaOfAFrameworkDegradesTheCluster) {
   EXPECT_EQ(WorstHealth({Part{"masters"}, part}), Health::kDegraded);
 }
 
+TEST(Status, AFrameworkThatCannotWriteIsUnavailable) {
+  const Part part = FrameworkPart(
+      "marathon", *client::Decode<client::ReplicaList>(Json(R"({"leader":"a:1",
+      "store":"log","replicas":[
+      {"id":"01","address":"a:1","votes":true,"state":"disk full"},
+      {"id":"02","address":"b:1","votes":true,"state":"ok"},
+      {"id":"03","address":"c:1","votes":true,"state":"silent"}]})")));
+  EXPECT_EQ(part.health, Health::kUnavailable);
+  EXPECT_EQ(part.details.at(0),
+            "replica 01 at a:1 has a full disk; make space there");
+}
+
+TEST(Status, ASuspectedOrUnreachableAgentDegradesTheCluster) {
+  State state;
+  state.mutable_get_agents()->add_agents()->set_active(true);
+  const auto health = [&](const client::MasterMetrics& metrics) {
+    return AgentsPart(state, metrics, absl::OkStatus()).health;
+  };
+  EXPECT_EQ(health({}), Health::kHealthy);
+  EXPECT_EQ(health({.unreachable_agents = 1}), Health::kDegraded);
+  EXPECT_EQ(health({.suspected_agents = 1}), Health::kDegraded);
+}
+
 TEST(Status, ASilentBalancerIsNamed) {
   const Part part =
       BalancersPart(*client::Decode<client::BalancerList>(Json(R"({"balancers":[

@@ -99,6 +99,16 @@ Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
   }
   if (const double lost = metrics.unreachable_agents) {
     counts.push_back(TextOf(lost) + " unreachable");
+    part.health = Health::kDegraded;
+    part.details.push_back(
+        "start the unreachable agents, or retire them with 'mesos drain ID "
+        "--mark_gone --now'; the master's /registrar(1)/registry has their "
+        "ids");
+  }
+  if (const double silent = metrics.suspected_agents) {
+    part.health = Health::kDegraded;
+    part.details.push_back("suspected to have failed: " + TextOf(silent) +
+                           "; the leading master's log names them");
   }
   part.summary =
       absl::StrCat(absl::StrJoin(counts, ", "), "; ", TextOf(used[0]), " of ",
@@ -127,7 +137,9 @@ Part FrameworkPart(std::string name, const client::ReplicaList& replicas) {
     voting += state == "ok" || state == "behind" || state == "damaged";
     if (state == "ok") continue;
     part.health = Health::kDegraded;
-    part.details.push_back(absl::StrCat(subject, " is ", state));
+    part.details.push_back(state == "disk full"
+                               ? subject + " has a full disk; make space there"
+                               : absl::StrCat(subject, " is ", state));
     if (state != "silent") continue;
     part.details.push_back(
         absl::StrCat("  start it; if its host is lost, correct --peers, start "
@@ -135,6 +147,7 @@ Part FrameworkPart(std::string name, const client::ReplicaList& replicas) {
                      "run 'mesos-log members replace OLD NEW --server=",
                      leader, "'"));
   }
+  if (members > 0 && 2 * voting <= members) part.health = Health::kUnavailable;
   part.summary =
       absl::StrCat(leader, " leads; ",
                    replicas.store == "zookeeper" ? "the state is in ZooKeeper"
