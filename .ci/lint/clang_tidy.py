@@ -54,7 +54,7 @@ def bazel(*arguments):
 
 
 def build_generated_sources():
-    targets = bazel("query", "filter('_gen$', kind(genrule, //...)) + "
+    targets = bazel("query", "filter('_(gen|literal)$', kind(genrule, //...)) + "
                     "kind(_translation_unit, //...)").split()
     if targets:
         bazel("build", *targets)
