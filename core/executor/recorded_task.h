@@ -34,6 +34,9 @@ class RecordedTask : protected TaskContainer, protected UpdateSink {
   std::unique_ptr<Probe> ProbePort(uint16_t port, const std::string& http_path,
                                    Probe::Done done) override;
 
+  // Calls `done` unless the task has been destroyed by then.
+  void Save(std::function<void()> done = [] {});
+
   const std::string& container_id() const { return container_id_; }
   TaskRecord& record() { return record_; }
   TaskRunner& runner() { return runner_; }
@@ -44,9 +47,6 @@ class RecordedTask : protected TaskContainer, protected UpdateSink {
   // TaskContainer
   void Launch(TaskContainer::Listener* listener) final { listener_ = listener; }
   void Terminate() final;
-
-  // Calls `done` unless the task has been destroyed by then.
-  void Save(std::function<void()> done = [] {});
 
   io::Environment& environment_;
   TaskRecords& records_;

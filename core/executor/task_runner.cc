@@ -23,6 +23,8 @@ using mesos::v1::TaskStatus;
 constexpr io::Duration kDefaultGrace = std::chrono::seconds(3);
 // The part of the shutdown grace period that the executor keeps for itself.
 constexpr io::Duration kShutdownReserve = std::chrono::milliseconds(1100);
+// A stall that ends just after a time limit does not make its timer late.
+constexpr io::Duration kTimeToReadExit = std::chrono::milliseconds(20);
 // Longer durations could overflow a point in time.
 constexpr io::Duration kMaxDuration = std::chrono::hours(24 * 3650);
 
@@ -159,11 +161,14 @@ void TaskRunner::ArmTimer() {
   }
   const io::Duration limit = ToDuration(task_.max_completion_time());
   if (phase_ != Phase::kRunning || limit <= io::Duration::zero()) return;
-  http::StartTimeout(clock_, limit + io::Duration(progress_.start_time() - now),
-                     timer_, [this] {
-                       progress_.mutable_kill()->set_timed_out(true);
-                       Kill(Grace());
-                     });
+  const auto expire = [this] {
+    if (container_.HasExited()) return;
+    progress_.mutable_kill()->set_timed_out(true);
+    Kill(Grace());
+  };
+  http::StartTimeout(
+      clock_, limit + io::Duration(progress_.start_time() - now), timer_,
+      [this, expire] { timer_ = clock_.RunAfter(kTimeToReadExit, expire); });
 }
 
 void TaskRunner::OnLaunchFailed(const absl::Status& why) {

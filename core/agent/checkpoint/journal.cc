@@ -66,13 +66,6 @@ absl::StatusOr<std::string> ShortJournal(absl::string_view file,
   return EncodeJournal(contents->logs);
 }
 
-// Keeps the caller from repeating a call that has failed for lack of space.
-absl::Status Unrepeatable(const absl::Status& status) {
-  return absl::IsResourceExhausted(status)
-             ? absl::UnavailableError(status.message())
-             : status;
-}
-
 }  // namespace
 
 absl::StatusOr<JournalContents> DecodeJournal(absl::string_view file) {
@@ -163,7 +156,15 @@ absl::Status Journal::Commit() {
     status = Compact();
   }
   if (status.ok()) status = Reserve();
-  return failure_ = Unrepeatable(status);
+  return FailForGood(status);
+}
+
+absl::Status Journal::FailForGood(const absl::Status& status) {
+  // A caller that waits for space must learn that this will not help.
+  failure_ = absl::IsResourceExhausted(status)
+                 ? absl::UnavailableError(status.message())
+                 : status;
+  return status;
 }
 
 absl::Status Journal::Open() {
@@ -185,13 +186,13 @@ absl::Status Journal::Write(absl::string_view record) {
             ? options_.spares->WriteDurably(path_, record)
             : disk_.WriteFileDurably(path_, record);
     // If the file exists after all, another attempt would repeat the record.
-    return created.ok() || disk_.Stat(path_).ok() ? Unrepeatable(created)
+    return created.ok() || disk_.Stat(path_).ok() ? FailForGood(created)
                                                   : created;
   }
   RETURN_IF_ERROR(opened);
   RETURN_IF_ERROR(file_->WriteAt(size_, record));
   size_ += record.size();
-  return Unrepeatable(file_->Sync());
+  return FailForGood(file_->Sync());
 }
 
 absl::Status Journal::Reserve() {

@@ -75,6 +75,8 @@ class Journal {
   absl::Status Add(const std::string& container_id, absl::string_view payload,
                    bool begins);
   absl::Status Write(absl::string_view record);
+  // Returns `status`. Unless it is OK, all later writes fail.
+  absl::Status FailForGood(const absl::Status& status);
   absl::Status Open();
   absl::Status Reserve();
   absl::Status Compact();

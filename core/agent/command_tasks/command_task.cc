@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <utility>
@@ -116,6 +117,7 @@ void CommandTask::Resume() {
   runner().Resume();
   if (!record().abandoned()) runner().CatchUp(LastStatus());
   OnStarted();
+  Save();  // The previous agent may have died before it wrote the record.
 }
 
 void CommandTask::OnStarted() {
@@ -184,6 +186,11 @@ void CommandTask::Signal() {
 }
 
 void CommandTask::Destroy() { context_.containerizer.Destroy(container_id()); }
+
+bool CommandTask::HasExited() const {
+  return !std::ranges::binary_search(context_.containerizer.Running(),
+                                     container_id());
+}
 
 void CommandTask::Stop() {
   runner().Stop();

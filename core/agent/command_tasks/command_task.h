@@ -70,6 +70,7 @@ class CommandTask final : public executor::RecordedTask {
 
   // TaskContainer
   void Destroy() override;
+  bool HasExited() const override;
   std::unique_ptr<executor::Probe> RunCommand(
       const mesos::v1::CommandInfo& command,
       executor::Probe::Done done) override;

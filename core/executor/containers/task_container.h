@@ -45,6 +45,8 @@ class TaskContainer {
   // them has ended. Destroy sends SIGKILL.
   virtual void Terminate() = 0;
   virtual void Destroy() = 0;
+  // True if the command is known to have ended, and OnExited will follow.
+  virtual bool HasExited() const { return false; }
 
   // Probes must not outlive the container.
   // Runs `command` in the task's namespaces, with the task's environment.

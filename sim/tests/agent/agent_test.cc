@@ -551,7 +551,7 @@ void ExpectOneEnd(const States& states) {
   for (size_t i = 0; i < states.size(); ++i) {
     const bool is_end = states[i] == "TASK_FINISHED" ||
                         states[i] == "TASK_FAILED" ||
-                        states[i] == "TASK_DROPPED";
+                        states[i] == "TASK_GONE" || states[i] == "TASK_DROPPED";
     EXPECT_EQ(is_end, i + 1 == states.size()) << absl::StrJoin(states, " ");
   }
 }

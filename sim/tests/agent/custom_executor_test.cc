@@ -80,6 +80,7 @@ class CustomExecutor final : public Program {
 
   bool silent = false;
   int repetitions = 0;  // How often each update is repeated.
+  bool agent_may_die = false;
 
  private:
   static constexpr api::MediaType kMedia = api::MediaType::kJson;
@@ -94,7 +95,9 @@ class CustomExecutor final : public Program {
   void Send(const Call& call) {
     calls_.Send(scheduler::ApiRequest("/api/v1/executor", kMedia,
                                       api::SerializeBody(kMedia, call)),
-                [](const auto& answer) {
+                [this](const auto& answer) {
+                  if (agent_may_die && (!answer.ok() || answer->status == 503))
+                    return;
                   ASSERT_TRUE(answer.ok());
                   EXPECT_EQ(answer->status, 202) << answer->body;
                 });
@@ -168,6 +171,7 @@ class CustomExecutorTest : public Test {
             auto executor = std::make_unique<CustomExecutor>(
                 environment, variables, &received);
             process = executor.get();
+            process->agent_may_die = agent_may_die;
             return executor;
           };
         });
@@ -210,6 +214,7 @@ class CustomExecutorTest : public Test {
   int launches = 0;
   std::vector<std::string> received;
   CustomExecutor* process = nullptr;
+  bool agent_may_die = false;
 };
 
 TEST_F(CustomExecutorTest, OneExecutorRunsSeveralTasks) {
@@ -238,6 +243,7 @@ TEST_F(CustomExecutorTest, OneExecutorRunsSeveralTasks) {
 // make it look damaged.
 TEST_F(CustomExecutorTest, AfterAFailedWriteNothingIsWritten) {
   w.options.strict = true;
+  agent_may_die = true;
   DiskFaults faults;
   faults.write_fails = 0.1;
   faults.stall = 0.5;  // So what is launched at once waits for it.
