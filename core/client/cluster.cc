@@ -109,7 +109,6 @@ void Task::Read(const Field& in) {
 void MasterState::Read(const Field& in) {
   in.Optional("activated_slaves", activated_agents);
   in.Optional("unreachable_slaves", unreachable_agents);
-  in.Optional("master/slaves_suspected", suspected_agents);
   in.Optional("id", id);
   in.Optional("cluster", name);
   in.Optional("version", version);
@@ -120,6 +119,7 @@ void MasterState::Read(const Field& in) {
 }
 
 void MasterMetrics::Read(const Field& in) {
+  in.Optional("master/slaves_suspected", suspected_agents);
   in.Required("master/slaves_unreachable", unreachable_agents);
 }
 
