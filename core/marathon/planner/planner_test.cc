@@ -48,11 +48,11 @@ TEST(PlanTest, OrdersStepsByDependencies) {
 TEST(PlanTest, StopsFirstOnlyWhatIsInTheWayOfANewApp) {
   const auto group = [](const char* suffix) {
     return absl::StrCat(
-        "{'apps': [{'id': 'plain", suffix, "', 'cmd': 'x'}, {'id': 'port",
+        "{'apps': [{'id': 'plain", suffix, "', 'cmd': 'v1'}, {'id': 'port",
         suffix,
-        "', 'cmd': 'x', 'requirePorts': true, 'ports': [80]}, {'id': 'path",
+        "', 'cmd': 'v1', 'requirePorts': true, 'ports': [80]}, {'id': 'path",
         suffix,
-        "', 'cmd': 'x', 'container': {'type': 'MESOS', 'volumes': [{'mode': "
+        "', 'cmd': 'v1', 'container': {'type': 'MESOS', 'volumes': [{'mode': "
         "'RW', 'containerPath': 'd', 'hostPath': '/srv/d'}]}}]}");
   };
   TestCatalog catalog;

@@ -374,14 +374,36 @@ TEST_F(ResidentTest, AVolumeNeedsADiskOfItsKind) {
   }
 }
 
-TEST_F(ResidentTest, AnUpdateCannotChangeWhatIsReserved) {
-  DefineVolumes({"'size': 90"});
-  for (const char* change :
-       {"{'mem': 256}", "{'ports': [0]}", "{'container': {'type': 'MESOS'}}"}) {
-    EXPECT_NE(catalog_.PutApp("/shop/db", change), "ok") << change;
+TEST_F(ResidentTest, AResizeEqualsANewReservationOnEachKindOfDisk) {
+  DefineVolumes({"'size': 40", "'type': 'mount', 'size': 20",
+                 "'type': 'path', 'size': 30"});
+  const Reservation record{.id = InstanceId(spec()->id, kUuid)};
+  const auto reserve_anew = [&] {
+    OpenOffer offer(std::make_shared<Offer>(OfferWithDisks()), /*seed=*/1);
+    Allocation allocation = Matcher(spec(), settings_).Take(offer);
+    Operations operations;
+    BuildReserve(*spec(), record.id, {}, allocation, &operations);
+    return Apply(offer, operations);
+  };
+  const OpenOffer before = reserve_anew();
+  for (const int size : {10, 50, 51}) {
+    ASSERT_EQ(catalog_.PutGroup("/shop", "{'apps': []}"), "ok");
+    DefineVolumes({absl::StrCat("'size': ", size),
+                   "'type': 'mount', 'size': 20",
+                   absl::StrCat("'type': 'path', 'size': ", size)});
+    ASSERT_EQ(
+        catalog_.PutApp("/shop/db", absl::StrCat("{'mem': ", size * 3, "}")),
+        "ok");
+    OpenOffer offer = before;
+    ResourceList resized;
+    Operations operations;
+    const Rejections lacking =
+        BuildResize(*spec(), record, {}, offer, &resized, &operations);
+    ASSERT_EQ(lacking.any(), size > 50);
+    if (lacking.any()) continue;
+    EXPECT_EQ(Text(Apply(before, operations).offer()->resources()),
+              Text(reserve_anew().offer()->resources()));
   }
-  EXPECT_EQ(catalog_.PutApp("/shop/db", "{'cmd': 'new', 'ports': [81, 82]}"),
-            "ok");
 }
 
 }  // namespace
