@@ -426,6 +426,7 @@ SCENARIO(MarathonVolumes, AKeptVolumeIsDestroyedWhenItExpires) {
 SCENARIO(MarathonVolumes, AnInstanceIsResizedWithItsData) {
   VolumeSetup s(world, 2, StoreOrPod(world));
   const std::set<std::string> instances = s.Running();
+  const double disk = s.master.Reserved("disk");
   const double mem = s.master.Reserved("mem");
   for (const int size : {3, 2}) {
     s.app.size = size;
@@ -435,7 +436,7 @@ SCENARIO(MarathonVolumes, AnInstanceIsResizedWithItsData) {
     s.cluster.EndDisturbances();
     s.marathon.AwaitSettled(3min);
     EXPECT_NOW(s.Running() == instances);
-    EXPECT_NOW(s.master.Reserved("disk") == 2 * 8 * size);
+    EXPECT_NOW(s.master.Reserved("disk") == disk + 2 * 8 * (size - 1));
     EXPECT_NOW(s.master.Reserved("mem") == mem + 2 * 32 * (size - 1));
   }
 }
