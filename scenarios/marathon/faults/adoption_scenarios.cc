@@ -151,10 +151,12 @@ struct AdoptionSetup : MarathonSetup {
   // The old Marathon knows the volume.
   absl::Status ReturnAgent(const OldHost& host,
                            const migration::Ask& new_marathon) {
-    const std::string answer =
-        absl::StrCat(R"({"frameworkId":")", sim::kOldFrameworkId,
-                     R"(","reservations":[{"localVolumes":[{"persistenceId":")",
-                     host.volume_id, "\"}]}]}");
+    const std::string answer = absl::StrCat(
+        R"({"frameworkId":")", sim::kOldFrameworkId,
+        R"(","reservations":[{"instanceId":")", host.resident.id,
+        R"(","appId":")", app.id,
+        R"(","goal":"keep","host":"old","inUse":false,)",
+        R"("localVolumes":[{"persistenceId":")", host.volume_id, "\"}]}]}");
     return Repeat(host, [&](io::Disk& disk, migration::Report& lines) {
       return migration::ReturnAgent(
           disk,

@@ -1,6 +1,7 @@
 #include "sim/checkers/marathon/backends.h"
 
 #include <cstdint>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -9,11 +10,9 @@ namespace {
 
 Backends::Servers Wanted(const marathon::State& state) {
   Backends::Servers wanted;
-  const auto servers_of = [&](const marathon::RunSpec& spec) -> auto& {
-    return wanted[spec.app()->port_definitions.at(0).port];
-  };
   for (const auto& [id, spec] : state.catalog.specs()) {
-    if (spec->labels.contains("HAPROXY_GROUP")) servers_of(*spec);
+    if (!spec->labels.contains("HAPROXY_GROUP")) continue;
+    for (const int port : ServicePorts(*spec)) wanted.try_emplace(port);
   }
   // An instance keeps the port of its own version, even if its app has left the
   // catalog. The apps of the scenarios have no readiness checks.
@@ -23,12 +22,15 @@ Backends::Servers Wanted(const marathon::State& state) {
           instance.condition() != marathon::Condition::kRunning ||
           instance.decommissioned)
         continue;
-      auto& servers = servers_of(*instance.spec);
-      if (!instance.healthy().value_or(!HasHealthChecks(*instance.spec)))
-        continue;
-      servers.insert(
-          {instance.agent->ip,
-           static_cast<uint16_t>(instance.tasks[0].host_ports.at(0))});
+      const std::vector<int> ports = ServicePorts(*instance.spec);
+      for (size_t i = 0; i < ports.size(); ++i) {
+        auto& servers = wanted[ports[i]];
+        if (!instance.healthy().value_or(!HasHealthChecks(*instance.spec)))
+          continue;
+        servers.insert(
+            {instance.agent->ip,
+             static_cast<uint16_t>(instance.tasks[0].host_ports.at(i))});
+      }
     }
   }
   return wanted;
