@@ -276,8 +276,8 @@ std::unique_ptr<cli::LeaderClient> SimulatedCluster::NewMasterClient() {
       *console_, cli::LeaderClient::Options{.masters = location_});
 }
 
-std::unique_ptr<Client> SimulatedCluster::NewMarathonClient() {
-  return std::make_unique<Client>(
+std::unique_ptr<FrameworkClient> SimulatedCluster::NewMarathonClient() {
+  return std::make_unique<FrameworkClient>(
       console_->clock(), console_->network(),
       std::vector<io::Endpoint>{{kMarathonIp, kFrameworkPort}}, kPatience / 2);
 }
@@ -311,13 +311,14 @@ absl::Status SimulatedCluster::CallMarathon(const http::Request& request) {
 }
 
 absl::Status SimulatedCluster::CallChronos(const http::Request& request) {
-  Client client(console_->clock(), console_->network(),
-                {{kChronosIp, kFrameworkPort}}, kPatience / 2, "",
-                client::kChronos);
+  FrameworkClient client(console_->clock(), console_->network(),
+                         {{kChronosIp, kFrameworkPort}}, kPatience / 2, "",
+                         client::kChronos);
   return Write(client, request);
 }
 
-absl::Status SimulatedCluster::Write(Client& client, http::Request request) {
+absl::Status SimulatedCluster::Write(FrameworkClient& client,
+                                     http::Request request) {
   request.headers.Set("Content-Type", "application/json");
   std::optional<absl::Status> answer;
   client.Write(std::move(request),
