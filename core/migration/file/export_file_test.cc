@@ -58,6 +58,21 @@ TEST(ExportFileTest, ReadsVersion1) {
   EXPECT_EQ(total.Reserved().at("shop").Scalar("disk"), 100);
 }
 
+// Commit 6e3436c6 wrote this file from a cluster of its own.
+TEST(ExportFileTest, ReadsTheExportOfVersion3) {
+  std::ifstream in("core/migration/file/testdata/version1_quorate.jsonl");
+  const std::string bytes(std::istreambuf_iterator<char>(in), {});
+  const absl::StatusOr<Export> file = ParseExport(bytes);
+  ASSERT_TRUE(file.ok()) << file.status();
+  EXPECT_EQ(file->tasks.size(), 5);
+  EXPECT_EQ(file->pod_instances.size(), 1);
+  EXPECT_EQ(file->deployments.size(), 2);
+  EXPECT_EQ(file->jobs.size(), 3);
+  EXPECT_EQ(EncodeExport(*file).value(), bytes);
+  const Resources total = TotalResourcesOf(file->agents.at(0)).value();
+  EXPECT_EQ(total.Reserved().at("db").Scalar("disk"), 16);
+}
+
 TEST(ExportFileTest, ReadsTheRecordsThatTheFixtureLacks) {
   EXPECT_TRUE(ParseExport(Edited(R"({"recovered_agent":{"id":"a"}}
       {"executor":{"executor_id":"e"}}

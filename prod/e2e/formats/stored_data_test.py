@@ -1,5 +1,6 @@
 """Data that earlier releases stored opens whole in this one."""
 
+import getpass
 import json
 import pathlib
 import re
@@ -7,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from prod.e2e.formats import write_fixture
+from prod.e2e.formats import secured, write_fixture
 from prod.e2e.formats.write_fixture import BASE_PORT, ZK_PORT, agent_ids, send
 from prod.e2e.harness.framework import Framework
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
@@ -108,18 +109,21 @@ class Format1Test(unittest.TestCase):
     def expect_agents(self, cluster, port):
         """What later formats add on agents."""
 
-    def test_backup(self):
+    def restore(self, folder):
+        """Returns a cluster's folder with the backup that `folder` holds."""
         restored = self.folder / "restored"
         restore = [RUNFILES / "prod/mesos-log", "restore",
-                   "--from=%s/backup" % self.folder,
+                   "--from=%s/backup" % folder,
                    "--path=%s/master1/work/replicated_log" % restored]
         (restored / "master1/work").mkdir(parents=True)
         refusal = subprocess.run(restore, capture_output=True, text=True)
         confirm = re.search(r"--confirm=[\w-]+", refusal.stderr)
         self.assertIsNotNone(confirm, refusal.stderr)
         subprocess.run([*restore, confirm.group()], check=True)
+        return restored
 
-        _, port = self.start_masters(restored, masters=1)
+    def test_backup(self):
+        _, port = self.start_masters(self.restore(self.folder), masters=1)
         self.expect_registry(port)
         self.expect_gone_agent(self.subscribe(port))
 
@@ -162,3 +166,65 @@ class Format3Test(Format2Test):
     """The agent keeps the logs of its runs in one journal."""
 
     FIXTURE = "format3.tar.xz"
+
+
+class Format4Test(Format3Test):
+    """Written by commit 6e3436c6."""
+
+    FIXTURE = "format4.tar.xz"
+
+    def knows(self, token):
+        """The fixture's tokens expire, and the master then says so."""
+        answer = secured.ask(
+            "GET", "/secrets",
+            login="Bearer " + self.stored["secured"][token]["token"])
+        self.assertIn(answer.status, (200, 401), answer.body)
+        return answer.status == 200 or b"The token has expired" in answer.body
+
+    def read_secret(self, name):
+        """Returns what a task gets as its value."""
+        framework = Framework([(HOST, secured.PORT)], "reader")
+        framework.subscribe()
+        self.addCleanup(framework.close)
+        await_true("there is an offer", lambda: framework.offers)
+        offer, = framework.offers.values()
+        file = self.folder / "value"
+        task = {
+            "name": "read", "task_id": {"value": "read"},
+            "agent_id": offer["agent_id"], "resources": offer["resources"],
+            "labels": {"labels": [
+                {"key": "QUORATE_SECRET_SCOPE", "value": "shop"}]},
+            "command": {
+                "value": 'printf %%s "$VALUE" > %s' % file,
+                "user": getpass.getuser(),
+                "environment": {"variables": [{
+                    "name": "VALUE", "type": "SECRET", "secret": {
+                        "type": "REFERENCE", "reference": {"name": name}}}]}}}
+        framework.call({"type": "ACCEPT", "accept": {
+            "offer_ids": [offer["id"]], "operations": [
+                {"type": "LAUNCH", "launch": {"task_infos": [task]}}]}})
+        framework.await_state("read", "TASK_FINISHED")
+        return file.read_bytes()
+
+    def expect_tokens_and_secrets(self, folder):
+        stored = self.stored["secured"]
+        cluster = secured.new_cluster(folder, RUNFILES / "prod")
+        self.addCleanup(cluster.down)
+        cluster.up()
+        self.assertEqual(list(agent_ids(secured.PORT).values()),
+                         [stored["agent"]])
+        self.assertEqual(secured.ask("GET", "/secrets").json["secrets"],
+                         stored["secrets"])
+        self.assertEqual(self.read_secret("shop/db"), secured.SECRET)
+        self.assertEqual(list(map(self.knows, ("token", "child", "revoked"))),
+                         [True, True, False])
+        secured.ask("DELETE", "/tokens/" + stored["token"]["id"]).check()
+        self.assertFalse(self.knows("child"))
+
+    def test_tokens_and_secrets(self):
+        self.expect_tokens_and_secrets(self.folder / "secured")
+
+    def test_tokens_and_secrets_of_a_backup(self):
+        restored = self.restore(self.folder / "secured")
+        (self.folder / "secured/agent1").rename(restored / "agent1")
+        self.expect_tokens_and_secrets(restored)

@@ -3,8 +3,9 @@
     python3 -m prod.e2e.formats.write_fixture BINARIES OUTPUT.tar.xz
 
 The archive holds the work directories of three masters and two agents, the data
-of ZooKeeper, a backup of the log, an image store, and contents.json, which
-lists what a later release has to find in them. Writing it needs root.
+of ZooKeeper, a backup of the log, an image store, a second cluster with tokens
+and secrets, and contents.json, which lists what a later release has to find in
+them. Writing it needs root.
 """
 
 import json
@@ -16,6 +17,7 @@ import tempfile
 import time
 from typing import Any
 
+from prod.e2e.formats import secured
 from prod.e2e.harness.framework import Framework
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images import registry, single_agent
@@ -42,7 +44,7 @@ SCHEDULE = {"windows": [{
     "unavailability": {"start": {"nanoseconds": 4 * 10**18}}}]}
 ARCHIVED = ("master1/work", "master2/work", "master3/work", "agent1/work",
             "agent3/work", "zookeeper/data", "backup", "images",
-            "contents.json")
+            "contents.json", *secured.ARCHIVED)
 
 
 def send(port: int, method: str, path: str, body: object) -> Any:
@@ -160,10 +162,12 @@ def main(binaries: str, output: str) -> None:
         finally:
             cluster.down()
         contents["image"] = pull_image(cluster.bin, folder)
+        contents["secured"] = secured.write(folder / "secured", cluster.bin)
         (folder / "contents.json").write_text(json.dumps(contents, indent=2))
-        subprocess.run(
-            [cluster.bin / "mesos-log", "backup", "--to=%s/backup" % folder,
-             "--path=%s/master1/work/replicated_log" % folder], check=True)
+        for own in folder, folder / "secured":
+            subprocess.run(
+                [cluster.bin / "mesos-log", "backup", "--to=%s/backup" % own,
+                 "--path=%s/master1/work/replicated_log" % own], check=True)
         with tarfile.open(output, "w:xz") as archive:
             for path in ARCHIVED:
                 archive.add(folder / path, path)

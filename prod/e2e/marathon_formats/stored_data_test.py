@@ -80,5 +80,11 @@ class Format2Test(Format1Test):
             self.expect_contents(name, zookeeper_flags(name, server.port))
 
 
+class Format3Test(Format2Test):
+    """Written by commit 6e3436c6, during an upgrade with a canary."""
+
+    FIXTURE = "format3.tar.xz"
+
+
 if __name__ == "__main__":
     unittest.main()

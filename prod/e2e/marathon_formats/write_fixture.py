@@ -4,6 +4,7 @@
 
 The archive has each framework's work directory and backup, a ZooKeeper with the
 same state, and in contents.json the answers that a later release must give.
+An export of the cluster goes to OUTPUT.jsonl, for core/migration/file/testdata.
 """
 
 import json
@@ -67,6 +68,13 @@ def populate_marathon(port: int) -> None:
     deploy("POST", "/v2/pods", {"id": "/pod", "containers": [
         {"name": "only", "resources": SMALL,
          "exec": {"command": {"shell": "exec sleep 600"}}}]})
+    web = {**SMALL, "instances": 2,
+           "labels": {"QUORATE_CANARY_INSTANCES": "1"}}
+    deploy("PUT", "/v2/apps/web", {**web, "cmd": "exec sleep 600"})
+    call(port, "PUT", "/v2/apps/web?verify=true",
+         {**web, "cmd": "exec sleep 601"})
+    await_true("the canary runs", lambda: call(
+        port, "GET", "/v2/apps/web")["app"]["tasksRunning"] == 3)
     call(port, "PUT", "/v2/apps/waiting", {
         **SMALL, "cmd": "true", "constraints": [["rack", "IS", "none"]],
         "dependencies": ["/db"], "labels": {"owner": "Zoë"}})
@@ -81,6 +89,10 @@ def populate_chronos(port: int) -> None:
     call(port, "PUT", "/v1/scheduler/job/first")
     await_true("both have run", lambda: all(
         job["successCount"] for job in call(port, "GET", "/v1/scheduler/jobs")))
+    call(port, "POST", "/v1/scheduler/iso8601", {
+        **SMALL, "name": "shop-report", "command": "true",
+        "schedule": "R/2100-01-01T00:00:00Z/P1D",
+        "environmentVariables": [{"name": "PASSWORD", "secret": "shop/db"}]})
 
 
 def main(programs: str, output: str) -> None:
@@ -94,6 +106,9 @@ def main(programs: str, output: str) -> None:
             cluster.up()
             populate_marathon(layout.marathon_port)
             populate_chronos(layout.chronos_port)
+            subprocess.run(
+                [cluster.bin / "mesos", "export", "--master=" + layout.url,
+                 output.removesuffix(".tar.xz") + ".jsonl"], check=True)
             contents = {
                 framework.name: {path: call(framework.port, "GET", path)
                                  for path in READS[framework.name]}
