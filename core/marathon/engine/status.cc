@@ -107,10 +107,11 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
     effect.task_changed |= !task.image_digest.empty();
   }
   instance.confirmed = true;
-  if (instance.condition() == Condition::kUnreachable) {
+  // A suspected instance is inactive before it is unreachable.
+  if (instance.condition() == Condition::kUnreachable ||
+      instance.condition() == Condition::kUnreachableInactive) {
     instance.unreachable_since = instance.unreachable_since.value_or(now);
-  } else if (instance.condition() != Condition::kUnreachableInactive &&
-             std::exchange(instance.unreachable_since, std::nullopt)) {
+  } else if (std::exchange(instance.unreachable_since, std::nullopt)) {
     instance.inactive = false;
     instance.probed = !HasOwnHealthChecks(*instance.spec);
   }

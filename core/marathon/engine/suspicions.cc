@@ -106,11 +106,12 @@ Suspicions::Assessment Suspicions::Assess(const Instance& instance) const {
           .inactive = instance.inactive || AllowsSurplus(*instance.spec)};
 }
 
+bool Suspicions::IsListed(const Instance& instance) const {
+  return suspected_agents_ && suspected_agents_->contains(instance.agent->id);
+}
+
 bool Suspicions::IsSuspected(const Instance& instance) const {
-  if (instance.expired ||
-      (suspected_agents_ && suspected_agents_->contains(instance.agent->id))) {
-    return true;
-  }
+  if (instance.expired || IsListed(instance)) return true;
   // It has failed its health check, and the kill cannot be delivered.
   if (agents_overdue_ && !instance.confirmed && instance.decommissioned &&
       instance.healthy() == false) {

@@ -48,6 +48,8 @@ class Suspicions {
   void OnReported(const Instance& instance);
 
   Assessment Assess(const Instance& instance) const;
+  // True if the instance's agent is on the master's list.
+  bool IsListed(const Instance& instance) const;
 
  private:
   bool IsSuspected(const Instance& instance) const;

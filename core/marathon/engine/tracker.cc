@@ -69,7 +69,10 @@ Tracker::Tracker(Context& context, Killer& killer, io::Network& network)
       killer_(killer),
       prober_(context.clock, network, context.options.tls_network),
       monitor_(context.clock, context.random, prober_, *this),
-      survey_(context.clock, network, context.state),
+      survey_(context.clock, network, context.state,
+              [this](const Instance& instance) {
+                return instance.confirmed && !suspicions_.IsListed(instance);
+              }),
       suspicions_(context.clock, context.options.replace_on_suspicion,
                   [this] { ReassessAll(); }) {}
 

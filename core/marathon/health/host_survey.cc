@@ -39,10 +39,7 @@ std::map<std::string, const Instance*> SampleOfHosts(const State& state) {
 void HostSurvey::Refresh() {
   if (!probes_.empty()) return;
   for (const auto& [ip, instance] : SampleOfHosts(state_)) {
-    // An expired instance is suspected because of Marathon's own probes.
-    const bool trusted =
-        instance->confirmed &&
-        (instance->suspicion == Suspicion::kNone || instance->expired);
+    const bool trusted = master_trusts_(*instance);
     probes_.emplace_back(clock_, prober_, *instance, kSurveyPatience,
                          [this, trusted](bool answered) {
                            ++running_.hosts;

@@ -6,6 +6,8 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
+#include <utility>
 
 #include "core/marathon/health/host_probe.h"
 #include "core/marathon/health/prober.h"
@@ -15,9 +17,15 @@ namespace quorate::marathon {
 
 class HostSurvey {
  public:
-  // All arguments outlive this object.
-  HostSurvey(io::Clock& clock, io::Network& network, const State& state)
-      : clock_(clock), state_(state), prober_(clock, network, nullptr) {}
+  using Predicate = std::function<bool(const Instance&)>;
+
+  // The references outlive this object.
+  HostSurvey(io::Clock& clock, io::Network& network, const State& state,
+             Predicate master_trusts)
+      : clock_(clock),
+        state_(state),
+        master_trusts_(std::move(master_trusts)),
+        prober_(clock, network, nullptr) {}
 
   // Starts a survey unless one is running. It ends sooner than
   // HealthMonitor::kHostPatience, and is repeated while most hosts are silent.
@@ -39,6 +47,7 @@ class HostSurvey {
 
   io::Clock& clock_;
   const State& state_;
+  const Predicate master_trusts_;
   // The health checks may have filled the queue of their own prober.
   Prober prober_;
   std::deque<HostProbe> probes_;

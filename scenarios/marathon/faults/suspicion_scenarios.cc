@@ -131,11 +131,11 @@ SCENARIO(SilentHost, APauseOfFiveSecondsReplacesNothing) {
   for (sim::AgentNode* agent : s.cluster.agents()) {
     agent->PauseFor(5s);
     world.RunFor(s.random->Between(10s, 12s));
-    s.cluster.Cut({*agent}, s.cluster.Others(*agent));
-    world.RunFor(5s);
-    s.cluster.Heal();
-    world.RunFor(10s);
   }
+  s.cluster.AwaitLeader(60s).PauseFor(5s);
+  world.RunFor(20s);
+  s.group.AwaitLeader().PauseFor(5s);
+  world.RunFor(20s);
   EXPECT_NOW(s.marathon.truth().started() == 3);
 }
 
@@ -193,6 +193,22 @@ SCENARIO(SilentHost, TheDeathOfMostHostsIsRecoveredFrom) {
   EXPECT_NOW(s.group.AwaitLeader().epoch() == epoch &&
              s.cluster.Leader() == master);
   EXPECT_NOW(s.IsRestored());
+}
+
+// Another app could get the ports that the instance had.
+SCENARIO(SilentHost, ItsLastAddressIsWithdrawnWhenANewAgentUsesIt) {
+  ServedApp s(world,
+              {.inactive_after_seconds = 900, .expunge_after_seconds = 900},
+              EitherSetting(world));
+  sim::AgentNode* const agent = s.AgentOf(s.app);
+  REQUIRE_NOW(agent != nullptr);
+  agent->LosePower();
+  world.RunFor(100s);
+  EXPECT_NOW(s.Named() == s.original);
+  agent->ChangeFlags([](auto& flags) { flags.work_dir += "-new"; });
+  agent->Restart();
+  s.Put({.id = "/other", .instances = 3, .constraint = R"("UNIQUE")"});
+  EXPECT_SOON(s.Named().empty() && s.Balanced().empty(), 30s);
 }
 
 // The hosts answer, so the failed probes are the tasks' own fault.
