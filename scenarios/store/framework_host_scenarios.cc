@@ -143,8 +143,9 @@ SCENARIO(FrameworkHost, FullDisksAreReportedAndDelayNoAnswer) {
         "disk full");
   };
   full.files().SetFull(true);
-  for (int i = 0; i < 200 && !is_reported(); ++i) {
-    EXPECT_NOW(c.Put(leader, "a", std::string(4000, 'x')) == 200);
+  for (int i = 0; i < 20 && !is_reported(); ++i) {
+    EXPECT_NOW(c.Put(leader, "a", "1") == 200);
+    world.RunFor(2s);
   }
   EXPECT_NOW(is_reported());
   for (FrameworkHostNode* node : c.group.instances()) {
