@@ -1,0 +1,78 @@
+// A client writes a row to the database at every tick, through the load
+// balancer. The database acknowledges it once it is durable in its volume.
+//
+// * Every instance of the database starts with all acknowledged rows.
+// * After any commands, the operator can bring the database back with them.
+
+#include "io/status_macros.h"
+#include "sim/containers/script.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+class Data final : public Feature {
+ public:
+  using Feature::Feature;
+
+  void Tick() override {
+    const int port = stack_.shop.file.at(kDb).service_port;
+    const auto servers = stack_.product.balancer.Servers()[port];
+    for (const io::Endpoint& server : servers) {
+      const Instance* db = stack_.instances.At(server);
+      if (db == nullptr || db->app != kDb || !db->host->up()) continue;
+      const std::string row = absl::StrCat(rows_.size(), "\n");
+      if (Commit(*db, row).ok()) rows_ += row;
+    }
+  }
+
+  void OnStarted(const Instance& instance) override {
+    if (instance.app != kDb) return;
+    if (stack_.instances.Running(kDb).size() > 1) {
+      return Fail("two instances of the database run at once");
+    }
+    CheckRows(instance);
+  }
+
+  void CheckEnd() override {
+    const Instances::List running = stack_.instances.Healthy(kDb);
+    if (running.empty()) return Fail("the database cannot be brought back");
+    if (rows_.empty()) return Fail("the database has acknowledged no row");
+    CheckRows(*running.front());
+  }
+
+ private:
+  static std::string VolumeOf(const Instance& db) {
+    return db.spec.directory + "/data";
+  }
+
+  absl::Status Commit(const Instance& db, const std::string& row) {
+    FileSystem& files = db.host->files();
+    const std::string path = VolumeOf(db) + "/rows";
+    if (rows_.empty()) AppendToFile(files, path, "");
+    CheckRows(db);
+    const auto file = files.Find(path, true);
+    RETURN_IF_ERROR(file.status());
+    RETURN_IF_ERROR(files.Write(**file, rows_.size(), row));
+    RETURN_IF_ERROR(files.Sync(**file));
+    return files.SyncDirectory(*files.Find(VolumeOf(db), true).value());
+  }
+
+  void CheckRows(const Instance& db) {
+    const auto file = db.host->files().Find(VolumeOf(db) + "/rows", true);
+    if (file.ok() ? (*file)->content.starts_with(rows_) : rows_.empty()) return;
+    Fail("acknowledged data is lost: ", db.ToString(), " has ",
+         file.ok() ? (*file)->content.size() : 0, " of ", rows_.size(),
+         " bytes");
+  }
+
+  std::string rows_;  // The rows that were acknowledged.
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewData(Stack& stack) {
+  return std::make_unique<Data>(stack);
+}
+
+}  // namespace quorate::sim::stack

@@ -1,0 +1,250 @@
+// The operator deploys, scales, restarts, promotes, rolls back and deletes,
+// with
+// --force, --detach and --no-verify, and with mistakes.
+//
+// * After exit status 0, the hosts run what the command asked for.
+// * A correct file can always be deployed with --force in a calm cluster.
+// * Without a deployment, every app runs its stored revision and no other.
+
+#include <algorithm>
+#include <functional>
+
+#include "absl/strings/str_join.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+class Deployments final : public Feature {
+ public:
+  using Feature::Feature;
+
+  void SetUp() override { Repair(); }
+
+  std::vector<Operation> Operations() override {
+    const auto bind = [this](auto method) {
+      return std::bind_front(method, this);
+    };
+    return {
+        {"deploy", bind(&Deployments::Upgrade)},
+        {"bad-deploy", bind(&Deployments::DeployDefect)},
+        {"wrong-host", bind(&Deployments::DeployWrongHost)},
+        {"omit-app", bind(&Deployments::DeployWithoutApp)},
+        {"scale", bind(&Deployments::ScaleAny)},
+        {"stop-app", [this](io::Random& r) { Scale(AnyApp(r), 0, r); }},
+        {"restart-app", bind(&Deployments::Restart)},
+        {"delete-app", bind(&Deployments::Delete)},
+        {"roll-back", bind(&Deployments::RollBack)},
+        {"promote", [this](io::Random& r) { Promote(DrawFlags(r).force); }}};
+  }
+
+  void OnSettled(const Apps& apps) override {
+    for (const auto& [id, app] : apps) {
+      if (app.defect != App::Defect::kNone || Runs(id, app)) continue;
+      Fail("no deployment is listed, but ", Difference(id, app));
+    }
+  }
+
+  void Repair() override {
+    const Exit exit = Deploy(stack_.shop.file, {.force = true, .verify = true});
+    ExpectSuccess(exit);
+    if (exit.held()) ExpectSuccess(Promote(/*force=*/false));
+  }
+
+ private:
+  static std::string AnyApp(io::Random& random) {
+    constexpr const char* kIds[] = {kWeb, kWeb, kApi, kApi, kDb};
+    return kIds[random.Below(std::size(kIds))];
+  }
+
+  DeployOptions DrawFlags(io::Random& random) const {
+    const auto draw = [&](const char* knob, uint64_t one_in) {
+      return random.Below(one_in) == 0 && stack_.plan.at(knob) != 0;
+    };
+    return {.force = draw("force", 2),
+            .verify = !draw("no-verify", 3),
+            .detach = draw("detach", 3)};
+  }
+
+  void Upgrade(io::Random& random) {
+    ++revision_;
+    for (auto& [id, app] : stack_.shop.file) {
+      if (random.Below(3) < (app.has_volume ? 1 : 2)) app.revision = revision_;
+    }
+    const DeployOptions flags = DrawFlags(random);
+    const bool is_unlocked = flags.force || stack_.SettledApps();
+    const Exit exit = Deploy(stack_.shop.file, flags);
+    if (is_unlocked) ExpectSuccess(exit);
+  }
+
+  void Break(App& app, io::Random& random) {
+    app.revision = ++revision_;
+    app.defect =
+        random.Below(2) == 0 ? App::Defect::kExits : App::Defect::kNeverListens;
+  }
+
+  void DeployMistake(const Apps& apps, io::Random& random) {
+    DeployOptions flags = DrawFlags(random);
+    flags.wait = 1min;
+    Deploy(apps, flags);
+  }
+
+  void DeployDefect(io::Random& random) {
+    Apps apps = stack_.shop.file;
+    Break(apps.at(AnyApp(random)), random);
+    DeployMistake(apps, random);
+  }
+
+  void DeployWrongHost(io::Random& random) {
+    Apps apps = stack_.shop.file;
+    apps.at(kWeb).revision = ++revision_;
+    apps.at(kWeb).labels["HAPROXY_0_VHOST"] = "wwww.shop.test";
+    stack_.transcript.Add("r", revision_, " has a wrong virtual host");
+    DeployMistake(apps, random);
+  }
+
+  void DeployWithoutApp(io::Random& random) {
+    Apps apps = stack_.shop.file;
+    apps.erase(random.Below(2) == 0 ? kDb : kApi);
+    if (random.Below(2) == 0) Break(apps.at(kWeb), random);
+    DeployMistake(apps, random);
+  }
+
+  Exit Deploy(const Apps& apps, const DeployOptions& flags) {
+    for (const auto& [id, unused] : stack_.shop.file) {
+      const auto app = apps.find(id);
+      const bool stops = app == apps.end() ||
+                         (app->second.has_volume && !Runs(id, app->second));
+      stack_.shop.Allow(id, stops ? 0 : app->second.instances);
+    }
+    std::vector<std::string> words;
+    for (const auto& [id, app] : apps) {
+      words.push_back(
+          absl::StrCat(id, "=", app.instances, "*r", app.revision,
+                       app.defect == App::Defect::kNone ? "" : "(broken)"));
+    }
+    Exit exit =
+        stack_.mesos.Deploy(absl::StrJoin(words, ","), GroupJson(apps), flags);
+    if (!ClaimsCompletion(exit, flags)) return exit;
+    for (const auto& [id, unused] : stack_.shop.file) {
+      CheckResult(exit, id, apps);
+    }
+    return exit;
+  }
+
+  void ScaleAny(io::Random& random) {
+    const std::string id = AnyApp(random);
+    App& app = stack_.shop.file.at(id);
+    if (!app.has_volume) app.instances = 1 + static_cast<int>(random.Below(4));
+    Scale(id, app.instances, random);
+  }
+
+  // Canaries may run beside the requested instances.
+  void Scale(const std::string& id, int count, io::Random& random) {
+    const DeployOptions flags = DrawFlags(random);
+    stack_.shop.Allow(id, count);
+    const Exit exit = stack_.mesos.Scale(id, count, flags);
+    // At a hold, the command does not wait for withdrawn instances to end.
+    if (exit.held()) stack_.world.RunFor(4s);
+    if (!exit.status.ok() || flags.detach || !stack_.AbleSince(exit.began))
+      return;
+    const auto healthy = std::ssize(stack_.instances.Healthy(id));
+    if (healthy == count || (exit.held() && healthy == count + 1)) return;
+    FailExit(exit, absl::StrCat(healthy, " instances are healthy"));
+  }
+
+  void Restart(io::Random& random) {
+    const std::string id = AnyApp(random);
+    const DeployOptions flags = DrawFlags(random);
+    if (id == kDb) stack_.shop.Allow(id, 0);
+    const Exit exit = stack_.mesos.Restart(id, flags);
+    if (!ClaimsCompletion(exit, flags)) return;
+    for (const Instance* instance : stack_.instances.Running(id)) {
+      if (instance->started < exit.began && stack_.AbleSince(exit.began)) {
+        FailExit(exit, instance->ToString() + " still runs");
+      }
+    }
+    CheckStoredResult(exit, id);
+  }
+
+  void Delete(io::Random& random) {
+    const std::string id = AnyApp(random);
+    const DeployOptions flags = DrawFlags(random);
+    stack_.shop.Allow(id, 0);
+    const Exit exit = stack_.mesos.Delete(id, flags);
+    if (ClaimsCompletion(exit, flags)) CheckResult(exit, id, {});
+  }
+
+  void RollBack(io::Random& random) {
+    const std::string id = AnyApp(random);
+    const DeployOptions flags = DrawFlags(random);
+    if (id == kDb) stack_.shop.Allow(id, 0);
+    const Exit exit = stack_.mesos.Rollback(id, flags);
+    if (ClaimsCompletion(exit, flags)) CheckStoredResult(exit, id);
+  }
+
+  Exit Promote(bool force) {
+    Exit exit = stack_.mesos.Promote(kWeb, force);
+    if (ClaimsCompletion(exit, {})) CheckStoredResult(exit, kWeb);
+    return exit;
+  }
+
+  static bool ClaimsCompletion(const Exit& exit, const DeployOptions& flags) {
+    return exit.status.ok() && !flags.detach && !exit.held();
+  }
+
+  void CheckStoredResult(const Exit& exit, const std::string& id) {
+    if (!stack_.AbleSince(exit.began)) return;
+    const absl::StatusOr<Apps> stored = stack_.StoredApps();
+    if (stored.ok()) CheckResult(exit, id, *stored);
+  }
+
+  // Under faults, instances may have died or be out of reach, but the revision
+  // must have worked at some time.
+  void CheckResult(const Exit& exit, const std::string& id, const Apps& apps) {
+    const App app = apps.contains(id) ? apps.at(id) : App{.instances = 0};
+    const auto worked = [&](const Instance& each) {
+      return each.app == id && each.revision == app.revision &&
+             each.listening_since;
+    };
+    if (Runs(id, app)) return;
+    stack_.outages.Tick();
+    if (stack_.AbleSince(exit.began) ||
+        std::ranges::count_if(stack_.instances.history(), worked) <
+            app.instances) {
+      FailExit(exit, Difference(id, app));
+    }
+  }
+
+  void FailExit(const Exit& exit, const std::string& truth) {
+    Fail("a command exits with 0, but ", truth, " (", exit.command, ")");
+  }
+
+  bool Runs(const std::string& id, const App& app) const {
+    const Instances::List running = stack_.instances.Running(id);
+    return std::ssize(running) == app.instances &&
+           std::ranges::all_of(running, [&](const Instance* each) {
+             return each->healthy() && each->revision == app.revision;
+           });
+  }
+
+  std::string Difference(const std::string& id, const App& app) const {
+    std::vector<std::string> words;
+    for (const Instance* each : stack_.instances.Running(id)) {
+      words.push_back(absl::StrCat("r", each->revision,
+                                   each->healthy() ? "" : " (not healthy)"));
+    }
+    return absl::StrCat(id, " runs [", absl::StrJoin(words, ", "),
+                        "] instead of ", app.instances, " of r", app.revision);
+  }
+
+  int revision_ = 1;
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewDeployments(Stack& stack) {
+  return std::make_unique<Deployments>(stack);
+}
+
+}  // namespace quorate::sim::stack

@@ -1,0 +1,101 @@
+// Another team deploys an app that keeps its host's disk full, and deletes it.
+//
+// * Every agent stays in the cluster, and the deletion ends the app.
+// * The status is not "healthy" meanwhile.
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/containers/script.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+constexpr char kHog[] = "/pay/hog";
+constexpr char kHogFile[] =
+    R"({"id":"/pay/hog","user":"pay","cpus":0.1,"mem":32,"disk":10,)"
+    R"("cmd":"sleep 1000000"})";
+
+class DiskHog final : public Feature {
+ public:
+  using Feature::Feature;
+
+  std::vector<Operation> Operations() override {
+    return {{"disk-hog", [this](io::Random& random) { Run(random); }}};
+  }
+
+  void Tick() override {
+    for (const Instance* hog : stack_.instances.Running(kHog)) {
+      FileSystem& files = hog->host->files();
+      stack_.outages.Disturb();
+      if (!hog->host->up() || files.full() || files.used() >= files.capacity)
+        continue;
+      AppendToFile(files, hog->spec.directory + "/big",
+                   std::string(files.capacity - files.used(), 'x'));
+    }
+  }
+
+  void EndFaults() override {
+    for (int attempt = 0; may_exist_ && attempt < 10; ++attempt) {
+      stack_.world.RunFor(20s);
+      Delete();
+    }
+  }
+
+ private:
+  void Run(io::Random& random) {
+    const io::Instant began = now();
+    const bool was_able = stack_.AbleSince(began);
+    const auto is_only_fault = [&] {
+      return was_able && stack_.outages.NoRandomFaultSince(began);
+    };
+    may_exist_ = true;
+    const std::string login = std::exchange(stack_.mesos.login, LoginOf("bob"));
+    stack_.mesos.Deploy(kHog, kHogFile, {.verify = true, .detach = true});
+    stack_.mesos.login = login;
+    stack_.world.RunFor(random.Between(70s, 2min));
+    const bool says_healthy =
+        cli::WorstHealth(stack_.mesos.Status()) == cli::Health::kHealthy;
+    const bool are_connected = AreAgentsConnected();
+    Delete();
+    if (!is_only_fault()) return;
+    if (!are_connected || may_exist_ ||
+        !stack_.instances.Running(kHog).empty()) {
+      Fail("an app that fills its disk takes its agent out of control");
+    } else if (says_healthy) {
+      Fail("the status is healthy, although an agent's disk is full");
+    }
+  }
+
+  bool AreAgentsConnected() {
+    const absl::StatusOr<cli::State> state = stack_.mesos.State();
+    const auto is_connected = [](const auto& agent) {
+      return cli::AgentState(agent) != "disconnected";
+    };
+    return state.ok() &&
+           std::ranges::count_if(state->get_agents().agents(), is_connected) ==
+               std::ssize(stack_.product.cluster.agents());
+  }
+
+  void Delete() {
+    CommandLine& mesos = stack_.mesos;
+    const std::string login = std::exchange(mesos.login, LoginOf("bob"));
+    may_exist_ =
+        !absl::IsNotFound(
+            mesos.Marathon({.target = absl::StrCat("/v2/apps", kHog)})
+                .status()) &&
+        !mesos.Delete(kHog, {.force = true, .verify = true}).status.ok();
+    mesos.login = login;
+  }
+
+  bool may_exist_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewDiskHog(Stack& stack) {
+  return std::make_unique<DiskHog>(stack);
+}
+
+}  // namespace quorate::sim::stack

@@ -1,0 +1,23 @@
+// The features of Swarm.Stack. Each file states what it checks.
+
+#ifndef QUORATE_SIM_STACK_FEATURES_FEATURES_H_
+#define QUORATE_SIM_STACK_FEATURES_FEATURES_H_
+
+#include <memory>
+
+#include "sim/stack/stack.h"
+
+namespace quorate::sim::stack {
+
+std::unique_ptr<Feature> NewAccess(Stack& stack);
+std::unique_ptr<Feature> NewCapacity(Stack& stack);
+std::unique_ptr<Feature> NewData(Stack& stack);
+std::unique_ptr<Feature> NewDeployments(Stack& stack);
+std::unique_ptr<Feature> NewDiskHog(Stack& stack);
+std::unique_ptr<Feature> NewHosts(Stack& stack);
+std::unique_ptr<Feature> NewJobs(Stack& stack);
+std::unique_ptr<Feature> NewRequests(Stack& stack);
+
+}  // namespace quorate::sim::stack
+
+#endif  // QUORATE_SIM_STACK_FEATURES_FEATURES_H_

@@ -1,0 +1,141 @@
+// The operator drains hosts, loses them, and reads `mesos status`.
+//
+// * After a drain has exited with 0, nothing runs on the host.
+// * The instances of a dead host are replaced in time, unless they have
+// volumes.
+// * The status is not "healthy" while a server has long been down, and it is
+//   "healthy" at the end.
+
+#include <algorithm>
+
+#include "absl/strings/str_join.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+// Five missed pings, the wait for the first of them, and a launch.
+constexpr io::Duration kDetectionTime = 110s;
+constexpr io::Duration kQuickReplacementTime = 30s;
+
+class Hosts final : public Feature {
+ public:
+  using Feature::Feature;
+
+  std::vector<Operation> Operations() override {
+    return {{"drain", [this](io::Random& random) { Drain(random); }},
+            {"lose-agent", [this](io::Random& random) { LoseAgent(random); }},
+            {"lose-server", [this](io::Random& random) { LoseServer(random); }},
+            {"status", [this](io::Random&) { CheckStatus(); }}};
+  }
+
+  void Repair() override {
+    if (stack_.drained != nullptr) Reactivate();
+    if (stack_.drained != nullptr) Fail("a drain cannot be ended");
+  }
+
+  void CheckEnd() override {
+    const std::vector<cli::Part> parts = stack_.mesos.Status();
+    if (cli::WorstHealth(parts) == cli::Health::kHealthy) return;
+    Fail("the status is not healthy at the end:\n",
+         absl::StrJoin(cli::StatusLines(parts), "\n"));
+  }
+
+ private:
+  Node& AnyAgent(io::Random& random) {
+    const auto& agents = stack_.product.cluster.agents();
+    return *agents[random.Below(agents.size())];
+  }
+
+  // One agent is drained at a time, so the others have room.
+  void Drain(io::Random& random) {
+    if (stack_.drained != nullptr) return Reactivate();
+    stack_.drained = &AnyAgent(random);
+    const bool at_once = random.Below(4) == 0 && stack_.plan.at("force") != 0;
+    stack_.shop.Allow(kDb, 0);
+    const Exit exit = stack_.mesos.Drain(*stack_.drained, at_once, [this] {
+      for (const auto& [id, app] : stack_.shop.file) stack_.shop.Allow(id, 0);
+    });
+    for (const Instance& each : stack_.instances.history()) {
+      if (exit.status.ok() && !each.ended && each.host == stack_.drained) {
+        Fail("a drain exits with 0, but ", each.ToString(), " still runs");
+      }
+    }
+    if (random.Below(3) != 0) Reactivate();
+  }
+
+  void Reactivate() {
+    if (!stack_.mesos.Reactivate(*stack_.drained).status.ok()) return;
+    stack_.world.RunFor(30s);  // The database returns to its volume.
+    stack_.drained = nullptr;
+  }
+
+  void LoseAgent(io::Random& random) {
+    const Apps apps = stack_.SettledApps().value_or(Apps());
+    const io::Instant began = now();
+    const bool quick = stack_.plan.at("quick-replacement") != 0;
+    std::vector<Node*> lost = {&AnyAgent(random)};
+    // Without the setting, a new master waits ten minutes for the agent.
+    const bool with_leaders = random.Below(2) == 0 && quick &&
+                              stack_.plan.at("one-by-one") == 0 &&
+                              !stack_.outages.has_role_cut();
+    if (with_leaders) {
+      lost.push_back(stack_.product.cluster.Leader());
+      lost.push_back(stack_.product.marathon.Leader());
+    }
+    for (Node* node : lost) {
+      if (node != nullptr) stack_.outages.PowerOff(*node, kDetectionTime + 30s);
+    }
+    stack_.world.RunFor(kQuickReplacementTime);
+    if (quick && stack_.plan.at("one-by-one") == 0) CheckReplaced(apps, began);
+    stack_.world.RunFor(kDetectionTime - kQuickReplacementTime);
+    CheckReplaced(apps, began);
+    CheckStatus();
+  }
+
+  void CheckReplaced(const Apps& apps, io::Instant lost_at) {
+    if (!stack_.outages.NoRandomFaultSince(lost_at)) return;
+    for (const auto& [id, app] : apps) {
+      if (stack_.shop.file.at(id).has_volume ||
+          app.defect != App::Defect::kNone ||
+          std::ssize(stack_.instances.Healthy(id)) >= app.instances) {
+        continue;
+      }
+      Fail("an instance of ", id, " is not replaced ", (now() - lost_at) / 1s,
+           " s after the loss of its host");
+    }
+  }
+
+  void LoseServer(io::Random& random) {
+    const std::vector<Node*>& nodes = stack_.product.nodes;
+    stack_.outages.PowerOff(*nodes[random.Below(nodes.size())],
+                            kDetectionTime + 30s);
+    stack_.world.RunFor(kDetectionTime);
+    CheckStatus();
+  }
+
+  void CheckStatus() {
+    const io::Instant began = now();
+    const std::vector<cli::Part> parts = stack_.mesos.Status();
+    const cli::Health health = cli::WorstHealth(parts);
+    stack_.transcript.Add("$ mesos status: ", cli::ToString(health));
+    if (health != cli::Health::kHealthy) return;
+    for (const Node* node : stack_.product.nodes) {
+      // The status does not cover name servers.
+      if (node == &stack_.product.dns ||
+          stack_.outages.Downtime(*node) < kDetectionTime + (now() - began)) {
+        continue;
+      }
+      Fail("the status is healthy, although ", node->name(), " is down:\n",
+           absl::StrJoin(cli::StatusLines(parts), "\n"));
+    }
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewHosts(Stack& stack) {
+  return std::make_unique<Hosts>(stack);
+}
+
+}  // namespace quorate::sim::stack

@@ -1,0 +1,94 @@
+// One job runs every 20 s, and the operator starts another by hand.
+//
+// * In a calm cluster, the scheduled job keeps running.
+// * Chronos reports no more successful runs than the hosts have seen, and in a
+//   calm cluster a run that it has accepted takes place.
+
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/substitute.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+constexpr char kScheduledJob[] = "shop-report";
+constexpr char kManualJob[] = "shop-migrate";
+
+class Jobs final : public Feature {
+ public:
+  using Feature::Feature;
+
+  void SetUp() override {
+    Create(kScheduledJob, "R//PT20S");
+    Create(kManualJob, "R1/2099-01-01T00:00:00Z/P1D");
+    last_scheduled_ = now();
+  }
+
+  std::vector<Operation> Operations() override {
+    return {{"run-job", [this](io::Random&) { RunByHand(); }}};
+  }
+
+  void OnEnded(const Instance& instance) override {
+    if (instance.wait_status != 0) return;
+    ++successes_[instance.app];
+    if (instance.app == kScheduledJob) last_scheduled_ = now();
+  }
+
+  void Tick() override {
+    if (last_scheduled_ &&
+        now() >
+            std::max(*last_scheduled_, stack_.outages.calm_since()) + 1min) {
+      Fail("a scheduled job makes no progress for a minute");
+    }
+  }
+
+  void CheckEnd() override {
+    for (const char* job : {kScheduledJob, kManualJob}) {
+      const CommandLine::Answer stored = stack_.mesos.Chronos(
+          {.target = absl::StrCat("/v1/scheduler/job/", job)});
+      if (!stored.ok()) return Fail(job, ": ", stored.status().message());
+      const int64_t reported = (*stored)["successCount"].AsInt(INT64_MAX);
+      if (reported <= successes_[job]) continue;
+      Fail(job, " reports ", reported, " successes, but had ", successes_[job]);
+    }
+  }
+
+ private:
+  void Create(const char* name, const char* schedule) {
+    const CommandLine::Answer answer = stack_.mesos.Chronos(
+        {.method = "POST",
+         .target = "/v1/scheduler/iso8601",
+         .body = absl::Substitute(
+             R"({"name":"$0","schedule":"$1","runAsUser":"shop",)"
+             R"("command":"sleep 3","environmentVariables":)"
+             R"([{"name":"PASSWORD","secret":"$2"}]})",
+             name, schedule, kSecret)});
+    if (!answer.ok()) Fail(name, " is refused: ", answer.status().message());
+  }
+
+  void RunByHand() {
+    const io::Instant began = now();
+    const int before = successes_[kManualJob];
+    stack_.transcript.Add("$ mesos run --detach ", kManualJob);
+    const CommandLine::Answer answer = stack_.mesos.Chronos(
+        {.method = "PUT",
+         .target = absl::StrCat("/v1/scheduler/job/", kManualJob)});
+    stack_.world.RunFor(15s);
+    if (successes_[kManualJob] == before && stack_.AbleSince(began)) {
+      Fail("a run by hand makes no progress: ", answer.status().ToString());
+    }
+  }
+
+  std::map<std::string, int> successes_;  // By job.
+  std::optional<io::Instant> last_scheduled_;
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewJobs(Stack& stack) {
+  return std::make_unique<Jobs>(stack);
+}
+
+}  // namespace quorate::sim::stack

@@ -1,0 +1,43 @@
+// The whole product on simulated hosts: three masters, Marathons and Chronoses,
+// the agents, a load balancer and a name server. It is secured, and has the
+// teams shop (alice) and pay (bob).
+//
+// All timeouts and policies are the defaults. Only the sizes of the logs'
+// segments and snapshots are smaller.
+
+#ifndef QUORATE_SIM_STACK_PRODUCT_H_
+#define QUORATE_SIM_STACK_PRODUCT_H_
+
+#include <string>
+#include <vector>
+
+#include "sim/cluster.h"
+#include "sim/dns/dns_node.h"
+#include "sim/frameworks/framework_host_group.h"
+#include "sim/haproxy/haproxy_node.h"
+#include "sim/provisioning/remote.h"
+#include "sim/swarm/plan.h"
+
+namespace quorate::sim::stack {
+
+// The Authorization header with the password of `user`.
+std::string LoginOf(const std::string& user);
+
+std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);
+
+struct Product {
+  // Returns when the agents are registered and both frameworks have a leader.
+  Product(World& world, const Plan& plan);
+
+  Remote remote;
+  Cluster cluster;
+  FrameworkHostGroup marathon;
+  FrameworkHostGroup chronos;
+  HaproxyNode& balancer;
+  DnsNode& dns;
+  std::vector<Node*> nodes;  // Every host that runs a part of the product.
+};
+
+}  // namespace quorate::sim::stack
+
+#endif  // QUORATE_SIM_STACK_PRODUCT_H_

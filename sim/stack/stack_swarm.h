@@ -1,0 +1,19 @@
+// Swarm.Stack: the whole product under an operator and faults, judged only by
+// what its user sees. docs/internals/simulator.md describes it.
+
+#ifndef QUORATE_SIM_STACK_STACK_SWARM_H_
+#define QUORATE_SIM_STACK_STACK_SWARM_H_
+
+#include <cstdint>
+
+#include "sim/swarm/plan.h"
+#include "sim/world/world.h"
+
+namespace quorate::sim::stack {
+
+Plan DrawStackPlan(uint64_t seed);
+void RunStackSwarm(World& world, const Plan& plan);
+
+}  // namespace quorate::sim::stack
+
+#endif  // QUORATE_SIM_STACK_STACK_SWARM_H_
