@@ -77,14 +77,15 @@ bool DeletesFromRoot(const DefinitionFile& file,
              0;
 }
 
-// True if `dry_run` supersedes a deployment, and `file` may define more than it
-// changes.
-bool TakesOverPartOf(const DefinitionFile& file,
-                     const client::DryRun& dry_run) {
-  return !dry_run.locked_by.empty() && file.method != "DELETE" &&
+bool Changes(const client::DryRun& dry_run, const std::string& id) {
+  return std::ranges::count(dry_run.changes, id, &client::Change::id) > 0;
+}
+
+// True if `file` may define apps or pods that `dry_run` does not change.
+bool MayDefineMore(const DefinitionFile& file, const client::DryRun& dry_run) {
+  return file.method != "DELETE" &&
          std::ranges::any_of(file.ids, [&](const std::string& id) {
-           return std::ranges::find(dry_run.changes, id, &client::Change::id) ==
-                  dry_run.changes.end();
+           return !Changes(dry_run, id);
          });
 }
 
@@ -211,7 +212,8 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
   std::vector<client::AppSummary> apps = answer.apps;
   std::ranges::stable_partition(apps, AwaitsPromotion);
   for (const client::AppSummary& app : apps) {
-    if (!IsInFile(app)) continue;
+    if (!IsInFile(app) || (!success_.empty() && Changes(preview_, app.id)))
+      continue;
     if (!app.deployment_id.empty()) {
       following_ = result_.deployment_id = Printable(app.deployment_id);
       print_(absl::StrCat("the definition is stored already; deployment ",
@@ -226,6 +228,7 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
                                  ObstacleLine(app)));
     }
   }
+  if (!success_.empty()) return Finish(Kind::kSucceeded, success_);
   Finish(Kind::kSucceeded,
          submitted_ ? "the deployment has ended" : "nothing to change");
 }
@@ -276,11 +279,9 @@ void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
   }
   std::string message = absl::StrCat("deployment ", following_, " ", ending);
   if (state == "succeeded") {
-    // The deployment that a forced one has divided may have other apps of the
-    // file.
-    if (!TakesOverPartOf(file_, preview_)) return Conclude(std::move(message));
-    print_(message);
-    preview_.locked_by.clear();
+    // Other apps of the file may still be in another deployment.
+    if (!MayDefineMore(file_, preview_)) return Conclude(std::move(message));
+    success_ = std::move(message);
     return Inspect();
   }
   if (outcome.rollback_id.empty()) {

@@ -112,6 +112,7 @@ class Deployer {
   bool finished_ = false;
   std::string following_;  // The deployment, or its rollback.
   std::string failure_;    // Set while a rollback is being followed.
+  std::string success_;    // Set once a deployment has succeeded.
   std::optional<io::Instant> last_answer_;
   std::map<std::string, std::string> reported_;
   std::set<std::string> warned_;
