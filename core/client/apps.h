@@ -115,6 +115,7 @@ struct MarathonConfig {
   int64_t local_port_max = 0;
   int64_t decline_offer_ms = 0;
   int64_t task_launch_timeout_ms = 0;
+  bool replace_on_suspicion = false;
 
   void Read(const Field& in);
 };

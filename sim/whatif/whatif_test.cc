@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "io/status_macros.h"
 #include "sim/whatif/rehearsal.h"
 #include "sim/whatif/report/verdicts.h"
@@ -40,7 +41,8 @@ class WhatIfTest : public testing::Test {
         },
         {});
     RETURN_IF_ERROR(reader.AddFile("plans/events.yaml"));
-    const auto file = migration::ParseExport(sample_.Bytes());
+    const auto file =
+        migration::ParseExport(absl::StrReplaceAll(sample_.Bytes(), edits_));
     RETURN_IF_ERROR(file.status());
     const Snapshot snapshot = ReadSnapshot(*file);
     std::vector<Outcome> outcomes;
@@ -81,6 +83,7 @@ class WhatIfTest : public testing::Test {
   }
 
   SampleExport sample_;
+  std::map<std::string, std::string> edits_;  // Replacements in its text.
   RehearsalOptions options_;
   std::map<std::string, std::string> files_;
   Report report_;
@@ -119,6 +122,13 @@ TEST_F(WhatIfTest, LostInstancesReturnAfterThePingsAndTheMeasuredTimes) {
   options_.minimum = Minimum::Parse("0,/web=50%").value();
   EXPECT_TRUE(Gives(BELOW_MINIMUM, "- lose: rack:a"));
   EXPECT_TRUE(Gives(FINE, "- lose: node1"));
+}
+
+TEST_F(WhatIfTest, ReplacesOnSuspicionIfTheClusterDoes) {
+  sample_.AddApp("/web", {"node1", "node3"});
+  edits_[R"("mesos_role")"] = R"("replace_on_suspicion":true,"mesos_role")";
+  ASSERT_TRUE(Gives(FINE, "- lose: node1"));
+  EXPECT_LT(App("/web").recovered_at().high(), 20);
 }
 
 TEST_F(WhatIfTest, WaitsForTheUnreachableStrategy) {

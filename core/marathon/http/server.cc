@@ -40,6 +40,7 @@ void PutConfig(const Call& call, ObjectWriter& info) {
   out.PutIfSet("env_vars_prefix", engine.env_vars_prefix);
   out.Put("local_port_min", call.rules.local_port_min);
   out.Put("local_port_max", call.rules.local_port_max);
+  if (engine.replace_on_suspicion) out.Put("replace_on_suspicion", true);
   out.Put("max_instances_per_offer", engine.max_instances_per_offer);
   out.Put("decline_offer_duration", Millis(engine.decline_offer_duration));
   out.Put("min_revive_offers_interval",

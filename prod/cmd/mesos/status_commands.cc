@@ -45,7 +45,7 @@ Without HOST, shows the schedule.
   --cancel          removes hosts that are not down from the schedule
 )";
 
-// Returns whether the framework has answered.
+// Returns whether the framework can answer further requests.
 bool AddFramework(Session& session, const char* name,
                   Session::Client* framework, const cli::State& state,
                   std::vector<cli::Part>& parts) {
@@ -76,7 +76,7 @@ bool AddFramework(Session& session, const char* name,
     return false;
   }
   cli::CheckSubscription(state, parts.back());
-  return true;
+  return parts.back().health != cli::Health::kUnavailable;
 }
 
 cli::State AddMastersAndAgents(Session& session,

@@ -126,6 +126,7 @@ void MarathonSeeder::ReadOptions() {
   snapshot_.marathon.rules = migration::RulesOf(file_.marathon);
   marathon::EngineOptions& engine = snapshot_.marathon.engine;
   const auto config = client::As<client::MarathonInfo>(file_.marathon).config;
+  engine.replace_on_suspicion = config.replace_on_suspicion;
   for (const auto& [millis, value] :
        {std::pair(config.decline_offer_ms, &engine.decline_offer_duration),
         std::pair(config.task_launch_timeout_ms,
