@@ -13,11 +13,13 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/definitions/definitions.h"
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
 #include "core/client/jobs.h"
+#include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "prod/cmd/mesos/deployments.h"
 
@@ -126,11 +128,18 @@ std::vector<cli::Definition> LoadDefinitions(
   return all;
 }
 
+// Like the original, Chronos answers 400 for a job that it does not have.
+bool IsUnknownJob(const absl::Status& error) {
+  return absl::IsNotFound(error) ||
+         (client::HttpStatusOf(error) == 400 &&
+          absl::EndsWith(error.message(), " not found"));
+}
+
 DeployResult DeployJob(Session& session, const cli::Definition& job,
                        bool dry_run) {
   const std::string path = "/v1/scheduler/job/" + http::PercentEncode(job.name);
   const auto before = session.AskChronos<client::Job>({.target = path});
-  if (!before.ok() && !absl::IsNotFound(before.status())) {
+  if (!before.ok() && !IsUnknownJob(before.status())) {
     session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
                               before.status().message()));
   }

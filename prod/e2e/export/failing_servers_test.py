@@ -10,7 +10,7 @@ from prod.e2e.harness.harness import RUNFILES
 
 APPS = "/v2/quorate/apps"
 JOBS = "/v1/scheduler/jobs/summary"
-FAILURES = (401, 403, 500, 503, {}, b"", b"<html>")
+FAILURES = (400, 401, 403, 500, 503, {}, b"", b"<html>")
 
 
 class FailingServersTest(unittest.TestCase):

@@ -35,7 +35,8 @@ class OtherMarathon(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(200)
         self.end_headers()
-        self.wfile.write(b'{"apps": [{"id": "/local"}]}')
+        self.wfile.write(b'{"apps": [{"id": "/local", "status": "Running",'
+                         b' "instances": 1, "running": 1}]}')
 
 
 class DefaultPortsTest(unittest.TestCase):
