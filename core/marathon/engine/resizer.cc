@@ -13,10 +13,18 @@
 namespace quorate::marathon {
 namespace {
 
-// An offer may have only a part of a reservation that needs no change.
+// An offer may have only a part of a reservation that needs no change. If that
+// lasts, the record is wrong, as after a restore from a backup.
+constexpr io::Duration kIncompleteForGood = std::chrono::seconds(15);
+
 bool MayNeedResize(const Reservation& reservation, const RunSpec& spec) {
   return (reservation.resized || reservation.shape != ReservationShape(spec)) &&
          !Mutated(NamedBug("marathon.reservation_not_resized"));
+}
+
+bool IsIncomplete(const Rejections& reasons) {
+  return reasons[static_cast<size_t>(
+      Rejection::kNoCorrespondingReservationFound)];
 }
 
 OpenOffer WithResources(const OpenOffer& offer, const ResourceList& resources) {
@@ -29,10 +37,19 @@ OpenOffer WithResources(const OpenOffer& offer, const ResourceList& resources) {
 
 Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
                           const MatchContext& match, const OpenOffer& offer) {
-  const Reservation& reservation = context_.state.reservations.at(id);
+  Reservation& reservation = context_.state.reservations.at(id);
   const VolumeIds* ids = reservation.volume_ids.get();
-  if (!MayNeedResize(reservation, *matcher.spec()))
-    return matcher.CheckReserved(offer, id, match, ids);
+  if (!MayNeedResize(reservation, *matcher.spec())) {
+    const Rejections reasons = matcher.CheckReserved(offer, id, match, ids);
+    const io::Instant now = context_.clock.Now();
+    if (!IsIncomplete(reasons) ||
+        now - incomplete_.try_emplace(id, now).first->second <
+            kIncompleteForGood ||
+        Mutated(NamedBug("marathon.reservation_not_resized"))) {
+      return reasons;
+    }
+    reservation.resized = true;
+  }
   OpenOffer trial = offer;
   ResourceList resized;
   Operations unused;
@@ -48,6 +65,7 @@ Allocation Resizer::Take(const std::string& id, const Matcher& matcher,
                          const LaunchSettings& settings, OpenOffer& offer,
                          Operations* operations) {
   deadlines_.erase(id);
+  incomplete_.erase(id);
   Reservation& reservation = context_.state.reservations.at(id);
   const VolumeIds* ids = reservation.volume_ids.get();
   const RunSpec& spec = *matcher.spec();
@@ -67,8 +85,7 @@ Allocation Resizer::Take(const std::string& id, const Matcher& matcher,
 void Resizer::AwaitRoom(const Reservation& reservation, Rejections reasons) {
   const Workload& workload = context_.state.WorkloadFor(reservation.spec_id);
   if (!workload.verifying || deadlines_.contains(reservation.id) ||
-      reasons[static_cast<size_t>(
-          Rejection::kNoCorrespondingReservationFound)]) {
+      IsIncomplete(reasons)) {
     return;
   }
   std::vector<std::string> names;

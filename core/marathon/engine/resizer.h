@@ -37,6 +37,8 @@ class Resizer {
 
   Context& context_;
   std::map<std::string, io::Timer> deadlines_;  // By reservation id.
+  // Since when offers have had too little of an unchanged reservation.
+  std::map<std::string, io::Instant> incomplete_;
 };
 
 }  // namespace quorate::marathon

@@ -41,7 +41,11 @@ std::optional<TaskIdParts> ParseTaskId(absl::string_view task_id) {
   if (id.form != client::TaskId::Form::kMarathon ||
       id.instance.size() != kUuidBytes)
     return std::nullopt;
-  return TaskIdParts{.spec_id = id.AppId(), .instance_id = id.InstanceId()};
+  int incarnation = 0;
+  if (!absl::SimpleAtoi(task_id.substr(task_id.rfind('.') + 1), &incarnation)) {
+    incarnation = 0;
+  }
+  return TaskIdParts{id.AppId(), id.InstanceId(), incarnation};
 }
 
 }  // namespace quorate::marathon

@@ -26,7 +26,8 @@ def store(revision, instances=1):
 
 
 class VolumesTest(fixture.MarathonTest):
-    AGENT_FLAGS = ("--container_disk_watch_interval=200ms",)
+    AGENT_FLAGS = ("--isolation=disk/du",
+                   "--container_disk_watch_interval=200ms",)
 
     def tearDown(self):
         super().tearDown()

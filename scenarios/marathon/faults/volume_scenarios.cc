@@ -441,6 +441,19 @@ SCENARIO(MarathonVolumes, AnInstanceIsResizedWithItsData) {
   }
 }
 
+// As after a restore from a backup that precedes the deletion.
+SCENARIO(MarathonVolumes, AReservationThatIsSmallerThanItsRecordIsRepaired) {
+  VolumeSetup s(world, 1, StoreOrPod(world));
+  const std::set<std::string> first = s.Running();
+  s.Delete();
+  REQUIRE_NOW(s.master.Reserved("mem") == 0);
+  const_cast<marathon::State*>(s.marathon.state())
+      ->reservations.at(*first.begin())
+      .resized = false;
+  s.Put(s.app);
+  EXPECT_SOON(s.Running() == first, 3min);
+}
+
 SCENARIO(MarathonVolumes, AResizeWithoutRoomIsRolledBack) {
   VolumeSetup s(world, 1);
   const std::set<std::string> first = s.Running();
