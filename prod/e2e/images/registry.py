@@ -91,6 +91,7 @@ def _write_layout(
         "architecture": "amd64",
         "config": config,
         "rootfs": {"type": "layers", "diff_ids": ids},
+        "history": [{"created": "2020-01-01T00:00:00Z"} for _ in layers],
     }
     manifest = {
         "schemaVersion": 2,
