@@ -134,7 +134,9 @@ class Agent::Core final : private Registration::Listener,
 
   // Registration::Listener
   void Describe(wire::ReregisterAgent* message) override;
-  bool CanDescribe() const override { return !operations_.busy(); }
+  bool CanDescribe() const override {
+    return !operations_.busy() && disk_.has_measured();
+  }
   void DescribeCondition(wire::Pong* pong) const override {
     if (disk_.full()) *pong->mutable_full_disk() = *disk_.full();
   }

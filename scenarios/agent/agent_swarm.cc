@@ -24,7 +24,8 @@ sim::Plan DrawAgentPlan(uint64_t seed) {
   plan.Add({"crashes-in-a-row", Kind::kSize, 1 + random->Below(4), 1, 100});
   for (const char* knob :
        {"power-loss-percent", "sync-error-percent", "disk-full-percent",
-        "pause-percent", "stand-in-kill-percent", "unacknowledged-percent"}) {
+        "pause-percent", "stand-in-kill-percent", "unacknowledged-percent",
+        "late-power-loss-percent"}) {
     const uint64_t percent = random->Below(50);
     plan.Add({knob, Kind::kStrength, random->Below(2) * percent, 0, 100});
   }
@@ -136,6 +137,10 @@ class AgentSwarm {
     }
     world_.RunUntil([this] { return !w_.agent_process->alive(); }, 1s);
     w_.agent_host.files().failing_syncs = 0;
+    // This may tear what the dead agent has not synced.
+    if (plan_.at("late-power-loss-percent") > 0 &&
+        Draw("late-power-loss-percent") && w_.agent_host.has_power())
+      w_.agent_host.LosePower();
     Restart(downtime);
   }
 

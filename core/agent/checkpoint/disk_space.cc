@@ -48,6 +48,7 @@ absl::StatusOr<DiskSpace> DiskSpace::Of(io::Disk& disk,
 }
 
 double DiskSpace::ShareUsed() const {
+  if (Shortage(kRecoveryFactor) != nullptr) return 1;
   return std::max(bytes.ShareUsed(), inodes.ShareUsed());
 }
 

@@ -29,10 +29,15 @@ struct DiskSupply {
 };
 
 struct DiskSpace {
+  // A full disk must regain this multiple of its minimum, so that it does not
+  // flap.
+  static constexpr uint64_t kRecoveryFactor = 2;
+
   // Measures the file system of `path`. It blocks.
   static absl::StatusOr<DiskSpace> Of(io::Disk& disk, const std::string& path);
 
-  // Returns the share of the fuller supply.
+  // Returns the share of the fuller supply, or 1 if launches may be waiting for
+  // space.
   double ShareUsed() const;
   // Returns a supply that has less than `factor` times its minimum, or null.
   const DiskSupply* Shortage(uint64_t factor = 1) const;

@@ -108,6 +108,10 @@ void CommandTask::Restore(const TaskRecord& saved, bool exited) {
   if (task().state == mesos::v1::TASK_KILLING && !progress.has_kill()) {
     progress.mutable_kill()->set_start_time(now);
     progress.mutable_kill()->set_grace_ns(runner().Grace().count());
+    const int64_t limit = task().info.max_completion_time().nanoseconds();
+    progress.mutable_kill()->set_timed_out(
+        limit > 0 && progress.has_start_time() &&
+        now - progress.start_time() >= limit);
   }
   runner().Restore(std::move(progress));
 }

@@ -15,9 +15,6 @@ constexpr io::Duration kMeasureInterval = std::chrono::seconds(5);
 constexpr io::Duration kSearchInterval = std::chrono::minutes(1);
 // A task that uses less of the disk is not named.
 constexpr uint64_t kNotablePercent = 5;
-// A full disk must regain this multiple of its minimum, so that it does not
-// flap.
-constexpr uint64_t kRecoveryFactor = 2;
 
 }  // namespace
 
@@ -50,6 +47,7 @@ void DiskMonitor::Measure() {
       },
       [this, space] {
         is_measuring_ = false;
+        has_measured_ = true;
         timer_ = context_.environment.clock().RunAfter(kMeasureInterval,
                                                        [this] { Measure(); });
         if (space->ok()) return OnMeasured(**space);
@@ -59,7 +57,8 @@ void DiskMonitor::Measure() {
 
 void DiskMonitor::OnMeasured(const DiskSpace& space) {
   const bool was_full = full_.has_value();
-  const DiskSupply* shortage = space.Shortage(was_full ? kRecoveryFactor : 1);
+  const DiskSupply* shortage =
+      space.Shortage(was_full ? DiskSpace::kRecoveryFactor : 1);
   // A quota can refuse writes although the file system has space.
   const absl::Status& blocked = context_.store.blocked();
   if (shortage == nullptr && blocked.ok()) {

@@ -37,6 +37,7 @@ class DiskMonitor {
   // Call it once the work directory is locked.
   void Start();
 
+  bool has_measured() const { return has_measured_; }
   // Has a value while the disk is too full for launches.
   const std::optional<wire::FullDisk>& full() const { return full_; }
 
@@ -48,6 +49,7 @@ class DiskMonitor {
 
   const Context context_;
   std::optional<wire::FullDisk> full_;
+  bool has_measured_ = false;
   bool is_measuring_ = false;
   bool is_searching_ = false;
   io::Instant next_search_ = io::Instant::min();
