@@ -325,6 +325,9 @@ SCENARIO(Canary, AForcedChangeNeverSpreadsAVersionThatWasNotPromoted) {
   c.Put("/web", "'instances': 4", "?force=true");
   world.RunFor(1min);
   EXPECT_NOW(IsHeld(c));
+  EXPECT_NOW(StrContains(
+      c.Call("PUT", "/v2/apps/web?dryRun=true", "{'instances': 0}").body,
+      "gives up the upgrade"));
   const std::string third = c.Put("/web", WithCanary(3), "?force=true");
   EXPECT_SOON(IsHeld(c) && c.Count("/web", "3") == 1, 30s);
   c.Running("/web", "3").front()->env["STATUS"] = "500";

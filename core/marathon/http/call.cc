@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/takeover.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
 #include "core/marathon/http/responses.h"
@@ -227,8 +228,14 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
   const absl::StatusOr<Change> change =
       bound(state.catalog, call.engine.NextVersion());
   if (!change.ok()) return ErrorResponse(change.status());
-  const WarningsById warnings =
+  WarningsById warnings =
       ForCaller(call, FindWarnings(state, *change, IdsSentBy(call, *change)));
+  const Takeover takeover = PlanTakeover(state, *change, /*verify=*/false);
+  for (const auto& [id, entry] : takeover.abandoned.specs) {
+    warnings[id].notes.emplace_back(
+        "Stopping it gives up the upgrade that was not promoted, and restores "
+        "the earlier definition.");
+  }
   http::Response response = ObjectResponse([&](ObjectWriter& out) {
     WriteDryRun(state, *change, warnings, out);
     out.Put("volumeRetentionSeconds",

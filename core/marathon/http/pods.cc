@@ -90,7 +90,11 @@ http::Response PutPod(const Call& call) {
       [&](const EditContext& context) {
         return UpdatePod(context, call.id, call.body);
       },
-      [&](const Submitted&) { return Definition(FindPod(call)); });
+      [&](const Submitted& submitted) {
+        const auto& changed = submitted.change->specs;
+        return Definition(changed.contains(call.id) ? changed.at(call.id).after
+                                                    : FindPod(call));
+      });
 }
 
 http::Response DeletePod(const Call& call) {
