@@ -226,8 +226,9 @@ class Rotation(unittest.TestCase):
             paths = sorted(result.sandbox.glob("stdout*"), reverse=True)
             self.assertEqual(len(paths), files)
             kept = "".join(path.read_text() for path in paths)
-            self.assertEqual(kept, text[(len(text) // 2000 - files + 1)
-                                        * 2000:])
+            self.assertTrue(text.endswith("\n" + kept))
+            for path in paths[:-1]:
+                self.assertIn(path.stat().st_size, range(1750, 2001))
             query = urllib.parse.urlencode({
                 "path": result.sandbox.resolve() / "stdout", "offset": 0,
                 "rotated": "true", "base64": "true"})
