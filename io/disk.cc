@@ -31,7 +31,9 @@ absl::Status Disk::WriteFileDurably(const std::string& path,
   absl::Status status = (*file)->WriteAt(0, content);
   if (status.ok()) status = (*file)->Sync();
   if (status.ok()) status = Rename(temporary, path);
-  if (status.ok()) status = SyncDirectory(path.substr(0, path.rfind('/')));
+  const size_t slash = path.rfind('/');
+  if (status.ok())
+    status = SyncDirectory(slash == 0 ? "/" : path.substr(0, slash));
   return status;
 }
 
