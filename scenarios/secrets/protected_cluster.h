@@ -4,6 +4,8 @@
 #ifndef QUORATE_SCENARIOS_SECRETS_PROTECTED_CLUSTER_H_
 #define QUORATE_SCENARIOS_SECRETS_PROTECTED_CLUSTER_H_
 
+#include <glog/logging.h>
+
 #include <functional>
 #include <map>
 #include <memory>
@@ -274,7 +276,12 @@ class ProtectedCluster {
       flags.security = std::make_shared<auth::Config>(config);
       flags.held_secrets_dir = kHeldDirectory;
     });
-    agent().files().MakeDirectories(kHeldDirectory, {}).IgnoreError();
+    // The real agent's main creates it after each boot.
+    sim::FileSystem& files = agent().files();
+    CHECK(files.MakeDirectories(kHeldDirectory, {}).ok());
+    for (const char* parent : {"/", "/run", "/run/mesos"}) {
+      CHECK(files.SyncDirectory(*files.Find(parent, true).value()).ok());
+    }
     agent().Kill();
     agent().Restart();
     on_command_ = agent().containers().on_command;

@@ -48,6 +48,7 @@ class SecretSwarm {
     faults_.Recur("deploy", [this](io::Random& random) { Deploy(random); });
     faults_.Run();
     c_.AwaitAnswers();
+    AwaitChecks();
     c_.Insist({"DELETE", "/v2/groups/?force=true"});
     for (int i = 0; i < kSecrets; ++i) AwaitDelivery(i);
     CheckValues();
@@ -118,6 +119,20 @@ class SecretSwarm {
               ignore);
     }
     c_.Send(marathon, NewApp(random.Below(kSecrets)), ignore);
+  }
+
+  // A check does not start if its secret cannot be resolved.
+  void AwaitChecks() {
+    const json::Value list = c_.Insist({"GET", "/v2/apps"});
+    for (const json::Value& app : list["apps"].items()) {
+      const std::string id(app["id"].AsString());
+      const auto& seen = c_.passwords[id];
+      const size_t before = seen.size();
+      if (!world_.RunUntil([&] { return seen.size() > before; },
+                           sim::Cluster::kSettleBound)) {
+        return world_.FailStuck("the health checks no longer run for " + id);
+      }
+    }
   }
 
   void AwaitDelivery(size_t secret) {

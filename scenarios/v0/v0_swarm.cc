@@ -21,6 +21,24 @@ sim::Plan DrawV0Plan(uint64_t seed) {
   return plan;
 }
 
+// An agent waits for a lost executor for longer than the other tasks run.
+void CheckCrashesEndNoTask(sim::World& world, sim::Cluster& cluster) {
+  const auto random = world.NewRandom("agent crashes");
+  cluster.framework().Launch("service", "sleep 100000");
+  cluster.AwaitTask("service", "TASK_RUNNING", sim::Cluster::kLaunchBound);
+  for (uint64_t left = 1 + random->Below(4); left > 0; --left) {
+    for (sim::AgentNode* agent : cluster.agents()) agent->Kill();
+    world.RunFor(random->Between(1ms, 2s));
+    for (sim::AgentNode* agent : cluster.agents()) agent->Restart();
+    world.RunFor(sim::DrawFaultDuration(*random) / 10);
+  }
+  world.RunFor(2min);
+  cluster.AwaitSettled();
+  if (cluster.framework().Ended("service")) {
+    world.Fail("a task has ended because its agent crashed");
+  }
+}
+
 void RunV0Swarm(sim::World& world, const sim::Plan& plan) {
   sim::ClusterOptions options = AnyElection(world);
   options.agents = static_cast<int>(plan.at("agents"));
@@ -44,6 +62,7 @@ void RunV0Swarm(sim::World& world, const sim::Plan& plan) {
   faults.Run();
   cluster.AwaitService();
   cluster.AwaitSettled();
+  CheckCrashesEndNoTask(world, cluster);
 }
 
 const Registration v0_swarm({"Swarm.V0", nullptr, DrawV0Plan, RunV0Swarm});

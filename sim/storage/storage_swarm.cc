@@ -115,6 +115,11 @@ class StorageSwarm {
     });
     OnAnyVolume("destroy-volume",
                 [](Volume& volume, io::Random&) { volume.wanted = false; });
+    // Few other crashes fall between the record of a DESTROY and its deletion.
+    OnAnyVolume("destroy-and-crash", [](Volume& volume, io::Random& random) {
+      volume.wanted = false;
+      volume.agent->DieAtDiskCall(1 + random.Below(12), /*power=*/false);
+    });
   }
 
   void Create(io::Random& random) {
@@ -240,6 +245,7 @@ Plan DrawStoragePlan(uint64_t seed) {
   plan.Add({"acl-change", Kind::kWork, random->Below(3) == 0 ? changes : 0, 0,
             10000});
   DrawRecoveryKnobs(*random, plan);
+  plan.Add({"destroy-and-crash", Kind::kWork, random->Below(100), 0, 10000});
   return plan;
 }
 

@@ -41,25 +41,42 @@ class DnsSwarm : private MarathonSetup {
     AwaitExact("steady");
     faults_.Add(cluster.masters());
     faults_.Add(cluster.added_nodes());
-    faults_.Recur("deploy", [this](io::Random& random) {
-      TestApp app{
-          .id = AnyApp(random), .revision = ++revisions_, .balanced = true};
-      app.instances = static_cast<int>(random.Below(3));
-      marathon.Put(group.Any(random), app, /*force=*/true);
-    });
-    faults_.Recur("delete-app", [this](io::Random& random) {
-      const std::string id = AnyApp(random);
-      marathon.Delete(group.Any(random), id, /*force=*/true);
-    });
+    faults_.Recur("deploy", [this](io::Random& random) { PutAny(random); });
+    faults_.Recur("delete-app",
+                  [this](io::Random& random) { DeleteAny(random); });
     LookUp();
     faults_.Run();
+    AwaitAllExact();
+
+    // A later change repairs a missed one, so the last falls into an outage.
+    cluster.Cut({dns_}, cluster.Others(dns_));
+    world.RunFor(random->Between(0s, 10s));
+    random->Below(2) == 0 ? PutAny(*random) : DeleteAny(*random);
+    world.RunFor(random->Between(0s, 60s));
+    cluster.Heal();
+    AwaitAllExact();
+  }
+
+ private:
+  void PutAny(io::Random& random) {
+    TestApp app{
+        .id = AnyApp(random), .revision = ++revisions_, .balanced = true};
+    app.instances = static_cast<int>(random.Below(3));
+    marathon.Put(group.Any(random), app, /*force=*/true);
+  }
+
+  void DeleteAny(io::Random& random) {
+    const std::string id = AnyApp(random);
+    marathon.Delete(group.Any(random), id, /*force=*/true);
+  }
+
+  void AwaitAllExact() {
     EXPECT_SOON(client.in_flight() == 0, 2 * sim::ApiClient::kTimeout);
     cluster.AwaitSettled();
     AwaitExact("steady");
     for (int i = 0; i < kChangingApps; ++i) AwaitExact(absl::StrCat("app", i));
   }
 
- private:
   static std::string AnyApp(io::Random& random) {
     return absl::StrCat("/app", random.Below(kChangingApps));
   }
