@@ -65,6 +65,7 @@ TEST(ExportFileTest, ReadsTheExportOfVersion3) {
   const absl::StatusOr<Export> file = ParseExport(bytes);
   ASSERT_TRUE(file.ok()) << file.status();
   EXPECT_EQ(file->tasks.size(), 5);
+  EXPECT_EQ(CheckRecords(*file), absl::OkStatus());
   EXPECT_EQ(file->pod_instances.size(), 1);
   EXPECT_EQ(file->deployments.size(), 2);
   EXPECT_EQ(file->jobs.size(), 3);
