@@ -82,7 +82,8 @@ def placed_by_marathon(nodes: list[Shape], tasks: list[Shape],
             answer = request(port, "PUT", "/v2/apps",
                              list(itertools.islice(apps, batch)))
             refused = first_refused(port, answer["deploymentId"])
-        return refused
+    assert refused is not None
+    return refused
 
 
 def main() -> None:
