@@ -117,6 +117,17 @@ std::string ProblemOf(const Instance& instance) {
   return StrCat("not yet up for ", WholeSeconds(MinUptimeOf(spec)), " s");
 }
 
+// Why some of `instances` are unconfirmed.
+const char* DoubtAbout(const InstanceSet& instances) {
+  for (const auto& [id, instance] : instances.all()) {
+    if (instance.suspicion != Suspicion::kNone ||
+        instance.unanswered_probes > 0) {
+      return "in doubt because of a silent host";
+    }
+  }
+  return "being reconciled";
+}
+
 std::string HoldReason(const Workload& workload) {
   const CanaryPolicy policy = CanaryPolicyOf(*workload.active);
   std::string reason = StrCat("held at ", policy.instances,
@@ -174,14 +185,7 @@ std::string WaitReason(const State& state, const Workload& workload,
     }
   }
   if (const int count = instances.Count(Availability::kUnconfirmed)) {
-    const bool silent =
-        std::ranges::any_of(instances.all(), [](const auto& entry) {
-          return entry.second.suspicion != Suspicion::kNone ||
-                 entry.second.unanswered_probes > 0;
-        });
-    parts.push_back(StrCat(
-        InstancesAre(count),
-        silent ? " in doubt because of a silent host" : " being reconciled"));
+    parts.push_back(StrCat(InstancesAre(count), " ", DoubtAbout(instances)));
   }
   if (const int count = instances.Count(Availability::kLeaving)) {
     parts.push_back(StrCat(InstancesAre(count), " due to move"));

@@ -54,15 +54,14 @@ class Partitions:
             load.await_progress()
 
     def test_a_leader_without_agents_hands_over(self):
+        # The scripted agents of a load would outnumber those that are cut off.
         cluster = self.begin()
-        with self.load(cluster) as load:
-            old = cluster.await_leader()
-            cluster.cut([old], cluster.agents)
-            await_true("the leader hands over",
-                       lambda: "cannot reach most agents" in old.log(), 70)
-            load.await_progress()
-            self.assertIsNot(cluster.await_leader(), old)
-            cluster.heal()
+        old = cluster.await_leader()
+        cluster.cut([old], cluster.agents)
+        cluster.await_leader(other_than=old)
+        cluster.await_agents()
+        self.assertIn("cannot reach most agents", old.log())
+        self.assertNotIn("marking agent", old.log())
 
     def test_one_way(self):
         cluster = self.begin()
