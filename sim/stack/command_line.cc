@@ -85,6 +85,12 @@ CommandLine::Answer CommandLine::Send(const FrameworkHostGroup& group,
                                       const std::string& as,
                                       const http::Request& request) {
   Client client = NewClient(group, as);
+  // A command looks its subject up first, and so finds a server that answers.
+  if (request.method != "GET") {
+    const Answer rights = Await<json::Value>(
+        [&](auto done) { client.Read({.target = "/quorate/rights"}, done); });
+    if (absl::IsDeadlineExceeded(rights.status())) return rights.status();
+  }
   return Await<json::Value>([&](auto done) {
     request.method == "GET" ? client.Read(request, done)
                             : client.Write(request, done);
@@ -224,6 +230,14 @@ Exit CommandLine::Promote(const std::string& app, bool force) {
     return Follow(
         {.method = "POST",
          .target = "/v2/quorate/promote" + app + (force ? "?force=true" : "")});
+  });
+}
+
+Exit CommandLine::RestoreVolume(const std::string& app) {
+  return Run("volume restore " + app, [&] {
+    return Submit(
+        {"/v2/quorate/volumes" + app + "::restore?", "", {app}, "POST"},
+        {.verify = true});
   });
 }
 

@@ -56,6 +56,7 @@ class CommandLine {
   Exit Delete(const std::string& app, const DeployOptions& options);
   Exit Rollback(const std::string& app, const DeployOptions& options);
   Exit Promote(const std::string& app, bool force);
+  Exit RestoreVolume(const std::string& app);
   // Calls `on_unmoved` before it kills services that it has not moved: with
   // `now`, or after a warning that no Marathon answers.
   Exit Drain(const Host& agent, bool now,

@@ -40,13 +40,14 @@ std::string CommonMembers(const std::string& id, const App& app) {
 
 std::string AppJson(const std::string& id, const App& app) {
   std::string json = absl::Substitute(
-      R"({$0,"cpus":0.1,"mem":32,"instances":$1,"cmd":"$2",)"
+      R"({$0,"cpus":0.1,"mem":$7,"instances":$1,"cmd":"$2",)"
       R"("portDefinitions":[{"port":$3}],"upgradeStrategy":$4,)"
       R"("healthChecks":[{$5,$6}])",
       CommonMembers(id, app), app.instances, CommandOf(app), app.service_port,
       UpgradeOf(app), kCheckTimes,
       app.probed ? R"("protocol":"HTTP")"
-                 : R"("protocol":"MESOS_HTTP","delaySeconds":2)");
+                 : R"("protocol":"MESOS_HTTP","delaySeconds":2)",
+      app.memory);
   if (app.has_volume) {
     json += R"(,"role":"shop","container":{"type":"MESOS","volumes":[)"
             R"({"containerPath":"data","mode":"RW","persistent":{"size":8}}]})";
@@ -61,11 +62,11 @@ std::string PodJson(const std::string& id, const App& pod) {
   return absl::Substitute(
       R"({$0,"scaling":{"kind":"fixed","instances":$1},)"
       R"("scheduling":{"upgrade":$2},"containers":[{"name":"main",)"
-      R"("resources":{"cpus":0.1,"mem":32},"exec":{"command":{"shell":"$3"}},)"
+      R"("resources":{"cpus":0.1,"mem":$5},"exec":{"command":{"shell":"$3"}},)"
       R"("endpoints":[{"name":"http","hostPort":0}],)"
       R"("healthCheck":{"http":{"endpoint":"http"},"delaySeconds":2,$4}}]})",
       CommonMembers(id, pod), pod.instances, UpgradeOf(pod), CommandOf(pod),
-      kCheckTimes);
+      kCheckTimes, pod.memory);
 }
 
 }  // namespace

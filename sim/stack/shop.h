@@ -22,6 +22,7 @@ struct App {
 
   int revision = 1;
   int instances = 1;
+  int memory = 32;  // In MiB.
   int service_port = 0;
   double minimum_health = 1;
   double over_capacity = 1;

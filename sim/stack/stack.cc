@@ -64,6 +64,14 @@ std::optional<Apps> Stack::SettledApps() {
   return *apps;
 }
 
+bool Stack::IsSound() {
+  const auto works = [](const auto& app) {
+    return app.second.defect == App::Defect::kNone;
+  };
+  return std::ranges::count_if(SettledApps().value_or(Apps()), works) ==
+         std::ssize(shop.file);
+}
+
 void Feature::ExpectSuccess(const Exit& exit) {
   if (exit.status.ok()) return;
   // A fault that has only just made the command fail is seen at the next tick.

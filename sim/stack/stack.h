@@ -33,6 +33,8 @@ struct Stack {
   absl::StatusOr<Apps> StoredApps();
   // The same, if the cluster is able and lists no deployment.
   std::optional<Apps> SettledApps();
+  // Whether all apps of the file are settled, and none has a defect.
+  bool IsSound();
 
   World& world;
   const Plan& plan;

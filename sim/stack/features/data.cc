@@ -15,6 +15,11 @@ class Data final : public Feature {
  public:
   using Feature::Feature;
 
+  std::vector<Operation> Operations() override {
+    return {{"restore-volume",
+             [this](io::Random& random) { DeleteAndRestore(random); }}};
+  }
+
   void Tick() override {
     const int port = stack_.shop.file.at(kDb).service_port;
     const auto servers = stack_.product.balancer.Servers()[port];
@@ -44,6 +49,16 @@ class Data final : public Feature {
  private:
   static std::string VolumeOf(const Instance& db) {
     return db.spec.directory + "/data";
+  }
+
+  void DeleteAndRestore(io::Random& random) {
+    const bool was_sound = stack_.IsSound();
+    stack_.shop.Allow(kDb, 0);
+    const Exit deletion =
+        stack_.mesos.Delete(kDb, {.force = true, .verify = true});
+    stack_.world.RunFor(random.Between(0s, 20s));
+    const Exit restore = stack_.mesos.RestoreVolume(kDb);
+    if (was_sound && deletion.status.ok()) ExpectSuccess(restore);
   }
 
   absl::Status Commit(const Instance& db, const std::string& row) {

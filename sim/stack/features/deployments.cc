@@ -69,7 +69,9 @@ class Deployments final : public Feature {
   void Upgrade(io::Random& random) {
     ++revision_;
     for (auto& [id, app] : stack_.shop.file) {
-      if (random.Below(3) < (app.has_volume ? 1 : 2)) app.revision = revision_;
+      if (random.Below(3) >= (app.has_volume ? 1 : 2)) continue;
+      app.revision = revision_;
+      if (stack_.plan.at("resize") != 0) app.memory = 32 << revision_ % 3;
     }
     const DeployOptions flags = DrawFlags(random);
     const bool is_unlocked = flags.force || stack_.SettledApps();

@@ -57,8 +57,9 @@ class DiskHog final : public Feature {
     stack_.world.RunFor(random.Between(70s, 2min));
     const bool says_healthy =
         cli::WorstHealth(stack_.mesos.Status()) == cli::Health::kHealthy;
-    const bool are_connected = AreAgentsConnected();
+    const bool were_connected = AreAgentsConnected();
     Delete();
+    const bool are_connected = were_connected && AreAgentsConnected();
     if (!is_only_fault()) return;
     if (!are_connected || may_exist_ ||
         !stack_.instances.Running(kHog).empty()) {

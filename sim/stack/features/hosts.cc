@@ -1,6 +1,6 @@
 // The operator drains hosts, loses them, and reads `mesos status`.
 //
-// * After a drain has exited with 0, nothing runs on the host.
+// * A drain of a calm cluster succeeds. After exit status 0, the host is empty.
 // * The instances of a dead host are replaced in time, unless they have
 // volumes.
 // * The status is not "healthy" while a server has long been down, and it is
@@ -8,6 +8,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "sim/stack/features/features.h"
 
@@ -50,6 +51,7 @@ class Hosts final : public Feature {
   // One agent is drained at a time, so the others have room.
   void Drain(io::Random& random) {
     if (stack_.drained != nullptr) return Reactivate();
+    const bool was_sound = stack_.IsSound();
     stack_.drained = &AnyAgent(random);
     const bool at_once = random.Below(4) == 0 && stack_.plan.at("force") != 0;
     stack_.shop.Allow(kDb, 0);
@@ -61,11 +63,19 @@ class Hosts final : public Feature {
         Fail("a drain exits with 0, but ", each.ToString(), " still runs");
       }
     }
+    if (!exit.status.ok() && was_sound &&
+        stack_.outages.CalmSince(exit.began)) {
+      Fail("a drain fails without a cause: ", exit.message);
+    }
     if (random.Below(3) != 0) Reactivate();
   }
 
   void Reactivate() {
-    if (!stack_.mesos.Reactivate(*stack_.drained).status.ok()) return;
+    const Exit exit = stack_.mesos.Reactivate(*stack_.drained);
+    // The drain may not have begun, or an earlier answer may have been lost.
+    if (!exit.status.ok() &&
+        !absl::StrContains(exit.message, "is not deactivated"))
+      return;
     stack_.world.RunFor(30s);  // The database returns to its volume.
     stack_.drained = nullptr;
   }
