@@ -128,6 +128,20 @@ const char* DoubtAbout(const InstanceSet& instances) {
   return "being reconciled";
 }
 
+// Empty if the workload's action is in the running step, and has finished
+// before the others.
+std::string OtherStepReason(const State& state, const Workload& workload) {
+  const auto& [plan, step] = state.deployments.at(workload.deployment_id);
+  for (const std::string& id : plan->awaited) {
+    if (state.deployments.contains(id))
+      return StrCat("its deployment waits for deployment ", id);
+  }
+  return std::ranges::binary_search(plan->steps.at(step), workload.id, {},
+                                    &Action::id)
+             ? ""
+             : "its deployment is at another step";
+}
+
 std::string HoldReason(const Workload& workload) {
   const CanaryPolicy policy = CanaryPolicyOf(*workload.active);
   std::string reason = StrCat("held at ", policy.instances,
@@ -154,16 +168,8 @@ std::string RoleObstacle(const State& state, const std::string& role) {
 std::string WaitReason(const State& state, const Workload& workload,
                        io::Instant now) {
   if (!workload.deployment_id.empty() && !workload.deploying) {
-    const Deployment& deployment = state.deployments.at(workload.deployment_id);
-    for (const std::string& id : deployment.plan->awaited) {
-      if (state.deployments.contains(id))
-        return StrCat("its deployment waits for deployment ", id);
-    }
-    // An action of the running step may have finished before the others.
-    if (!std::ranges::binary_search(deployment.plan->steps.at(deployment.step),
-                                    workload.id, {}, &Action::id)) {
-      return "its deployment is at another step";
-    }
+    std::string reason = OtherStepReason(state, workload);
+    if (!reason.empty()) return reason;
   }
   const InstanceSet& instances = workload.instances;
   std::vector<std::string> parts;

@@ -50,6 +50,14 @@ std::string Text(const Backends::Servers& by_port) {
 }  // namespace
 
 void Backends::Observe(const marathon::State& state) {
+  std::set<int> assigned;
+  for (const auto& [id, spec] : state.catalog.specs()) {
+    for (const int port : marathon::ServicePorts(*spec)) {
+      if (assigned.insert(port).second) continue;
+      return world_.Fail(absl::StrCat(id, " shares the service port ", port,
+                                      " with another app"));
+    }
+  }
   for (auto& [port, servers] : Wanted(state)) once_healthy_.merge(servers);
 }
 

@@ -1,6 +1,7 @@
 // Compares the servers of a load balancer with Marathon's state:
 //
 // * an instance never gets traffic before a leader has found it healthy;
+// * no two apps have the same service port, given that none names one;
 // * once all is quiet, exactly the healthy instances get traffic.
 //
 // It covers the first port of the apps that have the label HAPROXY_GROUP.
