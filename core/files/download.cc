@@ -12,6 +12,8 @@ namespace {
 
 // How long to wait when the peer has not taken what was sent.
 constexpr io::Duration kPace = std::chrono::milliseconds(20);
+// A peer that takes nothing for this long loses its place among the transfers.
+constexpr io::Duration kStalledTransferTimeout = std::chrono::minutes(5);
 constexpr uint64_t kPieceBytes = 1 << 18;
 
 http::Headers HeadersOf(const Download& download) {
@@ -53,7 +55,12 @@ class Transfers::Transfer {
   }
 
   void Continue() {
-    if (stream_->queued_bytes() >= kPieceBytes) {
+    const size_t queued = stream_->queued_bytes();
+    if (std::exchange(last_queued_, queued) != queued)
+      last_progress_ = clock_.Now();
+    if (queued >= kPieceBytes) {
+      if (clock_.Now() - last_progress_ >= kStalledTransferTimeout)
+        return EndLater();
       timer_ = clock_.RunAfter(kPace, [this] { Continue(); });
       return;
     }
@@ -76,6 +83,8 @@ class Transfers::Transfer {
   const std::function<void()> on_end_;
   const std::unique_ptr<Download> download_;
   uint64_t offset_ = 0;
+  size_t last_queued_ = 0;
+  io::Instant last_progress_;
   std::string piece_;
   bool ending_ = false;
   const std::unique_ptr<http::Stream> stream_;

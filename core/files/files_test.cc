@@ -172,7 +172,7 @@ class InlineWorkQueue final : public io::WorkQueue {
 // Time stands still until a test lets due timers run.
 class ManualClock final : public io::Clock {
  public:
-  io::Instant Now() const override { return {}; }
+  io::Instant Now() const override { return now_; }
   io::WallTime WallNow() const override { return {}; }
   void RunPending() {
     while (!timers_.empty()) {
@@ -183,13 +183,18 @@ class ManualClock final : public io::Clock {
   }
 
  protected:
-  uint64_t Schedule(io::Duration, std::function<void()> callback) override {
-    timers_[++last_] = std::move(callback);
+  uint64_t Schedule(io::Duration delay,
+                    std::function<void()> callback) override {
+    timers_[++last_] = [this, delay, callback = std::move(callback)] {
+      now_ += delay;
+      callback();
+    };
     return last_;
   }
   void Cancel(uint64_t id) override { timers_.erase(id); }
 
  private:
+  io::Instant now_;
   uint64_t last_ = 0;
   std::map<uint64_t, std::function<void()>> timers_;
 };
@@ -218,6 +223,7 @@ struct Answer {
   std::optional<http::Response> response;
   int pieces = 0;
   bool closed = false;
+  size_t unread = 0;
 };
 
 class AnswerStream final : public http::Stream {
@@ -228,7 +234,7 @@ class AnswerStream final : public http::Stream {
     absl::StrAppend(&answer_.response->body, bytes);
     return true;
   }
-  size_t queued_bytes() const override { return 0; }
+  size_t queued_bytes() const override { return answer_.unread; }
   void Close() override { answer_.closed = true; }
   void OnClosed(std::function<void()>) override {}
   void OnWritable(std::function<void()>) override {}
@@ -273,8 +279,8 @@ class FilesTest : public testing::Test {
     return *answer.response;
   }
 
-  Answer GetAnswer(const std::string& target) {
-    Answer answer;
+  Answer GetAnswer(const std::string& target, size_t unread = 0) {
+    Answer answer{.unread = unread};
     http::Request request;
     absl::StatusOr<http::Target> parsed = http::ParseTarget(target);
     request.path = parsed->path;
@@ -495,6 +501,15 @@ TEST_F(FilesTest, LargeDownloadsArePiecewise) {
   EXPECT_EQ(answer.response->body, content);
   EXPECT_GT(answer.pieces, 2);
   EXPECT_TRUE(answer.closed);
+}
+
+TEST_F(FilesTest, ADownloadThatNobodyReadsIsCut) {
+  environment_.disk().AddFile("/work/run1/big", std::string(3 << 20, 'x'));
+  const Answer answer =
+      GetAnswer("/files/download?path=/sandbox/big", /*unread=*/1 << 20);
+  EXPECT_EQ(environment_.clock().Now(), io::Instant(std::chrono::minutes(5)));
+  EXPECT_EQ(answer.pieces, 1);
+  EXPECT_FALSE(answer.closed);
 }
 
 TEST(ModeTextTest, LooksLikeLs) {
