@@ -140,6 +140,15 @@ TEST_F(RolloutTest, KillsLeaveTheRestOnSeveralHosts) {
   EXPECT_EQ(Kills(*Spec(2, 2), Mode::kReplace), "1");
 }
 
+TEST_F(RolloutTest, OldestFirstOutweighsCrowding) {
+  RunSpec spec = *Spec(1, 2);
+  spec.kill_selection = KillSelection::kOldestFirst;
+  set_.SetCurrent(Spec(1, 2));
+  for (const char* host : {"a", "b", "b"})
+    Add(Spec(1, 2), Condition::kRunning, host);
+  EXPECT_EQ(Kills(spec, Mode::kMaintain), "1");
+}
+
 TEST_F(RolloutTest, ScalingDownKeepsGroupsBalanced) {
   RunSpec spec = *Spec(1, 2);
   spec.constraints = {{.field = "hostname", .op = Constraint::Op::kGroupBy}};

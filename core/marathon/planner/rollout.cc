@@ -44,7 +44,10 @@ void TakeBalanced(const InstanceSet::Bucket& bucket, const RunSpec& spec,
                   const InstanceSet::Bucket& staying = {}) {
   if (limit <= 0) return;
   std::vector<std::string> fields = {"hostname", "@zone", "rack"};
-  if (Mutated(NamedBug("marathon.instances_gather"))) fields.clear();
+  // OLDEST_FIRST is not the default, so the user has asked for that order.
+  if (spec.kill_selection == KillSelection::kOldestFirst ||
+      Mutated(NamedBug("marathon.instances_gather")))
+    fields.clear();
   const auto group_by = std::ranges::find(
       spec.constraints, Constraint::Op::kGroupBy, &Constraint::op);
   if (group_by != spec.constraints.end())
