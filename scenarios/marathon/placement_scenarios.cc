@@ -112,6 +112,28 @@ SCENARIO(Placement, LaunchesAvoidAnAgentOnWhichTheyKeepFailing) {
   EXPECT_NOW(c.workload("/web").total_failures <= 4);
 }
 
+SCENARIO(Placement, OneSickAgentFailsNoVerifiedDeployment) {
+  MarathonCluster c(world);
+  const auto deploy = [&](int version) {
+    return c.Put("/web",
+                 absl::StrCat("'instances': 6, 'env': {'V': '", version, "'}"),
+                 "?verify=true");
+  };
+  c.cluster.agents()[world.seed() % 3]->containers().faults.fork_fails = 1;
+  for (const int version : {1, 2}) {
+    const std::string deployment = deploy(version);
+    REQUIRE_SOON(c.Succeeded(deployment), 1min);
+    EXPECT_NOW(InstancesPerAgent(c) == std::vector<int>(2, 3));
+  }
+  for (sim::AgentNode* agent : c.cluster.agents()) {
+    agent->containers().faults.fork_fails = 1;
+  }
+  const std::string broken = deploy(3);
+  REQUIRE_SOON(c.Ended(broken, marathon::DeploymentOutcome::Result::kFailed),
+               10s);
+  EXPECT_NOW(c.Count("/web", "2") == 6);
+}
+
 SCENARIO(Placement, AnAppThatFailedEverywhereSpreadsWhenItRecovers) {
   MarathonCluster c(world);
   for (sim::AgentNode* agent : c.cluster.agents()) {

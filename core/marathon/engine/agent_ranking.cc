@@ -3,6 +3,7 @@
 #include <tuple>
 
 #include "core/base/mutation.h"
+#include "core/marathon/engine/failures.h"
 
 namespace quorate::marathon {
 namespace {
@@ -53,6 +54,8 @@ AgentRanking::Cost AgentRanking::CostOf(const Agent& agent) const {
             .failures = failures_.Penalty(launch, now_)};
   cost.failing =
       cost.failures > 0 && failures_.KeepsFailing(launch, working_since_, now_);
+  if (const TaskFailure* excused = ExcusedFailure(workload_))
+    cost.failing |= excused->agent_id == agent.id;
   if (cost.crowding.host == 0) return cost;
   const auto own = on_agent_.find(agent.id);
   if (own != on_agent_.end()) cost.on_agent = own->second;

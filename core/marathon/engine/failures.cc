@@ -88,6 +88,21 @@ bool FailsVerification(const Workload& workload, const Instance& instance,
          !FailurePolicyOf(*workload.active).max_failures;
 }
 
+// Spreading sends an instance to every agent, so one that cannot start tasks
+// would fail every verified deployment. A failure on a second agent, or of the
+// replacement, shows that the definition is at fault.
+bool MayBlameAgent(const Workload& workload, const Instance& instance,
+                   const Task& task, Condition condition) {
+  if (task.started_at || condition != Condition::kFailed) return false;
+  if (const TaskFailure* excused = ExcusedFailure(workload)) {
+    return excused->agent_id == instance.agent->id &&
+           instance.staged_at < excused->time;
+  }
+  const auto& shares = workload.instances.shares();
+  return instance.spec->version == workload.active->version &&
+         shares.size() > shares.count(instance.agent->id);
+}
+
 std::string RejectionOf(const Instance& instance, const Task& task,
                         Condition condition, const std::string& message) {
   return absl::StrCat(
@@ -99,6 +114,16 @@ std::string RejectionOf(const Instance& instance, const Task& task,
 
 }  // namespace
 
+const TaskFailure* ExcusedFailure(const Workload& workload) {
+  const std::optional<TaskFailure>& last = workload.last_failure;
+  // Any other such failure has ended the deployment.
+  const bool excused = workload.verifying && workload.active && last &&
+                       last->condition == Condition::kFailed &&
+                       last->version == workload.active->version &&
+                       !FailurePolicyOf(*workload.active).max_failures;
+  return excused ? &*last : nullptr;
+}
+
 void RecordEnding(Context& context, const Instance& instance, const Task& task,
                   Ending ending, Condition condition,
                   const std::string& message) {
@@ -108,6 +133,9 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   // A suspended workload keeps showing the failure that suspended it.
   if (workload.suspended) return;
   const io::WallTime now = context.clock.WallNow();
+  const bool rejects = workload.instances.IsCurrent(instance) &&
+                       FailsVerification(workload, instance, ending) &&
+                       !MayBlameAgent(workload, instance, task, condition);
   const io::WallTime previous =
       workload.last_failure ? workload.last_failure->time : now;
   if (ending != Ending::kFinished) {
@@ -134,7 +162,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
     if (ending == Ending::kCrashed || ending == Ending::kUnhealthy) {
       CountFailure(context, workload);
     }
-    if (FailsVerification(workload, instance, ending)) {
+    if (rejects) {
       workload.rejection = RejectionOf(instance, task, condition, message);
     }
   } else if (delays && workload.AwaitsPromotion()) {

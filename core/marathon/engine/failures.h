@@ -23,6 +23,10 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
                   Ending ending, Condition condition,
                   const std::string& message);
 
+// The failed launch that the running verified deployment has blamed on its
+// agent, which further launches then avoid. Null if there is none.
+const TaskFailure* ExcusedFailure(const Workload& workload);
+
 // Forgets the delay and the failures, and ends a suspension.
 void Resume(Context& context, Workload& workload);
 
