@@ -5,8 +5,9 @@ import signal
 import socket
 import tempfile
 import unittest
+from unittest import mock
 
-from prod.local import cluster
+from prod.local import cluster, frameworks
 
 
 class LayoutTest(unittest.TestCase):
@@ -81,6 +82,17 @@ class LayoutTest(unittest.TestCase):
         self.assertEqual(local.down(), ["marathon"])
         with self.assertRaisesRegex(cluster.ClusterError, "65535"):
             self.choose("--marathon-port=70000")
+
+    def test_an_earlier_marathon_gets_no_flag_that_it_lacks(self):
+        program = self.folder / "marathon"
+        marathon = frameworks.Framework("marathon", self.folder / "m", 8080)
+        for usage, known in ("--[no-]replace_on_suspicion", True), ("", False):
+            program.write_text("#!/bin/sh\necho '%s'\n" % usage)
+            program.chmod(0o755)
+            with mock.patch.object(marathon, "start") as start:
+                marathon.launch(self.folder, "master")
+            self.assertEqual(
+                "--replace_on_suspicion" in start.call_args.args[0], known)
 
     def test_refuses_a_taken_port(self):
         with socket.socket() as taken:

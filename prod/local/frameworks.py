@@ -7,6 +7,7 @@ import pathlib
 import pwd
 import shutil
 import socket
+import subprocess
 
 from prod.local import processes, security, zookeeper
 
@@ -41,10 +42,20 @@ class Framework(processes.Process):  # type: ignore[misc]  # untyped base
         self.start([
             str(programs / self.name),
             *self._own_flags(master),
+            *self._newer_flags(programs),
             "--work_dir=%s" % (self.folder / "work"),
             "--config_dir=%s" % conf,
             *self._access.flags(self._role()),
         ])
+
+    def _newer_flags(self, programs: pathlib.Path) -> list[str]:
+        """Leaves out what the program of an earlier release would refuse."""
+        if self.name != "marathon":
+            return []
+        usage = subprocess.run([programs / self.name, "--help"], check=True,
+                               stdout=subprocess.PIPE).stdout
+        known = b"replace_on_suspicion" in usage
+        return ["--replace_on_suspicion"] if known else []
 
     def _role(self) -> str:
         """Whose security settings it takes."""
@@ -56,8 +67,6 @@ class Framework(processes.Process):  # type: ignore[misc]  # untyped base
         # Jobs run as root by default, which only a root agent can do.
         if self.name == "chronos":
             flags.append("--user=" + pwd.getpwuid(os.geteuid()).pw_name)
-        if self.name == "marathon":
-            flags.append("--replace_on_suspicion")
         return flags
 
     def serves(self) -> bool:
