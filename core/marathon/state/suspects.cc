@@ -42,6 +42,9 @@ std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted) {
   if (instances.Count(Availability::kInactive) <= kept) return {};
   std::vector<Instance*> expired = InactiveWhere(
       instances, [](const Instance& each) { return each.expired; });
+  // A newer instance that never started must not displace one that may serve.
+  std::ranges::stable_partition(
+      expired, [](const Instance* each) { return !each->MayStillServe(); });
   expired.resize(std::max(0, static_cast<int>(expired.size()) - kept));
   return expired;
 }
