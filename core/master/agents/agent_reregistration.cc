@@ -59,6 +59,10 @@ void AgentReregistration::OnReregister(AgentConnection& connection,
     LOG(WARNING) << "ignoring agent " << id << ": there are too many agents";
     return;
   }
+  if (!NoteLink(id, connection.id())) {
+    return connection.Break(
+        absl::AbortedError("the agent has registered on a newer link"));
+  }
   pending_[id] = {connection.id(), connection.address(), std::move(message),
                   connection.fingerprint(),
                   PrincipalToTie(*context_.registry, connection.principal())};
@@ -67,6 +71,22 @@ void AgentReregistration::OnReregister(AgentConnection& connection,
   health_.CancelUnreachable(id);
   recovery_.StopExpecting(id);
   Write(id);
+}
+
+// Returns false if the agent has used a newer link. The request is then a late
+// one of an earlier process, and its list would revive ended tasks and lose
+// newer ones. An agent that is alive connects again.
+bool AgentReregistration::NoteLink(const std::string& id, uint64_t link) {
+  const auto& admitted = context_.registry->state().admitted();
+  if (newest_links_.size() > 2 * (admitted.size() + pending_.size())) {
+    std::erase_if(newest_links_, [&](const auto& entry) {
+      return admitted.count(entry.first) == 0 && !IsPending(entry.first);
+    });
+  }
+  uint64_t& newest = newest_links_[id];
+  if (link < newest) return false;
+  newest = link;
+  return true;
 }
 
 bool AgentReregistration::HasNewerGeneration(

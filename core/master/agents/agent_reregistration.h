@@ -74,6 +74,7 @@ class AgentReregistration {
   bool HasNewerGeneration(const wire::ReregisterAgent& message);
   // Writes until the registry holds what the newest request says.
   void Write(const std::string& id);
+  bool NoteLink(const std::string& id, uint64_t link);
   void ScheduleTurn();
   void RunTurn();
   void OnWritten(const std::string& id, const Entry& written,
@@ -100,6 +101,8 @@ class AgentReregistration {
   const AgentRegistration& registration_;
 
   std::map<std::string, RegistrationRequest> pending_;  // By agent id.
+  // By agent id: the newest link on which it has asked to register again.
+  std::map<std::string, uint64_t> newest_links_;
   std::deque<Written> written_;  // These are still pending.
   io::Timer turn_;
   uint32_t newer_generation_ = 0;

@@ -352,6 +352,19 @@ TEST_F(AgentsTest, ANewLinkReplacesTheOldOne) {
   EXPECT_TRUE(framework_.TakeUpdates().empty());
 }
 
+TEST_F(AgentsTest, ALateRequestOnAnOlderLinkIsRefused) {
+  TestAgent crashed(master_, agent()->address.ip);
+  crashed.Connect();
+  agent_.Connect();
+  agent_.Reregister();
+  AgentMessage late = agent_.MakeReregistration();
+  late.mutable_reregister_agent()->clear_tasks();
+  crashed.Send(late);
+  EXPECT_FALSE(crashed.connected());
+  EXPECT_TRUE(agent_.connected());
+  EXPECT_TRUE(framework_.TakeUpdates().empty());
+}
+
 TEST_F(AgentsTest, TasksOfFrameworksThatDoNotCheckpointGoWithTheLink) {
   TestFramework forgetful(master_);
   forgetful.info.set_name("forgetful");
