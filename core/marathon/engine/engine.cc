@@ -12,6 +12,7 @@
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployer.h"
+#include "core/marathon/engine/early_stops.h"
 #include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/killer.h"
 #include "core/marathon/engine/launcher.h"
@@ -102,6 +103,7 @@ class Engine::Core final : public scheduler::Scheduler {
 
   void OnEndOfTurn() {
     supervisor.Settle();
+    early_stops.Watch();
     demand.Flush();
   }
 
@@ -132,6 +134,7 @@ class Engine::Core final : public scheduler::Scheduler {
   Launcher launcher;
   Deployer deployer;
   Supervisor supervisor;
+  EarlyStops early_stops{context, calls};
 };
 
 void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,

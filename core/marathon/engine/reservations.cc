@@ -38,6 +38,47 @@ bool BelongsTo(const Reservation& reservation, const RunSpecPtr& active) {
                     VolumeLayout(*reservation.spec) == VolumeLayout(*active));
 }
 
+// A store that was restored from a backup lacks the later reservations. This
+// records the unknown reservation `id` again if its app is about to reserve
+// empty volumes of the same names.
+void Reclaim(Context& context, const OpenOffer& offer, const std::string& id) {
+  State& state = context.state;
+  const ResourceList& resources = offer.reserved().at(id);
+  const auto parts = ParseTaskId(TaskId(id, ""));
+  const Workload* workload =
+      parts ? state.FindWorkload(parts->spec_id) : nullptr;
+  if (workload == nullptr || !workload->queue || !workload->active) return;
+  const RunSpec& spec = *workload->active;
+  const auto is_offered = [&](const VolumeSpec* volume) {
+    return std::ranges::any_of(resources, [&](const auto& each) {
+      return each.disk().persistence().id() == VolumeId(id, *volume, nullptr);
+    });
+  };
+  if (!HasPersistentVolumes(spec) ||
+      ReservationLabel(resources[0], kFrameworkIdLabel) != state.framework_id ||
+      offer.offer()->allocation_info().role() != spec.role ||
+      std::ssize(state.ReservationsOf(spec.id)) >= spec.instances ||
+      !std::ranges::all_of(PersistentVolumesOf(spec), is_offered)) {
+    return;
+  }
+  LOG(WARNING) << spec.id << " uses the volumes of the unknown instance " << id
+               << " on " << offer.agent()->hostname << " instead of empty ones";
+  Reservation& reservation = state.reservations[id];
+  reservation = {
+      .id = id,
+      .spec_id = spec.id,
+      .role = spec.role,
+      .shape = ReservationShape(spec),
+      .agent = offer.agent(),
+      .created_at = context.clock.WallNow(),
+      .incarnation =
+          1 + static_cast<int>(context.random.Below(kMaxAdoptedIncarnation)),
+      .has_data = true,
+      .spec = workload->active,
+      .resized = true};
+  context.journal.Save(reservation);
+}
+
 }  // namespace
 
 bool IsSameAgent(const Agent& a, const Agent& b) {
@@ -245,6 +286,7 @@ void Reservations::OnStatus(const TaskStatus& status) {
 void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
   State& state = context_.state;
   for (const auto& [id, resources] : offer.reserved()) {
+    if (!state.reservations.contains(id)) Reclaim(context_, offer, id);
     const auto known = state.reservations.find(id);
     if (known != state.reservations.end()) {
       Reservation& reservation = known->second;

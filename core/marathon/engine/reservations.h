@@ -3,7 +3,7 @@
 //
 // A volume is destroyed only if the store has a record that says so. Resources
 // with Marathon's labels but without a record, as after restoring an old
-// backup, are reported and left alone.
+// backup, are reported and left alone until their app needs another instance.
 //
 // During a migration, a record may be *away*: its agent belongs to the other
 // cluster. Its instance waits instead of starting with empty volumes, and the

@@ -380,6 +380,56 @@ SCENARIO(MarathonVolumes, AFailedDeploymentNeverStopsTheAppsThatItOmits) {
   s.marathon.truth().on_change = nullptr;
 }
 
+SCENARIO(MarathonVolumes, ARenameOnAFullClusterStopsTheOldAppIfThatHelps) {
+  VolumeSetup s(world, 0);
+  const std::string group = world.seed() % 2 == 0 ? "/db" : "/shop";
+  const auto named = [&](const std::string& name) {
+    return TestApp{
+        .id = group + "/g/" + name, .instances = 3, .minimum_health = 0.5};
+  };
+  const auto deploy = [&](const TestApp& app, const std::string& mem) {
+    const std::string json =
+        absl::StrReplaceAll(app.ToJson(), {{R"("mem":32)", R"("mem":)" + mem}});
+    EXPECT_NOW(s.Ask("PUT", "/v2/groups" + group + "/g?verify=true",
+                     R"({"apps":[)" + json + "]}")
+                   .status == 200);
+  };
+  const auto is_idle = [&] {
+    return s.marathon.state() && s.marathon.state()->deployments.empty();
+  };
+  const TestApp old = named("old");
+  deploy(old, "3000");
+  REQUIRE_SOON(is_idle() && s.Runs(old), 1min);
+
+  deploy(named("typo"), "30000");
+  world.RunFor(2min);
+  REQUIRE_NOW(s.Runs(old) && s.marathon.state() && !is_idle());
+  s.Ask("DELETE",
+        "/v2/deployments/" + s.marathon.state()->deployments.begin()->first);
+  REQUIRE_SOON(is_idle(), 1min);
+
+  const TestApp renamed = named("new");
+  deploy(renamed, "3500");
+  world.RunFor(s.random->Between(0s, 25s));
+  s.group.AwaitLeader().Kill();
+  s.cluster.EndDisturbances();
+  EXPECT_SOON(is_idle() && s.Runs(renamed), 2min);
+}
+
+// As after a restore from a backup that precedes the app.
+SCENARIO(MarathonVolumes, AnAppFindsTheVolumesThatTheStoreHasLost) {
+  VolumeSetup s(world, 2, StoreOrPod(world));
+  const std::set<std::string> first = s.Running();
+  s.Delete();
+  for (const std::string& id : first) {
+    s.marathon.volumes().MayRelease(id);
+    EXPECT_NOW(s.Ask("POST", "/v2/quorate/detach/" + id).status == 200);
+  }
+  REQUIRE_NOW(s.marathon.state()->reservations.empty());
+  s.Deploy(s.app);
+  EXPECT_NOW(s.Running() == first && s.marathon.volumes().used() == 2);
+}
+
 SCENARIO(MarathonVolumes, ADeletedAppComesBackWithItsData) {
   VolumeSetup s(world, 3, StoreOrPod(world));
   s.app.instances = 2;
