@@ -18,10 +18,11 @@ void Canary::Read(const Field& in) {
 
 void AppSummary::Read(const Field& in) {
   in.Required("id", id);
-  in.Required("status", status);
+  // A client that follows a deployment needs neither status nor counts.
+  in.Optional("status", status);
   in.Optional("kind", kind);
-  in.Required("instances", instances);
-  in.Required("running", running);
+  in.RequiredIf(!status.empty(), "instances", instances);
+  in.RequiredIf(!status.empty(), "running", running);
   in.Optional("hasHealthChecks", has_health_checks);
   in.RequiredIf(has_health_checks, "healthy", healthy);
   in.Optional("unhealthy", unhealthy);
@@ -45,8 +46,8 @@ void FieldChange::Read(const Field& in) {
 
 void Change::Read(const Field& in) {
   in.Required("id", id);
-  in.Required("change", kind);
   in.Optional("resident", resident);
+  in.RequiredIf(resident, "change", kind);
   in.Optional("fields", fields);
   in.Optional("warnings", warnings);
   if (!in.Has("warnings")) in.Optional("warning", obstacle);

@@ -73,8 +73,9 @@ std::string LostVolumes(const client::DryRun& dry_run) {
 bool DeletesFromRoot(const DefinitionFile& file,
                      const client::DryRun& dry_run) {
   return file.method == "PUT" && std::ranges::count(file.ids, "/") > 0 &&
-         std::ranges::count(dry_run.changes, "delete", &client::Change::kind) >
-             0;
+         std::ranges::any_of(dry_run.changes, [](const client::Change& change) {
+           return change.kind == "delete" || change.kind.empty();
+         });
 }
 
 bool Changes(const client::DryRun& dry_run, const std::string& id) {
@@ -221,6 +222,11 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
       return options_.detach ? Finish(Kind::kSucceeded, "not waiting") : Poll();
     }
     const absl::string_view status = app.status;
+    if (status.empty()) {
+      const absl::Status error = client::NotUnderstood(
+          client::AppList::kSubject, "an app's 'status' is missing");
+      return Finish(Kind::kError, std::string(error.message()));
+    }
     if (status == "Failed" || CannotRun(app) || app.outdated > 0) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored already, but is not "

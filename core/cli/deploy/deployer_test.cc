@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_replace.h"
 #include "core/client/framework_client.h"
 #include "core/http/server.h"
 #include "core/http/testing/fakes.h"
@@ -25,8 +24,6 @@ constexpr char kDryRun[] = "/v2/apps/a?partialUpdate=false&dryRun=true";
 constexpr char kPut[] = "/v2/apps/a?partialUpdate=false&force=false";
 constexpr char kPoll[] = "/v2/quorate/deployments/d";
 constexpr char kCreates[] = R"({"changes":[{"id":"/a","change":"create"}]})";
-
-constexpr char kCounts[] = R"("status":"Deploying","running":0,"instances":1)";
 
 class DeployerTest : public testing::Test {
  protected:
@@ -44,9 +41,8 @@ class DeployerTest : public testing::Test {
         clock, {}, [&](const http::Request& request, http::Responder to) {
           if (script.empty()) return to.Send(http::Response::Text(502, ""));
           EXPECT_EQ(request.target, script.front().target);
-          to.Send(http::Response::Text(
-              script.front().status,
-              absl::StrReplaceAll(script.front().body, {{"COUNTS", kCounts}})));
+          to.Send(
+              http::Response::Text(script.front().status, script.front().body));
           script.pop_front();
         });
     const auto acceptor = network.Listen(
@@ -75,7 +71,7 @@ TEST_F(DeployerTest, ALostResponseStillReportsTheDeploymentsFailure) {
       {kPut, 503, "{}"},
       {kDryRun, 200, R"({"changes":[]})"},
       {"/v2/quorate/apps/a", 200,
-       R"({"apps":[{"id":"/a",COUNTS,"deploymentId":"d"}]})"},
+       R"({"apps":[{"id":"/a","deploymentId":"d"}]})"},
       {kPoll, 502, "{}"},
       {kPoll, 200, R"({"state":"failed","reason":"late"})"},
   });
@@ -89,6 +85,14 @@ TEST_F(DeployerTest, AnAnswerWithoutItsChangesIsNotTakenForNoChange) {
   EXPECT_TRUE(absl::StrContains(result.message, "'changes' is missing"));
 }
 
+TEST_F(DeployerTest, AnAppWithoutAStatusIsNotTakenForDeployed) {
+  const DeployResult result =
+      Deploy({{kDryRun, 200, R"({"changes":[]})"},
+              {"/v2/quorate/apps/a", 200, R"({"apps":[{"id":"/a"}]})"}});
+  EXPECT_EQ(result.kind, Kind::kError);
+  EXPECT_TRUE(absl::StrContains(result.message, "'status' is missing"));
+}
+
 TEST_F(DeployerTest, AForcedDeployAnswersForTheRestOfItsGroup) {
   const DeployResult result = Deploy(
       {{kDryRun, 200,
@@ -97,7 +101,7 @@ TEST_F(DeployerTest, AForcedDeployAnswersForTheRestOfItsGroup) {
         R"({"deploymentId":"d"})"},
        {kPoll, 200, R"({"state":"succeeded"})"},
        {"/v2/quorate/apps/a", 200,
-        R"({"apps":[{"id":"/a/web",COUNTS,"deploymentId":"e"}]})"},
+        R"({"apps":[{"id":"/a/web","deploymentId":"e"}]})"},
        {"/v2/quorate/deployments/e", 200, R"({"state":"failed"})"}},
       {.force = true});
   EXPECT_EQ(result.message, "deployment e failed");
@@ -124,12 +128,11 @@ TEST_F(DeployerTest, ALostRequestIsSentAgain) {
 
 TEST_F(DeployerTest, PrintsEachWarningOnceIncludingThoseThatComeLate) {
   const DeployResult result = Deploy({
-      {kDryRun, 200,
-       R"({"changes":[{"id":"/a","change":"create","warnings":["Early."]}]})"},
+      {kDryRun, 200, R"({"changes":[{"id":"/a","warnings":["Early."]}]})"},
       {kPut, 200, R"({"deploymentId":"d"})"},
       {kPoll, 200, R"({"state":"succeeded"})"},
       {"/v2/quorate/apps/a", 200,
-       R"({"apps":[{"id":"/a",COUNTS,"warnings":["Early.","Late."]}]})"},
+       R"({"apps":[{"id":"/a","warnings":["Early.","Late."]}]})"},
   });
   EXPECT_EQ(result.kind, Kind::kSucceeded);
   EXPECT_EQ(result.warnings, (std::vector<std::string>{"warning: /a: Early.",
@@ -140,16 +143,16 @@ TEST_F(DeployerTest, PrintsEachWarningOnceIncludingThoseThatComeLate) {
 TEST_F(DeployerTest, StopsAtAHeldCanaryOnceTheOtherAppsAreDone) {
   const auto progress = [](const std::string& other) {
     return Exchange{kPoll, 200,
-                    R"({"state":"running","actions":[{"id":"/a",COUNTS,)"
+                    R"({"state":"running","actions":[{"id":"/a",)"
                     R"("reason":"held","canary":{"state":"held"}},)" +
                         other + "]}"};
   };
   const DeployResult result = Deploy(
       {{kDryRun, 200, kCreates},
        {std::string(kPut) + "&verify=true", 200, R"({"deploymentId":"d"})"},
-       progress(R"({"id":"/b",COUNTS,"reason":"starting"})"),
-       progress(R"({"id":"/b",COUNTS})"),
-       {"/v2/quorate/apps/a", 200, R"({"apps":[]})"}},
+       progress(R"({"id":"/b","reason":"starting"})"),
+       progress(R"({"id":"/b"})"),
+       {"/v2/quorate/apps/a", 200, "{}"}},
       {.verify = true});
   EXPECT_EQ(result.kind, Kind::kSucceeded);
   EXPECT_TRUE(absl::StartsWith(result.message, "deployment d is held"));
@@ -160,7 +163,7 @@ TEST_F(DeployerTest, DoesNotWaitForAnAppThatCannotStart) {
       {kDryRun, 200, kCreates},
       {kPut, 200, R"({"deploymentId":"d"})"},
       {kPoll, 200,
-       R"({"state":"running","actions":[{"id":"/a",COUNTS,"obstacle":"no role"}]})"},
+       R"({"state":"running","actions":[{"id":"/a","obstacle":"no role"}]})"},
   });
   EXPECT_EQ(result.kind, Kind::kFailed);
   EXPECT_EQ(result.message,
@@ -171,7 +174,7 @@ TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
   const auto waiting = [](const std::string& reason) {
     return Exchange{kPoll, 200,
                     R"({"state":"running","currentStep":1,"totalSteps":1,)"
-                    R"("actions":[{"id":"/a",COUNTS,"reason":")" +
+                    R"("actions":[{"id":"/a","instances":1,"reason":")" +
                         reason + R"("}]})"};
   };
   const DeployResult result = Deploy({{kDryRun, 200, kCreates},

@@ -44,10 +44,11 @@ std::vector<std::string> AppsLines(const client::AppList& answer) {
                {"HEALTHY", kRight},
                {"NOTE"}});
   for (const client::AppSummary& app : answer.apps) {
-    table.Add({Printable(app.id), Printable(app.kind), Printable(app.status),
-               absl::StrCat(app.running, "/", app.instances),
-               app.has_health_checks ? absl::StrCat(app.healthy) : "",
-               NoteOf(app)});
+    table.Add(
+        {Printable(app.id), Printable(app.kind), Printable(app.status),
+         app.status.empty() ? "?"
+                            : absl::StrCat(app.running, "/", app.instances),
+         app.has_health_checks ? absl::StrCat(app.healthy) : "", NoteOf(app)});
   }
   std::vector<std::string> lines = table.Lines();
   for (const client::AppSummary& app : answer.apps) {

@@ -40,6 +40,20 @@ absl::Status SuggestCounts(const Ask& marathon,
   return absl::OkStatus();
 }
 
+// The part of a pod's status that names its volumes.
+struct PodVolumes {
+  static constexpr char kSubject[] = "Marathon's status of a pod";
+
+  struct Instance {
+    std::vector<client::LocalVolume> volumes;
+
+    void Read(const client::Field& in) { in.Optional("localVolumes", volumes); }
+  };
+  std::vector<Instance> instances;
+
+  void Read(const client::Field& in) { in.Optional("instances", instances); }
+};
+
 template <typename Instance>
 void CollectVolumeIds(const std::vector<Instance>& instances,
                       std::set<std::string>& ids) {
@@ -74,7 +88,7 @@ absl::StatusOr<std::set<std::string>> KnownVolumeIds(
     if (list.ok()) CollectVolumeIds(list->tasks, ids);
     absl::Status status = list.status();
     if (absl::IsNotFound(status)) {
-      const auto pod = client::Decode<client::PodStatus>(
+      const auto pod = client::Decode<PodVolumes>(
           marathon({.target = "/v2/pods" + path + "::status"}));
       if (pod.ok()) CollectVolumeIds(pod->instances, ids);
       status = pod.status();

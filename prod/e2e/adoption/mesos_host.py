@@ -107,11 +107,9 @@ class OldMarathon(http.server.ThreadingHTTPServer):
     def answers(self) -> dict[str, object]:
         answers: dict[str, object] = {"/v2/info": {"frameworkId": FRAMEWORK_ID}}
         for each in self.instances:
-            items = [{"id": each.name, "status": "TERMINAL",
-                      "localVolumes": [{"persistenceId": each.volume_id}]}]
+            items = [{"localVolumes": [{"persistenceId": each.volume_id}]}]
             if each.name == "pod":
-                answers["/v2/pods/db/pod::status"] = {
-                    "id": "/db/pod", "instances": items}
+                answers["/v2/pods/db/pod::status"] = {"instances": items}
             else:
                 answers[f"/v2/apps/db/{each.name}/tasks"] = {"tasks": items}
         return answers

@@ -35,8 +35,7 @@ class OtherMarathon(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(200)
         self.end_headers()
-        self.wfile.write(b'{"apps": [{"id": "/local", "status": "Running",'
-                         b' "instances": 1, "running": 1}]}')
+        self.wfile.write(b'{"apps": [{"id": "/local"}]}')
 
 
 class DefaultPortsTest(unittest.TestCase):
