@@ -13,7 +13,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -114,6 +116,7 @@ class Channel {
   io::Instant deadline_;
   size_t failures_ = 0;
   size_t redirects_ = 0;
+  std::optional<std::pair<Origin, http::Response>> last_refusal_;
 };
 
 }  // namespace quorate::client

@@ -132,6 +132,20 @@ SCENARIO(Drain, WithoutAnyMarathonItWarnsAndGoesOn) {
       "warning: the agent's services are killed without being moved"));
 }
 
+SCENARIO(Drain, ItWaitsForAMarathonWithoutALeader) {
+  MarathonCluster c(world);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
+  const auto instances = c.marathon.instances();
+  for (auto* instance : instances) instance->Kill();
+  instances[1]->Restart();
+  world.RunFor(2s);
+  DrainCommand drain(c, agent);
+  world.RunFor(15s);
+  instances[0]->Restart();
+  EXPECT_SOON(drain.Ended(MoverState::kDone), 2min);
+  EXPECT_NOW(!StrContains(drain.output, "without being moved"));
+}
+
 SCENARIO(Drain, AnInterruptedDrainSaysWhatLacksRoomAndCanBeRepeated) {
   MarathonCluster c(world, 2);
   sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");

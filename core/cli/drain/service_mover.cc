@@ -18,6 +18,10 @@ namespace {
 
 using Lines = std::vector<std::string>;
 
+// How long a Marathon that is slow or has no leader has for its first answer.
+// A failover on ZooKeeper takes 10 s by default.
+constexpr io::Duration kFailoverPatience = std::chrono::seconds(30);
+
 // A task that has ended is listed until its last update is acknowledged.
 bool IsRun(const client::DrainingTask& task) {
   return client::IsLive(task.state) && client::ParseTaskId(task.id).is_run();
@@ -160,7 +164,9 @@ void ServiceMover::OnMarathonError(const absl::Status& error) {
           "this release of Marathon cannot move instances");
     }
     if (absl::IsUnavailable(error)) {
-      if (clock_.Now() - start_ >= kMarathonPatience)
+      const io::Duration patience =
+          client::NobodyListens(error) ? kMarathonPatience : kFailoverPatience;
+      if (clock_.Now() - start_ >= patience)
         return GoOnWithoutMarathon(error.message());
       Show(
           {"waiting for Marathon; unless it answers, the agent's services are "
