@@ -13,13 +13,21 @@ bool TakesOverAll() {
   return Mutated(NamedBug("marathon.force_takes_over_all"));
 }
 
-// The definition that a verified upgrade of `workload` has yet to replace, or
-// null.
+const DeploymentPlan& PlanOf(const State& state, const Workload& workload) {
+  return *state.deployments.at(workload.deployment_id).plan;
+}
+
+bool IsVerified(const State& state, const Workload& workload) {
+  return PlanOf(state, workload).verify || workload.canary;
+}
+
+// The definition that an upgrade of `workload` has yet to replace, or null.
 RunSpecPtr StillServing(const State& state, const Workload& workload) {
-  const DeploymentPlan& plan =
-      *state.deployments.at(workload.deployment_id).plan;
+  const DeploymentPlan& plan = PlanOf(state, workload);
   const SpecChange& upgrade = plan.change->specs.at(workload.id);
-  if (!upgrade.Restarts() || !(plan.verify || workload.canary)) return nullptr;
+  if (!upgrade.Restarts()) return nullptr;
+  // Nothing may return to the definition that a rollback removes.
+  if (!plan.rollback_of.empty() && !IsVerified(state, workload)) return nullptr;
   const bool is_due = SpecChange{workload.active, upgrade.after}.Restarts();
   return is_due || workload.instances.Live(Config::kOutdated) > 0
              ? upgrade.before
@@ -49,7 +57,7 @@ void TakeOverByScaling(const State& state, const Workload& workload,
   const RunSpecPtr serving = StillServing(state, workload);
   if (!serving || stops) return;
   entry.before = serving;
-  takeover.verify = true;
+  takeover.verify |= IsVerified(state, workload);
   if (canary) takeover.promoted[workload.id] = *canary;
 }
 
@@ -69,7 +77,8 @@ Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
     // A rollback is not verified, so one to the superseded definition could
     // replace the only instances that work.
     const RunSpecPtr serving = StillServing(state, workload);
-    if (verify && serving && !workload.canary &&
+    if (verify && serving && PlanOf(state, workload).verify &&
+        !workload.canary &&
         serving->last_config_change_at < entry.after->last_config_change_at) {
       takeover.change.specs.at(id).before = serving;
     }
