@@ -77,7 +77,7 @@ void MarathonConfig::Read(const Field& in) {
   in.Optional("local_port_max", local_port_max);
   in.Optional("decline_offer_duration", decline_offer_ms);
   in.Optional("task_launch_timeout", task_launch_timeout_ms);
-  in.Optional("replace_on_suspicion", replace_on_suspicion);
+  replace_on_suspicion = std::erase(features, "replace_on_suspicion") > 0;
 }
 
 void MarathonInfo::Read(const Field& in) {

@@ -126,7 +126,8 @@ TEST_F(WhatIfTest, LostInstancesReturnAfterThePingsAndTheMeasuredTimes) {
 
 TEST_F(WhatIfTest, ReplacesOnSuspicionIfTheClusterDoes) {
   sample_.AddApp("/web", {"node1", "node3"});
-  edits_[R"("mesos_role")"] = R"("replace_on_suspicion":true,"mesos_role")";
+  edits_[R"("mesos_role")"] =
+      R"("features":["replace_on_suspicion"],"mesos_role")";
   ASSERT_TRUE(Gives(FINE, "- lose: node1"));
   EXPECT_LT(App("/web").recovered_at().high(), 20);
 }

@@ -34,13 +34,16 @@ void PutConfig(const Call& call, ObjectWriter& info) {
   out.Put("mesos_bridge_name", engine.mesos_bridge_name);
   out.PutIfSet("webui_url", engine.webui_url);
   out.PutIfSet("mesos_leader_ui_url", call.engine.master_url());
-  out.Put("features", std::vector<std::string>(call.rules.features.begin(),
-                                               call.rules.features.end()));
+  std::vector<std::string> features(call.rules.features.begin(),
+                                    call.rules.features.end());
+  // Strict clients reject a key that they do not know, but not a feature.
+  if (engine.replace_on_suspicion)
+    features.emplace_back("replace_on_suspicion");
+  out.Put("features", features);
   out.PutIfSet("default_network_name", call.rules.default_network_name);
   out.PutIfSet("env_vars_prefix", engine.env_vars_prefix);
   out.Put("local_port_min", call.rules.local_port_min);
   out.Put("local_port_max", call.rules.local_port_max);
-  if (engine.replace_on_suspicion) out.Put("replace_on_suspicion", true);
   out.Put("max_instances_per_offer", engine.max_instances_per_offer);
   out.Put("decline_offer_duration", Millis(engine.decline_offer_duration));
   out.Put("min_revive_offers_interval",
