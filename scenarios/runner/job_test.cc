@@ -51,7 +51,7 @@ TEST(JobTest, MalformedLinesAreRefused) {
     other[field] = text;
     return !FromLine(absl::StrJoin(other, "\t")).ok();
   };
-  EXPECT_TRUE(refused(0, "1"));  // There is one scenario.
+  EXPECT_TRUE(refused(0, std::to_string(All().size())));
   EXPECT_TRUE(refused(1, "x"));
   EXPECT_TRUE(refused(3, "6"));
   EXPECT_TRUE(refused(3, "-1"));

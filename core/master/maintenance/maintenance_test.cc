@@ -245,7 +245,7 @@ TEST_F(MaintenanceTest, ADrainEndsWhenTheLastUpdateIsAcknowledged) {
   ASSERT_EQ(Ask("REACTIVATE_AGENT"), "200 ");
   EXPECT_TRUE(IsOffered(master_));
   EXPECT_EQ(master_.Get("/maintenance/drains").body,
-            R"({"agents":[],"machines":[]})");
+            R"({"agents":[],"machines":[],"full_disks":[]})");
 }
 
 TEST_F(MaintenanceTest, ADrainSurvivesASnapshotAndAFailover) {

@@ -11,7 +11,8 @@ import urllib.parse
 from prod.e2e.security.secured_cluster import (
     ANONYMOUS, GUEST, SecuredClusterTest, basic)
 
-PUBLIC = {"/", "/health", "/version", "/redirect", "/help", "/help/*"}
+PUBLIC = {"/", "/health", "/version", "/redirect", "/help", "/help/*",
+          "/quorum/reach"}
 # Any principal may ask, and sees only what the ACLs allow.
 FILTERED_ROUTES = {
     "/state", "/state.json", "/state-summary", "/slaves", "/frameworks",
