@@ -13,7 +13,7 @@ CORE_ORDER = (
     "discovery launch_spec monitoring resources wire",
     "allocator dns election haproxy log",
     "auth registry store",
-    "rights scheduler v0",
+    "backup rights scheduler v0",
     "executor framework_host",
     "agent chronos marathon master",
     "cli",

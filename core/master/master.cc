@@ -22,6 +22,7 @@
 #include "core/master/agents/agents.h"
 #include "core/master/agents/registration_queue.h"
 #include "core/master/auth/master_gate.h"
+#include "core/master/backup/backup_route.h"
 #include "core/master/frameworks/frameworks.h"
 #include "core/master/http/endpoints.h"
 #include "core/master/http/master_metrics.h"
@@ -140,6 +141,7 @@ struct MasterComponents {
         ui(context,
            [this, &leadership] { return QuorumJson(Report(leadership)); }) {
     AddOperationApi(endpoints, context, operations);
+    AddBackupRoute(endpoints, leadership);
     AddWhyRoute(endpoints, context, offers);
     ui.AddRoutes(UiRoutes(Scope::kLocal), UiRoutes(Scope::kLeader));
     context.url_scheme = std::string(

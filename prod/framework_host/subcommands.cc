@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/backup/cluster_backup.h"
 #include "core/framework_host/transfer.h"
 #include "core/log/tool/offline.h"
 #include "core/store/backup_file.h"
@@ -126,7 +127,7 @@ void RunRestore(const framework_host::FrameworkHostOptions& options,
   const absl::StatusOr<std::string> bytes = tool.disk().ReadFile(file);
   tool.Require(bytes.status(), "cannot read the backup");
   absl::StatusOr<store::State> state =
-      store::DecodeBackup(options.name, *bytes);
+      backup::DecodeFramework(options.name, *bytes);
   tool.Require(state.status(), file);
 
   absl::StatusOr<std::unique_ptr<io::FileLock>> lock = nullptr;

@@ -314,6 +314,50 @@ class BackupReader {
   uint64_t offset_ = 0;
 };
 
+// Writes the only replica of a new generation. `entry_at` is called for each
+// position of `header` in order.
+absl::StatusOr<Forced> WriteReplica(
+    io::Disk& disk, const log::BackupHeader& header,
+    const std::function<absl::StatusOr<log::Entry>(uint64_t)>& entry_at,
+    const std::string& directory, io::Random& random,
+    const Storage::Options& sizes, const GenerationFloor& floor) {
+  RETURN_IF_ERROR(CheckRoomAbove(header.generation(), floor));
+  auto storage = OpenFresh(disk, directory, random, sizes);
+  if (!storage.ok()) return storage.status();
+  Forced forced;
+  forced.member_id = (*storage)->identity().member_id();
+  forced.cluster_id = header.cluster_id();
+  forced.generation =
+      NextGeneration(header.generation(), floor, forced.member_id);
+  forced.vouched = header.end();
+  log::SuperblockProto identity = (*storage)->identity();
+  identity.set_cluster_id(header.cluster_id());
+  identity.set_generation(forced.generation);
+  *identity.mutable_members() = header.genesis();
+  // The replica is not ACTIVE until all is stored, so that an interrupted
+  // restore cannot be used.
+  identity.set_status(log::QUARANTINED);
+  identity.set_reason(std::string(kRestoring));
+  absl::Status status = (*storage)->SetIdentity(identity);
+  if (status.ok() && header.has_base()) {
+    status = (*storage)->SetBase(header.base());
+  }
+  uint64_t at = header.base().position();
+  while (at < header.end() && status.ok()) {
+    auto entry = entry_at(at);
+    if (!entry.ok()) return entry.status();
+    status = (*storage)->Absorb({{at++, {}, *std::move(entry)}});
+  }
+  if (!status.ok()) return status;
+  forced.end = at + 1;
+  RETURN_IF_ERROR(Finish(
+      **storage, {{at, {}, ConfigEntry(Alone(forced.member_id))}}, forced.end));
+  identity.set_status(log::ACTIVE);
+  identity.clear_reason();
+  RETURN_IF_ERROR((*storage)->SetIdentity(identity));
+  return forced;
+}
+
 }  // namespace
 
 absl::StatusOr<Summary> Summarize(io::Disk& disk,
@@ -552,41 +596,29 @@ absl::StatusOr<Forced> Restore(io::Disk& disk, const std::string& file,
   if (!reader.ok()) return reader.status();
   auto header = (*reader)->Header();
   if (!header.ok()) return header.status();
-  RETURN_IF_ERROR(CheckRoomAbove(header->generation(), floor));
-  auto storage = OpenFresh(disk, directory, random, sizes);
-  if (!storage.ok()) return storage.status();
-  Forced forced;
-  forced.member_id = (*storage)->identity().member_id();
-  forced.cluster_id = header->cluster_id();
-  forced.generation =
-      NextGeneration(header->generation(), floor, forced.member_id);
-  forced.vouched = header->end();
-  log::SuperblockProto identity = (*storage)->identity();
-  identity.set_cluster_id(header->cluster_id());
-  identity.set_generation(forced.generation);
-  *identity.mutable_members() = header->genesis();
-  // The replica is not ACTIVE until all is stored, so that an interrupted
-  // restore cannot be used.
-  identity.set_status(log::QUARANTINED);
-  identity.set_reason(std::string(kRestoring));
-  absl::Status status = (*storage)->SetIdentity(identity);
-  if (status.ok() && header->has_base()) {
-    status = (*storage)->SetBase(header->base());
-  }
-  uint64_t at = header->base().position();
-  while (at < header->end() && status.ok()) {
-    auto entry = (*reader)->Entry();
-    if (!entry.ok()) return entry.status();
-    status = (*storage)->Absorb({{at++, {}, *std::move(entry)}});
-  }
-  if (!status.ok()) return status;
-  forced.end = at + 1;
-  RETURN_IF_ERROR(Finish(
-      **storage, {{at, {}, ConfigEntry(Alone(forced.member_id))}}, forced.end));
-  identity.set_status(log::ACTIVE);
-  identity.clear_reason();
-  RETURN_IF_ERROR((*storage)->SetIdentity(identity));
-  return forced;
+  return WriteReplica(
+      disk, *header, [&](uint64_t) { return (*reader)->Entry(); }, directory,
+      random, sizes, floor);
+}
+
+absl::StatusOr<Forced> Create(io::Disk& disk, const Contents& contents,
+                              const std::string& directory, io::Random& random,
+                              const Storage::Options& sizes,
+                              const GenerationFloor& floor) {
+  log::BackupHeader header;
+  header.set_cluster_id(contents.cluster_id);
+  header.set_generation(contents.generation);
+  // Every log begins with a configuration, which the new generation replaces.
+  *header.mutable_genesis() = Alone(random.UuidBytes());
+  header.set_end(1 + contents.payloads.size());
+  const auto entry_at = [&](uint64_t position) -> log::Entry {
+    if (position == 0) return ConfigEntry(header.genesis());
+    auto entry = std::make_shared<log::EntryProto>();
+    entry->set_type(log::APPEND);
+    entry->add_payload(contents.payloads[position - 1]);
+    return entry;
+  };
+  return WriteReplica(disk, header, entry_at, directory, random, sizes, floor);
 }
 
 }  // namespace quorate::log_tool

@@ -127,6 +127,17 @@ absl::StatusOr<Forced> Restore(io::Disk& disk, const std::string& file,
                                const log::Storage::Options& sizes = {},
                                const GenerationFloor& floor = {});
 
+struct Contents {
+  std::string cluster_id;
+  uint32_t generation = 0;
+  std::vector<std::string> payloads;
+};
+// Like Restore, for a log that is known only by what its user needs of it.
+absl::StatusOr<Forced> Create(io::Disk& disk, const Contents& contents,
+                              const std::string& directory, io::Random& random,
+                              const log::Storage::Options& sizes = {},
+                              const GenerationFloor& floor = {});
+
 }  // namespace quorate::log_tool
 
 #endif  // QUORATE_CORE_LOG_TOOL_OFFLINE_H_

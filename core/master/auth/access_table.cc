@@ -90,6 +90,7 @@ constexpr RouteRule kRouteRules[] = {
     {"*", "/flags", kReadOnly, Call::GET_FLAGS},
     // The registry is not filtered, so it requires permission to read the log.
     {"*", "/registrar(1)/registry", kReadOnly, Call::READ_FILE},
+    {"GET", "/quorate/backup", kReadWrite, Call::READ_FILE},
     {"*", "/files/browse", kReadOnly, Call::LIST_FILES},
     {"*", "/files/read", kReadOnly, Call::READ_FILE},
     {"*", "/files/download", kReadOnly, Call::READ_FILE},

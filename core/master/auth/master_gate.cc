@@ -160,7 +160,8 @@ Gate::Refusal MasterGate::CheckRoute(const RouteInfo& route, Request& request,
     }
     intent.changes = call_rule.changes;
   }
-  if (rule->path == "/registrar(1)/registry") {
+  if (rule->path == "/registrar(1)/registry" ||
+      rule->path == "/quorate/backup") {
     intent.action = "BACKUP";
     intent.object = "registry";
     intent.changes = true;
