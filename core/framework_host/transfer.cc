@@ -46,6 +46,7 @@ class Takeover final : public Transfer, private store::Candidate::Listener {
   static store::StoreOptions Alone(store::StoreOptions options) {
     options.peers.clear();
     options.named_peers.clear();
+    options.log_auto_initialize = true;
     return options;
   }
 

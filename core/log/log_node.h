@@ -71,7 +71,9 @@ struct LogOptions {
   // exists.
   std::string directory;
   // The operator declares that the log should have 2*quorum-1 members. Votes
-  // are never counted against this value.
+  // are never counted against this value. With 0, nothing is declared: a log is
+  // formed by one replica, its members change only on request, and they dial
+  // each other at the addresses that the log records.
   int quorum = 1;
   // Whether an empty node may take part in forming a new cluster.
   bool auto_initialize = true;

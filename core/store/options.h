@@ -37,6 +37,10 @@ struct StoreOptions {
   size_t max_record_bytes = 512 << 10;
   // A snapshot starts when the records outweigh twice the state plus this.
   size_t snapshot_slack_bytes = 4 << 20;
+
+  // If false, the number of peers declares nothing; see LogOptions::quorum.
+  bool log_declares_quorum = true;
+  bool log_auto_initialize = true;
 };
 
 // Where the replicated log is; `mesos-log --path` takes this directory.

@@ -128,7 +128,8 @@ class FrameworkMain::Core {
   void SetSecurity(bool dry_run,
                    framework_host::FrameworkHostOptions* options) const {
     auto config = security_.ToConfig(
-        {.has_peers = options->store.named_peers.size() > 1,
+        {.has_peers = options->store.named_peers.size() > 1 ||
+                      !options->store.log_declares_quorum,
          .principal = flags_.Effective()["mesos_authentication_principal"],
          .dry_run = dry_run});
     if (!config.ok()) FailUsage(name_, config.status().message());

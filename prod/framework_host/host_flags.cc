@@ -131,6 +131,7 @@ void FrameworkHostFlags::AddStoreFlags(flags::FlagSet* flags) {
             "With --work_dir: all instances, this one included, as "
             "host:http_port,... Give the same odd-sized list to each.")
       .ValueName("HOSTS");
+  membership_.AddTo(flags);
 }
 
 absl::StatusOr<std::optional<election::ZooKeeperUrl>>
@@ -171,6 +172,8 @@ absl::StatusOr<store::StoreOptions> FrameworkHostFlags::Store() const {
   store::StoreOptions store;
   store.zk_session_timeout = std::chrono::milliseconds(zk_session_timeout_ms_);
   store.work_dir = work_dir_.value_or("");
+  store.log_declares_quorum = membership_.declared();
+  store.log_auto_initialize = membership_.may_form();
   if (work_dir_) return store;
   auto zookeeper = GivenZooKeeper();
   if (!zookeeper.ok()) return zookeeper.status();
@@ -228,6 +231,8 @@ FrameworkHostFlags::ForInstance() const {
     }
     options->advertise.ip = *ip;
   }
+  RETURN_IF_ERROR(
+      membership_.Check("--peers", options->store.named_peers.size()));
   return options;
 }
 
@@ -235,7 +240,7 @@ absl::Status FrameworkHostFlags::ResolvePeers(
     framework_host::FrameworkHostOptions* options) const {
   const auto hosts = election::ParseMasters(*peers_);
   if (!hosts.ok()) return InvalidFlag("peers", hosts.status().message());
-  if (hosts->size() % 2 == 0) {
+  if (membership_.declared() && hosts->size() % 2 == 0) {
     return InvalidFlag(
         "peers", absl::StrCat(hosts->size(),
                               " instances tolerate no more failures than ",

@@ -46,6 +46,7 @@ class FrameworkHostFlags {
   uint32_t zk_session_timeout_ms_ = 10000;
   std::optional<std::string> work_dir_;
   std::optional<std::string> peers_;
+  options::MembershipFlag membership_;
   options::LoggingFlags logging_;
 };
 using ShellFlags [[deprecated]] = FrameworkHostFlags;

@@ -138,6 +138,36 @@ void AddressFlags::AddTo(flags::FlagSet* flags, uint16_t default_port) {
              "the advertised address is used.");
 }
 
+void MembershipFlag::AddTo(flags::FlagSet* flags) {
+  flags
+      ->Add(&value, "log_membership",
+            "How the replicated log gets its members. With 'declared', they "
+            "follow the list or the quorum that all replicas are given. With "
+            "'join', they change only through 'mesos join', 'mesos leave' and "
+            "'mesos-log members', and the list serves only to find the log. "
+            "'found' is the same, but an empty replica forms a log alone.")
+      .Check([](const std::string& text) {
+        return text == "declared" || text == "found" || text == "join"
+                   ? absl::OkStatus()
+                   : absl::InvalidArgumentError(
+                         "expected declared, found or join");
+      });
+}
+
+absl::Status MembershipFlag::Check(absl::string_view list,
+                                   size_t replicas) const {
+  if (!declared() && replicas == 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--log_membership=", value, " needs ", list));
+  }
+  if (value == "found" && replicas > 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("with --log_membership=found, ", list,
+                     " must name only this replica; the others use 'join'"));
+  }
+  return absl::OkStatus();
+}
+
 void LoggingFlags::AddTo(flags::FlagSet* flags) {
   flags
       ->Add(&log_dir, "log_dir",

@@ -61,6 +61,17 @@ struct LoggingFlags {
   void AddTo(flags::FlagSet* flags);
 };
 
+// --log_membership, of each program with a replicated log.
+struct MembershipFlag {
+  std::string value = "declared";
+
+  void AddTo(flags::FlagSet* flags);
+  bool declared() const { return value == "declared"; }
+  bool may_form() const { return value != "join"; }
+  // `replicas` is the length of the program's flag `list`, or 0 without it.
+  absl::Status Check(absl::string_view list, size_t replicas) const;
+};
+
 // Returns the first IPv4 address of a name, or the address itself.
 absl::StatusOr<std::string> ResolveIp(const std::string& host);
 

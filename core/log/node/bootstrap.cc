@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -27,7 +28,7 @@ void Bootstrap::Start(bool has_peers) {
   }
   formation_.emplace(
       replica_.me(),
-      Formation::Options{.quorum = options_.quorum,
+      Formation::Options{.quorum = std::max(options_.quorum, 1),
                          .auto_initialize = options_.auto_initialize,
                          .record = options_.record,
                          .delay = options_.formation_delay},

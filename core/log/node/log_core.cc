@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/mutation.h"
 #include "core/log/node/tick.h"
 #include "core/log/paxos/messages.h"
 
@@ -89,7 +90,30 @@ void LogNode::Core::SetPeers(const std::vector<io::Endpoint>& addresses) {
       addresses_.end());
   bootstrap_.SetHasPeers(!addresses_.empty());
   // A link needs the member id, which is not known before the disk is open.
-  if (applier_.recovered()) peers_.SetAddresses(addresses_);
+  if (applier_.recovered()) DialPeers();
+}
+
+// Without a declared quorum, the given addresses serve only to find the log.
+// Their hosts may have left since.
+void LogNode::Core::DialPeers() {
+  if (options_.quorum > 0 || !replica_.active() ||
+      Mutated(NamedBug("log.recorded_members_not_dialed"))) {
+    return peers_.SetAddresses(addresses_);
+  }
+  std::vector<io::Endpoint> addresses;
+  bool needs_given = !applier_.Votes(replica_.me());
+  for (const Member& member : applier_.config().members()) {
+    if (member.id() == replica_.me()) continue;
+    const auto address = io::ParseEndpoint(member.address());
+    needs_given |= !address.ok();
+    if (address.ok() && *address != options_.address) {
+      addresses.push_back(*address);
+    }
+  }
+  if (needs_given) {
+    addresses.insert(addresses.end(), addresses_.begin(), addresses_.end());
+  }
+  peers_.SetAddresses(addresses);
 }
 
 // Startup.
@@ -119,7 +143,8 @@ void LogNode::Core::OnOpened(ReplicaState state) {
 void LogNode::Core::Activate() {
   replica_.Activate();
   applier_.Activate();
-  gate_.Activate(!addresses_.empty());
+  gate_.Activate(!addresses_.empty() ||
+                 (options_.quorum == 0 && !options_.auto_initialize));
   peer_table_.history().OnConfig(applier_.members());
   watch_.Activate(*random_);
   gate_.Update();
@@ -131,7 +156,7 @@ void LogNode::Core::Activate() {
 void LogNode::Core::OnRecovered() {
   if (applier_.recovered()) return;
   applier_.MarkRecovered();
-  peers_.SetAddresses(addresses_);
+  DialPeers();
   Tick();
   if (leadership_.elect_pending()) leadership_.Campaign();
   Settle();
@@ -183,6 +208,8 @@ void LogNode::Core::Tick() {
     hellos_.SendIfDue();
   }
   if (bootstrap_.forming()) return bootstrap_.OnTick(now);
+  // OnConfig cannot do this, because it may run in the callback of a link.
+  if (options_.quorum == 0) DialPeers();
   if (proposer_.RetryIfDue(now)) leadership_.AbandonStalledElection();
   heartbeats_.OnTick();
   changes_.OnTick(now);

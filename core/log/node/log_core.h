@@ -90,6 +90,7 @@ class LogNode::Core final : private Peers::Listener,
   void Activate();
   void OnRecovered();
   void OnConfig(uint64_t position);
+  void DialPeers();
   void Tick();
 
   void Receive(LogMessage* message);

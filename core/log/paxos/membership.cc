@@ -395,6 +395,7 @@ std::optional<int> Membership::Declared(io::Instant now) const {
 }
 
 bool Membership::QuorumMismatch(io::Instant now) const {
+  if (options_.declared_quorum == 0) return false;
   const std::optional<int> declared = Declared(now);
   // An even number of members has a quorum one larger than the odd number
   // below.
@@ -407,7 +408,7 @@ bool Membership::QuorumMismatch(io::Instant now) const {
 std::optional<Membership::Change> Membership::NextAutomatic(
     io::Instant now) const {
   const std::optional<int> declared = Declared(now);
-  if (!declared) return std::nullopt;
+  if (declared.value_or(0) == 0) return std::nullopt;
   std::vector<MemberId> gone;
   size_t suitable = 0;
   for (const Member& member : config_.members()) {

@@ -21,7 +21,9 @@ log::LogOptions LogOptionsFor(const StoreOptions& options,
   const size_t instances = options.named_peers.empty()
                                ? options.peers.size()
                                : options.named_peers.size();
-  log.quorum = static_cast<int>(instances / 2 + 1);
+  log.quorum =
+      options.log_declares_quorum ? static_cast<int>(instances / 2 + 1) : 0;
+  log.auto_initialize = options.log_auto_initialize;
   log.address = self.endpoint;
   log.builtin_election = true;
   log.segment_bytes = options.log_segment_bytes;

@@ -191,6 +191,7 @@ void MasterFlags::AddRegistryTo(flags::FlagSet* flags) {
       .Check(CheckAbsolutePath);
   flags->Add(&log_auto_initialize, "log_auto_initialize",
              "Whether masters with empty directories may form a new log.");
+  log_membership.AddTo(flags);
   flags
       ->Add(&registry, "registry",
             "Where the registry is kept: replicated_log, or in_memory for "
@@ -333,6 +334,13 @@ absl::StatusOr<size_t> SetMasters(const MasterFlags& values,
 }
 
 absl::StatusOr<int> QuorumOf(const MasterFlags& values, size_t masters) {
+  const absl::Status usable = values.log_membership.Check("--masters", masters);
+  if (!usable.ok()) return usable;
+  if (!values.log_membership.declared()) {
+    if (!values.quorum) return 0;
+    return absl::InvalidArgumentError(
+        "--quorum needs --log_membership=declared; remove one of the two");
+  }
   if (masters > 0) {
     if (values.quorum) return *values.quorum;
     if (masters % 2 == 1) return static_cast<int>(masters / 2 + 1);
@@ -375,7 +383,8 @@ absl::Status SetLog(const MasterFlags& values, master::MasterOptions* options) {
     return absl::InvalidArgumentError("--work_dir=PATH is required");
   }
   options->work_dir = *values.work_dir;
-  options->log_auto_initialize = values.log_auto_initialize;
+  options->log_auto_initialize =
+      values.log_auto_initialize && values.log_membership.may_form();
   const absl::StatusOr<size_t> masters = SetMasters(values, options);
   if (!masters.ok()) return masters.status();
   const absl::StatusOr<int> quorum = QuorumOf(values, *masters);
@@ -399,7 +408,7 @@ absl::Status SetWhitelist(const MasterFlags& values,
 absl::Status SetSecurity(const MasterFlags& values, const flags::FlagSet& flags,
                          master::MasterOptions* options) {
   auto config = values.security.ToConfig(
-      {.has_peers = options->quorum > 1, .dry_run = flags.check_requested()});
+      {.has_peers = options->quorum != 1, .dry_run = flags.check_requested()});
   if (!config.ok()) return config.status();
   options->security = *std::move(config);
   return absl::OkStatus();

@@ -26,6 +26,7 @@ struct MasterFlags {
   std::string on_lost_leadership = "exit";
   std::optional<std::string> work_dir;
   bool log_auto_initialize = true;
+  options::MembershipFlag log_membership;
   bool proxy_to_leader = false;
   std::optional<std::string> cluster;
   std::string registry = "replicated_log";
