@@ -134,6 +134,14 @@ struct MasterOptions {
   // The least growth of the log between two snapshots of the registry, and the
   // size of a snapshot's parts.
   size_t registry_snapshot_bytes = 4 << 20;
+
+  struct ClusterNetwork {
+    std::string range;  // "10.200.0.0/14". Empty: there is no such network.
+    int port = 4799;    // For VXLAN. WireGuard has the next one.
+    int mtu = 0;        // Between hosts. 0: that of each host's interface.
+    bool encrypted = false;
+  };
+  ClusterNetwork network;
 };
 
 }  // namespace quorate::master

@@ -85,6 +85,8 @@ class RegistryState {
   const std::map<std::string, Registry::Secret>& secrets() const {
     return secrets_;
   }
+  // The serialized entries of the cluster network's table, by key.
+  const std::map<std::string, std::string>& network() const { return network_; }
   // The master that most recently recorded itself as the leader.
   const std::optional<mesos::v1::MasterInfo>& master() const { return master_; }
   Registry ToProto() const;
@@ -116,6 +118,7 @@ class RegistryState {
   absl::Status AddToken(const Registry::Token& token);
   absl::Status RevokeToken(const std::string& id);
   absl::Status Put(const PutSecret& put);
+  absl::Status Update(const UpdateNetwork& update);
 
   std::optional<mesos::v1::MasterInfo> master_;
   std::map<std::string, Registry::Agent> admitted_;  // By agent id.
@@ -132,6 +135,7 @@ class RegistryState {
   Registry::Maintenance maintenance_;
   std::map<std::string, Registry::Token> tokens_;
   std::map<std::string, Registry::Secret> secrets_;
+  std::map<std::string, std::string> network_;
 };
 
 // Reassembles a snapshot from its parts, without I/O.

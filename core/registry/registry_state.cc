@@ -112,6 +112,8 @@ absl::Status RegistryState::Apply(const Operation& operation) {
       return AddToken(operation.add_token());
     case Operation::kRevokeToken:
       return RevokeToken(operation.revoke_token());
+    case Operation::kUpdateNetwork:
+      return Update(operation.update_network());
     case Operation::kPutSecret:
       return Put(operation.put_secret());
     case Operation::kDeleteSecret:
@@ -342,6 +344,14 @@ absl::Status RegistryState::Put(const PutSecret& put) {
   return absl::OkStatus();
 }
 
+absl::Status RegistryState::Update(const UpdateNetwork& update) {
+  for (const NetworkEntry& entry : update.entries()) {
+    network_.erase(entry.key());
+    if (entry.has_value()) network_.emplace(entry.key(), entry.value());
+  }
+  return absl::OkStatus();
+}
+
 Registry RegistryState::ToProto() const {
   Registry registry;
   if (master_) *registry.mutable_master() = *master_;
@@ -381,6 +391,11 @@ Registry RegistryState::ToProto() const {
   }
   for (const auto& [id, token] : tokens_) *registry.add_tokens() = token;
   for (const auto& [name, secret] : secrets_) *registry.add_secrets() = secret;
+  for (const auto& [key, value] : network_) {
+    NetworkEntry& entry = *registry.add_network();
+    entry.set_key(key);
+    entry.set_value(value);
+  }
   return registry;
 }
 
@@ -430,6 +445,9 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
     if (Mutated(NamedBug("secrets.not_in_snapshots"))) break;
     *parts.RoomFor(secret.ByteSizeLong()).add_secrets() = std::move(secret);
   }
+  for (NetworkEntry& entry : *whole.mutable_network()) {
+    *parts.RoomFor(entry.ByteSizeLong()).add_network() = std::move(entry);
+  }
   return parts.Finish();
 }
 
@@ -469,6 +487,9 @@ void RegistryState::Add(const Snapshot& snapshot) {
   }
   for (const Registry::Secret& secret : part.secrets()) {
     secrets_[secret.name()] = secret;
+  }
+  for (const NetworkEntry& entry : part.network()) {
+    network_[entry.key()] = entry.value();
   }
 }
 

@@ -25,6 +25,8 @@ class Metrics;
 
 namespace quorate::agent {
 
+class OverlayMember;
+
 // What a framework or an operator asks of one container.
 struct ContainerConfig {
   enum class Kind {
@@ -133,6 +135,8 @@ class LaunchStep {
 
   virtual Stage stage() const = 0;
   virtual std::set<Feature> features() const { return {}; }
+  // The agent passes the master's messages about the cluster network to this.
+  virtual OverlayMember* overlay_member() { return nullptr; }
 
   // Refuses a request that can never succeed on this agent. Has no effects.
   // The message reaches the framework.

@@ -91,6 +91,9 @@ struct Context {
   const Keyring* keyring = nullptr;
   // Set by its constructor; may be null.
   TokenPublisher* tokens = nullptr;
+  // ClusterNetwork receives its messages through these two; they may be null.
+  std::function<void(const Agent&, const std::string&)> on_network_report;
+  std::function<void(const Framework&, const std::string&)> on_network_services;
   // The scheme of the URLs of masters and agents: "http" or "https".
   std::string url_scheme = "http";
 
