@@ -18,9 +18,9 @@ constexpr size_t kMaxQuotedBytes = 200;
 
 // Both are in the order of the enumerators.
 constexpr absl::string_view kResourceKeys[] = {
-    "users",     "roles",      "host_paths",
-    "secrets",   "host_names", "docker_parameters",
-    "privileges"};
+    "users",      "roles",      "host_paths",
+    "secrets",    "host_names", "docker_parameters",
+    "privileges", "networks"};
 constexpr absl::string_view kPrivilegeNames[] = {
     "docker",           "privileged", "custom_executors", "local_files",
     "external_volumes", "host_ipc",   "seccomp",          "haproxy_templates"};
@@ -64,6 +64,12 @@ std::string ExpectedForm(Resource resource, absl::string_view entry) {
       return IsLowerCaseHost(absl::StripPrefix(entry, "*."))
                  ? ""
                  : "a lower-case host name, which may begin with '*.'";
+    case Resource::kNetwork:
+      return IsPlainPath(absl::StripPrefix(entry, "/")) &&
+                     !absl::StrContains(entry, '*')
+                 ? ""
+                 : "a network such as /shared, host or bridge, without "
+                   "wildcards";
     case Resource::kPrivilege:
       return std::ranges::count(kPrivilegeNames, entry) > 0
                  ? ""
@@ -83,6 +89,8 @@ bool Covers(Resource resource, absl::string_view entry,
                                               : value == entry;
     case Resource::kDockerParameter:
       return value == entry || value.substr(0, value.find('=')) == entry;
+    case Resource::kNetwork:
+      return IsAtOrBelow(value, entry);
     default:
       return value == entry;
   }
@@ -119,6 +127,7 @@ void Demands::AddUri(absl::string_view uri) {
 void Demands::AddDockerParameter(absl::string_view key,
                                  absl::string_view value) {
   Add(Resource::kDockerParameter, absl::StrCat(key, "=", value));
+  if (key == "net" || key == "network") Add(Resource::kNetwork, value);
 }
 
 absl::Status Bounds::Allow(Resource resource, const std::string& entry) {
@@ -136,10 +145,18 @@ const std::set<std::string>& Bounds::entries(Resource resource) const {
   return found == entries_.end() ? *kEmpty : found->second;
 }
 
+bool Bounds::NeedsNoEntry(const std::string& network) const {
+  if (!network.starts_with('/')) return entries(Resource::kNetwork).empty();
+  return std::ranges::any_of(groups_, [&](const std::string& group) {
+    return IsAtOrBelow(network, group);
+  });
+}
+
 std::vector<std::string> Bounds::Refused(const Demands& demands) const {
   std::vector<std::string> refused;
   for (const auto& demand : demands.all()) {
     const Resource resource = demand.first;
+    if (resource == Resource::kNetwork && NeedsNoEntry(demand.second)) continue;
     if (std::ranges::none_of(entries(resource), [&](const std::string& entry) {
           return Covers(resource, entry, demand.second);
         })) {

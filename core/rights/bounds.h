@@ -28,11 +28,14 @@ enum class Resource {
   kHostName,         // "*.shop.com" allows the names below shop.com.
   kDockerParameter,  // "KEY" allows any value, and "KEY=VALUE" only that one.
   kPrivilege,
+  // "/shop" allows the cluster networks /shop and /shop/back. Other networks,
+  // and "host" and "bridge", are bounded only if there is any entry.
+  kNetwork,
 };
 inline constexpr Resource kResources[] = {
-    Resource::kUser,     Resource::kRole,     Resource::kHostPath,
-    Resource::kSecret,   Resource::kHostName, Resource::kDockerParameter,
-    Resource::kPrivilege};
+    Resource::kUser,      Resource::kRole,     Resource::kHostPath,
+    Resource::kSecret,    Resource::kHostName, Resource::kDockerParameter,
+    Resource::kPrivilege, Resource::kNetwork};
 
 // The key of the resource's list in a team: "users".
 absl::string_view KeyOf(Resource resource);
@@ -76,8 +79,14 @@ class Bounds {
   // One phrase for each demand that is not allowed: "'root' in \"users\"".
   std::vector<std::string> Refused(const Demands& demands) const;
 
+  // Allows the cluster networks at and below a group of the team.
+  void AllowNetworksOf(const std::string& group) { groups_.insert(group); }
+
  private:
+  bool NeedsNoEntry(const std::string& network) const;
+
   std::map<Resource, std::set<std::string>> entries_;
+  std::set<std::string> groups_;
 };
 
 // Whether `path` is `parent` or lies below it. Neither ends in a slash, except

@@ -82,6 +82,7 @@ absl::Status ReadOwned(const json::Value& value, const std::string& place,
                        Team& team) {
   RETURN_IF_ERROR(ReadList(value, place, "groups", [&](const auto& group) {
     team.groups.insert(group);
+    team.bounds.AllowNetworksOf(group);
     return Expect(
         IsGroupPath(group), group,
         "the lower-case path of a group below the root, such as /shop");

@@ -9,6 +9,18 @@
 namespace quorate::chronos {
 namespace {
 
+void AddNetworkDemands(const Container& container, rights::Demands& demands) {
+  const auto add = [&](absl::string_view name) {
+    demands.Add(rights::Resource::kNetwork, name);
+  };
+  for (const auto& network : container.network_infos()) add(network.name());
+  if (!container.network_infos().empty()) return;
+  if (!container.network_name().empty()) return add(container.network_name());
+  const bool bridged = container.type() == Container::DOCKER &&
+                       container.network() == Container::BRIDGE;
+  add(bridged ? "bridge" : "host");
+}
+
 rights::Demands DemandsOf(const JobDefinition& job,
                           const std::string& default_user) {
   using rights::Privilege;
@@ -22,6 +34,7 @@ rights::Demands DemandsOf(const JobDefinition& job,
     demands.Add(rights::Resource::kSecret, variable.secret());
   }
   if (!job.executor().empty()) demands.Add(Privilege::kCustomExecutors);
+  AddNetworkDemands(job.container(), demands);
   if (!job.has_container()) return demands;
   const Container& container = job.container();
   if (container.type() == Container::DOCKER) demands.Add(Privilege::kDocker);

@@ -70,6 +70,14 @@ Demands DemandsOf(const RunSpec& spec, const std::string& default_user) {
   spec.app() ? AddAppDemands(*spec.app(), user, demands)
              : AddPodDemands(*spec.pod(), user, demands);
   demands.Add(Resource::kRole, spec.role);
+  if (spec.network_mode() == NetworkSpec::Mode::kContainer) {
+    for (const NetworkSpec& network : spec.networks) {
+      demands.Add(Resource::kNetwork, network.name);
+    }
+  } else {
+    const bool host = spec.network_mode() == NetworkSpec::Mode::kHost;
+    demands.Add(Resource::kNetwork, host ? "host" : "bridge");
+  }
   for (const auto& [name, source] : spec.secrets) {
     demands.Add(Resource::kSecret, source);
   }
