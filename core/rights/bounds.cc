@@ -22,8 +22,10 @@ constexpr absl::string_view kResourceKeys[] = {
     "secrets",    "host_names", "docker_parameters",
     "privileges", "networks"};
 constexpr absl::string_view kPrivilegeNames[] = {
-    "docker",           "privileged", "custom_executors", "local_files",
-    "external_volumes", "host_ipc",   "seccomp",          "haproxy_templates"};
+    "docker",         "privileged",        "custom_executors",
+    "local_files",    "external_volumes",  "host_ipc",
+    "seccomp",        "haproxy_templates", "limits_above_requests",
+    "unsized_volumes"};
 
 constexpr absl::string_view kRemoteSchemes[] = {"http://", "https://", "ftp://",
                                                 "ftps://"};

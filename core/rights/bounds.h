@@ -50,6 +50,9 @@ enum class Privilege {
   kHostIpc,
   kSeccomp,  // Another profile than the agent's, or none.
   kHaproxyTemplates,
+  // A quota counts neither of these two.
+  kLimitsAboveRequests,
+  kUnsizedVolumes,
 };
 
 // What one definition asks for.

@@ -95,6 +95,18 @@ absl::Status Caller::CheckBounds(absl::string_view id,
       team.name, "; change the definition, or ask for that in --rights"));
 }
 
+std::string Caller::RoleOfJob(absl::string_view name,
+                              const std::string& usual) const {
+  if (rules_ == nullptr) return usual;
+  for (const Team& team : rules_->teams) {
+    if (!team.Owns(name)) continue;
+    const std::set<std::string>& roles = team.bounds.entries(Resource::kRole);
+    if (roles.empty() || roles.contains(usual)) break;
+    return roles.contains(team.name) ? team.name : *roles.begin();
+  }
+  return usual;
+}
+
 absl::Status Caller::Lacks(Right right, absl::string_view object) const {
   return NotAuthorized(
       absl::StrCat(principal_ ? QuotedText(*principal_) : "an anonymous caller",

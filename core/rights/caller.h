@@ -47,6 +47,11 @@ class Caller {
   // administrator has no bounds.
   absl::Status CheckBounds(absl::string_view id, const Demands& demands) const;
 
+  // The role of a job that names none, whoever the caller is. That is `usual`,
+  // unless the job's team has only other roles: then it is the one with the
+  // team's name, or else the first in alphabetical order.
+  std::string RoleOfJob(absl::string_view name, const std::string& usual) const;
+
   // The answer to GET /quorate/rights.
   std::string ToJson() const;
 

@@ -25,6 +25,8 @@ class Metrics;
 
 namespace quorate::agent {
 
+struct DeviceEdits;
+
 class OverlayMember;
 
 // What a framework or an operator asks of one container.
@@ -100,6 +102,9 @@ struct Launch {
   // The registry's digest of an image whose pull was forced. It is not restored
   // after an agent restart.
   std::string image_digest;
+  // What the runtime adds for the container's GPUs. Null without any, and after
+  // an agent restart.
+  std::shared_ptr<const DeviceEdits> device_edits;
 };
 
 // Requests that only a step can fulfil. A container that uses a feature which

@@ -27,6 +27,7 @@ rights::Demands DemandsOf(const JobDefinition& job,
   rights::Demands demands;
   demands.Add(rights::Resource::kUser,
               job.run_as_user().empty() ? default_user : job.run_as_user());
+  if (!job.role().empty()) demands.Add(rights::Resource::kRole, job.role());
   for (const std::string& uri : job.uris()) demands.AddUri(uri);
   for (const Fetch& fetch : job.fetch()) demands.AddUri(fetch.uri());
   for (const KeyValue& variable : job.environment()) {

@@ -57,6 +57,9 @@ struct EngineOptions {
 
   // How long the volumes of a deleted app or pod are kept.
   io::Duration volume_retention = std::chrono::hours(7 * 24);
+
+  // Whether agents with free GPUs are kept for the instances that need some.
+  bool restrict_gpu_agents = true;
 };
 
 }  // namespace quorate::marathon

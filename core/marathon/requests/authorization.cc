@@ -36,8 +36,16 @@ void AddLinuxDemands(const std::optional<LinuxSpec>& info, bool parent_is_agent,
   }
 }
 
+void AddLimitDemands(const ResourceSpec& requests, const ResourceLimits& limits,
+                     Demands& demands) {
+  if (limits.cpus > requests.cpus || limits.mem > requests.mem) {
+    demands.Add(Privilege::kLimitsAboveRequests);
+  }
+}
+
 void AddAppDemands(const App& app, const std::string& user, Demands& demands) {
   demands.Add(Resource::kUser, user);
+  AddLimitDemands(app.resources, app.limits, demands);
   for (const Artifact& artifact : app.fetch) demands.AddUri(artifact.uri);
   if (!app.executor.empty() && app.executor != "//cmd") {
     demands.Add(Privilege::kCustomExecutors);
@@ -59,6 +67,7 @@ void AddPodDemands(const Pod& pod, const std::string& user, Demands& demands) {
   for (const PodContainer& container : pod.containers) {
     demands.Add(Resource::kUser,
                 container.user.empty() ? user : container.user);
+    AddLimitDemands(container.resources, container.limits, demands);
     for (const Artifact& each : container.artifacts) demands.AddUri(each.uri);
     AddLinuxDemands(container.linux_info, /*parent_is_agent=*/false, demands);
   }

@@ -35,6 +35,8 @@ struct QueueEntry {
   OfferStatistics offers;
   // What to launch: the active definition, or the stable one of a Canary.
   RunSpecPtr spec;
+  // The master's explanation of a long wait. May be empty.
+  std::string lack_of_room;
 };
 
 // An upgrade that waits for a promotion after its first new instances.
