@@ -41,6 +41,8 @@ struct MasterLocation {
   // All masters, if any was given by name. `masters` then holds those that
   // resolved at the start, and a detector keeps the addresses up to date.
   std::vector<NamedMaster> names;
+  // If not empty, `masters` came from this file, and a detector follows it.
+  std::string file = {};
 };
 
 // Watches for leader changes until it is destroyed.
