@@ -41,6 +41,8 @@ namespace quorate::marathon {
 
 struct Adoption;
 class NameServers;
+class NamedVolumes;
+class VolumeSurvey;
 
 struct Submitted {
   std::string deployment_id;
@@ -142,6 +144,8 @@ class Engine {
 
   // The name servers report their progress to this.
   NameServers& name_servers();
+  NamedVolumes& named_volumes();
+  VolumeSurvey& volume_survey();
 
   // Events are built only while there is an observer. Null removes it.
   void SetObserver(Observer observer);

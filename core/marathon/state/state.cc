@@ -66,6 +66,22 @@ std::vector<const Reservation*> State::RetainedOf(absl::string_view id) const {
   return FindReservations(*this, id, /*retained=*/true);
 }
 
+const VolumeCopy* State::FindVolume(absl::string_view name) const {
+  for (const VolumeCopy* copy : CopiesOf(name)) {
+    if (copy->goal == VolumeCopy::Goal::kCurrent) return copy;
+  }
+  return nullptr;
+}
+
+std::vector<const VolumeCopy*> State::CopiesOf(absl::string_view name) const {
+  std::vector<const VolumeCopy*> copies;
+  for (const auto& [id, copy] : volume_copies) {
+    if (copy.name == name && copy.goal != VolumeCopy::Goal::kDestroy)
+      copies.push_back(&copy);
+  }
+  return copies;
+}
+
 Workload& State::WorkloadFor(const std::string& id) {
   const auto [it, added] = workloads.try_emplace(id);
   if (added) it->second.id = id;

@@ -15,6 +15,7 @@
 #include "core/marathon/catalog/catalog.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/reservation.h"
+#include "core/marathon/state/volume_copy.h"
 #include "core/marathon/state/workload.h"
 
 namespace quorate::marathon {
@@ -34,6 +35,10 @@ class State {
   std::vector<const Reservation*> ReservationsOf(absl::string_view id) const;
   // The reservations that a deleted app with this id has left, oldest first.
   std::vector<const Reservation*> RetainedOf(absl::string_view id) const;
+  // The current copy of a named volume, or null.
+  const VolumeCopy* FindVolume(absl::string_view name) const;
+  // Its current and spare copies.
+  std::vector<const VolumeCopy*> CopiesOf(absl::string_view name) const;
 
   // Creates the workload if it does not exist.
   Workload& WorkloadFor(const std::string& id);
@@ -56,6 +61,8 @@ class State {
   std::deque<ChangePtr> changes;  // The latest --zk_max_versions, oldest first.
   // The roles that the master refuses Marathon, with its reasons. Not stored.
   std::map<std::string, std::string> refused_roles;
+  std::map<std::string, VolumeCopy, std::less<>> volume_copies;  // By id.
+  UnrecordedVolumes unrecorded;
 
  private:
   std::unordered_map<std::string, Instance*> by_task_;

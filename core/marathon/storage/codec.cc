@@ -350,6 +350,38 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
   return reservation;
 }
 
+std::string EncodeVolumeCopy(const VolumeCopy& copy) {
+  records::VolumeCopy record;
+  record.set_name(copy.name);
+  Write(*copy.agent, record.mutable_agent());
+  record.set_created_at(Nanos(copy.created_at));
+  record.set_goal(static_cast<uint32_t>(copy.goal));
+  record.set_revision(copy.revision);
+  record.set_created(copy.created);
+  record.set_hold(copy.hold);
+  if (copy.expires_at) record.set_expires_at(Nanos(*copy.expires_at));
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<VolumeCopy> DecodeVolumeCopy(std::string id,
+                                            const std::string& bytes) {
+  records::VolumeCopy record;
+  if (!record.ParseFromString(bytes) ||
+      record.goal() > static_cast<uint32_t>(VolumeCopy::Goal::kDestroy)) {
+    return Malformed();
+  }
+  VolumeCopy copy{.id = std::move(id),
+                  .name = record.name(),
+                  .agent = std::make_shared<const Agent>(Read(record.agent())),
+                  .created_at = Time(record.created_at()),
+                  .goal = static_cast<VolumeCopy::Goal>(record.goal()),
+                  .revision = record.revision(),
+                  .created = record.created(),
+                  .hold = record.hold()};
+  if (record.has_expires_at()) copy.expires_at = Time(record.expires_at());
+  return copy;
+}
+
 std::string EncodePlan(const DeploymentPlan& plan) {
   records::Plan record;
   record.set_change(EncodeChange(*plan.change));

@@ -35,6 +35,10 @@ std::string EncodeReservation(const Reservation& reservation);
 absl::StatusOr<Reservation> DecodeReservation(std::string id,
                                               const std::string& bytes);
 
+std::string EncodeVolumeCopy(const VolumeCopy& copy);
+absl::StatusOr<VolumeCopy> DecodeVolumeCopy(std::string id,
+                                            const std::string& bytes);
+
 std::string EncodePlan(const DeploymentPlan& plan);
 absl::StatusOr<DeploymentPlan> DecodePlan(std::string id,
                                           const std::string& bytes);

@@ -73,6 +73,25 @@ void Journal::Delete(const Reservation& reservation) {
   Erase(StrCat(keys::kReservation, reservation.id));
 }
 
+void Journal::Save(const VolumeCopy& copy) {
+  Put(StrCat(keys::kVolumeCopy, copy.id), EncodeVolumeCopy(copy));
+}
+
+void Journal::Delete(const VolumeCopy& copy) {
+  Erase(StrCat(keys::kVolumeCopy, copy.id));
+}
+
+void Journal::SaveUnrecorded(const std::string& instance_id,
+                             const std::string& host) {
+  Put(StrCat(keys::kUnrecorded, instance_id), host);
+}
+
+void Journal::DeleteUnrecorded(const std::string& instance_id) {
+  Erase(StrCat(keys::kUnrecorded, instance_id));
+}
+
+void Journal::EndSearch() { Erase(std::string(keys::kRestored)); }
+
 void Journal::Save(const Change& change) {
   Put(KeyOf(change), EncodeChange(change));
 }

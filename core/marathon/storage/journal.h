@@ -40,6 +40,12 @@ class Journal {
   void Delete(const Instance& instance);
   void Save(const Reservation& reservation);
   void Delete(const Reservation& reservation);
+  void Save(const VolumeCopy& copy);
+  void Delete(const VolumeCopy& copy);
+  // See UnrecordedVolumes.
+  void SaveUnrecorded(const std::string& instance_id, const std::string& host);
+  void DeleteUnrecorded(const std::string& instance_id);
+  void EndSearch();
   void Save(const Change& change);
   void Delete(const Change& change);
   void Save(const DeploymentPlan& plan);

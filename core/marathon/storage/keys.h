@@ -8,6 +8,8 @@
 namespace quorate::marathon::keys {
 
 inline constexpr absl::string_view kFramework = "framework";
+// A restore from a backup writes this key, with an empty value.
+inline constexpr absl::string_view kRestored = "restored";
 
 // These are prefixes. The comments say what follows.
 inline constexpr absl::string_view kGroup = "group:";        // Group id.
@@ -19,6 +21,9 @@ inline constexpr absl::string_view kPlan = "plan:";          // Deployment id.
 inline constexpr absl::string_view kOutcome = "outcome:";    // Deployment id.
 // Instance id.
 inline constexpr absl::string_view kReservation = "reservation:";
+inline constexpr absl::string_view kVolumeCopy = "copy:";  // The copy's id.
+// Instance id. The value is the host that has its volumes.
+inline constexpr absl::string_view kUnrecorded = "unrecorded:";
 // Deployment id. The value is the index of the running step, in decimal.
 inline constexpr absl::string_view kStep = "step:";
 

@@ -69,6 +69,17 @@ class Loader {
     return reservation.status();
   }
 
+  Status ReadVolumeCopy(const std::string& name, const std::string& bytes) {
+    absl::StatusOr<VolumeCopy> copy = DecodeVolumeCopy(name, bytes);
+    if (copy.ok()) state_.volume_copies[name] = *copy;
+    return copy.status();
+  }
+
+  Status ReadUnrecorded(const std::string& name, const std::string& bytes) {
+    state_.unrecorded.residents[name] = bytes;
+    return absl::OkStatus();
+  }
+
   Status ReadChange(const std::string&, const std::string& bytes) {
     absl::StatusOr<Change> change = DecodeChange(bytes);
     if (!change.ok()) return change.status();
@@ -124,6 +135,8 @@ absl::Status LoadState(const store::State& stored, State& state) {
       {keys::kWorkload, &Loader::ReadWorkload},
       {keys::kInstance, &Loader::ReadInstance},
       {keys::kReservation, &Loader::ReadReservation},
+      {keys::kVolumeCopy, &Loader::ReadVolumeCopy},
+      {keys::kUnrecorded, &Loader::ReadUnrecorded},
       {keys::kChange, &Loader::ReadChange},
       {keys::kPlan, &Loader::ReadPlan},
       {keys::kStep, &Loader::ReadStep},
@@ -139,6 +152,7 @@ absl::Status LoadState(const store::State& stored, State& state) {
     }
   }
   loader.Finish();
+  state.unrecorded.searching = stored.contains(keys::kRestored);
   return absl::OkStatus();
 }
 
