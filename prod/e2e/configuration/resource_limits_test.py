@@ -45,16 +45,17 @@ class DescriptorsTest(DaemonTest):
             connection.close()
         self.assert_finishes(task)
 
-    def test_a_shortage_is_not_reported_as_a_disk_failure(self):
+    def test_the_agent_names_a_shortage_and_outlasts_it(self):
         master = self.master()
-        # LeakSanitizer needs a descriptor when the process exits.
-        agent = self.agent(f"--master={master.address}",
-                           variables={"ASAN_OPTIONS": "detect_leaks=0"})
+        agent = self.agent(f"--master={master.address}")
         agent.await_log("registered as")
-        resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, (3, 3))
+        descriptors = agent.process.pid, resource.RLIMIT_NOFILE
+        soft, hard = resource.prlimit(*descriptors)
+        resource.prlimit(*descriptors, (3, hard))
         self.execute(master, "true", "--checkpoint")
-        self.assertEqual(agent.process.wait(60), 1, agent.log())
-        self.assertIn("out of file descriptors", agent.log().splitlines()[-1])
+        agent.await_log("out of file descriptors")
+        resource.prlimit(*descriptors, (soft, hard))
+        self.assert_finishes(self.execute(master, "true", "--checkpoint"))
 
 
 class SystemdTest(DaemonTest):
