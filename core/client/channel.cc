@@ -121,7 +121,9 @@ bool Channel::FollowRedirect(const http::Response& response) {
 void Channel::OnUnavailable(absl::StatusOr<http::Response> response) {
   constexpr io::Duration kRetryDelay = std::chrono::milliseconds(500);
   const Origin failed = origin_;
-  if (response.ok()) last_refusal_.emplace(failed, *response);
+  if (response.ok() ||
+      (!last_refusal_ && absl::IsDeadlineExceeded(response.status())))
+    last_refusal_.emplace(failed, response);
   if (!options_.origins.empty()) {
     position_ = (position_ + 1) % options_.origins.size();
     origin_ = options_.origins[position_];
@@ -132,7 +134,7 @@ void Channel::OnUnavailable(absl::StatusOr<http::Response> response) {
   const bool waits = retry_ == Retry::kThroughFailover && has_answered_ &&
                      transport_.clock->Now() < deadline_;
   if (retry_ == Retry::kNever || (tried_all && !waits)) {
-    // An instance without a leader says more than one that is down.
+    // A slow or leaderless instance says more than one that is down.
     if (last_refusal_)
       return Finish(last_refusal_->first, last_refusal_->second);
     return Finish(failed, std::move(response));

@@ -116,7 +116,8 @@ class Channel {
   io::Instant deadline_;
   size_t failures_ = 0;
   size_t redirects_ = 0;
-  std::optional<std::pair<Origin, http::Response>> last_refusal_;
+  std::optional<std::pair<Origin, absl::StatusOr<http::Response>>>
+      last_refusal_;
 };
 
 }  // namespace quorate::client
