@@ -13,6 +13,7 @@ void TaskFailure::Read(const Field& in) {
 
 void Canary::Read(const Field& in) {
   in.Required("state", state);
+  in.Optional("stableFails", stable_fails);
   in.Optional("promoteAfterSeconds", promote_after_seconds);
 }
 

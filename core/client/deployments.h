@@ -25,6 +25,7 @@ struct TaskFailure {
 
 struct Canary {
   std::string state;  // "starting", "held" or "promoted".
+  bool stable_fails = false;
   std::optional<int64_t> promote_after_seconds;
 
   void Read(const Field& in);

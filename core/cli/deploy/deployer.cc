@@ -257,6 +257,12 @@ void Deployer::OnProgress(
                     absl::StrCat("the definition is stored, but cannot run: ",
                                  ObstacleLine(app)));
     }
+    if (AwaitsPromotion(app) && app.canary->stable_fails) {
+      return Finish(Kind::kFailed,
+                    absl::StrCat("the stable version of ", Printable(app.id),
+                                 " fails, but its canaries are healthy; 'mesos "
+                                 "promote' replaces it with theirs"));
+    }
     const std::string line = absl::StrCat(step, SummaryLine(app));
     Report(Printable(app.id), Gist(line), line);
   }

@@ -43,6 +43,13 @@ bool IsScalingStable(const Workload& workload) {
 
 }  // namespace
 
+bool FailsToScaleStable(const Workload& workload) {
+  const std::optional<TaskFailure>& failure = workload.last_failure;
+  return workload.AwaitsPromotion() && IsScalingStable(workload) && failure &&
+         failure->version < workload.active->last_config_change_at &&
+         failure->time >= workload.active->version;
+}
+
 Change FromStableDefinitions(const State& state, Change change) {
   for (auto& [id, entry] : change.specs) {
     const Workload* workload = state.FindWorkload(id);
@@ -85,7 +92,7 @@ void Canaries::OnEvaluated(Workload& workload) {
     return;
   }
   if (workload.canary->phase == Canary::Phase::kStarting) {
-    if (IsScalingStable(workload)) return;
+    if (IsScalingStable(workload) && !FailsToScaleStable(workload)) return;
     Enter(workload, Canary::Phase::kHeld);
   }
   const auto period = CanaryPolicyOf(*workload.active).promote_after;

@@ -15,6 +15,10 @@
 
 namespace quorate::marathon {
 
+// True if the app was scaled at a hold, and its stable version fails. The hold
+// does not wait for that version, because the canaries may be its fix.
+bool FailsToScaleStable(const Workload& workload);
+
 // `change` as an upgrade from the stable definitions of the canaries that it
 // supersedes. Neither a rollback nor a forced change of `instances` then
 // spreads a version that was never promoted.

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/marathon/engine/canaries.h"
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/planner/plan.h"
@@ -98,6 +99,7 @@ void PutCanary(const Workload& workload, ObjectWriter& out) {
   canary.Put("state", NameOf(workload.canary->phase, kPhases));
   canary.Put("instances", policy.instances);
   canary.Put("available", std::min(available, policy.instances));
+  if (FailsToScaleStable(workload)) canary.Put("stableFails", true);
   if (policy.promote_after) {
     canary.Put("promoteAfterSeconds",
                *policy.promote_after / std::chrono::seconds(1));
