@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/api/json.h"
+#include "core/budget/decoded_size.h"
 
 namespace quorate::api {
 namespace {
@@ -57,6 +58,15 @@ bool Allows(absl::string_view accept, MediaType type) {
     }
   }
   return false;
+}
+
+// A server's responses and events grow with its cluster, and consist of what it
+// has admitted within this limit.
+absl::Status CheckSizeOfCall(absl::string_view body, const Message& message) {
+  const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  if (type.name() == "Response" || type.name() == "Event")
+    return absl::OkStatus();
+  return CheckDecodedSize(body, type, kMaxDecodedCallBytes);
 }
 
 bool ParseProtobuf(absl::string_view body, Message* message) {
@@ -136,10 +146,11 @@ absl::Status ParseBody(MediaType type, absl::string_view body,
                        Message* message) {
   CHECK(type != MediaType::kRecordIo);
   if (type == MediaType::kProtobuf) {
-    if (ParseProtobuf(body, message)) return absl::OkStatus();
-    return absl::InvalidArgumentError(
-        absl::StrCat("Failed to parse body into ",
-                     message->GetDescriptor()->name(), " protobuf"));
+    const absl::Status fits = CheckSizeOfCall(body, *message);
+    if (fits.ok() && ParseProtobuf(body, message)) return absl::OkStatus();
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Failed to parse body into ", message->GetDescriptor()->name(),
+        " protobuf", fits.ok() ? "" : ": ", fits.message()));
   }
   const absl::Status status = JsonToMessage(body, message);
   if (status.ok()) return status;

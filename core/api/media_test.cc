@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/scheduler.pb.h"
 
@@ -144,6 +145,50 @@ TEST(MediaTest, MapsSerializeTheSameEveryTime) {
     return SerializeBody(MediaType::kProtobuf, task);
   };
   EXPECT_EQ(serialized(false), serialized(true));
+}
+
+std::string Repeated(absl::string_view bytes, int times) {
+  std::string all(bytes);
+  while (all.size() < bytes.size() * times) all += all;
+  return all.substr(0, bytes.size() * times);
+}
+
+// An ACCEPT whose LAUNCH consists of `bytes`.
+std::string AcceptWithLaunch(const std::string& bytes) {
+  Call call;
+  auto* operation = call.mutable_accept()->add_operations();
+  operation->mutable_unknown_fields()->AddLengthDelimited(
+      mesos::v1::Offer::Operation::kLaunchFieldNumber, bytes);
+  return call.SerializePartialAsString();
+}
+
+TEST(DecodedSizeTest, RefusesACallOfMillionsOfValuesBeforeParsingIt) {
+  // Empty tasks, unknown numbers, unknown strings and unknown groups.
+  for (const char* value : {"\x0a\x00", "\x78\x00", "\x7a\x00", "\x7b\x7c"}) {
+    const std::string body = AcceptWithLaunch(Repeated({value, 2}, 12 << 20));
+    Call call;
+    const absl::Status status = ParseBody(MediaType::kProtobuf, body, &call);
+    EXPECT_TRUE(absl::StrContains(status.message(), "256 MiB")) << status;
+    EXPECT_FALSE(
+        ParseBody(MediaType::kProtobuf, body.substr(0, body.size() - 1), &call)
+            .ok());
+    EXPECT_FALSE(call.has_accept());
+  }
+}
+
+TEST(DecodedSizeTest, AcceptsManyTasksAndDataThatLooksLikeValues) {
+  mesos::v1::Offer::Operation::Launch launch;
+  mesos::v1::TaskInfo& task = *launch.add_task_infos();
+  task.set_name("a");
+  task.mutable_task_id()->set_value("b");
+  task.mutable_agent_id()->set_value("c");
+  std::string tasks = Repeated(launch.SerializeAsString(), 50'000);
+  task.set_data(Repeated({"\x0a\x00", 2}, 12 << 20));
+  tasks += launch.SerializeAsString();
+  Call call;
+  ASSERT_EQ(ParseBody(MediaType::kProtobuf, AcceptWithLaunch(tasks), &call),
+            absl::OkStatus());
+  EXPECT_EQ(call.accept().operations(0).launch().task_infos_size(), 50'001);
 }
 
 }  // namespace

@@ -1,10 +1,14 @@
 #include "core/v0/message.h"
 
+#include <google/protobuf/message.h>
+
 #include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/budget/decoded_size.h"
+#include "io/status_macros.h"
 
 namespace quorate::v0 {
 namespace {
@@ -22,6 +26,10 @@ std::optional<std::string> ClaimedUpid(const http::Headers& headers) {
 }  // namespace
 
 absl::Status Message::ParseBody(google::protobuf::MessageLite* proto) const {
+  if (const auto* full = dynamic_cast<google::protobuf::Message*>(proto)) {
+    RETURN_IF_ERROR(
+        CheckDecodedSize(body, *full->GetDescriptor(), kMaxDecodedCallBytes));
+  }
   // ParseFromString would log each failure.
   if (proto->ParsePartialFromString(body) && proto->IsInitialized()) {
     return absl::OkStatus();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
+#include "core/budget/decoded_size.h"
 
 namespace quorate::log {
 namespace {
@@ -205,6 +206,10 @@ bool IsKind(const LogMessage& message) {
 }  // namespace
 
 bool ParseMessage(absl::string_view bytes, LogMessage* message) {
+  if (!CheckDecodedSize(bytes, *LogMessage::descriptor(), kMaxDecodedPeerBytes)
+           .ok()) {
+    return false;
+  }
   // A partial parse keeps protobuf from logging each missing field.
   return message->ParsePartialFromArray(bytes.data(),
                                         static_cast<int>(bytes.size())) &&

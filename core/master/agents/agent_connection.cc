@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include "absl/hash/hash.h"
+#include "core/budget/decoded_size.h"
 
 namespace quorate::master {
 
@@ -56,6 +57,9 @@ void AgentConnection::OnMessage(absl::string_view payload) {
   if (completed_ == fingerprint_ && handler_.OnRepeatedReregistration(*this)) {
     return;
   }
+  const absl::Status fits = CheckDecodedSize(
+      payload, *wire::AgentMessage::descriptor(), kMaxDecodedPeerBytes);
+  if (!fits.ok()) return Break(fits);
   wire::AgentMessage message;
   if (!message.ParseFromArray(payload.data(), payload.size())) {
     return Break(absl::InvalidArgumentError("not a message of an agent"));
