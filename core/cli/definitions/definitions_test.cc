@@ -85,6 +85,31 @@ TEST(Yaml, ARefusalNamesTheCause) {
   }
 }
 
+TEST(Yaml, FollowsTheCoreSchema) {
+  EXPECT_EQ(Sent("id: a\nmem: 0x100\ndisk: 0o17\ninstances: !!int '3'\n"
+                 "labels: !!map {'<<': b, HEX: 0x10}"),
+            R"({"disk":15,"id":"a","instances":3,)"
+            R"("labels":{"<<":"b","HEX":"0x10"},"mem":256})");
+  EXPECT_TRUE(absl::StrContains(Sent("id: a\nmem: !!int 1.5"), "2002:int"));
+}
+
+TEST(Yaml, BoundsDirectivesMergesAndVariables) {
+  std::string tags;
+  std::string merges = "{k: [";
+  std::string uses = "id: a\ncmd: x";
+  for (int i = 0; i < 100'000; ++i) {
+    absl::StrAppend(&tags, "%TAG !t", i, "! a\n");
+    merges += "1,";
+    uses += "${var.v}";
+  }
+  merges += "1]}";
+  for (int i = 0; i < 60; ++i) merges = absl::StrCat("{<<: ", merges, "}");
+  EXPECT_TRUE(absl::StrContains(Sent(tags + "---\nid: a"), "%TAG directives"));
+  EXPECT_TRUE(absl::StrContains(Sent("id: " + merges), "merge keys"));
+  EXPECT_TRUE(absl::StrContains(
+      Sent(uses, {{{"v", std::string(100'000, 'x')}}}), "64 MiB"));
+}
+
 TEST(Variables, AreValuesAndNeverSyntax) {
   EXPECT_EQ(
       Sent(R"({"id":"a","instances":"${var.n}","env":{"N":"${var.n}"},)"

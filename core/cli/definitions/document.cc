@@ -1,5 +1,6 @@
 #include "core/cli/definitions/document.h"
 
+#include <charconv>
 #include <cmath>
 #include <cstdint>
 #include <utility>
@@ -17,6 +18,7 @@ namespace {
 using json::Value;
 
 constexpr absl::string_view kOpening = "${var.";
+constexpr size_t kMaxInsertedBytes = 64 << 20;
 
 absl::StatusOr<std::string> Expand(absl::string_view text,
                                    TemplateVariables& variables) {
@@ -41,6 +43,12 @@ absl::StatusOr<std::string> Expand(absl::string_view text,
           "=VALUE, or write $${var.", shown, "} to keep the text"));
     }
     variables.used.insert(name);
+    variables.inserted_bytes += variables.values.at(name).size();
+    if (variables.inserted_bytes > kMaxInsertedBytes) {
+      return absl::InvalidArgumentError(
+          "the variables stand for more than 64 MiB in all; use 'fetch' for "
+          "large values");
+    }
     result += variables.values.at(name);
     text.remove_prefix(end + 1);
   }
@@ -108,6 +116,14 @@ Value InferType(absl::string_view text) {
   if (text == "true" || text == "True" || text == "TRUE") return Value(true);
   if (text == "false" || text == "False" || text == "FALSE") {
     return Value(false);
+  }
+  if (absl::StartsWith(text, "0x") || absl::StartsWith(text, "0o")) {
+    int64_t whole = 0;
+    const auto [end, error] = std::from_chars(text.begin() + 2, text.end(),
+                                              whole, text[1] == 'x' ? 16 : 8);
+    if (error == std::errc() && end == text.end() && text[2] != '-') {
+      return Value(whole);
+    }
   }
   if (text.find_first_not_of("0123456789+-.eE") == text.npos) {
     if (int64_t whole = 0; absl::SimpleAtoi(text, &whole)) return Value(whole);

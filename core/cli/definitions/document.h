@@ -28,11 +28,12 @@ json::Value InferType(absl::string_view text);
 struct TemplateVariables {
   std::map<std::string, std::string> values;
   std::set<std::string> used = {};
+  size_t inserted_bytes = 0;
 };
 
 // Replaces each ${var.NAME} in strings and keys; $${var. stands for ${var.
 // itself. A string that is just one variable becomes an open scalar.
-// InvalidArgument for a variable without a value.
+// InvalidArgument for a variable without a value, and beyond 64 MiB of values.
 absl::StatusOr<Document> Substitute(const Document& document,
                                     TemplateVariables& variables);
 

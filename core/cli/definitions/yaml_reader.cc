@@ -3,7 +3,10 @@
 #include <yaml.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
+#include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -20,14 +23,25 @@ std::string YamlText(const yaml_char_t* text) {
   return text == nullptr ? "" : reinterpret_cast<const char*>(text);
 }
 
+// Whether `tag` is the one that YAML's core schema has for `value`.
+bool IsTagOf(absl::string_view tag, const Value& value) {
+  if (value.is_number()) {
+    return tag == YAML_FLOAT_TAG ||
+           (tag == YAML_INT_TAG &&
+            std::trunc(value.AsDouble()) == value.AsDouble());
+  }
+  if (value.is_null()) return tag == YAML_NULL_TAG;
+  if (value.is_array()) return tag == YAML_SEQ_TAG;
+  if (value.is_object()) return tag == YAML_MAP_TAG;
+  return tag == (value.is_string() ? YAML_STR_TAG : YAML_BOOL_TAG);
+}
+
 class YamlReader {
  public:
   // `text` outlives the reader.
-  explicit YamlReader(absl::string_view text) {
+  explicit YamlReader(absl::string_view text) : unread_(text) {
     yaml_parser_initialize(&parser_);
-    yaml_parser_set_input_string(
-        &parser_, reinterpret_cast<const unsigned char*>(text.data()),
-        text.size());
+    yaml_parser_set_input(&parser_, &Feed, this);
   }
   ~YamlReader() {
     yaml_event_delete(&event_);
@@ -53,6 +67,27 @@ class YamlReader {
   static constexpr size_t kMaxDepth = 64;
   static constexpr size_t kMaxValues = 1'000'000;
   static constexpr size_t kMaxBytes = 64 << 20;
+  // libyaml compares each of them with all earlier ones.
+  static constexpr ptrdiff_t kMaxTagDirectives = 100;
+
+  struct Size {
+    size_t values = 0;
+    size_t bytes = 0;
+  };
+
+  bool HasTooManyTags() const {
+    return parser_.tag_directives.top - parser_.tag_directives.start >
+           kMaxTagDirectives;
+  }
+
+  // libyaml reads all directives for one event, so only its input can stop it.
+  static int Feed(void* reader, unsigned char* buffer, size_t size,
+                  size_t* count) {
+    auto& self = *static_cast<YamlReader*>(reader);
+    *count = self.unread_.copy(reinterpret_cast<char*>(buffer), size);
+    self.unread_.remove_prefix(*count);
+    return self.HasTooManyTags() ? 0 : 1;
+  }
 
   absl::Status Error(absl::string_view problem) const {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -61,7 +96,12 @@ class YamlReader {
 
   absl::Status Next() {
     yaml_event_delete(&event_);
-    if (yaml_parser_parse(&parser_, &event_) != 0) return absl::OkStatus();
+    const bool parsed = yaml_parser_parse(&parser_, &event_) != 0;
+    if (HasTooManyTags()) {
+      return absl::InvalidArgumentError(
+          "the file has about 100 %TAG directives or more; remove them");
+    }
+    if (parsed) return absl::OkStatus();
     const std::string problem =
         parser_.problem == nullptr ? "out of memory" : parser_.problem;
     if (parser_.error == YAML_READER_ERROR) {
@@ -79,19 +119,20 @@ class YamlReader {
   }
 
   // Counts a copy of `value`, so that aliases cannot multiply without bound.
-  absl::Status Charge(const Value& value, size_t depth) {
-    bytes_ += value.AsString().size();
-    if (++values_ > kMaxValues || bytes_ > kMaxBytes || depth > kMaxDepth) {
+  absl::Status Charge(const Value& value, size_t depth, Size& size) {
+    size.bytes += value.AsString().size();
+    if (++size.values > kMaxValues || size.bytes > kMaxBytes ||
+        depth > kMaxDepth) {
       return Error(
           "the file exceeds 64 levels, 1,000,000 values or 64 MiB, counting "
-          "what its anchors and aliases stand for");
+          "what its anchors, aliases and merge keys stand for");
     }
     for (const Value& item : value.items()) {
-      RETURN_IF_ERROR(Charge(item, depth + 1));
+      RETURN_IF_ERROR(Charge(item, depth + 1, size));
     }
     for (const auto& [key, member] : value.members()) {
-      bytes_ += key.size();
-      RETURN_IF_ERROR(Charge(member, depth + 1));
+      size.bytes += key.size();
+      RETURN_IF_ERROR(Charge(member, depth + 1, size));
     }
     return absl::OkStatus();
   }
@@ -103,35 +144,37 @@ class YamlReader {
       if (!anchors_.contains(name)) {
         return Error(absl::StrCat("no anchor &", name, " precedes *", name));
       }
-      RETURN_IF_ERROR(Charge(anchors_.at(name).literal, depth));
+      RETURN_IF_ERROR(Charge(anchors_.at(name).literal, depth, read_));
       out = anchors_.at(name);
       return absl::OkStatus();
     }
-    RETURN_IF_ERROR(Charge(Value(), depth));
+    RETURN_IF_ERROR(Charge(Value(), depth, read_));
     // Scalars, sequences and mappings all begin with these two members.
     const std::string anchor = YamlText(event_.data.scalar.anchor);
     const std::string tag = YamlText(event_.data.scalar.tag);
-    if (!tag.empty() && tag != YAML_STR_TAG) {
-      return Error(absl::StrCat("the tag ", tag, " is not supported; put ",
-                                "quotes around text that begins with '!'"));
-    }
     if (event_.type == YAML_SEQUENCE_START_EVENT) {
       RETURN_IF_ERROR(ReadSequence(depth, out));
     } else if (event_.type == YAML_MAPPING_START_EVENT) {
       RETURN_IF_ERROR(ReadMapping(depth, out));
     } else {
-      out = Scalar(/*has_tag=*/!tag.empty());
+      out = Scalar(tag);
+    }
+    if (!tag.empty() && !IsTagOf(tag, out.typed)) {
+      return Error(absl::StrCat("the tag ", tag.substr(0, 100),
+                                " is not supported for this value; put quotes "
+                                "around text that begins with '!'"));
     }
     if (anchor.empty()) return absl::OkStatus();
     anchors_[anchor] = out;
-    return Charge(out.literal, depth);
+    return Charge(out.literal, depth, read_);
   }
 
-  Document Scalar(bool has_tag) const {
+  Document Scalar(const std::string& tag) const {
     const auto& scalar = event_.data.scalar;
     const std::string text(reinterpret_cast<const char*>(scalar.value),
                            scalar.length);
-    if (has_tag || scalar.style != YAML_PLAIN_SCALAR_STYLE) {
+    if (tag.empty() ? scalar.style != YAML_PLAIN_SCALAR_STYLE
+                    : tag == YAML_STR_TAG) {
       return {Value(text), Value(text)};
     }
     const bool is_null = text.empty() || text == "~" || text == "null" ||
@@ -156,6 +199,7 @@ class YamlReader {
   absl::Status ReadMapping(size_t depth, Document& out) {
     Value::Object typed;
     Value::Object literal;
+    std::optional<Document> merged;
     while (true) {
       RETURN_IF_ERROR(Next());
       if (event_.type == YAML_MAPPING_END_EVENT) break;
@@ -164,40 +208,45 @@ class YamlReader {
         return Error("a key must be text; put quotes around text in braces");
       }
       const std::string key(out.literal.AsString());
-      if (typed.contains(key)) {
+      const bool merges = key == "<<" && event_.type == YAML_SCALAR_EVENT &&
+                          event_.data.scalar.plain_implicit != 0;
+      if (merges ? merged.has_value() : typed.contains(key)) {
         return Error(absl::StrCat("the key '", key.substr(0, 100),
                                   "' occurs twice; remove one"));
       }
       RETURN_IF_ERROR(Next());
-      RETURN_IF_ERROR(ReadNode(depth + 1, out));
+      RETURN_IF_ERROR(ReadNode(depth + 1, merges ? merged.emplace() : out));
+      if (merges) continue;
       typed[key] = std::move(out.typed);
       literal[key] = std::move(out.literal);
     }
-    if (!Merge(typed) || !Merge(literal)) {
-      return Error("'<<' takes a mapping or a list of mappings");
+    if (merged) {
+      // Each level of nested merges copies the members again.
+      RETURN_IF_ERROR(Charge(merged->literal, depth, merged_));
+      if (!Merge(merged->typed, typed) || !Merge(merged->literal, literal)) {
+        return Error("'<<' takes a mapping or a list of mappings");
+      }
     }
     out = {Value(std::move(typed)), Value(std::move(literal))};
     return absl::OkStatus();
   }
 
-  // Replaces the key "<<" by those members of its mappings that are missing.
-  static bool Merge(Value::Object& members) {
-    const auto merged = members.extract("<<");
-    if (merged.empty()) return true;
-    const Value& value = merged.mapped();
+  // Adds the members of the mappings in `value` that `members` lacks.
+  static bool Merge(const Value& value, Value::Object& members) {
     return std::ranges::all_of(
-        value.is_array() ? value.items() : Value::Array{value},
+        value.is_array() ? std::span(value.items()) : std::span(&value, 1),
         [&](const Value& each) {
           members.insert(each.members().begin(), each.members().end());
           return each.is_object();
         });
   }
 
+  absl::string_view unread_;
   yaml_parser_t parser_;
   yaml_event_t event_ = {};
   std::map<std::string, Document> anchors_;
-  size_t values_ = 0;
-  size_t bytes_ = 0;
+  Size read_;
+  Size merged_;
 };
 
 }  // namespace

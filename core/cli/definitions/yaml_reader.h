@@ -14,7 +14,7 @@ namespace quorate::cli {
 // Returns the documents that are not empty. Scalars without quotes are open.
 // Aliases and merge keys (<<) are expanded, within the limits of a request to
 // Marathon: 64 levels, 1,000,000 values and 64 MiB. InvalidArgument, with the
-// line, for a syntax error, a repeated key, or a tag other than !!str.
+// line, for a syntax error, a repeated key, or a tag outside the core schema.
 absl::StatusOr<std::vector<Document>> ReadYaml(absl::string_view text);
 
 }  // namespace quorate::cli

@@ -89,6 +89,45 @@ absl::Status CheckFileSize(size_t bytes) {
   return absl::InvalidArgumentError("an export may have at most 1 GiB");
 }
 
+// Estimates the memory of the records, and limits it.
+class RecordMemory {
+ public:
+  explicit RecordMemory(size_t limit) : limit_(limit) {}
+
+  absl::Status Add(absl::string_view line, const json::Value& record) {
+    plausible_ += kMaxGrowth * line.size();
+    used_ += line.size() + TreeBytes(record);
+    if (used_ > plausible_) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the records have far more values for their size than "
+                       "those of a cluster",
+                       kGetAnother));
+    }
+    if (used_ <= limit_) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        absl::StrCat("the records need more than the ", limit_ >> 20,
+                     " MiB of memory that are left for them; raise 'ulimit "
+                     "-v', or use a larger host"));
+  }
+
+ private:
+  static constexpr size_t kMaxGrowth = 16;
+  static constexpr size_t kMapNodeBytes = 72;
+
+  static size_t TreeBytes(const json::Value& value) {
+    size_t bytes = sizeof(value);
+    for (const json::Value& item : value.items()) bytes += TreeBytes(item);
+    for (const auto& [key, member] : value.members()) {
+      bytes += kMapNodeBytes + TreeBytes(member);
+    }
+    return bytes;
+  }
+
+  const size_t limit_;
+  size_t plausible_ = 128 << 20;
+  size_t used_ = 0;
+};
+
 // Yields the lines that are not blank, without surrounding white space.
 class Lines {
  public:
@@ -187,6 +226,7 @@ absl::StatusOr<std::string> EncodeExport(const Export& cluster) {
   header.Key("version").Int(kExportVersion).Key("time").Double(cluster.time);
   header.EndObject();
   uint32_t crc = Crc32c(bytes);
+  RecordMemory memory(SIZE_MAX);
   const auto append = [&](const char* key, const json::Value& record) {
     const std::string line =
         absl::StrCat("{\"", key, "\":", json::ToText(record), "}");
@@ -197,6 +237,7 @@ absl::StatusOr<std::string> EncodeExport(const Export& cluster) {
       return absl::InvalidArgumentError(absl::StrCat(
           "cannot store ", Excerpt(line), ": ", readable.message()));
     }
+    RETURN_IF_ERROR(memory.Add(line, record));
     crc = Crc32c(line, crc);
     absl::StrAppend(&bytes, "\n", line);
     return CheckFileSize(bytes.size());
@@ -217,7 +258,14 @@ absl::StatusOr<std::string> EncodeExport(const Export& cluster) {
 }
 
 absl::StatusOr<Export> ParseExport(absl::string_view bytes) {
+  return ParseExport(bytes, SIZE_MAX);
+}
+
+absl::StatusOr<Export> ParseExport(absl::string_view bytes,
+                                   size_t memory_bytes) {
   RETURN_IF_ERROR(CheckFileSize(bytes.size()));
+  const size_t usable = memory_bytes / 3 * 2;
+  RecordMemory memory(usable - std::min(usable, bytes.size()));
   Lines lines(absl::StripPrefix(bytes, "\xEF\xBB\xBF"));
   absl::string_view line = lines.Next();
   Export cluster;
@@ -231,6 +279,7 @@ absl::StatusOr<Export> ParseExport(absl::string_view bytes) {
       RETURN_IF_ERROR(CheckIds(cluster));
       return cluster;
     }
+    if (value.ok()) RETURN_IF_ERROR(memory.Add(line, *value));
     const absl::Status added =
         value.ok() ? AddRecord(*value, cluster) : value.status();
     if (!added.ok()) {

@@ -76,6 +76,10 @@ absl::StatusOr<std::string> EncodeExport(const Export& cluster);
 // FailedPrecondition for a later version. The ids of agents, groups, apps, pods
 // and jobs are unique in the result.
 absl::StatusOr<Export> ParseExport(absl::string_view bytes);
+// The same in a process that may use `memory_bytes`. The file and its records
+// may take two thirds of that, which leaves room for the work on them.
+absl::StatusOr<Export> ParseExport(absl::string_view bytes,
+                                   size_t memory_bytes);
 
 }  // namespace quorate::migration
 

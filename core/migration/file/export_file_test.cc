@@ -136,5 +136,17 @@ TEST(ExportFileTest, WritesNothingThatItWouldRefuse) {
   EXPECT_FALSE(EncodeExport(cluster).ok());
 }
 
+TEST(ExportFileTest, BoundsTheMemoryOfItsRecords) {
+  std::string record = R"({"window":{"a":[)";
+  for (int i = 0; i < 100'000; ++i) record += "0,";
+  record += "0]}}\n";
+  EXPECT_TRUE(ParseExport(Edited(record), 16 << 20).ok());
+  EXPECT_TRUE(absl::StrContains(
+      ParseExport(Edited(record), 4 << 20).status().message(), "ulimit -v"));
+  std::string records;
+  for (int i = 0; i < 240; ++i) records += record;
+  ExpectRefused(Edited(records), "far more values");
+}
+
 }  // namespace
 }  // namespace quorate::migration

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 #include <sched.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -43,6 +44,14 @@ absl::Status FileError(const char* action, const std::string& path) {
       absl::StrCat("cannot ", action, " ", path, ": ", std::strerror(errno)));
 }
 
+// The host's memory, or the limit of the address space if that is lower.
+size_t UsableMemory() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_AS, &limit) != 0) limit.rlim_cur = RLIM_INFINITY;
+  return std::min<size_t>(limit.rlim_cur,
+                          sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
+}
+
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
   const std::unique_ptr<FILE, int (*)(FILE*)> file(
       std::fopen(path.c_str(), "r"), std::fclose);
@@ -51,10 +60,10 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   char buffer[1 << 16];
   while (const size_t size =
              std::fread(buffer, 1, sizeof(buffer), file.get())) {
-    bytes.append(buffer, size);
-    if (bytes.size() > migration::kMaxExportBytes) {
+    if (bytes.size() + size > migration::kMaxExportBytes) {
       return absl::InvalidArgumentError(path + " is larger than 1 GiB");
     }
+    bytes.append(buffer, size);
   }
   if (std::ferror(file.get())) return FileError("read", path);
   return bytes;
@@ -200,7 +209,8 @@ class Study {
 absl::StatusOr<Snapshot> LoadSnapshot(const std::string& path) {
   const absl::StatusOr<std::string> bytes = ReadFile(path);
   RETURN_IF_ERROR(bytes.status());
-  const absl::StatusOr<migration::Export> file = migration::ParseExport(*bytes);
+  const absl::StatusOr<migration::Export> file =
+      migration::ParseExport(*bytes, UsableMemory());
   if (file.ok()) return ReadSnapshot(*file);
   return absl::InvalidArgumentError(
       absl::StrCat(path, ": ", file.status().message()));

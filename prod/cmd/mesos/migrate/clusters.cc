@@ -1,8 +1,10 @@
 #include "prod/cmd/mesos/migrate/clusters.h"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <functional>
@@ -28,17 +30,30 @@ namespace {
 
 using migration::Origin;
 
-// Reads a pipe too. Stops once there are more bytes than an export may have.
+// The host's memory, or the limit of the address space if that is lower.
+size_t UsableMemory() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_AS, &limit) != 0) limit.rlim_cur = RLIM_INFINITY;
+  return std::min<size_t>(limit.rlim_cur,
+                          sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
+}
+
+// Reads a pipe too.
 absl::StatusOr<std::string> ReadExportBytes(const std::string& path) {
   const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return ErrnoStatus(errno, "cannot open it");
   std::string bytes;
   std::vector<char> buffer(1 << 20);
-  while (bytes.size() <= migration::kMaxExportBytes) {
+  // Doubling from a power of two, the string never outgrows the limit.
+  bytes.reserve(buffer.size());
+  while (true) {
     const ssize_t count =
         Retry([&] { return read(file.get(), buffer.data(), buffer.size()); });
     if (count < 0) return ErrnoStatus(errno, "cannot read it");
     if (count == 0) break;
+    if (bytes.size() + count > migration::kMaxExportBytes) {
+      return absl::InvalidArgumentError("an export may have at most 1 GiB");
+    }
     bytes.append(buffer.data(), static_cast<size_t>(count));
   }
   return bytes;
@@ -58,7 +73,8 @@ std::vector<Origin> OriginsOf(Session& session, absl::string_view flag,
 migration::Export LoadExport(Session& session, const std::string& path) {
   const absl::StatusOr<std::string> bytes = ReadExportBytes(path);
   absl::StatusOr<migration::Export> file =
-      bytes.ok() ? migration::ParseExport(*bytes) : bytes.status();
+      bytes.ok() ? migration::ParseExport(*bytes, UsableMemory())
+                 : bytes.status();
   if (file.ok()) {
     const absl::Status whole = migration::CheckRecords(*file);
     if (whole.ok()) return *std::move(file);
