@@ -1,6 +1,7 @@
 """A signed apt repository: one flat directory that any web server can serve."""
 
 import filecmp
+import hashlib
 import os
 import pathlib
 import shutil
@@ -43,6 +44,19 @@ def find_key(name: str) -> str:
             else "--repository needs --key=NAME, the key that signs it"))
 
 
+def _link_by_hash(draft: pathlib.Path) -> list[str]:
+    """Names the index by its hashes, and returns those paths. They stay, so a
+    host finds the index of the InRelease that it has read."""
+    index = draft / "Packages"
+    paths = ["by-hash/%s/%s" % (
+        name, hashlib.new(name.lower(), index.read_bytes()).hexdigest())
+        for name in ("SHA256", "SHA512")]
+    for path in paths:
+        (draft / path).parent.mkdir(parents=True)
+        os.link(index, draft / path)
+    return paths
+
+
 def publish(packages: list[pathlib.Path], directory: pathlib.Path,
             key: str) -> None:
     """Adds packages. Those that are there already stay installable."""
@@ -67,11 +81,12 @@ def publish(packages: list[pathlib.Path], directory: pathlib.Path,
             _run("apt-ftparchive", "packages", "pool", cwd=draft))
         (draft / "Release").write_bytes(_run(
             "apt-ftparchive", "-o", "APT::FTPArchive::Release::Origin=Quorate",
+            "-o", "APT::FTPArchive::Release::Acquire-By-Hash=yes",
             "release", ".", cwd=draft))
         _run("gpg", "--local-user", key, "--digest-algo", "SHA512", "--output",
              str(draft / "InRelease"), "--clearsign", str(draft / "Release"))
         (draft / PUBLIC_KEY).write_bytes(_run("gpg", "--export", key))
-        pool.mkdir(exist_ok=True)
         for path in (*("pool/" + file.name for file in new), PUBLIC_KEY,
-                     "Packages", "InRelease"):
+                     *_link_by_hash(draft), "Packages", "InRelease"):
+            (directory / path).parent.mkdir(parents=True, exist_ok=True)
             (draft / path).replace(directory / path)

@@ -49,6 +49,15 @@ class RepositoryTest(unittest.TestCase):
             [file.name for file in self.directory.glob("host/*.deb")],
             ["sample_1_all.deb", "sample_2_all.deb"])
 
+    def test_an_update_during_a_change_sees_the_earlier_state(self):
+        self.publish("1")
+        earlier = (self.place / "InRelease").read_bytes()
+        self.publish("2")
+        (self.place / "InRelease").write_bytes(earlier)
+        for arguments in ["update"], ["download", "sample=1"]:
+            done = self.apt(*arguments)
+            self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_apt_refuses_a_changed_index(self):
         self.publish("1")
         index = self.place / "Packages"
