@@ -251,6 +251,19 @@ absl::StatusOr<Acls> Acls::Parse(absl::string_view text) {
   return acls;
 }
 
+void Acls::Prepend(Action action, const std::vector<Rule>& rules) {
+  std::vector<Rule>& all = rules_[static_cast<size_t>(action)];
+  all.insert(all.begin(), rules.begin(), rules.end());
+  std::string text = absl::StrCat(fingerprint_, ActionName(action));
+  for (const Rule& rule : rules) {
+    for (const Entity* side : {&rule.principals, &rule.objects}) {
+      absl::StrAppend(&text, "\t", static_cast<int>(side->type),
+                      absl::StrJoin(side->values, "\n"));
+    }
+  }
+  fingerprint_ = absl::BytesToHexString(Sha256(text).substr(0, 16));
+}
+
 bool Acls::Allows(Action action, Name principal, Name object) const {
   const size_t index = static_cast<size_t>(action);
   const absl::string_view objects = kActionTable[index].objects;

@@ -108,7 +108,12 @@ class Acls {
   // Whether Allows is true for every object. May err towards false.
   bool AllowsEverything(Action action, Name principal) const;
 
-  // Equal for equal texts.
+  bool permissive() const { return permissive_; }
+
+  // Puts `rules` before the action's others.
+  void Prepend(Action action, const std::vector<Rule>& rules);
+
+  // Equal for equal texts with equal prepended rules.
   const std::string& fingerprint() const { return fingerprint_; }
 
  private:

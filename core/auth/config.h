@@ -51,6 +51,8 @@ struct Config {
   std::shared_ptr<const Cipher> cipher;
   // Whether `credential` may hold an access token; see ParseLogin.
   bool credential_may_be_token = false;
+  // On a master: the teams, whose members get more than the ACLs allow.
+  std::optional<Source> rights;
 
   bool authenticates() const {
     return http_readonly || http_readwrite || frameworks || executors || agents;

@@ -246,16 +246,16 @@ std::vector<std::string> CredentialStore::ClearSecrets(
 }
 
 std::vector<Verifier> CredentialStore::Verifiers(absl::string_view principal) {
+  return Verifiers(principal, Sha256(principal).substr(0, 16));
+}
+
+std::vector<Verifier> CredentialStore::Verifiers(absl::string_view principal,
+                                                 absl::string_view salt) {
   std::vector<Verifier> verifiers;
   const auto found = secrets_.find(principal);
   if (found == secrets_.end()) return verifiers;
   for (Secret& secret : found->second) {
-    // The salt is the same on every master and after every restart, so that a
-    // client derives its keys once.
-    if (!secret.verifier) {
-      secret.verifier =
-          MakeVerifier(*secret.clear, Sha256(principal).substr(0, 16));
-    }
+    if (!secret.verifier) secret.verifier = MakeVerifier(*secret.clear, salt);
     verifiers.push_back(*secret.verifier);
   }
   return verifiers;

@@ -26,7 +26,19 @@ std::vector<Verifier> LinkPolicy::Verifiers(Purpose purpose,
   if (!Checks(purpose)) return {};
   return (purpose == Purpose::kLog ? settings_.replicas()
                                    : settings_.credentials())
-      .Verifiers(principal);
+      .Verifiers(principal, SaltFor(principal));
+}
+
+// Like the salts of hashed secrets, those from the key of the stored secrets
+// are equal on all masters. A key derived from a password would let anyone test
+// guesses of that password.
+std::string LinkPolicy::SaltKey() {
+  if (salt_key_.empty()) {
+    const std::optional<Source>& shared = settings_.config().secrets_key;
+    salt_key_ =
+        HmacSha256(shared ? shared->text : random_.UuidBytes(), "salts");
+  }
+  return salt_key_;
 }
 
 // An agent with a credential runs tasks only for a master that knows it.

@@ -34,12 +34,14 @@ class LinkPolicy final : public wire::Authenticator {
   bool Checks(wire::Purpose purpose) override;
   std::vector<Verifier> Verifiers(wire::Purpose purpose,
                                   const std::string& principal) override;
+  std::string SaltKey() override;
   bool Required(wire::Purpose purpose) override;
   io::Random& random() override { return random_; }
 
  private:
   Settings& settings_;
   io::Random& random_;
+  std::string salt_key_;  // Chosen on first use.
 };
 
 class Security {

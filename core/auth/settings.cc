@@ -60,8 +60,17 @@ absl::Status Settings::SetCredentials(absl::string_view text) {
 absl::Status Settings::SetAcls(absl::string_view text) {
   absl::StatusOr<Acls> acls = Acls::Parse(text);
   if (!acls.ok()) return acls.status();
-  acls_ = std::make_shared<const Acls>(*std::move(acls));
+  acls_of_file_ = *std::move(acls);
+  ExtendAcls(extend_acls_);
   return absl::OkStatus();
+}
+
+void Settings::ExtendAcls(std::function<void(Acls&)> extend) {
+  extend_acls_ = std::move(extend);
+  if (!acls_of_file_) return;
+  Acls acls = *acls_of_file_;
+  if (extend_acls_) extend_acls_(acls);
+  acls_ = std::make_shared<const Acls>(std::move(acls));
 }
 
 absl::Status Settings::SetCredential(absl::string_view text) {

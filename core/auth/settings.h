@@ -38,6 +38,10 @@ class Settings {
   using Apply = std::function<absl::Status(absl::string_view text)>;
   void Add(const char* name, const Source& source, Apply apply);
 
+  // Applies `extend` to the ACLs of the file, now and after each reload. It
+  // replaces the function of an earlier call.
+  void ExtendAcls(std::function<void(Acls&)> extend);
+
   // Parses the texts in the configuration. The error names the setting.
   absl::Status Load();
   // Begins to read the files again. `environment` outlives the object.
@@ -76,6 +80,8 @@ class Settings {
   std::vector<File> files_;
   CredentialStore credentials_;
   std::shared_ptr<const Acls> acls_;
+  std::optional<Acls> acls_of_file_;
+  std::function<void(Acls&)> extend_acls_;
   std::optional<Credential> credential_;
   std::optional<Credential> replica_credential_;
   CredentialStore replicas_;

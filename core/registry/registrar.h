@@ -87,6 +87,11 @@ class RegistryState {
   }
   // The serialized entries of the cluster network's table, by key.
   const std::map<std::string, std::string>& network() const { return network_; }
+  // By agent id.
+  const std::map<std::string, Registry::ReservationLimit>& reservation_limits()
+      const {
+    return reservation_limits_;
+  }
   // The master that most recently recorded itself as the leader.
   const std::optional<mesos::v1::MasterInfo>& master() const { return master_; }
   Registry ToProto() const;
@@ -118,6 +123,7 @@ class RegistryState {
   absl::Status AddToken(const Registry::Token& token);
   absl::Status RevokeToken(const std::string& id);
   absl::Status Put(const PutSecret& put);
+  absl::Status Put(const PutReservationLimit& put);
   absl::Status Update(const UpdateNetwork& update);
 
   std::optional<mesos::v1::MasterInfo> master_;
@@ -135,6 +141,7 @@ class RegistryState {
   Registry::Maintenance maintenance_;
   std::map<std::string, Registry::Token> tokens_;
   std::map<std::string, Registry::Secret> secrets_;
+  std::map<std::string, Registry::ReservationLimit> reservation_limits_;
   std::map<std::string, std::string> network_;
 };
 

@@ -116,6 +116,8 @@ absl::Status RegistryState::Apply(const Operation& operation) {
       return Update(operation.update_network());
     case Operation::kPutSecret:
       return Put(operation.put_secret());
+    case Operation::kPutReservationLimit:
+      return Put(operation.put_reservation_limit());
     case Operation::kDeleteSecret:
       return secrets_.erase(operation.delete_secret()) > 0
                  ? absl::OkStatus()
@@ -352,6 +354,12 @@ absl::Status RegistryState::Update(const UpdateNetwork& update) {
   return absl::OkStatus();
 }
 
+absl::Status RegistryState::Put(const PutReservationLimit& put) {
+  for (const std::string& id : put.forget()) reservation_limits_.erase(id);
+  reservation_limits_[put.limit().agent_id()] = put.limit();
+  return absl::OkStatus();
+}
+
 Registry RegistryState::ToProto() const {
   Registry registry;
   if (master_) *registry.mutable_master() = *master_;
@@ -391,6 +399,9 @@ Registry RegistryState::ToProto() const {
   }
   for (const auto& [id, token] : tokens_) *registry.add_tokens() = token;
   for (const auto& [name, secret] : secrets_) *registry.add_secrets() = secret;
+  for (const auto& [id, limit] : reservation_limits_) {
+    *registry.add_reservation_limits() = limit;
+  }
   for (const auto& [key, value] : network_) {
     NetworkEntry& entry = *registry.add_network();
     entry.set_key(key);
@@ -448,6 +459,9 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
   for (NetworkEntry& entry : *whole.mutable_network()) {
     *parts.RoomFor(entry.ByteSizeLong()).add_network() = std::move(entry);
   }
+  for (const auto& limit : whole.reservation_limits()) {
+    *parts.RoomFor(limit.ByteSizeLong()).add_reservation_limits() = limit;
+  }
   return parts.Finish();
 }
 
@@ -484,6 +498,9 @@ void RegistryState::Add(const Snapshot& snapshot) {
   if (part.has_maintenance()) maintenance_ = part.maintenance();
   for (const Registry::Token& token : part.tokens()) {
     tokens_[token.id()] = token;
+  }
+  for (const auto& limit : part.reservation_limits()) {
+    reservation_limits_[limit.agent_id()] = limit;
   }
   for (const Registry::Secret& secret : part.secrets()) {
     secrets_[secret.name()] = secret;

@@ -47,6 +47,14 @@ class Authenticator {
   // The source of nonces: Environment::random() itself, since a stream that is
   // split from it is predictable.
   virtual io::Random& random() = 0;
+
+  // A secret from which SaltFor derives its salts.
+  virtual std::string SaltKey() { return ""; }
+  // The salt for a principal that is unknown or has a secret in clear. Without
+  // the key, it cannot be told from the random salt of a hashed secret.
+  std::string SaltFor(absl::string_view principal) {
+    return auth::HmacSha256(SaltKey(), principal).substr(0, 16);
+  }
 };
 
 }  // namespace quorate::wire

@@ -13,7 +13,6 @@ namespace quorate::wire {
 namespace {
 
 constexpr size_t kKeyBytes = 32;
-constexpr size_t kSaltBytes = 16;
 
 // A frame that does not parse counts as one without fields.
 AuthenticationFrame Parse(absl::string_view payload) {
@@ -28,12 +27,6 @@ AuthenticationFrame Parse(absl::string_view payload) {
 std::string Xor(std::string a, absl::string_view b) {
   for (size_t i = 0; i < a.size(); ++i) a[i] = static_cast<char>(a[i] ^ b[i]);
   return a;
-}
-
-// Matches no proof. With it, an unknown principal fails at the same step as a
-// wrong secret.
-auth::Verifier DecoyVerifier(absl::string_view principal) {
-  return {.salt = auth::Sha256(principal).substr(0, kSaltBytes)};
 }
 
 const char* CredentialFlag(Purpose purpose) {
@@ -91,7 +84,9 @@ absl::StatusOr<std::string> Challenge::Answer(absl::string_view offer,
   verifiers_ = authenticator_->Verifiers(purpose_, claimed_principal_);
   if (verifiers_.size() > kMaxVerifiers) verifiers_.resize(kMaxVerifiers);
   if (verifiers_.empty()) {
-    verifiers_.push_back(DecoyVerifier(claimed_principal_));
+    // This matches no proof, so an unknown principal fails at the same step as
+    // a wrong secret.
+    verifiers_.push_back({.salt = authenticator_->SaltFor(claimed_principal_)});
   }
   AuthenticationFrame frame;
   frame.set_nonce(NewNonce());

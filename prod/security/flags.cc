@@ -11,6 +11,7 @@
 #include "core/auth/credentials.h"
 #include "core/auth/key_file.h"
 #include "core/flags/flags.h"
+#include "core/rights/rules.h"
 #include "io/status_macros.h"
 #include "prod/security/aes_gcm.h"
 #include "prod/security/secret_files.h"
@@ -101,6 +102,25 @@ absl::Status ReadSecretsKey(const std::optional<std::string>& path,
   return Blame(*path, auth::ParseKeyFile(config->secrets_key->text).status());
 }
 
+bool DeniesByDefault(const Config& config) {
+  if (!config.acls) return false;
+  const absl::StatusOr<auth::Acls> acls = auth::Acls::Parse(config.acls->text);
+  return acls.ok() && !acls->permissive();
+}
+
+absl::Status ReadRights(const std::optional<std::string>& path,
+                        Config* config) {
+  RETURN_IF_ERROR(Read(path, &config->rights));
+  if (!config->rights) return absl::OkStatus();
+  if (!config->credentials || !DeniesByDefault(*config)) {
+    return absl::InvalidArgumentError(
+        "a team's members need --credentials, and only --acls with "
+        "\"permissive\": false confine them; `mesos security init` writes "
+        "both");
+  }
+  return Blame(*path, rights::Rules::Parse(config->rights->text).status());
+}
+
 absl::Status CheckOrigins(const std::string& list) {
   for (const std::string& origin : flags::SplitList(list)) {
     absl::string_view host = origin;
@@ -175,6 +195,12 @@ void SecurityFlags::AddMasterFlags(flags::FlagSet* flags) {
             "line; the same file on all masters. The first key encrypts and "
             "all decrypt. The file is reloaded when it changes.")
       .FileName();
+  flags
+      ->Add(&rights_, "rights",
+            "The file of teams that Marathon and Chronos have. It lets members "
+            "see and enter their team's tasks and manage its secrets. The file "
+            "is reloaded when it changes.")
+      .Path();
   flags->Add(&http_frameworks_, "authenticate_http_frameworks",
              "Requires frameworks to authenticate.");
   flags
@@ -193,8 +219,9 @@ void SecurityFlags::AddAgentFlags(flags::FlagSet* flags) {
             "too. The file is reloaded when it changes.");
   AddSource(flags, &credentials_, "http_credentials",
             auth::CredentialStore::Parse,
-            "The principals and secrets of HTTP clients. The file is reloaded "
-            "when it changes.");
+            "The principals and secrets of HTTP clients. With --credential and "
+            "--acls that are not permissive, the masters' tickets replace it. "
+            "The file is reloaded when it changes.");
   flags->Add(&executors_, "authenticate_http_executors",
              "Requires executors to present the token that they were started "
              "with.");
@@ -266,8 +293,11 @@ absl::Status SecurityFlags::ReadFrameworkSecret(const Facts& facts,
 
 absl::Status SecurityFlags::CheckComplete(const Facts& facts,
                                           const Config& config) const {
-  if (!config.credentials && (config.http_readonly || config.http_readwrite ||
-                              config.frameworks || config.agents)) {
+  const bool takes_tickets =
+      role_ == kAgent && config.credential && DeniesByDefault(config);
+  if (!config.credentials && !takes_tickets &&
+      (config.http_readonly || config.http_readwrite || config.frameworks ||
+       config.agents)) {
     return absl::InvalidArgumentError(
         absl::StrCat("authentication is on, but no client can pass it: add ",
                      role_ == kMaster ? "--credentials" : "--http_credentials",
@@ -289,6 +319,7 @@ absl::StatusOr<std::shared_ptr<const Config>> SecurityFlags::ToConfig(
   status.Update(Read(acls_, &config.acls));
   status.Update(Read(credential_, &config.credential));
   status.Update(Read(replica_credential_, &config.replica_credential));
+  status.Update(Blame("--rights", ReadRights(rights_, &config)));
   status.Update(ReadFrameworkSecret(facts, &config));
   status.Update(Blame("--secrets_key", ReadSecretsKey(secrets_key_, &config)));
   if (!status.ok()) return status;

@@ -64,7 +64,7 @@ class SecurityFlags {
 
   const Role role_;
   Text credentials_, acls_, credential_, replica_credential_;
-  Text secrets_key_;
+  Text secrets_key_, rights_;
   Text token_key_, secret_, secret_file_, audit_log_, allowed_origins_;
   bool http_readonly_ = false;
   bool http_readwrite_ = false;
