@@ -34,6 +34,8 @@ struct Bundle;
 
 namespace quorate::master {
 
+struct JoinSettings;
+
 // What a master does when it loses leadership.
 enum class LostLeadership {
   kExit,  // Exit with io::kExitLostLeadership, to be restarted by a supervisor.
@@ -134,6 +136,8 @@ struct MasterOptions {
   // The least growth of the log between two snapshots of the registry, and the
   // size of a snapshot's parts.
   size_t registry_snapshot_bytes = 4 << 20;
+  // --join_files. Null if hosts cannot join with a token.
+  std::shared_ptr<const JoinSettings> joining;
 
   struct ClusterNetwork {
     std::string range;  // "10.200.0.0/14". Empty: there is no such network.

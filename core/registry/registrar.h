@@ -92,6 +92,12 @@ class RegistryState {
       const {
     return reservation_limits_;
   }
+  // By name, including those that were removed.
+  const std::map<std::string, Registry::Host>& hosts() const { return hosts_; }
+  // By id.
+  const std::map<std::string, Registry::JoinToken>& join_tokens() const {
+    return join_tokens_;
+  }
   // The master that most recently recorded itself as the leader.
   const std::optional<mesos::v1::MasterInfo>& master() const { return master_; }
   Registry ToProto() const;
@@ -123,6 +129,7 @@ class RegistryState {
   absl::Status AddToken(const Registry::Token& token);
   absl::Status RevokeToken(const std::string& id);
   absl::Status Put(const PutSecret& put);
+  absl::Status ApplyToHosts(const Operation& operation);
   absl::Status Put(const PutReservationLimit& put);
   absl::Status Update(const UpdateNetwork& update);
 
@@ -141,6 +148,8 @@ class RegistryState {
   Registry::Maintenance maintenance_;
   std::map<std::string, Registry::Token> tokens_;
   std::map<std::string, Registry::Secret> secrets_;
+  std::map<std::string, Registry::Host> hosts_;
+  std::map<std::string, Registry::JoinToken> join_tokens_;
   std::map<std::string, Registry::ReservationLimit> reservation_limits_;
   std::map<std::string, std::string> network_;
 };

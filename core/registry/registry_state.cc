@@ -110,6 +110,11 @@ absl::Status RegistryState::Apply(const Operation& operation) {
       return absl::OkStatus();
     case Operation::kAddToken:
       return AddToken(operation.add_token());
+    case Operation::kPutHost:
+    case Operation::kForgetHost:
+    case Operation::kAddJoinToken:
+    case Operation::kRevokeJoinToken:
+      return ApplyToHosts(operation);
     case Operation::kRevokeToken:
       return RevokeToken(operation.revoke_token());
     case Operation::kUpdateNetwork:
@@ -360,6 +365,24 @@ absl::Status RegistryState::Put(const PutReservationLimit& put) {
   return absl::OkStatus();
 }
 
+absl::Status RegistryState::ApplyToHosts(const Operation& operation) {
+  if (operation.has_put_host()) {
+    hosts_[operation.put_host().name()] = operation.put_host();
+  } else if (operation.has_forget_host()) {
+    hosts_.erase(operation.forget_host());
+  } else if (operation.has_add_join_token()) {
+    const Registry::JoinToken& token = operation.add_join_token();
+    std::erase_if(join_tokens_, [&](const auto& old) {
+      return old.second.expires().nanoseconds() <=
+             token.created().nanoseconds();
+    });
+    join_tokens_[token.id()] = token;
+  } else {
+    join_tokens_.erase(operation.revoke_join_token());
+  }
+  return absl::OkStatus();
+}
+
 Registry RegistryState::ToProto() const {
   Registry registry;
   if (master_) *registry.mutable_master() = *master_;
@@ -399,6 +422,10 @@ Registry RegistryState::ToProto() const {
   }
   for (const auto& [id, token] : tokens_) *registry.add_tokens() = token;
   for (const auto& [name, secret] : secrets_) *registry.add_secrets() = secret;
+  for (const auto& [name, host] : hosts_) *registry.add_hosts() = host;
+  for (const auto& [id, token] : join_tokens_) {
+    *registry.add_join_tokens() = token;
+  }
   for (const auto& [id, limit] : reservation_limits_) {
     *registry.add_reservation_limits() = limit;
   }
@@ -462,6 +489,13 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
   for (const auto& limit : whole.reservation_limits()) {
     *parts.RoomFor(limit.ByteSizeLong()).add_reservation_limits() = limit;
   }
+  for (Registry::Host& host : *whole.mutable_hosts()) {
+    if (Mutated(NamedBug("hosts.not_in_snapshots"))) break;
+    *parts.RoomFor(host.ByteSizeLong()).add_hosts() = std::move(host);
+  }
+  for (Registry::JoinToken& token : *whole.mutable_join_tokens()) {
+    *parts.RoomFor(token.ByteSizeLong()).add_join_tokens() = std::move(token);
+  }
   return parts.Finish();
 }
 
@@ -504,6 +538,10 @@ void RegistryState::Add(const Snapshot& snapshot) {
   }
   for (const Registry::Secret& secret : part.secrets()) {
     secrets_[secret.name()] = secret;
+  }
+  for (const Registry::Host& host : part.hosts()) hosts_[host.name()] = host;
+  for (const Registry::JoinToken& token : part.join_tokens()) {
+    join_tokens_[token.id()] = token;
   }
   for (const NetworkEntry& entry : part.network()) {
     network_[entry.key()] = entry.value();
