@@ -118,20 +118,6 @@ void CancelMoves(Session& session, const std::string& report) {
                    status.message()));
 }
 
-void RequireNoVolumes(Session& session, const std::string& agent_id) {
-  const auto list = session.Check(session.AskMaster<client::AgentList>(
-      {.target = "/slaves?slave_id=" + http::PercentEncode(agent_id)}));
-  for (const client::Agent& agent : list.agents) {
-    const std::vector<std::string> ids = agent.VolumeIds();
-    if (ids.empty()) continue;
-    session.Fail(cli::Printable(absl::StrCat(
-        agent.hostname, " still has the persistent volume ", ids.front(),
-        ids.size() > 1 ? absl::StrCat(" and ", ids.size() - 1, " more") : "",
-        ", so nothing was changed; see 'mesos volume list'. --leave_volumes "
-        "retires it anyway, and its apps stay down")));
-  }
-}
-
 // The action for --mark_gone. An agent that is not connected cannot be drained.
 DrainClient::Action PlanRetirement(Session& session, const std::string& name,
                                    bool now, bool leave_volumes) {
@@ -149,6 +135,26 @@ DrainClient::Action PlanRetirement(Session& session, const std::string& name,
 }
 
 }  // namespace
+
+void RequireNoVolumes(Session& session, const std::string& agent_id) {
+  const auto list = session.Check(session.AskMaster<client::AgentList>(
+      {.target = "/slaves?slave_id=" + http::PercentEncode(agent_id)}));
+  for (const client::Agent& agent : list.agents) {
+    const std::vector<std::string> ids = agent.VolumeIds();
+    if (ids.empty()) continue;
+    session.Fail(cli::Printable(absl::StrCat(
+        agent.hostname, " still has the persistent volume ", ids.front(),
+        ids.size() > 1 ? absl::StrCat(" and ", ids.size() - 1, " more") : "",
+        ", so nothing was changed; see 'mesos volume list'. --leave_volumes "
+        "retires it anyway, and its apps stay down")));
+  }
+}
+
+void EmptyAgent(Session& session, const std::string& agent_id,
+                std::optional<io::Duration> wait) {
+  MoveServices(session, {.agent = agent_id, .limit = wait});
+  ChangeAgent(session, {.agent = agent_id});
+}
 
 void Drain(Session& session) {
   DrainClient::Options options;
