@@ -160,6 +160,12 @@ void Leader::OnReplaced(const std::string& message) {
   AbdicateAfter(io::Duration::zero(), message);
 }
 
+std::string Leader::RoleOfJob(const std::string& name,
+                              const std::string& usual) {
+  if (Mutated(NamedBug("chronos.jobs_escape_quota"))) return usual;
+  return process_.shell.CallerOf({}).RoleOfJob(name, usual);
+}
+
 void Leader::AbdicateAfter(io::Duration delay, const std::string& refusal) {
   const std::string reason = "the Mesos master refused Chronos: " + refusal;
   LOG(ERROR) << reason;

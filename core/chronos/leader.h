@@ -48,6 +48,8 @@ class Leader final : public framework_host::Leader, private Session::Host {
   void Commit(std::function<void()> then) override;
   void OnRejected(const std::string& message) override;
   void OnReplaced(const std::string& message) override;
+  std::string RoleOfJob(const std::string& name,
+                        const std::string& usual) override;
   void AbdicateAfter(io::Duration delay, const std::string& refusal);
 
   Millis WallNow() const;

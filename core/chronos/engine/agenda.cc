@@ -11,7 +11,11 @@ void Agenda::Update(Job& job) {
     position.queued = {!job.definition.high_priority(), run->due_ms(),
                        job.name()};
     queue_[*position.queued] = &job;
+    position.role = job.role;
+    ++roles_[job.role];
     ++arrivals_;
+  } else {
+    job.wait_reason.clear();
   }
 }
 
@@ -19,7 +23,10 @@ void Agenda::Remove(const std::string& name) {
   const auto found = positions_.find(name);
   if (found == positions_.end()) return;
   if (found->second.wake) wakes_.erase({*found->second.wake, name});
-  if (found->second.queued) queue_.erase(*found->second.queued);
+  if (found->second.queued) {
+    queue_.erase(*found->second.queued);
+    if (--roles_[found->second.role] == 0) roles_.erase(found->second.role);
+  }
   positions_.erase(found);
 }
 

@@ -30,6 +30,8 @@ class Agenda {
   std::vector<Job*> Due(Millis now) const;
   // The jobs that have a run to launch.
   const Queue& queue() const { return queue_; }
+  // The number of those jobs in each role that has any.
+  const std::map<std::string, int>& roles() const { return roles_; }
   // How often a job has entered the queue or changed while in it.
   uint64_t arrivals() const { return arrivals_; }
 
@@ -37,11 +39,13 @@ class Agenda {
   struct Position {
     std::optional<Millis> wake;
     std::optional<QueueKey> queued;
+    std::string role;
   };
 
   std::map<std::string, Position> positions_;
   std::map<std::pair<Millis, std::string>, Job*> wakes_;
   Queue queue_;
+  std::map<std::string, int> roles_;
   uint64_t arrivals_ = 0;
 };
 

@@ -29,6 +29,11 @@ struct Job {
 
   absl::Status Compile();
 
+  // The role of its next run; JobTable::agenda sets it. Empty for any role.
+  std::string role;
+  // Why its next run has waited for long. May be empty, and is not stored.
+  std::string wait_reason;
+
   const std::string& name() const { return definition.name(); }
   ScheduleCursor cursor() const;
   void set_cursor(const ScheduleCursor& cursor);

@@ -109,7 +109,10 @@ const std::set<std::string>& JobTable::ChildrenOf(
 
 const Agenda& JobTable::agenda() {
   for (const std::string& name : std::exchange(unindexed_, {})) {
-    agenda_.Update(jobs_.at(name));
+    Job& job = jobs_.at(name);
+    job.role = job.definition.role();
+    if (job.role.empty() && default_role_) job.role = default_role_(name);
+    agenda_.Update(job);
   }
   return agenda_;
 }

@@ -10,6 +10,7 @@
 #define QUORATE_CORE_CHRONOS_ENGINE_JOB_TABLE_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -43,6 +44,9 @@ class JobTable {
   const std::set<std::string>& ChildrenOf(const std::string& name) const;
   // Up to date with all Save calls so far.
   const Agenda& agenda();
+  // `role_of` gets the name of a job without a role, whenever the job changes.
+  using RoleOf = std::function<std::string(const std::string& name)>;
+  void set_default_role(RoleOf role_of) { default_role_ = std::move(role_of); }
 
   // Creates the job or replaces its definition, which must compile.
   Job& Define(JobDefinition definition);
@@ -73,6 +77,7 @@ class JobTable {
   std::map<std::string, std::string> orphans_;
   std::string framework_id_;
 
+  RoleOf default_role_;
   Agenda agenda_;
   std::set<std::string> unindexed_;
 

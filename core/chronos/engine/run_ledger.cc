@@ -61,7 +61,7 @@ void RunLedger::OpenDueRuns(Job& job, Millis now) {
   // reports to them, and a second report would shift their sets.
   const auto unstarted = [](const Run& run) {
     return run.trigger() == Run::SCHEDULE && run.state() == Run::QUEUED &&
-           run.failures() == 0;
+           run.failures() == 0 && run.preemptions() == 0;
   };
   for (Run* run : SelectOpenRuns(job, unstarted)) {
     Record(job, *run, Run::MISSED,

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/mutation.h"
 
 namespace quorate::chronos {
 namespace {
@@ -43,7 +44,13 @@ bool HasTask(const Job& job, const std::string& task_id) {
 void Requeue(Run& run) {
   run.set_state(Run::QUEUED);
   // Epsilon limits when a run starts, not when it is retried.
-  run.set_wake_ms(run.failures() == 0 ? run.deadline_ms() : 0);
+  run.set_wake_ms(run.failures() + run.preemptions() == 0 ? run.deadline_ms()
+                                                          : 0);
+}
+
+bool IsPreemptible(const Job& job, const Run& run) {
+  return job.definition.preemptible() || run.giving_way() ||
+         Mutated(NamedBug("chronos.preempts_any_job"));
 }
 
 }  // namespace
@@ -68,7 +75,8 @@ std::string TaskTracker::NewTaskId(const Job& job, const Run& run) const {
       arguments.begin(), arguments.end(),
       [](char c) { return !absl::ascii_isalnum(c) && c != '-' && c != '.'; },
       '_');
-  for (Millis stamp = run.due_ms() + run.undelivered();; ++stamp) {
+  for (Millis stamp = run.due_ms() + run.undelivered() + run.preemptions();;
+       ++stamp) {
     std::string id = absl::StrCat("ct:", stamp, ":", run.failures(), ":",
                                   job.name(), ":", arguments);
     id.resize(std::min(id.size(), kMaxTaskIdBytes));
@@ -105,7 +113,7 @@ void TaskTracker::OnUpdate(const TaskUpdate& update, Millis now) {
   Job& job = *table_.Find(tracked->second.first);
   Run& run = job.open_runs.at(tracked->second.second);
   Attempt& attempt = LastAttempt(run);
-  if (IsAlive(update.fate) && run.kill_requested()) {
+  if (IsAlive(update.fate) && (run.kill_requested() || run.giving_way())) {
     outbox_.kills.push_back(TaskOf(run));
   }
   // Every state but TASK_STAGING is stored, so an empty state means that there
@@ -142,6 +150,9 @@ void TaskTracker::OnAttemptEnded(Job& job, Run& run, TaskFate fate,
   const std::string reason =
       absl::StrCat(attempt.state(), attempt.message().empty() ? "" : ": ",
                    attempt.message());
+  const bool gave_way =
+      run.giving_way() && !Mutated(NamedBug("chronos.preemption_uses_retry"));
+  run.clear_giving_way();
   if (fate == TaskFate::kFinished) {
     ledger_.Close(job, run, Run::SUCCEEDED, "", now);
   } else if (fate == TaskFate::kUnknown) {
@@ -150,9 +161,14 @@ void TaskTracker::OnAttemptEnded(Job& job, Run& run, TaskFate fate,
     ledger_.Close(job, run, Run::KILLED, reason, now);
   } else if (fate == TaskFate::kInvalid) {
     ledger_.Close(job, run, Run::FAILED, reason, now);
-  } else if (fate == TaskFate::kAbsent && !was_delivered &&
-             run.undelivered() < kMaxUndelivered) {
-    run.set_undelivered(run.undelivered() + 1);
+  } else if (gave_way || (fate == TaskFate::kAbsent && !was_delivered &&
+                          run.undelivered() < kMaxUndelivered)) {
+    if (gave_way) {
+      run.set_preemptions(run.preemptions() + 1);
+      LastAttempt(run).set_message("preempted to make room for a service");
+    } else {
+      run.set_undelivered(run.undelivered() + 1);
+    }
     Requeue(run);
     if (job.definition.disabled()) {
       ledger_.CancelWaitingRuns(job, "the job was disabled", now);
@@ -223,6 +239,27 @@ void TaskTracker::KillRuns(Job& job, Millis now) {
     table_.SaveRun(job, run);
     outbox_.kills.push_back(TaskOf(run));
   }
+}
+
+void TaskTracker::Preempt(const std::string& task_id) {
+  const auto tracked = tasks_.find(task_id);
+  if (tracked == tasks_.end()) return;
+  Job& job = *table_.Find(tracked->second.first);
+  Run& run = job.open_runs.at(tracked->second.second);
+  if (!IsPreemptible(job, run) || run.giving_way()) return;
+  run.set_giving_way(true);
+  table_.SaveRun(job, run);
+  outbox_.kills.push_back(TaskOf(run));
+}
+
+std::vector<const Run*> TaskTracker::Preemptible() const {
+  std::vector<const Run*> runs;
+  for (const auto& [task_id, owner] : tasks_) {
+    const Job& job = *table_.Find(owner.first);
+    const Run& run = job.open_runs.at(owner.second);
+    if (IsPreemptible(job, run)) runs.push_back(&run);
+  }
+  return runs;
 }
 
 void TaskTracker::Abandon(Job& job) {

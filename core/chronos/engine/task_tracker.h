@@ -84,6 +84,11 @@ class TaskTracker {
 
   // Kills the job's tasks and cancels its other open runs.
   void KillRuns(Job& job, Millis now);
+  // Stops the task, and then queues its run again. Does nothing unless the run
+  // is among Preemptible().
+  void Preempt(const std::string& task_id);
+  // The running runs of preemptible jobs, and those that are giving way.
+  std::vector<const Run*> Preemptible() const;
   // Kills the tasks of a job that is about to be erased.
   void Abandon(Job& job);
   // The master has removed the framework, and no task will be reported again.

@@ -98,7 +98,8 @@ void WriteAttempt(const Attempt& attempt, absl::string_view url_prefix,
   out.EndObject().EndObject();
 }
 
-void WriteRun(const Run& run, absl::string_view url_prefix, JsonWriter& out) {
+void WriteRun(const Job& job, const Run& run, absl::string_view url_prefix,
+              JsonWriter& out) {
   out.StartObject().Key("number").Uint(run.number());
   out.Key("trigger").String(
       absl::AsciiStrToLower(Run::Trigger_Name(run.trigger())));
@@ -108,7 +109,9 @@ void WriteRun(const Run& run, absl::string_view url_prefix, JsonWriter& out) {
     out.Key("lastDue").String(FormatTime(run.range_last_ms()));
   }
   out.Key("outcome").String(OutcomeOf(run));
-  out.Key("reason").String(run.reason());
+  out.Key("reason").String(run.state() == Run::QUEUED ? job.wait_reason
+                                                      : run.reason());
+  if (run.preemptions() > 0) out.Key("preemptions").Int(run.preemptions());
   out.Key("ended").String(TimeText(run.ended_ms()));
   if (!run.arguments().empty()) out.Key("arguments").String(run.arguments());
   out.Key("attempts").StartArray();
@@ -239,7 +242,7 @@ std::string RunsJson(const Job& job, size_t limit,
   out.Key("lostCount").Int(job.state.lost_count());
   out.Key("runs").StartArray();
   for (const Run* run : NewestFirst(job, limit)) {
-    WriteRun(*run, url_prefix, out);
+    WriteRun(job, *run, url_prefix, out);
   }
   out.EndArray().EndObject();
   return text;

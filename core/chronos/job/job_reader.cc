@@ -14,6 +14,7 @@
 #include "core/chronos/job/json_field.h"
 #include "core/flags/text.h"
 #include "core/json/value.h"
+#include "core/resources/roles.h"
 
 namespace quorate::chronos {
 namespace {
@@ -272,6 +273,7 @@ void ReadPolicy(const JsonField& root, const JobDefaults& defaults,
   job.set_concurrent(root["concurrent"].Bool());
   job.set_soft_error(root["softError"].Bool());
   job.set_high_priority(root["highPriority"].Bool());
+  job.set_preemptible(root["preemptible"].Bool());
   job.set_retries(static_cast<int32_t>(root["retries"].Integer(kMaxInt32, 2)));
   job.set_max_completion_seconds(root["maxCompletionTime"].Integer(kMaxInt32));
   job.set_data_processing_job_type(root["dataProcessingJobType"].Bool());
@@ -317,6 +319,12 @@ JobDefinition ReadDefinition(const JsonField& root, const JobDefaults& defaults,
   job.set_cpus(ReadResource(root["cpus"], defaults.cpus));
   job.set_mem(ReadResource(root["mem"], defaults.mem));
   job.set_disk(ReadResource(root["disk"], defaults.disk));
+  job.set_gpus(static_cast<int32_t>(root["gpus"].Integer(kMaxInt32)));
+  job.set_role(root["role"].Text());
+  if (!job.role().empty()) {
+    const absl::Status valid = ValidateRole(job.role());
+    if (!valid.ok()) root["role"].Fail(valid.message());
+  }
   ReadConstraints(root["constraints"], job);
   return job;
 }

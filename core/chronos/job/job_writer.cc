@@ -91,6 +91,8 @@ void WriteTaskMembers(const JobDefinition& job, JsonWriter& out) {
   out.Key("cpus").Double(job.cpus());
   out.Key("mem").Double(job.mem());
   out.Key("disk").Double(job.disk());
+  if (job.gpus() > 0) out.Key("gpus").Int(job.gpus());
+  WriteUnlessEmpty("role", job.role(), out);
   WriteStrings(job.uris(), out.Key("uris"));
   out.Key("fetch").StartArray();
   for (const Fetch& fetch : job.fetch()) {
@@ -133,6 +135,7 @@ void WriteJobMembers(const JobDefinition& job, absl::string_view schedule,
   out.Key("concurrent").Bool(job.concurrent());
   out.Key("softError").Bool(job.soft_error());
   out.Key("highPriority").Bool(job.high_priority());
+  if (job.preemptible()) out.Key("preemptible").Bool(true);
   out.Key("retries").Int(job.retries());
   out.Key("maxCompletionTime").Int(job.max_completion_seconds());
   out.Key("dataProcessingJobType").Bool(job.data_processing_job_type());

@@ -106,6 +106,8 @@ Offer::Operation::Launch MatchOffer(
   // Launching does not change the queue until agenda() is called again.
   for (const auto& [key, job] : engine.table().agenda().queue()) {
     if (!pool.HasCpusAndMemory()) break;
+    if (!job->role.empty() && job->role != offer.allocation_info().role())
+      continue;
     while (bytes < kMaxLaunchBytes && pool.Fits(job->definition) &&
            job->constraints.Allow(attributes) && job->NextToLaunch() &&
            accepts(*job)) {

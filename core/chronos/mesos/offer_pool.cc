@@ -47,6 +47,7 @@ OfferPool::OfferPool(const mesos::v1::Offer& offer) {
     Scalar* const scalar = resource.name() == "cpus"   ? &cpus_
                            : resource.name() == "mem"  ? &mem_
                            : resource.name() == "disk" ? &disk_
+                           : resource.name() == "gpus" ? &gpus_
                                                        : nullptr;
     if (scalar == nullptr) continue;
     const int64_t amount = Thousandths(resource.scalar().value());
@@ -66,6 +67,8 @@ bool OfferPool::Fits(const JobDefinition& job) const {
   return Thousandths(job.cpus()) <= cpus_.total &&
          Thousandths(job.mem()) <= mem_.total &&
          Thousandths(job.disk()) <= disk_.total &&
+         Thousandths(job.gpus()) <= gpus_.total &&
+         (job.gpus() > 0 || gpus_.parts.empty()) &&
          ChoosePorts(job).size() == WantedPorts(job).size();
 }
 
@@ -120,6 +123,7 @@ std::vector<uint32_t> OfferPool::Take(const JobDefinition& job,
   cpus_.Take(job.cpus(), task);
   mem_.Take(job.mem(), task);
   disk_.Take(job.disk(), task);
+  gpus_.Take(job.gpus(), task);
   std::vector<uint32_t> numbers;
   for (const Port& port : ChoosePorts(job)) {
     // A TCP and a UDP mapping may share a port.

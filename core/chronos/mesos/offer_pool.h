@@ -16,6 +16,7 @@ class OfferPool {
   // resources are left out.
   explicit OfferPool(const mesos::v1::Offer& offer);
 
+  // An agent with free GPUs is kept for the jobs that need some.
   bool Fits(const JobDefinition& job) const;
   // False if there is not enough left for even the smallest job.
   bool HasCpusAndMemory() const;
@@ -48,6 +49,7 @@ class OfferPool {
   Scalar cpus_;
   Scalar mem_;
   Scalar disk_;
+  Scalar gpus_;
   std::vector<const mesos::v1::Resource*> port_ranges_;
   std::vector<uint32_t> taken_ports_;
 };

@@ -9,6 +9,7 @@
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
 #include "core/chronos/mesos/matching.h"
+#include "core/wire/room/room.h"
 
 namespace quorate::chronos {
 namespace {
@@ -38,7 +39,9 @@ void Describe(const MesosOptions& options, FrameworkInfo& info) {
   info.set_failover_timeout(Seconds(options.failover_timeout));
   // TaskFate::kAbsent relies on agents that keep tasks across their restarts.
   info.set_checkpoint(true);
-  for (const auto type : {FrameworkInfo::Capability::MULTI_ROLE,
+  info.mutable_labels()->add_labels()->set_key(wire::kBatchFramework);
+  for (const auto type : {FrameworkInfo::Capability::GPU_RESOURCES,
+                          FrameworkInfo::Capability::MULTI_ROLE,
                           FrameworkInfo::Capability::PARTITION_AWARE,
                           FrameworkInfo::Capability::RESERVATION_REFINEMENT}) {
     info.add_capabilities()->set_type(type);
@@ -59,7 +62,11 @@ Session::Session(io::Environment& environment, const MesosOptions& options,
       options_(options),
       driver_options_(std::move(driver)),
       engine_(engine),
-      host_(host) {}
+      host_(host) {
+  engine_.table().set_default_role([this](const std::string& job) {
+    return host_.RoleOfJob(job, options_.role);
+  });
+}
 
 Session::Connection::Connection(Session& session,
                                 scheduler::DriverOptions options)
@@ -73,16 +80,50 @@ Session::Connection::Connection(Session& session,
            .all = std::bind_front(VisitTracked, std::ref(session.engine_)),
            .unconfirmed =
                std::bind_front(&Session::VisitUnconfirmed, &session)}),
-      demand(session.environment_.clock(), calls, {}),
-      agents(session.environment_.clock(),
-             [this, &session] { demand.Revive(session.options_.role); }) {}
+      demand(session.environment_.clock(), calls,
+             {.base_role = session.options_.role,
+              .describe = std::bind_front(&Session::Info, &session),
+              .on_changed =
+                  [this, &session] {
+                    flush_roles = session.environment_.clock().RunAfter(
+                        io::Duration::zero(),
+                        [&session] { session.FlushRoles(); });
+                  }}),
+      agents(session.environment_.clock(), [this] { ReviveAll(); }),
+      room(session.environment_.clock(), calls, session.engine_,
+           [this] { ReviveAll(); }) {
+  demand.Declare(session.options_.role);
+}
+
+void Session::Connection::ReviveAll() {
+  for (const std::string& role : demand.wanted()) demand.Revive(role);
+}
+
+FrameworkInfo Session::Info() const {
+  FrameworkInfo info = driver_options_.framework;
+  Describe(options_, info);
+  if (const std::string& id = engine_.table().framework_id(); !id.empty()) {
+    info.mutable_id()->set_value(id);
+  }
+  return info;
+}
+
+void Session::FlushRoles() {
+  connection_->demand.Flush();
+  const auto& refused = connection_->demand.refused();
+  if (refused.empty()) return;
+  for (const auto& [key, job] : engine_.table().agenda().queue()) {
+    if (!refused.contains(job->role)) continue;
+    job->wait_reason =
+        absl::StrCat("the master refuses Chronos the role '", job->role, "' (",
+                     refused.at(job->role),
+                     "); allow it in the master's ACL register_frameworks");
+  }
+}
 
 void Session::Start() {
   scheduler::DriverOptions options = driver_options_;
-  Describe(options_, options.framework);
-  if (const std::string& id = engine_.table().framework_id(); !id.empty()) {
-    options.framework.mutable_id()->set_value(id);
-  }
+  options.framework = Info();
   connection_ = std::make_unique<Connection>(*this, std::move(options));
   connection_->driver.Start();
 }
@@ -133,6 +174,7 @@ void Session::OnError(const std::string& message) {
 
 void Session::OnEvent(const Event& event) {
   if (event.type() == Event::UPDATE) return OnUpdate(event.update().status());
+  if (connection_->room.OnEvent(event)) return host_.Commit(nullptr);
   if (event.type() != Event::OFFERS) return;
   const Millis now = host_.Advance();
   for (const Offer& offer : event.offers().offers()) {
@@ -145,7 +187,11 @@ void Session::OnEvent(const Event& event) {
 void Session::OnOffer(const Offer& offer, Millis now) {
   Offer::Operation::Launch launch =
       MatchOffer(offer, now, engine_, [&](const Job& job) {
-        return connection_->agents.Accepts(job, offer.agent_id().value(), now);
+        const std::string& agent_id = offer.agent_id().value();
+        const bool accepts = connection_->room.Allows(job, agent_id) &&
+                             connection_->agents.Accepts(job, agent_id, now);
+        if (accepts) connection_->room.OnLaunch(job);
+        return accepts;
       });
   if (launch.task_infos().empty()) {
     Call call = NewCall(Call::DECLINE);
@@ -192,9 +238,16 @@ void Session::OnUpdate(const mesos::v1::TaskStatus& status) {
 void Session::UpdateDemand() {
   if (!connection_) return;
   const Agenda& agenda = engine_.table().agenda();
-  connection_->demand.Set(options_.role, /*wanted=*/!agenda.queue().empty());
+  scheduler::RoleDemand& demand = connection_->demand;
+  for (const std::string& role : std::set(demand.wanted())) {
+    if (!agenda.roles().contains(role)) demand.Set(role, /*wanted=*/false);
+  }
+  for (const auto& [role, jobs] : agenda.roles()) {
+    if (!demand.wanted().contains(role)) demand.Set(role, /*wanted=*/true);
+  }
+  if (!agenda.queue().empty()) connection_->room.Watch();
   if (std::exchange(revived_at_, agenda.arrivals()) != agenda.arrivals()) {
-    connection_->demand.Revive(options_.role);
+    connection_->ReviveAll();
   }
 }
 

@@ -9,11 +9,12 @@
 
 #include "core/chronos/engine/engine.h"
 #include "core/chronos/mesos/agent_filter.h"
+#include "core/chronos/mesos/room_sharing.h"
 #include "core/chronos/options.h"
 #include "core/scheduler/call_queue.h"
 #include "core/scheduler/killer.h"
-#include "core/scheduler/offer_demand.h"
 #include "core/scheduler/reconciler.h"
+#include "core/scheduler/role_demand.h"
 #include "core/scheduler/scheduler.h"
 #include "io/environment.h"
 
@@ -37,6 +38,11 @@ class Session final : private scheduler::Scheduler {
     virtual void OnRejected(const std::string& message) = 0;
     // Another scheduler has subscribed with the framework's id.
     virtual void OnReplaced(const std::string& message) { OnRejected(message); }
+    // The role of a job that names none. `usual` is --mesos_role.
+    virtual std::string RoleOfJob(const std::string& /*name*/,
+                                  const std::string& usual) {
+      return usual;
+    }
   };
 
   // All references outlive the session.
@@ -60,13 +66,16 @@ class Session final : private scheduler::Scheduler {
   // What lasts as long as the framework's id.
   struct Connection {
     Connection(Session& session, scheduler::DriverOptions options);
+    void ReviveAll();
 
     scheduler::Driver driver;
     scheduler::CallQueue calls;
     scheduler::Killer killer;
     scheduler::Reconciler reconciler;
-    scheduler::OfferDemand demand;
+    scheduler::RoleDemand demand;
+    io::Timer flush_roles;
     AgentFilter agents;
+    RoomSharing room;
   };
 
   void OnEvent(const mesos::v1::scheduler::Event& event) override;
@@ -75,6 +84,8 @@ class Session final : private scheduler::Scheduler {
   void OnDisconnected() override;
   void OnError(const std::string& message) override;
 
+  mesos::v1::FrameworkInfo Info() const;
+  void FlushRoles();
   void OnOffer(const mesos::v1::Offer& offer, Millis now);
   void OnUpdate(const mesos::v1::TaskStatus& status);
   void VisitUnconfirmed(const scheduler::Reconciler::Visitor& visit);

@@ -1,0 +1,43 @@
+// Asks the master to make room for the instances that no offer fits.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_ROOM_REQUESTS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_ROOM_REQUESTS_H_
+
+#include <string>
+#include <vector>
+
+#include "core/marathon/engine/launcher.h"
+#include "core/scheduler/room_client.h"
+
+namespace quorate::marathon {
+
+class RoomRequests final : private scheduler::RoomClient::Framework {
+ public:
+  RoomRequests(Context& context, CallQueue& calls, const Launcher& launcher)
+      : context_(context),
+        launcher_(launcher),
+        client_(context.clock, calls, *this) {}
+
+  // Call this at the end of each turn.
+  void Watch() {
+    if (launcher_.HasWaiting()) client_.Watch();
+  }
+  // Returns false if the event is about something else.
+  bool OnEvent(const mesos::v1::scheduler::Event& event) {
+    return client_.OnEvent(event);
+  }
+
+ private:
+  std::vector<wire::RoomRequest> Waiting() override;
+  bool CouldUse(const std::string& id, const mesos::v1::Offer& offer) override;
+  void OnExplained(const std::string& id,
+                   const std::string& explanation) override;
+
+  Context& context_;
+  const Launcher& launcher_;
+  scheduler::RoomClient client_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_ROOM_REQUESTS_H_

@@ -1,0 +1,59 @@
+// The master's side of core/wire/room/room.h. It does nothing while no
+// framework has a request.
+
+#ifndef QUORATE_CORE_MASTER_ROOM_ROOM_KEEPER_H_
+#define QUORATE_CORE_MASTER_ROOM_ROOM_KEEPER_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/master/offers/offers.h"
+#include "core/master/room/waiter.h"
+#include "core/master/state/context.h"
+#include "core/wire/room/room.pb.h"
+
+namespace quorate::master {
+
+class RoomKeeper {
+ public:
+  RoomKeeper(Context& context, Offers& offers)
+      : context_(context), offers_(offers) {}
+
+  // `data` is a wire::RoomReport. Returns false, and changes nothing, if it is
+  // malformed or exceeds the limits.
+  bool OnReport(const Framework& framework, const std::string& data);
+
+ private:
+  struct Client {
+    io::Instant reported_at;
+    std::map<std::string, Waiter> waiters;  // By id.
+  };
+
+  void Update(const wire::RoomRequest& request, Waiter& waiter);
+  void OnChoice(Waiter& waiter, const std::string& agent_id,
+                const QuotaRoom& quotas);
+  // Drops what has lapsed, and brings line_ and batch_ up to date.
+  void Refresh();
+  void TickSoon();
+  void Tick();
+  // Answers the waiter's request, and returns a measure of the work.
+  size_t Survey(Waiter& waiter, const QuotaRoom& quotas);
+  bool IsOffered(const Agent& agent) const;
+  void SendAdvice(bool polls);
+
+  Context& context_;
+  Offers& offers_;
+  std::map<std::string, Client> clients_;  // By framework id.
+  std::vector<Waiter*> line_;              // All waiters, by place.
+  BatchFrameworks batch_;
+  std::map<std::string, wire::RoomAdvice> unsent_;  // By framework id.
+  std::vector<uint64_t> announced_holds_;
+  uint64_t next_number_ = 1;
+  bool is_ticking_ = false;
+  io::Timer tick_;
+};
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_ROOM_ROOM_KEEPER_H_
