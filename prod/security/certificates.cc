@@ -8,6 +8,8 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <chrono>
+#include <ctime>
 #include <memory>
 #include <utility>
 
@@ -27,17 +29,17 @@ using Owned = std::unique_ptr<T, decltype([](T* object) { kFree(object); })>;
 using Bio = Owned<BIO, BIO_free>;
 using Certificate = Owned<X509, X509_free>;
 using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
+using SigningRequest = Owned<X509_REQ, X509_REQ_free>;
 using Extensions = std::vector<std::pair<int, std::string>>;
 
 constexpr int kSerialBits = 127;
-// A certificate is valid at once on machines whose clocks are behind.
-constexpr int kBackdateSeconds = 3600;
 constexpr size_t kMaxCommonNameBytes = 64;
 constexpr size_t kMaxNameBytes = 240;  // It becomes a file name too.
 constexpr size_t kMaxLabelBytes = 63;
 
 absl::Status Failure(absl::string_view action) {
   const char* reason = ERR_reason_error_string(ERR_get_error());
+  ERR_clear_error();
   return absl::InternalError(
       absl::StrCat("cannot ", action, ": ", reason ? reason : "unknown error"));
 }
@@ -72,53 +74,162 @@ std::string TextOf(BIO* bio) {
   return std::string(data, static_cast<size_t>(size));
 }
 
+time_t UnixTime(io::WallTime time) {
+  return time.time_since_epoch() / std::chrono::seconds(1);
+}
+
+hosts::Validity DaysFromNow(int days) {
+  const io::WallTime now{std::chrono::seconds(std::time(nullptr))};
+  return {now - hosts::kBackdating, now + std::chrono::days(days)};
+}
+
 // Without an issuer, the certificate is self-signed.
-absl::StatusOr<Identity> Issue(X509* issuer, EVP_PKEY* issuer_key,
-                               const std::string& unit, const std::string& name,
-                               int days, const Extensions& extensions) {
-  const Key key(EVP_EC_gen("P-256"));
+absl::StatusOr<std::string> Issue(X509* issuer, EVP_PKEY* issuer_key,
+                                  EVP_PKEY* key, const std::string& unit,
+                                  const std::string& name,
+                                  const hosts::Validity& validity,
+                                  const Extensions& extensions) {
   const Certificate owned(X509_new());
   const Owned<BIGNUM, BN_free> serial(BN_new());
-  const Bio certificate_text(BIO_new(BIO_s_mem()));
-  const Bio key_text(BIO_new(BIO_s_mem()));
+  const Bio text(BIO_new(BIO_s_mem()));
   X509* const certificate = owned.get();
   if (issuer == nullptr) {
     issuer = certificate;
-    issuer_key = key.get();
+    issuer_key = key;
   }
   const bool made =
-      key && owned && serial && certificate_text && key_text &&
+      key && owned && serial && text &&
       X509_set_version(certificate, X509_VERSION_3) &&
       BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) &&
       BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate)) &&
-      X509_gmtime_adj(X509_getm_notBefore(certificate), -kBackdateSeconds) &&
-      X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, nullptr) &&
+      ASN1_TIME_set(X509_getm_notBefore(certificate),
+                    UnixTime(validity.begin)) &&
+      ASN1_TIME_set(X509_getm_notAfter(certificate), UnixTime(validity.end)) &&
       AddName(certificate, "OU", unit) &&
       AddName(certificate, "CN", name.substr(0, kMaxCommonNameBytes)) &&
       X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) &&
-      X509_set_pubkey(certificate, key.get()) &&
+      X509_set_pubkey(certificate, key) &&
       AddExtensions(certificate, issuer, extensions) &&
       X509_sign(certificate, issuer_key, EVP_sha256()) > 0 &&
-      PEM_write_bio_X509(certificate_text.get(), certificate) &&
-      PEM_write_bio_PrivateKey(key_text.get(), key.get(), nullptr, nullptr, 0,
-                               nullptr, nullptr);
+      PEM_write_bio_X509(text.get(), certificate);
   if (!made) return Failure("make a certificate");
-  return Identity{TextOf(certificate_text.get()), TextOf(key_text.get())};
+  return TextOf(text.get());
+}
+
+absl::StatusOr<std::string> KeyText(EVP_PKEY* key) {
+  const Bio text(BIO_new(BIO_s_mem()));
+  if (!key || !text ||
+      !PEM_write_bio_PrivateKey(text.get(), key, nullptr, nullptr, 0, nullptr,
+                                nullptr)) {
+    return Failure("make a key");
+  }
+  return TextOf(text.get());
+}
+
+absl::StatusOr<Identity> WithKey(
+    EVP_PKEY* key, const absl::StatusOr<std::string>& certificate) {
+  if (!certificate.ok()) return certificate.status();
+  const absl::StatusOr<std::string> text = KeyText(key);
+  if (!text.ok()) return text.status();
+  return Identity{*certificate, *text};
 }
 
 Bio Reader(const std::string& text) {
   return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
+absl::StatusOr<std::string> CertifyHost(const hosts::Authority& authority,
+                                        EVP_PKEY* host_key,
+                                        const std::string& unit,
+                                        const std::vector<std::string>& names,
+                                        const hosts::Validity& validity) {
+  std::vector<std::string> alternatives;
+  for (const std::string& name : names) {
+    RETURN_IF_ERROR(CheckHostName(name));
+    alternatives.push_back(absl::StrCat(IsIp(name) ? "IP:" : "DNS:", name));
+  }
+  // An empty password keeps OpenSSL from asking for one at the terminal.
+  char password[] = "";
+  const Certificate issuer(PEM_read_bio_X509(
+      Reader(authority.certificate).get(), nullptr, nullptr, password));
+  const Key key(PEM_read_bio_PrivateKey(Reader(authority.key).get(), nullptr,
+                                        nullptr, password));
+  if (!issuer || !key || X509_check_private_key(issuer.get(), key.get()) != 1) {
+    return Failure("use the authority's certificate and key");
+  }
+  return Issue(issuer.get(), key.get(), host_key, unit, names.front(), validity,
+               {{NID_basic_constraints, "critical,CA:FALSE"},
+                {NID_key_usage, "critical,digitalSignature"},
+                {NID_ext_key_usage, "serverAuth,clientAuth"},
+                {NID_subject_key_identifier, "hash"},
+                {NID_authority_key_identifier, "keyid"},
+                {NID_subject_alt_name, absl::StrJoin(alternatives, ",")}});
+}
+
+io::WallTime WallTimeOf(const ASN1_TIME* time) {
+  constexpr time_t kLatest = 9'000'000'000;  // WallTime ends in 2262.
+  std::tm parts = {};
+  ASN1_TIME_to_tm(time, &parts);
+  return io::WallTime(
+      std::chrono::seconds(std::clamp<time_t>(timegm(&parts), 0, kLatest)));
+}
+
+class X509Pki final : public hosts::Pki {
+ public:
+  absl::StatusOr<Key> NewKey() const override {
+    const prod::Key key(EVP_EC_gen("P-256"));
+    const absl::StatusOr<std::string> key_text = KeyText(key.get());
+    if (!key_text.ok()) return key_text.status();
+    const SigningRequest request(X509_REQ_new());
+    const Bio text(BIO_new(BIO_s_mem()));
+    if (!request || !text || !X509_REQ_set_pubkey(request.get(), key.get()) ||
+        X509_REQ_sign(request.get(), key.get(), EVP_sha256()) <= 0 ||
+        !PEM_write_bio_X509_REQ(text.get(), request.get())) {
+      return Failure("make a signing request");
+    }
+    return Key{*key_text, TextOf(text.get())};
+  }
+
+  absl::StatusOr<std::string> Sign(
+      const hosts::Authority& authority, const std::string& signing_request,
+      const std::vector<std::string>& names,
+      const hosts::Validity& validity) const override {
+    char password[] = "";
+    const SigningRequest request(PEM_read_bio_X509_REQ(
+        Reader(signing_request).get(), nullptr, nullptr, password));
+    EVP_PKEY* const key =
+        request ? X509_REQ_get0_pubkey(request.get()) : nullptr;
+    if (key == nullptr || X509_REQ_verify(request.get(), key) != 1) {
+      ERR_clear_error();
+      return absl::InvalidArgumentError(
+          "the signing request must be in PEM, and signed with its own key");
+    }
+    return CertifyHost(authority, key, "host", names, validity);
+  }
+
+  absl::StatusOr<hosts::Validity> ValidityOf(
+      const std::string& text) const override {
+    char password[] = "";
+    const Certificate certificate(
+        PEM_read_bio_X509(Reader(text).get(), nullptr, nullptr, password));
+    if (!certificate) return Failure("read a certificate");
+    return hosts::Validity{WallTimeOf(X509_get0_notBefore(certificate.get())),
+                           WallTimeOf(X509_get0_notAfter(certificate.get()))};
+  }
+};
+
 }  // namespace
 
 absl::StatusOr<Identity> MakeAuthority(int days) {
+  const Key key(EVP_EC_gen("P-256"));
   // Two authorities in one trust file must have different names.
-  return Issue(nullptr, nullptr, "Mesos",
-               absl::StrCat("Cluster CA ", NewSecret().substr(0, 8)), days,
-               {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
-                {NID_key_usage, "critical,keyCertSign,cRLSign"},
-                {NID_subject_key_identifier, "hash"}});
+  return WithKey(key.get(),
+                 Issue(nullptr, nullptr, key.get(), "Mesos",
+                       absl::StrCat("Cluster CA ", NewSecret().substr(0, 8)),
+                       DaysFromNow(days),
+                       {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+                        {NID_key_usage, "critical,keyCertSign,cRLSign"},
+                        {NID_subject_key_identifier, "hash"}}));
 }
 
 absl::Status CheckHostName(const std::string& name) {
@@ -144,27 +255,15 @@ absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
                                           const std::string& unit,
                                           const std::vector<std::string>& names,
                                           int days) {
-  std::vector<std::string> alternatives;
-  for (const std::string& name : names) {
-    RETURN_IF_ERROR(CheckHostName(name));
-    alternatives.push_back(absl::StrCat(IsIp(name) ? "IP:" : "DNS:", name));
-  }
-  // An empty password keeps OpenSSL from asking for one at the terminal.
-  char password[] = "";
-  const Certificate issuer(PEM_read_bio_X509(
-      Reader(authority.certificate).get(), nullptr, nullptr, password));
-  const Key key(PEM_read_bio_PrivateKey(Reader(authority.key).get(), nullptr,
-                                        nullptr, password));
-  if (!issuer || !key || X509_check_private_key(issuer.get(), key.get()) != 1) {
-    return Failure("use the authority's certificate and key");
-  }
-  return Issue(issuer.get(), key.get(), unit, names.front(), days,
-               {{NID_basic_constraints, "critical,CA:FALSE"},
-                {NID_key_usage, "critical,digitalSignature"},
-                {NID_ext_key_usage, "serverAuth,clientAuth"},
-                {NID_subject_key_identifier, "hash"},
-                {NID_authority_key_identifier, "keyid"},
-                {NID_subject_alt_name, absl::StrJoin(alternatives, ",")}});
+  const Key key(EVP_EC_gen("P-256"));
+  return WithKey(key.get(),
+                 CertifyHost({authority.certificate, authority.key}, key.get(),
+                             unit, names, DaysFromNow(days)));
+}
+
+const hosts::Pki& OpenSslPki() {
+  static const auto& pki = *new X509Pki;
+  return pki;
 }
 
 }  // namespace quorate::prod

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/hosts/pki.h"
 
 namespace quorate::prod {
 
@@ -27,6 +28,8 @@ absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
                                           const std::string& unit,
                                           const std::vector<std::string>& names,
                                           int days);
+
+const hosts::Pki& OpenSslPki();
 
 }  // namespace quorate::prod
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -89,6 +90,21 @@ absl::Status CreateFile(const std::string& path, absl::string_view content,
     return ErrnoStatus(errno, "cannot create " + path);
   }
   return absl::OkStatus();
+}
+
+absl::Status ReplaceFile(const std::string& path, const std::string& content) {
+  struct stat old = {};
+  const bool exists = stat(path.c_str(), &old) == 0;
+  const std::string temporary = absl::StrCat(path, ".", getpid());
+  unlink(temporary.c_str());  // A crash may have left it.
+  RETURN_IF_ERROR(
+      CreateFile(temporary, content, exists ? old.st_mode & 0777 : 0644));
+  const absl::Cleanup remove = [&temporary] { unlink(temporary.c_str()); };
+  if ((exists && lchown(temporary.c_str(), old.st_uid, old.st_gid) != 0) ||
+      rename(temporary.c_str(), path.c_str()) != 0) {
+    return ErrnoStatus(errno, "cannot replace " + path);
+  }
+  return PosixDisk().SyncDirectory(path.substr(0, path.rfind('/') + 1));
 }
 
 absl::Status CreateIfMissing(const std::string& path) {

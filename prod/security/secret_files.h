@@ -26,6 +26,9 @@ absl::StatusOr<std::string> ReadSecretFile(const std::string& path);
 // or not at all, and has `mode` whatever the umask is.
 absl::Status CreateFile(const std::string& path, absl::string_view content,
                         mode_t mode = 0600);
+// Replaces the file atomically and durably, and keeps its owner and mode. One
+// that was missing becomes readable for all. `path` is absolute.
+absl::Status ReplaceFile(const std::string& path, const std::string& content);
 // Checks that the file can be appended to. A new one is for its owner only.
 absl::Status CreateIfMissing(const std::string& path);
 

@@ -1,0 +1,30 @@
+// The transport of the calls below /join, which have their secret in the body.
+
+#ifndef QUORATE_CORE_HOSTS_CALLS_H_
+#define QUORATE_CORE_HOSTS_CALLS_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/client/channel.h"
+#include "core/json/value.h"
+
+namespace quorate::hosts {
+
+// `clock` and `network` outlive the channel.
+std::unique_ptr<client::Channel> NewLeaderChannel(
+    io::Clock& clock, io::Network& network,
+    const std::vector<io::Endpoint>& masters);
+
+http::Request JsonPost(const char* target, json::Value::Object body);
+
+// The body of a success. Unauthenticated for a wrong secret, PermissionDenied
+// for a host that was removed, Unavailable if the call may be repeated, and
+// otherwise FailedPrecondition.
+absl::StatusOr<std::string> BodyOf(
+    const client::Origin& from, const absl::StatusOr<http::Response>& response);
+
+}  // namespace quorate::hosts
+
+#endif  // QUORATE_CORE_HOSTS_CALLS_H_

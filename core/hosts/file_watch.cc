@@ -1,0 +1,33 @@
+#include "core/hosts/file_watch.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <utility>
+
+namespace quorate::hosts {
+
+FileWatch::FileWatch(io::Environment& environment, std::string path,
+                     Apply apply)
+    : environment_(environment),
+      path_(std::move(path)),
+      apply_(std::move(apply)),
+      work_queue_(environment.NewWorkQueue("file-watch")) {
+  Read();
+}
+
+void FileWatch::Read() {
+  work_queue_->Run([this] { read_ = environment_.disk().ReadFile(path_); },
+                   [this] { OnRead(); });
+}
+
+void FileWatch::OnRead() {
+  timer_ = environment_.clock().RunAfter(std::chrono::seconds(1),
+                                         [this] { Read(); });
+  if (std::exchange(handled_, read_) == read_) return;
+  const absl::Status status = read_.ok() ? apply_(*read_) : read_.status();
+  LOG_IF(ERROR, !status.ok()) << "keeping the previous content of " << path_
+                              << ": " << status.message();
+}
+
+}  // namespace quorate::hosts

@@ -1,0 +1,50 @@
+// Keys and certificates. Production uses X.509 in PEM, on OpenSSL.
+
+#ifndef QUORATE_CORE_HOSTS_PKI_H_
+#define QUORATE_CORE_HOSTS_PKI_H_
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "io/clock.h"
+
+namespace quorate::hosts {
+
+// A certificate is valid at once on a host whose clock is this far behind.
+inline constexpr io::Duration kBackdating = std::chrono::hours(1);
+
+struct Validity {
+  io::WallTime begin;
+  io::WallTime end;
+};
+
+struct Authority {
+  std::string certificate;
+  std::string key;
+};
+
+class Pki {
+ public:
+  struct Key {
+    std::string private_key;
+    std::string signing_request;
+  };
+
+  virtual ~Pki() = default;
+
+  virtual absl::StatusOr<Key> NewKey() const = 0;
+  // Takes only the public key from the request. `names` has at least one
+  // address or host name. InvalidArgument if the request cannot be used.
+  virtual absl::StatusOr<std::string> Sign(
+      const Authority& authority, const std::string& signing_request,
+      const std::vector<std::string>& names,
+      const Validity& validity) const = 0;
+  virtual absl::StatusOr<Validity> ValidityOf(
+      const std::string& certificate) const = 0;
+};
+
+}  // namespace quorate::hosts
+
+#endif  // QUORATE_CORE_HOSTS_PKI_H_

@@ -1,0 +1,183 @@
+#include "core/hosts/renewer.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/hosts/calls.h"
+#include "core/json/copy.h"
+
+namespace quorate::hosts {
+namespace {
+
+struct Renewal {
+  static constexpr char kSubject[] = "the answer to the renewal";
+  std::string masters;
+  std::optional<std::string> certificate;
+  int64_t pause_seconds = 0;
+
+  void Read(const client::Field& field) {
+    field.Required("masters", masters);
+    field.Optional("certificate", certificate);
+    field.Optional("pause_seconds", pause_seconds);
+  }
+};
+
+absl::Status InFile(const char* path, const absl::Status& error) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot use the file ", path, ": ", error.message()));
+}
+
+}  // namespace
+
+// With the default lifetime, 0.6 is six days before the programs begin to warn.
+Renewer::Renewer(io::Environment& environment, io::Network& network,
+                 const Pki& pki, std::string directory, Replace replace)
+    : environment_(environment),
+      network_(network),
+      pki_(pki),
+      directory_(std::move(directory) + "/"),
+      replace_(std::move(replace)),
+      renewal_point_(0.5 + 0.1 * environment.random().Fraction()),
+      work_queue_(environment.NewWorkQueue("renewal")) {
+  Begin();
+}
+
+void Renewer::Begin() {
+  round_ = {};
+  work_queue_->Run([this] { round_.problem = ReadFiles(); },
+                   [this] { round_.masters.empty() ? End() : Ask(); });
+}
+
+absl::Status Renewer::ReadFiles() {
+  for (const char* path : {kIdentityFile, kMastersFile, kMarathonsFile,
+                           kCertificateFile, kSharedFile}) {
+    const auto text = environment_.disk().ReadFile(directory_ + path);
+    if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
+    round_.stored[path] = text.value_or("");
+  }
+  const auto identity =
+      client::DecodeText<Identity>(round_.stored[kIdentityFile]);
+  if (!identity.ok()) return InFile(kIdentityFile, identity.status());
+  const auto masters = ParseEndpoints(round_.stored[kMastersFile]);
+  if (!masters.ok()) return InFile(kMastersFile, masters.status());
+  round_.identity = *identity;
+  round_.masters = *masters;
+  return round_.stored[kSharedFile].empty() ? absl::OkStatus()
+                                            : ReadSharedFiles();
+}
+
+// The copy stands in for a file that is missing or invalid, so that a mistake
+// in it cannot let the certificate expire.
+absl::Status Renewer::ReadSharedFiles() {
+  auto copy = SharedFiles::Parse(round_.stored[kSharedFile]);
+  if (!copy.ok()) return InFile(kSharedFile, copy.status());
+  round_.shared = *std::move(copy);
+  Files files = round_.shared->files;
+  absl::Status status;
+  for (auto& [path, text] : files) {
+    const auto current = environment_.disk().ReadFile(directory_ + path);
+    if (current.ok()) text = *current;
+    status.Update(current.status());
+  }
+  if (files == round_.shared->files) return status;
+  auto current = SharedFiles::From(std::move(files));
+  if (!current.ok()) return current.status();
+  round_.wanted[kSharedFile] = json::ToText(EncodeFiles(current->files));
+  round_.shared = *std::move(current);
+  return status;
+}
+
+void Renewer::Ask() {
+  if (std::exchange(channel_masters_, round_.masters) != round_.masters) {
+    channel_ = NewLeaderChannel(environment_.clock(), network_, round_.masters);
+  }
+  // A certificate that cannot be read counts as one that has expired.
+  const Validity validity =
+      pki_.ValidityOf(round_.stored[kCertificateFile]).value_or(Validity());
+  const io::WallTime now = environment_.clock().WallNow();
+  const io::WallTime issued = validity.begin + kBackdating;
+  const double point =
+      Mutated(NamedBug("hosts.renewed_at_expiry")) ? 1 : renewal_point_;
+  const bool due =
+      now < validity.begin || now - issued >= (validity.end - issued) * point;
+  const int64_t expires =
+      validity.end.time_since_epoch() / std::chrono::seconds(1);
+  channel_->Send(
+      JsonPost("/join/renew",
+               {{"name", json::Value(round_.identity.enrollment.name)},
+                {"password", json::Value(round_.identity.Password())},
+                {"masters", json::Value(EndpointsText(round_.masters))},
+                {"certificate_expires", json::Value(expires)},
+                {"wants_certificate", json::Value(due)}}),
+      client::Channel::Retry::kEachInstance,
+      [this, due](const client::Origin& from, const auto& response) {
+        OnAnswer(due, BodyOf(from, response));
+      });
+}
+
+void Renewer::OnAnswer(bool due, const absl::StatusOr<std::string>& body) {
+  if (body.ok() || absl::IsPermissionDenied(body.status()))
+    removed_ = !body.ok();
+  const absl::Status taken = TakeAnswer(body);
+  if (!taken.ok() && due && round_.shared && !removed_ &&
+      !Mutated(NamedBug("hosts.master_needs_leader"))) {
+    round_.problem.Update(TakeCertificate(
+        round_.shared->Certify(pki_, round_.identity.enrollment, Role::kMaster,
+                               environment_.clock().WallNow())));
+  }
+  round_.problem.Update(taken);
+  work_queue_->Run([this] { WriteFiles(); }, [this] { End(); });
+}
+
+absl::Status Renewer::TakeAnswer(const absl::StatusOr<std::string>& body) {
+  const auto renewal = client::DecodeText<Renewal>(body);
+  if (!renewal.ok()) return renewal.status();
+  const auto masters = ParseEndpoints(renewal->masters);
+  if (!masters.ok()) return masters.status();
+  if (!Mutated(NamedBug("hosts.masters_not_stored")))
+    round_.wanted.merge(ListFiles(*masters));
+  constexpr std::chrono::seconds kSecond{1};
+  pause_ = kSecond * std::clamp(renewal->pause_seconds, kMinPause / kSecond,
+                                kMaxPause / kSecond);
+  return renewal->certificate ? TakeCertificate(*renewal->certificate)
+                              : absl::OkStatus();
+}
+
+absl::Status Renewer::TakeCertificate(
+    const absl::StatusOr<std::string>& certificate) {
+  if (!certificate.ok()) return certificate.status();
+  const absl::StatusOr<Validity> validity = pki_.ValidityOf(*certificate);
+  if (!validity.ok()) return validity.status();
+  const io::WallTime now = environment_.clock().WallNow();
+  if (now < validity->begin || now >= validity->end) {
+    return absl::OutOfRangeError(
+        "the new certificate is not valid by this host's clock, so the old one "
+        "stays; correct the clock here or on the leading master");
+  }
+  round_.wanted[kCertificateFile] = *certificate;
+  return absl::OkStatus();
+}
+
+void Renewer::WriteFiles() {
+  for (const auto& [path, text] : round_.wanted) {
+    if (round_.stored[path] == text) continue;
+    const absl::Status replaced = replace_(directory_ + path, text);
+    LOG_IF(INFO, replaced.ok()) << "replaced " << directory_ << path;
+    if (!replaced.ok()) round_.problem = replaced;
+  }
+}
+
+void Renewer::End() {
+  if (std::exchange(problem_, round_.problem) != round_.problem) {
+    LOG_IF(WARNING, !problem_.ok()) << problem_.message();
+    LOG_IF(INFO, problem_.ok())
+        << "the files in " << directory_ << " are current";
+  }
+  timer_ = environment_.clock().RunAfter(pause_, [this] { Begin(); });
+}
+
+}  // namespace quorate::hosts

@@ -1,0 +1,86 @@
+// Keeps the files of a joined host current: its certificate, the lists of
+// masters and Marathons, and the copy of the shared files. The programs read
+// them again by themselves.
+//
+// Each round reads the files, asks the leader, and replaces what has changed.
+// The renewer logs in with the host's password, which outlasts a certificate.
+// If no leader answers, a master's host signs its own certificate, because the
+// masters need valid ones to elect a leader.
+
+#ifndef QUORATE_CORE_HOSTS_RENEWER_H_
+#define QUORATE_CORE_HOSTS_RENEWER_H_
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/client/channel.h"
+#include "core/hosts/files.h"
+#include "io/environment.h"
+
+namespace quorate::hosts {
+
+class Renewer {
+ public:
+  // Between two rounds. The leader of a large cluster asks for a longer pause.
+  static constexpr io::Duration kMinPause = std::chrono::seconds(2);
+  static constexpr io::Duration kMaxPause = std::chrono::minutes(2);
+
+  // Replaces a file atomically and durably, and keeps its permissions. Blocks.
+  using Replace = std::function<absl::Status(const std::string& path,
+                                             const std::string& text)>;
+
+  // `network` verifies servers with the cluster's authority, and presents no
+  // certificate. The references outlive the renewer, which starts at once.
+  Renewer(io::Environment& environment, io::Network& network, const Pki& pki,
+          std::string directory, Replace replace);
+
+  // A problem of the last round, which is logged when it changes.
+  const absl::Status& problem() const { return problem_; }
+
+ private:
+  // The work queue owns it while it reads or writes.
+  struct Round {
+    Files stored;
+    Files wanted;
+    Identity identity;
+    std::vector<io::Endpoint> masters;
+    std::optional<SharedFiles> shared;  // Only on a master's host.
+    absl::Status problem;
+  };
+
+  void Begin();
+  absl::Status ReadFiles();
+  absl::Status ReadSharedFiles();
+  void Ask();
+  void OnAnswer(bool due, const absl::StatusOr<std::string>& body);
+  absl::Status TakeAnswer(const absl::StatusOr<std::string>& body);
+  absl::Status TakeCertificate(const absl::StatusOr<std::string>& certificate);
+  void WriteFiles();
+  void End();
+
+  io::Environment& environment_;
+  io::Network& network_;
+  const Pki& pki_;
+  const std::string directory_;
+  const Replace replace_;
+  // The part of its lifetime after which a certificate is renewed.
+  const double renewal_point_;
+
+  Round round_;
+  io::Duration pause_ = kMinPause;
+  bool removed_ = false;  // As the last leader that answered has said.
+  absl::Status problem_;
+  std::vector<io::Endpoint> channel_masters_;
+  std::unique_ptr<client::Channel> channel_;
+  io::Timer timer_;
+  // Last, so that it waits for its work before the other members are destroyed.
+  const std::unique_ptr<io::WorkQueue> work_queue_;
+};
+
+}  // namespace quorate::hosts
+
+#endif  // QUORATE_CORE_HOSTS_RENEWER_H_
