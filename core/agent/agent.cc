@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/auth/agent_gate.h"
+#include "core/agent/auth/ticket_guard.h"
 #include "core/agent/checkpoint/store.h"
 #include "core/agent/commands/commands.h"
 #include "core/agent/containerizer/containerizer.h"
@@ -153,6 +154,7 @@ class Agent::Core final : private Registration::Listener,
 
   auth::Security security_;
   auth::TokenTable tokens_;
+  TicketGuard tickets_{environment_, security_.settings()};
   Store store_;
   files::Files files_;
   metrics::Metrics metrics_;
@@ -296,6 +298,7 @@ absl::Status Agent::Core::Start() {
   absl::Status status = ParseOptions();
   if (status.ok()) status = security_.Start();
   security_.guard().AcceptTokens(tokens_);
+  gate_.AcceptTickets(tickets_);
   if (options_.security) registration_.SetAuthenticator(security_.links());
   if (status.ok()) {
     status =
@@ -504,9 +507,9 @@ void Agent::Core::OnRegistered(const std::string& agent_id) {
   if (disk_.full()) registration_.SendPong();
   executors_.OnMasterUp();
   operations_.OnMasterUp(agent_id);
-  if (security_.config().credentials) {
+  if (security_.config().credentials || security_.config().authenticates()) {
     wire::AgentMessage subscription;
-    subscription.mutable_subscribe_to_tokens();
+    tickets_.Describe(*subscription.mutable_subscribe_to_tokens());
     registration_.Send(subscription);
   }
   // The agent sent its registration before it began to shut down.

@@ -45,6 +45,7 @@
 #include "core/master/state/subscriber.h"
 #include "core/master/tasks/tasks.h"
 #include "core/master/tokens/registry_tokens.h"
+#include "core/master/tokens/ticket_routes.h"
 #include "core/master/tokens/token_routes.h"
 #include "core/master/ui/backend.h"
 #include "core/master/why/why.h"
@@ -315,6 +316,7 @@ class Master::Core final : public Leadership::Listener {
         options_.proxy_to_leader ? &proxy_ : nullptr, files_, tokens_);
     components_->context.start_time = start_time_;
     components_->context.security = &security_;
+    AddTicketRoutes(components_->endpoints, components_->context, teams_);
     components_->context.keyring = &keyring_;
     components_->endpoints.SetGate(&components_->gate);
     components_->endpoints.SetUiProxy(&proxy_);
@@ -448,6 +450,7 @@ class Master::Core final : public Leadership::Listener {
   uint32_t ip_ = 0;
   io::WallTime start_time_;
   auth::Security security_;
+  TeamAccess teams_{security_.settings()};
   Keyring keyring_;
   Leadership leadership_;
   RegistryTokens tokens_;

@@ -361,7 +361,27 @@ absl::Status RegistryState::Update(const UpdateNetwork& update) {
 
 absl::Status RegistryState::Put(const PutReservationLimit& put) {
   for (const std::string& id : put.forget()) reservation_limits_.erase(id);
-  reservation_limits_[put.limit().agent_id()] = put.limit();
+  Registry::ReservationLimit& limit =
+      reservation_limits_[put.limit().agent_id()];
+  // The leader may not have seen an earlier operation yet, so no amount falls.
+  std::map<std::string, std::map<std::string, int64_t>> amounts;
+  limit.MergeFrom(put.limit());
+  for (const Registry::Quota& role : limit.roles()) {
+    for (const Registry::Quantity& each : role.limits()) {
+      int64_t& amount = amounts[role.role()][each.resource()];
+      amount = std::max(amount, each.thousandths());
+    }
+  }
+  limit.clear_roles();
+  for (const auto& [name, resources] : amounts) {
+    Registry::Quota& role = *limit.add_roles();
+    role.set_role(name);
+    for (const auto& [resource, amount] : resources) {
+      Registry::Quantity& quantity = *role.add_limits();
+      quantity.set_resource(resource);
+      quantity.set_thousandths(amount);
+    }
+  }
   return absl::OkStatus();
 }
 

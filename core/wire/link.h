@@ -31,9 +31,9 @@ inline constexpr size_t kMaxFrameBytes = 64 << 20;
 // A link that has more than this queued refuses further messages.
 inline constexpr size_t kMaxQueuedBytes = 128 << 20;
 // All versions have the same frames. Version 2 marks a master that understands
-// the registry entries for maintenance and draining, and 3 one that understands
-// those for tokens and secrets.
-inline constexpr uint32_t kProtocolVersion = 3;
+// the registry entries for maintenance and draining, 3 those for tokens and
+// secrets, and 4 those for the cluster network and reservation limits.
+inline constexpr uint32_t kProtocolVersion = 4;
 inline constexpr uint32_t kOldestProtocolVersion = 1;
 
 enum class Purpose : uint32_t {

@@ -103,4 +103,20 @@ const RouteRule* FindRouteRule(absl::string_view path) {
   return nullptr;
 }
 
+bool TicketCovers(auth::Ticket::Purpose purpose, const RouteRule& route) {
+  switch (purpose) {
+    case auth::Ticket::Purpose::kLogs:
+      // The state says where a task's sandbox is.
+      return route.call == Call::READ_FILE || route.call == Call::GET_STATE;
+    case auth::Ticket::Purpose::kUsage:
+      return route.call == Call::GET_METRICS ||
+             route.endpoint == "/containers" ||
+             route.endpoint == "/monitor/statistics";
+    case auth::Ticket::Purpose::kFlags:
+      return route.call == Call::GET_FLAGS;
+    default:
+      return false;
+  }
+}
+
 }  // namespace quorate::agent

@@ -10,6 +10,7 @@
 #include "absl/types/span.h"
 #include "core/api/agent.pb.h"
 #include "core/auth/http_guard.h"
+#include "core/auth/ticket.h"
 
 namespace quorate::agent {
 
@@ -39,6 +40,9 @@ absl::Span<const RouteRule> RouteRules();
 // Null if there is none.
 const CallRule* FindCallRule(mesos::v1::agent::Call::Type type);
 const RouteRule* FindRouteRule(absl::string_view path);
+
+// Whether a ticket with this purpose is valid for the route.
+bool TicketCovers(auth::Ticket::Purpose purpose, const RouteRule& route);
 
 }  // namespace quorate::agent
 

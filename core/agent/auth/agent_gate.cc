@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "core/agent/auth/ticket_guard.h"
 #include "core/agent/state/model.h"
 #include "core/api/executor.pb.h"
 #include "core/api/media.h"
@@ -23,6 +24,8 @@ using http::Responder;
 using http::Response;
 
 constexpr absl::string_view kBearer = "Bearer ";
+constexpr char kOtherPurpose[] =
+    "Not authorized: the ticket was issued for another purpose or task";
 
 // As the handlers parse it.
 bool Parse(const Request& request, google::protobuf::Message* call) {
@@ -67,7 +70,8 @@ Refusal AgentGate::CheckHead(const http::Router& router, Request head) {
   // No public route reads a body, so sending one needs a login.
   const RouteRule* rule = path ? FindRouteRule(*path) : nullptr;
   const bool is_public = rule == nullptr || rule->realm == Realm::kPublic;
-  return guard_.Authenticate(is_public ? Realm::kCalls : rule->realm, head);
+  std::optional<auth::Ticket> ticket;
+  return Authenticate(is_public ? Realm::kCalls : rule->realm, head, ticket);
 }
 
 void AgentGate::Route(const http::Router& router, Request request,
@@ -99,11 +103,34 @@ bool AgentGate::protects() const {
          security_.settings().acls() != nullptr;
 }
 
+Refusal AgentGate::Authenticate(Realm realm, Request& request,
+                                std::optional<auth::Ticket>& ticket) {
+  if (tickets_ == nullptr || realm == Realm::kPublic ||
+      !auth::TicketTextOf(request)) {
+    Refusal refusal = guard_.Authenticate(realm, request);
+    if (!refusal || refusal->status != 401 || security_.config().credentials)
+      return refusal;
+    // A browser must not ask its user for a password.
+    return auth::Unauthorized(
+        "Bearer",
+        "This agent takes only tickets of the leading master; use `mesos`, or "
+        "the master's routes below /ui/agent");
+  }
+  absl::StatusOr<auth::Ticket> verified = tickets_->Authenticate(request);
+  if (verified.ok()) {
+    ticket = *std::move(verified);
+    return std::nullopt;
+  }
+  // The realm may be open to anonymous callers.
+  if (!guard_.Authenticate(realm, request)) return std::nullopt;
+  return guard_.RejectToken(request, verified.status());
+}
+
 std::optional<absl::StatusOr<auth::ExecutorClaims>> AgentGate::TokenOf(
     const Request& request) const {
   const std::string header = request.headers.Get("Authorization").value_or("");
   if (!absl::StartsWithIgnoreCase(header, kBearer) ||
-      auth::AccessTokenOf(request)) {
+      auth::AccessTokenOf(request) || auth::TicketTextOf(request)) {
     return std::nullopt;
   }
   return auth::VerifyToken(
@@ -124,7 +151,10 @@ Refusal AgentGate::CheckRoute(const RouteRule& rule, Request& request,
         request, [&] { return Parse(request, &call) ? &call : nullptr; },
         responder);
   }
-  if (auto refusal = guard_.Authenticate(rule.realm, request)) return refusal;
+  std::optional<auth::Ticket> ticket;
+  if (auto refusal = Authenticate(rule.realm, request, ticket)) return refusal;
+  if (ticket && !TicketCovers(ticket->purpose, rule))
+    return guard_.Deny(request, kOtherPurpose);
   if (rule.realm == Realm::kReadWrite) {
     if (auto refusal = guard_.CheckSite(request)) return refusal;
   }
@@ -187,7 +217,8 @@ Refusal AgentGate::CheckCall(Request& request,
   } else if (claims && security_.config().authenticates()) {
     return guard_.RejectToken(request, claims->status());
   }
-  if (auto refusal = guard_.Authenticate(Realm::kCalls, request)) {
+  std::optional<auth::Ticket> ticket;
+  if (auto refusal = Authenticate(Realm::kCalls, request, ticket)) {
     return refusal;
   }
   if (auto refusal = guard_.CheckSite(request)) return refusal;
@@ -202,7 +233,14 @@ Refusal AgentGate::CheckCall(Request& request,
             ? "Not authorized: only an executor may run a program of the host"
             : ContainerObjection(inventory_, *call);
   }
-  guard_.WatchStream(request, responder);
+  if (!ticket) {
+    guard_.WatchStream(request, responder);
+  } else if (!TicketCovers(*ticket, *call)) {
+    intent.objection = kOtherPurpose;
+  } else if (ticket->purpose == auth::Ticket::Purpose::kExec) {
+    if (ticket->granted) intent.needs.clear();
+    tickets_->WatchSession(*ticket, responder);
+  }
   return guard_.Authorize(request, std::move(intent), responder);
 }
 

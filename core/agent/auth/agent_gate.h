@@ -16,12 +16,17 @@
 
 namespace quorate::agent {
 
+class TicketGuard;
+
 class AgentGate {
  public:
   // `security` and the inventory's workload outlive the gate. While
   // `recovering` returns true, the workload may be incomplete.
   AgentGate(auth::Security& security, Inventory inventory,
             std::function<bool()> recovering);
+
+  // Accepts tickets from now on. `tickets` outlives all requests.
+  void AcceptTickets(TicketGuard& tickets) { tickets_ = &tickets; }
 
   // Ends the process if one of the router's routes has no rule.
   static void CheckRules(const http::Router& router);
@@ -42,6 +47,9 @@ class AgentGate {
   using Call = mesos::v1::agent::Call;
 
   bool protects() const;
+  // As HttpGuard::Authenticate. Sets `ticket` if the caller has a valid one.
+  auth::Refusal Authenticate(auth::Realm realm, http::Request& request,
+                             std::optional<auth::Ticket>& ticket);
   // Nothing if the request has no token.
   std::optional<absl::StatusOr<auth::ExecutorClaims>> TokenOf(
       const http::Request& request) const;
@@ -61,6 +69,7 @@ class AgentGate {
   auth::HttpGuard& guard_;
   const Inventory inventory_;
   const std::function<bool()> recovering_;
+  TicketGuard* tickets_ = nullptr;
 };
 
 }  // namespace quorate::agent

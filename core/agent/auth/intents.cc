@@ -179,6 +179,15 @@ std::string LaunchObjection(const Executor& executor, const Call& call,
          "one of the executor's tasks";
 }
 
+// A user, a URI or a reference to a secret could reach beyond the task.
+bool NamesOnlyAProgram(const CommandInfo& command) {
+  return !command.has_user() && command.uris().empty() &&
+         std::ranges::all_of(
+             command.environment().variables(), [](const auto& variable) {
+               return variable.name() == "TERM" && !variable.has_secret();
+             });
+}
+
 }  // namespace
 
 auth::Intent OperatorIntent(const Inventory& inventory, const CallRule& rule,
@@ -234,6 +243,27 @@ std::string ExecutorObjection(const Inventory& inventory,
            "host";
   }
   return LaunchObjection(*executor, call, target);
+}
+
+bool TicketCovers(const auth::Ticket& ticket, const Call& call) {
+  using Purpose = auth::Ticket::Purpose;
+  const Target target = TargetOf(call);
+  const bool enters = ticket.purpose == Purpose::kExec &&
+                      target.id != nullptr && target.id->has_parent() &&
+                      FlatId(target.id->parent()) == ticket.container;
+  switch (call.type()) {
+    case Call::GET_HEALTH:  // Shows a new ticket, to prolong a session.
+      return true;
+    case Call::GET_TASKS:  // Tells the reader of a log when to stop.
+      return ticket.purpose == Purpose::kLogs;
+    case Call::LAUNCH_NESTED_CONTAINER_SESSION:
+      return enters && NamesOnlyAProgram(*target.command);
+    case Call::ATTACH_CONTAINER_INPUT:
+    case Call::WAIT_CONTAINER:
+      return enters;
+    default:
+      return false;
+  }
 }
 
 }  // namespace quorate::agent

@@ -41,6 +41,10 @@ std::string ExecutorObjection(const Inventory& inventory,
                               const mesos::v1::agent::Call& call,
                               bool network_only);
 
+// Whether the ticket is valid for the call.
+bool TicketCovers(const auth::Ticket& ticket,
+                  const mesos::v1::agent::Call& call);
+
 }  // namespace quorate::agent
 
 #endif  // QUORATE_CORE_AGENT_AUTH_INTENTS_H_

@@ -118,7 +118,8 @@ struct FrameworkView {
 
   bool Shows(const Executor& executor) const {
     // A generated executor runs as the user of its task.
-    return filter.Executor(executor.info, info) &&
+    return (executor.generated ? filter.Framework(info)
+                               : filter.Executor(executor.info, info)) &&
            filter.ExecutorOfUser(executor.user);
   }
   bool Shows(const Task& task) const {

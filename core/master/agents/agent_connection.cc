@@ -4,6 +4,7 @@
 
 #include "absl/hash/hash.h"
 #include "core/budget/decoded_size.h"
+#include "core/master/agents/reservation_limits.h"
 
 namespace quorate::master {
 
@@ -27,7 +28,28 @@ bool AgentConnection::Claim(const std::string& id) {
 
 void AgentConnection::Send(const wire::AgentMessage& message) {
   if (broken_) return;
-  const std::string payload = message.SerializeAsString();
+  // With each of these, the agent learns that its reservations are accepted.
+  if (message.has_apply_operation() || message.has_agent_registered() ||
+      message.has_agent_reregistered()) {
+    RaiseReservationLimit(context_, *this);
+  }
+  if (held_.empty()) return Transmit(message.SerializeAsString());
+  held_.back().push_back(message.SerializeAsString());
+}
+
+// The registry completes its writes in order.
+RegistryWriter::OnApplied AgentConnection::Hold() {
+  held_.emplace_back();
+  return [this, alive = std::weak_ptr(alive_)](const absl::Status& outcome) {
+    if (alive.expired()) return;
+    if (!outcome.ok()) Break(outcome);
+    for (const std::string& payload : held_.front()) Transmit(payload);
+    held_.pop_front();
+  };
+}
+
+void AgentConnection::Transmit(absl::string_view payload) {
+  if (broken_) return;
   // A framework's message to its executor may exceed the frame limit. That is
   // not the agent's fault, so the link stays open.
   if (link_->Send(payload) || payload.size() > wire::kMaxFrameBytes) return;

@@ -9,10 +9,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -65,6 +67,9 @@ class AgentConnection final : public AgentPeer, public wire::Link::Listener {
 
   void Send(const wire::AgentMessage& message) override;
   bool authenticated() const override { return !principal().empty(); }
+  // Holds back further messages until the returned function gets the outcome of
+  // a registry write. A failure breaks the link. It may outlive the connection.
+  RegistryWriter::OnApplied Hold();
   // Orders the agent to kill its tasks and shut down.
   void SendShutdown(absl::string_view reason, bool temporary = false);
 
@@ -73,6 +78,7 @@ class AgentConnection final : public AgentPeer, public wire::Link::Listener {
   void Break(const absl::Status& reason);
 
  private:
+  void Transmit(absl::string_view payload);
   void OnMessage(absl::string_view payload) override;
   void OnClosed(const absl::Status& reason) override { Break(reason); }
 
@@ -84,6 +90,9 @@ class AgentConnection final : public AgentPeer, public wire::Link::Listener {
   size_t fingerprint_ = 0;
   std::optional<size_t> completed_;
   bool broken_ = false;
+  // For each pending Hold, oldest first, the messages that were sent after it.
+  std::list<std::vector<std::string>> held_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   io::Timer timer_;
   const std::unique_ptr<wire::Link> link_;
 };

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/master/agents/reservation_limits.h"
 #include "core/master/auth/checks.h"
 #include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
@@ -90,10 +91,16 @@ void Agents::MarkUnreachable(const std::string& id, const std::string& reason) {
 
 // The agent is not shut down: a mistake in the ACLs must not kill tasks.
 bool Agents::Authorize(AgentConnection& connection,
-                       const mesos::v1::AgentInfo& info,
+                       const wire::AgentMessage& request,
                        const std::string& claimed_id) {
-  const absl::Status allowed =
+  const mesos::v1::AgentInfo& info =
+      request.has_register_agent() ? request.register_agent().agent_info()
+                                   : request.reregister_agent().agent_info();
+  absl::Status allowed =
       AuthorizeAgent(context_, connection.principal(), info, claimed_id);
+  if (allowed.ok())
+    allowed =
+        CheckReportedReservations(context_, connection, request, claimed_id);
   if (allowed.ok()) return true;
   LOG(WARNING) << "closing the link of the agent at "
                << connection.address().ToString() << ": " << allowed.message();
@@ -106,14 +113,14 @@ void Agents::OnMessage(AgentConnection& connection,
   switch (message.kind_case()) {
     case wire::AgentMessage::kRegisterAgent:
       // A new agent replaces the one that was registered at its address.
-      if (!Authorize(connection, message.register_agent().agent_info(),
+      if (!Authorize(connection, message,
                      registration_.IdAt(connection.address()).value_or(""))) {
         return;
       }
       return registration_.OnRegister(connection, message);
     case wire::AgentMessage::kReregisterAgent:
       if (const auto& info = message.reregister_agent().agent_info();
-          !Authorize(connection, info, info.id().value())) {
+          !Authorize(connection, message, info.id().value())) {
         return;
       }
       return reregistration_.OnReregister(connection, std::move(message));
@@ -165,8 +172,10 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
                          from.data());
     }
     case wire::AgentMessage::kSubscribeToTokens:
-      if (context_.tokens != nullptr) context_.tokens->Subscribe(agent);
-      return;
+      if (context_.tokens == nullptr) return;
+      context_.tokens->tickets().OnSubscribed(agent,
+                                              message.subscribe_to_tokens());
+      return context_.tokens->Subscribe(agent);
     case wire::AgentMessage::kUnregisterAgent:
       ++context_.metrics.AddCounter("master/messages_unregister_slave");
       return OnUnregister(agent);

@@ -95,7 +95,7 @@ class Agents : private AgentConnection::Handler, private AgentHealth::Delegate {
                        const std::string& reason) override;
 
   // Closes the link and returns false if the ACLs reject the agent.
-  bool Authorize(AgentConnection& connection, const mesos::v1::AgentInfo& info,
+  bool Authorize(AgentConnection& connection, const wire::AgentMessage& request,
                  const std::string& claimed_id);
   void OnRegisteredMessage(Agent& agent, wire::AgentMessage message);
   void OnExecutorExited(Agent& agent, const wire::ExecutorExited& message);

@@ -113,7 +113,11 @@ constexpr RouteRule kRouteRules[] = {
     {"*", "/ui/offers", kReadOnly, Call::GET_FRAMEWORKS},
     {"*", "/ui/tasks", kReadOnly, Call::GET_TASKS},
     {"*", "/ui/task", kReadOnly, Call::GET_TASKS},
-    // The agent gets the caller's Authorization header and authorizes these.
+    // The agent gets a ticket for the caller, and authorizes these.
+    {"GET", "/tickets/logs", kReadOnly, Call::GET_AGENTS},
+    {"GET", "/tickets/exec", kReadOnly, Call::GET_TASKS},
+    {"*", "/ui/agent/flags", kReadOnly, Call::GET_AGENTS},
+    {"*", "/ui/agent/metrics", kReadOnly, Call::GET_AGENTS},
     {"*", "/ui/agent/files/browse", kReadOnly, Call::GET_AGENTS},
     {"*", "/ui/agent/files/read", kReadOnly, Call::GET_AGENTS},
     {"*", "/ui/agent/files/download", kReadOnly, Call::GET_AGENTS},

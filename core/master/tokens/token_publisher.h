@@ -15,6 +15,7 @@
 
 #include "core/http/server.h"
 #include "core/master/state/context.h"
+#include "core/master/tokens/ticket_issuer.h"
 
 namespace quorate::master {
 
@@ -36,6 +37,8 @@ class TokenPublisher {
   void Subscribe(const Agent& agent);
   void Subscribe(std::string principal, http::Responder responder);
 
+  TicketIssuer& tickets() { return tickets_; }
+
  private:
   struct Subscription {
     std::string principal;
@@ -54,6 +57,7 @@ class TokenPublisher {
   std::set<std::string> agents_;
   std::list<Subscription> streams_;  // Oldest first.
   io::Timer timer_;
+  TicketIssuer tickets_{context_};
 };
 
 }  // namespace quorate::master

@@ -32,6 +32,8 @@ http::Request RequestToAgent(absl::string_view path,
 
 // The headers of a successful response.
 http::Headers HeadersFor(absl::string_view path, const http::Request& request) {
+  if (path == "/metrics")
+    return {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}};
   const auto file = request.query.find("path");
   if (path != "/files/download" || file == request.query.end()) {
     return {{"Content-Type", "application/json"}};

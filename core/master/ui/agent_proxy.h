@@ -1,9 +1,9 @@
 // Passes reads of sandboxes and container usage on to an agent, so that a
 // browser needs to reach only a master.
 //
-// The request keeps the caller's Authorization header and gets no credential of
-// the master, so the agent decides what the caller may read. Tasks control the
-// content of sandboxes, so no response may be rendered as a page of the master.
+// The request keeps its Authorization header, so the user of this class puts
+// a ticket in place of a password. Tasks control the content of sandboxes, so
+// no response may be rendered as a page of the master.
 
 #ifndef QUORATE_CORE_MASTER_UI_AGENT_PROXY_H_
 #define QUORATE_CORE_MASTER_UI_AGENT_PROXY_H_
@@ -25,7 +25,8 @@ class AgentProxy {
  public:
   // The only paths of an agent that can be reached.
   static constexpr absl::string_view kPaths[] = {
-      "/containers", "/files/browse", "/files/download", "/files/read"};
+      "/containers", "/files/browse", "/files/download",
+      "/files/read", "/flags",        "/metrics"};
   static constexpr size_t kMaxRequests = 256;
   // How long the agent may stay silent while the caller waits for it.
   static constexpr io::Duration kTimeout = std::chrono::seconds(20);

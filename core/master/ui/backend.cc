@@ -1,11 +1,14 @@
 #include "core/master/ui/backend.h"
 
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/json/value.h"
 #include "core/master/state/context.h"
+#include "core/master/tokens/token_publisher.h"
 #include "core/master/ui/agent_proxy.h"
 #include "core/master/ui/queries.h"
 #include "core/master/ui/usage.h"
@@ -33,6 +36,19 @@ std::string DigestOf(const std::string& report) {
                     master["learned_upto"].AsUint());
   }
   return digest;
+}
+
+auth::Ticket::Purpose PurposeOf(absl::string_view path) {
+  using enum auth::Ticket::Purpose;
+  if (path == "/flags") return kFlags;
+  return path == "/containers" || path == "/metrics" ? kUsage : kLogs;
+}
+
+// An address counts only if an agent is registered at it.
+const Agent* RequestedAgent(Cluster& cluster, const Request& request) {
+  const auto address = io::ParseEndpoint(Parameter(request, "agent"));
+  return address.ok() ? cluster.FindAgentAt(*address)
+                      : cluster.FindAgent(Parameter(request, "agent_id"));
 }
 
 }  // namespace
@@ -117,11 +133,9 @@ class Backend::Core {
     });
   }
 
-  // The caller names an agent, never an address.
   void Forward(absl::string_view path, const Request& request,
                Responder responder) {
-    const Agent* agent =
-        context_.cluster.FindAgent(Parameter(request, "agent_id"));
+    const Agent* agent = RequestedAgent(context_.cluster, request);
     if (agent == nullptr) {
       return responder.Send(Response::Text(
           410,
@@ -131,7 +145,22 @@ class Backend::Core {
     if (!proxy_) {
       proxy_.emplace(context_.clock(), context_.environment.network());
     }
-    proxy_->Forward(agent->address, path, request, std::move(responder));
+    if (context_.tokens == nullptr ||
+        !context_.tokens->tickets().replaces_logins() ||
+        Mutated(NamedBug("tickets.password_forwarded"))) {
+      return proxy_->Forward(agent->address, path, request,
+                             std::move(responder));
+    }
+    context_.tokens->tickets().Issue(
+        agent->id, {request.principal.value_or(""), PurposeOf(path)},
+        [this, address = agent->address, path, passed = request,
+         shared = std::make_shared<Responder>(std::move(responder))](
+            const std::string& ticket) mutable {
+          passed.headers.Remove("Authorization");
+          if (!ticket.empty())
+            passed.headers.Set("Authorization", "Bearer " + ticket);
+          proxy_->Forward(address, path, passed, std::move(*shared));
+        });
   }
 
   Context& context_;

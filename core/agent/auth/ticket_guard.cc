@@ -1,0 +1,67 @@
+#include "core/agent/auth/ticket_guard.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "core/wire/agent.pb.h"
+
+namespace quorate::agent {
+
+void TicketGuard::Describe(wire::SubscribeToTokens& subscription) {
+  constexpr size_t kKeyBytes = 32;
+  while (key_.size() < kKeyBytes) key_ += environment_.random().UuidBytes();
+  subscription.set_ticket_key(key_);
+  subscription.set_now_ns(
+      environment_.clock().Now().time_since_epoch().count());
+}
+
+absl::StatusOr<auth::Ticket> TicketGuard::Authenticate(http::Request& request) {
+  absl::StatusOr<auth::Ticket> ticket =
+      auth::VerifyTicket(key_, auth::TicketTextOf(request).value_or(""),
+                         environment_.clock().Now());
+  if (!ticket.ok()) return ticket;
+  const std::shared_ptr<const auth::Acls>& acls = settings_.acls();
+  // Every login on the masters, even an agent's, would otherwise open an agent
+  // that is protected only by its own list of principals.
+  if (!ticket->granted && (acls == nullptr || acls->permissive()) &&
+      !settings_.credentials().Has(ticket->principal)) {
+    return absl::UnauthenticatedError(absl::StrCat(
+        "This agent does not know the principal '", ticket->principal,
+        "'; add it to --http_credentials, or to --acls that are not "
+        "permissive"));
+  }
+  request.principal = ticket->principal;
+  if (acls != nullptr) {
+    request.approver =
+        std::make_shared<const auth::Approver>(acls, request.principal);
+  }
+  const auto session =
+      sessions_.find({ticket->principal, ticket->container, ticket->granted});
+  if (session != sessions_.end())
+    session->second = std::max(session->second, ticket->expires);
+  return ticket;
+}
+
+void TicketGuard::WatchSession(const auth::Ticket& ticket,
+                               http::Responder& responder) {
+  if (!std::exchange(watching_, true)) WatchExpiry();
+  const std::tuple session(ticket.principal, ticket.container, ticket.granted);
+  sessions_.emplace(session, ticket.expires);
+  streams_.Watch(responder, [this, session, acls = settings_.acls()] {
+    return acls == settings_.acls() && sessions_.contains(session);
+  });
+}
+
+void TicketGuard::WatchExpiry() {
+  timer_ = environment_.clock().RunAfter(std::chrono::seconds(1), [this] {
+    std::erase_if(sessions_, [this](const auto& session) {
+      return session.second <= environment_.clock().Now();
+    });
+    streams_.CutRevoked();
+    WatchExpiry();
+  });
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,148 @@
+#include "core/master/tokens/ticket_routes.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/auth/security.h"
+#include "core/auth/view_filter.h"
+#include "core/json/writer.h"
+#include "core/master/tokens/token_publisher.h"
+
+namespace quorate::master {
+namespace {
+
+using http::Request;
+using http::Responder;
+using http::Response;
+
+// To a client, 404 means that the master predates these routes.
+constexpr int kNoSuchObject = 410;
+
+std::string QueryValue(const Request& request, const char* key) {
+  const auto found = request.query.find(key);
+  return found == request.query.end() ? "" : found->second;
+}
+
+void SendTicket(Context& context, const std::string& agent_id,
+                const auth::Ticket& ticket, Responder responder) {
+  const Agent* agent = context.cluster.FindAgent(agent_id);
+  if (agent == nullptr) {
+    return responder.Send(
+        Response::Text(kNoSuchObject,
+                       "The agent is not registered with the leading master; "
+                       "if it is restarting, try again"));
+  }
+  TicketIssuer& issuer = context.tokens->tickets();
+  const auto send =
+      [shared = std::make_shared<Responder>(std::move(responder)),
+       address = agent->address.ToString(), container = ticket.container,
+       use_login = !issuer.replaces_logins()](const std::string& text) {
+        std::string body;
+        json::JsonWriter out(&body);
+        out.StartObject().Key("ticket").String(text);
+        out.Key("use_login").Bool(use_login).Key("agent").String(address);
+        out.Key("container").String(container).EndObject();
+        Response response = Response::Json(std::move(body));
+        response.headers.Set("Cache-Control", "no-store");
+        shared->Send(std::move(response));
+      };
+  issuer.Issue(agent_id, ticket, send);
+}
+
+// Null unless exactly one framework matches the request.
+const Framework* FindRequestedTask(const Cluster& cluster,
+                                   const Request& request,
+                                   mesos::v1::Task& task) {
+  const std::string task_id = QueryValue(request, "task_id");
+  const std::string framework_id = QueryValue(request, "framework_id");
+  const Framework* owner = nullptr;
+  for (const auto& [id, framework] : cluster.frameworks()) {
+    if (!framework_id.empty() && id != framework_id) continue;
+    const auto found = framework->tasks.find(task_id);
+    if (found == framework->tasks.end()) continue;
+    if (std::exchange(owner, framework.get()) != nullptr) return nullptr;
+    found->second.ToProto(&task);
+  }
+  return owner;
+}
+
+std::string FlatContainerId(const mesos::v1::ContainerID& id) {
+  return id.has_parent()
+             ? absl::StrCat(FlatContainerId(id.parent()), ".", id.value())
+             : id.value();
+}
+
+std::string ContainerOfTask(const mesos::v1::Task& task) {
+  std::string id;
+  for (const mesos::v1::TaskStatus& status : task.statuses()) {
+    if (!status.container_status().has_container_id()) continue;
+    id = FlatContainerId(status.container_status().container_id());
+  }
+  return id;
+}
+
+// The rights decide for the principals that they list. For the others, and for
+// what the rights lack but the ACLs allow, the agent's ACLs decide.
+void ServeExecTicket(Context& context, const TeamAccess& teams,
+                     const Request& request, Responder responder) {
+  mesos::v1::Task task;
+  const Framework* framework =
+      FindRequestedTask(context.cluster, request, task);
+  auth::Ticket ticket{.principal = request.principal.value_or(""),
+                      .purpose = auth::Ticket::Purpose::kExec,
+                      .container = ContainerOfTask(task)};
+  const std::string& agent_id = task.agent_id().value();
+  if (teams.Lists(ticket.principal)) {
+    absl::Status allowed =
+        framework == nullptr
+            ? teams.CheckOwner(ticket.principal, QueryValue(request, "task_id"))
+            : teams.CheckExec(ticket.principal, task, framework->info);
+    if (allowed.ok() && context.tokens->tickets().PredatesTickets(agent_id)) {
+      allowed = absl::PermissionDeniedError(
+          "The task's agent runs a release that does not apply the rights of "
+          "teams; upgrade it");
+    }
+    const std::string& user = framework != nullptr && task.user().empty()
+                                  ? framework->info.user()
+                                  : task.user();
+    ticket.granted = allowed.ok();
+    if (!ticket.granted && request.approver != nullptr &&
+        !request.approver->Allows(auth::Action::kLaunchSessionAsUser, user)) {
+      return responder.Send(
+          context.security->guard().Deny(request, allowed.message()));
+    }
+  }
+  if (framework == nullptr || ticket.container.empty() ||
+      !(ticket.granted ||
+        auth::ViewFilter(request).Task(task, framework->info))) {
+    return responder.Send(Response::Text(
+        kNoSuchObject,
+        "No single running task has this id; `mesos tasks` lists them"));
+  }
+  SendTicket(context, agent_id, ticket, std::move(responder));
+}
+
+}  // namespace
+
+void AddTicketRoutes(Dispatch& dispatch, Context& context,
+                     const TeamAccess& teams) {
+  dispatch.AddRoute({"GET", "/tickets/logs", Scope::kLeader,
+                     "A ticket with which the caller reads sandboxes on the "
+                     "agent `agent_id`."},
+                    [&context](const Request& request, Responder responder) {
+                      SendTicket(context, QueryValue(request, "agent_id"),
+                                 {.principal = request.principal.value_or("")},
+                                 std::move(responder));
+                    });
+  dispatch.AddRoute(
+      {"GET", "/tickets/exec", Scope::kLeader,
+       "A ticket with which the caller runs commands in the task `task_id`. "
+       "`framework_id` is optional."},
+      [&context, &teams](const Request& request, Responder responder) {
+        ServeExecTicket(context, teams, request, std::move(responder));
+      });
+}
+
+}  // namespace quorate::master
