@@ -59,8 +59,7 @@ class Watcher::Session {
   Session(Watcher& watcher, size_t attempt)
       : watcher_(watcher),
         clock_(watcher.clock_),
-        index_(attempt % watcher.errors_.size()),
-        address_(watcher.options_.marathons[index_]) {
+        address_(watcher.options_.marathons[attempt % watcher.errors_.size()]) {
     ExpectData();
     // One name may stand for several instances. The lookup may end at once, and
     // a failure must not destroy a session that is being constructed.
@@ -74,7 +73,11 @@ class Watcher::Session {
         });
   }
 
-  size_t index() const { return index_; }
+  // In WatcherOptions::marathons; their number if it is not among them.
+  size_t index() const {
+    const auto& all = watcher_.options_.marathons;
+    return std::ranges::find(all, address_) - all.begin();
+  }
   // True once the instance has opened its event stream.
   bool subscribed() const { return subscribed_; }
   bool following() const { return following_; }
@@ -305,8 +308,7 @@ class Watcher::Session {
 
   Watcher& watcher_;
   io::Clock& clock_;
-  const size_t index_;  // In WatcherOptions::marathons.
-  const MarathonAddress& address_;
+  const MarathonAddress address_;
   std::unique_ptr<io::Connector> lookup_;
   std::unique_ptr<http::ClientConnection> events_;
   std::unique_ptr<http::ClientConnection> reads_;
@@ -350,6 +352,14 @@ void Watcher::Put(std::string target, std::string body,
                   std::function<void(int status)> on_answer) {
   put_ = {std::move(target), std::move(body), std::move(on_answer)};
   if (session_) session_->SendPut();
+}
+
+void Watcher::SetMarathons(std::vector<MarathonAddress> marathons) {
+  if (marathons == options_.marathons) return;
+  options_.marathons = std::move(marathons);
+  errors_.assign(options_.marathons.size(), absl::OkStatus());
+  rival_.reset();
+  if (session_ && session_->index() == errors_.size()) Connect();
 }
 
 std::unique_ptr<Watcher::Session> Watcher::NewSession() {

@@ -37,6 +37,9 @@ struct MarathonAddress {
   uint16_t port = 0;
   // Makes the connections, with or without TLS. Outlives the watcher.
   io::Network* network = nullptr;
+
+  friend bool operator==(const MarathonAddress&,
+                         const MarathonAddress&) = default;
 };
 
 struct WatcherOptions {
@@ -87,6 +90,10 @@ class Watcher {
 
   // Replaces WatcherOptions::authorization for all later requests.
   void SetAuthorization(std::string authorization);
+
+  // Replaces WatcherOptions::marathons. An instance that is being followed is
+  // left only if it is no longer among them.
+  void SetMarathons(std::vector<MarathonAddress> marathons);
 
   // Makes deployments wait for this name server. `name` is unique, and `passed`
   // returns the MarathonInfo::barrier of the services that it answers from.

@@ -132,7 +132,9 @@ void AnnouncementDetector::LeaveLeader(const LeaderAnnouncement& announcement) {
   const io::Endpoint& asked = location_.masters[asked_];
   const bool leads = address.ip() == asked.ip && address.port() == asked.port;
   if (left_ != asked_) left_.reset();
-  if (!leads || left_ || location_.masters.size() == 1) {
+  const bool is_alone =
+      location_.masters.size() == 1 && next_masters_.size() <= 1;
+  if (!leads || left_ || is_alone) {
     leaving_ = false;
     return leave_.Cancel();
   }

@@ -6,8 +6,11 @@
 
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
+#include "core/base/mutation.h"
 #include "core/election/announcement_detector.h"
 #include "core/election/master_names.h"
+#include "core/hosts/endpoints.h"
+#include "core/hosts/file_watch.h"
 
 namespace quorate::election {
 namespace {
@@ -151,6 +154,26 @@ class NamedDetector final : public Detector {
   io::Timer refresh_;
 };
 
+// Follows a file that lists the masters. Even a single master is asked for the
+// leader, because others may join it.
+class ListedDetector final : public Detector {
+ public:
+  ListedDetector(io::Environment& environment, const MasterLocation& location,
+                 std::string cluster_id, OnLeader on_leader)
+      : detector_(environment, location, std::move(cluster_id),
+                  std::move(on_leader)),
+        watch_(environment, location.file, [this](const std::string& text) {
+          const auto masters = hosts::ParseEndpoints(text);
+          if (masters.ok() && !Mutated(NamedBug("hosts.list_read_once")))
+            detector_.SetMasters(*masters);
+          return masters.status();
+        }) {}
+
+ private:
+  AnnouncementDetector detector_;
+  hosts::FileWatch watch_;
+};
+
 class ZooKeeperContender final : public Contender, public Group::Listener {
  public:
   ZooKeeperContender(io::Environment& environment, GroupOptions options,
@@ -270,6 +293,10 @@ std::unique_ptr<Detector> NewDetector(io::Environment& environment,
         environment, location, std::move(cluster_id), std::move(on_leader));
   }
   CHECK(!location.masters.empty());
+  if (!location.file.empty()) {
+    return std::make_unique<ListedDetector>(
+        environment, location, std::move(cluster_id), std::move(on_leader));
+  }
   if (location.masters.size() == 1) {
     return std::make_unique<StaticDetector>(
         environment, location.masters.front(), std::move(on_leader));

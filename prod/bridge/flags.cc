@@ -29,12 +29,14 @@ absl::StatusOr<MarathonUrl> ParseMarathonUrl(absl::string_view text) {
                      url->port.value_or(8080)};
 }
 
-absl::Status CheckUrls(const std::string& list) {
-  absl::Status status = Require(!Items(list).empty(), "needs at least one URL");
-  for (const std::string& url : Items(list)) {
-    status.Update(ParseMarathonUrl(url).status());
-  }
-  return status;
+absl::StatusOr<std::vector<MarathonUrl>> UrlsOf(const std::string& value) {
+  if (!value.starts_with('/')) return ParseMarathonUrls(value);
+  const absl::StatusOr<std::string> text = ReadSecretFile(value);
+  return text.ok() ? ParseMarathonUrls(*text) : text.status();
+}
+
+absl::Status CheckUrls(const std::string& value) {
+  return UrlsOf(value).status();
 }
 
 // The error does not name the file: the value may be a mistyped password.
@@ -59,7 +61,8 @@ void Flags::AddTo(flags::FlagSet* flags) {
   flags
       ->Add(&marathons_, "marathon",
             "The URLs of Marathon's instances, separated by commas. Any one of "
-            "them is enough. The default port is 8080.")
+            "them is enough. The default port is 8080. An absolute path names "
+            "a file with the URLs, which is read again when it changes.")
       .ValueName("URLS")
       .Check(CheckUrls);
   flags
@@ -110,11 +113,24 @@ void Flags::AddForOldCluster(flags::FlagSet* flags) {
 }
 
 std::vector<MarathonUrl> Flags::marathons() const {
+  if (is_old_cluster_ && !old_marathons_) return {};
+  return UrlsOf(old_marathons_.value_or(marathons_)).value();
+}
+
+std::string Flags::marathons_file() const {
+  const std::string value = old_marathons_.value_or(marathons_);
+  return value.starts_with('/') ? value : "";
+}
+
+absl::StatusOr<std::vector<MarathonUrl>> ParseMarathonUrls(
+    absl::string_view list) {
   std::vector<MarathonUrl> urls;
-  for (const std::string& url :
-       Items(is_old_cluster_ ? old_marathons_.value_or("") : marathons_)) {
-    urls.push_back(ParseMarathonUrl(url).value());
+  for (const std::string& item : Items(list)) {
+    absl::StatusOr<MarathonUrl> url = ParseMarathonUrl(item);
+    if (!url.ok()) return url.status();
+    urls.push_back(*std::move(url));
   }
+  if (urls.empty()) return absl::InvalidArgumentError("needs at least one URL");
   return urls;
 }
 

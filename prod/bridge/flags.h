@@ -39,6 +39,8 @@ class Flags {
   }
 
   std::vector<MarathonUrl> marathons() const;
+  // The file that lists them, or empty if the flag itself does.
+  std::string marathons_file() const;
   // Its `credential` is --marathon_credentials.
   absl::StatusOr<auth::Config> security() const;
   std::string ca_file() const { return ca_file_.value_or(""); }
@@ -56,6 +58,9 @@ class Flags {
   std::optional<std::string> metrics_address_;
 };
 
+// At least one URL.
+absl::StatusOr<std::vector<MarathonUrl>> ParseMarathonUrls(
+    absl::string_view list);
 // Splits the value of a flag at commas, blanks and line ends.
 std::vector<std::string> Items(absl::string_view list);
 // InvalidArgument with `message` unless `condition` holds.

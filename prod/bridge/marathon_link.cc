@@ -16,7 +16,8 @@ MarathonLink::MarathonLink(const char* name, io::Environment& environment,
       environment_(environment),
       config_(ValueOrFail(name, flags.security(),
                           flags.marathon_flag() + "_credentials")),
-      security_(config_) {
+      security_(config_),
+      list_file_(flags.marathons_file()) {
   const std::string flag = flags.marathon_flag();
   options_.is_old_cluster = flags.is_old_cluster();
   io::Network& plain = io::WithoutTls(environment.network());
@@ -48,7 +49,27 @@ discovery::Watcher& MarathonLink::Follow(discovery::Watcher::OnChange on_change,
   watcher_.emplace(environment_.clock(), options_, std::move(on_change));
   Authorize();
   security_.Watch(environment_, [this] { Authorize(); });
+  if (!list_file_.empty()) {
+    list_.emplace(environment_, list_file_,
+                  [this](const std::string& text) { return OnList(text); });
+  }
   return *watcher_;
+}
+
+absl::Status MarathonLink::OnList(const std::string& text) {
+  const auto urls = ParseMarathonUrls(text);
+  if (!urls.ok()) return urls.status();
+  io::Network& plain = io::WithoutTls(environment_.network());
+  std::vector<discovery::MarathonAddress> marathons;
+  for (const MarathonUrl& url : *urls) {
+    if (url.https && !tls_) {
+      return absl::FailedPreconditionError(
+          "the first https:// URL needs a restart");
+    }
+    marathons.push_back({url.host, url.port, url.https ? tls_.get() : &plain});
+  }
+  watcher_->SetMarathons(std::move(marathons));
+  return absl::OkStatus();
 }
 
 void MarathonLink::Authorize() {

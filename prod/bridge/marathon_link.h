@@ -5,10 +5,12 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "core/auth/config.h"
 #include "core/auth/settings.h"
 #include "core/discovery/watcher.h"
+#include "core/hosts/file_watch.h"
 #include "io/environment.h"
 #include "prod/bridge/flags.h"
 
@@ -35,6 +37,7 @@ class MarathonLink {
 
  private:
   void Authorize();
+  absl::Status OnList(const std::string& text);
 
   const char* const name_;
   io::Environment& environment_;
@@ -43,6 +46,8 @@ class MarathonLink {
   const auth::Config config_;
   auth::Settings security_;
   std::optional<discovery::Watcher> watcher_;
+  const std::string list_file_;
+  std::optional<hosts::FileWatch> list_;
 };
 
 }  // namespace quorate::prod::bridge

@@ -67,8 +67,9 @@ FrameworkHostFlags::FrameworkHostFlags(FrameworkProgram program,
       zk_path_(absl::StrCat("/", absl::AsciiStrToLower(program_.name))) {
   flags
       ->Add(&master_, "master",
-            "The Mesos masters: zk://host:port,.../path, or host:port,... "
-            "Required.")
+            "The Mesos masters: zk://host:port,.../path; host:port,...; or the "
+            "absolute path of a file with ip:port,..., which is read again "
+            "when it changes. Required.")
       .ValueName("URL")
       .Redact(election::WithoutPassword);
   AddAddressFlags(flags);

@@ -13,7 +13,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/election/master_names.h"
+#include "core/hosts/endpoints.h"
 #include "prod/options/ip_discovery.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::options {
 namespace {
@@ -290,6 +292,17 @@ bool HasNames(const std::vector<election::NamedMaster>& masters) {
 
 absl::StatusOr<election::MasterLocation> LocateMasters(
     absl::string_view master, io::Duration zk_session_timeout) {
+  if (absl::StartsWith(master, "/")) {
+    const std::string file(master);
+    const absl::StatusOr<std::string> text = prod::ReadSmallFile(file);
+    const auto listed =
+        text.ok() ? hosts::ParseEndpoints(*text) : text.status();
+    if (listed.ok())
+      return election::MasterLocation{.masters = *listed, .file = file};
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read the list of masters in ", file, ": ",
+                     listed.status().message()));
+  }
   auto url = election::ParseMasterUrl(master);
   if (!url.ok()) return url.status();
   std::vector<election::NamedMaster> masters = ResolveEach(url->masters);

@@ -32,6 +32,7 @@ constexpr uint64_t kMebibyte = 1 << 20;
 constexpr uint64_t kGibibyte = 1 << 30;
 
 absl::Status CheckMaster(const std::string& url) {
+  if (url.starts_with('/')) return absl::OkStatus();
   return election::ParseMasterUrl(url).status();
 }
 
@@ -207,7 +208,9 @@ void AgentFlags::AddTo(flags::FlagSet* flags) {
   flags
       ->Add(&master, "master",
             "Where the masters are: host1:port1,host2:port2,host3:port3; "
-            "host:port of the only one; or zk://host1:port1,host2:port2/path.")
+            "host:port of the only one; zk://host1:port1,host2:port2/path; or "
+            "the absolute path of a file with ip:port,..., which is read again "
+            "when it changes.")
       .ValueName("URL")
       .Required()
       .FileAlias("zk")

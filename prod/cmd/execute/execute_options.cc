@@ -147,6 +147,7 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
       .ValueName("URL")
       .Required()
       .Check([](const std::string& url) {
+        if (url.starts_with('/')) return absl::OkStatus();
         return election::ParseMasterUrl(url).status();
       });
   flags->Add(&name, "name", "Name of the task.");
