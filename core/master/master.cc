@@ -24,6 +24,8 @@
 #include "core/master/auth/master_gate.h"
 #include "core/master/backup/backup_route.h"
 #include "core/master/frameworks/frameworks.h"
+#include "core/master/hosts/host_routes.h"
+#include "core/master/hosts/join_routes.h"
 #include "core/master/http/endpoints.h"
 #include "core/master/http/master_metrics.h"
 #include "core/master/http/operator_api.h"
@@ -118,7 +120,8 @@ MasterOptions Completed(MasterOptions options) {
 struct MasterComponents {
   MasterComponents(io::Environment& environment, const MasterOptions& options,
                    uint32_t ip, Leadership& leadership, LeaderProxy* proxy,
-                   files::Files& files, RegistryTokens& own_tokens)
+                   files::Files& files, RegistryTokens& own_tokens,
+                   const HostAuthority& authority)
       : context(environment, options),
         registrar(context, leadership),
         offers(context),
@@ -139,6 +142,9 @@ struct MasterComponents {
         tokens(context, [&own_tokens] { own_tokens.Renew(); }),
         token_routes(context, endpoints, tokens),
         secret_routes(context, endpoints),
+        hosts(context, authority, agents),
+        host_routes(context, endpoints, authority, hosts),
+        join_routes(context, endpoints, authority, hosts),
         ui(context,
            [this, &leadership] { return QuorumJson(Report(leadership)); }) {
     AddOperationApi(endpoints, context, operations);
@@ -214,6 +220,9 @@ struct MasterComponents {
   TokenPublisher tokens;
   TokenRoutes token_routes;
   SecretRoutes secret_routes;
+  HostTable hosts;
+  HostRoutes host_routes;
+  JoinRoutes join_routes;
   ui::Backend ui;
   std::optional<v0::SchedulerGateway> v0_gateway;
 };
@@ -228,6 +237,7 @@ class Master::Core final : public Leadership::Listener {
         leadership_(environment, options_, this),
         tokens_(environment.clock(), leadership_.registrar(),
                 leadership_.leadership_state()),
+        authority_(options_, security_, leadership_.registrar()),
         announcer_(environment.clock()),
         proxy_(environment.clock(), environment.network(), options_.advertise),
         files_(environment),
@@ -313,7 +323,8 @@ class Master::Core final : public Leadership::Listener {
   void CreateComponents() {
     components_ = std::make_unique<MasterComponents>(
         environment_, options_, ip_, leadership_,
-        options_.proxy_to_leader ? &proxy_ : nullptr, files_, tokens_);
+        options_.proxy_to_leader ? &proxy_ : nullptr, files_, tokens_,
+        authority_);
     components_->context.start_time = start_time_;
     components_->context.security = &security_;
     AddTicketRoutes(components_->endpoints, components_->context, teams_);
@@ -358,6 +369,11 @@ class Master::Core final : public Leadership::Listener {
 
   absl::StatusOr<wire::Handshake> Introduce(const wire::Handshake& peer) {
     if (peer.purpose == wire::Purpose::kLog) {
+      // A standby may not have read yet that the host has joined again.
+      if (leads() && IsRemovedAddress(registry(), peer.address.ip)) {
+        return absl::PermissionDeniedError(
+            "this host was removed from the cluster");
+      }
       return leadership_.log().MyHandshake();
     }
     // Only the leader accepts agents. They try the next master.
@@ -370,7 +386,7 @@ class Master::Core final : public Leadership::Listener {
     mine.cluster_id = leadership_.ClusterId();
     mine.node_id = id();
     mine.address = options_.advertise;
-    mine.authenticator = Authenticator();
+    mine.authenticator = authority_.enabled() ? &authority_ : Authenticator();
     return mine;
   }
 
@@ -399,6 +415,7 @@ class Master::Core final : public Leadership::Listener {
     components_->suspicion.Start();
     components_->handover.Start();
     components_->tokens.Start();
+    components_->hosts.Start();
     components_->ui.OnLeading();
     // This comes last, because it starts the offers.
     components_->roles.Start();
@@ -454,6 +471,7 @@ class Master::Core final : public Leadership::Listener {
   Keyring keyring_;
   Leadership leadership_;
   RegistryTokens tokens_;
+  HostAuthority authority_;
   election::Announcer announcer_;
   LeaderProxy proxy_;
   files::Files files_;

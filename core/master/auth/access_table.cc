@@ -70,6 +70,11 @@ constexpr RouteRule kRouteRules[] = {
     {"*", "/static/icon.svg", kPublic},
     // For the other masters. It takes no input, and answers with one bit.
     {"GET", "/quorum/reach", kPublic},
+    // The handlers check the secret in the body.
+    {"POST", "/join", kPublic},
+    {"POST", "/join/check", kPublic},
+    {"POST", "/join/renew", kPublic},
+    {"GET", "/join/authority", kPublic},
 
     // Each call is authorized when it has been parsed.
     {"*", "/api/v1", kCalls},
@@ -128,6 +133,11 @@ constexpr RouteRule kRouteRules[] = {
     {"GET", "/tokens", kReadOnly},
     {"*", "/tokens", kReadWrite},
     {"*", "/tokens/*", kReadWrite},
+    {"GET", "/hosts", kReadOnly},
+    {"*", "/hosts/*", kReadWrite},
+    {"GET", "/join-tokens", kReadOnly},
+    {"*", "/join-tokens", kReadWrite},
+    {"*", "/join-tokens/*", kReadWrite},
     {"GET", "/secrets", kReadOnly},
     {"*", "/secrets", kReadWrite},
     {"*", "/secrets/*", kReadWrite},

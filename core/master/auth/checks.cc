@@ -5,7 +5,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/security.h"
+#include "core/base/mutation.h"
 #include "core/master/auth/resource_needs.h"
+#include "core/master/hosts/host_records.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
@@ -107,6 +109,18 @@ absl::Status AuthorizeAgent(Context& context, const Principal& principal,
                       .object = agent.hostname(),
                       .needs = {{Action::kRegisterAgent}},
                       .objection = std::move(objection)};
+  const registry::RegistryState& state = context.registry->state();
+  if (const HostRecord* host = HostOfPrincipal(state, principal.value_or(""))) {
+    // Its join token was the permission to register.
+    intent.needs.clear();
+    // An agent that is gone proceeds only to be shut down.
+    if (host->has_removed() && !state.gone().contains(claimed_id) &&
+        !Mutated(NamedBug("hosts.removed_agent_registers"))) {
+      intent.objection =
+          "Not authorized: this host was removed from the cluster; it needs a "
+          "new token to join again";
+    }
+  }
   if (!claimed_id.empty()) intent.details["agent_id"] = claimed_id;
   for (const mesos::v1::Resource& resource : agent.resources()) {
     const std::string role = RoleOf(resource);

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/scheduler.pb.h"
 #include "core/auth/security.h"
@@ -123,13 +124,34 @@ Intent LimitAgents(const Context& context, const Request& request,
   return intent;
 }
 
+Gate::Refusal RequireSmallBody(const Request& head) {
+  constexpr uint64_t kMaxBytes = 16 << 10;
+  uint64_t bytes = 0;
+  if (!head.headers.Has("Transfer-Encoding") &&
+      !head.headers.Has("Content-Encoding") &&
+      absl::SimpleAtoi(head.headers.Get("Content-Length").value_or(""),
+                       &bytes) &&
+      bytes <= kMaxBytes) {
+    return std::nullopt;
+  }
+  return Response::Text(
+      413,
+      absl::StrCat(
+          "This route takes a plain body with a Content-Length of at most ",
+          kMaxBytes));
+}
+
 }  // namespace
 
 Gate::Refusal MasterGate::CheckHead(const http::Router& router, Request head) {
   const std::optional<std::string> path = router.Match(head.path);
   const RouteRule* rule =
       path ? FindRouteRule(head.method, path->empty() ? "/" : *path) : nullptr;
-  // No public route reads a body, so sending one needs a login.
+  if (rule != nullptr && rule->realm == Realm::kPublic &&
+      rule->method == "POST") {
+    return RequireSmallBody(head);
+  }
+  // No other public route reads a body, so sending one needs a login.
   const bool is_public = rule == nullptr || rule->realm == Realm::kPublic;
   return context_.security->guard().Authenticate(
       is_public ? Realm::kCalls : rule->realm, head);

@@ -9,12 +9,16 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/election/master_names.h"
+#include "core/hosts/files.h"
 #include "core/log/log_node.h"
+#include "core/master/hosts/join_settings.h"
 #include "core/master/offers/whitelist.h"
 #include "core/master/roles/role_validation.h"
 #include "prod/disk/disk.h"
 #include "prod/disk/memory_disk.h"
 #include "prod/options/mesos_flags.h"
+#include "prod/security/certificates.h"
+#include "prod/security/secret_files.h"
 
 namespace quorate::options {
 namespace {
@@ -171,6 +175,12 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
             "File with the host names of the agents whose resources are "
             "offered, one on each line. It is read again every 5 seconds. "
             "Without it, or with *, all agents are offered.")
+      .FileName();
+  flags
+      ->Add(
+          &join_files, "join_files",
+          "Lets hosts join with a token. `mesos init` writes this file, which "
+          "has the authority's key and the files that new hosts get.")
       .FileName();
   AddRegistryTo(flags);
   AddTimingTo(flags);
@@ -414,6 +424,25 @@ absl::Status SetSecurity(const MasterFlags& values, const flags::FlagSet& flags,
   return absl::OkStatus();
 }
 
+absl::Status SetJoining(const MasterFlags& values,
+                        master::MasterOptions* options) {
+  if (!values.join_files) return absl::OkStatus();
+  if (!options->security->agents || !options->security->acls) {
+    return absl::InvalidArgumentError(
+        "--join_files needs --authenticate_agents and --acls");
+  }
+  const auto text = prod::ReadSecretFile(*values.join_files);
+  const absl::Status valid =
+      text.ok() ? hosts::SharedFiles::Parse(*text).status() : text.status();
+  if (!valid.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--join_files: ", valid.message()));
+  }
+  options->joining = std::make_shared<master::JoinSettings>(
+      master::JoinSettings{{*text, *values.join_files}, &prod::OpenSslPki()});
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<master::MasterOptions> ToMasterOptions(
@@ -428,6 +457,7 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   if (status.ok()) status = SetWhitelist(values, &options);
   if (status.ok()) status = values.offers.ApplyTo(&options);
   if (status.ok()) status = SetSecurity(values, flags, &options);
+  if (status.ok()) status = SetJoining(values, &options);
   if (!status.ok()) return status;
   options.on_lost_leadership = values.on_lost_leadership == "standby"
                                    ? master::LostLeadership::kStandby

@@ -48,6 +48,7 @@ struct MasterFlags {
   bool root_submissions = true;
   std::optional<std::string> weights;
   std::optional<std::string> whitelist;
+  std::optional<std::string> join_files;
   uint32_t max_operator_event_stream_subscribers = 1000;
   bool publish_per_framework_metrics = true;
   OfferFlags offers;

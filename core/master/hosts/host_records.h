@@ -1,0 +1,31 @@
+// Lookups in the registry's records of hosts.
+
+#ifndef QUORATE_CORE_MASTER_HOSTS_HOST_RECORDS_H_
+#define QUORATE_CORE_MASTER_HOSTS_HOST_RECORDS_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/registry/registrar.h"
+
+namespace quorate::master {
+
+using HostRecord = registry::Registry::Host;
+
+// The host whose agent has this principal, even if it was removed, or null.
+const HostRecord* HostOfPrincipal(const registry::RegistryState& state,
+                                  absl::string_view principal);
+
+// The ids of the admitted and unreachable agents, by the name of their host.
+std::map<std::string, std::vector<std::string>> AgentsByHost(
+    const registry::RegistryState& state);
+
+// Whether a removed host had this address, and no host has it now.
+bool IsRemovedAddress(const registry::RegistryState& state,
+                      const std::string& ip);
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_HOSTS_HOST_RECORDS_H_

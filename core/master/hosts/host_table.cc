@@ -1,0 +1,181 @@
+#include "core/master/hosts/host_table.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/master/state/events.h"
+
+namespace quorate::master {
+namespace {
+
+void WarnIfFailed(const absl::Status& outcome) {
+  LOG_IF(WARNING, !outcome.ok())
+      << "cannot update the hosts yet: " << outcome.message();
+}
+
+}  // namespace
+
+void HostTable::Start() {
+  if (!authority_.enabled()) return;
+  timer_ =
+      context_.clock().RunAfter(std::chrono::seconds(10), [this] { Start(); });
+  if (state().hosts().empty()) {
+    Put(RecordFor(authority_.shared().founder, /*master=*/true), WarnIfFailed);
+  }
+  for (const auto& [name, ids] : AgentsByHost(state())) {
+    if (state().hosts().at(name).has_removed()) MarkGone(ids, WarnIfFailed);
+  }
+}
+
+HostRecord HostTable::RecordFor(const hosts::Enrollment& host,
+                                bool master) const {
+  HostRecord record;
+  record.set_name(host.name);
+  record.set_ip(host.ip);
+  record.set_master(master);
+  record.set_signing_request(host.signing_request);
+  record.set_verifier(host.verifier);
+  record.set_password_hash(host.password_hash);
+  *record.mutable_joined() = MakeTime(context_.clock().WallNow());
+  return record;
+}
+
+bool HostTable::IsConnected(const std::vector<std::string>& agent_ids) const {
+  return std::ranges::any_of(agent_ids, [this](const std::string& id) {
+    const Agent* agent = context_.cluster.FindAgent(id);
+    return agent != nullptr && agent->connected();
+  });
+}
+
+absl::Status HostTable::CheckAgainst(const HostRecord& known,
+                                     const HostRecord& host,
+                                     const std::string& token_id) const {
+  if (known.name() != host.name() && known.ip() != host.ip())
+    return absl::OkStatus();
+  const auto refuse = [&known](const auto&... reason) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("The host ", known.name(), " at ", known.ip(), reason...));
+  };
+  if (known.has_removed()) {
+    if (std::ranges::count(known.barred_tokens(), token_id) == 0)
+      return absl::OkStatus();
+    return refuse(
+        " was removed after this token was made; to admit it again, "
+        "make a new one with `mesos hosts token`");
+  }
+  if (known.name() != host.name() || known.ip() != host.ip()) {
+    return refuse(" has this ", known.ip() == host.ip() ? "address" : "name",
+                  "; choose another, or remove that host with `mesos leave ",
+                  known.name(), "`");
+  }
+  if (known.master() && !host.master()) {
+    return refuse(
+        " is a master; use a master's token, or remove it with `mesos leave ",
+        known.name(), "`");
+  }
+  const bool is_same = known.signing_request() == host.signing_request() &&
+                       known.verifier() == host.verifier() &&
+                       known.password_hash() == host.password_hash();
+  if (!is_same && IsConnected(AgentsByHost(state())[known.name()])) {
+    return refuse(
+        " has joined already, and its agent is connected; if it was "
+        "reinstalled just now, try again in two minutes");
+  }
+  return absl::OkStatus();
+}
+
+void HostTable::Admit(const HostRecord& host, const std::string& token_id,
+                      Done done) {
+  for (const auto& [name, known] : state().hosts()) {
+    const absl::Status allowed = CheckAgainst(known, host, token_id);
+    if (!allowed.ok()) return done(allowed);
+  }
+  if (!host.master() && authority_.IsMaster(host.ip())) {
+    return done(absl::FailedPreconditionError(absl::StrCat(
+        "A master has the address ", host.ip(), "; use a master's token")));
+  }
+  if (state().hosts().size() >= kMaxHosts &&
+      !state().hosts().contains(host.name())) {
+    return done(absl::FailedPreconditionError(
+        absl::StrCat("The masters record at most ", kMaxHosts,
+                     " hosts; remove some with `mesos leave`")));
+  }
+  Put(host, std::move(done));
+}
+
+void HostTable::Put(const HostRecord& host, Done done) {
+  if (pending_.contains(host.name()) || pending_.contains(host.ip())) {
+    return done(absl::UnavailableError(
+        "A host with this name or address is joining or leaving; try again"));
+  }
+  pending_.insert({host.name(), host.ip()});
+  registry::Operation operation;
+  *operation.mutable_put_host() = host;
+  context_.registry->Apply(
+      std::move(operation),
+      [this, name = host.name(), ip = host.ip(),
+       done = std::move(done)](const absl::Status& outcome) {
+        pending_.erase(name);
+        pending_.erase(ip);
+        reports_.erase(name);
+        done(outcome.ok() ? outcome
+                          : absl::UnavailableError(outcome.message()));
+      });
+}
+
+void HostTable::Remove(const std::string& name, const Done& done) {
+  const auto found = state().hosts().find(name);
+  if (found == state().hosts().end()) {
+    return done(
+        absl::NotFoundError("No host has this name; `mesos hosts` lists them"));
+  }
+  HostRecord host = found->second;
+  if (!host.has_removed()) {
+    if (authority_.IsMaster(host.ip())) {
+      return done(absl::FailedPreconditionError(absl::StrCat(
+          "The master of ", name,
+          " is still a member of the log; use `mesos leave ", name, "`")));
+    }
+    *host.mutable_removed() = MakeTime(context_.clock().WallNow());
+    for (const auto& [id, token] : state().join_tokens()) {
+      if (!Mutated(NamedBug("hosts.old_token_readmits")))
+        host.add_barred_tokens(id);
+    }
+  }
+  Put(host, [this, name, done](const absl::Status& outcome) {
+    if (!outcome.ok()) return done(outcome);
+    MarkGone(AgentsByHost(state())[name], done);
+    ForgetOldRemovals();
+  });
+}
+
+void HostTable::MarkGone(std::vector<std::string> agent_ids, const Done& done) {
+  if (agent_ids.empty()) return done(absl::OkStatus());
+  const std::string id = agent_ids.back();
+  agent_ids.pop_back();
+  agents_.MarkGone(id, [this, rest = std::move(agent_ids),
+                        done](const absl::Status& outcome) {
+    if (absl::IsUnavailable(outcome)) return done(outcome);
+    MarkGone(rest, done);
+  });
+}
+
+void HostTable::ForgetOldRemovals() {
+  std::set<std::pair<int64_t, std::string>> removed;
+  for (const auto& [name, host] : state().hosts()) {
+    if (host.has_removed() && !pending_.contains(name)) {
+      removed.emplace(host.removed().nanoseconds(), name);
+    }
+  }
+  for (; removed.size() > kMaxRemovedHosts; removed.erase(removed.begin())) {
+    registry::Operation operation;
+    operation.set_forget_host(removed.begin()->second);
+    context_.registry->Apply(std::move(operation), WarnIfFailed);
+  }
+}
+
+}  // namespace quorate::master
