@@ -188,6 +188,7 @@ struct MasterComponents {
     if (const std::optional<uint32_t> newer = agents.NewerGeneration()) {
       AddStaleGeneration(*newer, report);
     }
+    AddUnreadableSecrets(secret_routes.CountUnreadable(), report);
     AddCertificateExpiry(io::FirstExpiryOf(context.environment.network()),
                          context.environment.clock().WallNow(), report);
     return report;

@@ -1,6 +1,7 @@
 #include "core/chronos/mesos/task_builder.h"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/chronos/engine/job.h"
 #include "core/json/writer.h"
@@ -65,15 +67,26 @@ void AddEnvironment(const JobDefinition& job, const Run& run,
   }
 }
 
-// The jobs "shop-report" and "shop.report" have the scope "shop".
+// A job's scope is its name up to a '-' or '.', or all of it: "eu-shop-load"
+// may have "eu" or "eu-shop". Its secrets choose, within the team's bounds.
 void SetSecretScope(const JobDefinition& job, mesos::v1::TaskInfo& task) {
+  const std::string& name = job.name();
+  std::optional<size_t> end;
   for (const KeyValue& pair : job.environment()) {
     if (pair.secret().empty()) continue;
-    mesos::v1::Label& label = *task.mutable_labels()->add_labels();
-    label.set_key(auth::kSecretScopeLabel);
-    label.set_value(job.name().substr(0, job.name().find_first_of("-.")));
-    return;
+    end = end.value_or(name.find_first_of("-."));
+    const absl::string_view scope =
+        auth::ScopeOfSecret(absl::StripPrefix(pair.secret(), "/"));
+    if (absl::StartsWith(name, scope) &&
+        (name + "-").find_first_of("-.", scope.size()) == scope.size()) {
+      end = scope.size();
+      break;
+    }
   }
+  if (!end) return;
+  mesos::v1::Label& label = *task.mutable_labels()->add_labels();
+  label.set_key(auth::kSecretScopeLabel);
+  label.set_value(name.substr(0, *end));
 }
 
 void AddUris(const JobDefinition& job, CommandInfo& command) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/api/media.h"
+#include "core/auth/config.h"
 #include "core/base/mutation.h"
 #include "core/master/offers/constraints.h"
 #include "core/master/operations/operations.h"
@@ -564,6 +565,10 @@ void Frameworks::Complete(Framework& framework) {
 
 void Frameworks::Recover(const FrameworkInfo& reported) {
   FrameworkInfo info = reported;
+  // Clients send their logins to this address, so no agent may choose it.
+  if (context_.options.security != nullptr &&
+      context_.options.security->frameworks)
+    info.clear_webui_url();
   info.DiscardUnknownFields();
   absl::Status valid = ValidateFrameworkInfo(info, {}, true);
   if (valid.ok()) valid = CheckRoom(info);

@@ -585,6 +585,23 @@ void AddCertificateExpiry(const std::optional<io::CertificateExpiry>& expiry,
   }
 }
 
+void AddUnreadableSecrets(size_t count, QuorumReport& report) {
+  if (count == 0) return;
+  report.problems.insert(
+      std::ranges::find_if(report.problems,
+                           [](const auto& other) {
+                             return other.severity < Severity::kWarning;
+                           }),
+      {Severity::kWarning, "secrets_key", AddressOf(report.me),
+       absl::StrCat("The master at ", AddressOf(report.me),
+                    " lacks the key of ", count,
+                    " of the stored secrets. While it leads, no task that uses "
+                    "them can start."),
+       "Add the former key to its --secrets_key, and run `mesos secret rekey`. "
+       "If that key is lost, delete those secrets and set them again."});
+  if (report.health == Health::kHealthy) report.health = Health::kDegraded;
+}
+
 std::string QuorumJson(const QuorumReport& report) {
   std::string text;
   JsonWriter w(&text);

@@ -93,6 +93,9 @@ void AddCertificateExpiry(const std::optional<io::CertificateExpiry>& expiry,
 // Returns the body of a response to /quorum.
 std::string QuorumJson(const QuorumReport& report);
 
+// Degrades the report if this master lacks the key of any stored secrets.
+void AddUnreadableSecrets(size_t count, QuorumReport& report);
+
 }  // namespace quorate::master
 
 #endif  // QUORATE_CORE_MASTER_LEADERSHIP_QUORUM_REPORT_H_

@@ -26,9 +26,16 @@ void AgentSurvey::Run(OnResult done) {
   end_.Start(context_.clock(), kDuration, [this] { Finish(); });
 }
 
+std::optional<bool> AgentSurvey::ResultWithin(io::Duration age) const {
+  return context_.clock().Now() - last_end_ <= age ? last_result_
+                                                   : std::nullopt;
+}
+
 void AgentSurvey::Finish() {
   const bool reaches_most = 2 * std::exchange(answered_, 0) > asked_.size();
   asked_.clear();
+  last_result_ = reaches_most;
+  last_end_ = context_.clock().Now();
   for (const OnResult& done : std::exchange(waiting_, {})) done(reaches_most);
 }
 

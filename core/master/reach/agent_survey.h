@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/http/client.h"
@@ -31,6 +32,8 @@ class AgentSurvey {
   // Starts a survey, or joins the one that is running.
   void Run(OnResult done);
   size_t waiting() const { return waiting_.size(); }
+  // The result of the last survey, if that ended at most `age` ago.
+  std::optional<bool> ResultWithin(io::Duration age) const;
 
  private:
   void Finish();
@@ -39,6 +42,8 @@ class AgentSurvey {
   std::vector<OnResult> waiting_;
   std::vector<std::unique_ptr<http::ClientConnection>> asked_;
   size_t answered_ = 0;
+  std::optional<bool> last_result_;
+  io::Instant last_end_;
   http::Timeout end_;
 };
 

@@ -15,6 +15,11 @@ constexpr char kReachKey[] = "reaches_most_agents";
 constexpr io::Duration kReachInterval = std::chrono::seconds(5);
 constexpr size_t kMaxWaitingQuestions = 64;
 
+http::Response ReachResponse(bool reaches_most) {
+  return http::Response::Json(absl::StrCat(
+      "{\"", kReachKey, "\":", reaches_most ? "true" : "false", "}"));
+}
+
 }  // namespace
 
 Handover::Handover(Context& context, Leadership& leadership, Dispatch& dispatch)
@@ -79,16 +84,20 @@ void Handover::OnStandbyReaches(const std::string& address) {
   });
 }
 
+// Anyone may ask. Requests that crowd out the leader's have started a survey,
+// whose result the leader gets in its next round at the latest.
 void Handover::Answer(http::Responder responder) {
   if (survey_.waiting() >= kMaxWaitingQuestions) {
+    if (const auto recent =
+            survey_.ResultWithin(kReachInterval + AgentSurvey::kDuration)) {
+      return responder.Send(ReachResponse(*recent));
+    }
     return responder.Send(http::Response::Text(
         503, "Too many requests wait for this test; try again"));
   }
-  survey_.Run([answer = std::make_shared<http::Responder>(
-                   std::move(responder))](bool reaches_most) {
-    answer->Send(http::Response::Json(absl::StrCat(
-        "{\"", kReachKey, "\":", reaches_most ? "true" : "false", "}")));
-  });
+  survey_.Run(
+      [answer = std::make_shared<http::Responder>(std::move(responder))](
+          bool reaches_most) { answer->Send(ReachResponse(reaches_most)); });
 }
 
 }  // namespace quorate::master

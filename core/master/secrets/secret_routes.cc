@@ -1,8 +1,6 @@
 #include "core/master/secrets/secret_routes.h"
 
 #include <algorithm>
-#include <memory>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/secret_name.h"
@@ -10,6 +8,7 @@
 #include "core/json/writer.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/secrets/keyring.h"
+#include "core/master/secrets/rekey.h"
 #include "core/master/state/events.h"
 #include "io/status_macros.h"
 
@@ -58,26 +57,6 @@ absl::Status CheckWithin(SecretRoutes::Amount used, SecretRoutes::Amount limit,
       " MiB in all; delete some with `mesos secret delete`"));
 }
 
-// The operations that move all secrets to the first key.
-absl::StatusOr<std::vector<registry::Operation>> Reencrypt(Context& context) {
-  std::vector<registry::Operation> operations;
-  const Keyring& keyring = *context.keyring;
-  for (const auto& [name, secret] : context.registry->state().secrets()) {
-    if (keyring.IsCurrent(secret)) continue;
-    const absl::StatusOr<std::string> value = keyring.Open(secret);
-    if (!value.ok()) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(name, ": ", value.status().message()));
-    }
-    registry::PutSecret& put = *operations.emplace_back().mutable_put_secret();
-    put.set_replaced_nonce(secret.nonce());
-    *put.mutable_secret() = secret;
-    RETURN_IF_ERROR(keyring.Seal(*value, context.environment.random(),
-                                 *put.mutable_secret()));
-  }
-  return operations;
-}
-
 }  // namespace
 
 SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
@@ -96,7 +75,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
       "Lists the stored secrets that the caller may manage, without values.",
       &SecretRoutes::List);
   add("POST", "/secrets",
-      "Encrypts all stored secrets with the first key of --secrets_key.",
+      "Encrypts all stored secrets with the first key of --secrets_key. "
+      "With `step`, only the next part; repeat it until `remaining` is 0.",
       &SecretRoutes::Rekey);
   add("PUT", "/secrets/*", "Stores the body as the secret of this name.",
       &SecretRoutes::Set);
@@ -105,11 +85,13 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
   context_.metrics.AddGauge(
       "master/secrets_unreadable",
       "Stored secrets whose key is not in this master's --secrets_key.",
-      [this] {
-        return static_cast<double>(std::ranges::count_if(
-            context_.registry->state().secrets(), [this](const auto& entry) {
-              return !context_.keyring->Has(entry.second.key_id());
-            }));
+      [this] { return static_cast<double>(CountUnreadable()); });
+}
+
+size_t SecretRoutes::CountUnreadable() const {
+  return std::ranges::count_if(
+      context_.registry->state().secrets(), [this](const auto& entry) {
+        return !context_.keyring->Has(entry.second.key_id());
       });
 }
 
@@ -215,30 +197,8 @@ void SecretRoutes::Rekey(const Request& request, Responder responder) {
           responder)) {
     return responder.Send(*std::move(refusal));
   }
-  auto operations = Reencrypt(context_);
-  if (!operations.ok()) {
-    return responder.Send(ErrorResponse(operations.status()));
-  }
-  const Response done =
-      Response::Json(absl::StrCat("{\"rekeyed\":", operations->size(), "}"));
-  if (operations->empty()) return responder.Send(done);
-  struct Progress {
-    Responder responder;
-    size_t left;
-    absl::Status status = {};
-  };
-  const auto progress = std::make_shared<Progress>(
-      Progress{std::move(responder), operations->size()});
-  for (registry::Operation& operation : *operations) {
-    context_.registry->Apply(
-        std::move(operation), [progress, done](const absl::Status& outcome) {
-          // NotFound: the secret was set or deleted meanwhile.
-          if (!RegistryWriter::IsDurable(outcome)) progress->status = outcome;
-          if (--progress->left > 0) return;
-          progress->responder.Send(
-              progress->status.ok() ? done : ErrorResponse(progress->status));
-        });
-  }
+  RekeySecrets(context_, /*one_step=*/request.query.contains("step"),
+               std::move(responder));
 }
 
 }  // namespace quorate::master

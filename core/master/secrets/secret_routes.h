@@ -29,6 +29,9 @@ class SecretRoutes {
   // Both outlive this object.
   SecretRoutes(Context& context, Dispatch& dispatch);
 
+  // The number of stored secrets whose key this master lacks.
+  size_t CountUnreadable() const;
+
  private:
   void Set(const http::Request& request, http::Responder responder);
   void List(const http::Request& request, http::Responder responder);

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/http/proxied_request.h"
 
@@ -89,8 +90,14 @@ void AgentProxy::Forward(const io::Endpoint& agent, absl::string_view path,
   const uint64_t id = next_id_++;
   exchanges_[id] = std::make_unique<Exchange>(std::move(responder));
   Exchange& exchange = *exchanges_[id];
-  const auto on_head = [headers = HeadersFor(path, request)](
-                           const http::Response& head, auto) {
+  const auto on_head = [headers = HeadersFor(path, request),
+                        is_file = absl::StartsWith(path, "/files/")](
+                           const http::Response& head,
+                           auto) -> absl::StatusOr<http::ProxiedRequest::Plan> {
+    // A client would conclude that the master lacks this route, and send its
+    // password to the agent.
+    if (head.status == 404 && !is_file)
+      return absl::InternalError("it answered with status 404");
     return PlanForAgentResponse(head, headers);
   };
   const auto on_end = [this, id](const absl::Status& status) {
