@@ -101,6 +101,15 @@ class ContainerRuntime {
       const std::string& /*bundle*/, const std::string& /*path*/) {
     return absl::UnimplementedError("this runtime cannot create directories");
   }
+  // If `volume` is empty, durably gives it the files, the owner and the mode of
+  // the directory `path` in the bundle's root file system. Completes what a
+  // crash has interrupted. NotFound if `volume` is empty and `path` is missing.
+  virtual absl::Status FillVolume(const std::string& /*bundle*/,
+                                  const std::string& /*path*/,
+                                  const std::string& /*volume*/) {
+    return absl::UnimplementedError(
+        "this runtime cannot copy an image's files");
+  }
 };
 
 }  // namespace quorate::io

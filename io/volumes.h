@@ -28,6 +28,14 @@ class Volumes {
   virtual absl::Status WriteSecret(const std::string& directory,
                                    const std::string& name,
                                    absl::string_view content) = 0;
+
+  // Closes the parent of `directory` to other users, who then reach it only
+  // through a mount, and gives `directory` to `user` unless that is empty. A
+  // backend without owners does nothing.
+  virtual absl::Status Protect(const std::string& /*directory*/,
+                               const std::string& /*user*/) {
+    return absl::OkStatus();
+  }
 };
 
 }  // namespace quorate::io

@@ -21,6 +21,8 @@
 #include "core/agent/http/executor_api.h"
 #include "core/agent/http/metrics.h"
 #include "core/agent/http/views.h"
+#include "core/agent/named_volumes/named_volume_step.h"
+#include "core/agent/named_volumes/volume_service.h"
 #include "core/agent/nested/nested_api.h"
 #include "core/agent/operations/operations.h"
 #include "core/agent/operations/volume_users.h"
@@ -55,6 +57,7 @@ constexpr io::Duration kExitDelay = std::chrono::milliseconds(500);
 // Returns the steps of `options`, and the ones that every agent has.
 std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
                                            Consoles& consoles,
+                                           CopyTable& copies,
                                            SecretsOptions secrets) {
   std::vector<LaunchStepFactory> steps = options.launch_steps;
   steps.emplace_back(
@@ -68,6 +71,8 @@ std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
                          .max_log_files = options.container_log_max_files},
                         consoles);
   });
+  steps.emplace_back(
+      [&copies](io::Environment&) { return NewNamedVolumeStep(copies); });
   return steps;
 }
 
@@ -161,6 +166,7 @@ class Agent::Core final : private Registration::Listener,
   Registration registration_;
   Sandboxes sandboxes_;
   Consoles consoles_;
+  VolumeService volumes_;
   Containerizer containerizer_;
   Executors executors_;
   DiskMonitor disk_;
@@ -194,10 +200,16 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
       files_(environment),
       registration_(environment, options_, store_, this),
       sandboxes_(environment, options_, store_, metrics_),
-      containerizer_(environment, options_.isolation,
-                     store_.paths().Meta() + "/nested",
-                     LaunchSteps(options_, consoles_, SecretsContext()),
-                     options_.work_dir),
+      volumes_({.environment = environment,
+                .work_dir = options_.work_dir,
+                .info = info_,
+                .self = self_,
+                .total = std::bind_front(&Core::total, this),
+                .send = std::bind_front(&Registration::Send, &registration_)}),
+      containerizer_(
+          environment, options_.isolation, store_.paths().Meta() + "/nested",
+          LaunchSteps(options_, consoles_, volumes_.table(), SecretsContext()),
+          options_.work_dir),
       executors_(ExecutorsContext()),
       disk_({.environment = environment,
              .store = store_,
@@ -525,6 +537,7 @@ void Agent::Core::OnDisconnected() {
 
 void Agent::Core::OnMessage(wire::AgentMessage message) {
   if (message.has_token_update()) return tokens_.Apply(message.token_update());
+  if (volumes_.OnMessage(message.framework_message())) return;
   // The registration reconciles the messages that are dropped.
   if (!commands_.Add(std::move(message))) registration_.Reconnect();
 }
@@ -541,6 +554,10 @@ std::optional<Executor::Cause> Agent::Core::Screen(
                            "The agent is draining"};
   }
   if (disk_.full()) return FullDiskCause(disk_.full()->shortage());
+  if (const auto refusal = volumes_.Refusal(task)) {
+    return Executor::Cause{mesos::v1::TaskStatus::REASON_RESOURCES_UNKNOWN,
+                           *refusal};
+  }
   return CheckTaskVolumes(workload(), total(), framework, task);
 }
 

@@ -15,6 +15,7 @@ void SetSource(const Mount& mount, mesos::v1::Volume::Source* source) {
   };
   if (!mount.copy.empty()) add("copy", mount.copy);
   if (!mount.lock.empty()) add("lock", mount.lock);
+  if (!mount.resolved.empty()) add("resolved", mount.resolved);
   if (mount.wait) add("wait", "true");
   if (mount.initialize) add("initialize", "true");
   if (mount.nocopy) add(kNoCopy, "true");
@@ -28,6 +29,7 @@ std::optional<Mount> MountOf(const mesos::v1::Volume& volume) {
     const bool is_set = option.value() == "true";
     if (option.key() == "copy") mount.copy = option.value();
     if (option.key() == "lock") mount.lock = option.value();
+    if (option.key() == "resolved") mount.resolved = option.value();
     if (option.key() == "wait") mount.wait = is_set;
     if (option.key() == "initialize") mount.initialize = is_set;
     if (option.key() == kNoCopy) mount.nocopy = is_set;

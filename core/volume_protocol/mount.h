@@ -24,6 +24,8 @@ struct Mount {
   // An empty volume gets the image's files, or else the task's user as owner.
   bool initialize = false;
   bool nocopy = false;  // It gets only the owner.
+  // The id of the copy that is mounted. The agent sets it.
+  std::string resolved;
 };
 
 void SetSource(const Mount& mount, mesos::v1::Volume::Source* source);

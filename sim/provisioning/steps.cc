@@ -183,6 +183,12 @@ class Runtime final : public io::ContainerRuntime, private Backend {
     return absl::NotFoundError(path);
   }
 
+  // Simulated images have no files.
+  absl::Status FillVolume(const std::string&, const std::string& path,
+                          const std::string&) override {
+    return absl::NotFoundError(path);
+  }
+
   absl::StatusOr<io::UserIds> FindHostUser(const std::string&) override {
     return io::UserIds{.uid = 1000, .gid = 1000, .home = "/"};
   }

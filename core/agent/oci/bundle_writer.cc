@@ -14,6 +14,8 @@
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/oci/seccomp.h"
+#include "core/agent/volumes/volume_plan.h"
+#include "core/volume_protocol/name.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 
@@ -84,6 +86,8 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
     RETURN_IF_ERROR(MakeMountPoint(disk_, pin));
   }
   RETURN_IF_ERROR(AddUser(*image, &plan));
+  RETURN_IF_ERROR(Annotate("Cannot initialize a named volume",
+                           InitializeNamedVolumes(plan)));
   stop_signal_ = plan.stop_signal;
 
   std::vector<std::string> command = plan.oci.arguments;
@@ -168,6 +172,29 @@ absl::Status BundleWriter::AddUser(const StoredImage& image,
   }
   for (const io::SandboxPath& path : plan->writable) {
     RETURN_IF_ERROR(runtime_.GrantAccess(path, *user));
+  }
+  return absl::OkStatus();
+}
+
+// A volume with files keeps its owner and gets no ACL, because a database
+// refuses a directory that others can enter.
+absl::Status BundleWriter::InitializeNamedVolumes(const ContainerPlan& plan) {
+  const auto all = PlanVolumes(plan.config);
+  if (!all.ok()) return all.status();
+  for (const VolumePlan& volume : *all) {
+    if (!volume.initialize) continue;
+    const std::string path = volumes::DataDirectory(work_dir_, volume.source);
+    if (!volume.nocopy && volume.target.starts_with('/')) {
+      const absl::Status filled =
+          runtime_.FillVolume(bundle_, volume.target, path);
+      if (filled.ok()) continue;
+      if (!absl::IsNotFound(filled)) return filled;
+    }
+    const auto files = disk_.List(path);
+    if (!files.ok()) return files.status();
+    if (files->empty() && !volume.read_only && plan.oci.user.uid != 0)
+      RETURN_IF_ERROR(
+          runtime_.GiveDirectory({path, ""}, plan.oci.user, /*from=*/0));
   }
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_AGENT_OCI_BUNDLE_WRITER_H_
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -38,6 +39,9 @@ class BundleWriter {
   absl::Status WriteProcess(OciExec exec, const std::string& user,
                             const std::string& path);
 
+  // Locates the named volumes, which WriteConfig initializes.
+  void set_work_dir(std::string work_dir) { work_dir_ = std::move(work_dir); }
+
  private:
   absl::StatusOr<io::UserIds> Resolve(const UserChoice& user,
                                       const std::vector<std::string>& groups);
@@ -46,12 +50,14 @@ class BundleWriter {
                                  const io::RuntimeHost& host,
                                  ContainerPlan* plan);
   absl::Status AddUser(const StoredImage& image, ContainerPlan* plan);
+  absl::Status InitializeNamedVolumes(const ContainerPlan& plan);
   absl::Status AddDevices(ContainerPlan* plan);
   absl::Status AddSeccomp(const io::RuntimeHost& host, ContainerPlan* plan);
 
   io::Disk& disk_;
   io::ContainerRuntime& runtime_;
   const std::string bundle_;
+  std::string work_dir_;
   int stop_signal_ = 0;
 };
 

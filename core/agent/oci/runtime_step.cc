@@ -146,6 +146,7 @@ void RuntimeStep::Run(Launch& launch, Done done) {
       [this, bundle, plan = *std::move(plan), host = *host,
        secret = SecretConfigOf(options_, launch, launch)](io::Disk& disk) {
         BundleWriter writer(disk, *runtime_, bundle);
+        writer.set_work_dir(options_.work_dir);
         const absl::Status linked =
             LinkSecretConfig(disk, secret, bundle + BundleWriter::kConfigFile);
         auto command = linked.ok()

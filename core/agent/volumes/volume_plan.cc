@@ -10,6 +10,7 @@
 #include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/volume_protocol/mount.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -74,6 +75,13 @@ absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
   }
   if (source.has_sandbox_path()) {
     return SetSandboxPath(source.sandbox_path(), config, plan);
+  }
+  if (const std::optional<volumes::Mount> named = volumes::MountOf(volume)) {
+    plan->kind = SourceKind::kNamed;
+    plan->source = named->resolved;  // The named volume step's result.
+    plan->initialize = named->initialize;
+    plan->nocopy = named->nocopy;
+    return absl::OkStatus();
   }
   if (source.has_secret()) {
     plan->kind = SourceKind::kSecret;

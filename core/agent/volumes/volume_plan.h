@@ -21,12 +21,15 @@ struct VolumePlan {
     kSandbox,        // A missing one becomes a directory.
     kParentSandbox,  // Likewise.
     kSecret,
+    kNamed,  // The source is the id of a copy.
   };
 
   Source kind = Source::kHost;
   std::string source;  // A normalized path, or the content of the secret.
   std::string target;  // Normalized. A relative one is in the sandbox.
   bool read_only = false;
+  bool initialize = false;  // These two are as in volumes::Mount.
+  bool nocopy = false;
 };
 
 absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(

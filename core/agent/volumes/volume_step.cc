@@ -8,6 +8,7 @@
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
+#include "core/volume_protocol/name.h"
 #include "io/guarded_path.h"
 
 namespace quorate::agent {
@@ -64,12 +65,26 @@ class MountMaker {
       case Source::kParentSandbox:
         return MakeSourceIn(owner_.parent_sandbox, owner_.parent_resources,
                             plan.source);
+      case Source::kNamed:
+        return PrepareNamed(plan);
       case Source::kSecret:
         break;
     }
     const std::string name = absl::StrCat(secrets_++);
     return Result(volumes_.WriteSecret(owner_.secrets_dir, name, plan.source),
                   absl::StrCat(owner_.secrets_dir, "/", name));
+  }
+
+  // The directory is not created here, which would hide that data is missing.
+  // With an image, the runtime step chooses its owner.
+  absl::StatusOr<std::string> PrepareNamed(const VolumePlan& plan) {
+    const std::string path =
+        volumes::DataDirectory(owner_.work_dir, plan.source);
+    const auto files = disk_.List(path);
+    if (!files.ok()) return files.status();
+    const bool takes = plan.initialize && files->empty() && !plan.read_only &&
+                       !owner_.has_image;
+    return Result(volumes_.Protect(path, takes ? owner_.user : ""), path);
   }
 
   absl::StatusOr<std::string> MakeSourceIn(

@@ -9,11 +9,14 @@
 #include "core/api/media.h"
 #include "core/master/http/calls.h"
 #include "core/master/http/framework_metrics.h"
+#include "core/master/state/events.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
 #include "core/master/tasks/accept.h"
 #include "core/master/tasks/reconciliation.h"
 #include "core/master/tasks/validation.h"
+#include "core/registry/registrar.h"
+#include "core/volume_protocol/channel.h"
 #include "core/wire/leader_term.h"
 
 namespace quorate::master {
@@ -26,6 +29,23 @@ constexpr char kStreamId[] = "Mesos-Stream-Id";
 std::vector<std::string> ToVector(
     const google::protobuf::RepeatedPtrField<std::string>& roles) {
   return {roles.begin(), roles.end()};
+}
+
+// All agents that may hold data.
+volumes::Report AgentsWithDisks(const Context& context) {
+  volumes::Report report;
+  const auto add = [&report](const std::string& id, const std::string& host) {
+    volumes::Report::Agent& agent = *report.add_agents();
+    agent.set_id(id);
+    agent.set_hostname(host);
+  };
+  for (const auto& [id, agent] : context.cluster.agents())
+    add(id, agent->info.hostname());
+  for (const auto& [id, agent] : context.cluster.recovered_agents())
+    add(id, agent.info.hostname());
+  for (const auto& [id, time] : context.registry->state().unreachable())
+    add(id, "");
+  return report;
 }
 
 }  // namespace
@@ -220,6 +240,11 @@ void SchedulerApi::Perform(Framework& framework, Call& call) {
 
 void SchedulerApi::SendToExecutor(Framework& framework,
                                   const Call::Message& call) {
+  const bool about_volumes = call.executor_id().value() == volumes::kChannel;
+  if (about_volumes && call.agent_id().value().empty()) {
+    return SendMessage(framework, "", volumes::kChannel,
+                       AgentsWithDisks(context_).SerializeAsString());
+  }
   Agent* agent = context_.cluster.FindAgent(call.agent_id().value());
   if (agent == nullptr || !agent->connected()) {
     ++context_.metrics.AddCounter(
@@ -233,6 +258,11 @@ void SchedulerApi::SendToExecutor(Framework& framework,
   to.mutable_framework_id()->set_value(framework.id);
   *to.mutable_executor_id() = call.executor_id();
   to.set_data(call.data());
+  if (about_volumes) {
+    const std::string& principal = framework.info.principal();
+    to.set_sender(
+        absl::StrCat(principal.size(), ":", principal, framework.info.name()));
+  }
   agent->peer->Send(message);
 }
 

@@ -1,15 +1,13 @@
 #include "prod/containers/images/copy_layers.h"
 
-#include <spawn.h>
-#include <sys/wait.h>
 #include <sys/xattr.h>
 
 #include <filesystem>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
 #include "prod/containers/images/whiteouts.h"
+#include "prod/containers/tools/files.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -52,22 +50,6 @@ void MakeRoom(const fs::path& layer, const fs::path& target,
   }
 }
 
-absl::Status Copy(const std::string& layer, const std::string& root) {
-  const std::string content = layer + "/.";
-  const char* const arguments[] = {"cp",         "-a",   "--", content.c_str(),
-                                   root.c_str(), nullptr};
-  pid_t pid = 0;
-  const int error = posix_spawn(&pid, "/bin/cp", nullptr, nullptr,
-                                const_cast<char**>(arguments), nullptr);
-  if (error != 0) return ErrnoStatus(error, "/bin/cp");
-  int status = 0;
-  if (Retry([&] { return waitpid(pid, &status, 0); }) == pid && status == 0) {
-    return absl::OkStatus();
-  }
-  return absl::UnavailableError(absl::StrCat(
-      "cannot copy ", layer, "; the agent's standard error has the reason"));
-}
-
 }  // namespace
 
 absl::Status CopyLayers(const std::vector<std::string>& layers,
@@ -76,7 +58,7 @@ absl::Status CopyLayers(const std::vector<std::string>& layers,
     for (const std::string& layer : layers) {
       std::vector<fs::path> marks;
       MakeRoom(layer, root, &marks);
-      RETURN_IF_ERROR(Copy(layer, root));
+      RETURN_IF_ERROR(CopyDirectory(layer, root));
       for (const fs::path& mark : marks) fs::remove_all(mark);
     }
   } catch (const fs::filesystem_error& error) {

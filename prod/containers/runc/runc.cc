@@ -23,6 +23,7 @@
 #include "absl/strings/str_split.h"
 #include "io/guarded_path.h"
 #include "prod/containers/runc/access_list.h"
+#include "prod/containers/runc/fill_volume.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
 
@@ -225,6 +226,11 @@ class Runc final : public io::ContainerRuntime {
         absl::StrCat("/proc/self/fd/", directory->get()), error);
     if (error) return ErrnoStatus(error.value(), path);
     return real.string();
+  }
+
+  absl::Status FillVolume(const std::string& bundle, const std::string& path,
+                          const std::string& volume) override {
+    return FillVolumeFrom(bundle + "/rootfs", path, volume);
   }
 
   absl::StatusOr<io::UserIds> FindHostUser(const std::string& name) override {

@@ -4,8 +4,10 @@
 #include <grp.h>
 #include <linux/openat2.h>
 #include <pwd.h>
+#include <spawn.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -115,6 +117,22 @@ absl::Status MakePrivateDirectory(const std::string& path) {
   if (error) return ErrnoStatus(error.value(), path);
   if (chmod(path.c_str(), 0700) != 0) return ErrnoStatus(errno, path);
   return absl::OkStatus();
+}
+
+absl::Status CopyDirectory(const std::string& from, const std::string& to) {
+  const std::string content = from + "/.";
+  const char* const arguments[] = {"cp",       "-a",   "--", content.c_str(),
+                                   to.c_str(), nullptr};
+  pid_t pid = 0;
+  const int error = posix_spawn(&pid, "/bin/cp", nullptr, nullptr,
+                                const_cast<char**>(arguments), nullptr);
+  if (error != 0) return ErrnoStatus(error, "/bin/cp");
+  int status = 0;
+  if (Retry([&] { return waitpid(pid, &status, 0); }) == pid && status == 0) {
+    return absl::OkStatus();
+  }
+  return absl::UnavailableError(absl::StrCat(
+      "cannot copy ", from, "; the agent's standard error has the reason"));
 }
 
 absl::Status WriteFileWithMode(const std::string& path,

@@ -42,6 +42,9 @@ absl::StatusOr<UniqueFd> MakeDirectoriesBeneath(
 // Creates the parents too. The directory itself gets mode 0700.
 absl::Status MakePrivateDirectory(const std::string& path);
 
+// Copies the content, the owner and the mode of `from` with `cp -a`. Blocks.
+absl::Status CopyDirectory(const std::string& from, const std::string& to);
+
 // Creates or replaces a file with exactly this mode, whatever the umask.
 absl::Status WriteFileWithMode(const std::string& path,
                                absl::string_view content, mode_t mode);

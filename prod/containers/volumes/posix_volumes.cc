@@ -47,6 +47,13 @@ class PosixVolumes final : public io::Volumes {
     RETURN_IF_ERROR(MakePrivateDirectory(directory));
     return WriteFileWithMode(absl::StrCat(directory, "/", name), content, 0444);
   }
+
+  absl::Status Protect(const std::string& directory,
+                       const std::string& user) override {
+    RETURN_IF_ERROR(
+        MakePrivateDirectory(std::filesystem::path(directory).parent_path()));
+    return NewPosixVolumeLinks()->SetOwner(directory, user);
+  }
 };
 
 absl::Status RemoveIfLink(int directory, const std::string& name) {

@@ -1,0 +1,80 @@
+// The agent's copies of named volumes, and the containers that use them.
+
+#ifndef QUORATE_CORE_AGENT_NAMED_VOLUMES_COPY_TABLE_H_
+#define QUORATE_CORE_AGENT_NAMED_VOLUMES_COPY_TABLE_H_
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/agent/launch_steps/disk_queue.h"
+#include "core/volume_protocol/messages.pb.h"
+#include "core/volume_protocol/mount.h"
+#include "io/environment.h"
+
+namespace quorate::agent {
+
+// True if the framework that sent `order` may change `copy`.
+bool IsOwner(const volumes::Copy& order, const volumes::Copy& copy);
+
+class CopyTable {
+ public:
+  static constexpr size_t kMaxCopies = 10'000;
+
+  struct Entry {
+    volumes::Copy copy;  // What is durable, and the latest error.
+    bool exists = false;
+    bool writing = false;
+    bool removing = false;
+    std::optional<volumes::Copy> next;  // The order that waits for the write.
+  };
+
+  CopyTable(io::Environment& environment, std::string work_dir);
+
+  // `observer` runs after each change of a copy, and after a user has ended.
+  void Observe(std::function<void()> observer);
+
+  // Begins to read the disk, unless that has been done. Returns true if all
+  // copies and users are known.
+  bool Load();
+  const std::map<std::string, Entry>& entries() const { return entries_; }
+
+  // Requires Load. Ignores an order that is outdated or not from the owner.
+  void Apply(const volumes::Copy& order);
+
+  // The id of the copy that `mount` may have now, or empty.
+  std::string Resolve(const volumes::Mount& mount) const;
+  bool IsLocked(const volumes::Mount& mount) const;
+  int CountUsers(const std::string& name) const;
+
+  void AddUser(const std::string& container,
+               std::vector<volumes::Mount> mounts);
+  void RemoveUser(const std::string& container);
+  // The containers that survived the agent's restart have been added.
+  void OnUsersRecovered();
+
+ private:
+  absl::Status CheckName(const volumes::Copy& order) const;
+  bool IsMounted(const volumes::Copy& copy) const;
+  void OnWritten(const volumes::Copy& order, const absl::Status& status);
+  void RemoveIfUnused(Entry& entry);
+  void Notify();
+
+  const std::string work_dir_;
+  std::vector<std::function<void()>> observers_;
+  std::map<std::string, Entry> entries_;  // By id.
+  // By container. These are all that use a volume's name, or a copy's id.
+  std::multimap<std::string, volumes::Mount> mounts_;
+  bool loading_ = false;
+  bool loaded_ = false;
+  bool users_recovered_ = false;
+  DiskQueue queue_;
+  DiskQueue removal_queue_;  // A large volume takes long.
+};
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_NAMED_VOLUMES_COPY_TABLE_H_
