@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -18,9 +19,10 @@ constexpr size_t kMaxQuotedBytes = 200;
 
 // Both are in the order of the enumerators.
 constexpr absl::string_view kResourceKeys[] = {
-    "users",      "roles",      "host_paths",
-    "secrets",    "host_names", "docker_parameters",
-    "privileges", "networks"};
+    "users",        "roles",          "host_paths",
+    "secrets",      "host_names",     "docker_parameters",
+    "privileges",   "networks",       "low_ports",
+    "certificates", "balancer_groups"};
 constexpr absl::string_view kPrivilegeNames[] = {
     "docker",         "privileged",        "custom_executors",
     "local_files",    "external_volumes",  "host_ipc",
@@ -45,6 +47,12 @@ bool IsLowerCaseHost(absl::string_view name) {
   });
 }
 
+bool IsLowPort(absl::string_view text) {
+  int port = 0;
+  return absl::SimpleAtoi(text, &port) && port > 0 && port < kFirstFreePort &&
+         absl::StrCat(port) == text;
+}
+
 // Empty if the entry is well formed.
 std::string ExpectedForm(Resource resource, absl::string_view entry) {
   switch (resource) {
@@ -52,7 +60,13 @@ std::string ExpectedForm(Resource resource, absl::string_view entry) {
       return entry == "*" ? "the name of a user; there is no wildcard" : "";
     case Resource::kRole:
     case Resource::kDockerParameter:
+    case Resource::kCertificate:
+    case Resource::kBalancerGroup:
       return "";
+    case Resource::kLowPort:
+      return IsLowPort(entry)
+                 ? ""
+                 : "a port from 1 to 1023; higher ones need no entry";
     case Resource::kHostPath:
       return absl::ConsumePrefix(&entry, "/") && IsPlainPath(entry) &&
                      !absl::StrContains(entry, '*')
@@ -93,6 +107,8 @@ bool Covers(Resource resource, absl::string_view entry,
       return value == entry || value.substr(0, value.find('=')) == entry;
     case Resource::kNetwork:
       return IsAtOrBelow(value, entry);
+    case Resource::kBalancerGroup:
+      return entry == "*" || value == entry;
     default:
       return value == entry;
   }

@@ -31,11 +31,16 @@ enum class Resource {
   // "/shop" allows the cluster networks /shop and /shop/back. Other networks,
   // and "host" and "bridge", are bounded only if there is any entry.
   kNetwork,
+  kLowPort,  // A load balancer's port below kFirstFreePort.
+  kCertificate,
+  kBalancerGroup,  // "*" allows all.
 };
+inline constexpr int kFirstFreePort = 1024;
 inline constexpr Resource kResources[] = {
-    Resource::kUser,      Resource::kRole,     Resource::kHostPath,
-    Resource::kSecret,    Resource::kHostName, Resource::kDockerParameter,
-    Resource::kPrivilege, Resource::kNetwork};
+    Resource::kUser,        Resource::kRole,         Resource::kHostPath,
+    Resource::kSecret,      Resource::kHostName,     Resource::kDockerParameter,
+    Resource::kPrivilege,   Resource::kNetwork,      Resource::kLowPort,
+    Resource::kCertificate, Resource::kBalancerGroup};
 
 // The key of the resource's list in a team: "users".
 absl::string_view KeyOf(Resource resource);

@@ -15,6 +15,16 @@ namespace {
 
 constexpr size_t kMaxListedRefusals = 10;
 
+// Those who are in no team count as one more team.
+budget::Party NewParty(const Rules& rules, budget::Party::Kind kind,
+                       std::string name) {
+  return {kind, std::move(name), rules.teams.size() + 1};
+}
+
+budget::Party TeamParty(const Rules& rules, const Team& team) {
+  return NewParty(rules, budget::Party::Kind::kTeam, "the team " + team.name);
+}
+
 void WriteList(absl::string_view key, const std::set<std::string>& entries,
                json::JsonWriter& out) {
   out.Key(key).StartArray();
@@ -105,6 +115,45 @@ std::string Caller::RoleOfJob(absl::string_view name,
     return roles.contains(team.name) ? team.name : *roles.begin();
   }
   return usual;
+}
+
+budget::Party Caller::party() const {
+  if (rules_ == nullptr) return {};
+  if (overall_ == Right::kMonitor || overall_ == Right::kAdminister) {
+    return NewParty(*rules_, budget::Party::Kind::kReserved,
+                    "the principal " + QuotedText(principal_.value_or("")));
+  }
+  if (!memberships_.empty()) return TeamParty(*rules_, *memberships_[0].team);
+  return NewParty(*rules_, budget::Party::Kind::kTeam,
+                  "everyone without a team");
+}
+
+budget::Party Caller::PartyOf(absl::string_view id) const {
+  if (rules_ == nullptr) return {};
+  for (const Team& team : rules_->teams) {
+    if (team.Owns(id)) return TeamParty(*rules_, team);
+  }
+  return NewParty(*rules_, budget::Party::Kind::kReserved,
+                  "the administration");
+}
+
+absl::Status Caller::CheckShare(
+    const std::vector<std::string>& ids, const budget::Pool& pool, size_t total,
+    size_t amount, const std::function<size_t(const Team&)>& held_by) const {
+  const budget::Usage all{.own = total, .total = total};
+  if (MayAll(Right::kAdminister))
+    return budget::Party().Check(pool, all, amount);
+  for (const Membership& membership : memberships_) {
+    const Team& team = *membership.team;
+    const budget::Party party = TeamParty(*rules_, team);
+    if (party.MayTake(pool.size, all, amount) ||
+        std::ranges::none_of(ids,
+                             [&](const auto& id) { return team.Owns(id); })) {
+      continue;
+    }
+    RETURN_IF_ERROR(party.Check(pool, {held_by(team), total}, amount));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Caller::Lacks(Right right, absl::string_view object) const {

@@ -4,11 +4,13 @@
 //   RETURN_IF_ERROR(caller.Check(Right::kDeploy, app.id));
 //   RETURN_IF_ERROR(caller.CheckBounds(app.id, demands));
 //
-// Every error is PermissionDenied. None depends on whether an id exists.
+// Errors are PermissionDenied, except those of CheckShare. None depends on
+// whether an id exists.
 
 #ifndef QUORATE_CORE_RIGHTS_CALLER_H_
 #define QUORATE_CORE_RIGHTS_CALLER_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/budget/shares.h"
 #include "core/rights/right.h"
 
 namespace quorate::rights {
@@ -51,6 +54,21 @@ class Caller {
   // unless the job's team has only other roles: then it is the one with the
   // team's name, or else the first in alphabetical order.
   std::string RoleOfJob(absl::string_view name, const std::string& usual) const;
+
+  // The party that pays for the caller's requests and streams. For a member of
+  // several teams, that is the first one in alphabetical order.
+  budget::Party party() const;
+  // The party that pays for the server's own work on `id`, whoever the caller
+  // is.
+  budget::Party PartyOf(absl::string_view id) const;
+  // For a change to `ids` that adds `amount` to a pool which holds `total`.
+  // ResourceExhausted unless that fits the share of each of their teams. An
+  // overall administrator may fill the pool. `held_by` is called only if the
+  // pool is crowded.
+  absl::Status CheckShare(
+      const std::vector<std::string>& ids, const budget::Pool& pool,
+      size_t total, size_t amount,
+      const std::function<size_t(const Team&)>& held_by) const;
 
   // The answer to GET /quorate/rights.
   std::string ToJson() const;

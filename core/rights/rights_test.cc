@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/rights/caller.h"
 #include "core/rights/rules.h"
@@ -139,6 +140,31 @@ TEST(RightsTest, UsersThatDoNotSeparateTeamsAreWarnedOf) {
   ASSERT_EQ(warnings.size(), 2u);
   EXPECT_TRUE(warnings[0].starts_with("the teams a and b share the user"));
   EXPECT_TRUE(warnings[1].starts_with("the team b may run tasks as root"));
+}
+
+TEST(SharesTest, GreedyTeamsLeaveEachOtherAPartAndTheBridgeAQuarter) {
+  const auto rules = std::make_shared<const Rules>(
+      Rules::Parse(R"({"monitor": ["bridge"], "administer": ["admin"],
+          "read": ["auditor"], "teams": {"shop": {"read": ["sam", "sue"]},
+          "pay": {"read": ["bob"]}}})")
+          .value());
+  std::map<budget::Party, size_t> held;
+  size_t total = 0;
+  const auto take_all = [&](const std::string& principal) {
+    const budget::Party party = Caller(rules, principal).party();
+    const size_t before = total;
+    for (size_t& own = held[party]; party.MayTake(120, {own, total}); ++own) {
+      ++total;
+    }
+    return total - before;
+  };
+  EXPECT_EQ(take_all("sam"), 60);
+  EXPECT_EQ(take_all("sue"), 0);
+  EXPECT_EQ(take_all("auditor"), 10);
+  EXPECT_EQ(take_all("bob"), 10);
+  EXPECT_EQ(take_all("bridge"), 40);
+  EXPECT_EQ(take_all("admin"), 10);
+  EXPECT_EQ(Caller().party().Share(120, {}), 120);
 }
 
 }  // namespace

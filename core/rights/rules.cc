@@ -116,6 +116,9 @@ absl::Status ReadTeam(const std::string& name, const json::Value& value,
       return team.bounds.Allow(each, entry);
     }));
   }
+  if (value[KeyOf(Resource::kBalancerGroup)].is_null()) {
+    RETURN_IF_ERROR(team.bounds.Allow(Resource::kBalancerGroup, "*"));
+  }
   rules.teams.push_back(std::move(team));
   return absl::OkStatus();
 }

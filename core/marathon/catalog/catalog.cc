@@ -14,10 +14,10 @@ void Catalog::Apply(const Change& change) {
     const RunSpecPtr old = FindSpec(id);
     claims_.Replace(old, entry.after);
     if (old) {
-      for (int port : ServicePorts(*old)) service_ports_.Remove(port);
+      for (int port : ClaimedPorts(*old)) service_ports_.Remove(port);
     }
     if (entry.after) {
-      for (int port : ServicePorts(*entry.after)) service_ports_.Add(port);
+      for (int port : ClaimedPorts(*entry.after)) service_ports_.Add(port);
       specs_[id] = entry.after;
     } else {
       specs_.erase(id);
@@ -35,14 +35,14 @@ void Catalog::Apply(const Change& change) {
 void Catalog::HoldPorts(const Change& change) {
   for (const auto& [id, entry] : change.specs) {
     if (!entry.before) continue;
-    for (int port : ServicePorts(*entry.before)) service_ports_.Add(port);
+    for (int port : ClaimedPorts(*entry.before)) service_ports_.Add(port);
   }
 }
 
 void Catalog::ReleasePorts(const Change& change) {
   for (const auto& [id, entry] : change.specs) {
     if (!entry.before) continue;
-    for (int port : ServicePorts(*entry.before)) service_ports_.Remove(port);
+    for (int port : ClaimedPorts(*entry.before)) service_ports_.Remove(port);
   }
 }
 

@@ -119,6 +119,20 @@ size_t CountRoutes(const RunSpec& spec) {
   return routes;
 }
 
+std::set<int> ClaimedPorts(const RunSpec& spec) {
+  const std::vector<int> own = ServicePorts(spec);
+  std::set<int> ports(own.begin(), own.end());
+  if (std::ranges::any_of(spec.labels, [](const auto& label) {
+        return label.first.ends_with("_PORT");
+      })) {
+    const haproxy::Service service = ServiceOf(spec);
+    for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
+      ports.insert(port.exposure.bind.port);
+    }
+  }
+  return ports;
+}
+
 std::set<std::string> ClaimsOf(const RunSpec& spec) {
   return CollectClaims(spec, /*only_exclusive=*/false);
 }

@@ -25,6 +25,9 @@ discovery::Service ServiceOf(const RunSpec& spec);
 // this takes is linear in the labels' size; that of ClaimsOf is not.
 size_t CountRoutes(const RunSpec& spec);
 
+// Its service ports, and those that its HAPROXY_n_PORT labels name.
+std::set<int> ClaimedPorts(const RunSpec& spec);
+
 // Its ports, its routes and its HAPROXY_DEPLOYMENT_GROUP. Definitions that have
 // none of these in common do not affect each other at a load balancer.
 std::set<std::string> ClaimsOf(const RunSpec& spec);

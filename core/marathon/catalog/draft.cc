@@ -27,7 +27,7 @@ class PortAllocator {
         end_(std::min(rules.local_port_max, ServicePortIndex::kPorts)) {
     for (const auto& [id, entry] : change.specs) {
       if (!entry.after) continue;
-      for (int port : ServicePorts(*entry.after)) named_.insert(port);
+      named_.merge(ClaimedPorts(*entry.after));
     }
   }
 

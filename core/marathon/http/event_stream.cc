@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "glog/logging.h"
 
 namespace quorate::marathon {
@@ -26,9 +27,16 @@ EventStream::EventStream(io::Clock& clock, size_t max_outstanding,
 
 void EventStream::Subscribe(std::string address, std::set<std::string> types,
                             http::Responder responder, rights::Caller caller) {
-  if (subscribers_.size() >= kMaxSubscribers) {
-    http::Response response = http::Response::Json(
-        R"({"message":"Too many event streams are open; close unused ones"})");
+  const budget::Party party =
+      Mutated(NamedBug("marathon.streams_have_no_shares")) ? budget::Party()
+                                                           : caller.party();
+  budget::Usage usage;
+  for (const auto& [id, each] : subscribers_) usage.Add(1, each.party == party);
+  const absl::Status room = party.Check(
+      {"event streams", kMaxSubscribers, "close unused ones"}, usage);
+  if (!room.ok()) {
+    http::Response response = http::Response::Json(ObjectText(
+        [&](ObjectWriter& out) { out.Put("message", room.message()); }));
     response.status = 503;
     responder.Send(std::move(response));
     return;
@@ -39,6 +47,7 @@ void EventStream::Subscribe(std::string address, std::set<std::string> types,
   subscriber.next = end();
   subscriber.types = std::move(types);
   subscriber.caller = caller;
+  subscriber.party = party;
   subscriber.stream = responder.StartStream(
       200,
       {{"Content-Type", "text/event-stream"}, {"Cache-Control", "no-cache"}});
@@ -92,6 +101,12 @@ bool EventStream::Subscriber::Wants(const Frame& frame) const {
   return stream && selected && (!frame.audience || frame.audience(caller));
 }
 
+void EventStream::Subscriber::NoteProgress() {
+  const size_t queued = stream->queued_bytes();
+  if (queued == 0 || queued < last_queued) unread_heartbeats = 0;
+  last_queued = queued;
+}
+
 void EventStream::Append(Frame frame) {
   for (auto& [id, subscriber] : subscribers_) {
     if (!subscriber.Wants(frame)) {
@@ -134,7 +149,9 @@ bool EventStream::Fill(Subscriber& subscriber) {
   if (bytes.empty()) return false;
   subscriber.backlog -= bytes.size();
   sent_bytes_ += std::ssize(bytes);
+  subscriber.NoteProgress();
   subscriber.stream->Write(bytes);
+  subscriber.NoteProgress();
   return true;
 }
 
@@ -212,6 +229,12 @@ void EventStream::RemoveDropped() {
 
 void EventStream::OnHeartbeat() {
   heartbeat_ = clock_.RunAfter(kHeartbeat, [this] { OnHeartbeat(); });
+  for (auto& [id, subscriber] : subscribers_) {
+    if (!subscriber.stream) continue;
+    ++subscriber.unread_heartbeats;
+    subscriber.NoteProgress();
+    if (subscriber.unread_heartbeats > kMaxUnreadHeartbeats) Drop(subscriber);
+  }
   Append({"", ":\n\n"});
 }
 

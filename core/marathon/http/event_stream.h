@@ -30,6 +30,8 @@ class EventStream {
  public:
   static constexpr size_t kMaxSubscribers = 1000;
   static constexpr io::Duration kHeartbeat = std::chrono::seconds(10);
+  // A subscriber that reads nothing for this many heartbeats is dropped.
+  static constexpr int kMaxUnreadHeartbeats = 6;
   // One turn of the event loop can publish thousands of events, so a subscriber
   // counts as behind only while more than this is queued for it.
   static constexpr size_t kBurstBytes = 8 << 20;
@@ -48,8 +50,9 @@ class EventStream {
   EventStream(io::Clock& clock, size_t max_outstanding,
               std::function<void(bool has_subscribers)> on_demand);
 
-  // Answers 503 if there are kMaxSubscribers. An empty `types` selects all of
-  // Marathon's events but none of Quorate's own, which strict clients reject.
+  // Answers 503 beyond the caller's share of kMaxSubscribers. An empty `types`
+  // selects all of Marathon's events but none of Quorate's own, which strict
+  // clients reject.
   void Subscribe(std::string address, std::set<std::string> types,
                  http::Responder responder, rights::Caller caller = {});
 
@@ -72,15 +75,20 @@ class EventStream {
 
   struct Subscriber {
     bool Wants(const Frame& frame) const;
+    // Resets `unread_heartbeats` if the peer has read since the last call.
+    void NoteProgress();
 
     std::string address;
     std::set<std::string> types;
     rights::Caller caller;
+    budget::Party party;
     std::unique_ptr<http::Stream> stream;  // Null once it has been dropped.
     uint64_t next = 0;   // The number of the first frame not written in full.
     size_t offset = 0;   // The bytes of that frame that are written.
     size_t backlog = 0;  // The bytes in the log that it has yet to be sent.
     size_t outstanding = 0;
+    size_t last_queued = 0;
+    int unread_heartbeats = 0;
   };
 
   uint64_t end() const { return first_ + log_.size(); }

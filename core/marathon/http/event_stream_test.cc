@@ -138,5 +138,20 @@ TEST_F(EventStreamTest, DropsTheSlowestSubscriberWhenTheBudgetIsSpent) {
   EXPECT_FALSE(slow->ended());
 }
 
+TEST_F(EventStreamTest, DropsASubscriberThatReadsNothingForAMinute) {
+  const auto stalled = Subscribe();
+  const auto slow = Subscribe();
+  stalled->PauseReading();
+  for (const int dropped : {0, 1, 1}) {
+    slow->PauseReading();
+    Publish("a", std::string(2 << 20, 'x'));
+    for (int second = 0; second < 50; ++second) Settle();
+    slow->ResumeReading();
+    Settle();
+    EXPECT_EQ(events_.dropped(), dropped);
+  }
+  EXPECT_FALSE(slow->ended());
+}
+
 }  // namespace
 }  // namespace quorate::marathon

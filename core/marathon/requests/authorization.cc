@@ -111,8 +111,54 @@ bool HasBalancerLabels(const RunSpec& spec) {
   return first != spec.labels.end() && first->first.starts_with("HAPROXY_");
 }
 
+Demands BalancerDemandsOf(const RunSpec* spec) {
+  Demands demands;
+  if (spec == nullptr || !HasBalancerLabels(*spec)) return demands;
+  const haproxy::Service service = ServiceOf(*spec);
+  for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
+    const haproxy::Exposure& exposure = port.exposure;
+    const uint16_t number = exposure.bind.port;
+    const bool is_shared =
+        !exposure.hosts.empty() && (number == 80 || number == 443);
+    if (number != 0 && number < rights::kFirstFreePort && !is_shared) {
+      demands.Add(Resource::kLowPort, absl::StrCat(number));
+    }
+    if (!exposure.certificate.empty()) {
+      demands.Add(Resource::kCertificate, exposure.certificate);
+    }
+    for (const std::string& group : port.groups) {
+      demands.Add(Resource::kBalancerGroup, group);
+    }
+  }
+  return demands;
+}
+
+// A definition keeps what it has, because earlier releases granted all of it.
+Demands NewBalancerDemands(const SpecChange& entry) {
+  const Demands before = BalancerDemandsOf(entry.before.get());
+  const Demands after = BalancerDemandsOf(entry.after.get());
+  Demands added;
+  for (const auto& demand : after.all()) {
+    if (!before.all().contains(demand)) added.Add(demand.first, demand.second);
+  }
+  return added;
+}
+
+absl::Status CheckNewName(const Caller& caller, const Catalog& catalog,
+                          const std::string& id) {
+  const std::string claim = NameClaimOf(id);
+  for (const std::string& rival : catalog.claims().Claimants(claim)) {
+    if (caller.May(Right::kDeploy, rival)) continue;
+    return rights::NotAuthorized(
+        absl::StrCat("'", id, "' would have the DNS ", claim,
+                     ", which another team uses; choose another id"));
+  }
+  return absl::OkStatus();
+}
+
 // Joining another team's HAPROXY_DEPLOYMENT_GROUP would take a share of its
-// traffic, and asking for its port would take the port once it is let go.
+// traffic, and asking for its port would take the port once it is let go. Apps
+// without labels may name the same service port, and the first one may use it.
 absl::Status CheckNewClaims(const Caller& caller, const Catalog& catalog,
                             const SpecChange& entry) {
   if (!HasBalancerLabels(*entry.after)) return absl::OkStatus();
@@ -123,8 +169,10 @@ absl::Status CheckNewClaims(const Caller& caller, const Catalog& catalog,
   for (const std::string& claim : ExclusiveClaimsOf(*entry.after)) {
     if (held.contains(claim)) continue;
     for (const std::string& id : catalog.claims().Claimants(claim)) {
+      const RunSpecPtr rival = catalog.FindSpec(id);
       if (caller.May(Right::kDeploy, id) ||
-          !HasBalancerLabels(*catalog.FindSpec(id))) {
+          (!HasBalancerLabels(*rival) &&
+           ClaimedSince(*entry.after, claim) <= ClaimedSince(*rival, claim))) {
         continue;
       }
       return rights::NotAuthorized(
@@ -159,6 +207,8 @@ absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
   }
   RETURN_IF_ERROR(
       caller.CheckBounds(id, DemandsOf(*entry.after, default_user)));
+  RETURN_IF_ERROR(caller.CheckBounds(id, NewBalancerDemands(entry)));
+  if (!entry.before) RETURN_IF_ERROR(CheckNewName(caller, catalog, id));
   RETURN_IF_ERROR(CheckNewDependencies(
       caller,
       entry.before ? entry.before->dependencies : std::vector<std::string>(),

@@ -29,6 +29,8 @@ class AuthorizationTest : public testing::Test {
     auto rules = rights::Rules::Parse(R"({"teams": {"shop": {
         "groups": ["/prod/shop"], "deploy": ["alice"], "administer": ["ann"],
         "users": ["shop"], "roles": ["*"], "host_paths": ["/srv/shop"],
+        "low_ports": ["53"], "certificates": ["/shop.pem"],
+        "balancer_groups": ["external"],
         "secrets": ["shop"], "host_names": ["shop.test"]}}})");
     return {std::make_shared<const rights::Rules>(std::move(rules).value()),
             principal};
@@ -164,6 +166,58 @@ TEST_F(AuthorizationTest, AnotherTeamsClaimsCannotBeJoined) {
   EXPECT_TRUE(Mentions(OfApp("'labels': {'HAPROXY_0_PORT': '10001'}"),
                        "'port 10001', which another team uses"));
   EXPECT_EQ(OfApp("'ports': [10001]"), "ok");
+}
+
+TEST_F(AuthorizationTest, LowPortsCertificatesAndBalancerGroupsAreBounded) {
+  const std::pair<const char*, const char*> kCases[] = {
+      {"'HAPROXY_0_PORT': '25'", "'25' in \"low_ports\""},
+      {"'HAPROXY_0_PORT': '80'", "'80' in \"low_ports\""},
+      {"'HAPROXY_0_SSL_CERT': '/pay.pem'", "'/pay.pem' in \"certificates\""},
+      {"'HAPROXY_GROUP': 'external,*'", "'*' in \"balancer_groups\""},
+      {"'HAPROXY_0_GROUP': 'inner'", "'inner' in \"balancer_groups\""},
+      {"'HAPROXY_0_PORT': '80', 'HAPROXY_0_VHOST': 'shop.test'", "ok"},
+      {"'HAPROXY_0_PORT': '53', 'HAPROXY_0_SSL_CERT': '/shop.pem'", "ok"}};
+  for (const auto& [labels, verdict] : kCases) {
+    const std::string fields = absl::StrCat("'labels': {", labels, "}");
+    EXPECT_TRUE(Mentions(OfApp(fields), verdict));
+    EXPECT_TRUE(Mentions(
+        OfPod(fields + ",", "'endpoints': [{'name': 'a', 'hostPort': 0}],"),
+        verdict));
+  }
+  ASSERT_EQ(c_.PostApp(AppWith("'labels': {'HAPROXY_0_PORT': '25'}")), "ok");
+  EXPECT_EQ(Verdict(UpdateApp(c_.context(), "/prod/shop/web",
+                              Json("{'cmd': 'id'}"), UpdateMode::kMerge)),
+            "ok");
+}
+
+TEST_F(AuthorizationTest, AnAssignedPortIsNotOneThatALabelClaims) {
+  ASSERT_EQ(c_.PostApp("{'id': '/pay', 'cmd': 'true', 'ports': [15000], "
+                       "'labels': {'HAPROXY_0_PORT': '10000'}}"),
+            "ok");
+  EXPECT_EQ(OfApp("'ports': [0], 'labels': {'HAPROXY_GROUP': 'external'}"),
+            "ok");
+}
+
+TEST_F(AuthorizationTest, AServicePortWithoutLabelsBelongsToTheFirstApp) {
+  ASSERT_EQ(c_.PostApp(AppWith("'ports': [10001]")), "ok");
+  ASSERT_EQ(c_.PostApp("{'id': '/pay', 'cmd': 'a', 'ports': [10001, 10002]}"),
+            "ok");
+  const auto label = [&](absl::string_view labels) {
+    return Verdict(UpdateApp(c_.context(), "/prod/shop/web",
+                             Json(absl::StrCat("{'labels': {", labels, "}}")),
+                             UpdateMode::kMerge));
+  };
+  EXPECT_EQ(label("'HAPROXY_GROUP': 'external'"), "ok");
+  EXPECT_TRUE(Mentions(label("'HAPROXY_0_PORT': '10002'"), "another team"));
+}
+
+TEST_F(AuthorizationTest, AnotherTeamsDnsNameIsRefused) {
+  ASSERT_EQ(c_.PostApp("{'id': '/prod/eu-shop/db', 'cmd': 'true'}"), "ok");
+  const char* refusal = "DNS name db-eu-shop-prod, which another team uses";
+  EXPECT_TRUE(Mentions(OfApp("'id': '/prod/shop/db-eu'"), refusal));
+  EXPECT_TRUE(Mentions(OfPod("'id': '/prod/shop/eu/db',", ""), refusal));
+  ASSERT_EQ(c_.PostApp(AppWith("'id': '/prod/shop/us/db'")), "ok");
+  EXPECT_EQ(OfApp("'id': '/prod/shop/db-us'"), "ok");
 }
 
 TEST_F(AuthorizationTest, OnlyATeamsAdministratorDestroysVolumes) {
