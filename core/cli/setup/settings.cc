@@ -13,6 +13,7 @@
 #include "core/cli/setup/encoding.h"
 #include "core/client/cluster.h"
 #include "core/flags/text.h"
+#include "core/hosts/files.h"
 
 namespace quorate::cli {
 namespace {
@@ -105,6 +106,22 @@ std::string ValueAt(const Place& place, const ReadFile& read) {
   return flags::CleanValue(value).value_or("");
 }
 
+// On a joined host, the flags of the replicas keep the lists of their first
+// day.
+Variables JoinedHostVariables(const ReadFile& read) {
+  const std::string directory = absl::StrCat(hosts::kDefaultDirectory, "/");
+  const std::optional<std::string> masters =
+      read(directory + hosts::kMastersFile);
+  if (!masters) return {};
+  Variables variables = {
+      {"MESOS_MASTER", std::string(flags::Trim(*masters))},
+      {"LIBPROCESS_SSL_ENABLED", "true"},
+      {"LIBPROCESS_SSL_CA_FILE", directory + hosts::kAuthorityFile}};
+  const std::string login = directory + "admin/credential.json";
+  if (read(login)) variables["MESOS_CREDENTIAL"] = login;
+  return variables;
+}
+
 }  // namespace
 
 const std::vector<std::string>& ProfileVariables() {
@@ -148,7 +165,8 @@ absl::StatusOr<Variables> ParseProfile(absl::string_view bytes,
 }
 
 Variables HostVariables(const ReadFile& read) {
-  Variables variables;
+  Variables variables = JoinedHostVariables(read);
+  if (!variables.empty()) return variables;
   const auto take = [&](const char* name, std::initializer_list<Place> places) {
     for (const Place& place : places) {
       const std::string value = ValueAt(place, read);
@@ -203,7 +221,10 @@ Variables HostVariables(const ReadFile& read) {
 }
 
 std::string NormalizeMasters(absl::string_view text) {
-  if (absl::StartsWith(flags::Trim(text), "zk:")) return std::string(text);
+  if (absl::StartsWith(flags::Trim(text), "zk:") ||
+      absl::StartsWith(text, "/")) {
+    return std::string(text);
+  }
   std::vector<std::string> masters;
   for (const std::string& item : flags::SplitList(text, ", \n")) {
     absl::string_view host = absl::StripSuffix(item, "/");

@@ -16,6 +16,7 @@
 #include "prod/cmd/mesos/deploy_command.h"
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/exec_command.h"
+#include "prod/cmd/mesos/hosts_command.h"
 #include "prod/cmd/mesos/logs_command.h"
 #include "prod/cmd/mesos/migrate/export_command.h"
 #include "prod/cmd/mesos/migrate/migrate_command.h"
@@ -67,6 +68,7 @@ constexpr Command kCommands[] = {
     {"status", "all servers and their problems on one screen", ShowStatus},
     {"quorum", "the health of each master, with advice", ShowQuorum},
     {"masters", "the masters that answer, and the leader", ShowMasters},
+    {"hosts", "the hosts that have joined, and join tokens", RunHostsCommand},
     {"agents", "the agents of the cluster", ShowAgents},
     {"tasks", "the running tasks", ShowTasks},
     {"frameworks", "the frameworks", ShowFrameworks},

@@ -19,6 +19,7 @@
 #include "core/cli/zookeeper_masters.h"
 #include "core/client/channel.h"
 #include "core/client/cluster.h"
+#include "core/hosts/endpoints.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
 #include "core/json/copy.h"
@@ -33,6 +34,25 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kDefaultMaster[] = "127.0.0.1:5050";
+
+// A profile's own list, NAME.masters, follows the members of the log.
+absl::Status UpdateProfileMasters(const std::string& path,
+                                  const cli::StatusReport* leader) {
+  if (!path.starts_with('/') || !path.ends_with(".masters") ||
+      leader == nullptr)
+    return absl::OkStatus();
+  // The address that has answered may be the only one that this machine
+  // reaches.
+  std::set<io::Endpoint> masters = {leader->master};
+  for (const client::QuorumMember& member : leader->Decoded().members) {
+    const auto address = io::ParseEndpoint(member.address);
+    if (member.votes && address.ok()) masters.insert(*address);
+  }
+  const std::string text =
+      hosts::EndpointsText({masters.begin(), masters.end()}) + "\n";
+  return ReadSecretFile(path).value_or("") == text ? absl::OkStatus()
+                                                   : ReplaceFile(path, text);
+}
 
 }  // namespace
 
@@ -170,12 +190,19 @@ cli::LeaderClient& Session::leader() {
 }
 
 absl::StatusOr<std::string> Session::Master(const http::Request& request) {
-  if (!leader_) {
+  const bool is_first = !leader_;
+  if (is_first) {
     const absl::Status located = LocateMasters().status();
     if (!located.ok()) return located;
   }
   absl::StatusOr<std::string> body = Await<absl::StatusOr<std::string>>(
       [&](auto done) { leader().Send(request, done); });
+  if (is_first) {
+    const absl::Status stored = UpdateProfileMasters(
+        servers_.master, cli::LeaderOf(leader_->reports()));
+    if (!stored.ok())
+      Note(absl::StrCat("the masters have changed; ", stored.message()));
+  }
   if (!body.ok()) return WithMasterHint(body.status());
   return body;
 }

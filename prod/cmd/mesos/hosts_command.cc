@@ -1,0 +1,149 @@
+#include "prod/cmd/mesos/hosts_command.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/client/hosts.h"
+#include "core/hosts/renewer.h"
+#include "core/json/writer.h"
+#include "io/transport/transport.h"
+#include "prod/security/certificates.h"
+#include "prod/security/secret_files.h"
+#include "prod/tls/network.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kHostsUsage[] = R"(usage: mesos hosts
+       mesos hosts token agent|master [--expires=TIME]
+       mesos hosts tokens
+       mesos hosts revoke ID|TOKEN
+       mesos hosts renew [--dir=PATH]
+
+Lists the hosts of a cluster that 'mesos init' has founded.
+
+token prints a token for 'mesos join', which admits any number of hosts. A
+master's token gives control of the whole cluster. Hosts that have joined stay
+when their token expires or is revoked.
+
+renew runs until it is stopped, as the unit mesos-renew. It renews this host's
+certificate, and stores the current list of masters.
+
+  --expires=TIME  how long the token is valid, up to 731days (1days)
+  --dir=PATH      the host's files (/etc/mesos-security)
+)";
+
+void AddPrintable(cli::Table& table, std::vector<std::string> cells) {
+  for (std::string& cell : cells) cell = cli::Printable(cell);
+  table.Add(std::move(cells));
+}
+
+void ListJoinedHosts(Session& session) {
+  const auto list =
+      session.Check(session.AskMaster<client::HostList>({.target = "/hosts"}));
+  cli::Table table(
+      {{"NAME"}, {"ADDRESS"}, {"ROLE"}, {"AGENT"}, {"CERTIFICATE EXPIRES"}});
+  for (const client::JoinedHost& host : list.hosts) {
+    AddPrintable(
+        table, {host.name, host.ip, host.role,
+                host.connected ? "connected" : "disconnected",
+                host.certificate_expires.empty() ? "not reported by mesos-renew"
+                                                 : host.certificate_expires});
+  }
+  session.Show(list.source, table.Lines());
+}
+
+void CreateJoinToken(Session& session, const std::string& role,
+                     const std::optional<flags::Duration>& lifetime) {
+  if (const auto parsed = hosts::ParseRole(role); !parsed.ok()) {
+    session.FailUsage(parsed.status().message());
+  }
+  http::Request request{.method = "POST", .target = "/join-tokens"};
+  json::JsonWriter writer(&request.body);
+  writer.StartObject().Key("role").String(role);
+  if (lifetime)
+    writer.Key("lifetime_seconds").Int(*lifetime / std::chrono::seconds(1));
+  writer.EndObject();
+  const auto created =
+      session.Check(session.AskMaster<client::JoinTokenInfo>(request));
+  session.Show(created.source, {created.token});
+  session.Note(absl::StrCat("created the token ", created.id,
+                            " for 'mesos join'; it expires at ",
+                            created.expires));
+}
+
+void ListJoinTokens(Session& session) {
+  const auto list = session.Check(
+      session.AskMaster<client::JoinTokenList>({.target = "/join-tokens"}));
+  cli::Table table({{"ID"}, {"ROLE"}, {"EXPIRES"}, {"CREATOR"}});
+  for (const client::JoinTokenInfo& token : list.tokens) {
+    AddPrintable(table, {token.id, token.role, token.expires, token.creator});
+  }
+  session.Show(list.source, table.Lines());
+}
+
+void RevokeJoinToken(Session& session, const std::string& given) {
+  // Not even a part of a token may appear in a URL, which is logged.
+  const std::string id =
+      given.size() > hosts::JoinTokenId("").size()
+          ? hosts::JoinTokenId(
+                session.Check(hosts::ParseJoinToken(given)).secret)
+          : given;
+  const json::Value answer = session.Check(session.MasterJson(
+      {.method = "DELETE",
+       .target = "/join-tokens/" + http::PercentEncode(id)}));
+  session.Show(answer, {"revoked " + id});
+}
+
+[[noreturn]] void RenewForever(Session& session, const std::string& directory) {
+  if (!directory.starts_with('/'))
+    session.FailUsage("--dir must be an absolute path");
+  const auto identity = ReadSecretFile(directory + "/" + hosts::kIdentityFile);
+  if (!identity.ok()) {
+    session.Fail(
+        absl::StrCat(identity.status().message(),
+                     "; run this as root, after 'mesos init' or 'mesos join'"));
+  }
+  FLAGS_minloglevel = google::INFO;
+  io::Environment& environment = session.environment();
+  const auto network = session.Check(NewTlsNetwork(
+      environment.clock(), io::WithoutTls(environment.network()),
+      {.enabled = true, .ca_file = directory + "/" + hosts::kAuthorityFile}));
+  hosts::Renewer renewer(environment, *network, OpenSslPki(), directory,
+                         ReplaceFile);
+  while (true) session.loop().RunOnce();
+}
+
+}  // namespace
+
+void RunHostsCommand(Session& session) {
+  std::optional<flags::Duration> expires;
+  std::optional<std::string> directory;
+  session.AddFlag(&expires, "expires");
+  session.AddFlag(&directory, "dir");
+  const std::vector<std::string> words = session.Parse({kHostsUsage, 0, 2});
+  const std::string verb = words.empty() ? "" : words[0];
+  if (expires && verb != "token")
+    session.FailUsage("only 'token' takes --expires");
+  if (directory && verb != "renew")
+    session.FailUsage("only 'renew' takes --dir");
+  if (words.empty()) return ListJoinedHosts(session);
+  if (words.size() == 1) {
+    if (verb == "tokens") return ListJoinTokens(session);
+    if (verb == "renew")
+      RenewForever(session, directory.value_or(hosts::kDefaultDirectory));
+  } else if (!words[1].empty()) {
+    if (verb == "token") return CreateJoinToken(session, words[1], expires);
+    if (verb == "revoke") return RevokeJoinToken(session, words[1]);
+  }
+  session.FailUsage(
+      "expected token agent, token master, tokens, revoke ID or renew");
+}
+
+}  // namespace quorate::prod
