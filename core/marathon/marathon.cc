@@ -77,6 +77,9 @@ class Marathon final : public framework_host::Framework {
     engine.mesos_role = options_.rules.mesos_role;
     engine.gpu_resources = options_.rules.features.contains("gpu_resources");
     engine.authorization = host.MasterAuthorization();
+    engine.party_of = [&host](const std::string& id) {
+      return host.CallerOf({}).PartyOf(id);
+    };
     if (engine.hostname.empty()) engine.hostname = host.options().hostname;
     AddLocalRoutes(host, environment.clock(), [&host]() -> const Api* {
       auto* leader = static_cast<MarathonLeader*>(host.leader());

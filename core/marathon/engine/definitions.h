@@ -10,6 +10,9 @@
 
 namespace quorate::marathon {
 
+// Fills State::sizes after the state was loaded.
+void MeasureDefinitions(State& state);
+
 // Applies `change` to the catalog and drops the versions beyond max_versions.
 // What runs is not affected until Activate.
 void ApplyChange(Context& context, const ChangePtr& change);

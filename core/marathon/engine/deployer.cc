@@ -147,6 +147,7 @@ Deployer::Deployer(Context& context)
       name_servers_(context.clock) {}
 
 void Deployer::Recover() {
+  MeasureDefinitions(context_.state);
   for (const DeploymentOutcome& outcome : context_.state.outcomes) {
     last_version_ = std::max(last_version_, outcome.version);
   }

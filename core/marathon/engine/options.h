@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/budget/shares.h"
 #include "io/clock.h"
 
 namespace quorate::io {
@@ -60,6 +61,12 @@ struct EngineOptions {
 
   // Whether agents with free GPUs are kept for the instances that need some.
   bool restrict_gpu_agents = true;
+  // The limit of DefinitionSizes::total. The history may take about twice as
+  // much.
+  size_t max_definition_bytes = 128 << 20;
+  // Whose share of the connections the checks of an app or pod use. If it is
+  // null, they are not divided.
+  std::function<budget::Party(const std::string& id)> party_of = nullptr;
 };
 
 }  // namespace quorate::marathon

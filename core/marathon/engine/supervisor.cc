@@ -71,6 +71,7 @@ void Supervisor::Evaluate(Workload& workload) {
   if (!workload.deployment_id.empty()) return deployer_.OnEvaluated(workload);
   if (!workload.active && workload.instances.all().empty()) {
     context_.journal.Delete(workload);
+    state.sizes.SetVersions(workload.id, {});
     state.workloads.erase(state.workloads.find(workload.id));
   }
 }

@@ -67,7 +67,8 @@ std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
 Tracker::Tracker(Context& context, Killer& killer, io::Network& network)
     : context_(context),
       killer_(killer),
-      prober_(context.clock, network, context.options.tls_network),
+      prober_(context.clock, network, context.options.tls_network,
+              context.options.party_of),
       monitor_(context.clock, context.random, prober_, *this),
       survey_(context.clock, network, context.state,
               [this](const Instance& instance) {

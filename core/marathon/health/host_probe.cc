@@ -39,7 +39,8 @@ HostProbe::HostProbe(io::Clock& clock, Prober& prober, const Instance& instance,
     probes_.push_back(
         prober.Start({.protocol = ProbeTarget::Protocol::kTcp,
                       .endpoint = endpoint,
-                      .timeout = patience},
+                      .timeout = patience,
+                      .owner = instance.spec->id},
                      /*read_body=*/false, [this](const auto& response) {
                        if (response.ok() || IsRefusal(response.status()))
                          Finish(true);

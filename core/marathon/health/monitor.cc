@@ -77,6 +77,7 @@ class HealthMonitor::Checks {
   void Run(Loop& loop, absl::StatusOr<ProbeTarget> target, bool read_body,
            Prober::Done done) {
     if (!target.ok()) return done(target.status());
+    target->owner = instance_.spec->id;
     loop.probe =
         monitor_.prober_.Start(*std::move(target), read_body, std::move(done));
   }

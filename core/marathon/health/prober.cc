@@ -1,9 +1,11 @@
 #include "core/marathon/health/prober.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/http/client.h"
 #include "core/http/timeout.h"
 
@@ -30,6 +32,7 @@ class Prober::Request final : public Probe {
  public:
   Request(Prober& prober, ProbeTarget target, bool read_body, Done done)
       : prober_(prober),
+        queue_(prober.QueueOf(target.owner)),
         ticket_(prober.next_ticket_++),
         target_(std::move(target)),
         read_body_(read_body),
@@ -42,6 +45,7 @@ class Prober::Request final : public Probe {
   void Connect() {
     connected_ = true;
     ++prober_.connections_;
+    ++queue_.connections;
     stalls_before_ = prober_.CountStalls();
     prober_.WatchForStalls();
     io::Network* network = target_.protocol == ProbeTarget::Protocol::kHttps
@@ -63,7 +67,7 @@ class Prober::Request final : public Probe {
 
  private:
   void Enqueue() {
-    prober_.waiting_.emplace(ticket_, this);
+    queue_.waiting.emplace(ticket_, this);
     prober_.AdmitLater();
   }
 
@@ -117,9 +121,10 @@ class Prober::Request final : public Probe {
   }
 
   void Release() {
-    prober_.waiting_.erase(ticket_);
+    queue_.waiting.erase(ticket_);
     if (!std::exchange(connected_, false)) return;
     --prober_.connections_;
+    --queue_.connections;
     prober_.AdmitLater();
     timeout_.Cancel();
     connector_.reset();
@@ -127,6 +132,7 @@ class Prober::Request final : public Probe {
   }
 
   Prober& prober_;
+  Queue& queue_;
   const uint64_t ticket_;
   const ProbeTarget target_;
   const bool read_body_;
@@ -140,8 +146,12 @@ class Prober::Request final : public Probe {
   std::unique_ptr<http::ClientConnection> client_;
 };
 
-Prober::Prober(io::Clock& clock, io::Network& network, io::Network* tls_network)
-    : clock_(clock), network_(network), tls_network_(tls_network) {}
+Prober::Prober(io::Clock& clock, io::Network& network, io::Network* tls_network,
+               PartyOf party_of)
+    : clock_(clock),
+      network_(network),
+      tls_network_(tls_network),
+      party_of_(std::move(party_of)) {}
 
 std::unique_ptr<Prober::Probe> Prober::Start(ProbeTarget target, bool read_body,
                                              Done done) {
@@ -167,12 +177,38 @@ uint64_t Prober::CountStalls() {
   return stalls_;
 }
 
+Prober::Queue& Prober::QueueOf(const std::string& owner) {
+  budget::Party party;
+  if (party_of_ && !Mutated(NamedBug("marathon.probes_have_no_shares"))) {
+    party = party_of_(owner);
+  }
+  Queue& queue = queues_[party.name];
+  queue.party = std::move(party);
+  return queue;
+}
+
+Prober::Queue* Prober::NextQueue() {
+  Queue* next = nullptr;
+  for (auto& [name, queue] : queues_) {
+    if (!queue.waiting.empty() &&
+        queue.party.MayTake(kMaxConnections,
+                            {queue.connections, connections_}) &&
+        (next == nullptr ||
+         queue.waiting.begin()->first < next->waiting.begin()->first)) {
+      next = &queue;
+    }
+  }
+  return next;
+}
+
 void Prober::AdmitLater() {
-  if (waiting_.empty() || std::exchange(admitting_, true)) return;
+  const bool idle = std::ranges::all_of(
+      queues_, [](const auto& entry) { return entry.second.waiting.empty(); });
+  if (idle || std::exchange(admitting_, true)) return;
   admit_ = clock_.RunAfter(io::Duration::zero(), [this] {
     admitting_ = false;
-    while (!waiting_.empty() && connections_ < kMaxConnections) {
-      waiting_.extract(waiting_.begin()).mapped()->Connect();
+    while (Queue* queue = NextQueue()) {
+      queue->waiting.extract(queue->waiting.begin()).mapped()->Connect();
     }
   });
 }

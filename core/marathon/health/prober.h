@@ -13,6 +13,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/budget/shares.h"
 #include "io/clock.h"
 #include "io/network.h"
 
@@ -25,6 +26,7 @@ struct ProbeTarget {
   std::string host;  // For the Host header.
   std::string path;
   io::Duration timeout{};
+  std::string owner = {};  // The id of the app or pod.
 };
 
 // Empty for TCP.
@@ -37,6 +39,7 @@ struct ProbeResponse {
 class Prober {
  public:
   using Done = std::function<void(const absl::StatusOr<ProbeResponse>&)>;
+  using PartyOf = std::function<budget::Party(const std::string& owner)>;
 
   // Further probes wait, so that checks cannot use up the file descriptors.
   static constexpr size_t kMaxConnections = 512;
@@ -50,7 +53,9 @@ class Prober {
   };
 
   // HTTPS probes fail if `tls_network` is null. The prober outlives its probes.
-  Prober(io::Clock& clock, io::Network& network, io::Network* tls_network);
+  // With `party_of`, each party has a share of the connections.
+  Prober(io::Clock& clock, io::Network& network, io::Network* tls_network,
+         PartyOf party_of = nullptr);
 
   // Calls `done` once, from the event loop. The timeout starts when the probe
   // connects. Without `read_body` the probe ends at the response's header. A
@@ -61,7 +66,15 @@ class Prober {
 
  private:
   class Request;
+  struct Queue {
+    budget::Party party;
+    size_t connections = 0;
+    std::map<uint64_t, Request*> waiting;  // By ticket.
+  };
 
+  Queue& QueueOf(const std::string& owner);
+  // The queue of the oldest probe that may connect now, or null.
+  Queue* NextQueue();
   void AdmitLater();
   // Ticks while probes are open. A tick that is late shows a stall.
   void WatchForStalls();
@@ -71,9 +84,10 @@ class Prober {
   io::Clock& clock_;
   io::Network& network_;
   io::Network* const tls_network_;
+  const PartyOf party_of_;
   size_t connections_ = 0;
   uint64_t next_ticket_ = 0;
-  std::map<uint64_t, Request*> waiting_;  // By ticket.
+  std::map<std::string, Queue> queues_;  // By the party's name.
   bool admitting_ = false;
   io::Timer admit_;
   uint64_t stalls_ = 0;

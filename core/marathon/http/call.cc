@@ -9,6 +9,7 @@
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
 #include "core/marathon/http/responses.h"
+#include "core/marathon/http/shares.h"
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/problem.h"
@@ -150,6 +151,7 @@ absl::StatusOr<Change> Checked(const Call& call, absl::StatusOr<Change> change,
       RETURN_IF_ERROR(CheckKeptVolumes(call.state(), *entry.after));
     }
   }
+  RETURN_IF_ERROR(CheckShares(call, *change, force));
   return change;
 }
 

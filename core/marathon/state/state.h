@@ -13,6 +13,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/marathon/catalog/catalog.h"
+#include "core/marathon/state/definition_sizes.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/reservation.h"
 #include "core/marathon/state/volume_copy.h"
@@ -63,6 +64,9 @@ class State {
   std::map<std::string, std::string> refused_roles;
   std::map<std::string, VolumeCopy, std::less<>> volume_copies;  // By id.
   UnrecordedVolumes unrecorded;
+  DefinitionSizes sizes;
+  // The sizes of the `changes` that this leader has made, by version.
+  std::map<Version, size_t> change_sizes;
 
  private:
   std::unordered_map<std::string, Instance*> by_task_;

@@ -221,6 +221,11 @@ void MarathonFlags::AddLimitFlags(flags::FlagSet* flags) {
             "A change is refused while this many deployments run.")
       .Check(Between(1, 1'000'000));
   flags
+      ->Add(&options_.engine.max_definition_bytes, "max_definition_bytes",
+            "How large all apps, pods and groups may be together. A small app "
+            "counts about 3,000 bytes.")
+      .Check(Between(1 << 20, 2'000'000'000));
+  flags
       ->Add(&options_.engine.max_versions, "zk_max_versions",
             "How many versions of each app, pod and group are kept, in either "
             "store.")
