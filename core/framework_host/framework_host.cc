@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/auth/credentials.h"
+#include "core/auth/request_shares.h"
 #include "core/auth/security.h"
 #include "core/auth/stream_registry.h"
 #include "core/auth/tokens/token_subscriber.h"
@@ -304,7 +305,8 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
                    backup || changes ? Audit::kAlways : Audit::kIfRefused,
                    backup ? "BACKUP" : request.method, request, responder);
     }
-    return std::nullopt;
+    if (realm == auth::Realm::kPublic) return std::nullopt;
+    return requests_.Admit(CallerOf(request).party(), request, responder);
   }
 
   // The guard's refusal, in the framework's own format.
@@ -412,6 +414,10 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   }
 
   void ServeTask(const http::Request& request, http::Responder responder) {
+    if (const auth::Refusal refusal =
+            task_reads_.Admit(CallerOf(request).party(), request, responder)) {
+      return responder.Send(Reworded(*refusal));
+    }
     if (!tasks_) {
       tasks_.emplace(environment_, options_.master, *framework_,
                      [this] { return security_.Authorization(); });
@@ -509,6 +515,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
 
   std::shared_ptr<const rights::Rules> rules_;  // Null without the file.
   auth::StreamRegistry streams_;
+  auth::RequestShares requests_{"open requests", Dispatcher::kMaxRequests};
+  auth::RequestShares task_reads_{"reads of logs and usage",
+                                  TaskProxy::kMaxRequests};
   auth::Security security_;
   std::optional<auth::TokenSubscriber> tokens_;
   http::Server server_;

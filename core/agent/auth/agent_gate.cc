@@ -158,6 +158,12 @@ Refusal AgentGate::CheckRoute(const RouteRule& rule, Request& request,
   if (rule.realm == Realm::kReadWrite) {
     if (auto refusal = guard_.CheckSite(request)) return refusal;
   }
+  auth::RequestShares& shares =
+      absl::StartsWith(rule.path, "/files/download") ? downloads_ : reads_;
+  if (auto refusal =
+          shares.Admit(auth::LoginParty(request), request, responder)) {
+    return refusal;
+  }
   auth::Intent intent{.action = request.method, .object = request.path};
   if (rule.call) {
     call.set_type(*rule.call);
@@ -222,6 +228,10 @@ Refusal AgentGate::CheckCall(Request& request,
     return refusal;
   }
   if (auto refusal = guard_.CheckSite(request)) return refusal;
+  if (auto refusal =
+          calls_.Admit(auth::LoginParty(request), request, responder)) {
+    return refusal;
+  }
   const Call* call = parse();
   if (call == nullptr || !call->has_type()) return std::nullopt;
   const CallRule* rule = FindCallRule(call->type());

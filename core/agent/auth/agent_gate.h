@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/auth/intents.h"
+#include "core/auth/request_shares.h"
 #include "core/auth/security.h"
 #include "core/auth/token.h"
 #include "core/http/router.h"
@@ -69,6 +70,10 @@ class AgentGate {
   auth::HttpGuard& guard_;
   const Inventory inventory_;
   const std::function<bool()> recovering_;
+  // Each is as large as the smallest pool that its requests can fill.
+  auth::RequestShares downloads_{"downloads", 100};
+  auth::RequestShares calls_{"open calls", 256};
+  auth::RequestShares reads_{"open requests", 1000};
   TicketGuard* tickets_ = nullptr;
 };
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/scheduler.pb.h"
@@ -13,6 +14,7 @@
 #include "core/master/auth/access_table.h"
 #include "core/master/auth/operator_intent.h"
 #include "core/master/state/context.h"
+#include "core/master/state/limits.h"
 
 namespace quorate::master {
 namespace {
@@ -143,6 +145,21 @@ Gate::Refusal RequireSmallBody(const Request& head) {
 
 }  // namespace
 
+MasterGate::MasterGate(Context& context)
+    : context_(context),
+      scheduler_calls_("open calls of schedulers", kMaxFrameworks),
+      others_(
+          "open requests",
+          std::max<size_t>(
+              1000, context.options.max_operator_event_stream_subscribers)) {}
+
+auth::RequestShares& MasterGate::SharesFor(absl::string_view path) {
+  if (path == "/api/v1/scheduler") return scheduler_calls_;
+  if (absl::StartsWith(path, "/files/download")) return downloads_;
+  return absl::StartsWith(path, "/ui/") && path != "/ui/events" ? page_reads_
+                                                                : others_;
+}
+
 Gate::Refusal MasterGate::CheckHead(const http::Router& router, Request head) {
   const std::optional<std::string> path = router.Match(head.path);
   const RouteRule* rule =
@@ -166,6 +183,11 @@ Gate::Refusal MasterGate::CheckRoute(const RouteInfo& route, Request& request,
   if (rule->realm == Realm::kPublic) return std::nullopt;
   if (rule->realm != Realm::kReadOnly) {
     if (auto refusal = guard.CheckSite(request)) return refusal;
+  }
+  if (auto refusal =
+          SharesFor(rule->path)
+              .Admit(auth::LoginParty(request), request, responder)) {
+    return refusal;
   }
   if (rule->realm != Realm::kFrameworks) guard.WatchStream(request, responder);
 

@@ -7,6 +7,7 @@
 #ifndef QUORATE_CORE_MASTER_AUTH_MASTER_GATE_H_
 #define QUORATE_CORE_MASTER_AUTH_MASTER_GATE_H_
 
+#include "core/auth/request_shares.h"
 #include "core/http/router.h"
 #include "core/master/http/dispatch.h"
 
@@ -17,7 +18,7 @@ struct Context;
 class MasterGate final : public Gate {
  public:
   // `context` outlives the gate, and has its `security` set.
-  explicit MasterGate(Context& context) : context_(context) {}
+  explicit MasterGate(Context& context);
 
   // For http::Server::CheckHeads: authenticates a request before its body.
   Refusal CheckHead(const http::Router& router, http::Request head);
@@ -34,7 +35,14 @@ class MasterGate final : public Gate {
                              http::Responder& responder) override;
 
  private:
+  auth::RequestShares& SharesFor(absl::string_view path);
+
   Context& context_;
+  // Each is as large as the smallest pool that its requests can fill.
+  auth::RequestShares downloads_{"downloads", 100};
+  auth::RequestShares page_reads_{"reads of pages and sandboxes", 256};
+  auth::RequestShares scheduler_calls_;
+  auth::RequestShares others_;
 };
 
 }  // namespace quorate::master
