@@ -26,6 +26,7 @@ struct Job {
   std::optional<Schedule> schedule;  // Absent for a dependent job.
   std::optional<Millis> epsilon;
   Constraints constraints;
+  size_t bytes = 0;  // SizeOf the definition, as JobTable has counted it.
 
   absl::Status Compile();
 
@@ -51,6 +52,12 @@ struct Job {
   // The oldest queued run, unless it has to wait for a running one; or null.
   const Run* NextToLaunch() const;
 };
+
+// An estimate of the memory that a definition takes.
+inline size_t SizeOf(const JobDefinition& job, const Constraints& compiled) {
+  // A copy has no spare capacity, which depends on how the original was built.
+  return JobDefinition(job).SpaceUsedLong() + compiled.CompiledBytes();
+}
 
 inline bool IsFinal(Run::State state) { return state >= Run::SUCCEEDED; }
 

@@ -75,6 +75,7 @@ absl::Status JobTable::LoadJob(const store::State& state,
   for (const std::string& parent : job.definition.parents()) {
     children_[parent].insert(name);
   }
+  Measure(job);
   agenda_.Update(job);
   return absl::OkStatus();
 }
@@ -123,12 +124,19 @@ Job& JobTable::Define(JobDefinition definition) {
   job.definition = std::move(definition);
   const absl::Status compiled = job.Compile();
   CHECK(compiled.ok()) << compiled;
+  Measure(job);
   for (const std::string& parent : job.definition.parents()) {
     children_[parent].insert(job.name());
   }
   changes_.Put(kJobPrefix + job.name(), job.definition.SerializeAsString());
   SaveState(job);
   return job;
+}
+
+void JobTable::Measure(Job& job) {
+  bytes_ -= job.bytes;
+  job.bytes = SizeOf(job.definition, job.constraints);
+  bytes_ += job.bytes;
 }
 
 void JobTable::Unlink(const Job& job) {
@@ -142,6 +150,7 @@ void JobTable::Unlink(const Job& job) {
 void JobTable::Erase(Job& job) {
   const std::string name = job.name();
   CHECK(!children_.contains(name)) << name;
+  bytes_ -= job.bytes;
   Unlink(job);
   for (const auto* runs : {&job.open_runs, &job.history}) {
     for (const auto& [number, run] : *runs) {

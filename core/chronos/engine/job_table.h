@@ -37,6 +37,7 @@ class JobTable {
   store::Transaction TakeChanges();
 
   const std::map<std::string, Job>& jobs() const { return jobs_; }
+  size_t bytes() const { return bytes_; }  // The sum of Job::bytes.
   // Null if there is no such job.
   Job* Find(const std::string& name);
   const Job* Find(const std::string& name) const;
@@ -71,8 +72,10 @@ class JobTable {
   absl::Status LoadJob(const store::State& state, const std::string& name,
                        const std::string& definition);
   void Unlink(const Job& job);
+  void Measure(Job& job);
 
   std::map<std::string, Job> jobs_;
+  size_t bytes_ = 0;
   std::map<std::string, std::set<std::string>> children_;
   std::map<std::string, std::string> orphans_;
   std::string framework_id_;

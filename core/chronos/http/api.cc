@@ -19,6 +19,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/logging.h"
 #include "core/chronos/http/authorization.h"
+#include "core/chronos/http/shares.h"
 #include "core/chronos/http/views.h"
 #include "core/chronos/job/job_lint.h"
 #include "core/chronos/job/job_reader.h"
@@ -114,6 +115,7 @@ Result PutJob(const Call& call, bool dependent) {
                   : "'parents': post a job with parents to "
                     "/v1/scheduler/dependency");
   }
+  RETURN_IF_ERROR(CheckShares(call.caller, call.engine.table(), *job));
   const std::string name = job->name();
   std::vector<std::string> warnings = LintJob(*job);
   absl::StatusOr<PostedCounters> counters = PostedCounters();

@@ -44,6 +44,14 @@ bool Constraints::Rule::Matches(const AgentAttribute& candidate) const {
           absl::SimpleAtod(candidate.value, &actual) && wanted == actual);
 }
 
+size_t Constraints::CompiledBytes() const {
+  size_t bytes = 0;
+  for (const Rule& rule : rules_) {
+    if (rule.pattern) bytes += 1024 + size_t{16} * rule.pattern->ProgramSize();
+  }
+  return bytes;
+}
+
 bool Constraints::Allow(const std::vector<AgentAttribute>& attributes) const {
   return std::all_of(rules_.begin(), rules_.end(), [&](const Rule& rule) {
     return rule.negated != std::any_of(attributes.begin(), attributes.end(),

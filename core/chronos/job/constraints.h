@@ -32,6 +32,8 @@ class Constraints {
   // A pattern must match the whole value. An agent that lacks the attribute
   // satisfies UNLIKE and fails EQUALS and LIKE.
   bool Allow(const std::vector<AgentAttribute>& attributes) const;
+  // An estimate of the memory of the compiled patterns.
+  size_t CompiledBytes() const;
 
  private:
   struct Rule {
