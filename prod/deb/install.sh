@@ -9,7 +9,7 @@ MANIFEST=$ROOT/usr/local/share/quorate/files
 PROGRAMS=usr/local/libexec/quorate
 # Restarting the load balancer or the name server would drop requests, and
 # restarting mesos-containers would kill every task.
-RESTARTED="mesos-master mesos-agent marathon chronos"
+RESTARTED="mesos-master mesos-agent mesos-renew marathon chronos"
 RELOADED="marathon-haproxy marathon-dns"
 
 usage() {

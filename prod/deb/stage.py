@@ -10,7 +10,7 @@ from prod.manual import formats, help_text
 # Package to the files that it takes from prod/deb/systemd.
 _SERVICES = {
     "quorate": ("mesos-master.*", "mesos-agent.*", "mesos-containers.service",
-                "mesos.default", "system-slice.conf"),
+                "mesos-renew.service", "mesos.default", "system-slice.conf"),
     "quorate-marathon": ("marathon.*",),
     "quorate-chronos": ("chronos.*",),
     "quorate-haproxy": ("marathon-haproxy.*",),

@@ -16,8 +16,9 @@ SERVICES = {"mesos-master": "mesos", "mesos-agent": "root",
             "marathon-haproxy": "marathon-haproxy",
             "marathon-dns": "marathon-dns"}
 UNITS = " ".join(SERVICES)
-NAMES = ("quorate", "quorate-chronos", "quorate-cluster", "quorate-dns",
-         "quorate-haproxy", "quorate-marathon", "quorate-monitoring")
+NAMES = ("quorate", "quorate-all", "quorate-chronos", "quorate-cluster",
+         "quorate-dns", "quorate-haproxy", "quorate-marathon",
+         "quorate-monitoring")
 # Half in conffiles and half in files of the operator's own.
 CONFIGURE = """
 printf 'MESOS_IP=IP\\nMESOS_HOSTNAME=IP\\n' >> /etc/default/mesos
