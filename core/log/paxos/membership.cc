@@ -318,7 +318,13 @@ void Membership::Finish(absl::Status status, Output* out) {
 }
 
 void Membership::Prepare(io::Instant now, Output* out) {
-  for (const Member& member : pending_->target.members()) {
+  for (Member& member : *pending_->target.mutable_members()) {
+    // The request may have preceded the new replica's first report. Without a
+    // declared quorum, this address is how the members find it.
+    const auto peer = peers_.find(member.id());
+    if (options_.declared_quorum == 0 && peer != peers_.end()) {
+      member.set_address(peer->second.report.address);
+    }
     if (promised_.count(member.id()) == 0) {
       out->ask_promise.push_back(member.id());
     }
