@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
+#include "core/client/refusal.h"
 
 namespace quorate::cli {
 namespace {
@@ -91,7 +92,9 @@ void Survey::OnAnswer(const io::Endpoint& master,
   Question& question = questions_.at(master);
   question.answered = true;
   absl::StatusOr<json::Value> quorum = ParseAnswer(response);
-  question.report.status = quorum.status();
+  question.report.status = quorum.ok()
+                               ? absl::OkStatus()
+                               : client::WithCause(quorum.status(), response);
   if (!quorum.ok()) return FinishIfDone(false);
   question.report.text = response->body;
   question.report.quorum = *std::move(quorum);
@@ -168,8 +171,18 @@ absl::Status NoLeader(const std::vector<StatusReport>& reports) {
                     : problems.empty()  ? "follows"
                                         : Printable(problems.front().what));
   }
-  if (!any) text.replace(0, text.find('\n'), "no master answers");
-  return absl::UnavailableError(text);
+  if (any) return absl::UnavailableError(text);
+  const bool refused =
+      std::ranges::any_of(reports, [](const StatusReport& report) {
+        return client::IsDenied(report.status);
+      });
+  text.replace(0, text.find('\n'),
+               refused
+                   ? "the masters need a login that is in their --credentials"
+                   : "no master answers");
+  if (!refused) return absl::UnavailableError(text);
+  return client::WithCause(absl::UnauthenticatedError(text),
+                           http::Response{.status = 401});
 }
 
 }  // namespace quorate::cli

@@ -73,6 +73,7 @@ void Framework::Read(const Field& in) {
   in.Required("name", name);
   in.Optional("pid", pid);
   in.Optional("webui_url", webui_url);
+  in.Optional("principal", principal);
   in.Optional("roles", roles);
   if (roles.empty()) in.Optional("role", roles.emplace_back("*"));
 }
@@ -80,6 +81,7 @@ void Framework::Read(const Field& in) {
 void FrameworkAddress::Read(const Field& in) {
   in.Required("framework_info.name", name);
   in.Optional("framework_info.webui_url", webui_url);
+  in.Optional("framework_info.principal", principal);
 }
 
 void FrameworkList::Read(const Field& in) {

@@ -85,6 +85,7 @@ struct Framework {
   std::string pid;  // Only with a v0 driver.
   std::string webui_url;
   std::vector<std::string> roles;  // Never empty.
+  std::string principal;
 
   void Read(const Field& in);
 };
@@ -92,6 +93,7 @@ struct Framework {
 struct FrameworkAddress {
   std::string name;
   std::string webui_url;
+  std::string principal;
 
   void Read(const Field& in);
 };

@@ -28,6 +28,16 @@ void Secret::Read(const Field& in) {
 
 void SecretList::Read(const Field& in) { in.Required("secrets", secrets); }
 
-void Rekeying::Read(const Field& in) { in.Required("rekeyed", rekeyed); }
+void Rekeying::Read(const Field& in) {
+  in.Required("rekeyed", rekeyed);
+  in.Optional("remaining", remaining);
+}
+
+void AgentTicket::Read(const Field& in) {
+  in.Required("ticket", ticket);
+  in.Required("use_login", use_login);
+  in.Required("agent", agent);
+  in.Required("container", container);
+}
 
 }  // namespace quorate::client

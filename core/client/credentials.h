@@ -38,6 +38,18 @@ struct TokenList {
   void Read(const Field& in);
 };
 
+struct AgentTicket {
+  static constexpr char kSubject[] = "the master's ticket";
+
+  std::string ticket;  // Empty if the agent needs none.
+  // The masters have no logins, so the caller's own is meant for the agent.
+  bool use_login = false;
+  std::string agent;      // "10.0.0.2:5051"
+  std::string container;  // "parent.child", for `mesos exec`.
+
+  void Read(const Field& in);
+};
+
 struct Secret {
   std::string name;
   std::string updated;
@@ -61,6 +73,7 @@ struct Rekeying {
   static constexpr char kSubject[] = "the master's answer about the keys";
 
   int64_t rekeyed = 0;
+  int64_t remaining = 0;
 
   void Read(const Field& in);
 };

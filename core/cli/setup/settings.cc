@@ -245,4 +245,26 @@ std::string FrameworkUrl(const json::Value& answer, absl::string_view name) {
   return named.size() == 1 ? named.front().webui_url : "";
 }
 
+absl::StatusOr<std::string> TrustedFrameworkUrl(const json::Value& answer,
+                                                absl::string_view name,
+                                                bool sends_login) {
+  const auto list = client::As<client::FrameworkList>(answer);
+  std::vector<std::string> urls;
+  std::string stranger;
+  for (const client::FrameworkAddress& each : list.frameworks) {
+    if (!client::IsNameOf(each.name, name) || each.webui_url.empty()) continue;
+    if (each.principal == name) {
+      urls.push_back(each.webui_url);
+    } else if (!each.principal.empty()) {
+      stranger = each.principal;
+    }
+  }
+  if (!urls.empty()) return urls.size() == 1 ? urls.front() : "";
+  if (!sends_login || stranger.empty()) return FrameworkUrl(answer, name);
+  return absl::PermissionDeniedError(absl::StrCat(
+      "the framework named ", name, " has the principal '",
+      flags::Printable(stranger), "' instead of '", name,
+      "', so it gets your login only if you name it with --", name));
+}
+
 }  // namespace quorate::cli

@@ -106,6 +106,20 @@ void ExecClient::Resize(io::WindowSize size) {
   if (input_ != nullptr) input_->Send(io);
 }
 
+// The answer does not matter: the next ticket is another attempt, and the end
+// of the session is reported.
+void ExecClient::Prolong(std::string authorization) {
+  if (authorization == options_.authorization) return;
+  options_.authorization = std::move(authorization);
+  Call call;
+  call.set_type(Call::GET_HEALTH);
+  prolongation_.emplace(
+      environment_.clock(), environment_.network(), options_.agent,
+      http::ClientOptions{.connect_timeout = options_.timeout});
+  prolongation_->Send(Authorized(OperatorRequest(call), options_.authorization),
+                      [](const auto&) {});
+}
+
 void ExecClient::OnData(absl::string_view bytes) {
   if (response_.status != 200) return absl::StrAppend(&response_.body, bytes);
   bool parsed = true;

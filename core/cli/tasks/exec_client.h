@@ -49,6 +49,8 @@ class ExecClient {
   // Empty `bytes` are end-of-file. False: wait for on_writable.
   bool Write(absl::string_view bytes);
   void Resize(io::WindowSize size);
+  // Shows the agent a newer ticket, without which it would end the command.
+  void Prolong(std::string authorization);
 
  private:
   void OnHead(const http::Response& head);
@@ -59,11 +61,12 @@ class ExecClient {
   void Finish(const absl::StatusOr<int>& result);
 
   io::Environment& environment_;
-  const Options options_;
+  Options options_;
   const Callbacks callbacks_;
   const mesos::v1::ContainerID id_;
   const std::string agent_name_;
   std::unique_ptr<http::ClientConnection> connection_;
+  std::optional<http::ClientConnection> prolongation_;
   std::unique_ptr<InputUpload> input_;
   http::Response response_;  // With a body only if it is a refusal.
   http::RecordDecoder decoder_;

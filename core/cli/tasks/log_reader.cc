@@ -100,13 +100,18 @@ void LogReader::Ask(const http::Request& request,
         if (response.ok() &&
             (response->status == 200 || response->status == 404)) {
           last_reply_ = clock_.Now();
+          rejections_ = 0;
           return on_response(response->status == 200 ? &*response : nullptr);
         }
         const absl::Status status = ParseReply(agent_name_, response, nullptr);
         const bool may_pass = absl::IsUnavailable(status) ||
                               (response.ok() && response->status == 502);
-        if (!options_.follow || !may_pass ||
-            clock_.Now() - last_reply_ > kAgentPatience) {
+        // A ticket ends when its agent restarts, or while a pager blocks.
+        const bool awaits_ticket =
+            !relay_query_ && response.ok() && response->status == 401 &&
+            ++rejections_ * kPollInterval < kAgentPatience;
+        if (!awaits_ticket && (!options_.follow || !may_pass ||
+                               clock_.Now() - last_reply_ > kAgentPatience)) {
           return callbacks_.on_done(status);
         }
         timer_ = clock_.RunAfter(kPollInterval,

@@ -10,6 +10,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/api/agent.pb.h"
 #include "core/cli/tasks/task_lookup.h"
@@ -49,6 +50,10 @@ class LogReader {
 
   // Makes a reader that follows through a relay read what is left, and end.
   void OnTaskEnded() { task_ended_ = true; }
+  // Replaces Options::authorization, for example with a newer ticket.
+  void set_authorization(std::string value) {
+    options_.authorization = std::move(value);
+  }
 
  private:
   using Reply = mesos::v1::agent::Response;
@@ -86,7 +91,7 @@ class LogReader {
 
   io::Clock& clock_;
   const FoundTask task_;
-  const Options options_;
+  Options options_;
   const Callbacks callbacks_;
   const std::string agent_name_;
   http::ClientConnection agent_;
@@ -97,6 +102,7 @@ class LogReader {
   bool task_ended_ = false;
   bool last_round_;
   uint64_t rounds_ = 0;
+  int rejections_ = 0;  // Answers with status 401 since the last good one.
   io::Instant last_reply_;
   io::Timer timer_;
 };

@@ -118,12 +118,18 @@ void Exporter::ReadAgentFlags() {
 }
 
 // Completes `record` with the server's flags and, if it has none, its version.
-void Exporter::ReadServer(const Origin& origin, Value record) {
+void Exporter::ReadServer(const Origin& origin, Value record, bool may_relay) {
   const std::string object = absl::StrCat(
       "the flags of ", record["type"].AsString(), " ", origin.Url());
   const auto server =
       std::make_shared<Value>(With(record, "address", Value(origin.Url())));
-  Queue& queue = NewQueue({{origin}, options_.cluster.masters.authorization});
+  // An agent gets no login from a cluster whose master can vouch for the
+  // caller.
+  const std::string& login = options_.cluster.masters.authorization;
+  const bool is_relayed =
+      may_relay && !login.empty() && record["type"].AsString() == "agent";
+  Queue& queue =
+      NewQueue({{is_relayed ? first_client_.origin() : origin}, login});
   const auto take = [server](absl::string_view body, const char* key) {
     const absl::StatusOr<Value> answer = json::Parse(body);
     if (!answer.ok() || (*answer)[key].is_null()) {
@@ -133,16 +139,24 @@ void Exporter::ReadServer(const Origin& origin, Value record) {
     *server = With(*server, key, (*answer)[key]);
     return absl::OkStatus();
   };
-  if (record["version"].is_null()) {
+  if (record["version"].is_null() && !is_relayed) {
     Push(queue, {object, "/version", [take](absl::string_view body) {
                    return take(body, "version");
                  }});
   }
-  Push(queue, {object, "/flags", [this, server, take](absl::string_view body) {
-                 RETURN_IF_ERROR(take(body, "flags"));
-                 export_.servers.push_back(std::move(*server));
-                 return absl::OkStatus();
-               }});
+  Read flags{object, "/flags", [this, server, take](absl::string_view body) {
+               RETURN_IF_ERROR(take(body, "flags"));
+               export_.servers.push_back(std::move(*server));
+               return absl::OkStatus();
+             }};
+  if (is_relayed) {
+    flags.target = "/ui/agent/flags?agent_id=" +
+                   http::PercentEncode(record["id"].AsString());
+    flags.if_missing = [this, origin, record] {
+      ReadServer(origin, record, /*may_relay=*/false);
+    };
+  }
+  Push(queue, std::move(flags));
 }
 
 // Returns the framework that has an address of `service`, or else the only one
@@ -164,7 +178,13 @@ const Value* Exporter::FindFramework(absl::string_view name, Service& service) {
     }
   }
   if (named.size() == 1 && service.origins.empty()) {
-    service.origins = origins_of(*named[0]);
+    // Any framework may take this name, and would get the login.
+    const std::string principal =
+        client::As<client::Framework>(*named[0]).principal;
+    if (service.authorization.empty() || principal.empty() ||
+        principal == name) {
+      service.origins = origins_of(*named[0]);
+    }
   }
   if (!named.empty() && service.origins.empty()) {
     Omit(name, absl::StrCat("its address is not known; name it with --", name));

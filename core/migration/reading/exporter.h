@@ -66,7 +66,8 @@ class Exporter {
   void ReadInstances(Queue& queue);
   void ReadChronos();
   void ReadAgentFlags();
-  void ReadServer(const Origin& origin, json::Value record);
+  void ReadServer(const Origin& origin, json::Value record,
+                  bool may_relay = true);
   const json::Value* FindFramework(absl::string_view name, Service& service);
 
   Queue& NewQueue(Service service);

@@ -17,6 +17,7 @@
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/exec_command.h"
 #include "prod/cmd/mesos/hosts_command.h"
+#include "prod/cmd/mesos/login_command.h"
 #include "prod/cmd/mesos/logs_command.h"
 #include "prod/cmd/mesos/migrate/export_command.h"
 #include "prod/cmd/mesos/migrate/migrate_command.h"
@@ -65,6 +66,7 @@ constexpr Command kCommands[] = {
     {"secret", "sets, lists and deletes the secrets of tasks", RunSecretCommand},
 
     {"the cluster"},
+    {"login", "gives this machine a profile for a secured cluster", LogIn},
     {"status", "all servers and their problems on one screen", ShowStatus},
     {"quorum", "the health of each master, with advice", ShowQuorum},
     {"masters", "the masters that answer, and the leader", ShowMasters},

@@ -17,10 +17,15 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/api/nested_calls.h"
 #include "core/cli/tasks/exec_client.h"
 #include "core/cli/workloads/line_splitter.h"
 #include "core/cli/workloads/task_selection.h"
+#include "core/client/refusal.h"
 #include "core/marathon/json/object.h"
+#include "io/status_macros.h"
+#include "prod/cmd/mesos/agent_login.h"
 #include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/cmd/mesos/names.h"
 #include "prod/runtime/posix.h"
@@ -71,6 +76,24 @@ absl::StatusOr<std::string> ReadStandardInput() {
   return input;
 }
 
+absl::StatusOr<cli::FoundTask> Locate(const cli::TaskSummary& task,
+                                      const AgentLogin& login) {
+  if (task.location) return *task.location;
+  if (!login.answer()) {
+    return absl::UnavailableError(
+        "the task's agent is not registered with the leading master");
+  }
+  const auto agent = io::ParseEndpoint(login.answer()->agent);
+  if (!agent.ok()) return agent.status();
+  cli::FoundTask found{.agent = *agent};
+  const std::vector<std::string> ids =
+      absl::StrSplit(login.answer()->container, '.');
+  found.container.set_value(ids.front());
+  for (size_t i = 1; i < ids.size(); ++i)
+    found.container = api::ChildId(found.container, ids[i]);
+  return found;
+}
+
 class ExecCommand {
  public:
   explicit ExecCommand(Session& session) : session_(session) {
@@ -89,45 +112,77 @@ class ExecCommand {
   }
 
   [[noreturn]] void Run() {
-    const cli::FoundTask task = ChooseTask();
-    const char* term = std::getenv("TERM");
-    if (tty_ && interactive_) MakeTerminalRaw();
-    const int status =
-        session_.Check(session_.Await<absl::StatusOr<int>>([&](auto done) {
-          client_.emplace(
-              session_.environment(),
-              cli::ExecClient::Options{
-                  .agent = task.agent,
-                  .parent = task.container,
-                  .arguments = command_,
-                  .interactive = interactive_,
-                  .terminal =
-                      tty_ ? std::optional(TerminalSize()) : std::nullopt,
-                  .term = term != nullptr ? term : "xterm",
-                  .timeout = session_.timeout(),
-                  .authorization = session_.authorization()},
-              cli::ExecClient::Callbacks{
-                  .on_output = [this](auto to,
-                                      auto bytes) { OnOutput(to, bytes); },
-                  .on_writable = [this] { ReadInput(); },
-                  .on_done = done});
-        }));
+    const cli::TaskSummary task = ChooseTask();
+    const int status = session_.Check(RunIn(task));
     const int code = WIFEXITED(status) ? WEXITSTATUS(status)
                                        : kSignalBase + WTERMSIG(status);
     if (session_.json()) {
       PrintAsJson("stdout", lines_[0].Flush());
       PrintAsJson("stderr", lines_[1].Flush());
       session_.Print(marathon::ObjectText([&](marathon::ObjectWriter& out) {
-        out.Put("task", task.task.task_id().value()).Put("exitStatus", code);
+        out.Put("task", task.id).Put("exitStatus", code);
       }));
     }
     session_.Exit(code);
   }
 
  private:
-  cli::FoundTask ChooseTask() {
-    cli::Selection selection = session_.Check(SelectAtMasters(
-        session_, session_.Check(FetchState(session_)), query_));
+  absl::StatusOr<int> RunIn(const cli::TaskSummary& task) {
+    AgentLogin login(
+        session_,
+        absl::StrCat("/tickets/exec?task_id=", http::PercentEncode(task.id),
+                     "&framework_id=",
+                     task.location
+                         ? http::PercentEncode(
+                               task.location->task.framework_id().value())
+                         : ""));
+    RETURN_IF_ERROR(login.Renew());
+    const cli::FoundTask location = session_.Check(Locate(task, login));
+    const char* term = std::getenv("TERM");
+    if (tty_ && interactive_) MakeTerminalRaw();
+    client_.emplace(
+        session_.environment(),
+        cli::ExecClient::Options{
+            .agent = location.agent,
+            .parent = location.container,
+            .arguments = command_,
+            .interactive = interactive_,
+            .terminal = tty_ ? std::optional(TerminalSize()) : std::nullopt,
+            .term = term != nullptr ? term : "xterm",
+            .timeout = session_.timeout(),
+            .authorization = login.authorization()},
+        cli::ExecClient::Callbacks{
+            .on_output = [this](auto to, auto bytes) { OnOutput(to, bytes); },
+            .on_writable = [this] { ReadInput(); },
+            .on_done =
+                [this](const auto& end) {
+                  if (!result_) result_ = end;
+                }});
+    while (!result_) {
+      session_.loop().RunOnce();
+      if (!login.due()) continue;
+      // The last ticket outlasts a failover of the masters.
+      if (absl::Status renewed = login.Renew(); client::IsDenied(renewed))
+        return renewed;
+      client_->Prolong(login.authorization());
+    }
+    return *result_;
+  }
+
+  // The masters hide a team's task if others have the same user.
+  absl::StatusOr<cli::Selection> Select() {
+    auto selection =
+        SelectAtMasters(session_, session_.Check(FetchState(session_)), query_);
+    if (!absl::IsNotFound(selection.status()) || !query_.framework.empty() ||
+        session_.authorization().empty()) {
+      return selection;
+    }
+    const auto known = SelectAtFrameworks(session_, query_.task);
+    return known.ok() && !known->tasks.empty() ? known : selection;
+  }
+
+  cli::TaskSummary ChooseTask() {
+    cli::Selection selection = session_.Check(Select());
     if (!container_.empty()) {
       std::erase_if(selection.tasks, [this](const cli::TaskSummary& task) {
         return cli::OriginOf(task.id).container != container_;
@@ -137,16 +192,12 @@ class ExecCommand {
             absl::StrCat(query_.task, " has no container '", container_, "'"));
       }
     }
-    const cli::TaskSummary task = session_.Check(cli::TaskToEnter(selection));
-    if (!task.location) {
-      session_.Fail(
-          "the task's agent is not registered with the leading master");
-    }
+    cli::TaskSummary task = session_.Check(cli::TaskToEnter(selection));
     // A script reads the command's own standard error.
     if (task.id != query_.task && isatty(STDERR_FILENO) != 0) {
       session_.Note(task.Sentence());
     }
-    return *task.location;
+    return task;
   }
 
   // Every key, Ctrl-C too, then goes to the remote terminal.
@@ -205,6 +256,7 @@ class ExecCommand {
   std::vector<std::string> command_;
 
   std::optional<cli::ExecClient> client_;
+  std::optional<absl::StatusOr<int>> result_;
   cli::LineSplitter lines_[2];  // Of stdout and stderr.
   std::unique_ptr<io::WorkQueue> work_queue_;
   bool reading_ = false;  // A read is under way, or the input has ended.

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,7 +18,9 @@
 #include "core/cli/tasks/log_reader.h"
 #include "core/cli/workloads/line_splitter.h"
 #include "core/cli/workloads/task_selection.h"
+#include "core/client/refusal.h"
 #include "core/marathon/json/object.h"
+#include "prod/cmd/mesos/agent_login.h"
 #include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/cmd/mesos/names.h"
 
@@ -71,7 +74,10 @@ class LogsCommand {
     prefixes_ = tasks.size() > 1 || (follow_ && !owner_.empty());
     for (const cli::TaskSummary& task : tasks) {
       Start(task, tail_);
-      while (!follow_ && Reap()) session_.loop().RunOnce();
+      while (!follow_ && Reap()) {
+        session_.loop().RunOnce();
+        RenewTickets();
+      }
     }
     // A prefix may come to match other tasks.
     if (owner_.empty() && !tasks.empty()) query_.task = tasks.front().id;
@@ -104,11 +110,19 @@ class LogsCommand {
     }
     if (!uses_masters_ && !absl::IsInvalidArgument(selection.status()) &&
         query_.framework.empty()) {
-      absl::StatusOr<cli::Selection> known = SelectAtFrameworks();
+      absl::StatusOr<cli::Selection> known =
+          SelectAtFrameworks(session_, query_.task);
+      if (known.ok() && known->owner.empty() && known->tasks.empty() &&
+          seen_.empty()) {
+        known = absl::NotFoundError(absl::StrCat(
+            cli::OriginOf(query_.task).owner, " no longer has this task"));
+      }
       uses_frameworks_ |= known.ok();
       // The masters' error is the better one unless a framework has answered.
       if (known.ok() || selection.status().message().empty() ||
-          absl::IsInvalidArgument(known.status())) {
+          absl::IsInvalidArgument(known.status()) ||
+          (absl::IsNotFound(known.status()) &&
+           client::IsDenied(selection.status()))) {
         selection = std::move(known);
       }
     }
@@ -120,20 +134,19 @@ class LogsCommand {
     return selection;
   }
 
-  absl::StatusOr<cli::Selection> SelectAtFrameworks() {
-    const std::string owner = cli::OriginOf(query_.task).owner;
-    const auto workload =
-        FindWorkload(session_, owner.empty() ? query_.task : owner);
-    if (!workload.ok()) return workload.status();
-    const absl::StatusOr<json::Value> answer = FetchTasks(session_, *workload);
-    if (!answer.ok()) return answer.status();
-    std::vector<cli::TaskSummary> tasks =
-        cli::TasksInAnswer(*answer, workload->summary);
-    if (owner.empty()) return cli::Selection{workload->FullName(), tasks};
-    std::erase_if(tasks,
-                  [this](const auto& task) { return task.id != query_.task; });
-    if (!tasks.empty() || !seen_.empty()) return cli::Selection{"", tasks};
-    return absl::NotFoundError(absl::StrCat(owner, " no longer has this task"));
+  // Keeps the tickets of the readers current. While the masters give none, the
+  // last ones serve.
+  void RenewTickets() {
+    for (Copy& copy : copies_) {
+      if (!copy.reader || !copy.task.location) continue;
+      AgentLogin& login = logins_.at(copy.task.agent_id);
+      if (login.due()) {
+        const absl::Status renewed = login.Renew();
+        if (client::IsDenied(renewed)) session_.Fail(renewed.message());
+        if (absl::IsUnavailable(renewed)) return;
+      }
+      copy.reader->set_authorization(login.authorization());
+    }
   }
 
   void Start(const cli::TaskSummary& task, std::optional<uint64_t> tail) {
@@ -149,15 +162,26 @@ class LogsCommand {
   // Reads from the agent if its address is known, and else through a framework.
   void Read(Copy& copy) {
     const cli::TaskSummary& task = copy.task;
-    const cli::LogReader::Options options = {follow_ && !task.has_ended(),
-                                             copy.tail, session_.timeout(),
-                                             session_.authorization()};
+    cli::LogReader::Options options = {follow_ && !task.has_ended(), copy.tail,
+                                       session_.timeout(),
+                                       session_.authorization()};
     const cli::LogReader::Callbacks callbacks = {
         [this, &copy](Stream stream, absl::string_view bytes) {
           OnOutput(copy, stream, bytes);
         },
         [&copy](const absl::Status& status) { copy.result = status; }};
     if (task.location) {
+      AgentLogin& login =
+          logins_
+              .try_emplace(task.agent_id, session_,
+                           "/tickets/logs?agent_id=" +
+                               http::PercentEncode(task.agent_id))
+              .first->second;
+      if (const absl::Status renewed = login.Renew(); !renewed.ok()) {
+        copy.result = renewed;
+        return;
+      }
+      options.authorization = login.authorization();
       copy.reader.emplace(session_.environment(), *task.location, options,
                           callbacks);
     } else if (Session::Client* relay =
@@ -246,6 +270,7 @@ class LogsCommand {
       session_.Sleep(
           std::max<io::Duration>(std::chrono::milliseconds(500), 10 * took));
       if (!Reap() && owner_.empty() && !seen_.empty()) return;
+      RenewTickets();
       const io::Instant start = session_.loop().Now();
       const absl::StatusOr<cli::Selection> selection = Select();
       took = selection.ok() ? session_.loop().Now() - start : io::Duration();
@@ -280,6 +305,7 @@ class LogsCommand {
   bool uses_frameworks_ = false;
   bool prefixes_ = false;
   std::set<std::string> seen_;
+  std::map<std::string, AgentLogin> logins_;  // By agent id.
   std::list<Copy> copies_;
   int failures_ = 0;
 };

@@ -150,6 +150,20 @@ absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
                                           workload->FullName(), "' tells why"));
 }
 
+absl::StatusOr<cli::Selection> SelectAtFrameworks(Session& session,
+                                                  const std::string& name) {
+  const std::string owner = cli::OriginOf(name).owner;
+  const auto workload = FindWorkload(session, owner.empty() ? name : owner);
+  if (!workload.ok()) return workload.status();
+  const absl::StatusOr<json::Value> answer = FetchTasks(session, *workload);
+  if (!answer.ok()) return answer.status();
+  std::vector<cli::TaskSummary> tasks =
+      cli::TasksInAnswer(*answer, workload->summary);
+  if (owner.empty()) return cli::Selection{workload->FullName(), tasks};
+  std::erase_if(tasks, [&name](const auto& task) { return task.id != name; });
+  return cli::Selection{"", tasks};
+}
+
 void ListNames(Session& session) {
   session.Parse({kNamesUsage});
   const auto apps =

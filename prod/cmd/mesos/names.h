@@ -39,6 +39,11 @@ absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
                                                const cli::State& state,
                                                const cli::TaskQuery& query);
 
+// The tasks that Marathon or Chronos list for the name of an app, a pod or a
+// job. For a task's id, only that task, or none.
+absl::StatusOr<cli::Selection> SelectAtFrameworks(Session& session,
+                                                  const std::string& name);
+
 }  // namespace quorate::prod
 
 #endif  // QUORATE_PROD_CMD_MESOS_NAMES_H_

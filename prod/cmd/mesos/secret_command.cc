@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <optional>
@@ -98,6 +99,38 @@ void ListSecrets(Session& session, absl::string_view scope) {
                table.Lines());
 }
 
+// Each step is short, and may be repeated at another leader.
+void Rekey(Session& session) {
+  constexpr io::Duration kPatience = std::chrono::minutes(1);
+  constexpr char kAdvice[] =
+      "keep the old key until `mesos secret rekey` succeeds";
+  int64_t rekeyed = 0;
+  io::Instant deadline = session.loop().Now();
+  while (true) {
+    const auto step = session.AskMaster<client::Rekeying>(
+        {.method = "POST", .target = "/secrets?step=true"});
+    const absl::string_view error = step.status().message();
+    if (step.ok()) {
+      rekeyed += step->rekeyed;
+      if (step->remaining == 0) break;
+      session.Progress(
+          absl::StrCat("secrets with an old key: ", step->remaining));
+      deadline = session.loop().Now() + kPatience;
+    } else if (absl::IsUnavailable(step.status()) &&
+               session.loop().Now() < deadline) {
+      session.Sleep(std::chrono::seconds(1));
+    } else {
+      session.Fail(
+          absl::StrCat(absl::StripSuffix(error, absl::StrCat("; ", kAdvice)),
+                       "\n", kAdvice));
+    }
+  }
+  session.Show(
+      json::Value(json::Value::Object{{"rekeyed", json::Value(rekeyed)}}),
+      {absl::StrCat("all secrets have the first key; re-encrypted: ",
+                    rekeyed)});
+}
+
 }  // namespace
 
 void RunSecretCommand(Session& session) {
@@ -126,14 +159,7 @@ void RunSecretCommand(Session& session) {
             {.method = "DELETE", .target = "/secrets/" + name})),
         {"deleted " + name});
   }
-  if (verb == "rekey" && words.size() == 1) {
-    const auto answer = session.Check(session.AskMaster<client::Rekeying>(
-        {.method = "POST", .target = "/secrets"}));
-    return session.Show(
-        answer.source,
-        {absl::StrCat("all secrets have the first key; re-encrypted: ",
-                      answer.rekeyed)});
-  }
+  if (verb == "rekey" && words.size() == 1) return Rekey(session);
   session.FailUsage(
       "expected set SCOPE/SECRET, list, delete SCOPE/SECRET or rekey");
 }

@@ -37,13 +37,6 @@ void AddToEnvironment(cli::Variables variables) {
   }
 }
 
-std::string ProfilePath(const std::string& name) {
-  if (absl::StrContains(name, '/')) return name;
-  const std::string base = Variable("XDG_CONFIG_HOME");
-  return absl::StrCat(base.empty() ? Variable("HOME") + "/.config" : base,
-                      "/mesos/", name, ".conf");
-}
-
 absl::Status LoadProfile(const std::string& path) {
   const absl::StatusOr<std::string> text = ReadSecretFile(path);
   if (!text.ok()) {
@@ -67,6 +60,13 @@ std::optional<std::string> ReadIfPossible(const std::string& path) {
 }
 
 }  // namespace
+
+std::string ProfilePath(const std::string& name) {
+  if (absl::StrContains(name, '/')) return name;
+  const std::string base = Variable("XDG_CONFIG_HOME");
+  return absl::StrCat(base.empty() ? Variable("HOME") + "/.config" : base,
+                      "/mesos/", name, ".conf");
+}
 
 absl::Status FindServers(const std::optional<std::string>& profile,
                          Servers& servers) {

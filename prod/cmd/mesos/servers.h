@@ -29,6 +29,9 @@ struct Servers {
   }
 };
 
+// The file of the profile with this name, which may also be a path.
+std::string ProfilePath(const std::string& name);
+
 // Completes `servers`, which holds the values of the flags. The credential and
 // the TLS settings of a profile or host are put into this process' environment.
 absl::Status FindServers(const std::optional<std::string>& profile,

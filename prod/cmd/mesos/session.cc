@@ -96,7 +96,8 @@ std::vector<std::string> Session::Parse(const Syntax& syntax) {
   if (!words.empty() && words.front().empty()) {
     FailUsage(absl::StrCat("an argument is empty\n", synopsis));
   }
-  Connect();
+  InitLogging("mesos", {.logging_level = "ERROR"});
+  if (syntax.connects) Connect();
   return words;
 }
 
@@ -138,7 +139,6 @@ void Session::Connect() {
       ClientAuthorization(credential_);
   if (!authorization.ok()) FailUsage(authorization.status().message());
   authorization_ = *authorization;
-  InitLogging("mesos", {.logging_level = "ERROR"});
   environment_ = NewEnvironment(absl::StrContains(servers_.master, "https://"));
 }
 
@@ -294,10 +294,11 @@ void Session::FindAtMasters(Framework& framework) {
     search_error_ = list.status();
   }
   const char* name = framework.service.name;
-  const std::string url =
-      cli::FrameworkUrl(*frameworks_, absl::AsciiStrToLower(name));
-  if (url.empty()) return;
-  const absl::Status opened = Open(framework, url);
+  const absl::StatusOr<std::string> url = cli::TrustedFrameworkUrl(
+      *frameworks_, absl::AsciiStrToLower(name), !authorization_.empty());
+  if (!url.ok()) return Note(url.status().message());
+  if (url->empty()) return;
+  const absl::Status opened = Open(framework, *url);
   if (opened.ok()) return;
   search_error_ = absl::FailedPreconditionError(
       absl::StrCat("the address that they have for ", name,

@@ -56,6 +56,8 @@ class Session {
     size_t min_words = 0;
     size_t max_words = 0;
     bool flags_first = false;  // What follows the first word is no flag.
+    // False: no profile is read, and the command makes its own connections.
+    bool connects = true;
   };
 
   using Client = client::FrameworkClient;
@@ -81,6 +83,7 @@ class Session {
 
   const std::vector<std::string>& arguments() const { return arguments_; }
   const Servers& servers() const { return servers_; }
+  const std::optional<std::string>& profile() const { return profile_; }
   bool json() const { return json_; }
   // For one request to a master or an agent.
   io::Duration timeout() const {

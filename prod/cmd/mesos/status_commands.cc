@@ -82,6 +82,16 @@ bool AddFramework(Session& session, const char* name,
 cli::State AddMastersAndAgents(Session& session,
                                std::vector<cli::Part>& parts) {
   const auto reports = SurveyMasters(session);
+  // A login that only Marathon and Chronos know says nothing about the masters.
+  if (client::IsDenied(reports.status())) {
+    const std::string denial(reports.status().message());
+    if (session.FindMarathon() == nullptr ||
+        !session.Marathon({.target = "/quorate/rights"}).ok()) {
+      session.Fail(denial);
+    }
+    session.Note("the masters and agents are not shown: " + denial);
+    return {};
+  }
   parts.push_back(reports.ok()
                       ? cli::MastersPart(*reports)
                       : cli::UnavailablePart("masters", reports.status()));

@@ -164,8 +164,10 @@ void AskForBuilds(Session& session, std::vector<Daemon>& daemons) {
     while (open.size() >= kMaxVersionRequests) session.loop().RunOnce();
     open[&daemon] = std::make_unique<http::ClientConnection>(
         session.loop(), *daemon.network, *endpoint, limits);
+    const bool is_public = absl::string_view(daemon.path) == "/version";
     open[&daemon]->Send(
-        cli::Authorized({.target = daemon.path}, session.authorization()),
+        cli::Authorized({.target = daemon.path},
+                        is_public ? "" : session.authorization()),
         [&open, &daemon](const absl::StatusOr<http::Response>& response) {
           daemon.build = BuildFrom(response);
           open.erase(&daemon);

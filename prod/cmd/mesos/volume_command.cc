@@ -78,18 +78,9 @@ AgentStatistics AskForStatistics(Session& session,
                                  const std::string& agent_id) {
   if (!session.HasMaster())
     return absl::NotFoundError("name the masters with --master");
-  const auto list = session.AskMaster<client::AgentList>(
-      {.target = "/slaves?slave_id=" + http::PercentEncode(agent_id)});
-  if (!list.ok()) return list.status();
-  if (list->agents.empty())
-    return absl::NotFoundError("its agent is not registered");
-  const client::Agent& agent = list->agents.front();
-  const auto port = static_cast<uint16_t>(agent.port);
-  Session::Client connection(session.loop(), session.environment().network(),
-                             {{agent.Ip(), port}}, session.timeout(),
-                             session.authorization(), {"the agent", port});
-  return client::Decode<client::VolumeStatistics>(
-      session.Send(connection, {.target = "/monitor/statistics"}));
+  return session.AskMaster<client::VolumeStatistics>(
+      {.target =
+           "/ui/agent/containers?agent_id=" + http::PercentEncode(agent_id)});
 }
 
 std::string DescribeUse(const client::VolumeRecord& volume,
