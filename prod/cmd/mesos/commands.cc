@@ -16,6 +16,8 @@
 #include "prod/cmd/mesos/deploy_command.h"
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/exec_command.h"
+#include "prod/cmd/mesos/hosts/join_commands.h"
+#include "prod/cmd/mesos/hosts/leave_command.h"
 #include "prod/cmd/mesos/hosts_command.h"
 #include "prod/cmd/mesos/login_command.h"
 #include "prod/cmd/mesos/logs_command.h"
@@ -66,6 +68,9 @@ constexpr Command kCommands[] = {
     {"secret", "sets, lists and deletes the secrets of tasks", RunSecretCommand},
 
     {"the cluster"},
+    {"init", "founds a secured cluster on this host", InitCluster},
+    {"join", "adds this host to a cluster", JoinCluster},
+    {"leave", "takes this host, or a dead one, out of the cluster", LeaveCluster},
     {"login", "gives this machine a profile for a secured cluster", LogIn},
     {"status", "all servers and their problems on one screen", ShowStatus},
     {"quorum", "the health of each master, with advice", ShowQuorum},

@@ -1,0 +1,58 @@
+// The checks that precede any change to a host. Each problem is a sentence with
+// its cause and its remedy, and all are reported together.
+
+#ifndef QUORATE_PROD_CMD_MESOS_HOSTS_HOST_CHECKS_H_
+#define QUORATE_PROD_CMD_MESOS_HOSTS_HOST_CHECKS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/cli/hosts/addresses.h"
+#include "prod/cmd/mesos/hosts/units.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+
+absl::StatusOr<std::vector<cli::InterfaceAddress>> LocalAddresses();
+absl::StatusOr<std::vector<cli::HostRoute>> LocalRoutes();
+// The address from which this host would connect to `server`.
+absl::StatusOr<std::string> SourceAddress(const io::Endpoint& server);
+
+class HostChecks {
+ public:
+  HostChecks(Session& session, hosts::Role role);
+
+  // No cluster's settings or data are here. With `has_agent`, only the services
+  // of a master are looked at.
+  void CheckUnused(const HostPlan& plan, bool has_agent);
+  void CheckInstalled();
+  // The clock is not behind this program's own date.
+  void CheckClock();
+  void CheckKernel();
+  // The kernel and the tools can make the network across agents.
+  void CheckNetworkSupport();
+  // Listens on the ports of the services that do not run, until this object is
+  // destroyed. Returns those that other hosts must reach.
+  std::vector<uint16_t> HoldPorts(const std::string& ip);
+  // This host can connect to the replicas at `ip`.
+  void CheckReaches(const std::string& ip);
+
+  void Add(absl::string_view problem) { problems_.emplace_back(problem); }
+  void FailOnProblems();
+
+ private:
+  bool Hold(const io::Endpoint& address, int type, absl::string_view user,
+            absl::string_view alternative = "");
+  bool RequireTool(const std::string& tool, absl::string_view package);
+
+  Session& session_;
+  const hosts::Role role_;
+  const std::vector<UnitState> units_;
+  std::vector<UniqueFd> listeners_;
+  std::vector<std::string> problems_;
+};
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_HOSTS_HOST_CHECKS_H_

@@ -1,0 +1,208 @@
+#include "prod/cmd/mesos/hosts/host_files.h"
+
+#include <fcntl.h>
+#include <grp.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <set>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
+#include "prod/containers/tools/files.h"
+#include "prod/security/secret_files.h"
+
+namespace quorate::prod {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr char kLockFile[] = "/run/mesos-host.lock";
+constexpr char kDraftKeys[] = "/etc/mesos-security.draft";
+// The master, Marathon and Chronos are in it, and read the same logins.
+constexpr char kLoginsGroup[] = "mesos-logins";
+
+absl::Status SyncPath(const std::string& path) {
+  const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file && fsync(file.get()) == 0) return absl::OkStatus();
+  return ErrnoStatus(errno, "cannot sync " + path);
+}
+
+absl::Status MovePath(const std::string& from, const std::string& to) {
+  if (rename(from.c_str(), to.c_str()) == 0) return absl::OkStatus();
+  return ErrnoStatus(errno, absl::StrCat("cannot move ", from, " to ", to));
+}
+
+absl::Status RemoveTree(const std::string& path) {
+  std::error_code error;
+  fs::remove_all(path, error);
+  return error ? ErrnoStatus(error.value(), "cannot remove " + path)
+               : absl::OkStatus();
+}
+
+absl::Status MakeDirectory(const std::string& path) {
+  std::error_code error;
+  fs::create_directories(path, error);
+  return error ? ErrnoStatus(error.value(), "cannot create " + path)
+               : absl::OkStatus();
+}
+
+// Each file is replaced whole. The programs skip the drafts as an editor's
+// backups. Writing all before syncing any lets the syncs share a commit.
+absl::Status ReplaceFiles(const hosts::Files& files, mode_t mode) {
+  std::set<std::string> directories;
+  for (const auto& [path, content] : files) {
+    const auto [directory, is_new] =
+        directories.insert(fs::path(path).parent_path());
+    if (is_new) RETURN_IF_ERROR(MakeDirectory(*directory));
+    RETURN_IF_ERROR(WriteFileWithMode(path + "~", content, mode));
+  }
+  for (const auto& [path, content] : files)
+    RETURN_IF_ERROR(SyncPath(path + "~"));
+  for (const auto& [path, content] : files) {
+    RETURN_IF_ERROR(MovePath(path + "~", path));
+  }
+  for (const std::string& path : directories) RETURN_IF_ERROR(SyncPath(path));
+  return absl::OkStatus();
+}
+
+// Files that are created in it, also by a renewal, get the program's group.
+absl::Status MakeKeyDirectory(const fs::path& path) {
+  std::string name = path.filename() == "users" ? kLoginsGroup : "root";
+  for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
+    if (service.keys == path.filename()) name = service.group;
+  }
+  const group* const entry = getgrnam(name.c_str());
+  if (entry == nullptr) {
+    return absl::NotFoundError(absl::StrCat(
+        "the group ", name, " does not exist; run systemd-sysusers"));
+  }
+  RETURN_IF_ERROR(MakeDirectory(path));
+  if (chown(path.c_str(), 0, entry->gr_gid) != 0 ||
+      chmod(path.c_str(), name == "root" ? 0700 : 02750) != 0) {
+    return ErrnoStatus(errno, "cannot protect " + path.string());
+  }
+  return absl::OkStatus();
+}
+
+// The directory itself stays, because it may be a mount point.
+absl::Status Archive(const fs::path& directory, const std::string& archive) {
+  if (!PathExists(directory)) return absl::OkStatus();
+  std::error_code error;
+  std::vector<std::string> names;
+  for (fs::directory_iterator entry(directory, error), end; entry != end;
+       entry.increment(error)) {
+    names.push_back(entry->path().filename());
+  }
+  if (error) return ErrnoStatus(error.value(), directory.string());
+  for (const std::string& name : names) {
+    if (name.starts_with(kArchivePrefix) || name == "lost+found") continue;
+    RETURN_IF_ERROR(MakePrivateDirectory(directory / archive));
+    RETURN_IF_ERROR(MovePath(directory / name, directory / archive / name));
+  }
+  return SyncPath(directory);
+}
+
+}  // namespace
+
+std::string KeyPath(absl::string_view name) {
+  return absl::StrCat(hosts::kDefaultDirectory, "/", name);
+}
+
+bool PathExists(const std::string& path) {
+  return access(path.c_str(), F_OK) == 0;
+}
+
+absl::StatusOr<UniqueFd> LockHost() {
+  if (geteuid() != 0) {
+    return absl::PermissionDeniedError(
+        "this command changes the host's services; run it as root");
+  }
+  if (!PathExists("/run/systemd/system")) {
+    return absl::FailedPreconditionError(
+        "this host does not run systemd; start the programs by hand, or try "
+        "Quorate with mesos-local");
+  }
+  UniqueFd lock(open(kLockFile, O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock) return ErrnoStatus(errno, kLockFile);
+  if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
+    return absl::FailedPreconditionError(
+        "another 'mesos init', 'join' or 'leave' is running on this host; wait "
+        "for it to end");
+  }
+  umask(S_IWGRP | S_IWOTH);  // The services must reach their directories.
+  return lock;
+}
+
+absl::StatusOr<std::optional<LocalMember>> ReadLocalMember() {
+  if (!PathExists(KeyPath(hosts::kIdentityFile))) return std::nullopt;
+  const auto identity = client::DecodeText<hosts::Identity>(
+      ReadSecretFile(KeyPath(hosts::kIdentityFile)));
+  RETURN_IF_ERROR(identity.status());
+  const auto authority = ReadSecretFile(KeyPath(hosts::kAuthorityFile));
+  RETURN_IF_ERROR(authority.status());
+  const auto masters = ReadSecretFile(KeyPath(hosts::kMastersFile));
+  RETURN_IF_ERROR(masters.status());
+  const auto endpoints =
+      hosts::ParseEndpoints(absl::StripAsciiWhitespace(*masters));
+  RETURN_IF_ERROR(endpoints.status());
+  return LocalMember{*identity,
+                     PathExists(KeyPath("master")) ? hosts::Role::kMaster
+                                                   : hosts::Role::kAgent,
+                     *authority, *endpoints};
+}
+
+absl::Status InstallKeys(hosts::Files files) {
+  const bool is_new = !PathExists(KeyPath(hosts::kIdentityFile));
+  const fs::path root = is_new ? kDraftKeys : hosts::kDefaultDirectory;
+  if (is_new) RETURN_IF_ERROR(RemoveTree(root));
+  hosts::Files open;
+  hosts::Files secret;
+  for (auto& [name, content] : files) {
+    const fs::path path = root / name;
+    if (!absl::StrContains(name, '/')) {
+      open[path] = std::move(content);
+    } else if (!PathExists(path)) {
+      RETURN_IF_ERROR(MakeKeyDirectory(path.parent_path()));
+      secret[path] = std::move(content);
+    }
+  }
+  RETURN_IF_ERROR(ReplaceFiles(secret, 0640));
+  RETURN_IF_ERROR(ReplaceFiles(open, 0644));
+  if (!is_new) return absl::OkStatus();
+  RETURN_IF_ERROR(MovePath(root, hosts::kDefaultDirectory));
+  return SyncPath(root.parent_path());
+}
+
+absl::Status InstallSettings(const HostPlan& plan) {
+  hosts::Files files = LogSettings(plan);
+  for (const auto& file : AllSettings(plan)) {
+    if (!PathExists(file.first)) files.insert(file);
+  }
+  return ReplaceFiles(files, 0644);
+}
+
+absl::Status RemoveHostFiles(hosts::Role role, const std::string& archive,
+                             bool keep_keys) {
+  for (const auto& [path, content] :
+       AllSettings({.role = role, .cluster_network = "any"})) {
+    RETURN_IF_ERROR(RemoveTree(path));
+  }
+  for (const HostService& service : ServicesOf(role)) {
+    RETURN_IF_ERROR(Archive(service.state, archive));
+  }
+  if (keep_keys) {
+    return MovePath(hosts::kDefaultDirectory,
+                    absl::StrCat(hosts::kDefaultDirectory, ".", archive));
+  }
+  RETURN_IF_ERROR(RemoveTree(kDraftKeys));
+  RETURN_IF_ERROR(MovePath(hosts::kDefaultDirectory, kDraftKeys));
+  return RemoveTree(kDraftKeys);
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,368 @@
+#include "prod/cmd/mesos/hosts/join_commands.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/client/cluster.h"
+#include "core/client/hosts.h"
+#include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/host_checks.h"
+#include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/hosts/own_cluster.h"
+#include "prod/security/joined_host.h"
+#include "prod/security/secret_files.h"
+
+namespace quorate::prod {
+namespace {
+
+using hosts::Joiner;
+using hosts::Role;
+
+constexpr char kInitUsage[] = R"(usage: mesos init [flags]
+
+Founds a cluster on this host, with TLS and authentication: a master, an agent,
+Marathon, Chronos, a load balancer and a name server. It checks the host, writes
+the settings to /etc, starts the units, and prints the commands that add hosts.
+If it is interrupted, run it again. It never overwrites a cluster.
+
+  --ip=ADDRESS      the address that other hosts reach, if there are several
+  --name=NAME       this host's name in the cluster (its host name)
+  --cluster_network=CIDR
+                    the addresses of containers, which no host may use for
+                    anything else, or 'none' (10.200.0.0/14 if that is free)
+  --no-check_kernel go on although tasks cannot have limits or images
+)";
+
+constexpr char kJoinUsage[] = R"(usage: mesos join [flags] TOKEN
+
+Adds this host to a cluster, as an agent or as a master host, depending on the
+token. 'mesos init' and 'mesos hosts token agent|master' print tokens. If TOKEN
+is 'stdin', it is read from there, where other users cannot see it. A master's
+token also promotes an agent. If the command is interrupted, run it again.
+
+  --ip=ADDRESS      this host's address (the one from which it reaches a master)
+  --name=NAME       this host's name in the cluster (its host name)
+  --no-check_kernel go on although tasks cannot have limits or images
+)";
+
+struct NewHostFlags {
+  std::string ip;
+  std::string name;
+  bool check_kernel = true;
+
+  void AddTo(Session& session) {
+    session.AddFlag(&ip, "ip");
+    session.AddFlag(&name, "name");
+    session.AddFlag(&check_kernel, "check_kernel");
+  }
+};
+
+// For a step after the first change to the host.
+void RequireStep(Session& session, const absl::Status& status) {
+  if (status.ok()) return;
+  session.Fail(absl::StrCat(status.message(),
+                            "\nCorrect this and run the command again, or undo "
+                            "it with 'mesos leave'."));
+}
+
+// Fails unless this command can continue what an earlier one has done.
+std::optional<LocalMember> EarlierMember(Session& session,
+                                         const NewHostFlags& flags) {
+  std::optional<LocalMember> member = session.Check(ReadLocalMember());
+  if (!member) return member;
+  if (PathExists(KeyPath(kLeavingFile))) {
+    session.Fail("this host has begun to leave; first repeat 'mesos leave'");
+  }
+  const hosts::Enrollment& host = member->identity.enrollment;
+  if ((!flags.ip.empty() && flags.ip != host.ip) ||
+      (!flags.name.empty() && flags.name != host.name)) {
+    session.Fail(absl::StrCat("this host is in a cluster as ", host.name,
+                              " at ", host.ip,
+                              "; to change that, first run 'mesos leave'"));
+  }
+  return member;
+}
+
+hosts::Identity NewIdentity(Session& session, const NewHostFlags& flags) {
+  const std::string ip = session.Check(
+      cli::ChooseAddress(session.Check(LocalAddresses()), flags.ip));
+  std::string name = flags.name;
+  if (char own[256] = "";
+      name.empty() && gethostname(own, sizeof(own) - 1) == 0) {
+    name = absl::AsciiStrToLower(own);
+  }
+  auto identity = hosts::Identity::New(
+      OpenSslPki(), session.environment().random(), name, ip);
+  if (absl::IsInvalidArgument(identity.status())) {
+    session.Fail(absl::StrCat(identity.status().message(), "; use --name"));
+  }
+  return session.Check(std::move(identity));
+}
+
+// Returns `wanted`, or a default if that is empty.
+std::string CheckClusterNetwork(Session& session, HostChecks& checks,
+                                const std::string& wanted, const char* remedy) {
+  checks.CheckNetworkSupport();
+  const auto network =
+      cli::ChooseClusterNetwork(session.Check(LocalRoutes()), wanted);
+  if (!network.ok())
+    checks.Add(absl::StrCat(network.status().message(), remedy));
+  return network.value_or("");
+}
+
+void StartHost(Session& session, const HostPlan& plan) {
+  RequireStep(session, InstallSettings(plan));
+  session.Progress("starting the services on " + plan.ip);
+  RequireStep(session, StartUnits(session, plan.role));
+}
+
+void AwaitUnit(Session& session, const std::string& unit,
+               const std::function<absl::StatusOr<bool>()>& has_registered) {
+  const absl::Status status = AwaitAvailable(session, [&]() -> absl::Status {
+    const auto registered = has_registered();
+    RETURN_IF_ERROR(registered.status());
+    if (*registered) return absl::OkStatus();
+    return absl::UnavailableError(unit + " has not registered with the master");
+  });
+  RequireStep(session, WithJournal(session, status, unit));
+}
+
+void CreateCluster(Session& session, const NewHostFlags& flags,
+                   const std::string& network) {
+  const hosts::Identity identity = NewIdentity(session, flags);
+  HostPlan plan{.role = Role::kMaster, .ip = identity.enrollment.ip};
+  HostChecks checks(session, plan.role);
+  if (network != "none") {
+    plan.cluster_network = CheckClusterNetwork(
+        session, checks, network, "; choose another with --cluster_network");
+  }
+  checks.CheckUnused(plan, /*has_agent=*/false);
+  checks.CheckInstalled();
+  checks.CheckClock();
+  if (flags.check_kernel) checks.CheckKernel();
+  checks.HoldPorts(plan.ip);
+  checks.FailOnProblems();
+  hosts::Files files =
+      session.Check(FoundCluster(identity, session.loop().WallNow()));
+  files[kFounderFile] = plan.cluster_network;
+  RequireStep(session, InstallKeys(std::move(files)));
+}
+
+http::Request JsonPost(std::string target, std::string body) {
+  return {.method = "POST",
+          .target = std::move(target),
+          .headers = {{"Content-Type", "application/json"},
+                      {"Accept", "application/json"}},
+          .body = std::move(body)};
+}
+
+void AwaitFounder(Session& session, OwnCluster& cluster,
+                  const std::string& ip) {
+  AwaitUnit(session, "mesos-agent", [&]() -> absl::StatusOr<bool> {
+    const auto list =
+        client::DecodeText<client::HostList>(cluster.Ask({.target = "/hosts"}));
+    RETURN_IF_ERROR(list.status());
+    return std::ranges::any_of(list->hosts,
+                               [&](const client::JoinedHost& host) {
+                                 return host.ip == ip && host.connected;
+                               });
+  });
+  for (const char* name : {"marathon", "chronos"}) {
+    AwaitUnit(session, name, [&]() -> absl::StatusOr<bool> {
+      const auto list = client::DecodeText<client::FrameworkList>(
+          cluster.Ask(JsonPost("/api/v1", R"({"type": "GET_FRAMEWORKS"})")));
+      RETURN_IF_ERROR(list.status());
+      return std::ranges::count(list->frameworks, name,
+                                &client::FrameworkAddress::name) > 0;
+    });
+  }
+}
+
+void ShowFounded(Session& session, OwnCluster& cluster,
+                 const LocalMember& member) {
+  const auto token = [&](Role role) {
+    const http::Request request = JsonPost(
+        "/join-tokens", absl::StrCat(R"({"role": ")", hosts::RoleName(role),
+                                     R"(", "lifetime_seconds": 86400})"));
+    return session
+        .Check(client::DecodeText<client::JoinTokenInfo>(cluster.Ask(request)))
+        .token;
+  };
+  const std::string& ip = member.identity.enrollment.ip;
+  const std::string url = absl::StrCat("https://", ip, ":", hosts::kMasterPort);
+  const std::string hash = hosts::HexHash(member.authority);
+  const std::string master = token(Role::kMaster);
+  const std::string agent = token(Role::kAgent);
+  session.Show(
+      json::Value(json::Value::Object{{"url", json::Value(url)},
+                                      {"ca_hash", json::Value(hash)},
+                                      {"master_token", json::Value(master)},
+                                      {"agent_token", json::Value(agent)}}),
+      {"The cluster is running. Its web UI is at " + url,
+       "The password of 'admin' is in " + KeyPath(kAdminLoginFile), "",
+       "For high availability, run this on two more hosts within a day:",
+       "  mesos join " + master, "To add a host that only runs tasks:",
+       "  mesos join " + agent, "To use the cluster from another machine:",
+       absl::StrCat("  mesos login ", ip, " --user=admin --ca_hash=", hash)});
+}
+
+std::vector<std::string> OtherMasters(const std::vector<io::Endpoint>& masters,
+                                      const std::string& ip) {
+  std::vector<std::string> others;
+  for (const io::Endpoint& master : masters) {
+    if (master.ip != ip) others.push_back(master.ip);
+  }
+  return others;
+}
+
+absl::StatusOr<Joiner::Checked> AskLeaderToCheck(
+    Session& session, Joiner& joiner, const std::vector<uint16_t>& ports) {
+  return session.Await<absl::StatusOr<Joiner::Checked>>(
+      [&](auto done) { joiner.Check(ports, done); });
+}
+
+// Returns the cluster's network.
+std::string CheckJoin(Session& session, Joiner& joiner, const HostPlan& plan,
+                      const std::optional<LocalMember>& member,
+                      bool check_kernel) {
+  HostChecks checks(session, plan.role);
+  if (!member || member->role != plan.role) {
+    checks.CheckUnused(plan, /*has_agent=*/member.has_value());
+  }
+  checks.CheckInstalled();
+  if (!member && check_kernel) checks.CheckKernel();
+  const auto checked =
+      AskLeaderToCheck(session, joiner, checks.HoldPorts(plan.ip));
+  if (!checked.ok()) {
+    checks.Add(checked.status().message());
+  } else if (checked->address != plan.ip) {
+    checks.Add(absl::StrCat(
+        "the master sees this host as ", checked->address, " and not as ",
+        plan.ip, "; use that address, or connect the hosts without NAT"));
+  } else {
+    for (const uint64_t port : checked->blocked_ports) {
+      checks.Add(absl::StrCat(
+          "the master ", checked->leader, " cannot connect to TCP port ", port,
+          " of this host; open 5051 and 31000-32000 in the firewalls, and on "
+          "master hosts also 4400, 5050 and 8080"));
+    }
+    if (!member || member->role != plan.role)
+      checks.CheckReaches(checked->leader);
+    if (!member && !checked->cluster_network.empty()) {
+      CheckClusterNetwork(session, checks, checked->cluster_network,
+                          "; remove that route, or use another host");
+    }
+  }
+  checks.FailOnProblems();
+  return checked->cluster_network;
+}
+
+void ShowJoined(Session& session, const std::string& name,
+                const HostPlan& plan) {
+  const std::string role = hosts::RoleName(plan.role);
+  std::vector<std::string> lines = {
+      absl::StrCat(name, " has joined as ", role, " at ", plan.ip)};
+  const size_t masters = plan.other_masters.size() + 1;
+  if (plan.role == Role::kMaster && masters % 2 == 0) {
+    lines.push_back(absl::StrCat("Join one more master: ", masters,
+                                 " tolerate no more failures than ",
+                                 masters - 1, "."));
+  }
+  session.Show(json::Value(json::Value::Object{{"name", json::Value(name)},
+                                               {"ip", json::Value(plan.ip)},
+                                               {"role", json::Value(role)}}),
+               lines);
+}
+
+}  // namespace
+
+void InitCluster(Session& session) {
+  NewHostFlags flags;
+  std::string network;
+  flags.AddTo(session);
+  session.AddFlag(&network, "cluster_network");
+  session.Parse({kInitUsage});
+  const UniqueFd lock = session.Check(LockHost());
+  std::optional<LocalMember> member;
+  while (!(member = EarlierMember(session, flags))) {
+    CreateCluster(session, flags, network);
+  }
+  if (!PathExists(KeyPath(kFounderFile))) {
+    session.Fail(
+        "this host has joined a cluster; to found another, first run 'mesos "
+        "leave'");
+  }
+  const std::string& ip = member->identity.enrollment.ip;
+  HostPlan plan{Role::kMaster, ip, OtherMasters(member->masters, ip),
+                session.Check(ReadSmallFile(KeyPath(kFounderFile))),
+                !PathExists(KeyPath(kFormedFile))};
+  if (!network.empty() &&
+      plan.cluster_network != (network == "none" ? "" : network)) {
+    session.Fail(
+        "this host's cluster was founded with another --cluster_network; omit "
+        "the flag");
+  }
+  StartHost(session, plan);
+  OwnCluster cluster(session, member->masters);
+  // The frameworks register only once all three logs exist.
+  AwaitFounder(session, cluster, ip);
+  plan.forms_logs = false;
+  RequireStep(session, InstallKeys({{kFormedFile, ""}}));
+  RequireStep(session, InstallSettings(plan));
+  ShowFounded(session, cluster, *member);
+}
+
+void JoinCluster(Session& session) {
+  NewHostFlags flags;
+  flags.AddTo(session);
+  const std::string word = session.Parse({kJoinUsage, 1, 1}).front();
+  const hosts::JoinToken token = session.Check(
+      hosts::ParseJoinToken(word == "stdin" ? ReadHiddenLine() : word));
+  const UniqueFd lock = session.Check(LockHost());
+  const std::optional<LocalMember> member = EarlierMember(session, flags);
+  if (member && hosts::HexHash(member->authority) != token.authority_hash) {
+    session.Fail("this host is in another cluster; first run 'mesos leave'");
+  }
+  if (member && member->role == Role::kMaster && token.role == Role::kAgent) {
+    session.Fail(
+        "this host is a master; to make it an agent, first run 'mesos leave'");
+  }
+  if (flags.ip.empty())
+    flags.ip = session.Check(SourceAddress(token.masters[0]));
+  const hosts::Identity identity =
+      member ? member->identity : NewIdentity(session, flags);
+  TcpNetwork plain(&session.loop());
+  Joiner joiner(session.loop(), TlsTrust(session.loop(), plain), token);
+  HostPlan plan{.role = token.role, .ip = identity.enrollment.ip};
+  plan.cluster_network =
+      CheckJoin(session, joiner, plan, member, flags.check_kernel);
+
+  const Joiner::Joined joined =
+      session.Check(session.Await<absl::StatusOr<Joiner::Joined>>(
+          [&](auto done) { joiner.Join(identity, done); }));
+  plan.other_masters = OtherMasters(joined.masters, plan.ip);
+  RequireStep(session, InstallKeys(joined.files));
+  StartHost(session, plan);
+  // A host gets votes only once it has shown that it works.
+  AwaitUnit(session, "mesos-agent", [&]() -> absl::StatusOr<bool> {
+    const auto checked = AskLeaderToCheck(session, joiner, {});
+    RETURN_IF_ERROR(checked.status());
+    return checked->agent_connected;
+  });
+  if (plan.role == Role::kMaster) {
+    session.Progress("joining the logs of the masters, Marathon and Chronos");
+    RequireStep(session,
+                OwnCluster(session, joined.masters)
+                    .ChangeLogs(cli::ReplicaChange::Goal::kAdd, plan.ip));
+  }
+  ShowJoined(session, identity.enrollment.name, plan);
+}
+
+}  // namespace quorate::prod

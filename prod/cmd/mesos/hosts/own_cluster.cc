@@ -1,0 +1,91 @@
+#include "prod/cmd/mesos/hosts/own_cluster.h"
+
+#include <list>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "core/auth/security.h"
+#include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/security/secret_files.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr io::Duration kRetryInterval = std::chrono::milliseconds(100);
+constexpr io::Duration kAvailableWithin = std::chrono::minutes(1);
+constexpr io::Duration kCheckTimeout = std::chrono::seconds(20);
+
+TlsOptions MasterTls() {
+  return {.enabled = true,
+          .cert_file = KeyPath(hosts::kCertificateFile),
+          .key_file = KeyPath("master/host.key"),
+          .ca_file = KeyPath(hosts::kAuthorityFile)};
+}
+
+}  // namespace
+
+absl::Status AwaitAvailable(Session& session,
+                            const std::function<absl::Status()>& attempt) {
+  const io::Instant deadline = session.loop().Now() + kAvailableWithin;
+  while (true) {
+    absl::Status status = attempt();
+    if (!absl::IsUnavailable(status) || session.loop().Now() > deadline) {
+      return status;
+    }
+    session.Sleep(kRetryInterval);
+  }
+}
+
+OwnCluster::OwnCluster(Session& session, std::vector<io::Endpoint> masters)
+    : session_(session),
+      masters_(std::move(masters)),
+      environment_(&session.loop(), {.tls = MasterTls()}),
+      leader_(environment_,
+              {{.masters = masters_},
+               session.timeout(),
+               session.Check(ClientAuthorization(KeyPath(kAdminLoginFile)))}) {}
+
+absl::Status OwnCluster::ChangeLogs(cli::ReplicaChange::Goal goal,
+                                    const std::string& ip) {
+  std::list<auth::Security> credentials;
+  std::vector<cli::HostLog> logs;
+  for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
+    if (service.log.empty()) continue;
+    const std::string path = KeyPath(service.keys + "/replica_credential.json");
+    const auto text = ReadSecretFile(path);
+    RETURN_IF_ERROR(text.status());
+    auth::Security& security = credentials.emplace_back(
+        environment_,
+        std::make_shared<auth::Config>(auth::Config{
+            .replica_credential = auth::Source{*text, path}, .replicas = true}),
+        "");
+    RETURN_IF_ERROR(security.Start());
+    logs.push_back({service.log, service.port, security.links()});
+  }
+  cli::ReplicaChange::Options options{.goal = goal, .ip = ip};
+  if (goal == cli::ReplicaChange::Goal::kCheckRemoval) {
+    options.timeout = kCheckTimeout;
+  }
+  for (const io::Endpoint& master : masters_) {
+    // A host that is being removed may be dead, so it is asked last.
+    auto& ips = options.master_ips;
+    ips.insert(master.ip == ip ? ips.end() : ips.begin(), master.ip);
+  }
+  std::optional<cli::HostLogsChange> change;
+  return session_.Await<absl::Status>(
+      [&](auto done) { change.emplace(environment_, logs, options, done); });
+}
+
+absl::StatusOr<std::string> OwnCluster::Ask(const http::Request& request) {
+  absl::StatusOr<std::string> body;
+  RETURN_IF_ERROR(AwaitAvailable(session_, [&] {
+    body = session_.Await<absl::StatusOr<std::string>>(
+        [&](auto done) { leader_.Send(request, done); });
+    return body.status();
+  }));
+  return body;
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,39 @@
+// Reaches a cluster with the keys of one of its master hosts, whatever the
+// user's profile names.
+
+#ifndef QUORATE_PROD_CMD_MESOS_HOSTS_OWN_CLUSTER_H_
+#define QUORATE_PROD_CMD_MESOS_HOSTS_OWN_CLUSTER_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/cli/hosts/replica_change.h"
+#include "prod/cmd/mesos/session.h"
+#include "prod/environment.h"
+
+namespace quorate::prod {
+
+// Repeats `attempt` while it returns Unavailable, for at most a minute.
+absl::Status AwaitAvailable(Session& session,
+                            const std::function<absl::Status()>& attempt);
+
+class OwnCluster {
+ public:
+  OwnCluster(Session& session, std::vector<io::Endpoint> masters);
+
+  // Changes the replicas of the host `ip` in all three logs.
+  absl::Status ChangeLogs(cli::ReplicaChange::Goal goal, const std::string& ip);
+  // Asks the leader as the administrator, also through a failover.
+  absl::StatusOr<std::string> Ask(const http::Request& request);
+
+ private:
+  Session& session_;
+  const std::vector<io::Endpoint> masters_;
+  Environment environment_;
+  cli::LeaderClient leader_;
+};
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_HOSTS_OWN_CLUSTER_H_

@@ -1,0 +1,43 @@
+// The services of a host that has founded or joined a cluster, and their
+// settings.
+
+#ifndef QUORATE_PROD_CMD_MESOS_HOSTS_SERVICES_H_
+#define QUORATE_PROD_CMD_MESOS_HOSTS_SERVICES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/hosts/files.h"
+
+namespace quorate::prod {
+
+struct HostService {
+  std::string unit;
+  std::string keys;      // Its subdirectory of hosts::kDefaultDirectory.
+  std::string group;     // The group of its user.
+  std::string settings;  // Its directory of flags; may be empty.
+  std::string state;     // Its work directory; may be empty.
+  uint16_t port = 0;     // Other hosts of the cluster connect to it, unless 0.
+  std::string log;       // The name of its replicated log, if it has one.
+};
+
+// In the order in which a host leaves their logs.
+std::vector<HostService> ServicesOf(hosts::Role role);
+
+struct HostPlan {
+  hosts::Role role = hosts::Role::kAgent;
+  std::string ip;
+  std::vector<std::string> other_masters;  // Their IP addresses.
+  std::string cluster_network;             // Empty if there is none.
+  bool forms_logs = false;
+};
+
+// The files of flags, by absolute path. Those of LogSettings say how the
+// replicas find their logs, and are also part of AllSettings.
+hosts::Files AllSettings(const HostPlan& plan);
+hosts::Files LogSettings(const HostPlan& plan);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_HOSTS_SERVICES_H_
