@@ -34,7 +34,7 @@ constexpr io::Duration kRightsReloadTime = 5s;
 constexpr char kPayMarker[] = "ledger";
 
 std::string RightsWith(absl::string_view shop_readers) {
-  return StrCat(R"({"teams": {
+  return StrCat(R"({"administer": ["admin"], "teams": {
     "pay": {"groups": ["/pay"], "jobs": ["pay-"], "deploy": ["bob"],
             "users": ["pay"], "roles": ["*"]},
     "shop": {"groups": ["/shop"], "jobs": ["shop-"], "deploy": ["alice"],
@@ -72,6 +72,22 @@ class TeamCluster {
     return client_.Call(group.Any(*random_).address(), request.method,
                         request.target,
                         absl::StrReplaceAll(request.body, {{"'", "\""}}));
+  }
+
+  // Sends a GET to the leader `count` times at once, and counts the answers
+  // that refuse it for the caller's share.
+  std::shared_ptr<int> Flood(const std::string& user, const std::string& target,
+                             int count) {
+    const auto refused = std::make_shared<int>(0);
+    const io::Endpoint leader = group.AwaitLeader().address();
+    LogIn(user);
+    for (int i = 0; i < count; ++i) {
+      client_.Send(leader, "GET", target, "", [refused](const auto& response) {
+        *refused +=
+            response.status == 503 && StrContains(response.body, "its share");
+      });
+    }
+    return refused;
   }
 
   // Repeats the request until it succeeds and the answer has `text`.
@@ -132,7 +148,7 @@ class TeamCluster {
  private:
   static void Secure(framework_host::FrameworkHostOptions& options) {
     auth::Config config;
-    config.credentials = auth::Source{"alice pw\nbob pw\ncarol pw\n"};
+    config.credentials = auth::Source{"admin pw\nalice pw\nbob pw\ncarol pw\n"};
     config.http_readonly = config.http_readwrite = true;
     options.security = std::make_shared<auth::Config>(std::move(config));
     options.rights = {RightsWith(R"("carol")"), kRightsFile};
@@ -279,6 +295,152 @@ SCENARIO(Teams, ChronosKeepsTeamsApartThroughFailoversAndReloads) {
   // The sandboxes of the first runs have been removed by now.
   c.Insist("alice", job("shop-last", "shop"));
   c.Insist("alice", log_of("alice", "shop-last"), "shop-last");
+}
+
+// `id` is "TEAM/NAME". Of repeated keys, the last counts.
+std::string TeamApp(const std::string& id, absl::string_view fields) {
+  return StrCat("{'id': '/", id, "', 'user': '", id.substr(0, id.find('/')),
+                "', 'cmd': 'sleep 1000000', 'cpus': 0.01, 'mem': 16, ", fields,
+                "}");
+}
+
+TeamRequest PutTeamApp(const std::string& id, absl::string_view fields) {
+  return {"PUT", StrCat("/v2/apps/", id, "?force=true"), TeamApp(id, fields)};
+}
+
+// How many apps Alice creates until one exceeds the shop's share of `pool`.
+// Returns -1 after any other failure.
+int FillShare(TeamCluster& c, const std::string& prefix,
+              absl::string_view fields, absl::string_view pool) {
+  for (int count = 0; count <= 100; ++count) {
+    const http::Response response =
+        c.Ask("alice", PutTeamApp(StrCat("shop/", prefix, count), fields));
+    if (response.status == 201) continue;
+    return StrContains(response.body, StrCat(pool, ": the team shop")) ? count
+                                                                       : -1;
+  }
+  return -1;
+}
+
+SCENARIO(Teams, WaitingAppsDoNotBlockTheDeploymentsOfOthers) {
+  TeamCluster c(world, "Marathon", marathon::NewFactory({}));
+  c.Insist("alice", PutTeamApp("shop/web", "'instances': 1"));
+  c.Insist("alice", {"GET", "/v2/apps/shop/web"}, R"("deployments":[])");
+  c.Insist("alice", {"PUT", "/v2/apps",
+                     StrCat("[", TeamApp("shop/a", "'cpus': 99"), ",",
+                            TeamApp("shop/b", "'cpus': 99"), "]")});
+  EXPECT_NOW(FillShare(c, "w", "'cpus': 99", "running deployments") == 49);
+  // Each of these would add a deployment.
+  EXPECT_NOW(c.Ask("alice", PutTeamApp("shop/a", "'cpus': 98")).status == 403);
+  EXPECT_NOW(
+      c.Ask("alice", {"DELETE", "/v2/apps/shop/web/tasks?scale=true"}).status ==
+      403);
+  EXPECT_NOW(c.Ask("alice", PutTeamApp("shop/w0", "'cpus': 98")).status == 200);
+  EXPECT_NOW(c.Ask("bob", PutTeamApp("pay/web", "'instances': 1")).status ==
+             201);
+  EXPECT_NOW(c.Ask("admin", {"POST", "/v2/apps/shop/web/restart"}).status ==
+             200);
+  c.Insist("bob", {"GET", "/v2/apps/pay/web"}, R"("tasksRunning":1)");
+}
+
+SCENARIO(Teams, DefinitionsAndServicePortsHaveShares) {
+  marathon::MarathonOptions options;
+  options.engine.max_definition_bytes = 1 << 20;
+  options.rules.local_port_max = options.rules.local_port_min + 24;
+  TeamCluster c(world, "Marathon", marathon::NewFactory(options));
+  c.Insist("alice", {"GET", "/v2/apps"});
+  const std::string large =
+      StrCat("'instances': 0, 'portDefinitions': [], 'env': {'A': '",
+             std::string(100'000, 'x'), "'}");
+  EXPECT_NOW(FillShare(c, "p", "'instances': 0", "service ports") == 12);
+  EXPECT_NOW(FillShare(c, "a", large, "bytes of definitions") == 4);
+  c.group.AwaitLeader().Kill();
+  world.RunFor(1min);
+  c.Insist("alice", {"GET", "/v2/apps"});
+  EXPECT_NOW(FillShare(c, "b", large, "bytes of definitions") == 0);
+  c.Insist("alice", {"DELETE", "/v2/apps/shop/a3"});
+  world.RunFor(5s);
+  EXPECT_NOW(FillShare(c, "c", large, "bytes of definitions") == 1);
+  c.Insist("admin", PutTeamApp("shop/extra", large));
+  c.Insist("bob", PutTeamApp("pay/web", "'instances': 0"));
+
+  // A full share allows restarts, whose versions do not pile up.
+  const auto versions_after_restarts = [&](const std::string& user,
+                                           const std::string& path) {
+    for (int i = 0; i < 25; ++i) c.Insist(user, {"POST", path + "/restart"});
+    return c.Insist(user, {"GET", path + "/versions"})["versions"]
+        .items()
+        .size();
+  };
+  EXPECT_NOW(versions_after_restarts("alice", "/v2/apps/shop/a0") < 17);
+  EXPECT_NOW(versions_after_restarts("bob", "/v2/apps/pay/web") == 26);
+  c.group.AwaitLeader().Kill();
+  c.Insist("alice", {"GET", "/v2/groups/shop/versions"});
+}
+
+// Accepts connections, and never answers.
+class SilentServer final : public sim::Program {
+ public:
+  SilentServer(io::Environment& environment, const io::Endpoint& address)
+      : acceptor_(environment.network()
+                      .Listen(address,
+                              [this](auto connection) {
+                                connections_.push_back(std::move(connection));
+                              })
+                      .value()) {}
+
+ private:
+  std::vector<std::unique_ptr<io::Connection>> connections_;
+  const std::unique_ptr<io::Acceptor> acceptor_;
+};
+
+SCENARIO(Teams, HangingHealthChecksDoNotDelayAnotherTeam) {
+  TeamCluster c(world, "Marathon", marathon::NewFactory({}));
+  for (sim::Host* agent : c.cluster.agents()) {
+    agent->Start(agent->name() + "/silent",
+                 [agent](io::Environment& environment) {
+                   return std::make_unique<SilentServer>(
+                       environment, io::Endpoint{agent->ip(), 9});
+                 });
+  }
+  std::string checks;
+  for (int i = 0; i < 32; ++i) {
+    absl::StrAppend(&checks, i == 0 ? "" : ",",
+                    "{'protocol': 'HTTP', 'port': 9, 'path': '/", i,
+                    "', 'timeoutSeconds': 900, 'intervalSeconds': 1000}");
+  }
+  c.Insist("alice",
+           PutTeamApp("shop/web", StrCat("'instances': 17, 'healthChecks': [",
+                                         checks, "]")));
+  c.Insist("alice", {"GET", "/v2/apps/shop/web"}, R"("tasksRunning":17)");
+  world.RunFor(10s);
+  c.Insist("bob",
+           PutTeamApp("pay/web",
+                      "'healthChecks': [{'protocol': 'TCP', 'port': 9}]"));
+  c.Insist("bob", {"GET", "/v2/apps/pay/web"}, R"("tasksHealthy":1)");
+}
+
+SCENARIO(Teams, HangingReadsOfLogsLeaveRoomForAnotherTeam) {
+  TeamCluster c(world, "Marathon", marathon::NewFactory({}));
+  const auto log_of = [&](const std::string& user, const std::string& id) {
+    c.Insist(user, PutTeamApp(id, "'instances': 1"));
+    const json::Value list = c.Insist(
+        user, {"GET", StrCat("/v2/apps/", id, "/tasks")}, "TASK_RUNNING");
+    return StrCat("/quorate/tasks/", list["tasks"][0]["id"].AsString(),
+                  "/stdout");
+  };
+  const std::string shop = log_of("alice", "shop/web");
+  const std::string pay = log_of("bob", "pay/web");
+  for (sim::AgentNode* agent : c.cluster.agents()) {
+    c.cluster.Cut({*agent}, c.cluster.Others(*agent));
+  }
+  const auto refused = c.Flood("carol", shop, 128);
+  EXPECT_SOON(*refused == 64, 3s);
+  const auto refused_for_pay = c.Flood("bob", pay, 11);
+  world.RunFor(1s);
+  EXPECT_NOW(*refused_for_pay == 1);
+  c.cluster.Heal();
+  c.Insist("carol", {"GET", shop});
 }
 
 }  // namespace

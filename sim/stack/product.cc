@@ -19,6 +19,8 @@ constexpr char kRights[] = R"({
     "shop": {"groups": ["/shop"], "jobs": ["shop-"], "administer": ["alice"],
              "users": ["shop"], "roles": ["*", "shop"], "secrets": ["shop"],
              "host_names": ["*.shop.test"]},
+    "lab": {"groups": ["/lab"], "deploy": ["greg"], "users": ["lab"],
+            "roles": ["*"]},
     "pay": {"groups": ["/pay"], "jobs": ["pay-"], "deploy": ["bob"],
             "users": ["pay"], "roles": ["*"]}}})";
 
@@ -26,7 +28,7 @@ constexpr char kRights[] = R"({
 std::shared_ptr<auth::Config> SecurityOf(const std::string& principal) {
   auto config = std::make_shared<auth::Config>();
   config->credentials = auth::Source{
-      "admin pw\nalice pw\nbob pw\nagent pw\nbridge pw\nMarathon pw\n"
+      "admin pw\nalice pw\nbob pw\ngreg pw\nagent pw\nbridge pw\nMarathon pw\n"
       "Chronos pw\n"};
   config->http_readonly = config->http_readwrite = true;
   if (!principal.empty()) config->credential = auth::Source{principal + " pw"};
@@ -61,6 +63,9 @@ void ConfigureAgent(agent::AgentOptions& flags) {
 marathon::MarathonOptions MarathonOptionsOf(const Plan& plan) {
   marathon::MarathonOptions options;
   options.rules.features = {"secrets"};
+  if (plan.at("greedy-team") != 0) {
+    options.engine.max_definition_bytes = kSmallDefinitionBytes;
+  }
   options.engine.principal = "Marathon";
   options.engine.replace_on_suspicion = plan.at("quick-replacement") != 0;
   return options;

@@ -1,6 +1,6 @@
 // The whole product on simulated hosts: three masters, Marathons and Chronoses,
 // the agents, a load balancer and a name server. It is secured, and has the
-// teams shop (alice) and pay (bob).
+// teams shop (alice), pay (bob) and lab (greg).
 //
 // All timeouts and policies are the defaults. Only the sizes of the logs'
 // segments and snapshots are smaller.
@@ -19,6 +19,9 @@
 #include "sim/swarm/plan.h"
 
 namespace quorate::sim::stack {
+
+// Marathon's --max_definition_bytes in a run with a greedy team.
+inline constexpr size_t kSmallDefinitionBytes = 2 << 20;
 
 // The Authorization header with the password of `user`.
 std::string LoginOf(const std::string& user);

@@ -5,15 +5,25 @@ import json
 import pathlib
 import resource
 import socket
+import subprocess
 
 from prod.e2e.configuration.daemons import DaemonTest
-from prod.e2e.harness.harness import HOST, await_true, free_base_port
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.local import http_client
 
 CAPPED = ("prlimit", f"--as={2 << 30}")
 LOGIN = {"Authorization": "Basic " + base64.b64encode(b"ops:pw").decode()}
+BOB = {"Authorization": "Basic " + base64.b64encode(b"bob:pw").decode()}
 LOGIN_FIELD = f"Authorization: {LOGIN['Authorization']}\r\n"
 MEGABYTE = b"x" * (1 << 20)
+
+
+def nested(content, *numbers):
+    """A protobuf with `content` in the field that `numbers` lead to."""
+    for number in reversed(numbers):
+        size = [len(content) >> shift & 127 | 128 for shift in (0, 7, 14)]
+        content = bytes([number << 3 | 2, *size, len(content) >> 21]) + content
+    return content
 
 
 class MemoryTest(DaemonTest):
@@ -21,7 +31,7 @@ class MemoryTest(DaemonTest):
         super().setUp()
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-        self.credentials = self.write("credentials", b"ops pw\n")
+        self.credentials = self.write("credentials", b"ops pw\nbob pw\n")
         self.credentials.chmod(0o600)
         self.guarded = ("--authenticate_http_readonly",
                         "--authenticate_http_readwrite")
@@ -81,6 +91,82 @@ class MemoryTest(DaemonTest):
                              wrapper=CAPPED)
         master.await_log("leading, in epoch")
         self.survives_uploads(master, "/api/v1", "/health")
+
+    def test_millions_of_empty_tasks(self):
+        master = self.master(wrapper=CAPPED)
+        master.await_log("leading, in epoch")
+        for path, field, body in (
+                ("/api/v1/scheduler", "Content-Type: application/x-protobuf",
+                 nested(b"\x0a\0" * 8_000_000, 4, 2, 2)),
+                ("/master/mesos.internal.LaunchTasksMessage",
+                 f"Libprocess-From: s@{HOST}:{free_base_port(1)}",
+                 b"\x1a\0" * 8_000_000)):
+            client = self.open(
+                master, f"POST {path} HTTP/1.1\r\nHost: h\r\n{field}\r\n"
+                f"Content-Length: {len(body)}\r\n\r\n")
+            client.sendall(body)
+            # A v0 message is acknowledged before it is parsed.
+            self.assertEqual(client.recv(12)[-3:],
+                             b"400" if "v1" in path else b"202")
+        master.await_log("so many values")
+        status = pathlib.Path(f"/proc/{master.process.pid}/status").read_text()
+        self.assertLess(int(status.split("VmHWM:")[1].split()[0]), 200_000)
+
+    def test_large_exports_are_refused(self):
+        huge = self.write("huge", b"")
+        with huge.open("wb") as file:
+            file.truncate((1 << 30) + 1)
+        dense = self.write(
+            "dense", b'{"format":"quorate-export","version":1,"time":5}\n'
+            + (b'{"window":{"a":[%s0]}}\n' % (b"0," * 500_000)) * 48)
+        for path, cause in (huge, "at most 1 GiB"), (dense, "far more values"):
+            done = subprocess.run(
+                [*CAPPED, RUNFILES / "prod/mesos", "migrate", "check", path],
+                capture_output=True, text=True)
+            self.assertIn(cause, done.stderr)
+
+    def test_one_login_leaves_a_share_of_the_masters_streams(self):
+        master = self.master(f"--credentials={self.credentials}", *self.guarded)
+        master.await_log("leading, in epoch")
+        call = '{"type":"SUBSCRIBE"}'
+
+        def subscribe(login):
+            return self.open(
+                master, "POST /api/v1 HTTP/1.1\r\nHost: h\r\n"
+                f"Authorization: {login['Authorization']}\r\n"
+                "Content-Type: application/json\r\n"
+                f"Content-Length: {len(call)}\r\n\r\n{call}").recv(12)[-3:]
+
+        self.assertEqual([subscribe(LOGIN) for _ in range(751)],
+                         [b"200"] * 750 + [b"503"])
+        self.assertEqual(subscribe(BOB), b"200")
+
+    def test_one_team_leaves_a_share_of_the_memory(self):
+        rights = self.write("rights", json.dumps({"teams": {
+            name: {"groups": ["/" + name], "jobs": [name], "deploy": [name],
+                   "users": ["root"], "roles": ["*"]}
+            for name in ("ops", "bob")}}).encode())
+
+        def app(team, n):
+            return {"id": f"/{team}/a{n}", "cmd": "true", "instances": 0,
+                    "env": {f"V{i}": "x" * 100_000 for i in range(19)}}
+
+        def job(team, n):
+            return {"name": f"{team}{n}", "command": "true", "disabled": True,
+                    "schedule": "R//P1D", "description": "x" * 1_000_000}
+
+        for program, path, make in (("marathon", "/v2/apps", app),
+                                    ("chronos", "/v1/scheduler/iso8601", job)):
+            server = self.framework(program, f"--rights={rights}")
+            for n in range(150):
+                answer = self.ask(server, "POST", path, make("ops", n))
+                if answer.status >= 300:
+                    break
+            self.assertGreater(n, 30, answer.text[:300])
+            self.assertRegex(answer.text[:300], "Too many bytes .* team ops")
+            answer = http_client.request((HOST, server.port), "POST", path,
+                                         make("bob", 0), BOB, timeout=60)
+            self.assertLess(answer.status, 300, answer.text[:300])
 
     def test_agent(self):
         agent = self.agent(f"--master={HOST}:1", *self.guarded,

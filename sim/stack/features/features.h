@@ -14,6 +14,7 @@ std::unique_ptr<Feature> NewCapacity(Stack& stack);
 std::unique_ptr<Feature> NewData(Stack& stack);
 std::unique_ptr<Feature> NewDeployments(Stack& stack);
 std::unique_ptr<Feature> NewDiskHog(Stack& stack);
+std::unique_ptr<Feature> NewGreedyTeam(Stack& stack);
 std::unique_ptr<Feature> NewHosts(Stack& stack);
 std::unique_ptr<Feature> NewJobs(Stack& stack);
 std::unique_ptr<Feature> NewRequests(Stack& stack);
