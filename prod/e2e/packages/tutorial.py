@@ -1,11 +1,13 @@
-"""The commands of docs/tutorial.md, in the order in which it gives them."""
+"""The commands of the tutorial and of the set-up by hand, in their order."""
 
 import dataclasses
 import pathlib
 import re
 
 PAGE = pathlib.Path("docs/tutorial.md")
-PLACES = ("each host", "each master", "each agent", "any master")
+BY_HAND = pathlib.Path("docs/operating/by-hand.md")
+PLACES = ("each host", "each master", "each agent", "any master",
+          "the first host", "the other hosts")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -15,11 +17,11 @@ class Block:
     script: str
 
 
-def blocks() -> list[Block]:
+def blocks(page: pathlib.Path = PAGE) -> list[Block]:
     found = []
     heading = ""
     for match in re.finditer(r"^##+ ([^\n]+)|^```(\w*)\n(.*?)^```$",
-                             PAGE.read_text(), re.M | re.S):
+                             page.read_text(), re.M | re.S):
         if match[1]:
             heading = match[1]
             continue
@@ -28,7 +30,7 @@ def blocks() -> list[Block]:
         if match[2] != "sh" or place not in PLACES:
             raise ValueError(
                 "%s, under '%s': a block must be `sh` and begin with '# On ' "
-                "and one of %s" % (PAGE, heading, PLACES))
+                "and one of %s" % (page, heading, PLACES))
         found.append(Block(heading, place, script))
     return found
 

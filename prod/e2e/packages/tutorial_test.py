@@ -1,4 +1,4 @@
-"""docs/tutorial.md on six hosts with systemd, from the apt repository.
+"""docs/operating/by-hand.md on six hosts with systemd, from the apt repository.
 
 Every command is read from the page and run in its order. The test adds only
 what a reader does between the commands: it waits, looks, and cuts the power.
@@ -128,7 +128,8 @@ class TutorialTest(unittest.TestCase):
             self.assertEqual({get(url) for _ in range(30)}, expected, url)
 
     def follow(self, variant, skipped):
-        first, *rest = (b for b in tutorial.blocks() if b.heading != skipped)
+        first, *rest = (b for b in tutorial.blocks(tutorial.BY_HAND)
+                        if b.heading != skipped)
         self.blocks = [first, *sorted(rest, key=lambda b: b.heading != variant)]
         self.step("Add the repository")
         self.step(variant)
