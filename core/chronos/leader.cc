@@ -60,6 +60,10 @@ absl::Status Leader::Start() {
 void Leader::Serve(http::Request request, http::Responder responder) {
   const std::optional<absl::string_view> path = ApiPath(request.path);
   if (request.method == "GET" && path == "/events") {
+    const budget::Party party = process_.shell.CallerOf(request).party();
+    if (const auto refusal = streams_.Admit(party, request, responder)) {
+      return responder.Send(ErrorResponse(refusal->status, refusal->body));
+    }
     return changes_.Subscribe(std::move(responder));
   }
   if (request.method == "GET" && path == "/info") {

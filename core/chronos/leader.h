@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/auth/request_shares.h"
 #include "core/chronos/engine/engine.h"
 #include "core/chronos/http/notifier.h"
 #include "core/chronos/mesos/session.h"
@@ -62,6 +63,8 @@ class Leader final : public framework_host::Leader, private Session::Host {
   Engine engine_;
   Session session_;
   web::ChangeStream changes_;
+  auth::RequestShares streams_{"event streams",
+                               web::ChangeStream::kMaxSubscribers};
 
   std::optional<Millis> armed_for_;
   io::Timer wake_timer_;

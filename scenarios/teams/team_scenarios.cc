@@ -443,5 +443,13 @@ SCENARIO(Teams, HangingReadsOfLogsLeaveRoomForAnotherTeam) {
   c.Insist("carol", {"GET", shop});
 }
 
+SCENARIO(Teams, AReaderLeavesEventStreamsOfChronosToOthers) {
+  TeamCluster c(world, "Chronos", chronos::NewFactory({}));
+  const auto refused = c.Flood("carol", "/v1/scheduler/events", 1000);
+  EXPECT_SOON(*refused == 500, 20s);
+  const auto stream = c.Subscribe("bob", "/v1/scheduler/events");
+  EXPECT_SOON(stream->status == 200, 10s);
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

@@ -198,6 +198,7 @@ Result RunNow(const Call& call) {
   if (!call.Query("arguments").empty()) {
     RETURN_IF_ERROR(call.Authorize(call.job->definition));
   }
+  RETURN_IF_ERROR(CheckRunShare(call.caller, call.engine.table(), *call.job));
   call.engine.ledger().OpenManualRun(*call.job, call.Query("arguments"),
                                      call.now);
   return NoContent();

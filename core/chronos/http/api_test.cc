@@ -1,11 +1,14 @@
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "core/chronos/http/notifier.h"
+#include "core/chronos/http/shares.h"
 #include "core/chronos/testing/test_engine.h"
+#include "core/rights/rules.h"
 
 namespace quorate::chronos {
 namespace {
@@ -283,6 +286,39 @@ TEST(WebhookTest, ParsesUrls) {
                           "http://h:x", "http://h/a b"}) {
     EXPECT_FALSE(ParseWebhook(url).ok()) << url;
   }
+}
+
+TEST(SharesTest, OneTeamGetsHalfOfTheJobsAndOfTheRuns) {
+  const auto rules =
+      std::make_shared<const rights::Rules>(rights::Rules::Parse(R"({"teams": {
+          "shop": {"jobs": ["shop-"], "deploy": ["alice"]},
+          "pay": {"jobs": ["pay-"], "deploy": ["bob"]}}})")
+                                                .value());
+  const rights::Caller alice(rules, "alice");
+  const rights::Caller bob(rules, "bob");
+  const auto named = [](const std::string& name) {
+    JobDefinition job;
+    job.set_name(name);
+    job.add_parents("parent");
+    return job;
+  };
+  JobTable table;
+  Job& shop = table.Define(named("shop-0"));
+  while (CheckRunShare(alice, table, shop).ok() &&
+         shop.open_runs.size() < kMaxFurtherRuns) {
+    shop.open_runs.try_emplace(shop.open_runs.size());
+  }
+  EXPECT_EQ(shop.open_runs.size(), 5001);
+  for (int i = 1; i < 50'000; ++i)
+    table.Define(named("shop-" + std::to_string(i)));
+  EXPECT_TRUE(
+      absl::StrContains(CheckShares(alice, table, named("shop-x")).message(),
+                        "Too many jobs: the team shop"));
+  EXPECT_TRUE(CheckShares(alice, table, named("shop-1")).ok());
+  EXPECT_TRUE(CheckShares(bob, table, named("pay-x")).ok());
+  Job& pay = table.Define(named("pay-x"));
+  pay.open_runs.try_emplace(0);
+  EXPECT_TRUE(CheckRunShare(bob, table, pay).ok());
 }
 
 }  // namespace

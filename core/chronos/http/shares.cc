@@ -34,4 +34,25 @@ absl::Status CheckShares(const rights::Caller& caller, const JobTable& table,
       });
 }
 
+absl::Status CheckRunShare(const rights::Caller& caller, const JobTable& table,
+                           const Job& job) {
+  if (job.open_runs.empty() || caller.MayAll(rights::Right::kAdminister)) {
+    return absl::OkStatus();
+  }
+  const auto count = [&](const rights::Team* team) {
+    size_t runs = 0;
+    for (const auto& [name, each] : table.jobs()) {
+      if (each.open_runs.size() > 1 && (!team || team->Owns(name))) {
+        runs += each.open_runs.size() - 1;
+      }
+    }
+    return runs;
+  };
+  return caller.CheckShare(
+      {job.name()},
+      {"unfinished runs", kMaxFurtherRuns, "wait for some, or kill them"},
+      count(nullptr), 1,
+      [&](const rights::Team& team) { return count(&team); });
+}
+
 }  // namespace quorate::chronos
