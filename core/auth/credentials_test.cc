@@ -10,10 +10,51 @@
 #include "absl/strings/str_split.h"
 #include "core/auth/cross_site.h"
 #include "core/auth/key_file.h"
+#include "core/auth/security.h"
+#include "core/auth/ticket.h"
 #include "core/auth/token.h"
+#include "io/random.h"
 
 namespace quorate::auth {
 namespace {
+
+TEST(TicketTest, NeedsItsKeyItsTextAndItsTime) {
+  const io::Instant end(std::chrono::seconds(9));
+  const std::string text =
+      SignTicket("key", {"a.b", Ticket::Purpose::kExec, "c.d", false, end});
+  const absl::StatusOr<Ticket> ticket = VerifyTicket("key", text, {});
+  ASSERT_TRUE(ticket.ok());
+  EXPECT_EQ(ticket->principal, "a.b");
+  EXPECT_EQ(ticket->container, "c.d");
+  EXPECT_FALSE(VerifyTicket("key", text, end).ok());
+  EXPECT_FALSE(VerifyTicket("other", text, {}).ok());
+  EXPECT_FALSE(VerifyTicket("", SignTicket("", *ticket), {}).ok());
+  for (size_t i = 0; i < text.size(); ++i) {
+    std::string changed = text;
+    changed[i] ^= 1;
+    EXPECT_FALSE(VerifyTicket("key", changed, {}).ok()) << i;
+    EXPECT_FALSE(VerifyTicket("key", text.substr(0, i), {}).ok()) << i;
+  }
+}
+
+TEST(LinkPolicyTest, SaltsAreEqualOnlyWithinACluster) {
+  io::SeededRandom random(1);
+  const auto salt = [&random](std::optional<Source> secrets_key) {
+    Config config;
+    config.credentials = Source{"agent pw"};
+    config.secrets_key = std::move(secrets_key);
+    Settings settings(config);
+    EXPECT_TRUE(settings.Load().ok());
+    LinkPolicy policy(settings, random);
+    EXPECT_EQ(policy.Verifiers(wire::Purpose::kAgent, "agent").at(0).salt,
+              policy.SaltFor("agent"));
+    EXPECT_NE(policy.SaltFor("agent"), policy.SaltFor("unknown"));
+    return policy.SaltFor("unknown");
+  };
+  EXPECT_EQ(salt(Source{"one"}), salt(Source{"one"}));
+  EXPECT_NE(salt(Source{"one"}), salt(Source{"two"}));
+  EXPECT_NE(salt(std::nullopt), salt(std::nullopt));
+}
 
 TEST(SecretTest, MatchesTheExampleOfRfc7677) {
   std::string salt;

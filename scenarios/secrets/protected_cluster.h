@@ -94,8 +94,8 @@ class ProtectedCluster {
     std::string target;  // Needs a login, and no leader.
   };
 
-  explicit ProtectedCluster(sim::World& world)
-      : cluster(world, ClusterOptions(world)),
+  explicit ProtectedCluster(sim::World& world, int agents = 1)
+      : cluster(world, ClusterOptions(world, agents)),
         marathon(world, cluster,
                  {.name = "Marathon",
                   .store = sim::AnyStore(world),
@@ -251,9 +251,10 @@ class ProtectedCluster {
   std::map<std::string, std::vector<std::string>> passwords;
 
  private:
-  static sim::ClusterOptions ClusterOptions(sim::World& world) {
+  static sim::ClusterOptions ClusterOptions(sim::World& world, int agents) {
     sim::ClusterOptions options = AnyElection(world);
     options.frameworks = 0;
+    options.agents = agents;
     options.zookeepers = 3;  // Marathon may use them.
     return options;
   }

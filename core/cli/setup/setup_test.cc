@@ -89,6 +89,19 @@ TEST(NormalizeMasters, AddsThePortAndDropsTheScheme) {
   EXPECT_EQ(NormalizeMasters("zk://a,b/mesos"), "zk://a,b/mesos");
 }
 
+TEST(FrameworkUrl, ALoginGoesOnlyToTheFrameworksOwnPrincipal) {
+  const json::Value answer = *json::Parse(R"({"get_frameworks":{"frameworks":[
+      {"framework_info":{"name":"marathon","principal":"x","webui_url":"a"}},
+      {"framework_info":{"name":"marathon","principal":"marathon",
+                         "webui_url":"b"}},
+      {"framework_info":{"name":"chronos","principal":"x","webui_url":"c"}}
+  ]}})");
+  EXPECT_EQ(TrustedFrameworkUrl(answer, "marathon", true).value_or(""), "b");
+  EXPECT_EQ(TrustedFrameworkUrl(answer, "chronos", false).value_or(""), "c");
+  EXPECT_TRUE(absl::IsPermissionDenied(
+      TrustedFrameworkUrl(answer, "chronos", true).status()));
+}
+
 TEST(FrameworkUrl, NeedsExactlyOneFrameworkOfTheName) {
   const json::Value answer = json::Parse(R"({"get_frameworks":{"frameworks":[
       {"framework_info":{"name":"marathon-user","webui_url":"http://a"}},

@@ -11,6 +11,8 @@ import tempfile
 VERSION_2 = "04fff84"
 # Names a directory that has the programs of that commit.
 VARIABLE = "QUORATE_RELEASED_PROGRAMS"
+VERSION_3 = "6e3436c6"
+_VARIABLES = {VERSION_2: VARIABLE, VERSION_3: VARIABLE + "_3"}
 # Bazel points HOME to a temporary directory.
 _HOME = pwd.getpwuid(os.getuid()).pw_dir
 _CACHE = pathlib.Path(_HOME, ".cache/quorate/releases")
@@ -37,16 +39,17 @@ def _build(commit: str, directory: pathlib.Path) -> pathlib.Path:
     return programs
 
 
-def programs() -> pathlib.Path:
-    """The directory of version 2's programs. Builds them the first time."""
-    if VARIABLE in os.environ:
-        return pathlib.Path(os.environ[VARIABLE]).resolve()
-    cached = _CACHE / VERSION_2
+def programs(commit: str = VERSION_2) -> pathlib.Path:
+    """The directory of a commit's programs. Builds them the first time."""
+    variable = _VARIABLES[commit]
+    if variable in os.environ:
+        return pathlib.Path(os.environ[variable]).resolve()
+    cached = _CACHE / commit
     if not cached.exists():
         print("Building commit %s, once. If you have its programs, pass "
-              "--test_env=%s=DIRECTORY." % (VERSION_2, VARIABLE),
+              "--test_env=%s=DIRECTORY." % (commit, variable),
               file=sys.stderr)
         _CACHE.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=_CACHE) as directory:
-            _build(VERSION_2, pathlib.Path(directory)).rename(cached)
+            _build(commit, pathlib.Path(directory)).rename(cached)
     return cached

@@ -160,12 +160,28 @@ class SecretsTest(SecuredClusterTest):
     def rotate_key(self):
         path = self.files / "master/secrets.key"
         new = "5a" * 32 + "\n"
-        path.write_text(new + path.read_text())
-        await_true("each master has reloaded the file", lambda: all(
-            "reloaded the keys of the secrets" in master.log.read_text()
-            for master in self.cluster.masters))
+        old = path.read_text()
+        large = [f"/secrets/large/{i}" for i in range(30)]
+        port = self.master
+        for name in large:
+            self.ask(port, name, self.admin, "PUT", "x" * 500000).check()
+
+        def set_keys(text, reloads):
+            path.write_text(text)
+            await_true("each master has reloaded the file", lambda: all(
+                master.log.read_text().count("reloaded the keys") == reloads
+                for master in self.cluster.masters))
+
+        set_keys(new, 1)
+        status = self.run_client("mesos", "status",
+                                 "--master=" + self.layout.url)
+        self.assertEqual(status.returncode, 3, status.stdout)
+        self.assertIn("Add the former key", status.stdout)
+        self.assertIn("keep the old key",
+                      self.mesos("secret", "rekey", status=1))
+        set_keys(new + old, 2)
         self.assertEqual(json.loads(
-            self.mesos("secret", "rekey", "--json"))["rekeyed"], 1)
+            self.mesos("secret", "rekey", "--json"))["rekeyed"], 31)
         path.write_text(new)
         for port in map(self.layout.master_port, range(3)):
             await_true("each master has the new key", lambda: self.ask(

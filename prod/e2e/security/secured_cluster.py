@@ -41,6 +41,7 @@ def edit_json(path: pathlib.Path) -> tuple[Json, Callable[[], int]]:
 
 class SecuredClusterTest(unittest.TestCase):
     MASTERS = 1
+    SERVERS = PROGRAMS
     FRAMEWORKS: tuple[str, ...] = ()
     folder: pathlib.Path
     files: pathlib.Path
@@ -65,9 +66,9 @@ class SecuredClusterTest(unittest.TestCase):
                          "--no-switch_user"))
         cls.agent = cls.layout.agent_port(0)
         cls.cluster = local.LocalCluster(
-            cls.folder, PROGRAMS, cls.layout, report=lambda _: None,
+            cls.folder, cls.SERVERS, cls.layout, report=lambda _: None,
             with_frameworks=cls.FRAMEWORKS)
-        cls.cluster.access.prepare(PROGRAMS)
+        cls.cluster.access.prepare(cls.SERVERS)
         cls.files = cls.folder / "security"
         cls.admin = basic(**json.loads(
             (cls.files / "admin/credential.json").read_text()))

@@ -2,6 +2,8 @@
 // replicated log, odd ones in ZooKeeper.
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <set>
 
 #include "scenarios/marathon/faults/served_app.h"
@@ -26,6 +28,24 @@ SCENARIO(CutOff, AMasterWithoutAgentsHandsOver) {
   EXPECT_NOW(&next != &old && old.running() && s.cluster.Registered(next));
   EXPECT_NOW(s.KeepsServingFor(2min));
   EXPECT_NOW(s.cluster.Leader() == &next && s.IsRestored());
+}
+
+SCENARIO(CutOff, WaitingRequestsDoNotBlockAHandover) {
+  ServedApp s(world, ProbedOnEachHost(), EitherSetting(world));
+  sim::MasterNode& old = s.cluster.AwaitLeader(60s);
+  // Each answer is followed by another request, so 70 always wait.
+  const auto waiting = std::make_shared<std::map<sim::MasterNode*, int>>();
+  s.CutFromAgents(old);
+  for (int step = 0; step < 800 && old.leads(); ++step, world.RunFor(50ms)) {
+    for (sim::MasterNode* master : s.cluster.masters()) {
+      for (int& count = (*waiting)[master]; master != &old && count < 70;
+           ++count) {
+        s.client.Send(master->address(), "GET", "/quorum/reach", "",
+                      [waiting, master](const auto&) { --(*waiting)[master]; });
+      }
+    }
+  }
+  EXPECT_NOW(!old.leads());
 }
 
 SCENARIO(CutOff, TheOnlyMasterThatReachesTheAgentsEndsUpLeading) {
