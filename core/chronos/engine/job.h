@@ -34,6 +34,8 @@ struct Job {
   std::string role;
   // Why its next run has waited for long. May be empty, and is not stored.
   std::string wait_reason;
+  // Where its named volumes are. Not stored.
+  std::string volume_note;
 
   const std::string& name() const { return definition.name(); }
   ScheduleCursor cursor() const;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/rights/bounds.h"
+#include "core/volume_protocol/name.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {
@@ -44,7 +45,10 @@ rights::Demands DemandsOf(const JobDefinition& job,
   }
   for (const Container::Volume& volume : container.volumes()) {
     demands.AddHostPath(volume.host_path());
-    if (volume.has_external()) demands.Add(Privilege::kExternalVolumes);
+    if (volume.has_external())
+      demands.Add(volume.external().provider() == volumes::kProvider
+                      ? Privilege::kUnsizedVolumes
+                      : Privilege::kExternalVolumes);
   }
   return demands;
 }
@@ -56,6 +60,11 @@ absl::Status AuthorizeDefinition(const rights::Caller& caller,
                                  const JobDefinition& job,
                                  const std::string& default_user) {
   RETURN_IF_ERROR(caller.CheckBounds(job.name(), DemandsOf(job, default_user)));
+  for (const Container::Volume& volume : job.container().volumes()) {
+    if (volume.external().provider() != volumes::kProvider) continue;
+    RETURN_IF_ERROR(
+        caller.Check(rights::Right::kDeploy, volume.external().name()));
+  }
   for (const std::string& parent : job.parents()) {
     if (table.ChildrenOf(parent).contains(job.name())) continue;
     RETURN_IF_ERROR(caller.Check(rights::Right::kRead, parent));

@@ -109,8 +109,13 @@ void WriteRun(const Job& job, const Run& run, absl::string_view url_prefix,
     out.Key("lastDue").String(FormatTime(run.range_last_ms()));
   }
   out.Key("outcome").String(OutcomeOf(run));
-  out.Key("reason").String(run.state() == Run::QUEUED ? job.wait_reason
-                                                      : run.reason());
+  out.Key("reason").String(
+      run.state() == Run::QUEUED
+          ? absl::StrCat(
+                job.volume_note,
+                job.volume_note.empty() || job.wait_reason.empty() ? "" : "; ",
+                job.wait_reason)
+          : run.reason());
   if (run.preemptions() > 0) out.Key("preemptions").Int(run.preemptions());
   out.Key("ended").String(TimeText(run.ended_ms()));
   if (!run.arguments().empty()) out.Key("arguments").String(run.arguments());

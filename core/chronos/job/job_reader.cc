@@ -15,6 +15,7 @@
 #include "core/flags/text.h"
 #include "core/json/value.h"
 #include "core/resources/roles.h"
+#include "core/volume_protocol/name.h"
 
 namespace quorate::chronos {
 namespace {
@@ -80,6 +81,18 @@ void ReadEnvironment(const JsonField& field, KeyValues& out) {
   }
 }
 
+void CheckNamedVolume(const JsonField& field,
+                      const Container::Volume::External& volume) {
+  if (const absl::Status name = volumes::ValidateName(volume.name());
+      !name.ok())
+    field["name"].Fail(std::string(name.message()));
+  for (const KeyValue& each : volume.options()) {
+    const absl::Status option =
+        volumes::ValidateOption(each.key(), each.value());
+    if (!option.ok()) field["options"].Fail(std::string(option.message()));
+  }
+}
+
 void ReadVolume(const JsonField& field, Container::Volume& volume) {
   volume.set_host_path(field["hostPath"].Text());
   volume.set_container_path(field["containerPath"].RequiredText());
@@ -87,8 +100,14 @@ void ReadVolume(const JsonField& field, Container::Volume& volume) {
   if (const JsonField source = field["external"]; source.present()) {
     Container::Volume::External& external = *volume.mutable_external();
     external.set_name(source["name"].RequiredText());
-    external.set_provider(source["provider"].RequiredText());
+    external.set_provider(source["provider"].present()
+                              ? source["provider"].RequiredText()
+                              : volumes::kProvider);
     ReadKeyValues(source["options"], "key", *external.mutable_options());
+    if (external.provider() == volumes::kProvider)
+      CheckNamedVolume(source, external);
+    if (external.provider() == volumes::kDriver)
+      source["provider"].Fail("must be 'local' for a named volume");
   }
 }
 

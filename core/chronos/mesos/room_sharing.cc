@@ -52,7 +52,8 @@ bool RoomSharing::CouldUse(const std::string& id,
                            const mesos::v1::Offer& offer) {
   const Job& job = *engine_.table().Find(id);
   return OfferPool(offer).Fits(job.definition) &&
-         job.constraints.Allow(AttributesOf(offer));
+         job.constraints.Allow(AttributesOf(offer)) &&
+         (!agent_check_ || agent_check_(job, offer.agent_id().value()));
 }
 
 void RoomSharing::OnExplained(const std::string& id,

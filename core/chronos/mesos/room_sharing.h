@@ -35,6 +35,11 @@ class RoomSharing final : private scheduler::RoomClient::Framework {
   bool Allows(const Job& job, const std::string& agent_id) const;
   void OnLaunch(const Job& job);
 
+  // No room is asked for on an agent that `check` rules out for the job.
+  using AgentCheck =
+      std::function<bool(const Job&, const std::string& agent_id)>;
+  void set_agent_check(AgentCheck check) { agent_check_ = std::move(check); }
+
  private:
   std::vector<wire::RoomRequest> Waiting() override;
   bool CouldUse(const std::string& id, const mesos::v1::Offer& offer) override;
@@ -46,6 +51,7 @@ class RoomSharing final : private scheduler::RoomClient::Framework {
   io::Clock& clock_;
   Engine& engine_;
   const std::function<void()> revive_;
+  AgentCheck agent_check_;
   // The job that each agent and top-level role is held for, or "" if it is held
   // for another framework.
   std::map<std::string, std::string> agents_;

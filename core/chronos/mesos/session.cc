@@ -90,8 +90,12 @@ Session::Connection::Connection(Session& session,
                         [&session] { session.FlushRoles(); });
                   }}),
       agents(session.environment_.clock(), [this] { ReviveAll(); }),
+      volumes(session.environment_.clock(), calls, [this] { ReviveAll(); }),
       room(session.environment_.clock(), calls, session.engine_,
            [this] { ReviveAll(); }) {
+  room.set_agent_check([this](const Job& job, const std::string& agent_id) {
+    return volumes.Allows(job, agent_id);
+  });
   demand.Declare(session.options_.role);
 }
 
@@ -175,6 +179,7 @@ void Session::OnError(const std::string& message) {
 void Session::OnEvent(const Event& event) {
   if (event.type() == Event::UPDATE) return OnUpdate(event.update().status());
   if (connection_->room.OnEvent(event)) return host_.Commit(nullptr);
+  if (connection_->volumes.OnEvent(event)) return;
   if (event.type() != Event::OFFERS) return;
   const Millis now = host_.Advance();
   for (const Offer& offer : event.offers().offers()) {
@@ -188,7 +193,10 @@ void Session::OnOffer(const Offer& offer, Millis now) {
   Offer::Operation::Launch launch =
       MatchOffer(offer, now, engine_, [&](const Job& job) {
         const std::string& agent_id = offer.agent_id().value();
-        const bool accepts = connection_->room.Allows(job, agent_id) &&
+        engine_.table().Find(job.name())->volume_note =
+            connection_->volumes.Explain(job);
+        const bool accepts = connection_->volumes.Allows(job, agent_id) &&
+                             connection_->room.Allows(job, agent_id) &&
                              connection_->agents.Accepts(job, agent_id, now);
         if (accepts) connection_->room.OnLaunch(job);
         return accepts;

@@ -10,6 +10,7 @@
 #include "core/chronos/engine/engine.h"
 #include "core/chronos/mesos/agent_filter.h"
 #include "core/chronos/mesos/room_sharing.h"
+#include "core/chronos/mesos/volume_finder.h"
 #include "core/chronos/options.h"
 #include "core/scheduler/call_queue.h"
 #include "core/scheduler/killer.h"
@@ -75,6 +76,7 @@ class Session final : private scheduler::Scheduler {
     scheduler::RoleDemand demand;
     io::Timer flush_roles;
     AgentFilter agents;
+    VolumeFinder volumes;
     RoomSharing room;
   };
 

@@ -14,6 +14,7 @@
 #include "core/auth/secret_name.h"
 #include "core/chronos/engine/job.h"
 #include "core/json/writer.h"
+#include "core/volume_protocol/mount.h"
 
 namespace quorate::chronos {
 namespace {
@@ -155,6 +156,13 @@ void AddVolume(const Container::Volume& from, mesos::v1::Volume& volume) {
                                                        : mesos::v1::Volume::RW);
   if (!from.host_path().empty()) volume.set_host_path(from.host_path());
   if (!from.has_external()) return;
+  if (from.external().provider() == volumes::kProvider) {
+    volumes::Mount mount{.name = from.external().name(), .initialize = true};
+    for (const KeyValue& option : from.external().options())
+      mount.nocopy |=
+          option.key() == volumes::kNoCopy && option.value() == "true";
+    return volumes::SetSource(mount, volume.mutable_source());
+  }
   volume.mutable_source()->set_type(mesos::v1::Volume::Source::DOCKER_VOLUME);
   auto& external = *volume.mutable_source()->mutable_docker_volume();
   external.set_name(from.external().name());
