@@ -26,6 +26,7 @@
 #include "core/agent/nested/nested_api.h"
 #include "core/agent/operations/operations.h"
 #include "core/agent/operations/volume_users.h"
+#include "core/agent/overlay/overlay_member.h"
 #include "core/agent/recovery/recovery.h"
 #include "core/agent/registration/registration.h"
 #include "core/agent/sandboxes/sandboxes.h"
@@ -73,6 +74,19 @@ std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
   });
   steps.emplace_back(
       [&copies](io::Environment&) { return NewNamedVolumeStep(copies); });
+  return steps;
+}
+
+// Sets `member` when the step that has one is created.
+std::vector<LaunchStepFactory> FindingOverlay(
+    std::vector<LaunchStepFactory> steps, OverlayMember*& member) {
+  for (LaunchStepFactory& factory : steps) {
+    factory = [factory, &member](io::Environment& environment) {
+      auto step = factory(environment);
+      if (member == nullptr) member = step->overlay_member();
+      return step;
+    };
+  }
   return steps;
 }
 
@@ -166,6 +180,7 @@ class Agent::Core final : private Registration::Listener,
   Registration registration_;
   Sandboxes sandboxes_;
   Consoles consoles_;
+  OverlayMember* overlay_ = nullptr;  // A launch step owns it.
   VolumeService volumes_;
   Containerizer containerizer_;
   Executors executors_;
@@ -208,7 +223,9 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
                 .send = std::bind_front(&Registration::Send, &registration_)}),
       containerizer_(
           environment, options_.isolation, store_.paths().Meta() + "/nested",
-          LaunchSteps(options_, consoles_, volumes_.table(), SecretsContext()),
+          FindingOverlay(LaunchSteps(options_, consoles_, volumes_.table(),
+                                     SecretsContext()),
+                         overlay_),
           options_.work_dir),
       executors_(ExecutorsContext()),
       disk_({.environment = environment,
@@ -519,6 +536,13 @@ void Agent::Core::OnRegistered(const std::string& agent_id) {
   if (disk_.full()) registration_.SendPong();
   executors_.OnMasterUp();
   operations_.OnMasterUp(agent_id);
+  if (overlay_ != nullptr) {
+    overlay_->OnRegistered([this](const std::string& report) {
+      wire::AgentMessage message;
+      message.set_network_report(report);
+      registration_.Send(message);
+    });
+  }
   if (security_.config().credentials || security_.config().authenticates()) {
     wire::AgentMessage subscription;
     tickets_.Describe(*subscription.mutable_subscribe_to_tokens());
@@ -536,6 +560,11 @@ void Agent::Core::OnDisconnected() {
 }
 
 void Agent::Core::OnMessage(wire::AgentMessage message) {
+  if (message.has_network_update()) {
+    if (overlay_ != nullptr)
+      overlay_->OnUpdate(message.network_update().update());
+    return;
+  }
   if (message.has_token_update()) return tokens_.Apply(message.token_update());
   if (volumes_.OnMessage(message.framework_message())) return;
   // The registration reconciles the messages that are dropped.

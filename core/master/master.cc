@@ -35,6 +35,7 @@
 #include "core/master/leadership/leadership.h"
 #include "core/master/leadership/problem_log.h"
 #include "core/master/maintenance/maintenance.h"
+#include "core/master/network/cluster_network.h"
 #include "core/master/offers/offers.h"
 #include "core/master/operations/operation_api.h"
 #include "core/master/operations/operations.h"
@@ -221,6 +222,7 @@ struct MasterComponents {
   TokenPublisher tokens;
   TokenRoutes token_routes;
   SecretRoutes secret_routes;
+  ClusterNetwork network{context, endpoints};
   HostTable hosts;
   HostRoutes host_routes;
   JoinRoutes join_routes;
@@ -416,6 +418,7 @@ class Master::Core final : public Leadership::Listener {
     components_->suspicion.Start();
     components_->handover.Start();
     components_->tokens.Start();
+    components_->network.Start();
     components_->hosts.Start();
     components_->ui.OnLeading();
     // This comes last, because it starts the offers.

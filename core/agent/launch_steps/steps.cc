@@ -43,7 +43,11 @@ void AddProvisioningSteps(ProvisioningOptions options,
     return std::make_unique<VolumeStep>(environment, options.runtime_dir,
                                         backend(environment), options.work_dir);
   });
-  steps->push_back(FactoryOf<NetworkStep>(options, backends.networks));
+  steps->push_back([options, backends](io::Environment& environment) {
+    return std::make_unique<NetworkStep>(
+        environment, options, backends.networks(environment),
+        backends.host_network ? backends.host_network(environment) : nullptr);
+  });
   steps->push_back(FactoryOf<RuntimeStep>(options, backends.runtime));
 }
 

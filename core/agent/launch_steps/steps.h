@@ -13,6 +13,7 @@
 #include "io/container_runtime.h"
 #include "io/environment.h"
 #include "io/fetcher.h"
+#include "io/host_network.h"
 #include "io/images.h"
 #include "io/volume_links.h"
 #include "io/volumes.h"
@@ -31,6 +32,8 @@ struct ProvisioningBackends {
   Factory<io::ContainerRuntime> runtime;
   // May be null; persistent volumes are then refused.
   Factory<io::VolumeLinks> volume_links;
+  // May be null; cluster networks are then refused.
+  Factory<io::HostNetwork> host_network = nullptr;
 };
 
 // Appends to AgentOptions::launch_steps. The fetcher's cache and the image

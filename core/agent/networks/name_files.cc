@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/json/value.h"
+#include "core/overlay/names.h"
 
 namespace quorate::agent {
 namespace {
@@ -53,7 +54,26 @@ Words WordsOf(const json::Value& array) {
   return words;
 }
 
+// musl does not use the search list for a name with `ndots` dots or more, and
+// tasks.db.shop has two.
+void SearchFirst(Words domains, Resolver& resolver) {
+  for (const std::string& other : resolver.search) {
+    if (absl::StrJoin(domains, " ").size() + 1 + other.size() <
+        overlay::kMaxSearchBytes)
+      domains.push_back(other);
+  }
+  resolver.search = std::move(domains);
+  std::erase_if(resolver.options, [](const auto& option) {
+    return option.starts_with("ndots:");
+  });
+  resolver.options.emplace_back("ndots:3");
+}
+
 }  // namespace
+
+std::vector<std::string> NameServersOf(absl::string_view resolv_conf) {
+  return ParseResolvConf(resolv_conf, /*keep_loopback=*/true).servers;
+}
 
 std::string HostsFile(const NameSources& sources) {
   std::string text;
@@ -107,6 +127,8 @@ std::string ResolvConf(const NameSources& sources) {
   const DockerParameters& parameters = sources.parameters;
   resolver.Override(
       {parameters.dns_servers, parameters.dns_search, parameters.dns_options});
+  if (!sources.cluster_domains.empty())
+    SearchFirst(sources.cluster_domains, resolver);
   std::string text;
   for (const std::string& server : resolver.servers) {
     absl::StrAppend(&text, "nameserver ", server, "\n");

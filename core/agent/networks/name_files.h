@@ -27,6 +27,7 @@ struct NameSources {
 
   DefaultDns default_dns;  // Ranks between the host's and `cni_result`.
   std::string aliases;     // Results of AliasLine.
+  std::vector<std::string> cluster_domains = {};  // They are searched first.
 };
 
 std::string HostsFile(const NameSources& sources);
@@ -36,6 +37,8 @@ std::string AliasLine(const std::string& address,
                       const std::vector<std::string>& names);
 // Replaces all such lines in `hosts`, and keeps what the container has added.
 std::string WithAliases(absl::string_view hosts, const std::string& aliases);
+
+std::vector<std::string> NameServersOf(absl::string_view resolv_conf);
 
 // Outside the host's network, name servers on loopback are left out.
 std::string ResolvConf(const NameSources& sources);

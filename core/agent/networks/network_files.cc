@@ -31,10 +31,16 @@ NetworkFiles::NetworkFiles(io::ContainerNetworks& backend,
 absl::StatusOr<NetworkRecord> NetworkFiles::Create(
     io::Disk& disk, const std::string& id, const NetworkPlan& plan) const {
   NetworkRecord record;
-  for (const mesos::v1::NetworkInfo& network : plan.networks) {
+  for (mesos::v1::NetworkInfo network : plan.networks) {
     const std::string context =
         absl::StrCat("Cannot join network '", network.name(), "'");
-    const auto configuration = FindCniNetwork(disk, options_, network.name());
+    absl::StatusOr<std::string> configuration = plan.cluster_configuration;
+    if (plan.cluster_networks.empty()) {
+      configuration = FindCniNetwork(disk, options_, network.name());
+    } else {
+      network.set_name("cluster");
+      network.clear_port_mappings();  // They are in the agent's own table.
+    }
     if (!configuration.ok()) return Annotate(context, configuration.status());
     auto attachment =
         PlanAttachment(*configuration, network,

@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/overlay/names.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -114,6 +116,26 @@ absl::Status CheckNetwork(const NetworkInfo& network) {
   return absl::OkStatus();
 }
 
+absl::Status MergeClusterNetworks(NetworkPlan* plan) {
+  std::vector<std::string> names;
+  names.reserve(plan->networks.size());
+  for (const NetworkInfo& each : plan->networks) names.push_back(each.name());
+  RETURN_IF_ERROR(overlay::CheckNetworks(names));
+  if (names.empty() || !overlay::IsClusterNetwork(names.front()))
+    return absl::OkStatus();
+  if (!plan->parameters.network_aliases.empty()) {
+    return absl::InvalidArgumentError(
+        "Docker parameter 'network-alias' does not apply to cluster networks; "
+        "give the network the label 'aliases'");
+  }
+  NetworkInfo merged;
+  for (const NetworkInfo& each : plan->networks) merged.MergeFrom(each);
+  merged.set_name(names.front());
+  plan->networks = {merged};
+  plan->cluster_networks = std::move(names);
+  return absl::OkStatus();
+}
+
 bool HoldsPort(const Launch* launch, uint32_t port) {
   for (; launch != nullptr; launch = launch->parent) {
     for (const mesos::v1::Resource& resource : launch->config.resources) {
@@ -151,6 +173,7 @@ absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config) {
   std::erase_if(plan.networks, [](const NetworkInfo& network) {
     return network.name().empty();
   });
+  RETURN_IF_ERROR(MergeClusterNetworks(&plan));
   plan.own_namespace |= !plan.networks.empty();
   plan.hostname = plan.parameters.hostname.empty() ? container.hostname()
                                                    : plan.parameters.hostname;

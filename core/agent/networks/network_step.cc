@@ -9,8 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/agent/networks/cluster_attachment.h"
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
+#include "core/agent/overlay/overlay_member.h"
 
 namespace quorate::agent {
 namespace {
@@ -18,6 +20,8 @@ namespace {
 using mesos::v1::NetworkInfo;
 using Command = io::CniCall::Command;
 using Kind = ContainerConfig::Kind;
+
+constexpr char kCannotJoinCluster[] = "Cannot join the cluster network";
 
 // The start of the executor's container id, which is a UUID.
 std::string DefaultHostname(const std::string& id) {
@@ -30,9 +34,21 @@ std::string DefaultHostname(const std::string& id) {
 NetworkStep::NetworkStep(io::Environment& environment,
                          const ProvisioningOptions& options,
                          std::unique_ptr<io::ContainerNetworks> backend)
+    : NetworkStep(environment, options, std::move(backend), nullptr) {}
+
+NetworkStep::~NetworkStep() = default;
+
+NetworkStep::NetworkStep(io::Environment& environment,
+                         const ProvisioningOptions& options,
+                         std::unique_ptr<io::ContainerNetworks> backend,
+                         std::unique_ptr<io::HostNetwork> host)
     : backend_(std::move(backend)),
       files_(*backend_, options),
       default_dns_(options.networks.default_dns),
+      addresses_dir_(options.work_dir + "/provisioner/addresses"),
+      overlay_(host ? std::make_unique<OverlayMember>(
+                          environment, options.runtime_dir, std::move(host))
+                    : nullptr),
       plugins_(environment.clock(), *backend_),
       queue_(environment, "networks") {}
 
@@ -42,6 +58,8 @@ absl::Status NetworkStep::Check(const ContainerConfig& config) const {
     return absl::InvalidArgumentError(
         "A debug container runs in the network of its parent");
   }
+  if (plan.ok() && !plan->cluster_networks.empty() && overlay_ == nullptr)
+    return absl::UnimplementedError("This agent has no cluster networks");
   return plan.status();
 }
 
@@ -52,10 +70,25 @@ void NetworkStep::Prepare(Launch& launch, Done done) {
   if (!plan->own_namespace) return AddNameFiles(launch, *plan, std::move(done));
   const absl::Status allowed = CheckHostPorts(launch, *plan);
   if (!allowed.ok()) return done(allowed);
+  if (plan->cluster_networks.empty())
+    return Create(launch, *plan, std::move(done));
+  overlay_->Admit(launch.config.id,
+                  overlay::MembershipOf(plan->cluster_networks),
+                  [this, &launch, plan = *plan,
+                   done = std::move(done)](const absl::Status& status) mutable {
+                    if (!status.ok())
+                      return done(Annotate(kCannotJoinCluster, status));
+                    plan.cluster_configuration =
+                        RenderCniNetwork(overlay_->config(), addresses_dir_);
+                    Create(launch, plan, done);
+                  });
+}
+
+void NetworkStep::Create(Launch& launch, const NetworkPlan& plan, Done done) {
   with_files_.insert(launch.config.id);
-  queue_.Run([this, id = launch.config.id, plan = *plan](
-                 io::Disk& disk) { return files_.Create(disk, id, plan); },
-             [this, &launch, plan = *plan,
+  queue_.Run([this, id = launch.config.id,
+              plan](io::Disk& disk) { return files_.Create(disk, id, plan); },
+             [this, &launch, plan,
               done = std::move(done)](absl::StatusOr<NetworkRecord> record) {
                if (!record.ok()) return done(record.status());
                Attach(launch, plan, *std::move(record), done);
@@ -77,11 +110,26 @@ void NetworkStep::Attach(Launch& launch, const NetworkPlan& plan,
           if (result.ok()) result = AddNamespace(launch, plan, added);
           if (!result.ok()) return done(result);
           PublishAliases();
-          AddNameFiles(launch, plan, done);
+          Connect(launch, plan, added, done);
         });
   };
   plugins_.Run(Command::kAdd, id, files_.NamespacePath(id), std::move(record),
                on_added);
+}
+
+void NetworkStep::Connect(Launch& launch, const NetworkPlan& plan,
+                          const NetworkRecord& record, Done done) {
+  if (plan.cluster_networks.empty())
+    return AddNameFiles(launch, plan, std::move(done));
+  auto task = LocalTaskOf(plan, record);
+  if (!task.ok()) return done(task.status());
+  overlay_->Connect(launch.config.id, *std::move(task),
+                    [this, &launch, plan,
+                     done = std::move(done)](const absl::Status& status) {
+                      if (!status.ok())
+                        return done(Annotate(kCannotJoinCluster, status));
+                      AddNameFiles(launch, plan, done);
+                    });
 }
 
 absl::Status NetworkStep::AddNamespace(const Launch& launch,
@@ -90,6 +138,7 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
   const std::string& id = launch.config.id;
   Namespace& added = namespaces_[id];
   added.path = files_.NamespacePath(id);
+  added.cluster_networks = plan.cluster_networks;
   added.hostname = plan.hostname.empty() ? DefaultHostname(id) : plan.hostname;
   const int count =
       std::min<int>(plan.networks.size(), record.attachments_size());
@@ -116,8 +165,9 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
     if (i > 0) continue;
     added.first_result = result;
     // All frameworks share the default bridge, so no task may define names
-    // there.
-    if (network.name() == kBridgeNetwork) continue;
+    // there. On cluster networks, the master gives out the names.
+    if (network.name() == kBridgeNetwork || !plan.cluster_networks.empty())
+      continue;
     std::vector<std::string> names = plan.parameters.network_aliases;
     if (!plan.parameters.name.empty()) names.push_back(plan.parameters.name);
     for (const std::string& address : addresses) {
@@ -173,6 +223,7 @@ void NetworkStep::AddNameFiles(Launch& launch, const NetworkPlan& plan,
           SelectDefaultDns(default_dns_, IsDockerType(launch.config.container),
                            network->networks.front().name());
     }
+    UseOwnResolver(network->cluster_networks, sources);
     HostsReader& reader = AddHostsReader(launch.config.id, *network);
     reader.aliases = sources.aliases = AliasesFor(reader);
   } else {
@@ -240,8 +291,10 @@ void NetworkStep::PublishAliases() {
 void NetworkStep::Cleanup(const Launch& launch, Done done) {
   hosts_readers_.erase(launch.config.id);
   if (namespaces_.erase(launch.config.id) > 0) PublishAliases();
-  if (with_files_.erase(launch.config.id) == 0) return done(absl::OkStatus());
-  Detach(launch.config.id, std::move(done));
+  const auto detach = [this, id = launch.config.id, done = std::move(done)] {
+    with_files_.erase(id) == 0 ? done(absl::OkStatus()) : Detach(id, done);
+  };
+  overlay_ ? overlay_->Disconnect(launch.config.id, detach) : detach();
 }
 
 // The plugins run before the namespace goes, because without it they leave
@@ -294,7 +347,18 @@ void NetworkStep::Recover(const std::vector<Launch*>& live, Done done) {
           status.Update(Restore(*launch, records.at(launch->config.id)));
         }
         PublishAliases();
-        DetachAll(std::move(orphans), status, done);
+        StartOverlay([this, orphans, status, done] {
+          DetachAll(orphans, status, done);
+        });
+      });
+}
+
+void NetworkStep::StartOverlay(std::function<void()> done) {
+  if (overlay_ == nullptr) return done();
+  queue_.Run(
+      [this](io::Disk& disk) { return FindForwarders(disk, default_dns_); },
+      [this, done = std::move(done)](std::vector<std::string> servers) {
+        overlay_->Start(std::move(servers), done);
       });
 }
 
@@ -311,6 +375,11 @@ absl::Status NetworkStep::Restore(Launch& launch,
   if (plan->own_namespace) {
     status.Update(
         AddNamespace(launch, *plan, record.value_or(NetworkRecord())));
+  }
+  if (overlay_ != nullptr && record.ok() && !plan->cluster_networks.empty()) {
+    auto task = LocalTaskOf(*plan, *record);
+    status.Update(task.status());
+    if (task.ok()) overlay_->Restore(launch.config.id, *std::move(task));
   }
   Enter(launch, *plan);
   if (const Namespace* network = Find(launch)) {

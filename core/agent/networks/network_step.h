@@ -22,6 +22,7 @@
 #include "core/agent/networks/plugin_runner.h"
 #include "io/container_networks.h"
 #include "io/environment.h"
+#include "io/host_network.h"
 
 namespace quorate::agent {
 
@@ -29,9 +30,15 @@ class NetworkStep final : public LaunchStep {
  public:
   NetworkStep(io::Environment& environment, const ProvisioningOptions& options,
               std::unique_ptr<io::ContainerNetworks> backend);
+  // Without `host`, cluster networks are refused.
+  NetworkStep(io::Environment& environment, const ProvisioningOptions& options,
+              std::unique_ptr<io::ContainerNetworks> backend,
+              std::unique_ptr<io::HostNetwork> host);
+  ~NetworkStep() override;
 
   Stage stage() const override { return Stage::kNetwork; }
   std::set<Feature> features() const override { return {Feature::kNetworks}; }
+  OverlayMember* overlay_member() override { return overlay_.get(); }
   absl::Status Check(const ContainerConfig& config) const override;
   // Is not cancelled, because an interrupted plugin may leave anything behind.
   void Prepare(Launch& launch, Done done) override;
@@ -46,6 +53,7 @@ class NetworkStep final : public LaunchStep {
     std::vector<std::string> addresses;
     std::string first_result;
     std::string aliases;  // Its lines for /etc/hosts on its first network.
+    std::vector<std::string> cluster_networks;
   };
   // A container whose /etc/hosts lists the aliases on its networks.
   struct HostsReader {
@@ -53,6 +61,9 @@ class NetworkStep final : public LaunchStep {
     std::optional<std::string> aliases;  // As last written, if that is known.
   };
 
+  void Create(Launch& launch, const NetworkPlan& plan, Done done);
+  void Connect(Launch& launch, const NetworkPlan& plan,
+               const NetworkRecord& record, Done done);
   void Attach(Launch& launch, const NetworkPlan& plan, NetworkRecord record,
               Done done);
   // Fails if a requested address was not assigned.
@@ -69,12 +80,15 @@ class NetworkStep final : public LaunchStep {
 
   void Detach(const std::string& id, Done done);
   void DetachAll(std::set<std::string> ids, absl::Status status, Done done);
+  void StartOverlay(std::function<void()> done);
   absl::Status Restore(Launch& launch,
                        const absl::StatusOr<NetworkRecord>& record);
 
   const std::unique_ptr<io::ContainerNetworks> backend_;
   const NetworkFiles files_;
   const std::vector<DefaultDns> default_dns_;
+  const std::string addresses_dir_;  // The leases within the agent's subnet.
+  const std::unique_ptr<OverlayMember> overlay_;      // May be null.
   std::map<std::string, HostsReader> hosts_readers_;  // By container.
   std::map<std::string, Namespace> namespaces_;  // By the owning container.
   std::set<std::string> with_files_;

@@ -62,6 +62,8 @@ const wire::LeaderTerm* TermOf(const wire::AgentMessage& message) {
       return &message.acknowledge_operation_status().term();
     case wire::AgentMessage::kDrainAgent:
       return &message.drain_agent().term();
+    case wire::AgentMessage::kNetworkUpdate:
+      return &message.network_update().term();
     case wire::AgentMessage::kTokenUpdate:
       return &message.token_update().term();
     default:

@@ -25,6 +25,7 @@
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/storage/load.h"
+#include "core/overlay/names.h"
 #include "core/scheduler/scheduler.h"
 #include "core/wire/suspected_agents.h"
 #include "io/environment.h"
@@ -79,6 +80,7 @@ class Engine::Core final : public scheduler::Scheduler {
         supervisor(context, tracker, reservations, launcher, deployer) {}
 
   void Start() {
+    supervisor.PublishTo(network);
     tracker.Recover();
     reservations.Recover();
     deployer.Recover();
@@ -133,6 +135,7 @@ class Engine::Core final : public scheduler::Scheduler {
   Maintenance maintenance;
   Launcher launcher;
   Deployer deployer;
+  NetworkPublisher network{context, calls};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
 };
@@ -157,6 +160,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   reconciler.OnSubscribed();
   killer.OnSubscribed();
   tracker.OnSubscribed();
+  network.PublishAll(/*asked=*/false);
 }
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
@@ -181,6 +185,9 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
              event.message().agent_id().value().empty()) {
     if (tracker.suspicions().OnSuspectedAgents(event.message().data()))
       OnAgentReturned();
+  } else if (event.message().executor_id().value() == overlay::kPublicationId &&
+             event.message().agent_id().value().empty()) {
+    network.PublishAll(/*asked=*/true);
   } else if (event.has_message()) {
     context.Emit({.type = Event::Type::kFrameworkMessage,
                   .id = event.message().executor_id().value(),

@@ -51,7 +51,9 @@ void Supervisor::Settle() {
     if (Workload* workload = context_.state.FindWorkload(id.value())) {
       Evaluate(*workload);
     }
+    if (network_ != nullptr) network_->Touch(id.value());
   }
+  if (network_ != nullptr) network_->Flush();
 }
 
 void Supervisor::Evaluate(Workload& workload) {

@@ -11,6 +11,7 @@
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployer.h"
 #include "core/marathon/engine/launcher.h"
+#include "core/marathon/engine/network_publisher.h"
 #include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/planner/rollout.h"
@@ -30,6 +31,8 @@ class Supervisor {
 
   // Evaluates workloads until none is touched.
   void Settle();
+  // Settle then keeps `network` up to date, which outlives the supervisor.
+  void PublishTo(NetworkPublisher& network) { network_ = &network; }
 
  private:
   void Evaluate(Workload& workload);
@@ -41,6 +44,7 @@ class Supervisor {
   Reservations& reservations_;
   Launcher& launcher_;
   Deployer& deployer_;
+  NetworkPublisher* network_ = nullptr;
   std::map<std::string, io::Timer> delays_;  // The back-off timers, by id.
 };
 

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/overlay/names.h"
 
 namespace quorate::marathon {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 constexpr int kMaxValue = 100'000'000;
 constexpr int kMaxWaitSeconds = 3600;
 constexpr io::Duration kDefaultMinUptime = std::chrono::seconds(5);
-constexpr io::Duration kDrainTimeBehindHaproxy = std::chrono::seconds(3);
+constexpr io::Duration kDrainTimeWhenBalanced = std::chrono::seconds(3);
 
 std::optional<int> ParseWaitSeconds(absl::string_view text) {
   int value = 0;
@@ -117,10 +118,16 @@ io::Duration DrainTimeOf(const RunSpec& spec) {
           ParseWaitSeconds(LabelValue(spec.labels, kDrainLabel))) {
     return std::chrono::seconds(*seconds);
   }
+  if (IsOnClusterNetwork(spec)) return kDrainTimeWhenBalanced;
   const auto label = spec.labels.lower_bound("HAPROXY_");
   return label != spec.labels.end() && label->first.starts_with("HAPROXY_")
-             ? kDrainTimeBehindHaproxy
+             ? kDrainTimeWhenBalanced
              : io::Duration::zero();
+}
+
+bool IsOnClusterNetwork(const RunSpec& spec) {
+  return !spec.networks.empty() &&
+         overlay::IsClusterNetwork(spec.networks.front().name);
 }
 
 bool ListsAllRunning(const RunSpec& spec) {

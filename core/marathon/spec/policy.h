@@ -52,8 +52,10 @@ CanaryPolicy CanaryPolicyOf(const RunSpec& spec);
 
 // How long an instance keeps running after it has been withdrawn from load
 // balancers. Without the label it is 3 s for a definition that has HAPROXY_*
-// labels, and 0 for any other.
+// labels or is on a cluster network, and 0 for any other.
 io::Duration DrainTimeOf(const RunSpec& spec);
+
+bool IsOnClusterNetwork(const RunSpec& spec);
 
 // True if DNS lists an instance whatever its checks say, so that peers can find
 // each other before they are healthy.

@@ -9,6 +9,7 @@
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/validation/parts.h"
 #include "core/marathon/validation/scope.h"
+#include "core/overlay/names.h"
 
 namespace quorate::marathon {
 namespace {
@@ -25,6 +26,22 @@ void ValidateOwnId(const std::string& id, const Scope& scope) {
   scope.Check(last != "restart" && last != "tasks" && last != "versions",
               "must not end with 'restart', 'tasks' or 'versions', which are "
               "parts of the API's URLs");
+}
+
+void ValidateClusterNetwork(const NetworkSpec& network, const Scope& scope) {
+  for (const auto& [key, value] : network.labels) {
+    const absl::Status aliases = overlay::CheckAliases(value);
+    if (scope["labels"].Check(key == overlay::kAliasesLabel,
+                              "may have only 'aliases' on a cluster network")) {
+      scope["labels"]["aliases"].Check(aliases.ok(), aliases.message());
+    }
+  }
+  scope.Check(
+      std::ranges::all_of(overlay::NamesOn(network.name, scope.spec().id, ""),
+                          overlay::IsServiceName),
+      "needs an id that can be a DNS name: one with parts of at most 63 bytes, "
+      "at most 230 bytes together with the network's name, and whose last part "
+      "does not begin with 'tasks.'");
 }
 
 void ValidateNetworks(const Scope& scope) {
@@ -44,6 +61,13 @@ void ValidateNetworks(const Scope& scope) {
       item["name"].Check(names.insert(network.name).second,
                          "is used twice; names must be unique");
     }
+  });
+  const absl::Status valid =
+      overlay::CheckNetworks({names.begin(), names.end()});
+  if (!scope.Check(valid.ok(), valid.message())) return;
+  scope.Each(networks, [](const NetworkSpec& network, const Scope& item) {
+    if (overlay::IsClusterNetwork(network.name))
+      ValidateClusterNetwork(network, item);
   });
 }
 

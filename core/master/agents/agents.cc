@@ -171,6 +171,10 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
       return SendMessage(*framework, agent.id, from.executor_id().value(),
                          from.data());
     }
+    case wire::AgentMessage::kNetworkReport:
+      if (context_.on_network_report)
+        context_.on_network_report(agent, message.network_report());
+      return;
     case wire::AgentMessage::kSubscribeToTokens:
       if (context_.tokens == nullptr) return;
       context_.tokens->tickets().OnSubscribed(agent,

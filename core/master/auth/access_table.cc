@@ -100,6 +100,7 @@ constexpr RouteRule kRouteRules[] = {
     {"*", "/files/read", kReadOnly, Call::READ_FILE},
     {"*", "/files/download", kReadOnly, Call::READ_FILE},
     {"*", "/files/debug", kReadOnly, {}, "/files/debug"},
+    {"GET", "/network", kReadOnly, Call::GET_METRICS},
     {"*", "/metrics", kReadOnly, Call::GET_METRICS},
     {"*", "/metrics/snapshot", kReadOnly, Call::GET_METRICS},
     {"*", "/system/stats.json", kReadOnly, Call::GET_METRICS},

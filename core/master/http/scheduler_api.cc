@@ -15,6 +15,7 @@
 #include "core/master/tasks/accept.h"
 #include "core/master/tasks/reconciliation.h"
 #include "core/master/tasks/validation.h"
+#include "core/overlay/names.h"
 #include "core/registry/registrar.h"
 #include "core/volume_protocol/channel.h"
 #include "core/wire/leader_term.h"
@@ -240,6 +241,10 @@ void SchedulerApi::Perform(Framework& framework, Call& call) {
 
 void SchedulerApi::SendToExecutor(Framework& framework,
                                   const Call::Message& call) {
+  if (call.agent_id().value().empty() && context_.on_network_services &&
+      call.executor_id().value() == overlay::kPublicationId) {
+    return context_.on_network_services(framework, call.data());
+  }
   const bool about_volumes = call.executor_id().value() == volumes::kChannel;
   if (about_volumes && call.agent_id().value().empty()) {
     return SendMessage(framework, "", volumes::kChannel,

@@ -19,11 +19,13 @@
 #include "core/agent/images/reference.h"
 #include "core/agent/launch_steps/steps.h"
 #include "core/agent/networks/default_dns.h"
+#include "core/agent/overlay/overlay_member.h"
 #include "core/flags/text.h"
 #include "core/json/value.h"
 #include "prod/containers/fetcher/process_fetcher.h"
 #include "prod/containers/images/skopeo_images.h"
 #include "prod/containers/networks/cni_networks.h"
+#include "prod/containers/networks/linux_host_network.h"
 #include "prod/containers/runc/runc.h"
 #include "prod/containers/volumes/posix_volumes.h"
 
@@ -375,6 +377,10 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
       [loop, plugins = flags::SplitList(cni_plugins_dir_, ":")](auto&) {
         return prod::NewCniNetworks(loop, plugins);
       };
+  backends.host_network = [loop, directory = agent->runtime_dir](auto&) {
+    return prod::NewLinuxHostNetwork(loop,
+                                     directory + agent::kOverlayDirectory);
+  };
   backends.runtime = [loop, programs, runtime = oci_runtime_](auto&) {
     return prod::NewRunc(loop, runtime, programs);
   };

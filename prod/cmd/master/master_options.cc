@@ -14,6 +14,7 @@
 #include "core/master/hosts/join_settings.h"
 #include "core/master/offers/whitelist.h"
 #include "core/master/roles/role_validation.h"
+#include "core/overlay/addresses.h"
 #include "prod/disk/disk.h"
 #include "prod/disk/memory_disk.h"
 #include "prod/options/mesos_flags.h"
@@ -100,6 +101,38 @@ absl::Status CheckRegistry(const std::string& registry) {
     return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("'", registry, "' is neither replicated_log nor in_memory"));
+}
+
+void AddNetworkFlags(master::MasterOptions::ClusterNetwork* network,
+                     flags::FlagSet* flags) {
+  flags
+      ->Add(&network->range, "cluster_network",
+            "Turns on the network across agents, with these addresses, such as "
+            "10.200.0.0/14. They must not be in use elsewhere.")
+      .ValueName("CIDR")
+      .Check([](const std::string& range) {
+        return range.empty() ? absl::OkStatus() : overlay::CheckRange(range);
+      });
+  flags->Add(&network->encrypted, "cluster_network_encryption",
+             "Whether WireGuard encrypts the cluster network between hosts.");
+  flags
+      ->Add(&network->port, "cluster_network_port",
+            "UDP port of the cluster network on each agent. With encryption, "
+            "the next port is used instead.")
+      .Check([](int port) {
+        return port >= 1024 && port < 65535
+                   ? absl::OkStatus()
+                   : absl::InvalidArgumentError("expected 1024 to 65534");
+      });
+  flags
+      ->Add(&network->mtu, "cluster_network_mtu",
+            "Largest packet that passes between all agents. With 0, each agent "
+            "takes the MTU of its interface.")
+      .Check([](int mtu) {
+        return mtu == 0 || (mtu >= 1000 && mtu <= 9216)
+                   ? absl::OkStatus()
+                   : absl::InvalidArgumentError("expected 0, or 1000 to 9216");
+      });
 }
 
 }  // namespace
@@ -189,6 +222,7 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
   offers.AddTo(flags);
   security.AddTo(flags);
   AddMesosFlags(MesosProgram::kMaster, flags);
+  AddNetworkFlags(&network, flags);
 }
 
 void MasterFlags::AddRegistryTo(flags::FlagSet* flags) {
@@ -469,6 +503,7 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   }
   options.zk_session_timeout = values.zk_session_timeout;
   options.proxy_to_leader = values.proxy_to_leader;
+  options.network = values.network;
   options.cluster = values.cluster.value_or("");
   options.registry_fetch_timeout = values.registry_fetch_timeout;
   options.registry_store_timeout = values.registry_store_timeout;

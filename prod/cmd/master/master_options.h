@@ -55,6 +55,7 @@ struct MasterFlags {
   prod::SecurityFlags security{prod::SecurityFlags::kMaster};
 
   void AddTo(flags::FlagSet* flags);
+  master::MasterOptions::ClusterNetwork network;
 
  private:
   void AddRegistryTo(flags::FlagSet* flags);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/status/full_disks.h"
 #include "core/cli/status/maintenance.h"
+#include "core/cli/status/network.h"
 #include "core/cli/status/status_view.h"
 #include "core/client/cluster.h"
 #include "core/client/deployments.h"
@@ -109,6 +110,8 @@ cli::State AddMastersAndAgents(Session& session,
   cli::AddFullDisks(
       session.AskMaster<client::DrainReport>({.target = "/maintenance/drains"}),
       parts.back());
+  cli::AddNetwork(
+      session.AskMaster<client::NetworkReport>({.target = "/network"}), parts);
   return *std::move(state);
 }
 

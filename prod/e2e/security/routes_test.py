@@ -146,6 +146,7 @@ class RoutesTest(SecuredClusterTest):
         self.check_routes(self.port, {
             **self.common_routes("/master/log"),
             "/registrar(1)/registry": "",
+            "/network": "",
             "/quorate/backup": "",
             "/teardown": form(frameworkId=victim),
             "PUT /weights": WEIGHTS,

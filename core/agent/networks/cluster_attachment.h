@@ -1,0 +1,34 @@
+// What the network step needs to know to put a container on cluster networks.
+
+#ifndef QUORATE_CORE_AGENT_NETWORKS_CLUSTER_ATTACHMENT_H_
+#define QUORATE_CORE_AGENT_NETWORKS_CLUSTER_ATTACHMENT_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/agent/launch_steps/options.h"
+#include "core/agent/networks/name_files.h"
+#include "core/agent/networks/network.pb.h"
+#include "core/agent/networks/network_plan.h"
+#include "core/overlay/host_plan.h"
+#include "io/disk.h"
+
+namespace quorate::agent {
+
+// Fails unless the plugin's result has an address and the host's interface.
+absl::StatusOr<overlay::LocalTask> LocalTaskOf(const NetworkPlan& plan,
+                                               const NetworkRecord& record);
+
+// Directs the container of `sources` to its agent's resolver.
+void UseOwnResolver(const std::vector<std::string>& cluster_networks,
+                    NameSources& sources);
+
+// The name servers that --default_container_dns has for all named networks, or
+// else the host's. Blocks.
+std::vector<std::string> FindForwarders(
+    io::Disk& disk, const std::vector<DefaultDns>& defaults);
+
+}  // namespace quorate::agent
+
+#endif  // QUORATE_CORE_AGENT_NETWORKS_CLUSTER_ATTACHMENT_H_

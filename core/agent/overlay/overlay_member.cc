@@ -1,0 +1,173 @@
+#include "core/agent/overlay/overlay_member.h"
+
+#include <glog/logging.h>
+
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/crc32c.h"
+
+namespace quorate::agent {
+
+OverlayMember::OverlayMember(io::Environment& environment,
+                             const std::string& runtime_dir,
+                             std::unique_ptr<io::HostNetwork> host)
+    : environment_(environment),
+      host_(std::move(host)),
+      tag_(absl::StrCat(absl::Hex(Crc32c(runtime_dir), absl::kZeroPad8))),
+      updater_(environment.clock(), *host_, plan_, [this] { ReportChanges(); }),
+      prober_(environment.clock(), *host_, plan_.table(), updater_,
+              [this] { ReportChanges(); }),
+      file_(environment, runtime_dir + kOverlayDirectory, plan_) {}
+
+void OverlayMember::Restore(const std::string& id, overlay::LocalTask task) {
+  memberships_[id] = task.membership;
+  plan_.AddTask(id, std::move(task));
+}
+
+void OverlayMember::Start(std::vector<std::string> forwarders,
+                          std::function<void()> done) {
+  forwarders_ = std::move(forwarders);
+  file_.Load([this, done = std::move(done)] {
+    started_ = true;
+    // Without tasks, the stored table may be from long ago and is not needed.
+    if (!plan_.tasks().empty()) UpdateHost();
+    Report(/*needs_table=*/true);
+    done();
+  });
+}
+
+void OverlayMember::OnRegistered(SendReport send) {
+  send_ = std::move(send);
+  following_ = false;
+  Report(/*needs_table=*/true);
+}
+
+void OverlayMember::OnUpdate(const std::string& bytes) {
+  overlay::Update update;
+  if (!update.ParseFromString(bytes)) {
+    LOG(ERROR) << "ignoring a malformed network update from the master";
+    return;
+  }
+  if (!started_) return;
+  following_ |= update.has_self();
+  if (following_ && update.changes_size() > 0) {
+    plan_.Apply(update);
+    file_.Add(update);
+    UpdateHost();
+  }
+  std::vector<std::string> answered;
+  for (const auto& [id, admission] : admissions_) {
+    if (admission.sequence <= update.answered()) answered.push_back(id);
+  }
+  for (const std::string& id : answered) {
+    // The lease that was refused may be another container's.
+    const bool served = following_ && HasLease() &&
+                        HasValue(plan_.table()[KeyOf(memberships_.at(id))]);
+    if (served || !update.refusal().empty())
+      Decide(id, served ? "" : update.refusal());
+  }
+}
+
+void OverlayMember::UpdateHost() {
+  if (!HasLease()) return;
+  const overlay::Settings& settings = plan_.table().settings();
+  const overlay::Host& host = plan_.table()[plan_.self()].host();
+  if (!updater_.configured()) prober_.Start();
+  updater_.Configure({.tag = tag_,
+                      .range = settings.range(),
+                      .port = settings.port(),
+                      .encrypted = settings.encrypted(),
+                      .address = host.address(),
+                      .subnet = host.subnet(),
+                      .link_mtu = settings.mtu(),
+                      .forwarders = forwarders_});
+  updater_.Update(nullptr);
+}
+
+void OverlayMember::Admit(const std::string& id, overlay::Membership membership,
+                          Done done) {
+  const auto give_up = [this, id, key = KeyOf(membership)] {
+    Decide(id,
+           updater_.configured() && HasLease() && HasValue(plan_.table()[key])
+               ? ""
+               : "no master has answered; all masters must be upgraded, and "
+                 "have --cluster_network");
+  };
+  memberships_[id] = std::move(membership);
+  admissions_[id] = {sequence_ + 1, std::move(done),
+                     environment_.clock().RunAfter(kMaxWaitForMaster, give_up)};
+  Report(/*needs_table=*/false);
+}
+
+void OverlayMember::Decide(const std::string& id, const std::string& refusal) {
+  const auto admission = admissions_.extract(id);
+  const Done& done = admission.mapped().done;
+  if (!refusal.empty()) return done(absl::FailedPreconditionError(refusal));
+  updater_.Update(done);
+}
+
+void OverlayMember::Connect(const std::string& id, overlay::LocalTask task,
+                            Done done) {
+  std::set<std::pair<std::string, uint32_t>> taken;
+  for (const auto& [other_id, other] : plan_.tasks()) {
+    for (const auto& port : other.ports)
+      taken.emplace(port.protocol, port.host);
+  }
+  for (const auto& port : task.ports) {
+    if (taken.emplace(port.protocol, port.host).second) continue;
+    return done(absl::AlreadyExistsError(absl::StrCat(
+        "host port ", port.host, " is mapped already; choose another one")));
+  }
+  plan_.AddTask(id, std::move(task));
+  updater_.Update(std::move(done));
+}
+
+void OverlayMember::Disconnect(const std::string& id,
+                               std::function<void()> done) {
+  if (memberships_.erase(id) == 0) return done();
+  plan_.RemoveTask(id);
+  if (!updater_.working()) return done();
+  // The updater reports a failure, and tries again.
+  updater_.Update([done = std::move(done)](const absl::Status&) { done(); });
+}
+
+overlay::Report OverlayMember::Describe() const {
+  overlay::Report report;
+  report.set_subnet(plan_.table()[plan_.self()].host().subnet());
+  report.set_public_key(updater_.public_key());
+  std::set<std::string> keys;
+  for (const auto& [id, membership] : memberships_) {
+    if (keys.insert(KeyOf(membership)).second)
+      *report.add_memberships() = membership;
+  }
+  prober_.AddTo(report);
+  for (const auto& [id, task] : plan_.tasks()) {
+    const overlay::Address subnet = overlay::SubnetOf(task.address);
+    if (report.subnet() == 0) report.set_subnet(subnet);
+    if (subnet == report.subnet()) continue;
+    report.set_problem(
+        "some tasks have addresses of a subnet that the agent has lost; drain "
+        "the agent to replace them");
+  }
+  if (!updater_.problem().ok())
+    report.set_problem(std::string(updater_.problem().message()));
+  return report;
+}
+
+void OverlayMember::Report(bool needs_table) {
+  if (!started_ || !send_) return;
+  overlay::Report report = Describe();
+  reported_ = report.SerializeAsString();
+  report.set_sequence(++sequence_);
+  report.set_needs_table(needs_table);
+  send_(report.SerializeAsString());
+}
+
+void OverlayMember::ReportChanges() {
+  if (Describe().SerializeAsString() != reported_)
+    Report(/*needs_table=*/false);
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,60 @@
+#include "core/agent/overlay/table_file.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "core/wire/frame.h"
+#include "io/status_macros.h"
+
+namespace quorate::agent {
+
+void TableFile::Load(std::function<void()> done) {
+  queue_.Run(
+      [this](io::Disk& disk) { return ReadIfPresent(disk, path_); },
+      [this, done = std::move(done)](const absl::StatusOr<std::string>& bytes) {
+        wire::FrameDecoder decoder;
+        decoder.Add(bytes.value_or(""));
+        absl::string_view frame;
+        overlay::Update update;
+        while (decoder.Next(&frame).value_or(false) &&
+               update.ParseFromString(std::string(frame))) {
+          plan_.Apply(update);
+        }
+        LOG_IF(WARNING, !bytes.ok() || decoder.buffered_bytes() > 0)
+            << "cannot read all of " << path_ << "; the master will replace it";
+        done();
+      });
+}
+
+void TableFile::Add(const overlay::Update& update) {
+  constexpr size_t kMinRoom = 64 << 10;
+  const bool rewrite = update.has_self() || update.ByteSizeLong() >= room_;
+  const std::string bytes =
+      (rewrite ? plan_.table().ToUpdate(plan_.self()) : update)
+          .SerializeAsString();
+  room_ = rewrite ? std::max(kMinRoom, bytes.size()) : room_ - bytes.size();
+  const auto write = [this, rewrite, frame = wire::EncodeFrame(bytes)](
+                         io::Disk& disk) -> absl::Status {
+    if (rewrite) {
+      RETURN_IF_ERROR(disk.MakeDirectories(directory_));
+      return disk.WriteFileDurably(path_, frame);
+    }
+    const auto file = disk.Open(path_, io::Disk::Mode::kReadWrite);
+    return file.ok() ? (*file)->Append(frame) : file.status();
+  };
+  queue_.Run(
+      [this, write](io::Disk& disk) {
+        absl::Status status = write(disk);
+        // A restart must not replace the kernel's rules by older ones.
+        if (!status.ok()) status.Update(RemoveIfPresent(disk, path_));
+        return status;
+      },
+      [this](const absl::Status& status) {
+        if (status.ok()) return;
+        room_ = 0;
+        LOG(WARNING) << "cannot store the cluster network's table: " << status;
+      });
+}
+
+}  // namespace quorate::agent

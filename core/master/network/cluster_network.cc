@@ -1,0 +1,290 @@
+#include "core/master/network/cluster_network.h"
+
+#include <glog/logging.h>
+
+#include <functional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/master/state/events.h"
+#include "core/overlay/names.h"
+#include "io/status_macros.h"
+
+namespace quorate::master {
+namespace {
+
+constexpr uint32_t kFirstVersionWithNetwork = 4;
+constexpr size_t kMaxRefusedServices = 100;
+
+overlay::Settings SettingsOf(const MasterOptions::ClusterNetwork& options) {
+  overlay::Settings settings;
+  settings.set_range(options.range);
+  settings.set_port(options.port);
+  settings.set_mtu(options.mtu);
+  settings.set_encrypted(options.encrypted);
+  return settings;
+}
+
+std::string FrameworkIdOf(const overlay::Entry& service) {
+  const std::string rest =
+      service.key().substr(sizeof(overlay::kServicePrefix) - 1);
+  return rest.substr(0, rest.size() - service.service().id().size() - 1);
+}
+
+}  // namespace
+
+ClusterNetwork::ClusterNetwork(Context& context, Dispatch& dispatch)
+    : context_(context) {
+  context.on_network_report = std::bind_front(&ClusterNetwork::OnReport, this);
+  context.on_network_services =
+      std::bind_front(&ClusterNetwork::OnPublication, this);
+  dispatch.AddRoute(
+      {"GET", "/network", Scope::kLeader,
+       "The range, the agents' subnets and the problems of the cluster "
+       "network."},
+      [this](const http::Request&, http::Responder responder) {
+        responder.Send(http::Response::Json(NetworkJson(
+            context_.cluster, leases_ ? &*leases_ : nullptr, condition_)));
+      });
+}
+
+void ClusterNetwork::Start() {
+  bool in_use = false;
+  for (const auto& [key, bytes] : context_.registry->state().network()) {
+    overlay::Entry entry;
+    CHECK(entry.ParseFromString(bytes)) << key;
+    in_use |= entry.service().instances_size() > 0;
+    stored_.Apply(entry);
+  }
+  if (context_.options.network.range.empty()) {
+    if (in_use) condition_.settings = CheckAvailable();
+    return;
+  }
+  leases_.emplace(stored_);
+  Sweep();
+}
+
+absl::Status ClusterNetwork::CheckAvailable() const {
+  if (!leases_) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the cluster network is off; start all masters with --cluster_network=",
+        stored_.settings().has_range()
+            ? stored_.settings().range()
+            : "10.200.0.0/14, or another free range"));
+  }
+  if (!context_.registry->state().network().empty()) return absl::OkStatus();
+  const std::vector<std::string> older =
+      context_.registry->MembersBefore(kFirstVersionWithNetwork);
+  if (older.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the cluster network starts when the masters at ",
+                   absl::StrJoin(older, ", "), " are upgraded and running"));
+}
+
+void ClusterNetwork::OnReport(const Agent& agent, const std::string& bytes) {
+  overlay::Report report;
+  if (bytes.size() > kMaxReportBytes || !report.ParseFromString(bytes)) {
+    LOG(WARNING) << "agent " << agent.id << " sent a malformed network report";
+    return;
+  }
+  if (const absl::Status available = CheckAvailable(); !available.ok()) {
+    overlay::Update update;
+    update.set_answered(report.sequence());
+    update.set_refusal(std::string(available.message()));
+    Send(agent.id, update);
+  }
+  if (!leases_) return;
+  if (report.needs_table()) subscribers_.erase(agent.id);
+  unanswered_[agent.id] = report.sequence();
+  condition_.agents[agent.id] = {report, Lease(agent, report)};
+  Store();
+}
+
+absl::Status ClusterNetwork::Lease(const Agent& agent,
+                                   const overlay::Report& report) {
+  const auto address = overlay::ParseAddress(agent.address.ip);
+  if (!address) return absl::InvalidArgumentError("it has no IPv4 address");
+  overlay::Host host;
+  host.set_address(*address);
+  host.set_subnet(report.subnet());
+  host.set_public_key(report.public_key());
+  const std::string key = overlay::kHostPrefix + agent.id;
+  const bool had_key =
+      leases_->table()[key].host().public_key() == report.public_key();
+  RETURN_IF_ERROR(leases_->PutHost(key, host));
+  if (!had_key && !report.public_key().empty()) leases_->RevokeFormerKeys(key);
+  for (const overlay::Membership& membership : report.memberships()) {
+    unused_since_.erase(KeyOf(membership));
+    RETURN_IF_ERROR(leases_->AddMembership(membership));
+  }
+  return absl::OkStatus();
+}
+
+void ClusterNetwork::OnPublication(const Framework& framework,
+                                   const std::string& bytes) {
+  if (!leases_) return;  // Each launch fails with the reason.
+  overlay::Publication publication;
+  if (!publication.ParseFromString(bytes)) {
+    LOG(WARNING) << "framework " << framework.id << " sent malformed services";
+    return;
+  }
+  const std::string prefix =
+      absl::StrCat(overlay::kServicePrefix, framework.id, " ");
+  if (publication.complete()) {
+    listed_[framework.id] = framework.reregistered_time;
+    const std::set<std::string> all(publication.all().begin(),
+                                    publication.all().end());
+    for (const overlay::Entry* entry : leases_->table().WithPrefix(prefix)) {
+      if (!all.contains(entry->service().id()))
+        publication.add_removed(entry->service().id());
+    }
+  }
+  auto& refused = condition_.refused_services;
+  for (const std::string& id : publication.removed()) {
+    leases_->Remove(prefix + id);
+    refused.erase(id);
+  }
+  for (const overlay::Service& service : publication.services()) {
+    const absl::Status status =
+        leases_->PutService(prefix + service.id(), service);
+    refused.erase(service.id());
+    if (!status.ok() && refused.size() < kMaxRefusedServices)
+      refused[service.id().substr(0, 256)] = status;
+  }
+  Store();
+}
+
+void ClusterNetwork::Sweep() {
+  timer_ = context_.clock().RunAfter(kSweepInterval, [this] { Sweep(); });
+  condition_.settings =
+      leases_->Configure(SettingsOf(context_.options.network));
+  condition_.settings.Update(CheckAvailable());
+  SweepHosts();
+  SweepServices();
+  SweepMemberships();
+  Store();
+}
+
+// An unreachable agent keeps its subnet, because its tasks may still run.
+void ClusterNetwork::SweepHosts() {
+  const registry::RegistryState& registry = context_.registry->state();
+  const auto has_left = [&](const std::string& id) {
+    return !registry.admitted().contains(id) &&
+           !registry.unreachable().contains(id);
+  };
+  for (const auto* host : leases_->table().WithPrefix(overlay::kHostPrefix)) {
+    if (has_left(AgentIdOf(host->key()))) leases_->Remove(host->key());
+  }
+  std::erase_if(subscribers_, has_left);
+  std::erase_if(condition_.agents,
+                [&](const auto& entry) { return has_left(entry.first); });
+  for (auto& [id, member] : condition_.agents) {
+    const Agent* agent = context_.cluster.FindAgent(id);
+    if (agent != nullptr && agent->connected())
+      member.lease = Lease(*agent, member.report);
+    for (const overlay::Membership& each : member.report.memberships()) {
+      unused_since_.erase(KeyOf(each));
+    }
+  }
+}
+
+void ClusterNetwork::SweepServices() {
+  const auto& frameworks = context_.registry->state().frameworks();
+  std::set<std::string> owners;
+  for (const auto* entry :
+       leases_->table().WithPrefix(overlay::kServicePrefix)) {
+    const std::string& id = *owners.insert(FrameworkIdOf(*entry)).first;
+    if (!frameworks.contains(id)) leases_->Remove(entry->key());
+  }
+  leases_->ServeWaiting();
+  std::erase_if(listed_, [&](const auto& each) {
+    return !frameworks.contains(each.first);
+  });
+  // A framework without services sends no list, although it may have failed
+  // over before it could remove its last one.
+  for (const std::string& id : owners) {
+    Framework* framework = context_.cluster.FindFramework(id);
+    if (framework == nullptr || !framework->connected()) continue;
+    const auto listed = listed_.find(id);
+    if (listed == listed_.end() ||
+        listed->second != framework->reregistered_time)
+      SendMessage(*framework, "", overlay::kPublicationId, "");
+  }
+}
+
+void ClusterNetwork::SweepMemberships() {
+  const overlay::Table& table = leases_->table();
+  for (const auto* entry : table.WithPrefix(overlay::kServicePrefix)) {
+    unused_since_.erase(
+        KeyOf(overlay::MembershipOf(entry->service().networks())));
+  }
+  const io::Instant now = context_.clock().Now();
+  for (const auto* entry : table.WithPrefix(overlay::kMembershipPrefix)) {
+    const auto since = unused_since_.try_emplace(entry->key(), now).first;
+    if (now - since->second < kMembershipLifetime) continue;
+    unused_since_.erase(since);
+    leases_->Remove(entry->key());
+  }
+}
+
+// One write is in flight, and the changes that arrive meanwhile share the next.
+void ClusterNetwork::Store() {
+  if (storing_ || !CheckAvailable().ok()) return;
+  std::map<std::string, uint64_t> answers;
+  if (unstored_.empty()) {
+    unstored_ = leases_->TakeChanges();
+    answers.swap(unanswered_);
+  }
+  if (unstored_.empty()) return OnStored(answers);
+  registry::Operation operation;
+  for (const overlay::Entry& change : unstored_) {
+    auto& entry = *operation.mutable_update_network()->add_entries();
+    entry.set_key(change.key());
+    if (HasValue(change)) entry.set_value(change.SerializeAsString());
+  }
+  storing_ = true;
+  context_.registry->Apply(
+      std::move(operation), [this, answers](const absl::Status& outcome) {
+        storing_ = false;
+        if (!outcome.ok()) {
+          LOG(WARNING) << "cannot store the cluster network yet: " << outcome;
+          return unanswered_.insert(answers.begin(), answers.end());
+        }
+        OnStored(answers);
+        Store();
+      });
+}
+
+void ClusterNetwork::OnStored(const std::map<std::string, uint64_t>& answers) {
+  if (!unstored_.empty()) {
+    overlay::Update update;
+    for (const overlay::Entry& change : std::exchange(unstored_, {})) {
+      stored_.Apply(change);
+      *update.add_changes() = change;
+    }
+    for (const std::string& id : subscribers_) Send(id, update);
+  }
+  for (const auto& [id, sequence] : answers) {
+    const auto member = condition_.agents.find(id);
+    if (member == condition_.agents.end()) continue;
+    overlay::Update update;
+    if (subscribers_.insert(id).second)
+      update = stored_.ToUpdate(overlay::kHostPrefix + id);
+    update.set_answered(sequence);
+    update.set_refusal(std::string(member->second.lease.message()));
+    Send(id, update);
+  }
+}
+
+void ClusterNetwork::Send(const std::string& agent_id,
+                          const overlay::Update& update) {
+  const Agent* agent = context_.cluster.FindAgent(agent_id);
+  if (agent == nullptr || !agent->connected()) return;
+  wire::AgentMessage message;
+  *message.mutable_network_update()->mutable_term() = context_.term;
+  message.mutable_network_update()->set_update(update.SerializeAsString());
+  agent->peer->Send(message);
+}
+
+}  // namespace quorate::master

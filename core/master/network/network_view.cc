@@ -1,0 +1,100 @@
+#include "core/master/network/network_view.h"
+
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/json/writer.h"
+#include "core/overlay/names.h"
+
+namespace quorate::master {
+namespace {
+
+std::string DescribeBadPath(const Agent& from, const Agent& to, uint32_t mtu,
+                            const overlay::Settings& settings) {
+  const std::string hosts =
+      absl::StrCat(from.info.hostname(), " and ", to.info.hostname());
+  if (mtu != 0) {
+    return absl::StrCat("packets of ", mtu, " bytes are lost between ", hosts,
+                        "; correct the MTU of their interfaces, or give all "
+                        "masters a lower --cluster_network_mtu");
+  }
+  return absl::StrCat(
+      "no tunnel packet passes between ", hosts, "; open UDP port ",
+      settings.port() + (settings.encrypted() ? 1 : 0), " in both directions");
+}
+
+// Agents that are down are reported elsewhere, and so are not blamed here.
+void WriteAgentProblems(const Cluster& cluster,
+                        const overlay::Settings& settings,
+                        const NetworkCondition& condition,
+                        json::JsonWriter& out) {
+  std::map<std::string, const Agent*> working;
+  for (const auto& [id, member] : condition.agents) {
+    const Agent* agent = cluster.FindAgent(id);
+    if (agent == nullptr || !agent->connected() || agent->suspected ||
+        agent->missed_pings > 0)
+      continue;
+    const absl::string_view problem =
+        member.lease.ok() ? member.report.problem() : member.lease.message();
+    if (problem.empty()) {
+      working[id] = agent;
+    } else {
+      out.String(absl::StrCat(agent->info.hostname(), ": ", problem));
+    }
+  }
+  for (const auto& [id, agent] : working) {
+    for (const auto& path : condition.agents.at(id).report.bad_paths()) {
+      const auto peer = working.find(AgentIdOf(path.peer()));
+      if (peer == working.end()) continue;
+      out.String(DescribeBadPath(*agent, *peer->second, path.mtu(), settings));
+    }
+  }
+}
+
+void WriteLeases(const overlay::Leases& leases, json::JsonWriter& out) {
+  const overlay::Table& table = leases.table();
+  out.Key("range").String(table.settings().range());
+  out.Key("encrypted").Bool(table.settings().encrypted());
+  out.Key("services").Uint(table.WithPrefix(overlay::kServicePrefix).size());
+  out.Key("subnets").StartObject();
+  for (const overlay::Entry* entry : table.WithPrefix(overlay::kHostPrefix)) {
+    out.Key(AgentIdOf(entry->key()))
+        .String(overlay::AddressText(entry->host().subnet()) + "/24");
+  }
+  out.EndObject().Key("warnings").StartArray();
+  for (const std::string& key : leases.waiting()) {
+    for (const std::string& name : table[key].service().contested_names()) {
+      out.String(absl::StrCat(table[key].service().id(), " does not get ", name,
+                              ".", overlay::kDomain,
+                              ", which another app had first; rename one"));
+    }
+  }
+  out.EndArray();
+}
+
+}  // namespace
+
+std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
+                        const NetworkCondition& condition) {
+  std::string text;
+  json::JsonWriter out(&text);
+  out.StartObject();
+  if (leases != nullptr) WriteLeases(*leases, out);
+  out.Key("problems").StartArray();
+  if (!condition.settings.ok()) out.String(condition.settings.message());
+  if (leases != nullptr) {
+    WriteAgentProblems(cluster, leases->table().settings(), condition, out);
+    for (const std::string& key : leases->waiting()) {
+      const overlay::Service& service = leases->table()[key].service();
+      if (service.address() == 0)
+        out.String(leases->UsedUp(service.id()).message());
+    }
+  }
+  for (const auto& [id, status] : condition.refused_services) {
+    out.String(absl::StrCat(id, " is not published: ", status.message()));
+  }
+  out.EndArray().EndObject();
+  return text;
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,37 @@
+// The answer to GET /network.
+
+#ifndef QUORATE_CORE_MASTER_NETWORK_NETWORK_VIEW_H_
+#define QUORATE_CORE_MASTER_NETWORK_NETWORK_VIEW_H_
+
+#include <map>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/master/state/cluster.h"
+#include "core/overlay/leases.h"
+
+namespace quorate::master {
+
+// What the leader knows about the cluster network besides its table.
+struct NetworkCondition {
+  struct Member {
+    overlay::Report report;
+    absl::Status lease;
+  };
+
+  absl::Status settings;
+  std::map<std::string, Member> agents;
+  std::map<std::string, absl::Status> refused_services;
+};
+
+inline std::string AgentIdOf(const std::string& host_key) {
+  return host_key.substr(host_key.find(' ') + 1);
+}
+
+// `leases` is null if the network is off.
+std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
+                        const NetworkCondition& condition);
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_NETWORK_NETWORK_VIEW_H_

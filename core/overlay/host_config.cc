@@ -1,0 +1,250 @@
+#include "core/overlay/host_config.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/json/value.h"
+#include "core/json/writer.h"
+#include "core/overlay/names.h"
+
+namespace quorate::overlay {
+namespace {
+
+constexpr int64_t kEthernetMtu = 1500;
+constexpr int64_t kJumboMtu = 9216;
+
+// Each task has a route of its own, so the reverse path proves a source
+// address. Tunnel packets are not tracked, since NAT would break their
+// offloaded checksums.
+constexpr char kChains[] = R"(add table ip $TABLE
+delete table ip $TABLE
+table ip $TABLE {
+  set peers { type ipv4_addr; }
+  set interfaces { type ifname; }
+  set hairpins { type ipv4_addr . ipv4_addr; }
+  set allowed { type mark . ipv4_addr; }
+  map marks { type ipv4_addr : mark; }
+  map services { type ipv4_addr : verdict; }
+  map backends { typeof ip daddr . numgen random mod 2 : ip daddr; }
+  map ports { type inet_proto . inet_service : ipv4_addr . inet_service; }
+  chain pick0 {
+    meta l4proto tcp reject with tcp reset
+    reject
+  }
+  chain sources {
+    type filter hook prerouting priority raw;
+    ip saddr $RANGE fib saddr . iif oif missing drop
+    ip saddr != $RANGE iifname @interfaces drop
+    ip daddr 127.0.0.0/8 iifname @interfaces drop
+    udp dport $PORT ip saddr @peers notrack
+  }
+  chain tunnel_in {
+    type filter hook input priority filter - 1;
+    udp dport $PORT ip saddr != @peers drop
+    udp dport $PORT fib saddr . iif oif missing drop
+  }
+  chain tunnel_out {
+    type filter hook output priority raw;
+    udp dport $PORT ip daddr @peers notrack
+  }
+  chain from_others {
+    type nat hook prerouting priority dstnat - 1;
+    ip saddr $SUBNET ip daddr vmap @services
+    fib daddr type local dnat ip to meta l4proto . th dport map @ports
+  }
+  chain from_host {
+    type nat hook output priority -101;
+    ip daddr vmap @services
+    fib daddr type local dnat ip to meta l4proto . th dport map @ports
+  }
+  chain leaving {
+    type nat hook postrouting priority srcnat - 1;
+    ip saddr $SUBNET ip daddr != $RANGE masquerade
+    ip saddr . ip daddr @hairpins masquerade
+    ip saddr 127.0.0.0/8 ip daddr $SUBNET masquerade
+  }
+  chain sending {
+    type filter hook forward priority filter - 2;
+    ip saddr $SUBNET ip daddr $RANGE meta mark set ip saddr map @marks
+    ct state established,related accept
+    oifname "$WIREGUARD" drop
+    oifname "$DEVICE" ip saddr != $RANGE drop
+    udp dport $PORT ip daddr != $RANGE ip saddr != @peers drop
+    ip saddr $SUBNET ct mark set ct mark | $CHECKED
+  }
+  chain receiving {
+    type filter hook forward priority filter - 1;
+    ip daddr != $SUBNET accept
+    ct state established,related accept
+    ct state != new drop
+    ct mark set ct mark | $CHECKED
+    ct status dnat ct original ip daddr != $RANGE accept comment "host ports"
+    ip saddr != $RANGE drop
+    ip saddr & 0.0.0.255 == 0.0.0.1 accept comment "balancers and checks"
+    meta mark . ip daddr @allowed accept
+    drop
+  }
+}
+)";
+
+constexpr char kGuard[] =
+    "table ip $TABLE_guard { flags owner; "
+    "chain translate { type nat hook prerouting priority 0; }; "
+    "chain hold { type filter hook forward priority 0; "
+    "ct state established,related accept; ct mark & $CHECKED != 0 accept; "
+    "ip saddr $SUBNET drop; ip daddr $SUBNET drop; }; }";
+
+// The view answers for a name while its records are being replaced.
+constexpr char kResolver[] = R"(remote-control:
+  control-enable: yes
+  control-interface: "/proc/self/cwd/control.sock"
+view:
+  name: "changing"
+  view-first: yes
+  local-zone: "$DOMAIN." typetransparent
+server:
+  do-daemonize: no
+  username: "unbound"
+  chroot: ""
+  directory: ""
+  pidfile: ""
+  use-syslog: no
+  verbosity: 0
+  so-reuseport: no
+  module-config: "iterator"
+  do-not-query-localhost: no
+  infra-keep-probing: yes
+  unblock-lan-zones: yes
+  interface: $GATEWAY
+  access-control: $SUBNET allow
+  access-control-view: $SUBNET changing
+  local-zone: "home.arpa." nodefault
+  local-zone: "test." nodefault
+  local-zone: "$DOMAIN." static
+)";
+
+std::string Filled(absl::string_view text, const HostConfig& config) {
+  return absl::StrReplaceAll(text, {{"$TABLE", config.table()},
+                                    {"$RANGE", config.range},
+                                    {"$SUBNET", config.subnet_text()},
+                                    {"$GATEWAY", config.gateway()},
+                                    {"$PORT", absl::StrCat(config.port)},
+                                    {"$DEVICE", config.device()},
+                                    {"$WIREGUARD", config.wireguard_device()},
+                                    {"$CHECKED", "0x10000000"},
+                                    {"$DOMAIN", kDomain}});
+}
+
+absl::Status CheckRoutes(const json::Value& routes, const HostConfig& config) {
+  const Range range = Range::Parse(config.range).value_or(Range());
+  absl::Status status;
+  for (const json::Value& route : routes.items()) {
+    const absl::string_view text = route["dst"].AsString();
+    const absl::string_view device = route["dev"].AsString();
+    // A route that appeared later must not take a working network down.
+    if (text == config.range && device == config.device())
+      return absl::OkStatus();
+    const std::optional<Range> other = Range::Parse(text);
+    // VPNs split the default route into a few very large ones.
+    if (!other || other->size > kMaxRangeSize || !other->Overlaps(range))
+      continue;
+    const bool ours = absl::StartsWith(device, "quorate") ||
+                      device == config.wireguard_device() ||
+                      (other->size == 1 && absl::StartsWith(device, "veth"));
+    if (ours) continue;
+    status = absl::FailedPreconditionError(absl::StrCat(
+        "the range ", config.range, " overlaps the host's route to ", text,
+        " on ", device,
+        "; give all masters another --cluster_network, or remove the route"));
+  }
+  return status;
+}
+
+}  // namespace
+
+absl::Status FitToHost(absl::string_view inspection, HostConfig& config) {
+  const absl::StatusOr<json::Value> host = json::Parse(inspection);
+  if (!host.ok()) return host.status();
+  absl::string_view default_device;
+  for (const json::Value& route : (*host)["routes"].items()) {
+    if (default_device.empty() && route["dst"].AsString() == "default")
+      default_device = route["dev"].AsString();
+  }
+  int64_t mtu = kEthernetMtu;
+  config.behind_nat = true;
+  for (const json::Value& link : (*host)["links"].items()) {
+    const bool has_address = std::ranges::any_of(
+        link["addr_info"].items(), [&](const json::Value& each) {
+          return ParseAddress(each["local"].AsString()) == config.address;
+        });
+    const absl::string_view name = link["ifname"].AsString();
+    if (name != "lo" &&
+        (has_address || (config.behind_nat && name == default_device))) {
+      mtu = std::min(kJumboMtu, link["mtu"].AsInt(kEthernetMtu));
+    }
+    config.behind_nat &= !has_address;
+  }
+  if (config.link_mtu == 0) config.link_mtu = static_cast<uint32_t>(mtu);
+  return CheckRoutes((*host)["routes"], config);
+}
+
+std::string MacOf(Address host) {
+  std::string text = "02:51";
+  for (const int shift : {24, 16, 8, 0}) {
+    absl::StrAppend(&text, ":",
+                    absl::Hex(host >> shift & 255, absl::kZeroPad2));
+  }
+  return text;
+}
+
+std::vector<std::string> DeviceArguments(const HostConfig& config) {
+  const Address source = config.encrypted    ? config.subnet + kWireGuardOffset
+                         : config.behind_nat ? 0
+                                             : config.address;
+  return {config.range,
+          absl::StrCat(config.task_mtu()),
+          config.table(),
+          config.device(),
+          absl::StrCat(config.port),
+          MacOf(config.address),
+          config.gateway(),
+          AddressText(source),
+          config.encrypted ? config.wireguard_device() : "none"};
+}
+
+std::string RenderChains(const HostConfig& config) {
+  return Filled(kChains, config);
+}
+
+std::string RenderGuard(const HostConfig& config) {
+  return Filled(kGuard, config);
+}
+
+std::string RenderResolver(const HostConfig& config) {
+  std::string text = Filled(kResolver, config);
+  // Unbound never asks a server but the forwarders.
+  if (config.forwarders.empty()) return text + "  local-zone: \".\" static\n";
+  text += "forward-zone:\n  name: \".\"\n";
+  for (const std::string& server : config.forwarders) {
+    absl::StrAppend(&text, "  forward-addr: ", server, "\n");
+  }
+  return text + "server:\n";
+}
+
+std::string RenderCniNetwork(const HostConfig& config,
+                             const std::string& directory) {
+  std::string text;
+  json::JsonWriter out(&text);
+  out.StartObject().Key("cniVersion").String("1.0.0").Key("type").String("ptp");
+  out.Key("mtu").Uint(config.task_mtu()).Key("ipam").StartObject();
+  out.Key("type").String("host-local").Key("dataDir").String(directory);
+  out.Key("subnet").String(config.subnet_text());
+  out.Key("rangeEnd").String(AddressText(config.subnet + kWireGuardOffset - 1));
+  out.Key("routes").StartArray().StartObject().Key("dst").String("0.0.0.0/0");
+  out.EndObject().EndArray().EndObject().EndObject();
+  return text;
+}
+
+}  // namespace quorate::overlay

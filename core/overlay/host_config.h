@@ -1,0 +1,67 @@
+// The part of a host's configuration that does not change with peers, services
+// or tasks: its devices, its nftables chains and its resolver's settings. Pure.
+
+#ifndef QUORATE_CORE_OVERLAY_HOST_CONFIG_H_
+#define QUORATE_CORE_OVERLAY_HOST_CONFIG_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/overlay/addresses.h"
+
+namespace quorate::overlay {
+
+struct HostConfig {
+  // The agents of one machine share the VXLAN device, but nothing else.
+  std::string device() const { return "quorate" + std::to_string(port); }
+  std::string wireguard_device() const { return "qwg" + tag; }
+  std::string table() const { return "quorate_" + tag; }
+  std::string gateway() const { return AddressText(subnet + kGatewayOffset); }
+  std::string subnet_text() const { return AddressText(subnet) + "/24"; }
+  // VXLAN adds 50 bytes to a packet, and WireGuard 60.
+  uint32_t task_mtu() const { return link_mtu - (encrypted ? 110 : 50); }
+
+  bool operator==(const HostConfig&) const = default;
+
+  std::string tag;  // Eight hexadecimal digits that identify the agent.
+  std::string range;
+  uint32_t port = 0;
+  bool encrypted = false;
+  Address address = 0;
+  Address subnet = 0;
+  uint32_t link_mtu = 0;
+  bool behind_nat = false;  // No interface has `address`.
+  std::vector<std::string> forwarders;
+};
+
+// Completes `config` from the output of the action "inspect" of
+// io::HostNetwork. Fails if the range overlaps a route of the host.
+absl::Status FitToHost(absl::string_view inspection, HostConfig& config);
+
+// The address of the VXLAN device on the host with that IP address.
+std::string MacOf(Address host);
+
+// The arguments of the action "up".
+std::vector<std::string> DeviceArguments(const HostConfig& config);
+
+// Input for `nft -f` that replaces the agent's table by one with empty sets.
+std::string RenderChains(const HostConfig& config);
+
+// One line for `nft -i`, with a table that belongs to that process and so
+// survives `nft flush ruleset`. Until the agent has restored its own table,
+// this one keeps open connections translated and holds back new ones.
+std::string RenderGuard(const HostConfig& config);
+
+// An unbound.conf to which lines of local-data can be appended.
+std::string RenderResolver(const HostConfig& config);
+
+// The CNI configuration of a task. host-local keeps its leases in `directory`.
+std::string RenderCniNetwork(const HostConfig& config,
+                             const std::string& directory);
+
+}  // namespace quorate::overlay
+
+#endif  // QUORATE_CORE_OVERLAY_HOST_CONFIG_H_

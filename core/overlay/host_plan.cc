@@ -1,0 +1,288 @@
+#include "core/overlay/host_plan.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/base/mutation.h"
+#include "core/overlay/names.h"
+
+namespace quorate::overlay {
+namespace {
+
+using Rows = HostPlan::Rows;
+
+// The kinds of rows. A kind that begins with '@' names a set or map of
+// nftables.
+constexpr char kRoute[] = "route";
+constexpr char kNeighbour[] = "neighbour";
+constexpr char kForwarding[] = "fdb";
+constexpr char kWireGuard[] = "wireguard";
+constexpr char kName[] = "name";  // The value lists its addresses.
+// UDP flows never end, so they are deleted when their destination changes.
+constexpr char kServiceFlows[] = "service flows";
+constexpr char kPortFlows[] = "port flows";
+constexpr char kLoopback[] = "loopback";
+
+constexpr char kGoToPick[] = "goto pick";
+
+void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
+  const std::string device = " dev " + config.device();
+  std::string wireguard;
+  for (const Entry* entry : table.WithPrefix(kHostPrefix)) {
+    const Host& peer = entry->host();
+    if (peer.address() == config.address) continue;
+    if (config.encrypted && peer.public_key().empty()) continue;
+    const std::string gateway = AddressText(peer.subnet() + kGatewayOffset);
+    const std::string end = AddressText(
+        config.encrypted ? peer.subnet() + kWireGuardOffset : peer.address());
+    rows[{"@peers", end}];
+    rows[{kRoute, AddressText(peer.subnet()) + "/24" + device}] =
+        absl::StrCat("via ", gateway, " onlink");
+    rows[{kNeighbour, gateway + device}] = "lladdr " + MacOf(peer.address());
+    rows[{kForwarding, MacOf(peer.address()) + device}] = "dst " + end;
+    if (!config.encrypted) continue;
+    rows[{kRoute, end + " dev " + config.wireguard_device()}];
+    absl::StrAppend(&wireguard, "[Peer]\nPublicKey=", peer.public_key(),
+                    "\nAllowedIPs=", end,
+                    "\nEndpoint=", AddressText(peer.address()), ":",
+                    config.port + 1, "\n");
+  }
+  if (config.encrypted) rows[{kWireGuard, ""}] = wireguard;
+}
+
+void AddServiceRows(const Service& service, const HostConfig& config,
+                    Rows& rows) {
+  if (service.address() == 0) return;
+  const Range range = Range::Parse(config.range).value_or(Range());
+  const std::string address = AddressText(service.address());
+  int count = 0;
+  for (const Address backend : service.backends()) {
+    if (!range.Contains(backend)) continue;
+    rows[{"@backends", absl::StrCat(address, " . ", count++)}] =
+        AddressText(backend);
+    rows[{kServiceFlows, absl::StrCat("--orig-dst ", address, " --reply-src ",
+                                      AddressText(backend))}];
+  }
+  rows[{"@services", address}] = absl::StrCat(kGoToPick, count);
+  std::string instances;
+  for (const Address each : service.instances()) {
+    absl::StrAppend(&instances, instances.empty() ? "" : " ",
+                    AddressText(each));
+  }
+  for (const std::string& name : service.names()) {
+    const std::string full = absl::StrCat(name, ".", kDomain, ".");
+    rows[{kName, full}] = address;
+    if (!instances.empty()) rows[{kName, "tasks." + full}] = instances;
+  }
+}
+
+template <typename Format>
+std::string Lines(const Rows& rows, const char* kind, const Format& format) {
+  std::string text;
+  for (auto it = rows.lower_bound({kind, ""});
+       it != rows.end() && it->first.first == kind; ++it) {
+    text += format(it->first.second, it->second);
+  }
+  return text;
+}
+
+std::string KeyLines(const Rows& rows, const char* kind) {
+  return Lines(rows, kind, [](auto& key, auto&) { return key + "\n"; });
+}
+
+std::string RecordLines(const Rows& rows, const char* before,
+                        const char* after) {
+  return Lines(rows, kName, [&](auto& name, auto& addresses) {
+    std::string text;
+    for (const absl::string_view each : absl::StrSplit(addresses, ' ')) {
+      absl::StrAppend(&text, before, name, " 2 A ", each, after, "\n");
+    }
+    return text;
+  });
+}
+
+// Input for `ip -batch` or `bridge -batch`.
+std::string BatchLines(const Rows& removed, const Rows& added,
+                       const char* kind) {
+  const auto remove = [&](auto& key, auto&) {
+    return added.contains({kind, key}) ? ""
+                                       : absl::StrCat(kind, " del ", key, "\n");
+  };
+  const auto add = [&](auto& key, auto& value) {
+    return absl::StrCat(kind, " replace ", key, " ", value, "\n");
+  };
+  return Lines(removed, kind, remove) + Lines(added, kind, add);
+}
+
+void AddCall(const char* action, std::string input,
+             std::vector<io::HostCall>& calls) {
+  if (!input.empty()) calls.push_back({action, {}, std::move(input)});
+}
+
+void AddDeviceCalls(const Rows& removed, const Rows& added,
+                    std::vector<io::HostCall>& calls) {
+  if (const auto peers = added.find({kWireGuard, ""}); peers != added.end()) {
+    calls.push_back({"peers", {}, peers->second});
+  }
+  AddCall("forwarding", BatchLines(removed, added, kForwarding), calls);
+  AddCall("routes",
+          BatchLines(removed, added, kNeighbour) +
+              BatchLines(removed, added, kRoute),
+          calls);
+  AddCall("loopback", KeyLines(added, kLoopback), calls);
+}
+
+std::string EndedFlows(const Rows& removed, const Rows& added) {
+  return KeyLines(removed, kServiceFlows) + KeyLines(removed, kPortFlows) +
+         KeyLines(added, kPortFlows);
+}
+
+Rows Without(const Rows& rows, const Rows& others) {
+  Rows rest;
+  std::ranges::set_difference(rows, others, std::inserter(rest, rest.end()));
+  return rest;
+}
+
+}  // namespace
+
+void HostPlan::Apply(const Update& update) {
+  if (update.has_self()) {
+    self_ = update.self();
+    for (const Entry* old : table_.WithPrefix("")) Apply(EntryFor(old->key()));
+  }
+  bool memberships_changed = update.has_self();
+  for (const Entry& change : update.changes()) {
+    memberships_changed |= change.key().starts_with(kMembershipPrefix);
+    Apply(change);
+  }
+  if (!memberships_changed) return;
+  for (const auto& [id, task] : tasks_) stale_.insert(id);
+}
+
+void HostPlan::Apply(const Entry& change) {
+  const std::string& key = change.key();
+  for (const std::string& network : table_[key].membership().networks()) {
+    memberships_[network].erase(key);
+    if (memberships_[network].empty()) memberships_.erase(network);
+  }
+  for (const std::string& network : change.membership().networks()) {
+    memberships_[network].insert(key);
+  }
+  table_.Apply(change);
+  stale_.insert(key.starts_with(kHostPrefix) ? kHostPrefix : key);
+}
+
+void HostPlan::AddTask(const std::string& container_id, LocalTask task) {
+  tasks_[container_id] = std::move(task);
+  stale_.insert(container_id);
+}
+
+void HostPlan::RemoveTask(const std::string& container_id) {
+  tasks_.erase(container_id);
+  stale_.insert(container_id);
+}
+
+void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
+                       Rows& rows) const {
+  if (owner == kHostPrefix) return AddPeerRows(table_, config, rows);
+  const auto task = tasks_.find(owner);
+  if (task != tasks_.end()) return AddTaskRows(task->second, rows);
+  AddServiceRows(table_[owner].service(), config, rows);
+}
+
+void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
+  const std::string address = AddressText(task.address);
+  const auto mark = [this](const std::string& key) {
+    if (Mutated(NamedBug("network.one_mark_for_all"))) return std::string("1");
+    return absl::StrCat(table_[key].membership().number());
+  };
+  rows[{"@interfaces", absl::StrCat("\"", task.interface, "\"")}];
+  rows[{"@hairpins", absl::StrCat(address, " . ", address)}];
+  rows[{"@marks", address}] = mark(KeyOf(task.membership));
+  for (const std::string& network : task.membership.networks()) {
+    const auto callers = memberships_.find(network);
+    if (callers == memberships_.end()) continue;
+    for (const std::string& key : callers->second) {
+      rows[{"@allowed", absl::StrCat(mark(key), " . ", address)}];
+    }
+  }
+  for (const LocalTask::Port& port : task.ports) {
+    rows[{kLoopback, task.interface}];
+    rows[{"@ports", absl::StrCat(port.protocol, " . ", port.host)}] =
+        absl::StrCat(address, " . ", port.container);
+    if (port.protocol != "udp") continue;
+    rows[{kPortFlows, absl::StrCat("--orig-port-dst ", port.host)}] = address;
+  }
+}
+
+std::pair<Rows, Rows> HostPlan::Refresh(const HostConfig& config) {
+  Rows before, after;
+  for (const std::string& owner : std::exchange(stale_, {})) {
+    Rows& rows = rows_[owner];
+    before.merge(std::exchange(rows, {}));
+    AddRows(owner, config, rows);
+    after.insert(rows.begin(), rows.end());
+    if (rows.empty()) rows_.erase(owner);
+  }
+  return {Without(before, after), Without(after, before)};
+}
+
+// Services share their chains, because nft reads all chains before any change.
+std::string HostPlan::RenderRules(const HostConfig& config, const Rows& removed,
+                                  const Rows& added) {
+  const std::string table = absl::StrCat(" ip ", config.table(), " ");
+  std::string text;
+  for (const auto& [id, value] : removed) {
+    if (!id.first.starts_with('@')) continue;
+    absl::StrAppend(&text, "delete element", table, id.first.substr(1), " { ",
+                    id.second, " }\n");
+  }
+  for (const auto& [id, value] : added) {
+    if (!id.first.starts_with('@')) continue;
+    absl::string_view count = value;
+    if (absl::ConsumePrefix(&count, kGoToPick) &&
+        chains_.emplace(count).second) {
+      absl::StrAppend(&text, "add chain", table, "pick", count, "\nadd rule",
+                      table, "pick", count,
+                      " dnat to ip daddr . numgen random mod ", count,
+                      " map @backends\n");
+    }
+    absl::StrAppend(&text, "add element", table, id.first.substr(1), " { ",
+                    id.second, value.empty() ? "" : " : ", value, " }\n");
+  }
+  return text;
+}
+
+std::vector<io::HostCall> HostPlan::TakeChanges(const HostConfig& config) {
+  const auto [removed, added] = Refresh(config);
+  std::vector<io::HostCall> calls;
+  AddDeviceCalls(removed, added, calls);
+  AddCall("rules", RenderRules(config, removed, added), calls);
+  AddCall("names", KeyLines(removed, kName) + RecordLines(added, "", ""),
+          calls);
+  AddCall("flows", EndedFlows(removed, added), calls);
+  return calls;
+}
+
+std::vector<io::HostCall> HostPlan::TakeAll(const HostConfig& config) {
+  for (const auto& [owner, rows] : rows_) stale_.insert(owner);
+  stale_.insert(kHostPrefix);
+  const auto [removed, added] = Refresh(config);
+  Rows all;
+  for (const auto& [owner, rows] : rows_) all.insert(rows.begin(), rows.end());
+  chains_ = {"0"};
+  std::vector<io::HostCall> calls = {
+      {"up", DeviceArguments(config), RenderGuard(config)},
+      {"rules", {}, RenderChains(config) + RenderRules(config, {}, all)}};
+  AddDeviceCalls({}, all, calls);
+  AddCall("resolver",
+          RenderResolver(config) + RecordLines(all, "  local-data: \"", "\""),
+          calls);
+  AddCall("flows", EndedFlows(removed, all), calls);
+  return calls;
+}
+
+}  // namespace quorate::overlay

@@ -1,0 +1,81 @@
+// Turns the table and a host's own tasks into that host's routes, nftables
+// elements and DNS records. Pure.
+//
+//   plan.Apply(update);
+//   for (const io::HostCall& call : plan.TakeChanges(config)) Run(call);
+//
+// The cost of a change to a service does not depend on the number of services.
+
+#ifndef QUORATE_CORE_OVERLAY_HOST_PLAN_H_
+#define QUORATE_CORE_OVERLAY_HOST_PLAN_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/overlay/host_config.h"
+#include "core/overlay/table.h"
+#include "io/host_network.h"
+
+namespace quorate::overlay {
+
+struct LocalTask {
+  struct Port {
+    std::string protocol;  // "tcp", "udp" or "sctp".
+    uint32_t host = 0;
+    uint32_t container = 0;
+  };
+
+  Membership membership;
+  Address address = 0;
+  std::string interface;  // The host's end.
+  std::vector<Port> ports;
+};
+
+class HostPlan {
+ public:
+  // Each item of the configuration: from its kind and key to its value.
+  using Rows = std::map<std::pair<std::string, std::string>, std::string>;
+
+  const Table& table() const { return table_; }
+  const std::string& self() const { return self_; }
+  const std::map<std::string, LocalTask>& tasks() const { return tasks_; }
+
+  void Apply(const Update& update);
+  void AddTask(const std::string& container_id, LocalTask task);
+  void RemoveTask(const std::string& container_id);
+
+  bool has_changes() const { return !stale_.empty(); }
+  // The calls that lead from the result of the previous ones to the plan.
+  std::vector<io::HostCall> TakeChanges(const HostConfig& config);
+  // The calls that lead there from any state.
+  std::vector<io::HostCall> TakeAll(const HostConfig& config);
+
+ private:
+  void Apply(const Entry& change);
+  void AddRows(const std::string& owner, const HostConfig& config,
+               Rows& rows) const;
+  void AddTaskRows(const LocalTask& task, Rows& rows) const;
+  // Returns the rows that have gone and those that are new.
+  std::pair<Rows, Rows> Refresh(const HostConfig& config);
+  std::string RenderRules(const HostConfig& config, const Rows& removed,
+                          const Rows& added);
+
+  Table table_;
+  std::string self_;
+  std::map<std::string, LocalTask> tasks_;
+  // The keys of the memberships that include each network.
+  std::map<std::string, std::set<std::string>> memberships_;
+  // An owner of rows is a service's key, a container's id, or kHostPrefix for
+  // all peers together.
+  std::map<std::string, Rows> rows_;
+  std::set<std::string> stale_;
+  std::set<std::string> chains_;  // There is one for each number of backends.
+};
+
+}  // namespace quorate::overlay
+
+#endif  // QUORATE_CORE_OVERLAY_HOST_PLAN_H_

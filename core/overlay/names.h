@@ -1,0 +1,54 @@
+// The names of cluster networks, and the DNS names of the apps on them.
+//
+//   NamesOn("/shop/back", "/shop/db", "sql")
+//       // db.shop.back.shop, db.back.shop and sql.back.shop
+
+#ifndef QUORATE_CORE_OVERLAY_NAMES_H_
+#define QUORATE_CORE_OVERLAY_NAMES_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+
+namespace quorate::overlay {
+
+inline constexpr char kDomain[] = "quorate.internal";
+// A label of a network in a definition: further names, separated by commas.
+inline constexpr char kAliasesLabel[] = "aliases";
+// The executor id of a scheduler's MESSAGE call that holds a Publication, and
+// of the event that asks for a complete one. Both have an empty agent id.
+inline constexpr char kPublicationId[] = "quorate/network";
+
+inline constexpr size_t kMaxNetworksPerTask = 8;
+inline constexpr size_t kMaxAliases = 16;
+inline constexpr size_t kMaxInstances = 1024;  // Further ones get no traffic.
+// musl ignores a longer search list in resolv.conf.
+inline constexpr size_t kMaxSearchBytes = 247;
+
+// The name of a CNI network cannot have a slash.
+inline bool IsClusterNetwork(absl::string_view name) {
+  return !name.empty() && name.front() == '/';
+}
+
+// Checks all networks of one task. OK if none is a cluster network.
+absl::Status CheckNetworks(const std::vector<std::string>& networks);
+absl::Status CheckAliases(absl::string_view label);
+// Whether a service may have `name`, which is relative to kDomain.
+bool IsServiceName(absl::string_view name);
+
+// "back.shop.quorate.internal" for "/shop/back".
+std::string SearchDomainOf(absl::string_view network);
+
+// An app has its short name only on the networks of its own group, so that the
+// `db` of one project cannot shadow another's on a network that both have
+// joined.
+std::vector<std::string> NamesOn(absl::string_view network,
+                                 absl::string_view app_id,
+                                 absl::string_view aliases);
+
+}  // namespace quorate::overlay
+
+#endif  // QUORATE_CORE_OVERLAY_NAMES_H_

@@ -1,0 +1,20 @@
+// io::HostNetwork on iproute2, nftables, WireGuard and Unbound.
+
+#ifndef QUORATE_PROD_CONTAINERS_NETWORKS_LINUX_HOST_NETWORK_H_
+#define QUORATE_PROD_CONTAINERS_NETWORKS_LINUX_HOST_NETWORK_H_
+
+#include <memory>
+#include <string>
+
+#include "io/host_network.h"
+#include "prod/event_loop.h"
+
+namespace quorate::prod {
+
+// `directory` is created at the first call. Its remove.sh undoes all calls.
+std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(EventLoop* loop,
+                                                     std::string directory);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CONTAINERS_NETWORKS_LINUX_HOST_NETWORK_H_
