@@ -39,7 +39,6 @@ HostRoutes::HostRoutes(Context& context, Dispatch& dispatch,
     dispatch.AddRoute(
         {method, path, Scope::kLeader, help},
         [this, needs, handle](const Request& request, Responder responder) {
-          if (!authority_.enabled()) return responder.Send(JoiningIsOff());
           auth::Refusal refusal = RequireLogin(request);
           if (!refusal) {
             const bool changes =
@@ -49,6 +48,7 @@ HostRoutes::HostRoutes(Context& context, Dispatch& dispatch,
                 responder);
           }
           if (refusal) return responder.Send(*std::move(refusal));
+          if (!authority_.enabled()) return responder.Send(JoiningIsOff());
           (this->*handle)(request, std::move(responder));
         });
   };

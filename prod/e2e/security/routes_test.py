@@ -19,7 +19,7 @@ FILTERED_ROUTES = {
     "/tasks", "/tasks.json", "/roles", "/quorum", "/why", "/maintenance/drains",
     "GET /weights", "GET /quota", "/tokens", "/tokens/*", "/token-hashes",
     "/tickets/logs", "/tickets/exec",
-    "GET /secrets"}
+    "/hosts", "GET /secrets"}
 FILTERED_CALLS = {
     "GET_HEALTH", "GET_VERSION", "GET_MASTER", "GET_AGENT", "GET_LOGGING_LEVEL",
     "GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_EXECUTORS", "GET_TASKS",
@@ -88,6 +88,11 @@ class RoutesTest(SecuredClusterTest):
             name = f"{method} {path}"
             if path in APIS:
                 continue
+            if f"{path}/".startswith("/join/"):
+                # These take no login, and this cluster was set up by hand.
+                answer = self.ask(port, path, ANONYMOUS, method)
+                self.assertEqual(answer.status, 409, answer.text)
+                continue
             sample = samples.get(name, samples.get(path))
             if path in PUBLIC or path.startswith("/static/"):
                 guest = "open"
@@ -148,6 +153,7 @@ class RoutesTest(SecuredClusterTest):
             "/registrar(1)/registry": "",
             "/network": "",
             "/quorate/backup": "",
+            "/hosts/*": "", "/join-tokens": "", "/join-tokens/*": "",
             "/teardown": form(frameworkId=victim),
             "PUT /weights": WEIGHTS,
             "POST /quota": QUOTA,

@@ -1,0 +1,291 @@
+// Hosts join with tokens, renew their certificates, and are removed.
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "core/hosts/joiner.h"
+#include "scenarios/scenario.h"
+#include "sim/hosts/joined_cluster.h"
+#include "sim/hosts/model_tls.h"
+#include "sim/swarm/fault_injector.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using hosts::Role;
+using sim::JoinedCluster;
+using sim::JoinedHost;
+using std::chrono::days;
+
+bool IsRefused(const absl::StatusOr<hosts::Files>& joined, const char* reason) {
+  return absl::StrContains(joined.status().message(), reason);
+}
+
+// A join needs a valid token of this cluster and a correct clock. A host that
+// has joined does not depend on its token.
+SCENARIO(Hosts, OnlyAValidTokenAdmits) {
+  JoinedCluster c(world);
+  const hosts::JoinToken token = c.NewToken(Role::kAgent);
+  c.Join(c.NewHost(), token);
+  JoinedHost& host = c.NewHost();
+  hosts::JoinToken wrong = token;
+  wrong.authority_hash = hosts::HexHash("another");
+  EXPECT_NOW(IsRefused(c.TryJoin(host, wrong), "another cluster"));
+  wrong = token;
+  wrong.role = Role::kMaster;
+  EXPECT_NOW(IsRefused(c.TryJoin(host, wrong), "is wrong"));
+  host.clock().SetWallOffset(-3h);
+  EXPECT_NOW(IsRefused(c.TryJoin(host, token), "seconds behind"));
+  host.clock().Correct();
+
+  const hosts::JoinToken revoked = c.NewToken(Role::kAgent);
+  const http::Request revoke{
+      .method = "DELETE",
+      .target = "/join-tokens/" + hosts::JoinTokenId(revoked.secret)};
+  EXPECT_NOW(c.Ask(revoke, "guest").status == 403);
+  EXPECT_NOW(c.Ask(revoke).status == 200);
+  EXPECT_NOW(IsRefused(c.TryJoin(host, revoked), "was revoked"));
+  c.PowerOff(25h);
+  c.AwaitHealthy();
+  EXPECT_NOW(IsRefused(c.TryJoin(host, token), "expired at"));
+}
+
+// Requests that are malformed, too large or not permitted change nothing.
+SCENARIO(Hosts, BadRequestsAreRefused) {
+  JoinedCluster c(world);
+  const auto post = [&](const char* target, std::string body,
+                        const char* principal = "admin") {
+    return c
+        .Ask({.method = "POST", .target = target, .body = std::move(body)},
+             principal)
+        .status;
+  };
+  EXPECT_NOW(post("/join-tokens", R"({"role": "agent"})", "guest") == 403);
+  for (const char* body :
+       {"", "[]", R"({"role": "root"})", R"({"role": "agent", "lifetime": 5})",
+        R"({"role": "agent", "lifetime_seconds": 1e18})"}) {
+    EXPECT_NOW(post("/join-tokens", body) == 400);
+  }
+  EXPECT_NOW(post("/join", std::string(20000, ' ')) == 413);
+  EXPECT_NOW(post("/join/renew", R"({"name": "host1", "password": ""})") ==
+             403);
+  const http::Request remove{.method = "DELETE", .target = "/hosts/host1"};
+  EXPECT_NOW(c.Ask(remove, "guest").status == 403);
+  EXPECT_NOW(
+      absl::StrContains(c.Ask(remove).body, "still a member of the log"));
+  JoinedHost& host = c.NewHost();
+  const hosts::JoinToken token = c.NewToken(Role::kAgent);
+  for (const char* name :
+       {"", "host1/x", "a,IP:10.0.2.1", "10.0.2.1", "Host"}) {
+    host.identity->enrollment.name = name;
+    EXPECT_NOW(IsRefused(c.TryJoin(host, token), "a host's name must be"));
+  }
+  c.AwaitHealthy();
+}
+
+// The leader names the ports of a new host that it cannot reach.
+SCENARIO(Hosts, TheCheckFindsABlockedPort) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  const hosts::JoinToken token = c.NewToken(Role::kMaster);
+  hosts::Joiner::Checked checked;
+  const absl::Status status =
+      host.Run([&](sim::Process& process, const JoinedHost::Done& done) {
+        auto joiner = std::make_shared<hosts::Joiner>(
+            process.clock(), sim::ModelTrust(process), token);
+        joiner->Check({5051, 8080}, [&checked, done](const auto& result) {
+          if (result.ok()) checked = *result;
+          done(result.status());
+        });
+        return joiner;
+      });
+  EXPECT_NOW(status.ok() && checked.address == host.ip() &&
+             checked.agent_connected);
+  EXPECT_NOW(checked.blocked_ports == std::vector<uint64_t>{8080});
+}
+
+// A reinstalled host gets its name back, but no token takes over a live host.
+SCENARIO(Hosts, ANameBelongsToOneHost) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  const hosts::JoinToken token = c.NewToken(Role::kAgent);
+  JoinedHost& other = c.NewHost();
+  const auto join_as = [&](const std::string& name, const std::string& ip) {
+    other.identity = c.NewIdentity(name, ip);
+    return c.TryJoin(other, token);
+  };
+  EXPECT_NOW(IsRefused(join_as(host.name(), other.ip()), "has this name"));
+  EXPECT_NOW(IsRefused(join_as(other.name(), host.ip()), "has this address"));
+  EXPECT_NOW(IsRefused(join_as(host.name(), host.ip()), "is connected"));
+  EXPECT_NOW(IsRefused(join_as("host1", "10.0.2.1"), "is a master"));
+  EXPECT_NOW(c.TryJoin(host, token).ok());
+
+  host.role.reset();
+  host.WipeAgent();
+  host.identity = c.NewIdentity(host.name(), host.ip());
+  c.Join(host, token);
+  c.AwaitHealthy();
+}
+
+// A host that was removed while it was cut off is shut down when it returns,
+// and only a new token admits it again.
+SCENARIO(Hosts, ARemovedHostStaysOut) {
+  JoinedCluster c(world);
+  const hosts::JoinToken token = c.NewToken(Role::kAgent);
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  const sim::Process* agent = host.process(JoinedHost::kAgent);
+  REQUIRE_NOW(agent != nullptr);
+  c.network().Cut(c.members().front()->ip(), host.ip());
+  world.RunFor(2min);
+  c.Remove(host);
+  c.network().ClearAllFaults();
+  EXPECT_SOON(
+      agent->ended() && absl::StrContains(agent->ended()->message, "gone"),
+      3min);
+  host.WipeAgent();
+  EXPECT_NOW(IsRefused(c.TryJoin(host, token), "was removed after"));
+  c.PowerOff(days(60));
+  world.RunFor(30s);
+  c.AwaitHealthy();
+  c.Join(host, c.NewToken(Role::kAgent));
+  c.AwaitHealthy();
+}
+
+// An agent outlives all the masters that it was started with.
+SCENARIO(Hosts, AnAgentFollowsTheMasters) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kAgent);
+  const sim::Process* agent = host.process(JoinedHost::kAgent);
+  c.Add(Role::kMaster);
+  c.Add(Role::kMaster);
+  for (JoinedHost* old : c.Masters()) {
+    c.Add(Role::kMaster);
+    c.Remove(*old);
+    old->LosePower();
+    c.AwaitHealthy();
+  }
+  EXPECT_NOW(host.process(JoinedHost::kAgent) == agent);
+  c.PowerOff(1min);
+  c.AwaitHealthy();
+}
+
+// A new master gets the logins as they are now, also if a shared file has been
+// spoiled since, and that file does not stop the renewals.
+SCENARIO(Hosts, ANewMasterGetsTheCurrentFiles) {
+  JoinedCluster c(world);
+  JoinedHost& founder = *c.members().front();
+  const std::string logins = "admin password\nalice secret\n";
+  EXPECT_NOW(founder.Install({{"users/credentials.json", logins}}).ok());
+  world.RunFor(10s);
+  EXPECT_NOW(
+      founder.Install({{"master/certificate_lifetime_seconds", "soon"}}).ok());
+  EXPECT_NOW(sim::HostFile(c.Add(Role::kMaster), "users/credentials.json") ==
+             logins);
+  c.PowerOff(days(100));
+  c.AwaitHealthy();
+}
+
+// Certificates are renewed for three years without a restart, and again after
+// the cluster was off for a year.
+SCENARIO(Hosts, CertificatesAreRenewedForYears) {
+  JoinedCluster c(world);
+  c.Add(Role::kMaster);
+  c.Add(Role::kMaster);
+  JoinedHost& host = c.Add(Role::kAgent);
+  const sim::Process* agent = host.process(JoinedHost::kAgent);
+  for (int month = 0; month < 39; ++month) {
+    c.Sleep(days(29));
+    EXPECT_NOW(host.CertificateRemaining() > 0s);
+    c.AwaitHealthy();
+  }
+  EXPECT_NOW(host.process(JoinedHost::kAgent) == agent);
+  c.PowerOff(days(365));
+  EXPECT_NOW(host.CertificateRemaining() < 0s);
+  c.AwaitHealthy();
+}
+
+// Swarm.Hosts: in each round, up to a year passes, and then a host joins and
+// another may be removed, under faults and while certificates are due.
+
+sim::Plan DrawHostPlan(uint64_t seed) {
+  io::SeededRandom random(seed);
+  sim::Plan plan;
+  plan.Add({"rounds", sim::Plan::Kind::kSize, 4 + random.Below(5), 1, 100});
+  plan.Add({"fault-phase-ms", sim::Plan::Kind::kTime,
+            5000 + random.Below(30000), 0, 300000});
+  sim::FaultInjector::Draw(random, plan);
+  sim::FaultInjector::DrawRestarts(random, plan);
+  return plan;
+}
+
+// The faults of processes strike one of the host's units.
+sim::FaultInjector::Victim HostVictim(JoinedHost* host, io::Random& random) {
+  const auto unit =
+      static_cast<JoinedHost::Unit>(1 + random.Below(JoinedHost::kUnits - 1));
+  return {.host = host,
+          .process =
+              [host, unit] {
+                return host->process(
+                    host->process(unit) == nullptr ? JoinedHost::kIdle : unit);
+              },
+          .start = [host] { host->StartUnits(); }};
+}
+
+// Returns the host that it has removed, or null.
+JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
+                         JoinedCluster& c, io::Random& random) {
+  JoinedHost& joining = c.NewHost();
+  sim::FaultInjector injector(world, c.network(), plan);
+  for (JoinedHost* host : c.members()) injector.Add(HostVictim(host, random));
+  injector.Add(HostVictim(&joining, random));
+  c.network().SetOptions(sim::FaultInjector::NetworkOf(plan));
+  injector.Begin();
+  const std::chrono::milliseconds phase(plan.at("fault-phase-ms"));
+  const io::Instant end = world.now() + phase;
+  world.After(phase, "faults end", [&c, &injector] {
+    c.network().SetOptions({});
+    injector.End();
+  });
+  world.RunFor(random.Between(0s, phase / 2));
+  c.Join(joining,
+         c.NewToken(random.Below(3) == 0 ? Role::kAgent : Role::kMaster));
+  JoinedHost* leaving = c.members()[random.Below(c.members().size())];
+  // Every host's list then has a master that remains.
+  if (leaving->role == Role::kMaster && c.Masters().size() < 3)
+    leaving = nullptr;
+  if (leaving != nullptr) c.Remove(*leaving);
+  world.RunFor(std::max<io::Duration>(end - world.now(), 0s) + 1s);
+  injector.AwaitDisks();
+  c.AwaitHealthy();
+  return leaving;
+}
+
+void RunHostSwarm(sim::World& world, const sim::Plan& plan) {
+  JoinedCluster c(world);
+  const auto random = world.NewRandom(kScenarioStream);
+  JoinedHost* removed = nullptr;
+  for (uint64_t round = 0; round < plan.at("rounds") && !world.failure();
+       ++round) {
+    const days absence(1 + random->Below(365));
+    random->Below(2) == 0 ? c.Sleep(absence) : c.PowerOff(absence);
+    // A removed host runs for one more round.
+    JoinedHost* const earlier =
+        std::exchange(removed, RunHostRound(world, plan, c, *random));
+    if (earlier != nullptr) earlier->LosePower();
+  }
+}
+
+const Registration host_swarm({"Swarm.Hosts", nullptr, DrawHostPlan,
+                               RunHostSwarm});
+
+}  // namespace
+
+}  // namespace quorate::scenarios

@@ -1,0 +1,91 @@
+// A cluster that one host has founded, and the operator who adds and removes
+// the others. Only the masters' log is modelled, and no task runs.
+//
+//   JoinedCluster c(world);
+//   JoinedHost& second = c.Add(hosts::Role::kMaster);
+//   c.Remove(*c.members().front());
+//   c.AwaitHealthy();
+//
+// A method without a status repeats its command through faults, and fails the
+// run if that does not succeed.
+
+#ifndef QUORATE_SIM_HOSTS_JOINED_CLUSTER_H_
+#define QUORATE_SIM_HOSTS_JOINED_CLUSTER_H_
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/cli/hosts/replica_change.h"
+#include "core/http/message.h"
+#include "sim/hosts/joined_host.h"
+#include "sim/network/network.h"
+
+namespace quorate::sim {
+
+class JoinedCluster {
+ public:
+  static constexpr char kAuthority[] = "authority";
+
+  // Founds the cluster. `world` outlives it.
+  explicit JoinedCluster(World& world);
+  ~JoinedCluster() { world_.EndScenario(); }
+
+  Network& network() { return network_; }
+  // In the order in which they have joined.
+  const std::vector<JoinedHost*>& members() const { return members_; }
+  std::vector<JoinedHost*> Masters() const;
+  JoinedHost& NewHost();
+
+  // Sends one request to the leader. The principals are admin and guest.
+  http::Response Ask(http::Request request,
+                     const std::string& principal = "admin");
+  hosts::JoinToken NewToken(hosts::Role role);
+  // One attempt of the host to get its files, which it does not install.
+  absl::StatusOr<hosts::Files> TryJoin(JoinedHost& host,
+                                       const hosts::JoinToken& token);
+  hosts::Identity NewIdentity(std::string name, std::string ip);
+
+  void Join(JoinedHost& host, const hosts::JoinToken& token);
+  JoinedHost& Add(hosts::Role role);
+  // The host goes on running, like one that was taken for dead. From then on,
+  // the run fails if its agent is admitted.
+  void Remove(JoinedHost& host);
+
+  // Lets time pass while all hosts are suspended, or without power.
+  void Sleep(io::Duration time);
+  void PowerOff(io::Duration time);
+
+  // Waits until each member's agent is registered, its list of masters is
+  // current, and more than a third of its certificate's lifetime remains.
+  void AwaitHealthy();
+
+ private:
+  void Repeat(const std::string& what,
+              const std::function<absl::Status()>& attempt);
+  absl::StatusOr<std::string> AskBody(const http::Request& request);
+  void ChangeLog(cli::ReplicaChange::Goal goal, const JoinedHost& host);
+  absl::Status CheckListsAreCurrent(const JoinedHost& except);
+  std::string Unhealthy();
+  void CheckRemovedCertificates();
+  void CheckRemovedAgents();
+
+  World& world_;
+  Network network_;
+  const std::unique_ptr<io::Random> random_;
+  JoinedHost console_;
+  std::vector<std::unique_ptr<JoinedHost>> hosts_;
+  std::vector<JoinedHost*> members_;
+  struct Removed {
+    JoinedHost* host;
+    io::WallTime time;
+    const Process* agent;  // The one that ran at that time, or null.
+  };
+  std::vector<Removed> removed_;
+};
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_HOSTS_JOINED_CLUSTER_H_
