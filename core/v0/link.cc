@@ -15,6 +15,16 @@ Link::Link(io::Environment& environment, Upid from, Upid to,
                      .Connect(to_.address, kConnectTimeout,
                               std::bind_front(&Link::OnConnected, this))) {}
 
+void Link::CountAgainst(std::shared_ptr<MemoryBudget> budget) {
+  budget_ = std::move(budget);
+  const auto evict = [this] {
+    Break(absl::ResourceExhaustedError(
+        "the v0 drivers together leave too much unread"));
+  };
+  share_.emplace(
+      budget_, MemoryBudget::Holder{[this] { return queued_bytes(); }, evict});
+}
+
 void Link::Send(const google::protobuf::MessageLite& message) {
   Send(message.GetTypeName(), message.SerializePartialAsString());
 }
@@ -31,6 +41,9 @@ void Link::Send(absl::string_view name, absl::string_view body) {
   if (queued_bytes() > kMaxQueuedBytes) {
     Break(absl::ResourceExhaustedError("the peer does not read its messages"));
   }
+  if (!share_) return;
+  share_->Set(queued_bytes());
+  budget_->Enforce();
 }
 
 size_t Link::queued_bytes() const {
@@ -64,6 +77,7 @@ void Link::OnWritable() {
 
 void Link::Break(const absl::Status& reason) {
   broken_ = true;
+  if (share_) share_->Set(0);
   std::string().swap(unsent_);
   report_ = clock_.RunAfter(io::Duration::zero(), [this, reason] {
     if (callbacks_.on_broken) {

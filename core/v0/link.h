@@ -7,11 +7,13 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/budget/memory_budget.h"
 #include "core/v0/upid.h"
 #include "google/protobuf/message_lite.h"
 #include "io/environment.h"
@@ -33,6 +35,9 @@ class Link final : private io::Connection::Listener {
   // Begins to connect, always in plain text.
   Link(io::Environment& environment, Upid from, Upid to,
        Callbacks callbacks = {});
+
+  // The link breaks if `budget` evicts what it has queued.
+  void CountAgainst(std::shared_ptr<MemoryBudget> budget);
 
   // Queues the message, even before the link is open. A broken link drops it.
   void Send(const google::protobuf::MessageLite& message);
@@ -70,6 +75,8 @@ class Link final : private io::Connection::Listener {
   std::unique_ptr<io::Connector> connector_;
   std::unique_ptr<io::Connection> connection_;
   io::Timer report_;
+  std::shared_ptr<MemoryBudget> budget_;
+  std::optional<MemoryBudget::Share> share_;
 };
 
 }  // namespace quorate::v0

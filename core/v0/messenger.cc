@@ -69,6 +69,14 @@ std::optional<Message> Messenger::Admit(http::Request request,
   return std::nullopt;
 }
 
+std::unique_ptr<Link> Messenger::Open(const Upid& from, const Upid& to,
+                                      Link::Callbacks callbacks) {
+  auto link =
+      std::make_unique<Link>(environment_, from, to, std::move(callbacks));
+  link->CountAgainst(unread_);
+  return link;
+}
+
 void Messenger::Close(std::unique_ptr<Link> link) {
   if (link == nullptr || link->broken()) return;
   link->Detach();
@@ -80,7 +88,7 @@ void Messenger::Close(std::unique_ptr<Link> link) {
 
 void Messenger::SendOnce(const Upid& to,
                          const google::protobuf::MessageLite& message) {
-  auto link = std::make_unique<Link>(environment_, self_, to);
+  auto link = Open(self_, to);
   link->Send(message);
   Close(std::move(link));
 }

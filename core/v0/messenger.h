@@ -21,6 +21,9 @@ namespace quorate::v0 {
 
 class Messenger {
  public:
+  // For what all peers together have left unread.
+  static constexpr size_t kMaxUnreadBytes = 256 << 20;
+
   // `self` is the server's actor. `environment` outlives the object.
   Messenger(io::Environment& environment, const Options& options, Upid self);
 
@@ -31,6 +34,9 @@ class Messenger {
   std::optional<Message> Admit(http::Request request,
                                http::Responder responder);
 
+  // A link that counts against kMaxUnreadBytes.
+  std::unique_ptr<Link> Open(const Upid& from, const Upid& to,
+                             Link::Callbacks callbacks = {});
   // Gives the link some time to deliver what it has queued, and then closes it.
   // `link` may be null.
   void Close(std::unique_ptr<Link> link);
@@ -56,6 +62,8 @@ class Messenger {
   const bool enabled_;
   const Upid self_;
   const CallbackPolicy policy_;
+  const std::shared_ptr<MemoryBudget> unread_ =
+      std::make_shared<MemoryBudget>(kMaxUnreadBytes);
   std::deque<ClosingLink> closing_;  // Oldest first.
   bool has_logged_remedy_ = false;
   io::Instant warnings_since_;

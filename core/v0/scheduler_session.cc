@@ -119,8 +119,8 @@ void SchedulerSession::OnSubscribe(const Message& message,
   if (id.empty()) {
     callbacks.on_open = [this, call = request.call] { Subscribe(call); };
   }
-  link_ = std::make_unique<Link>(messenger_.environment(), messenger_.self(),
-                                 sender_.upid, std::move(callbacks));
+  link_ =
+      messenger_.Open(messenger_.self(), sender_.upid, std::move(callbacks));
   RescindOffers();
   if (!id.empty()) Subscribe(request.call);
 }

@@ -21,6 +21,20 @@ scrape_configs:
       - source_labels: [job]
         regex: mesos-master|mesos-agent|marathon|chronos
         action: keep
+    # For a secured cluster, enable these lines, and put a master's address in
+    # the last one. Agents are then read through it, and get no password.
+    #  - {source_labels: [__address__], target_label: instance}
+    #  - source_labels: [job, __address__]
+    #    regex: mesos-agent;(.*)
+    #    target_label: __param_agent
+    #  - source_labels: [job]
+    #    regex: mesos-agent
+    #    target_label: __metrics_path__
+    #    replacement: /ui/agent/metrics
+    #  - source_labels: [job]
+    #    regex: mesos-agent
+    #    target_label: __address__
+    #    replacement: 127.0.0.1:5050
     # For a secured cluster, copy the directory `prometheus` that
     # `mesos security init` writes next to this file, and enable these lines.
     #scheme: https

@@ -1,12 +1,15 @@
 // Schedulers and executors on v0 drivers.
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "core/v0/messenger.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
+#include "sim/frameworks/api_client.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -23,6 +26,23 @@ sim::ClusterOptions V0Cluster(sim::World& world) {
 void Run(Cluster& c, const std::string& task_id, const std::string& command) {
   c.framework().Launch(task_id, command);
   c.AwaitTask(task_id, "TASK_RUNNING", Cluster::kLaunchBound);
+}
+
+SCENARIO(V0Drivers, UnreadMessagesHaveOneLimit) {
+  Cluster c(world, V0Cluster(world));
+  sim::ApiClient server(world, c.network());
+  v0::Messenger messenger(server.process(), {}, {"master", {"10.0.21.1", 1}});
+  const std::string owed(30 << 20, 'x');
+  std::vector<std::unique_ptr<v0::Link>> links;
+  for (int i = 0; i < 10; ++i) {
+    links.push_back(
+        messenger.Open(messenger.self(), {"driver", {"10.0.21.1", 2}}));
+    links.back()->Send("Message", owed);
+  }
+  size_t unread = 0;
+  for (const auto& link : links) unread += link->queued_bytes();
+  EXPECT_NOW(unread <= v0::Messenger::kMaxUnreadBytes);
+  EXPECT_NOW(links.front()->broken() && !links.back()->broken());
 }
 
 // One task ends while its agent is down, so its update must be asked for.

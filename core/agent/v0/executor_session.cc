@@ -65,8 +65,8 @@ void ExecutorSession::Supervise() {
 // A new executor subscribes only once it can be reached. Otherwise
 // --executor_registration_timeout would not end it.
 void ExecutorSession::Connect() {
-  link_ = std::make_unique<Link>(
-      messenger_.environment(), self_, sender_.upid,
+  link_ = messenger_.Open(
+      self_, sender_.upid,
       Link::Callbacks{.on_open =
                           [this] {
                             if (has_registered_) return;

@@ -62,6 +62,7 @@ class WithPrometheus:
         text = (FILES / config.name).read_text().replace(": 15s", ": 1s")
         if secured:
             text = re.sub(r"^    #(\w|  )", r"    \1", text, flags=re.M)
+            text = text.replace(":5050", ":%d" % self.ports["mesos-master"])
         config.write_text(text)
         (self.folder / "targets.yml").write_text(json.dumps([
             {"labels": {"job": job}, "targets": ["%s:%d" % (HOST, port)]}
