@@ -7,7 +7,7 @@ void VolumeRecord::Read(const Field& in) {
   in.Required("name", name);
   in.Required("host", host);
   in.Required("agentId", agent_id);
-  in.Required("agentGone", agent_gone);
+  in.RequiredIf(kind == "persistent", "agentGone", agent_gone);
   in.Required("state", state);
   in.RequiredIf(state == "kept", "expiresAt", expires_at);
   const bool persistent = kind == "persistent";
@@ -17,6 +17,11 @@ void VolumeRecord::Read(const Field& in) {
   in.RequiredIf(persistent, "role", role);
   in.RequiredIf(persistent, "type", disk_type);
   in.RequiredIf(persistent, "size", size_mib);
+  in.RequiredIf(kind == "named", "copyId", copy_id);
+  in.RequiredIf(kind == "named", "apps", apps);
+  in.Optional("reason", reason);
+  in.Optional("usedBytes", used_bytes);
+  in.Optional("measuring", measuring);
 }
 
 void VolumeList::Read(const Field& in) { in.Required("volumes", volumes); }

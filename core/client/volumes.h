@@ -13,7 +13,7 @@
 namespace quorate::client {
 
 struct VolumeRecord {
-  std::string kind;  // "persistent".
+  std::string kind;  // "persistent" or "named".
   std::string app_id;
   std::string name;
   std::string instance_id;
@@ -24,9 +24,15 @@ struct VolumeRecord {
   std::string host;
   std::string agent_id;
   bool agent_gone = false;
-  // "in-use", "unreachable", "waiting", "idle" or "kept".
-  std::string state;
-  std::string expires_at;  // Only for "kept".
+  std::string state;  // docs/using/volumes.md lists the states.
+  std::string expires_at;
+  std::optional<uint64_t> used_bytes;
+  bool measuring = false;
+
+  // These are for a named volume.
+  std::string copy_id;
+  std::vector<std::string> apps;
+  std::string reason;  // Why it is closed or has failed.
 
   void Read(const Field& in);
 };

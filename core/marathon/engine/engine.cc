@@ -17,12 +17,14 @@
 #include "core/marathon/engine/killer.h"
 #include "core/marathon/engine/launcher.h"
 #include "core/marathon/engine/maintenance.h"
+#include "core/marathon/engine/named_volumes.h"
 #include "core/marathon/engine/offer_demand.h"
 #include "core/marathon/engine/reconciler.h"
 #include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/stranded.h"
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/tracker.h"
+#include "core/marathon/engine/volume_survey.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/storage/load.h"
 #include "core/overlay/names.h"
@@ -80,6 +82,7 @@ class Engine::Core final : public scheduler::Scheduler {
         supervisor(context, tracker, reservations, launcher, deployer) {}
 
   void Start() {
+    launcher.set_named_volumes(&named_volumes);
     supervisor.PublishTo(network);
     tracker.Recover();
     reservations.Recover();
@@ -131,6 +134,8 @@ class Engine::Core final : public scheduler::Scheduler {
   OfferDemand demand;
   Tracker tracker;
   Reservations reservations;
+  NamedVolumes named_volumes{context, calls, demand, tracker};
+  VolumeSurvey volume_survey{context, calls, demand, named_volumes};
   StrandedResidents stranded;
   Maintenance maintenance;
   Launcher launcher;
@@ -160,10 +165,12 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   reconciler.OnSubscribed();
   killer.OnSubscribed();
   tracker.OnSubscribed();
+  volume_survey.OnSubscribed();
   network.PublishAll(/*asked=*/false);
 }
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
+  if (volume_survey.OnEvent(event)) return;
   if (event.has_offers()) {
     bool returned = false;
     for (const mesos::v1::Offer& offer : event.offers().offers()) {
@@ -377,6 +384,10 @@ std::string Engine::WaitReason(const Workload& workload) const {
 }
 
 NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
+
+NamedVolumes& Engine::named_volumes() { return core_->named_volumes; }
+
+VolumeSurvey& Engine::volume_survey() { return core_->volume_survey; }
 
 void Engine::SetObserver(Observer observer) {
   core_->context.observer = std::move(observer);

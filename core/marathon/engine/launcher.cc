@@ -7,9 +7,12 @@
 #include <memory>
 #include <utility>
 
+#include "core/marathon/engine/named_volumes.h"
 #include "core/marathon/engine/pinned_images.h"
+#include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/health/monitor.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/suspects.h"
 #include "core/marathon/tasks/ids.h"
 
@@ -230,10 +233,13 @@ Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
   const Matcher& matcher = candidate.matcher;
   const RunSpec& spec = *matcher.spec();
   const bool resident = HasPersistentVolumes(spec);
+  const VolumeSharers sharers(context_.state, NamedVolumesOf(spec));
   const auto fits = [&](const OfferSlot& slot) {
     if (CheckNew(candidate, slot.offer).any()) return false;
-    const bool waits = !may_share && !resident &&
-                       IsSecondChoice(*candidate.workload, matcher, slot.offer);
+    const bool waits =
+        !may_share && !resident &&
+        (IsSecondChoice(*candidate.workload, matcher, slot.offer) ||
+         !sharers.Prefer(slot.offer, {context_.clock.WallNow(), home_region_}));
     candidate.could_share |= waits;
     return !waits;
   };
@@ -308,6 +314,9 @@ Rejections Launcher::CheckNew(const Candidate& candidate,
   const auto check = [&](const Spread& spread) {
     return candidate.matcher.Check(offer, spread, ContextFor(candidate));
   };
+  if (!NamedVolumesAdmit(context_.state, spec, offer.agent()->id) ||
+      !ReservationObstacle(context_.state, spec).empty())
+    return Only(Rejection::kNoCorrespondingReservationFound);
   if (HasSuspectOn(workload.instances, offer.agent()->id))
     return Only(Rejection::kUnfulfilledConstraint);
   if (!HasPersistentVolumes(spec)) {
@@ -337,6 +346,9 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
   const RunSpecPtr& spec = candidate.matcher.spec();
   const AgentPtr& agent = slot.offer.agent();
   const io::WallTime now = context_.clock.WallNow();
+  for (const std::string& name : NamedVolumesOf(*spec)) {
+    if (!context_.state.FindVolume(name)) named_volumes_->Create(name, agent);
+  }
   const int incarnation =
       allocation.volumes.empty() ? 1 : reservations_.OnLaunch(*spec, id, agent);
   Instance instance =

@@ -27,6 +27,8 @@
 
 namespace quorate::marathon {
 
+class NamedVolumes;
+
 class Launcher {
  public:
   Launcher(Context& context, CallQueue& calls, OfferDemand& demand,
@@ -37,6 +39,8 @@ class Launcher {
   void Want(Workload& workload);
   void Withdraw(const Workload& workload);
 
+  // Required before an app with a named volume is launched.
+  void set_named_volumes(NamedVolumes* volumes) { named_volumes_ = volumes; }
   void SetHomeRegion(const std::string& region) { home_region_ = region; }
   void OnOffers(const mesos::v1::scheduler::Event::Offers& offers);
 
@@ -98,6 +102,7 @@ class Launcher {
   OfferDemand& demand_;
   Tracker& tracker_;
   Reservations& reservations_;
+  NamedVolumes* named_volumes_ = nullptr;
   std::string home_region_;
   std::map<std::string, Candidate> candidates_;  // By id.
   // The order of service. A candidate that has launched goes to the end.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/marathon/placement/matcher.h"
+#include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {
 namespace {
@@ -77,7 +78,7 @@ void Maintenance::Apply() {
 void Maintenance::Apply(Instance& instance) {
   const bool evacuating =
       (instance.move_requested || evacuated_.contains(instance.agent->id)) &&
-      !HasPersistentVolumes(*instance.spec);
+      !HasLocalData(*instance.spec);
   if (evacuating != instance.evacuating)
     tracker_.SetEvacuating(instance, evacuating);
 }
@@ -87,6 +88,9 @@ std::set<std::string> Maintenance::AgentsWithResidents() const {
   for (const auto& [id, reservation] : context_.state.reservations) {
     if (reservation.goal == Reservation::Goal::kRun)
       agents.insert(reservation.agent->id);
+  }
+  for (const auto& [id, copy] : context_.state.volume_copies) {
+    if (copy.report && copy.report->users > 0) agents.insert(copy.agent->id);
   }
   return agents;
 }

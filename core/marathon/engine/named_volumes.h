@@ -14,9 +14,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "core/marathon/engine/context.h"
 #include "io/clock.h"
@@ -33,6 +35,14 @@ namespace quorate::marathon {
 
 class OfferDemand;
 class Tracker;
+
+// Only a switch makes a copy's revision as high as this.
+inline constexpr int64_t kFirstCurrentRevision = 1'000'000;
+
+// False for a copy that a move or a restore has not completed.
+inline bool WasCurrent(const VolumeCopy& copy) {
+  return copy.revision >= kFirstCurrentRevision;
+}
 
 class NamedVolumes {
  public:
@@ -58,6 +68,8 @@ class NamedVolumes {
   // Makes a spare copy the current one, which takes over the hold. The former
   // one is kept for --volume_retention_seconds. Other ids are ignored.
   void Switch(const std::string& copy_id);
+  // Lets a spare copy expire after that time too.
+  void Keep(const std::string& copy_id);
   // The files are deleted once no task uses them. An unknown id is ignored.
   void Destroy(const std::string& copy_id);
 
@@ -65,6 +77,10 @@ class NamedVolumes {
   void OnReport(const AgentPtr& agent, const volumes::Report& report);
   // The ids of the copies whose agents do not answer, or do not have them.
   std::set<std::string> Missing() const;
+  // It runs at each poll while there are any.
+  void set_on_missing(std::function<void()> callback) {
+    on_missing_ = std::move(callback);
+  }
 
  private:
   VolumeCopy* Current(const std::string& name);
@@ -85,6 +101,7 @@ class NamedVolumes {
   std::map<std::string, int> unanswered_;        // Polls, by agent id.
   std::map<std::string, io::Instant> creating_;  // Since when, by copy id.
   std::set<std::string> to_ask_;                 // At the end of this turn.
+  std::function<void()> on_missing_ = [] {};
   bool polling_ = false;
   io::Timer poll_;
   io::Timer ask_;

@@ -476,6 +476,8 @@ void Reservations::Forget(const Reservation& reservation) {
     Touch(reservation);
   }
   doubtful_.erase(reservation.id);
+  if (context_.state.unrecorded.residents.erase(reservation.id) > 0)
+    context_.journal.DeleteUnrecorded(reservation.id);
   context_.journal.Delete(reservation);
   auto& all = context_.state.reservations;
   all.erase(all.find(reservation.id));

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "absl/strings/str_split.h"
+#include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {
 namespace {
@@ -16,8 +17,7 @@ constexpr io::Duration kAgentsOverdueAfter = std::chrono::seconds(75);
 
 bool IsReplacedWhenUnreachable(const RunSpec& spec) {
   return !spec.unreachable.disabled &&
-         spec.unreachable.inactive_after_seconds == 0 &&
-         !HasPersistentVolumes(spec);
+         spec.unreachable.inactive_after_seconds == 0 && !HasLocalData(spec);
 }
 
 // A directory of the host may be on a shared file system.

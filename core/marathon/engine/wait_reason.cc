@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/spec/policy.h"
 
 namespace quorate::marathon {
@@ -70,7 +71,7 @@ std::string VolumeReason(const State& state, const Workload& workload,
       if (first == nullptr) first = each;
     }
   }
-  if (first == nullptr) return "";
+  if (first == nullptr) return VolumeWaitReason(state, workload);
   const std::string places =
       StrCat("their volumes are on ", absl::StrJoin(hosts, ", "));
   if (first->away()) {

@@ -42,6 +42,12 @@ http::Response ListVolumes(const Call& call);
 http::Response RestoreVolumes(const Call& call);
 http::Response DeleteVolumes(const Call& call);
 
+// named_volumes.cc
+http::Response CreateNamedVolume(const Call& call);
+http::Response DeleteNamedVolume(const Call& call);
+http::Response EndVolumeSearch(const Call& call);
+http::Response DisregardVolumes(const Call& call);
+
 // groups.cc
 http::Response GetGroup(const Call& call);
 http::Response PostGroup(const Call& call);

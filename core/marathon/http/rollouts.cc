@@ -14,6 +14,7 @@
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/resources/amount.h"
 
 namespace quorate::marathon::handlers {
@@ -67,7 +68,7 @@ std::string WhyNeeded(const State& state, const Instance& instance) {
 absl::string_view DrainStateOf(const State& state, const Instance& instance) {
   const Availability availability = instance.availability();
   if (availability == Availability::kStopping) return "stopping";
-  if (HasPersistentVolumes(*instance.spec))
+  if (HasLocalData(*instance.spec))
     return ResidentDrainStateOf(state, instance);
   if (availability == Availability::kFailing ||
       availability == Availability::kInactive) {
@@ -129,8 +130,10 @@ Rebalancing PlanFor(const Workload& workload,
   if (plan.moving > 0) return plan;
   absl::string_view cause =
       "no other active agent has room and satisfies its constraints";
-  if (HasPersistentVolumes(spec)) {
-    cause = "instances with persistent volumes cannot move";
+  if (HasLocalData(spec)) {
+    cause = HasPersistentVolumes(spec)
+                ? "instances with persistent volumes cannot move"
+                : "its instances stay with their named volumes";
   } else if (!workload.deployment_id.empty()) {
     cause = "it is being deployed; try again afterwards";
   } else if (!HasConverged(instances, spec, Mode::kMaintain)) {
@@ -194,7 +197,7 @@ http::Response GetDrain(const Call& call) {
 http::Response PutDrain(const Call& call) {
   for (const Instance* instance : InstancesOnAgent(call)) {
     call.affected.insert(instance->spec->id);
-    if (HasPersistentVolumes(*instance->spec) &&
+    if (HasLocalData(*instance->spec) &&
         DrainStateOf(call.state(), *instance) != "staying") {
       continue;
     }

@@ -3,15 +3,18 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
+#include "core/marathon/http/named_volumes.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 #include "io/status_macros.h"
 
@@ -34,16 +37,24 @@ absl::string_view VolumeStateOf(const State& state,
   return reservation.goal == Reservation::Goal::kRun ? "waiting" : "idle";
 }
 
-http::Response VolumeList(const Call& call, const ReservationList& owners) {
-  std::vector<std::pair<const Reservation*, const VolumeSpec*>> volumes;
+http::Response VolumeList(const Call& call, const ReservationList& owners,
+                          const std::vector<const VolumeCopy*>& copies = {}) {
+  struct Entry {
+    const Reservation* owner = nullptr;
+    const VolumeSpec* volume = nullptr;
+    const VolumeCopy* named = nullptr;
+  };
+  std::vector<Entry> volumes;
   for (const Reservation* owner : owners) {
     if (!owner->spec) continue;
     for (const VolumeSpec* volume : PersistentVolumesOf(*owner->spec)) {
-      volumes.emplace_back(owner, volume);
+      volumes.push_back({owner, volume});
     }
   }
+  for (const VolumeCopy* copy : copies) volumes.push_back({.named = copy});
   const auto write = [&](const auto& entry, ObjectWriter& out) {
-    const auto& [owner, volume] = entry;
+    const auto& [owner, volume, named] = entry;
+    if (named != nullptr) return WriteVolumeCopy(call, *named, out);
     out.Put("kind", "persistent").Put("appId", owner->spec_id);
     out.Put("name", NameOfVolume(volume)).Put("instanceId", owner->id);
     out.Put("persistenceId",
@@ -55,6 +66,8 @@ http::Response VolumeList(const Call& call, const ReservationList& owners) {
     out.Put("state", VolumeStateOf(call.state(), *owner));
     out.Put("createdAt", owner->created_at)
         .PutIfSet("expiresAt", owner->expires_at);
+    PutVolumeUsage(call, *owner->agent,
+                   VolumeId(owner->id, *volume, owner->volume_ids.get()), out);
   };
   return ObjectResponse(
       [&](ObjectWriter& out) { out.PutEach("volumes", volumes, write); });
@@ -104,7 +117,19 @@ http::Response ListVolumes(const Call& call) {
       found.push_back(&each);
     }
   }
-  return VolumeList(call, found);
+  const RunSpecPtr app = call.catalog().FindSpec(call.id);
+  std::vector<const VolumeCopy*> copies;
+  for (const auto& [id, copy] : call.state().volume_copies) {
+    if (copy.goal != VolumeCopy::Goal::kDestroy && call.Reads(copy.name) &&
+        (IsWithin(copy.name, call.id) ||
+         (app && UsesVolume(*app, copy.name)))) {
+      copies.push_back(&copy);
+    }
+  }
+  std::ranges::stable_sort(copies, {}, [](const VolumeCopy* copy) {
+    return std::tie(copy->name, copy->goal);
+  });
+  return VolumeList(call, found, copies);
 }
 
 http::Response RestoreVolumes(const Call& call) {

@@ -9,6 +9,8 @@
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/read_networking.h"
 #include "core/marathon/json/read_parts.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/volume_protocol/name.h"
 
 namespace quorate::marathon {
 namespace {
@@ -52,7 +54,8 @@ std::vector<Artifact> ReadFetch(const Field& app) {
 ExternalVolume ReadExternalVolume(const Field& field) {
   ExternalVolume volume;
   field["name"].Required().Read(volume.name);
-  field["provider"].Required().Read(volume.provider);
+  volume.provider = volumes::kProvider;
+  field["provider"].Read(volume.provider);
   field["size"].Read(volume.size);
   field["options"].Read(volume.options);
   field["shared"].Read(volume.shared);
@@ -206,6 +209,7 @@ void ReadWholeSeconds(const Field& field, double& out) {
 void ReadStrategies(const Field& field, RunSpec& spec) {
   const bool has_residency = field["residency"].IsObject();
   if (has_residency || HasPersistentVolumes(spec)) SetResidentDefaults(spec);
+  if (HasExclusiveVolume(spec)) spec.upgrade = {0, 0};
   if (const Field upgrade = field["upgradeStrategy"]; upgrade.IsObject()) {
     upgrade["minimumHealthCapacity"].Read(spec.upgrade.minimum_health_capacity);
     upgrade["maximumOverCapacity"].Read(spec.upgrade.maximum_over_capacity);

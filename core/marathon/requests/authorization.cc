@@ -11,6 +11,7 @@
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/rights/bounds.h"
 #include "io/status_macros.h"
 
@@ -92,7 +93,9 @@ Demands DemandsOf(const RunSpec& spec, const std::string& default_user) {
   }
   for (const VolumeSpec& volume : VolumesOf(spec)) {
     demands.AddHostPath(volume.host_path);
-    if (volume.external) demands.Add(Privilege::kExternalVolumes);
+    if (volume.external)
+      demands.Add(IsNamed(volume) ? Privilege::kUnsizedVolumes
+                                  : Privilege::kExternalVolumes);
   }
   const haproxy::Service service = ServiceOf(spec);
   for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
@@ -209,6 +212,8 @@ absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
       caller.CheckBounds(id, DemandsOf(*entry.after, default_user)));
   RETURN_IF_ERROR(caller.CheckBounds(id, NewBalancerDemands(entry)));
   if (!entry.before) RETURN_IF_ERROR(CheckNewName(caller, catalog, id));
+  for (const std::string& name : NamedVolumesOf(*entry.after))
+    RETURN_IF_ERROR(caller.Check(Right::kDeploy, name));
   RETURN_IF_ERROR(CheckNewDependencies(
       caller,
       entry.before ? entry.before->dependencies : std::vector<std::string>(),

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/json/stored.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/storage/records.pb.h"
 
@@ -276,7 +277,7 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
       .awaits_readiness = record.awaits_readiness(),
       .move_requested = record.move_requested()};
   instance.evacuating =
-      instance.move_requested && !HasPersistentVolumes(*instance.spec);
+      instance.move_requested && !HasLocalData(*instance.spec);
   for (const auto& task : record.tasks()) instance.tasks.push_back(Read(task));
   if (record.passed_readiness())
     instance.readiness = {.ready = true, .awaits_uptime = true};

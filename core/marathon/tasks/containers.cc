@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "absl/strings/strip.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
+#include "core/volume_protocol/mount.h"
 
 namespace quorate::marathon {
 namespace {
@@ -139,6 +141,15 @@ void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
     out.set_mode(Volume::RO);
     out.mutable_source()->set_type(Volume::Source::SECRET);
     SetSecret(spec, volume.secret, out.mutable_source()->mutable_secret());
+  } else if (IsNamed(volume)) {
+    const Labels& options = volume.external->options;
+    volumes::SetSource({.name = FullName(spec, *volume.external),
+                        .lock = IsExclusive(volume) ? spec.id : "",
+                        .wait = true,
+                        .initialize = true,
+                        .nocopy = options.contains(volumes::kNoCopy) &&
+                                  options.at(volumes::kNoCopy) == "true"},
+                       out.mutable_source());
   } else if (volume.external) {
     SetExternalSource(*volume.external, out.mutable_source());
   } else {

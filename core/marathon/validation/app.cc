@@ -7,7 +7,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/validation/parts.h"
+#include "core/volume_protocol/name.h"
 
 namespace quorate::marathon {
 namespace {
@@ -75,6 +77,25 @@ void ValidateVolumeName(const std::string& path, const Scope& scope) {
               "is used twice; each volume needs its own path");
 }
 
+void ValidateNamedVolume(const ExternalVolume& volume, const Scope& scope) {
+  // An empty variable in the name must not lead to another volume.
+  const std::string& given = volume.name;
+  absl::Status name =
+      volumes::ValidateName(given.starts_with('/') ? given : "/" + given);
+  name.Update(volumes::ValidateName(FullName(scope.spec(), volume)));
+  scope["name"].Check(name.ok(), name.message());
+  for (const auto& [key, value] : volume.options) {
+    const absl::Status option = volumes::ValidateOption(key, value);
+    scope["options"].Check(option.ok(), option.message());
+  }
+  scope["size"].Check(!volume.size,
+                      "must be left out: a named volume has no size, unlike a "
+                      "'persistent' one");
+  scope.Check(
+      !HasPersistentVolumes(scope.spec()),
+      "cannot be combined with a persistent volume; use one kind in an app");
+}
+
 void ValidateAppVolume(const VolumeSpec& volume, const Scope& scope) {
   scope["containerPath"].NotEmpty(volume.container_path);
   if (volume.kind == VolumeSpec::Kind::kHost) {
@@ -85,13 +106,21 @@ void ValidateAppVolume(const VolumeSpec& volume, const Scope& scope) {
     ValidateVolumeName(volume.container_path, scope["containerPath"]);
     scope["mode"].Check(!volume.read_only, "must be RW in a persistent volume");
     ValidatePersistentVolume(*volume.persistent, scope["persistent"]);
+  } else if (IsNamed(volume)) {
+    ValidateNamedVolume(*volume.external, scope["external"]);
   } else if (volume.external) {
     const Scope external = scope["external"];
     external.NeedsFeature("external_volumes");
     external["name"].NotEmpty(volume.external->name);
-    external["provider"].Check(volume.external->provider == "dvdi" ||
-                                   volume.external->provider == "csi",
-                               "must be 'dvdi' or 'csi'");
+    external["provider"].Check(
+        volume.external->provider == "dvdi" ||
+            volume.external->provider == "csi",
+        "must be 'dvdi' or 'csi', or 'local' for a named volume");
+    for (const auto& [key, value] : volume.external->options) {
+      external["options"].Check(
+          value != volumes::kDriver,
+          "must not name the built-in driver; use the provider 'local'");
+    }
     external["size"].Check(volume.external->size.value_or(1) > 0,
                            "must be positive");
   }

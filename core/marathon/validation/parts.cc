@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/spec/policy.h"
 
@@ -213,6 +214,13 @@ void ValidateUpgradeStrategy(const Scope& scope) {
   if (HasPersistentVolumes(scope.spec())) {
     maximum.Check(upgrade.maximum_over_capacity == 0,
                   "must be 0 with persistent volumes");
+  }
+  if (HasExclusiveVolume(scope.spec())) {
+    constexpr char kError[] =
+        "must be 0 with a named volume, unless that has the mode RO or "
+        "\"shared\": true";
+    minimum.Check(upgrade.minimum_health_capacity == 0, kError);
+    maximum.Check(upgrade.maximum_over_capacity == 0, kError);
   }
   if (IsSingleInstance(scope.spec())) {
     const std::string error =

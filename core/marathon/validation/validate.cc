@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/validation/parts.h"
 #include "core/marathon/validation/scope.h"
@@ -73,7 +74,7 @@ void ValidateNetworks(const Scope& scope) {
 
 bool HasUnsharedExternalVolume(const RunSpec& spec) {
   return std::ranges::any_of(VolumesOf(spec), [](const VolumeSpec& volume) {
-    return volume.external && !volume.external->shared;
+    return volume.external && !volume.external->shared && !IsNamed(volume);
   });
 }
 
@@ -93,6 +94,9 @@ void ValidateInstances(const RunSpec& spec, absl::string_view path,
       absl::StrCat("must be at most 1 with the label ", kSingleInstanceLabel));
   scope.Check(!HasUnsharedExternalVolume(spec),
               "must be at most 1 with an external volume that is not shared");
+  scope.Check(!HasExclusiveVolume(spec),
+              "must be at most 1 with a named volume, unless that has the mode "
+              "RO or \"shared\": true");
 }
 
 void Validate(const RunSpec& spec, const SpecRules& rules,

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/views/deployments.h"
 #include "core/marathon/views/offers.h"
@@ -43,7 +44,7 @@ std::vector<std::string> WarningSentences(const Workload& workload,
                                           const Warnings& warnings) {
   std::vector<std::string> sentences = warnings.Sentences();
   const RunSpecPtr& spec = workload.active;
-  if (!spec || !workload.deployment_id.empty() || HasPersistentVolumes(*spec) ||
+  if (!spec || !workload.deployment_id.empty() || HasLocalData(*spec) ||
       !HasConverged(workload.instances, *spec, Mode::kMaintain)) {
     return sentences;
   }

@@ -1,0 +1,179 @@
+#include "core/marathon/http/named_volumes.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/engine/named_volumes.h"
+#include "core/marathon/engine/volume_placement.h"
+#include "core/marathon/engine/volume_survey.h"
+#include "core/marathon/http/handlers.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/volume_protocol/name.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon::handlers {
+namespace {
+
+using CopyList = std::vector<const VolumeCopy*>;
+
+// Also the apps that a deployment has yet to stop, or may bring back.
+std::vector<std::string> AppsUsing(const State& state,
+                                   const std::string& name) {
+  const auto uses = [&](const RunSpecPtr& spec) {
+    return spec && UsesVolume(*spec, name);
+  };
+  std::vector<std::string> ids;
+  for (const auto& [id, workload] : state.workloads) {
+    const auto deployment = state.deployments.find(workload.deployment_id);
+    if (uses(workload.active) ||
+        (deployment != state.deployments.end() &&
+         (uses(state.catalog.FindSpec(id)) ||
+          uses(deployment->second.plan->change->specs.at(id).before)))) {
+      ids.push_back(id);
+    }
+  }
+  return ids;
+}
+
+absl::string_view CopyStateOf(const VolumeCopy& copy) {
+  if (copy.goal != VolumeCopy::Goal::kCurrent)
+    return WasCurrent(copy) ? "replaced" : "incomplete";
+  if (!copy.created) return "creating";
+  if (!copy.report) return "unreachable";
+  if (!copy.report->error.empty()) return "failed";
+  if (!copy.hold.empty()) return "closed";
+  return copy.report->users > 0 ? "in-use" : "idle";
+}
+
+http::Response CopyListResponse(const Call& call, const CopyList& copies) {
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("volumes", copies,
+                [&](const VolumeCopy* copy, ObjectWriter& item) {
+                  WriteVolumeCopy(call, *copy, item);
+                });
+  });
+}
+
+absl::Status CheckUnused(const Call& call) {
+  const VolumeCopy* current = call.state().FindVolume(call.id);
+  if (current != nullptr && !current->hold.empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(call.id, " cannot be deleted now: ", current->hold));
+  }
+  if (current != nullptr && current->report && current->report->users > 0) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "A task is using ", call.id, "; stop its apps and jobs first"));
+  }
+  const std::vector<std::string> apps = AppsUsing(call.state(), call.id);
+  if (apps.empty() || call.query.Flag("force")) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      call.Reads(apps.front()) ? apps.front() : "Another team's app", " uses ",
+      call.id,
+      "; delete the app first, or add --force (force=true) to let it start on "
+      "an empty volume"));
+}
+
+absl::StatusOr<CopyList> CopiesToPurge(const Call& call) {
+  RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, call.id));
+  CopyList copies = call.state().CopiesOf(call.id);
+  const std::optional<std::string> id = call.query.Last("copy");
+  std::erase_if(copies, [&](const VolumeCopy* each) {
+    return id && (each->id != *id || each->goal == VolumeCopy::Goal::kCurrent);
+  });
+  if (copies.empty()) {
+    return absl::NotFoundError(
+        absl::StrCat("There is no ", id ? "such spare copy of the " : "",
+                     "named volume '", call.id, "'; see 'mesos volume list'"));
+  }
+  const VolumeCopy* current = call.state().FindVolume(call.id);
+  if (!id || current == nullptr || !current->hold.empty())
+    RETURN_IF_ERROR(CheckUnused(call));
+  return copies;
+}
+
+absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
+  if (const absl::Status name = volumes::ValidateName(call.id); !name.ok())
+    return absl::InvalidArgumentError(
+        absl::StrCat("A volume's name ", name.message()));
+  if (!volumes::IsCopyId(agent_id))
+    return absl::InvalidArgumentError("agentId must be the id of an agent");
+  if (!call.state().CopiesOf(call.id).empty())
+    return absl::AlreadyExistsError(
+        absl::StrCat("The volume ", call.id, " exists"));
+  if (call.state().unrecorded.searching) {
+    return absl::FailedPreconditionError(
+        "Marathon was restored from a backup, and not every agent has said "
+        "which volumes it has; see 'mesos help volume'");
+  }
+  const std::string limit = VolumeLimit(call.state(), call.id);
+  return limit.empty() ? absl::OkStatus()
+                       : absl::FailedPreconditionError(limit);
+}
+
+}  // namespace
+
+void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
+                    ObjectWriter& out) {
+  VolumeSurvey& survey = call.engine.volume_survey();
+  if (call.query.Last("usage") == "true") survey.Measure(agent.id);
+  const VolumeSurvey::Usage usage = survey.UsageOf(agent.id, id);
+  if (usage.bytes) out.Put("usedBytes", static_cast<int64_t>(*usage.bytes));
+  out.Put("measuring", usage.measuring);
+}
+
+void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
+                     ObjectWriter& out) {
+  out.Put("kind", "named").Put("name", copy.name).Put("copyId", copy.id);
+  out.Put("host", copy.agent->hostname).Put("agentId", copy.agent->id);
+  out.Put("state", CopyStateOf(copy));
+  out.PutIfSet("reason", copy.report && !copy.report->error.empty()
+                             ? copy.report->error
+                             : copy.hold);
+  std::vector<std::string> apps = AppsUsing(call.state(), copy.name);
+  std::erase_if(apps, [&](const std::string& id) { return !call.Reads(id); });
+  out.Put("apps", apps);
+  out.Put("createdAt", copy.created_at).PutIfSet("expiresAt", copy.expires_at);
+  PutVolumeUsage(call, *copy.agent, copy.id, out);
+}
+
+http::Response CreateNamedVolume(const Call& call) {
+  const std::string agent_id = call.query.Last("agentId").value_or("");
+  if (const absl::Status status = CheckCreation(call, agent_id); !status.ok())
+    return ErrorResponse(status);
+  // The agent's report will have its host name.
+  call.engine.named_volumes().Create(
+      call.id, std::make_shared<const Agent>(
+                   Agent{.id = agent_id, .hostname = agent_id}));
+  return CopyListResponse(call, call.state().CopiesOf(call.id));
+}
+
+http::Response DeleteNamedVolume(const Call& call) {
+  const absl::StatusOr<CopyList> doomed = CopiesToPurge(call);
+  if (!doomed.ok()) return ErrorResponse(doomed.status());
+  http::Response response = CopyListResponse(call, *doomed);
+  if (call.query.Flag("dryRun")) return response;
+  for (const VolumeCopy* copy : *doomed)
+    call.engine.named_volumes().Destroy(copy->id);
+  return response;
+}
+
+http::Response EndVolumeSearch(const Call& call) {
+  if (!call.state().unrecorded.searching)
+    return ErrorResponse(
+        absl::NotFoundError("Marathon is not searching for volumes"));
+  call.engine.volume_survey().EndSearch();
+  return CopyListResponse(call, {});
+}
+
+http::Response DisregardVolumes(const Call& call) {
+  if (call.engine.volume_survey().Disregard(call.id) == 0)
+    return ErrorResponse(absl::NotFoundError(
+        absl::StrCat("Marathon has found no unrecorded volumes of ", call.id)));
+  return CopyListResponse(call, {});
+}
+
+}  // namespace quorate::marathon::handlers

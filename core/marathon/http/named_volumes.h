@@ -1,0 +1,23 @@
+// The named volumes in Marathon's list of volumes.
+
+#ifndef QUORATE_CORE_MARATHON_HTTP_NAMED_VOLUMES_H_
+#define QUORATE_CORE_MARATHON_HTTP_NAMED_VOLUMES_H_
+
+#include <string>
+
+#include "core/marathon/http/call.h"
+#include "core/marathon/json/object.h"
+
+namespace quorate::marathon::handlers {
+
+void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
+                     ObjectWriter& out);
+
+// Writes the latest measurement of a volume of either kind, and begins a new
+// one if the request has usage=true.
+void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
+                    ObjectWriter& out);
+
+}  // namespace quorate::marathon::handlers
+
+#endif  // QUORATE_CORE_MARATHON_HTTP_NAMED_VOLUMES_H_
