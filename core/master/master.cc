@@ -41,6 +41,7 @@
 #include "core/master/operations/operations.h"
 #include "core/master/reach/handover.h"
 #include "core/master/roles/role_settings.h"
+#include "core/master/room/room_keeper.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/secrets/secret_routes.h"
 #include "core/master/state/context.h"
@@ -55,6 +56,7 @@
 #include "core/monitoring/certificate_expiry.h"
 #include "core/v0/scheduler_gateway.h"
 #include "core/wire/port.h"
+#include "core/wire/room/room.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
 
@@ -151,6 +153,8 @@ struct MasterComponents {
     AddOperationApi(endpoints, context, operations);
     AddBackupRoute(endpoints, leadership);
     AddWhyRoute(endpoints, context, offers);
+    scheduler_api.AddMessage(wire::kRoom,
+                             std::bind_front(&RoomKeeper::OnReport, &room));
     ui.AddRoutes(UiRoutes(Scope::kLocal), UiRoutes(Scope::kLeader));
     context.url_scheme = std::string(
         absl::StripSuffix(io::UrlPrefix(environment.network()), "://"));
@@ -214,6 +218,7 @@ struct MasterComponents {
   Agents agents;
   AgentSuspicion suspicion{context, offers};
   RoleSettings roles;
+  RoomKeeper room{context, offers};
   SchedulerApi scheduler_api;
   OperatorApi operator_api;
   Endpoints endpoints;

@@ -241,6 +241,11 @@ void SchedulerApi::Perform(Framework& framework, Call& call) {
 
 void SchedulerApi::SendToExecutor(Framework& framework,
                                   const Call::Message& call) {
+  if (const auto own = messages_.find(call.executor_id().value());
+      own != messages_.end() && call.agent_id().value().empty() &&
+      own->second(framework, call.data())) {
+    return;
+  }
   if (call.agent_id().value().empty() && context_.on_network_services &&
       call.executor_id().value() == overlay::kPublicationId) {
     return context_.on_network_services(framework, call.data());

@@ -3,8 +3,11 @@
 #ifndef QUORATE_CORE_MASTER_HTTP_SCHEDULER_API_H_
 #define QUORATE_CORE_MASTER_HTTP_SCHEDULER_API_H_
 
+#include <functional>
 #include <map>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "core/api/local_message.h"
 #include "core/api/scheduler.pb.h"
@@ -31,6 +34,13 @@ class SchedulerApi {
   // See Dispatch::AddSchedulerCall.
   void AddCall(mesos::v1::scheduler::Call::Type type,
                Dispatch::SchedulerHandler handler);
+  // `handler` gets the data of each MESSAGE call with this executor id and an
+  // empty agent id, and returns whether it was valid.
+  using MessageHandler =
+      std::function<bool(const Framework&, const std::string& data)>;
+  void AddMessage(const std::string& executor_id, MessageHandler handler) {
+    messages_[executor_id] = std::move(handler);
+  }
   void SetGate(Gate* gate) { gate_ = gate; }
   // Calls are counted in `metrics`, unless it is null.
   void SetFrameworkMetrics(FrameworkMetrics* metrics) { metrics_ = metrics; }
@@ -65,6 +75,7 @@ class SchedulerApi {
   Gate* gate_ = nullptr;
   FrameworkMetrics* metrics_ = nullptr;
   std::map<Call::Type, Dispatch::SchedulerHandler> handlers_;
+  std::map<std::string, MessageHandler> messages_;
   std::map<std::string, wire::SubscribeAttempt> attempts_;  // By framework id.
   api::ReusedMessage<Call> call_;  // The call that is being handled.
 };
