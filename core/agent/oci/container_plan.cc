@@ -15,6 +15,7 @@
 #include "core/agent/containerizer/executor_share.h"
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/docker/values.h"
+#include "core/agent/gpus/device_edits.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "io/guarded_path.h"
@@ -134,6 +135,16 @@ void PlanMounts(const Launch& launch, const RuntimeOptions& options,
   if (plan->init) mounts.push_back({host.init_program, kInitPath, true});
   plan->oci.tmpfs = plan->parameters.tmpfs;
   plan->oci.read_only_root = plan->parameters.read_only;
+}
+
+void PlanDevices(const DeviceEdits& edits, ContainerPlan* plan) {
+  for (const auto& [path, node] : edits.nodes) {
+    plan->parameters.devices.push_back({node.host_path, path, node.access});
+  }
+  for (const io::Mount& mount : edits.mounts) plan->oci.mounts.push_back(mount);
+  for (const std::string& group : edits.groups)
+    plan->parameters.groups.push_back(group);
+  plan->oci.hooks = edits.hooks;
 }
 
 void PlanEnvironment(const Launch& launch, const RuntimeOptions& options,
@@ -327,6 +338,7 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   }
   PlanNamespaces(launch, &plan);
   PlanMounts(launch, options, host, &plan);
+  if (launch.device_edits) PlanDevices(*launch.device_edits, &plan);
   PlanEnvironment(launch, options, &plan);
   PlanRlimits(launch, host, &plan);
   PlanSysctls(&plan);

@@ -185,6 +185,16 @@ void WriteResources(const OciContainer& container, JsonWriter& writer) {
   writer.EndObject();
 }
 
+void WriteHooks(const OciContainer& container, JsonWriter& writer) {
+  writer.StartObject();
+  for (const auto& [stage, hooks] : container.hooks) {
+    writer.Key(stage).StartArray();
+    for (const std::string& hook : hooks) writer.Raw(hook);
+    writer.EndArray();
+  }
+  writer.EndObject();
+}
+
 void WriteLinux(const OciContainer& container, JsonWriter& writer) {
   writer.StartObject().Key("namespaces").StartArray();
   for (const auto& [type, path] : container.namespaces) {
@@ -230,6 +240,7 @@ std::string OciConfig(const OciContainer& container) {
   }
   writer.EndArray();
   WriteMap(container.annotations, writer.Key("annotations"));
+  if (!container.hooks.empty()) WriteHooks(container, writer.Key("hooks"));
   WriteLinux(container, writer.Key("linux"));
   writer.EndObject();
   return text;

@@ -57,6 +57,7 @@ struct OciContainer {
   std::optional<double> cpu_quota;
   std::optional<int64_t> pids_limit;
   std::map<std::string, std::string> annotations;
+  std::map<std::string, std::vector<std::string>> hooks;  // JSON, by stage.
 };
 
 std::string OciConfig(const OciContainer& container);

@@ -205,8 +205,8 @@ std::string RoomPlanner::DescribeHolders() const {
 std::string RoomPlanner::Explain() const {
   constexpr size_t kGpus = 3;
   if (need_.size[kGpus] > 0 && largest_[kGpus] == 0) {
-    return "no active agent has GPUs; an agent finds them in the CDI files of "
-           "its --cdi_spec_dirs";
+    return "no active agent has GPUs; an agent needs gpus:N in --resources, "
+           "and CDI files for them";
   }
   std::string limit = quotas_.DescribeLimit(top_role_, need_.size);
   if (!limit.empty() || !largest_.HasPositive()) return limit;

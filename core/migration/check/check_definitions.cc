@@ -207,8 +207,9 @@ void DefinitionChecker::CheckNeeds(const std::string& object,
   }
   if (IsFromQuorate(file_)) return;
   if (needs.gpus) {
-    out_.Block(object, "the agent gives no GPU devices to containers",
-               "keep it on the old cluster, or run it without GPUs");
+    out_.Block(
+        object, "it needs GPUs, which Quorate takes from CDI files",
+        "generate those files on the GPU hosts, and deploy it there by hand");
   }
   for (const std::string& network : needs.docker_networks) {
     out_.Block(object, StrCat("its network '", network, "' is made by Docker"),

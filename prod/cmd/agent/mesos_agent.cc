@@ -8,6 +8,7 @@
 #include "core/agent/agent.h"
 #include "core/agent/work_dir/work_dir.h"
 #include "prod/cmd/agent/agent_options.h"
+#include "prod/cmd/agent/gpu_flags.h"
 #include "prod/cmd/agent/isolation_flags.h"
 #include "prod/cmd/agent/provisioning_flags.h"
 #include "prod/cmd/agent/task_flags.h"
@@ -105,6 +106,8 @@ int main(int argc, char** argv) {
   task_flags.AddTo(&flags);
   options::ProvisioningFlags provisioning_flags;
   provisioning_flags.AddTo(&flags);
+  options::GpuFlags gpu_flags;
+  gpu_flags.AddTo(&flags);
   prod::TlsFlags tls(prod::TlsFlags::kAgent);
   tls.AddTo(&flags);
   options::V0Flags v0_flags(options::V0Flags::kAgent);
@@ -117,6 +120,7 @@ int main(int argc, char** argv) {
       {.work_dir = options.work_dir, .dry_run = flags.check_requested()}));
   options.v0 = ValueOrFail(v0_flags.ToOptions(tls.Options()));
   auto warnings = options::AgentWarnings(options);
+  gpu_flags.AddStep(&options, &warnings);
   values.security.AddWarnings(*options.security, options.bind,
                               tls.Options().enabled, &warnings);
   if (flags.check_requested()) CheckIsolationFlags(isolation_flags);

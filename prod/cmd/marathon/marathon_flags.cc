@@ -149,6 +149,16 @@ void MarathonFlags::AddDefinitionFlags(flags::FlagSet* flags) {
             "A comma-separated list of what definitions may use: secrets, "
             "external_volumes, gpu_resources.")
       .Check(CheckFeatures);
+  flags
+      ->Add(&gpu_scheduling_behavior_, "gpu_scheduling_behavior",
+            "'restricted' keeps agents with free GPUs for the instances that "
+            "need some; 'unrestricted' uses them for all.")
+      .Check([](const std::string& text) {
+        return text == "restricted" || text == "unrestricted"
+                   ? absl::OkStatus()
+                   : absl::InvalidArgumentError(
+                         "expected restricted or unrestricted");
+      });
   flags->Add(&rules.default_network_name, "default_network_name",
              "The network of a container network that has no name.");
   flags->Add(&options_.engine.mesos_bridge_name, "mesos_bridge_name",
@@ -248,6 +258,7 @@ marathon::MarathonOptions MarathonFlags::Options() const {
   marathon::EngineOptions& engine = options.engine;
   engine.default_accepted_resource_roles =
       Items(default_accepted_resource_roles_);
+  engine.restrict_gpu_agents = gpu_scheduling_behavior_ == "restricted";
   engine.mesos_user = mesos_user_.value_or(CurrentUser());
   engine.failover_timeout = seconds(failover_timeout_seconds_);
   engine.volume_retention = seconds(volume_retention_seconds_);

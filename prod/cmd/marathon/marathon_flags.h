@@ -30,6 +30,7 @@ class MarathonFlags {
   marathon::MarathonOptions options_;
   std::optional<std::string> default_accepted_resource_roles_;
   std::optional<std::string> enable_features_;
+  std::string gpu_scheduling_behavior_ = "restricted";
   std::optional<std::string> mesos_user_;
 
   // Marathon's durations are plain numbers, mostly of milliseconds.
