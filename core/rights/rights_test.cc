@@ -34,6 +34,30 @@ Caller As(std::optional<std::string> principal) {
                 std::move(principal));
 }
 
+TEST(NetworkBounds, ATeamJoinsItsOwnNetworksAndTheListedOnes) {
+  Bounds bounds;
+  bounds.AllowNetworksOf("/shop");
+  const auto allows = [&](const char* network) {
+    Demands demands;
+    demands.Add(Resource::kNetwork, network);
+    return bounds.Refused(demands).empty();
+  };
+  for (const char* each : {"/shop", "/shop/back", "host", "calico"})
+    EXPECT_TRUE(allows(each)) << each;
+  for (const char* each : {"/shopping", "/edge"})
+    EXPECT_FALSE(allows(each)) << each;
+  EXPECT_FALSE(bounds.Allow(Resource::kNetwork, "/").ok());
+  ASSERT_TRUE(bounds.Allow(Resource::kNetwork, "/edge").ok());
+  for (const char* each : {"/shop", "/edge"}) EXPECT_TRUE(allows(each)) << each;
+  for (const char* each : {"host", "calico"})
+    EXPECT_FALSE(allows(each)) << each;
+
+  ASSERT_TRUE(bounds.Allow(Resource::kDockerParameter, "net").ok());
+  Demands parameter;
+  parameter.AddDockerParameter("net", "/pay");
+  EXPECT_EQ(bounds.Refused(parameter).size(), 1);
+}
+
 TEST(RightsTest, ARightEndsAtTheTeamsGroupsAndPrefixes) {
   const Caller alice = As("alice");
   for (const char* id : {"/prod/shop", "/prod/shop/a/b", "shop-report"}) {

@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "io/clock.h"
+#include "sim/provisioning/kernel_network.h"
 
 namespace quorate::sim {
 
@@ -44,6 +45,8 @@ struct Remote {
   std::map<std::string, int> layer_unpacks;
   // Root file systems that are mounted: the layers' directories, by bundle.
   std::map<std::string, std::vector<std::string>> mounts;
+  // By host name. Only agents with an entry can join the cluster network.
+  std::map<std::string, KernelNetwork> kernels;
 };
 
 }  // namespace quorate::sim

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/launch_steps/steps.h"
+#include "core/json/value.h"
 #include "sim/containers/containers.h"
 #include "sim/provisioning/backend.h"
 #include "sim/provisioning/images.h"
@@ -93,6 +94,19 @@ class VolumeLinks final : public io::VolumeLinks, private Backend {
   }
 };
 
+class HostNetwork final : public io::HostNetwork, private Backend {
+ public:
+  using Backend::Backend;
+
+  std::unique_ptr<io::Job> Run(const io::HostCall& call,
+                               OnOutput done) override {
+    return Start({.delay = std::chrono::milliseconds(10)}, absl::OkStatus,
+                 [this, call, done = std::move(done)](const absl::Status&) {
+                   done(remote_.kernels.at(host_.name()).Run(call));
+                 });
+  }
+};
+
 class Networks final : public io::ContainerNetworks, private Backend {
  public:
   using Backend::Backend;
@@ -105,8 +119,13 @@ class Networks final : public io::ContainerNetworks, private Backend {
     const std::string resource =
         absl::StrCat(call.plugin, " of ", call.interface);
     if (add) host_.containers().Hold(call.container_id, resource);
-    const std::string result = absl::StrCat(
-        R"({"ips":[{"address":"172.31.240.)", 2 + calls_++ % 250, "/20\"}]}");
+    std::string result = absl::StrCat(R"({"ips":[{"address":"172.31.240.)",
+                                      2 + calls_++ % 250, "/20\"}]}");
+    if (add && call.plugin == "ptp") {
+      const json::Value network = json::Parse(call.configuration).value();
+      result = remote_.kernels[host_.name()].AddContainer(
+          call.container_id, std::string(network["ipam"]["subnet"].AsString()));
+    }
     return Start(
         add ? remote_.cni_add : remote_.cni_delete,
         [this, call, add, resource] {
@@ -243,7 +262,7 @@ void AddProvisioningSteps(Host& host, Remote& remote,
   Install(host, options.runtime.seccomp_config_dir,
           options.runtime.seccomp_profile_name,
           R"({"defaultAction": "SCMP_ACT_ALLOW"})");
-  const agent::ProvisioningBackends backends = {
+  agent::ProvisioningBackends backends = {
       .fetcher =
           [&](auto& env) {
             return std::make_unique<Fetcher>(host, env, remote);
@@ -265,6 +284,11 @@ void AddProvisioningSteps(Host& host, Remote& remote,
           [&](auto& env) {
             return std::make_unique<VolumeLinks>(host, env, remote);
           }};
+  if (remote.kernels.contains(host.name())) {
+    backends.host_network = [&](auto& env) {
+      return std::make_unique<HostNetwork>(host, env, remote);
+    };
+  }
   agent::AddProvisioningSteps(std::move(options), backends,
                               &agent->launch_steps);
 }

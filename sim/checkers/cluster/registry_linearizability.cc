@@ -37,6 +37,7 @@ std::string DeactivationKey(const std::string& agent_id) {
 }
 
 std::string TokenKey(const std::string& id) { return "token " + id; }
+std::string NetworkKey(const std::string& key) { return "network " + key; }
 std::string SecretKey(const std::string& name) { return "secret " + name; }
 
 // Durable facts; anything else is unknown, or was not tried.
@@ -290,6 +291,13 @@ absl::StatusCode RegistryModel::Apply(const Operation& operation) {
       return AddToken(operation.add_token());
     case Operation::kRevokeToken:
       return RevokeToken(operation.revoke_token());
+    case Operation::kUpdateNetwork:
+      for (const auto& entry : operation.update_network().entries()) {
+        const std::string key = NetworkKey(entry.key());
+        Erase(key, Kind::kNetwork);
+        if (entry.has_value()) Put(key, Kind::kNetwork, entry.value());
+      }
+      return absl::StatusCode::kOk;
     case Operation::kPutSecret:
       return Set(operation.put_secret());
     case Operation::kDeleteSecret:
@@ -390,6 +398,9 @@ uint64_t RegistryModel::DigestOf(const registry::RegistryState& state) {
   for (const auto& token : proto.tokens()) {
     digest +=
         Fold(TokenKey(token.id()), Kind::kToken, token.SerializeAsString());
+  }
+  for (const auto& entry : proto.network()) {
+    digest += Fold(NetworkKey(entry.key()), Kind::kNetwork, entry.value());
   }
   for (const auto& secret : proto.secrets()) {
     digest += Fold(SecretKey(secret.name()), Kind::kSecret,

@@ -63,6 +63,7 @@ class RegistryModel {
     kMaintenance,
     kToken,
     kSecret,
+    kNetwork,
   };
   struct Known {
     Kind kind = Kind::kAdmitted;

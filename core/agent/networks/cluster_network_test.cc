@@ -1,0 +1,144 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "core/overlay/host_plan.h"
+#include "core/overlay/leases.h"
+#include "core/overlay/names.h"
+
+namespace quorate::overlay {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class LeasesTest : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_TRUE(Configure("10.8.0.0/22").ok()); }
+
+  absl::Status Configure(const std::string& range) {
+    Settings settings;
+    settings.set_range(range);
+    return leases_.Configure(settings);
+  }
+
+  // Returns the subnet, or the error.
+  std::string AddHost(const std::string& id, const char* wish = "") {
+    Host host;
+    host.set_subnet(ParseAddress(wish).value_or(0));
+    const absl::Status status = leases_.PutHost(kHostPrefix + id, host);
+    return status.ok()
+               ? AddressText(leases_.table()[kHostPrefix + id].host().subnet())
+               : status.ToString();
+  }
+
+  const Service& AddService(const std::string& id, const std::string& name,
+                            const char* instance = "") {
+    Service service;
+    service.add_networks("/shop");
+    service.add_names(name);
+    if (const auto address = ParseAddress(instance)) {
+      service.add_backends(*address);
+      service.add_instances(*address);
+    }
+    EXPECT_TRUE(leases_.PutService(kServicePrefix + id, service).ok());
+    return leases_.table()[kServicePrefix + id].service();
+  }
+
+  void AddServices(int count) {
+    for (int i = 0; i < count; ++i)
+      AddService(absl::StrCat(i), absl::StrCat(i));
+  }
+
+  Leases leases_{Table()};
+};
+
+TEST_F(LeasesTest, AReleasedSubnetIsReusedLast) {
+  EXPECT_EQ(AddHost("a"), "10.8.1.0");
+  leases_.Remove("host a");
+  leases_ = Leases(leases_.table());
+  EXPECT_EQ(AddHost("b"), "10.8.2.0");
+  EXPECT_EQ(AddHost("c"), "10.8.3.0");
+  EXPECT_EQ(AddHost("d"), "10.8.1.0");
+  EXPECT_THAT(AddHost("e"), HasSubstr("--cluster_network that includes it"));
+}
+
+TEST_F(LeasesTest, AForgottenHostGetsItsSubnetOnlyIfThatIsFree) {
+  AddServices(1);
+  EXPECT_EQ(AddHost("a", "10.8.3.0"), "10.8.3.0");
+  EXPECT_EQ(AddHost("b", "10.8.3.0"), "10.8.1.0");
+  EXPECT_EQ(AddHost("c", "10.8.0.0"), "10.8.2.0");
+}
+
+TEST_F(LeasesTest, AWiderRangeServesThoseWhoWaitAndMovesNothing) {
+  AddHost("a");
+  AddServices(255);
+  const Service& late = AddService("late", "late", "10.8.1.2");
+  EXPECT_EQ(late.address(), 0);
+  EXPECT_THAT(Configure("10.64.0.0/16").ToString(),
+              HasSubstr("is not applied"));
+  ASSERT_TRUE(Configure("10.8.0.0/16").ok());
+  leases_.ServeWaiting();
+  EXPECT_EQ(AddHost("a"), "10.8.1.0");
+  EXPECT_EQ(AddressText(late.address()), "10.8.2.0");
+}
+
+TEST_F(LeasesTest, AnOlderAppCannotTakeANameThatIsInUse) {
+  AddService("old", "old");
+  AddService("new", "db");
+  const Service& old = AddService("old", "db");
+  EXPECT_THAT(old.names(), ElementsAre());
+  leases_.Remove("service new");
+  leases_.ServeWaiting();
+  EXPECT_THAT(old.names(), ElementsAre("db"));
+}
+
+TEST_F(LeasesTest, TextThatCouldChangeAConfigurationIsRefused) {
+  Service service;
+  service.add_networks("/shop");
+  service.add_names("db\"\n");
+  EXPECT_FALSE(leases_.PutService("service a", service).ok());
+  Host host;
+  host.set_public_key("key\n[Peer]");
+  EXPECT_FALSE(leases_.PutHost("host a", host).ok());
+}
+
+TEST_F(LeasesTest, AHostChangesOnlyWhatDiffers) {
+  AddService("db", "db", "10.8.1.2");
+  AddServices(200);
+  const HostConfig config{.tag = "t", .range = "10.8.0.0/22"};
+  HostPlan plan;
+  plan.Apply(leases_.table().ToUpdate("host a"));
+  plan.TakeAll(config);
+  AddService("db", "db", "10.8.2.2");
+  plan.Apply(leases_.table().ToUpdate("host a"));
+  std::string text;
+  for (const io::HostCall& call : plan.TakeChanges(config)) text += call.input;
+  EXPECT_EQ(text,
+            "delete element ip quorate_t backends { 10.8.0.1 . 0 }\n"
+            "add element ip quorate_t backends { 10.8.0.1 . 0 : 10.8.2.2 }\n"
+            "tasks.db.quorate.internal.\n"
+            "tasks.db.quorate.internal. 2 A 10.8.2.2\n"
+            "--orig-dst 10.8.0.1 --reply-src 10.8.1.2\n");
+}
+
+TEST(ClusterNames, TheShortNameStaysWithinTheGroup) {
+  EXPECT_THAT(
+      NamesOn("/shop/back", "/shop/db", "My_SQL"),
+      ElementsAre("db.shop.back.shop", "db.back.shop", "my_sql.back.shop"));
+  EXPECT_THAT(NamesOn("/shopping", "/shop/db", ""),
+              ElementsAre("db.shop.shopping"));
+}
+
+TEST(ClusterNames, BadValuesAreRefused) {
+  for (const char* name : {"/", "/a/", "/a/../b", "/a.b", "/A", "/a b", "cni"})
+    EXPECT_FALSE(CheckNetworks({"/shop", name}).ok()) << name;
+  for (const char* alias : {"tasks.db", "a..b", "a\nb", "*"})
+    EXPECT_FALSE(CheckAliases(alias).ok()) << alias;
+  for (const char* range : {"10.0.0.1/16", "10.0.0.0/23", "10.0.0/16",
+                            "127.0.0.0/8", "10.0.0.0/16\n"})
+    EXPECT_FALSE(CheckRange(range).ok()) << range;
+}
+
+}  // namespace
+}  // namespace quorate::overlay

@@ -1,0 +1,122 @@
+#include "sim/provisioning/kernel_network.h"
+
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "io/status_macros.h"
+
+namespace quorate::sim {
+namespace {
+
+std::vector<std::string> Pieces(absl::string_view text,
+                                const char* separators) {
+  return absl::StrSplit(text, absl::ByAnyChar(separators), absl::SkipEmpty());
+}
+
+std::string FirstThreeBytes(const std::string& address) {
+  return address.substr(0, address.rfind('.') + 1);
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> KernelNetwork::Run(const io::HostCall& call) {
+  if (call.action == "inspect") return "{}";
+  if (call.action == "probe") return "ok";
+  if (call.action == "check" && !has_rules_)
+    return absl::NotFoundError("no table");
+  if (call.action == "resolver") records_.clear();
+  for (const std::string& line : Pieces(call.input, "\n")) {
+    if (call.action == "rules") RETURN_IF_ERROR(ReadRule(line));
+    if (call.action == "routes" || call.action == "forwarding") ReadRoute(line);
+    if (call.action == "names") ReadRecord(line);
+    if (line.starts_with("  local-data:")) ReadRecord(Pieces(line, "\"").at(1));
+  }
+  return "";
+}
+
+absl::Status KernelNetwork::ReadRule(const std::string& line) {
+  if (line.starts_with("delete table")) {
+    elements_.clear();
+    has_rules_ = true;
+  }
+  const std::vector<std::string> words = Pieces(line, " ");
+  if (words.size() < 5 || words[1] != "element") return absl::OkStatus();
+  const std::vector<std::string> parts = Pieces(line, "{:}");
+  const auto part = [&](size_t i) {
+    return i < parts.size() ? parts[i].substr(1, parts[i].size() - 2) : "";
+  };
+  const std::string key = words[4] + " " + part(1);
+  const bool done =
+      words[0] == "add"
+          ? elements_.emplace(key, part(2)).first->second == part(2)
+          : elements_.erase(key) == 1;
+  return done && has_rules_ ? absl::OkStatus() : absl::AbortedError(line);
+}
+
+void KernelNetwork::ReadRoute(const std::string& line) {
+  const std::vector<std::string> words = Pieces(line, " ");
+  hops_.erase(words.at(2));
+  if (words.size() > 6) hops_[words[2]] = words[6];
+}
+
+void KernelNetwork::ReadRecord(const std::string& line) {
+  const std::vector<std::string> words = Pieces(line, " ");
+  if (words.size() == 1) {
+    records_.erase(words[0]);
+  } else {
+    records_[words[0]].insert(words.back());
+  }
+}
+
+std::string KernelNetwork::AddContainer(const std::string& id,
+                                        const std::string& subnet) {
+  const size_t count = addresses_.size();
+  addresses_[id] = absl::StrCat(FirstThreeBytes(subnet), 2 + count % 252);
+  return absl::StrCat(R"({"interfaces":[{"name":"veth)", count,
+                      R"("}],"ips":[{"address":")", addresses_[id], "/24\"}]}");
+}
+
+std::string KernelNetwork::AddressOf(const std::string& id) const {
+  auto found = addresses_.find(id);
+  if (found == addresses_.end())
+    found = addresses_.find(id.substr(0, id.find('.')));
+  return found == addresses_.end() ? "" : found->second;
+}
+
+std::set<std::string> KernelNetwork::Resolve(const std::string& name) const {
+  const auto found = records_.find(name);
+  return found == records_.end() ? std::set<std::string>() : found->second;
+}
+
+std::set<std::string> KernelNetwork::BackendsOf(
+    const std::string& address) const {
+  const std::string* chain = Find("services", address);
+  int count = 0;
+  if (chain == nullptr ||
+      !absl::SimpleAtoi(absl::StripPrefix(*chain, "goto pick"), &count))
+    return {};
+  std::set<std::string> backends;
+  for (int i = 0; i < count; ++i) {
+    const std::string* backend =
+        Find("backends", absl::StrCat(address, " . ", i));
+    backends.insert(backend == nullptr ? address : *backend);
+  }
+  return backends;
+}
+
+std::string KernelNetwork::TunnelTo(const std::string& address) const {
+  std::string hop = FirstThreeBytes(address) + "0/24";
+  for (int i = 0; i < 3; ++i) hop = hops_.contains(hop) ? hops_.at(hop) : "";
+  return hop;
+}
+
+const std::string* KernelNetwork::Find(const std::string& set,
+                                       const std::string& key) const {
+  const auto found = elements_.find(set + " " + key);
+  return !has_rules_ || found == elements_.end() ? nullptr : &found->second;
+}
+
+}  // namespace quorate::sim
