@@ -31,7 +31,8 @@ import sys
 import tempfile
 import time
 
-from prod.local import cgroups, frameworks, processes, security, zookeeper
+from prod.local import (cgroups, frameworks, network, processes, security,
+                        zookeeper)
 
 HOST = zookeeper.HOST
 BINARIES = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
@@ -424,6 +425,7 @@ class LocalCluster:
         for agent in self.agents:
             run = agent.folder / "run"
             cgroups.remove(run)
+            network.remove(run)
             unmount_below(agent.folder / "work", run.resolve())
             if run.is_symlink():
                 shutil.rmtree(run.resolve(), ignore_errors=True)
@@ -597,7 +599,9 @@ def up(options):
             layout.url, layout.masters, layout.quorum, layout.agents))
         built = [name for name in frameworks.ALL
                  if pathlib.Path(options.binaries, name).exists()]
-        layout = dataclasses.replace(layout, agent_flags=_UP_AGENT_FLAGS)
+        layout = dataclasses.replace(
+            layout, agent_flags=_UP_AGENT_FLAGS,
+            master_flags=network.master_flags(options.folder))
         cluster = LocalCluster(options.folder, options.binaries, layout,
                                with_frameworks=built)
         if all(p.running() for p in cluster.processes()):
