@@ -21,6 +21,7 @@
 #include "core/marathon/engine/offer_demand.h"
 #include "core/marathon/engine/reconciler.h"
 #include "core/marathon/engine/reservations.h"
+#include "core/marathon/engine/room_requests.h"
 #include "core/marathon/engine/stranded.h"
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/tracker.h"
@@ -109,6 +110,7 @@ class Engine::Core final : public scheduler::Scheduler {
   void OnEndOfTurn() {
     supervisor.Settle();
     early_stops.Watch();
+    room.Watch();
     demand.Flush();
   }
 
@@ -143,6 +145,7 @@ class Engine::Core final : public scheduler::Scheduler {
   NetworkPublisher network{context, calls};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
+  RoomRequests room{context, calls, launcher};
 };
 
 void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
@@ -195,7 +198,7 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
   } else if (event.message().executor_id().value() == overlay::kPublicationId &&
              event.message().agent_id().value().empty()) {
     network.PublishAll(/*asked=*/true);
-  } else if (event.has_message()) {
+  } else if (event.has_message() && !room.OnEvent(event)) {
     context.Emit({.type = Event::Type::kFrameworkMessage,
                   .id = event.message().executor_id().value(),
                   .agent_id = event.message().agent_id().value(),

@@ -88,10 +88,12 @@ void Launcher::Want(Workload& workload) {
   const EngineOptions& options = context_.options;
   Candidate candidate{
       .workload = &workload,
-      .matcher = Matcher(spec, {.default_accepted_roles =
-                                    options.default_accepted_resource_roles,
-                                .reserve_gpu_agents = options.gpu_resources,
-                                .draining_time = options.draining_time}),
+      .matcher = Matcher(
+          spec,
+          {.default_accepted_roles = options.default_accepted_resource_roles,
+           .reserve_gpu_agents =
+               options.gpu_resources && options.restrict_gpu_agents,
+           .draining_time = options.draining_time}),
       .turn = next_turn_++};
   Candidate& added =
       candidates_.emplace(workload.id, std::move(candidate)).first->second;
@@ -105,6 +107,13 @@ void Launcher::Withdraw(const Workload& workload) {
   demand_.Remove(it->second.matcher.spec()->role);
   line_.erase(it->second.turn);
   candidates_.erase(it);
+}
+
+std::vector<const Workload*> Launcher::Waiting() const {
+  std::vector<const Workload*> waiting;
+  waiting.reserve(line_.size());
+  for (const auto& [turn, each] : line_) waiting.push_back(each->workload);
+  return waiting;
 }
 
 void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
@@ -371,6 +380,7 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
   UsePinnedImages(workload, *spec, launch);
   ++slot.launches;
   workload.queue->offers.RecordUsed(agent->id, now);
+  workload.queue->lack_of_room.clear();
   ++counters_.launches;
 }
 

@@ -44,6 +44,14 @@ class Launcher {
   void SetHomeRegion(const std::string& region) { home_region_ = region; }
   void OnOffers(const mesos::v1::scheduler::Event::Offers& offers);
 
+  bool HasWaiting() const { return !line_.empty(); }
+  // The workloads that wait for offers, in the order of service.
+  std::vector<const Workload*> Waiting() const;
+  // Whether a new instance of one of them would fit `offer`.
+  bool CouldUse(const std::string& id, const OpenOffer& offer) const {
+    return CheckNew(candidates_.at(id), offer).none();
+  }
+
   struct Counters {
     int64_t offers = 0;
     int64_t offers_used = 0;

@@ -13,11 +13,6 @@ namespace {
 
 using Capability = mesos::v1::FrameworkInfo::Capability;
 
-// An operator may change the master's ACLs at any time.
-constexpr io::Duration kRefusedRoleRetry = std::chrono::seconds(30);
-// For a master that cannot write to its registry now.
-constexpr io::Duration kUpdateRetry = std::chrono::seconds(1);
-
 }  // namespace
 
 mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
@@ -53,96 +48,37 @@ mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
 
 OfferDemand::OfferDemand(Context& context, CallQueue& calls,
                          mesos::v1::FrameworkInfo framework)
-    : context_(context),
-      calls_(calls),
-      framework_(std::move(framework)),
-      grants_(context.options.mesos_role),
-      offers_(
+    : offers_(
           context.clock, calls,
-          {.min_revive_interval = context.options.min_revive_offers_interval,
-           .is_granted = [this](const std::string& role) {
-             return grants_.IsGranted(role);
-           }}) {
-  for (const std::string& role : framework_.roles()) {
-    offers_.Set(role, /*wanted=*/false);
-    grants_.Want(role);
-  }
+          {.base_role = context.options.mesos_role,
+           .min_revive_interval = context.options.min_revive_offers_interval,
+           .describe =
+               [&context, framework]() mutable {
+                 framework.mutable_id()->set_value(context.state.framework_id);
+                 return framework;
+               },
+           .on_changed =
+               [this, &context] {
+                 context.state.refused_roles = offers_.refused();
+                 context.journal.Schedule();
+               }}) {
+  for (const std::string& role : framework.roles()) offers_.Declare(role);
 }
 
 void OfferDemand::Add(const std::string& role) {
-  grants_.Want(role);
-  MarkChanged();
   ++waiting_[role];
   offers_.Set(role, /*wanted=*/true);
   offers_.Revive(role);
 }
 
 void OfferDemand::Remove(const std::string& role) {
-  offers_.Set(role, /*wanted=*/--waiting_.at(role) > 0);
+  if (--waiting_.at(role) == 0) offers_.Set(role, /*wanted=*/false);
 }
 
 void OfferDemand::Revive(const std::string& role) { offers_.Revive(role); }
 
-void OfferDemand::OnSubscribed() {
-  grants_.OnSubscribed();
-  offers_.OnSubscribed();
-  MarkChanged();
-}
+void OfferDemand::OnSubscribed() { offers_.OnSubscribed(); }
 
-void OfferDemand::MarkChanged() {
-  changed_ = true;
-  context_.journal.Schedule();
-}
-
-void OfferDemand::Flush() {
-  if (!std::exchange(changed_, false) || !calls_.subscribed()) return;
-  if (update_paused_) return;
-  if (const auto wanted = grants_.NextUpdate()) UpdateFramework(*wanted);
-}
-
-void OfferDemand::UpdateFramework(const Roles::Set& wanted) {
-  Call call;
-  call.set_type(Call::UPDATE_FRAMEWORK);
-  Call::UpdateFramework& update = *call.mutable_update_framework();
-  mesos::v1::FrameworkInfo& info = *update.mutable_framework_info();
-  info = framework_;
-  info.mutable_id()->set_value(context_.state.framework_id);
-  info.clear_roles();
-  for (const std::string& name : wanted) {
-    info.add_roles(name);
-    if (offers_.OnUpdateFramework(name)) update.add_suppressed_roles(name);
-  }
-  calls_.Send(std::move(call),
-              [this](const absl::Status& answer) { OnUpdateAnswered(answer); });
-}
-
-void OfferDemand::OnUpdateAnswered(const absl::Status& answer) {
-  grants_.OnAnswer(answer);
-  offers_.OnGrantsChanged();
-  MarkChanged();
-  if (absl::IsUnavailable(answer)) {
-    update_paused_ = true;
-    update_pause_ = context_.clock.RunAfter(kUpdateRetry, [this] {
-      update_paused_ = false;
-      MarkChanged();
-    });
-  }
-  for (const auto& [role, reason] : grants_.refused()) {
-    LOG_IF(WARNING, !context_.state.refused_roles.contains(role))
-        << "the master refuses the role '" << role
-        << "', so its apps and pods are not launched: " << reason;
-  }
-  context_.state.refused_roles = grants_.refused();
-  if (!grants_.refused().empty()) RetryRefusedLater();
-}
-
-void OfferDemand::RetryRefusedLater() {
-  refused_retry_ = context_.clock.RunAfter(kRefusedRoleRetry, [this] {
-    for (const auto& [name, reason] : grants_.refused()) {
-      if (waiting_[name] > 0) grants_.Want(name);
-    }
-    MarkChanged();
-  });
-}
+void OfferDemand::Flush() { offers_.Flush(); }
 
 }  // namespace quorate::marathon

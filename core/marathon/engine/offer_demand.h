@@ -11,7 +11,7 @@
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/roles.h"
-#include "core/scheduler/offer_demand.h"
+#include "core/scheduler/role_demand.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -42,21 +42,8 @@ class OfferDemand {
   void Flush();
 
  private:
-  void UpdateFramework(const Roles::Set& wanted);
-  void OnUpdateAnswered(const absl::Status& answer);
-  void RetryRefusedLater();
-  void MarkChanged();
-
-  Context& context_;
-  CallQueue& calls_;
-  mesos::v1::FrameworkInfo framework_;
   std::map<std::string, int> waiting_;  // Workloads, by role.
-  Roles grants_;
-  scheduler::OfferDemand offers_;
-  bool changed_ = false;
-  bool update_paused_ = false;
-  io::Timer update_pause_;
-  io::Timer refused_retry_;
+  scheduler::RoleDemand offers_;
 };
 
 }  // namespace quorate::marathon

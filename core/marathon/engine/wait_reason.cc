@@ -53,8 +53,10 @@ std::string QueueReason(const State& state, const Workload& workload,
   if (delay > io::Duration::zero()) {
     return StrCat(subject, " delayed for ", WholeSeconds(delay), " s");
   }
+  const std::string& lack = workload.queue->lack_of_room;
   return StrCat(subject, " waiting for offers (",
-                OfferReasons(workload.queue->offers), ")");
+                OfferReasons(workload.queue->offers), ")",
+                lack.empty() ? "" : ": ", lack);
 }
 
 // Says where the volumes of the waiting instances are, and how to reach them.
