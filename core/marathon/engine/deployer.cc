@@ -18,6 +18,7 @@
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
 #include "io/status_macros.h"
@@ -119,6 +120,25 @@ bool IsComplete(const Workload& workload, const SpecChange& change) {
            instances.Count(Availability::kStopping) == 0;
   }
   return HasConverged(instances, *change.after, Mode::kMaintain);
+}
+
+// The removals that `plan` has left for after its other steps, and not begun.
+Change PendingRemovals(const State& state, const DeploymentPlan& plan) {
+  Change pending;
+  const auto& specs = plan.change->specs;
+  if (!plan.rollback_of.empty() ||
+      std::ranges::none_of(
+          specs, [](const auto& each) { return each.second.after != nullptr; }))
+    return pending;
+  for (const auto& [id, entry] : specs) {
+    const Workload* workload = state.FindWorkload(id);
+    if (entry.after || workload == nullptr || !workload->active) continue;
+    pending.specs[id] = entry;
+    for (const auto& [group, change] : plan.change->groups) {
+      if (!change.after && IsWithin(id, group)) pending.groups[group] = change;
+    }
+  }
+  return pending;
 }
 
 bool HoldsPorts() { return !Mutated(NamedBug("marathon.frees_ports_at_once")); }
@@ -264,7 +284,7 @@ void Deployer::ReplaceAwaited(const std::string& id,
 
 absl::Status Deployer::Cancel(const std::string& id) {
   if (!progress_.contains(id)) return NoSuchDeployment(id);
-  End(id, Result::kCancelled, "It was cancelled by a request.");
+  Abandon(id, Result::kCancelled, "It was cancelled by a request.");
   return absl::OkStatus();
 }
 
@@ -459,7 +479,7 @@ void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
 void Deployer::Fail(const std::string& id, const std::string& reason,
                     bool roll_back) {
   ++counters_.failed;
-  if (!roll_back) return End(id, Result::kFailed, reason);
+  if (!roll_back) return Abandon(id, Result::kFailed, reason);
   const ChangePtr change = context_.state.deployments.at(id).plan->change;
   const std::vector<std::string> kept = IdsWithNewData(context_.state, *change);
   std::string text = reason;
@@ -473,9 +493,9 @@ void Deployer::Fail(const std::string& id, const std::string& reason,
     return End(id, Result::kFailed, text);
   const absl::Status reversed = Reverse(id, Result::kFailed, text).status();
   if (reversed.ok()) return;
-  End(id, Result::kFailed,
-      absl::StrCat(text,
-                   "; later changes prevent a rollback: ", reversed.message()));
+  Abandon(id, Result::kFailed,
+          absl::StrCat(text, "; later changes prevent a rollback: ",
+                       reversed.message()));
 }
 
 absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
@@ -496,6 +516,21 @@ absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
   const auto stored = std::make_shared<const Change>(*std::move(change));
   return Start(stored,
                {.id = rollback_id, .change = stored, .rollback_of = plan->id});
+}
+
+void Deployer::Abandon(const std::string& id, Result result,
+                       std::string reason) {
+  State& state = context_.state;
+  const Change pending = PendingRemovals(state, *state.deployments.at(id).plan);
+  if (!pending.specs.empty()) {
+    const absl::StatusOr<Change> undo =
+        Revert(state.catalog, pending, NextVersion());
+    if (undo.ok()) ApplyChange(context_, std::make_shared<const Change>(*undo));
+    absl::StrAppend(&reason, " (the apps and pods that it omits ",
+                    undo.ok() ? "are kept" : "cannot be kept: ",
+                    undo.status().message(), ")");
+  }
+  End(id, result, reason);
 }
 
 void Deployer::End(const std::string& id, Result result,

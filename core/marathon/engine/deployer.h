@@ -88,6 +88,9 @@ class Deployer {
   void Advance(Deployment& deployment);
 
   void OnDeadline(const std::string& id, const RunSpec& spec);
+  // Ends a deployment without a rollback, and without the stops that it has not
+  // begun.
+  void Abandon(const std::string& id, Result result, std::string reason);
   void Fail(const std::string& id, const std::string& reason, bool roll_back);
   absl::StatusOr<Submitted> Reverse(const std::string& id, Result result,
                                     const std::string& reason);
