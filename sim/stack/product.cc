@@ -18,6 +18,7 @@ constexpr char kRights[] = R"({
   "administer": ["admin"], "monitor": ["bridge"], "teams": {
     "shop": {"groups": ["/shop"], "jobs": ["shop-"], "administer": ["alice"],
              "users": ["shop"], "roles": ["*", "shop"], "secrets": ["shop"],
+             "privileges": ["unsized_volumes"],
              "host_names": ["*.shop.test"]},
     "lab": {"groups": ["/lab"], "deploy": ["greg"], "users": ["lab"],
             "roles": ["*"]},

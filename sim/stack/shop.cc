@@ -48,7 +48,11 @@ std::string AppJson(const std::string& id, const App& app) {
       app.probed ? R"("protocol":"HTTP")"
                  : R"("protocol":"MESOS_HTTP","delaySeconds":2)",
       app.memory);
-  if (app.has_volume) {
+  if (app.volume_is_named) {
+    json +=
+        R"(,"container":{"type":"MESOS","volumes":[{"containerPath":"data",)"
+        R"("mode":"RW","external":{"name":"rows"}}]})";
+  } else if (app.has_volume) {
     json += R"(,"role":"shop","container":{"type":"MESOS","volumes":[)"
             R"({"containerPath":"data","mode":"RW","persistent":{"size":8}}]})";
   }
@@ -91,6 +95,7 @@ Shop::Shop(const Plan& plan) {
                          .over_capacity = 0,
                          .has_volume = true};
   web.labels["HAPROXY_0_VHOST"] = kWebHost;
+  db.volume_is_named = has("named-volume");
   web.probed = has("http-probes");
   api.is_pod = has("pod");
   if (api.is_pod) api.labels["HAPROXY_0_PORT"] = absl::StrCat(api.service_port);

@@ -28,7 +28,8 @@ struct App {
   double over_capacity = 1;
   bool probed = false;  // Marathon runs the health check, and not the agent.
   bool has_volume = false;
-  bool is_pod = false;  // A pod has no volume, probes or dependency.
+  bool volume_is_named = false;  // Otherwise it is a persistent volume.
+  bool is_pod = false;           // A pod has no volume, probes or dependency.
   Defect defect = Defect::kNone;
   std::string dependency = {};
   std::map<std::string, std::string> labels = {};

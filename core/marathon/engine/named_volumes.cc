@@ -150,6 +150,7 @@ void NamedVolumes::StopUsers(const std::string& name) {
     for (const auto& [instance_id, instance] : workload.instances.all()) {
       if (UsesVolume(*instance.spec, name) &&
           (current == nullptr || !current->hold.empty() ||
+           (current->report && current->report->revision == 0) ||
            current->agent->id != instance.agent->id)) {
         victims.push_back(workload.instances.Find(instance_id));
       }
@@ -262,9 +263,12 @@ void NamedVolumes::OnReported(const AgentPtr& agent,
     all.erase(reported.id());
     return;
   }
-  if (copy.report && copy.report->error != reported.error())
-    WakeUsers(copy.name);
+  const bool error_changed =
+      reported.error() != (copy.report ? copy.report->error : "");
+  if (error_changed) WakeUsers(copy.name);
   copy.report = {reported.revision(), reported.users(), reported.error()};
+  // Its instances would wait on the agent, and not say why.
+  if (!exists && error_changed) StopUsers(copy.name);
   if (!exists) return;
   const bool outdated = reported.revision() > copy.revision;
   const bool differs = reported.revision() == copy.revision &&

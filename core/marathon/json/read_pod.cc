@@ -51,6 +51,10 @@ VolumeSpec ReadPodVolume(const Field& field) {
   const Field host = field["host"];
   const Field secret = field["secret"];
   const Field persistent = field["persistent"];
+  // It would otherwise be an ephemeral volume, and lose its files.
+  if (field["external"].present())
+    field["external"].Fail(
+        "is only for apps and jobs; a pod keeps data in a 'persistent' volume");
   if (host.present() + secret.present() + persistent.present() > 1) {
     field.Fail("must have at most one of 'host', 'secret' and 'persistent'");
   } else if (host.Read(volume.host_path)) {

@@ -1,9 +1,11 @@
 // A client writes a row to the database at every tick, through the load
-// balancer. The database acknowledges it once it is durable in its volume.
+// balancer. The database acknowledges it once it is durable in its volume,
+// which is a persistent or a named one.
 //
 // * Every instance of the database starts with all acknowledged rows.
 // * After any commands, the operator can bring the database back with them.
 
+#include "io/isolation.h"
 #include "io/status_macros.h"
 #include "sim/containers/script.h"
 #include "sim/stack/features/features.h"
@@ -48,6 +50,11 @@ class Data final : public Feature {
 
  private:
   static std::string VolumeOf(const Instance& db) {
+    if (db.spec.isolation != nullptr) {
+      for (const io::Mount& mount : db.spec.isolation->mounts) {
+        if (mount.target.ends_with("/data")) return mount.source;
+      }
+    }
     return db.spec.directory + "/data";
   }
 
@@ -57,6 +64,8 @@ class Data final : public Feature {
     const Exit deletion =
         stack_.mesos.Delete(kDb, {.force = true, .verify = true});
     stack_.world.RunFor(random.Between(0s, 20s));
+    // A named volume needs no command: the next deployment of the file uses it.
+    if (stack_.shop.file.at(kDb).volume_is_named) return;
     const Exit restore = stack_.mesos.RestoreVolume(kDb);
     if (was_sound && deletion.status.ok()) ExpectSuccess(restore);
   }
