@@ -1,7 +1,9 @@
 #include "prod/cmd/mesos/drain_command.h"
 
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +13,8 @@
 #include "core/cli/table.h"
 #include "core/client/cluster.h"
 #include "core/client/maintenance.h"
+#include "core/client/refusal.h"
+#include "prod/cmd/mesos/transfer_commands.h"
 
 namespace quorate::prod {
 namespace {
@@ -34,6 +38,7 @@ If no Marathon answers, it warns and kills the instances without moving them.
   --wait=TIME       exit with 3 if the moves take longer; they go on
   --mark_gone       remove the agent for good once it is drained; with --now,
                     also one that is not connected
+  --move_volumes    first move its volumes, with their apps, to other agents
   --leave_volumes   let --mark_gone go on although the agent has persistent
                     volumes; their apps stay down
   --detach          return after the moves, as soon as the kills have begun
@@ -118,15 +123,35 @@ void CancelMoves(Session& session, const std::string& report) {
                    status.message()));
 }
 
-// The action for --mark_gone. An agent that is not connected cannot be drained.
-DrainClient::Action PlanRetirement(Session& session, const std::string& name,
-                                   bool now, bool leave_volumes) {
+client::AgentDrain AskAboutDrain(Session& session, const std::string& name) {
   const auto agent =
       cli::DecodeAgentReport(session.Master(cli::ReportRequest(name)));
   FailUnlessOk(session, agent.status());
-  if (!leave_volumes) RequireNoVolumes(session, agent->id);
-  if (agent->connected) return DrainClient::Action::kDrain;
-  if (!now && agent->state != "DRAINED" && agent->state != "GONE") {
+  return *agent;
+}
+
+// Empty in a cluster without a Marathon that lists volumes.
+std::vector<client::VolumeRecord> RecordedVolumes(Session& session,
+                                                  const std::string& agent_id) {
+  if (session.FindMarathon() == nullptr) return {};
+  auto volumes = VolumesOnAgent(session, agent_id);
+  if (volumes.ok()) return *std::move(volumes);
+  if (absl::IsNotFound(volumes.status()) ||
+      (session.guesses() && client::NobodyListens(volumes.status())))
+    return {};
+  session.Fail(
+      absl::StrCat("cannot ask Marathon for the agent's volumes; "
+                   "--leave_volumes skips that: ",
+                   volumes.status().message()));
+}
+
+// The action for --mark_gone. An agent that is not connected cannot be drained.
+DrainClient::Action PlanRetirement(Session& session, const std::string& name,
+                                   bool now, bool leave_volumes) {
+  const client::AgentDrain agent = AskAboutDrain(session, name);
+  if (!leave_volumes) RequireNoVolumes(session, agent.id);
+  if (agent.connected) return DrainClient::Action::kDrain;
+  if (!now && agent.state != "DRAINED" && agent.state != "GONE") {
     session.Fail(
         "the agent is not connected, and may still run tasks; start it, or add "
         "--now to give them up");
@@ -139,15 +164,32 @@ DrainClient::Action PlanRetirement(Session& session, const std::string& name,
 void RequireNoVolumes(Session& session, const std::string& agent_id) {
   const auto list = session.Check(session.AskMaster<client::AgentList>(
       {.target = "/slaves?slave_id=" + http::PercentEncode(agent_id)}));
+  std::string host;
+  std::set<std::string> left;
   for (const client::Agent& agent : list.agents) {
-    const std::vector<std::string> ids = agent.VolumeIds();
-    if (ids.empty()) continue;
-    session.Fail(cli::Printable(absl::StrCat(
-        agent.hostname, " still has the persistent volume ", ids.front(),
-        ids.size() > 1 ? absl::StrCat(" and ", ids.size() - 1, " more") : "",
-        ", so nothing was changed; see 'mesos volume list'. --leave_volumes "
-        "retires it anyway, and its apps stay down")));
+    host = agent.hostname;
+    for (const std::string& id : agent.VolumeIds())
+      left.insert("persistent volume " + id);
   }
+  // Only Marathon knows named volumes, and those of an agent that is away.
+  for (const client::VolumeRecord& each : RecordedVolumes(session, agent_id)) {
+    host = each.host;
+    const std::string text = absl::StrCat(
+        each.kind, " volume ",
+        each.kind == "persistent" ? each.persistence_id : each.name);
+    if (!IsFormerCopy(each)) {
+      left.insert(text);
+    } else if (each.kind == "persistent") {
+      left.erase(text);
+    }
+  }
+  if (left.empty()) return;
+  session.Fail(cli::Printable(absl::StrCat(
+      host, " still has the ", *left.begin(),
+      left.size() > 1 ? absl::StrCat(" and ", left.size() - 1, " more") : "",
+      ", so nothing was changed; see 'mesos volume list'. 'mesos drain "
+      "--move_volumes' moves them. --leave_volumes retires it anyway, and its "
+      "apps stay down")));
 }
 
 void EmptyAgent(Session& session, const std::string& agent_id,
@@ -162,6 +204,7 @@ void Drain(Session& session) {
   bool now = false;
   bool detach = false;
   bool leave_volumes = false;
+  bool move_volumes = false;
   bool deactivate = false;
   bool reactivate = false;
   session.AddFlag(&now, "now");
@@ -169,12 +212,13 @@ void Drain(Session& session) {
   session.AddFlag(&wait, "wait");
   session.AddFlag(&options.mark_gone, "mark_gone");
   session.AddFlag(&leave_volumes, "leave_volumes");
+  session.AddFlag(&move_volumes, "move_volumes");
   session.AddFlag(&detach, "detach");
   session.AddFlag(&deactivate, "deactivate");
   session.AddFlag(&reactivate, "reactivate");
   const std::vector<std::string> words = session.Parse({kDrainUsage, 0, 1});
-  const bool tunes =
-      now || options.max_grace_period || wait || options.mark_gone || detach;
+  const bool tunes = now || options.max_grace_period || wait ||
+                     options.mark_gone || detach || move_volumes;
   if (deactivate + reactivate + tunes > 1) {
     session.FailUsage("--deactivate and --reactivate take no other drain flag");
   }
@@ -190,6 +234,8 @@ void Drain(Session& session) {
   }
   options.agent = words.front();
   options.wait = !detach;
+  if (move_volumes)
+    MoveVolumesOff(session, AskAboutDrain(session, options.agent).id, wait);
   if (options.mark_gone)
     options.action = PlanRetirement(session, options.agent, now, leave_volumes);
   if (deactivate) {

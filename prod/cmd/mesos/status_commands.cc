@@ -21,6 +21,7 @@
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "prod/cmd/mesos/cluster_commands.h"
+#include "prod/cmd/mesos/transfer_commands.h"
 
 namespace quorate::prod {
 namespace {
@@ -178,6 +179,7 @@ void ShowStatus(Session& session) {
         session, session.marathon(), "/v2/quorate/balancers", "load balancers",
         parts);
     if (balancers) parts.push_back(cli::BalancersPart(*balancers));
+    AddBackupsPart(session, session.marathon(), parts);
   }
   session.Print(session.json() ? cli::Lines{cli::StatusJson(parts)}
                                : cli::StatusLines(parts));

@@ -12,6 +12,7 @@
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
 #include "prod/cmd/mesos/deployments.h"
+#include "prod/cmd/mesos/transfer_commands.h"
 
 namespace quorate::prod {
 namespace {
@@ -25,6 +26,8 @@ The volumes of a deleted app or pod are kept, by default for a week.
   show APP          shows each volume of an app or a pod, and how full it is
   restore APP       creates a deleted app or pod again, with its data
   delete APP        destroys the kept volumes of a deleted app or pod for good
+  move, backup, restore --backup, transfers, backups, cancel, unschedule
+                    see 'mesos volume move --help'
 
 Of these flags, delete takes the first two, and restore all but the first.
 
@@ -166,6 +169,8 @@ void PurgeVolumes(Session& session, const std::string& id,
 }  // namespace
 
 void RunVolumeCommand(Session& session) {
+  if (IsTransferCommand(session.arguments()))
+    return RunTransferCommand(session);
   ChangeFlags flags(session);
   std::optional<std::string> instance;
   session.AddFlag(&instance, "instance");

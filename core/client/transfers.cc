@@ -1,0 +1,40 @@
+#include "core/client/transfers.h"
+
+namespace quorate::client {
+
+void Transfer::Read(const Field& in) {
+  in.Required("id", id);
+  in.Required("kind", kind);
+  in.Required("volume", volume);
+  in.Optional("companions", companions);
+  in.Required("source", source);
+  in.Required("from", from);
+  in.Required("to", to);
+  in.Required("state", state);
+  in.Required("step", step);
+  in.Required("bytesDone", bytes_done);
+  in.Required("bytesTotal", bytes_total);
+  in.Required("switched", switched);
+  in.Optional("backup", backup);
+  in.Required("error", error);
+}
+
+void VolumeBackups::Read(const Field& in) {
+  in.Required("volume", volume);
+  in.Required("instanceId", instance_id);
+  in.Required("repository", repository);
+  in.Required("everySeconds", every_seconds);
+  in.Required("keep", keep);
+  in.Required("stopsUsers", stops_users);
+  in.Required("overdue", overdue);
+  in.Optional("lastSuccess", last_success);
+  in.Required("lastError", last_error);
+  in.Required("ids", ids);
+}
+
+void TransferList::Read(const Field& in) {
+  in.Required("transfers", transfers);
+  in.Required("backups", backups);
+}
+
+}  // namespace quorate::client

@@ -1,0 +1,61 @@
+// The moves, backups and restores of volumes.
+
+#ifndef QUORATE_CORE_CLIENT_TRANSFERS_H_
+#define QUORATE_CORE_CLIENT_TRANSFERS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/client/decode.h"
+
+namespace quorate::client {
+
+struct Transfer {
+  std::string id;
+  std::string kind;  // "move", "backup", "restore" or "revert".
+  std::string volume;
+  std::vector<std::string> companions;  // The volumes that move with it.
+  std::string source;  // The id of the copy that was current at the start.
+  std::string from;
+  std::string to;
+  std::string state;  // "queued", "running", "succeeded" or "failed".
+  std::string step;
+  int64_t bytes_done = 0;
+  int64_t bytes_total = 0;  // 0 if it is unknown.
+  bool switched = false;
+  std::string backup;
+  std::string error;
+
+  bool ended() const { return state == "succeeded" || state == "failed"; }
+  void Read(const Field& in);
+};
+
+struct VolumeBackups {
+  std::string volume;
+  std::string instance_id;
+  std::string repository;  // Only for administrators.
+  int64_t every_seconds = 0;
+  int64_t keep = 0;
+  bool stops_users = false;
+  bool overdue = false;
+  std::string last_success;
+  std::string last_error;
+  std::vector<std::string> ids;
+
+  void Read(const Field& in);
+};
+
+// /v2/quorate/transfers.
+struct TransferList {
+  static constexpr char kSubject[] = "Marathon's list of transfers";
+
+  std::vector<Transfer> transfers;
+  std::vector<VolumeBackups> backups;
+
+  void Read(const Field& in);
+};
+
+}  // namespace quorate::client
+
+#endif  // QUORATE_CORE_CLIENT_TRANSFERS_H_

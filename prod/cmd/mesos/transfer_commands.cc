@@ -1,0 +1,438 @@
+#include "prod/cmd/mesos/transfer_commands.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/table.h"
+#include "core/client/refusal.h"
+#include "core/client/transfers.h"
+#include "core/marathon/json/object.h"
+#include "core/marathon/spec/id.h"
+
+namespace quorate::prod {
+namespace {
+
+using TransferAnswer = client::Answer<client::TransferList>;
+
+constexpr char kTransferUsage[] =
+    R"(usage: mesos volume move|backup|restore|cancel|unschedule [flags] VOLUME
+       mesos volume transfers|backups [VOLUME]
+
+VOLUME is a named volume, or an app or a pod with persistent volumes. Marathon
+does the work, so it goes on if the command is interrupted.
+
+  move              copies it to another agent while its users run, stops them
+                    for the last changes, verifies, and keeps the source
+  backup            backs it up with restic, and remembers the flags; stops its
+                    users for the last changes, unless --before or --live is set
+  restore           with --backup or --copy: replaces it, and keeps what it had
+  transfers         lists the recent moves, backups and restores
+  backups           lists the schedules, and the backups that are kept
+  cancel            ends its transfers
+  unschedule        ends its scheduled backups
+
+  --to=AGENT        for move and restore; the default is an agent that fits
+  --instance=ID     one instance of an app that has several
+  --all             for move and restore: every instance, one after the other
+  --backup=ID       the backup to restore, or 'latest'
+  --copy=ID         the kept source of an earlier move or restore to return to
+  --force           move although another instance is down, or return to an
+                    incomplete copy
+  --repository=URL  a restic location, or a directory that all agents share
+  --secret=NAME     the secret with the repository's password
+  --password_file=PATH
+                    instead, a file with that password on the agents
+  --secret_env=VARIABLE=SECRET
+                    a variable for restic, such as a key for S3; may be repeated
+  --every=TIME      repeat the backup, such as every 1days
+  --keep=N          keep the last N backups; the default with --every is 7
+  --before=COMMAND  first run this in the app's container, such as a dump
+  --in=NAME         the app or the pod's container for that, if there are several
+  --live            do not stop the users; unsafe for the files of a database
+  --detach          do not wait
+  --wait=TIME       exit with 3 if it takes longer; it goes on
+)";
+
+constexpr io::Duration kTransferPoll = std::chrono::milliseconds(200);
+constexpr io::Duration kTransferLineInterval = std::chrono::seconds(2);
+constexpr io::Duration kTransferOutage = std::chrono::minutes(2);
+
+// The flags that the verbs take, beside --detach and --wait.
+const std::map<std::string, std::set<std::string>>& TransferVerbs() {
+  static const auto* const verbs =
+      new std::map<std::string, std::set<std::string>>{
+          {"move", {"to", "instance", "all", "force"}},
+          {"backup",
+           {"instance", "repository", "secret", "password_file", "secret_env",
+            "every", "keep", "before", "in", "live"}},
+          {"restore",
+           {"to", "instance", "all", "backup", "repository", "secret",
+            "password_file", "secret_env"}},
+          {"revert", {"copy", "force"}},
+          {"transfers", {}},
+          {"backups", {}},
+          {"cancel", {}},
+          {"unschedule", {}}};
+  return *verbs;
+}
+
+struct TransferFlags {
+  void Declare(Session& session) {
+    for (const char* name : {"to", "instance", "backup", "copy", "repository",
+                             "secret", "password_file", "before", "in"})
+      session.AddFlag(&texts[name], name);
+    session.AddListFlag(&secret_env, "secret_env");
+    session.AddFlag(&every, "every");
+    session.AddFlag(&keep, "keep");
+    session.AddFlag(&live, "live");
+    session.AddFlag(&all, "all");
+    session.AddFlag(&force, "force");
+    session.AddFlag(&detach, "detach");
+    session.AddFlag(&wait, "wait");
+    sets_live =
+        std::ranges::any_of(session.arguments(), [](const std::string& each) {
+          return each.starts_with("--live") || each == "--no-live";
+        });
+  }
+
+  std::set<std::string> Given() const {
+    std::map<std::string, bool> set = {{"secret_env", !secret_env.empty()},
+                                       {"every", every.has_value()},
+                                       {"keep", keep.has_value()},
+                                       {"live", sets_live},
+                                       {"all", all},
+                                       {"force", force}};
+    for (const auto& [name, text] : texts) set[name] = text.has_value();
+    std::set<std::string> given;
+    for (const auto& [name, is_set] : set) {
+      if (is_set) given.insert(name);
+    }
+    return given;
+  }
+
+  void WriteSettings(marathon::ObjectWriter& out) {
+    for (const char* key : {"repository", "secret", "before", "in"})
+      out.PutIfSet(key, texts[key]);
+    out.PutIfSet("passwordFile", texts["password_file"])
+        .PutIfSet("secretEnv", secret_env)
+        .PutIfSet("keep", keep);
+    if (every) out.Put("everySeconds", *every / std::chrono::seconds(1));
+    if (sets_live) out.Put("live", live);
+  }
+
+  std::string Body(const std::string& kind) {
+    return marathon::ObjectText([&](marathon::ObjectWriter& out) {
+      out.Put("kind", kind);
+      for (const char* key : {"to", "instance", "backup", "copy"})
+        out.PutIfSet(key, texts[key]);
+      if (all) out.Put("all", true);
+      if (force) out.Put("force", true);
+      if (marathon::ObjectText([&](auto& trial) { WriteSettings(trial); }) ==
+          "{}")
+        return;
+      marathon::ObjectWriter settings = out.Object("settings");
+      WriteSettings(settings);
+    });
+  }
+
+  std::map<std::string, std::optional<std::string>> texts;
+  std::vector<std::string> secret_env;
+  std::optional<io::Duration> every;
+  std::optional<io::Duration> wait;
+  std::optional<int> keep;
+  bool live = false;
+  bool sets_live = false;
+  bool all = false;
+  bool force = false;
+  bool detach = false;
+};
+
+std::string TransfersPath(const std::string& id) {
+  return absl::StrCat("/v2/quorate/transfers",
+                      id == marathon::kRootId ? "" : client::IdPath(id));
+}
+
+std::string TransferProgress(const client::Transfer& transfer) {
+  std::string text = transfer.step;
+  if (transfer.bytes_done == 0 && transfer.bytes_total == 0) return text;
+  absl::StrAppend(&text, ": ", transfer.bytes_done >> 20);
+  if (transfer.bytes_total >= transfer.bytes_done)
+    absl::StrAppend(&text, " of ", transfer.bytes_total >> 20);
+  return text + " MiB";
+}
+
+std::string TransferOutcome(const client::Transfer& t) {
+  std::string text = t.volume;
+  if (!t.companions.empty())
+    absl::StrAppend(&text, " (with ", absl::StrJoin(t.companions, ", "), ")");
+  if (t.switched) {
+    absl::StrAppend(
+        &text, t.backup.empty() ? "" : ", from the backup " + t.backup + ",",
+        " is now on ", t.to, t.error.empty() ? "" : ", but ", t.error,
+        ". Its former data stays on ", t.from,
+        " for a time; 'mesos volume restore ", t.volume, " --copy=", t.source,
+        "' returns to it");
+  } else if (t.error.empty()) {
+    absl::StrAppend(&text, " has the new backup ", t.id);
+  } else {
+    absl::StrAppend(&text, " is unchanged; the ", t.kind, " failed while ",
+                    t.step, ": ", t.error);
+  }
+  return cli::Printable(text);
+}
+
+// Prints progress, and returns the list in which `transfer` has ended.
+TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
+                              std::optional<io::Instant> deadline) {
+  io::Clock& clock = session.environment().clock();
+  io::Instant heard = clock.Now(), printed = heard;
+  for (std::string line;; session.Sleep(kTransferPoll)) {
+    if (deadline && clock.Now() > *deadline)
+      session.Fail("the transfer goes on; see 'mesos volume transfers'",
+                   Session::kFailed);
+    auto answer = session.AskMarathon<client::TransferList>(
+        {.target = TransfersPath(transfer.volume)});
+    if (!answer.ok() && !client::IsDenied(answer.status()) &&
+        clock.Now() - heard < kTransferOutage)
+      continue;
+    TransferAnswer list = session.Check(std::move(answer));
+    heard = clock.Now();
+    const auto found =
+        std::ranges::find(list.transfers, transfer.id, &client::Transfer::id);
+    if (found == list.transfers.end())
+      session.Fail(
+          "Marathon has forgotten the transfer; see 'mesos volume list'");
+    const bool is_due = found->step != transfer.step || line.empty() ||
+                        heard - printed >= kTransferLineInterval;
+    transfer = *found;
+    if (transfer.ended()) return list;
+    if (!is_due || line == TransferProgress(transfer)) continue;
+    line = TransferProgress(transfer);
+    printed = heard;
+    session.Progress(cli::Printable(transfer.volume + ": " + line));
+  }
+}
+
+TransferAnswer StartTransfers(Session& session, const std::string& id,
+                              const std::string& body) {
+  return session.Check(session.AskMarathon<client::TransferList>(
+      {.method = "POST",
+       .target = TransfersPath(id),
+       .headers = {{"Content-Type", "application/json"}},
+       .body = body}));
+}
+
+// Returns the last list, and only if all have succeeded.
+TransferAnswer AwaitTransfers(Session& session,
+                              std::vector<client::Transfer> transfers,
+                              std::optional<io::Instant> deadline) {
+  TransferAnswer last;
+  std::vector<std::string> failures;
+  for (client::Transfer& transfer : transfers) {
+    last = FollowTransfer(session, transfer, deadline);
+    if (transfer.state == "succeeded") {
+      session.Progress(TransferOutcome(transfer));
+    } else {
+      failures.push_back(TransferOutcome(transfer));
+    }
+  }
+  if (!failures.empty())
+    session.Fail(absl::StrJoin(failures, "\n"), Session::kFailed);
+  return last;
+}
+
+std::optional<io::Instant> TransferDeadline(Session& session,
+                                            std::optional<io::Duration> wait) {
+  if (!wait) return std::nullopt;
+  return session.environment().clock().Now() + *wait;
+}
+
+std::vector<std::string> TransferLines(const client::TransferList& list) {
+  if (list.transfers.empty()) return {"There are no transfers."};
+  cli::Table table({{"ID"}, {"KIND"}, {"VOLUME"}, {"FROM"}, {"TO"}, {"STATE"}});
+  for (const client::Transfer& t : list.transfers) {
+    std::vector<std::string> row = {
+        t.id,
+        t.kind,
+        t.volume,
+        t.from,
+        t.to,
+        t.ended() ? absl::StrCat(t.state, t.error.empty() ? "" : ": ", t.error)
+                  : TransferProgress(t)};
+    for (std::string& cell : row) cell = cli::Printable(cell);
+    table.Add(std::move(row));
+  }
+  return table.Lines();
+}
+
+std::string BackupScheduleText(const client::VolumeBackups& backups) {
+  if (backups.every_seconds == 0) return "none";
+  return absl::StrCat(
+      "every ",
+      flags::ValueToText(
+          io::Duration(std::chrono::seconds(backups.every_seconds))),
+      ", keeping ", backups.keep,
+      backups.stops_users ? "; each backup stops its users briefly" : "",
+      backups.overdue ? "; overdue" : "");
+}
+
+std::vector<std::string> VolumeBackupLines(const client::TransferList& list) {
+  if (list.backups.empty()) return {"No backups are known."};
+  std::vector<std::string> lines;
+  const auto add = [&](const char* label, const std::string& text) {
+    if (!text.empty()) lines.push_back(cli::Printable(label + text));
+  };
+  for (const client::VolumeBackups& each : list.backups) {
+    add("", each.volume);
+    add("  instance    ", each.instance_id);
+    add("  repository  ", each.repository);
+    add("  schedule    ", BackupScheduleText(each));
+    add("  last error  ", each.last_error);
+    for (const std::string& id : each.ids) add("  backup      ", id);
+  }
+  return lines;
+}
+
+void RunPlainTransferVerb(Session& session, const std::string& verb,
+                          const std::string& id) {
+  http::Request request{.target = TransfersPath(id)};
+  if (verb == "cancel" || verb == "unschedule") request.method = "DELETE";
+  if (verb == "unschedule")
+    request.target = "/v2/quorate/backup-schedules" + client::IdPath(id);
+  const auto list =
+      session.Check(session.AskMarathon<client::TransferList>(request));
+  session.Show(list.source, verb == "cancel" || verb == "transfers"
+                                ? TransferLines(list)
+                                : VolumeBackupLines(list));
+}
+
+}  // namespace
+
+bool IsTransferCommand(const std::vector<std::string>& arguments) {
+  for (const std::string& word : arguments) {
+    if (word == "list" || word == "show" || word == "delete") return false;
+    if (word == "restore") {
+      return std::ranges::any_of(arguments, [](const std::string& each) {
+        return each.starts_with("--backup") || each.starts_with("--copy") ||
+               each.starts_with("--repository");
+      });
+    }
+    if (TransferVerbs().contains(word)) return true;
+  }
+  return false;
+}
+
+void RunTransferCommand(Session& session) {
+  TransferFlags flags;
+  flags.Declare(session);
+  const std::vector<std::string> words = session.Parse({kTransferUsage, 1, 2});
+  const std::string verb =
+      words[0] == "restore" && flags.texts["copy"] ? "revert" : words[0];
+  if (!TransferVerbs().contains(verb) || words[0] == "revert")
+    session.FailUsage("the verb is unknown");
+  const std::set<std::string>& allowed = TransferVerbs().at(verb);
+  for (const std::string& name : flags.Given()) {
+    if (!allowed.contains(name))
+      session.FailUsage(absl::StrCat("--", name, " does not apply to ",
+                                     verb == "revert" ? "--copy" : verb));
+  }
+  if (flags.detach + flags.wait.has_value() + allowed.empty() > 1)
+    session.FailUsage(
+        "move, backup and restore take either --detach or --wait");
+  if (verb == "restore" && !flags.texts["backup"])
+    session.FailUsage("give --backup=ID or --backup=latest");
+  const std::string id = marathon::ResolveId(words.size() > 1 ? words[1] : "");
+  if (id == marathon::kRootId && verb != "transfers" && verb != "backups")
+    session.FailUsage("VOLUME is missing");
+  if (allowed.empty()) return RunPlainTransferVerb(session, verb, id);
+  const TransferAnswer started = StartTransfers(session, id, flags.Body(verb));
+  if (flags.detach) return session.Show(started.source, TransferLines(started));
+  const TransferAnswer last = AwaitTransfers(
+      session, started.transfers, TransferDeadline(session, flags.wait));
+  if (verb == "backup" &&
+      flags.texts["repository"].value_or("").starts_with("/")) {
+    session.Note(
+        "the repository is a directory of the agent; unless it is a shared "
+        "file system, it is lost with that host");
+  }
+  if (flags.every && !last.backups.empty())
+    session.Progress("schedule: " + BackupScheduleText(last.backups.front()));
+  session.Show(last.source, {});
+}
+
+absl::StatusOr<std::vector<client::VolumeRecord>> VolumesOnAgent(
+    Session& session, const std::string& agent_id) {
+  auto list = session.AskMarathon<client::VolumeList>(
+      {.target = "/v2/quorate/volumes"});
+  if (!list.ok()) return list.status();
+  std::erase_if(list->volumes, [&](const client::VolumeRecord& each) {
+    return each.agent_id != agent_id;
+  });
+  return std::move(list->volumes);
+}
+
+bool IsFormerCopy(const client::VolumeRecord& volume) {
+  return volume.state == "replaced" || volume.state == "incomplete";
+}
+
+void MoveVolumesOff(Session& session, const std::string& agent_id,
+                    std::optional<io::Duration> wait) {
+  const auto deadline = TransferDeadline(session, wait);
+  // One move may take several of them along.
+  while (true) {
+    const auto here = session.Check(VolumesOnAgent(session, agent_id));
+    const auto next = std::ranges::find_if_not(here, IsFormerCopy);
+    if (next == here.end()) return;
+    const bool persistent = next->kind == "persistent";
+    const std::string& id = persistent ? next->app_id : next->name;
+    // An interrupted drain has left its move running.
+    auto list = session.Check(session.AskMarathon<client::TransferList>(
+        {.target = TransfersPath(id)}));
+    std::erase_if(list.transfers, [](const auto& each) {
+      return each.ended() || each.kind != "move";
+    });
+    if (list.transfers.empty()) {
+      TransferFlags flags;
+      if (persistent) flags.texts["instance"] = next->instance_id;
+      list = StartTransfers(session, id, flags.Body("move"));
+    }
+    AwaitTransfers(session, list.transfers, deadline);
+  }
+}
+
+void AddBackupsPart(Session& session, Session::Client& marathon,
+                    std::vector<cli::Part>& parts) {
+  const auto list = client::Decode<client::TransferList>(
+      session.Send(marathon, {.target = "/v2/quorate/transfers"}));
+  // An earlier release has no backups, and a user may lack the right to them.
+  if (absl::IsNotFound(list.status()) || client::IsDenied(list.status()))
+    return;
+  if (!list.ok())
+    return parts.push_back({"backups", cli::Health::kDegraded,
+                            std::string(list.status().message())});
+  int scheduled = 0, overdue = 0;
+  std::vector<std::string> details;
+  for (const client::VolumeBackups& each : list->backups) {
+    if (each.every_seconds == 0) continue;
+    ++scheduled;
+    overdue += each.overdue;
+    if (!each.overdue && each.last_error.empty()) continue;
+    details.push_back(cli::Printable(absl::StrCat(
+        "the backup of ", each.volume,
+        each.overdue ? " is overdue" : " has failed", " (last: ",
+        each.last_success.empty() ? "never" : each.last_success, "): ",
+        each.last_error.empty() ? "see 'mesos volume transfers'"
+                                : each.last_error)));
+  }
+  if (scheduled == 0) return;
+  parts.push_back(
+      {"backups", overdue > 0 ? cli::Health::kDegraded : cli::Health::kHealthy,
+       absl::StrCat(scheduled, " scheduled, ", overdue, " overdue"), details});
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,36 @@
+// The verbs of `mesos volume` that move, back up and restore data.
+
+#ifndef QUORATE_PROD_CMD_MESOS_TRANSFER_COMMANDS_H_
+#define QUORATE_PROD_CMD_MESOS_TRANSFER_COMMANDS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/cli/status/status_view.h"
+#include "core/client/volumes.h"
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+// True if the arguments of `mesos volume` are for RunTransferCommand.
+bool IsTransferCommand(const std::vector<std::string>& arguments);
+void RunTransferCommand(Session& session);
+
+// All copies of volumes that Marathon has on that agent.
+absl::StatusOr<std::vector<client::VolumeRecord>> VolumesOnAgent(
+    Session& session, const std::string& agent_id);
+// True for what a move or a restore has left behind.
+bool IsFormerCopy(const client::VolumeRecord& volume);
+// Moves the agent's volumes to any agents that fit. Exits with kFailed unless
+// all have moved within `wait`.
+void MoveVolumesOff(Session& session, const std::string& agent_id,
+                    std::optional<io::Duration> wait);
+
+// Adds a part to `mesos status` if any backups are scheduled.
+void AddBackupsPart(Session& session, Session::Client& marathon,
+                    std::vector<cli::Part>& parts);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_TRANSFER_COMMANDS_H_
