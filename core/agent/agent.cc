@@ -21,6 +21,7 @@
 #include "core/agent/http/executor_api.h"
 #include "core/agent/http/metrics.h"
 #include "core/agent/http/views.h"
+#include "core/agent/inquiries/inquiries.h"
 #include "core/agent/named_volumes/named_volume_step.h"
 #include "core/agent/named_volumes/volume_service.h"
 #include "core/agent/nested/nested_api.h"
@@ -186,6 +187,9 @@ class Agent::Core final : private Registration::Listener,
   Executors executors_;
   DiskMonitor disk_;
   Operations operations_;
+  Inquiries inquiries_{{environment_, executors_.workload(), operations_,
+                        containerizer_, consoles_, options_.work_dir,
+                        std::bind_front(&Registration::Send, &registration_)}};
   Drain drain_;
   Commands commands_;
   Recovery recovery_;
@@ -567,6 +571,7 @@ void Agent::Core::OnMessage(wire::AgentMessage message) {
   }
   if (message.has_token_update()) return tokens_.Apply(message.token_update());
   if (volumes_.OnMessage(message.framework_message())) return;
+  if (inquiries_.OnMessage(message.framework_message())) return;
   // The registration reconciles the messages that are dropped.
   if (!commands_.Add(std::move(message))) registration_.Reconnect();
 }

@@ -1,0 +1,174 @@
+#include "core/agent/inquiries/inquiries.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/agent/containerizer/persistent_volumes.h"
+#include "core/agent/nested/nested_config.h"
+#include "core/agent/operations/volume_users.h"
+#include "core/volume_protocol/inquiry/channel.h"
+#include "core/volume_protocol/name.h"
+
+namespace quorate::agent {
+namespace {
+
+using volumes::Answer;
+
+constexpr size_t kMaxOutputBytes = 8 << 10;
+constexpr int kMaxLocatedCopies = 256;
+constexpr int kMaxPendingInquiries = 64;
+constexpr io::Duration kAbandonedAfter = std::chrono::minutes(1);
+
+Answer ErrorAnswer(absl::string_view error) {
+  Answer answer;
+  answer.set_error(std::string(error));
+  return answer;
+}
+
+// The task may have replaced the file with a link.
+Answer ReadEndOfOutput(io::Disk& disk, const std::string& sandbox) {
+  const auto directory = disk.RealPath(sandbox);
+  if (!directory.ok()) return ErrorAnswer(directory.status().message());
+  const auto file = disk.OpenReal(*directory + "/stdout");
+  const auto size = file.ok() ? (*file)->Size() : file.status();
+  if (!size.ok()) return ErrorAnswer(size.status().message());
+  Answer answer;
+  const absl::Status read =
+      (*file)->ReadAt(*size - std::min(*size, kMaxOutputBytes), kMaxOutputBytes,
+                      answer.mutable_output());
+  return read.ok() ? answer : ErrorAnswer(read.message());
+}
+
+// Empty if the agent does not remember the task.
+std::string SandboxOfTask(const Workload& workload,
+                          const std::string& framework_id,
+                          const std::string& task_id) {
+  const Framework* framework = workload.FindFramework(framework_id);
+  for (const auto& each : workload.completed()) {
+    if (framework == nullptr && each->id() == framework_id)
+      framework = each.get();
+  }
+  if (framework == nullptr) return "";
+  for (const auto& [id, executor] : framework->executors) {
+    if (executor->HasHad(task_id)) return executor->sandbox;
+  }
+  for (const auto& executor : framework->completed) {
+    if (executor->HasHad(task_id)) return executor->sandbox;
+  }
+  return "";
+}
+
+std::string ContainerOfTask(const Workload::Place& place) {
+  if (place.task == nullptr || place.task->state != mesos::v1::TASK_RUNNING)
+    return "";
+  if (place.executor->in_agent || place.task->statuses.empty())
+    return place.executor->run->container_id;
+  return FlattenId(
+             place.task->statuses.back()->container_status().container_id())
+      .value_or("");
+}
+
+}  // namespace
+
+bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
+  volumes::Question question;
+  if (message.executor_id().value() != volumes::kInquiryChannel ||
+      !question.ParseFromString(message.data())) {
+    return false;
+  }
+  const std::string& framework_id = message.framework_id().value();
+  const Reply reply = [this, framework_id, id = question.id()](Answer answer) {
+    answer.set_id(id);
+    wire::AgentMessage envelope;
+    wire::FrameworkMessage& out = *envelope.mutable_executor_message();
+    out.mutable_framework_id()->set_value(framework_id);
+    out.mutable_executor_id()->set_value(std::string(volumes::kInquiryChannel));
+    out.set_data(answer.SerializeAsString());
+    context_.send(envelope);
+  };
+  if (question.has_command()) {
+    reply(Run(framework_id, question));
+  } else if (question.has_task_id()) {
+    ReadOutput(framework_id, question.task_id(), reply);
+  } else {
+    reply(Locate(question));
+  }
+  return true;
+}
+
+Answer Inquiries::Locate(const volumes::Question& question) const {
+  Answer answer;
+  for (const std::string& id : question.copy_ids()) {
+    if (!volumes::IsCopyId(id) || answer.volumes_size() >= kMaxLocatedCopies)
+      return ErrorAnswer("the copies are too many, or misnamed");
+    answer.add_volumes()->set_directory(
+        volumes::DataDirectory(context_.work_dir, id));
+  }
+  Resources::Protos all;
+  context_.operations.total().ToProto(&all);
+  for (const std::string& id : question.persistence_ids()) {
+    const auto found = std::ranges::find_if(all, [&](const auto& each) {
+      return IsPersistentVolume(each) && each.disk().persistence().id() == id &&
+             (each.reservations().empty()
+                  ? each.role()
+                  : each.reservations().rbegin()->role()) == question.role();
+    });
+    if (found == all.end() || answer.volumes_size() > all.size())
+      return ErrorAnswer("the agent has no volume " + id);
+    Answer::Volume& volume = *answer.add_volumes();
+    volume.set_directory(VolumeDirectory(context_.work_dir, *found));
+    volume.set_container_path(found->disk().volume().container_path());
+    volume.set_in_use(FindVolumeUser(context_.workload, *found) != nullptr);
+  }
+  return answer;
+}
+
+Answer Inquiries::Run(const std::string& framework_id,
+                      const volumes::Question& question) {
+  const std::string key = framework_id + "/" + question.id();
+  if (!commands_.contains(key)) {
+    if (commands_.size() >= kMaxPendingInquiries)
+      return ErrorAnswer("the agent runs too many such commands");
+    const auto place =
+        context_.workload.FindTask(framework_id, question.task_id());
+    const std::string container = ContainerOfTask(place);
+    const Launch* parent = context_.containerizer.Find(container);
+    if (parent == nullptr) return ErrorAnswer("the task does not run");
+    NestedRequest request{
+        .id = container + ".check-" + context_.environment.random().Uuid(),
+        .session = true};
+    request.call.mutable_command()->set_value(question.command());
+    Command& added = commands_[key];
+    added.probe = NewCheckProbe(
+        context_.environment, context_.containerizer, context_.consoles,
+        MakeNestedConfig(request, *parent, *place.executor, /*agent_ip=*/""),
+        [&added](const executor::ProbeResult& result) {
+          added.answer.set_exit_code(result.code.value_or(-1));
+          added.answer.set_output(result.output + result.error);
+          added.probe.reset();
+        });
+  }
+  Command& command = commands_.at(key);
+  command.abandoned = context_.environment.clock().RunAfter(
+      kAbandonedAfter, [this, key] { commands_.erase(commands_.find(key)); });
+  return command.answer;
+}
+
+void Inquiries::ReadOutput(const std::string& framework_id,
+                           const std::string& task_id, const Reply& reply) {
+  const std::string sandbox =
+      SandboxOfTask(context_.workload, framework_id, task_id);
+  if (sandbox.empty())
+    return reply(ErrorAnswer("the agent has not got the task"));
+  if (reads_ >= kMaxPendingInquiries)
+    return reply(ErrorAnswer("the agent's disk is slow"));
+  ++reads_;
+  queue_.Run(
+      [sandbox](io::Disk& disk) { return ReadEndOfOutput(disk, sandbox); },
+      [this, reply](Answer answer) {
+        --reads_;
+        reply(std::move(answer));
+      });
+}
+
+}  // namespace quorate::agent
