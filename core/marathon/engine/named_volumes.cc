@@ -227,7 +227,9 @@ void NamedVolumes::Poll() {
 std::set<std::string> NamedVolumes::Missing() const {
   std::set<std::string> ids;
   for (const auto& [id, copy] : context_.state.volume_copies) {
-    if (copy.created && (!copy.report || copy.report->revision == 0))
+    if (copy.created && (!copy.report || copy.report->revision == 0 ||
+                         (copy.goal == CopyGoal::kSpare && WasCurrent(copy) &&
+                          !context_.state.FindVolume(copy.name))))
       ids.insert(id);
   }
   return ids;
@@ -296,7 +298,10 @@ void NamedVolumes::Learn(VolumeCopy& copy, const volumes::Copy& reported) {
   copy.goal = destroyed ? CopyGoal::kDestroy : CopyGoal::kSpare;
   if (destroyed || reported.state() == volumes::Copy::SPARE) return;
   if (VolumeCopy* other = Current(copy.name)) {
-    if (other->revision >= copy.revision) return;
+    // At other times, no agent can draw an app to itself by such a claim.
+    if (other->revision >= copy.revision ||
+        !context_.state.unrecorded.searching)
+      return;
     other->goal = CopyGoal::kSpare;
     Change(*other);
   }

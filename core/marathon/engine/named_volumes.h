@@ -75,7 +75,8 @@ class NamedVolumes {
 
   void OnSubscribed();
   void OnReport(const AgentPtr& agent, const volumes::Report& report);
-  // The ids of the copies whose agents do not answer, or do not have them.
+  // The ids of the copies whose agents do not answer, or do not have them, and
+  // of those whose successor is unknown.
   std::set<std::string> Missing() const;
   // It runs at each poll while there are any.
   void set_on_missing(std::function<void()> callback) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/marathon/spec/named_mounts.h"
+
 namespace quorate::marathon {
 namespace {
 
@@ -89,7 +91,9 @@ std::vector<std::string> PortNames(const RunSpec& spec) {
 }
 
 std::string LaunchObstacle(const RunSpec& spec) {
-  if (HasVolume(spec, VolumeSpec::Kind::kExternal)) {
+  if (std::ranges::any_of(VolumesOf(spec), [](const VolumeSpec& volume) {
+        return volume.external && !IsNamed(volume);
+      })) {
     return "external volumes need a volume driver, which the agents do not "
            "support; mount the storage on the agents and use a host volume "
            "instead";
