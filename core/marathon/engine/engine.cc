@@ -25,6 +25,7 @@
 #include "core/marathon/engine/stranded.h"
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/tracker.h"
+#include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volume_survey.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/storage/load.h"
@@ -84,10 +85,12 @@ class Engine::Core final : public scheduler::Scheduler {
 
   void Start() {
     launcher.set_named_volumes(&named_volumes);
+    launcher.set_transfers(&transfers);
     supervisor.PublishTo(network);
     tracker.Recover();
     reservations.Recover();
     deployer.Recover();
+    transfers.Recover();
     for (const auto& [id, workload] : state->workloads) context.Touch(workload);
     // The record carries the format of the store, so it is written first.
     journal.SaveFrameworkId(state->framework_id);
@@ -138,6 +141,8 @@ class Engine::Core final : public scheduler::Scheduler {
   Reservations reservations;
   NamedVolumes named_volumes{context, calls, demand, tracker};
   VolumeSurvey volume_survey{context, calls, demand, named_volumes};
+  Transfers transfers{{context, calls, killer, demand, tracker, reservations,
+                       named_volumes, environment_.random()}};
   StrandedResidents stranded;
   Maintenance maintenance;
   Launcher launcher;
@@ -173,7 +178,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
 }
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
-  if (volume_survey.OnEvent(event)) return;
+  if (transfers.OnEvent(event) || volume_survey.OnEvent(event)) return;
   if (event.has_offers()) {
     bool returned = false;
     for (const mesos::v1::Offer& offer : event.offers().offers()) {
@@ -242,6 +247,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
   auto core =
       std::make_unique<Core>(environment, store, master, std::move(options),
                              std::move(state), std::move(abdicate));
+  RETURN_IF_ERROR(core->transfers.Load(store.state()));
   core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
 }
@@ -387,6 +393,8 @@ std::string Engine::WaitReason(const Workload& workload) const {
 }
 
 NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
+
+Transfers& Engine::transfers() { return core_->transfers; }
 
 NamedVolumes& Engine::named_volumes() { return core_->named_volumes; }
 

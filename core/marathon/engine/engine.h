@@ -42,6 +42,7 @@ namespace quorate::marathon {
 struct Adoption;
 class NameServers;
 class NamedVolumes;
+class Transfers;
 class VolumeSurvey;
 
 struct Submitted {
@@ -146,6 +147,7 @@ class Engine {
   NameServers& name_servers();
   NamedVolumes& named_volumes();
   VolumeSurvey& volume_survey();
+  Transfers& transfers();
 
   // Events are built only while there is an observer. Null removes it.
   void SetObserver(Observer observer);

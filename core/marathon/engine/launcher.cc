@@ -9,6 +9,7 @@
 
 #include "core/marathon/engine/named_volumes.h"
 #include "core/marathon/engine/pinned_images.h"
+#include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/health/monitor.h"
 #include "core/marathon/spec/id.h"
@@ -129,6 +130,8 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
         .position = slots.size()}));
     latest_[offer.agent_id().value()] = slots.back();
     reservations_.OnOffer(slot.offer, slot.operations());
+    if (transfers_)
+      transfers_->OnOffer(slot, {context_.clock.WallNow(), home_region_});
     RoleOffers& of_role = by_role[slot.role()];
     of_role.pool.Put(slot);
     if (!slot.offer.reserved().empty())

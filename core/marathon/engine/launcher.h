@@ -29,6 +29,8 @@ namespace quorate::marathon {
 
 class NamedVolumes;
 
+class Transfers;
+
 class Launcher {
  public:
   Launcher(Context& context, CallQueue& calls, OfferDemand& demand,
@@ -41,6 +43,8 @@ class Launcher {
 
   // Required before an app with a named volume is launched.
   void set_named_volumes(NamedVolumes* volumes) { named_volumes_ = volumes; }
+  // They see each offer before the queue does.
+  void set_transfers(Transfers* transfers) { transfers_ = transfers; }
   void SetHomeRegion(const std::string& region) { home_region_ = region; }
   void OnOffers(const mesos::v1::scheduler::Event::Offers& offers);
 
@@ -111,6 +115,7 @@ class Launcher {
   Tracker& tracker_;
   Reservations& reservations_;
   NamedVolumes* named_volumes_ = nullptr;
+  Transfers* transfers_ = nullptr;
   std::string home_region_;
   std::map<std::string, Candidate> candidates_;  // By id.
   // The order of service. A candidate that has launched goes to the end.

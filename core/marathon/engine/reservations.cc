@@ -197,7 +197,7 @@ bool Reservations::IsWaiting(const Workload& workload,
   const auto it = context_.state.reservations.find(id);
   return it != context_.state.reservations.end() &&
          it->second.spec_id == workload.id && it->second.goal == Goal::kRun &&
-         InstanceOn(it->second) == nullptr &&
+         InstanceOn(it->second) == nullptr && it->second.hold.empty() &&
          !Mutated(Bug::kMarathonLeavesVolume);
 }
 

@@ -64,6 +64,7 @@ class Reservations {
   // the spread of its reservations, which the next one must fit.
   std::optional<Spread> SpreadForAnother(const Workload& workload) const;
   Resizer& resizer() { return resizer_; }
+  Retention& retention() { return retention_; }
   // Records a launch, and the reservation if it is new. Returns the
   // incarnation.
   int OnLaunch(const RunSpec& spec, const std::string& id,

@@ -30,6 +30,8 @@ const Instance* UserOf(const State& state, const Reservation& reservation) {
 
 absl::string_view VolumeStateOf(const State& state,
                                 const Reservation& reservation) {
+  if (reservation.copy == Reservation::Copy::kIncomplete) return "incomplete";
+  if (reservation.copy == Reservation::Copy::kReplaced) return "replaced";
   if (reservation.retained()) return "kept";
   if (const Instance* user = UserOf(state, reservation)) {
     return user->unreachable_since ? "unreachable" : "in-use";

@@ -51,6 +51,14 @@ struct Reservation {
   // An operator has marked its agent as gone. The host may still return.
   bool agent_gone = false;
 
+  // A move or a restore gives the data a new reservation. Only the current one
+  // counts as its app's. The numbers are stored.
+  enum class Copy : uint8_t { kCurrent = 0, kIncomplete = 1, kReplaced = 2 };
+  Copy copy = Copy::kCurrent;
+  std::string origin;  // The first reservation of its data, if that is another.
+  std::string hold;    // Why no task may start on it now. Not stored.
+
+  const std::string& series() const { return origin.empty() ? id : origin; }
   bool retained() const { return expires_at.has_value(); }
   // True while its agent belongs to another cluster, and so has no id.
   bool away() const { return agent->id.empty(); }

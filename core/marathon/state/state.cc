@@ -19,6 +19,7 @@ std::vector<const Reservation*> FindReservations(const State& state,
   for (auto it = state.reservations.lower_bound(prefix);
        it != state.reservations.end() && it->first.starts_with(prefix); ++it) {
     if (it->second.spec_id == id && it->second.retained() == retained &&
+        it->second.copy == Reservation::Copy::kCurrent &&
         it->second.goal != Reservation::Goal::kRelease) {
       found.push_back(&it->second);
     }

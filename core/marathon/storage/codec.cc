@@ -300,6 +300,9 @@ std::string EncodeReservation(const Reservation& reservation) {
   if (reservation.spare) record.set_spare(true);
   if (reservation.resized) record.set_resized(true);
   if (reservation.agent_gone) record.set_agent_gone(true);
+  if (reservation.copy != Reservation::Copy::kCurrent)
+    record.set_copy(static_cast<uint32_t>(reservation.copy));
+  if (!reservation.origin.empty()) record.set_origin(reservation.origin);
   if (reservation.expires_at) {
     record.set_expires_at(Nanos(*reservation.expires_at));
     record.set_definition(EncodeSpec(*reservation.spec));
@@ -321,6 +324,7 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
   // A default for one of these would have the volumes destroyed.
   if (!record.ParseFromString(bytes) || !record.has_spec_id() ||
       !record.has_shape() || !record.has_has_data() ||
+      record.copy() > static_cast<uint32_t>(Reservation::Copy::kReplaced) ||
       record.goal() > static_cast<uint32_t>(Goal::kRelease)) {
     return Malformed();
   }
@@ -341,7 +345,9 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
       .volume_ids = ids.empty() ? nullptr : std::make_shared<VolumeIds>(ids),
       .spare = record.spare(),
       .resized = record.resized(),
-      .agent_gone = record.agent_gone()};
+      .agent_gone = record.agent_gone(),
+      .copy = static_cast<Reservation::Copy>(record.copy()),
+      .origin = record.origin()};
   if (record.has_expires_at()) {
     const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(record.definition());
     if (!spec.ok()) return spec.status();

@@ -54,6 +54,9 @@ class Journal {
   void Delete(const DeploymentPlan& plan);
   void Save(const DeploymentOutcome& outcome);
   void Delete(const DeploymentOutcome& outcome);
+  // For the records that State does not hold.
+  void Put(std::string key, std::string value);
+  void Erase(std::string key);
 
   // Runs `effect` when all writes up to the end of this turn are durable.
   // Effects run in the order of the calls, and never inside one.
@@ -72,8 +75,6 @@ class Journal {
  private:
   using Effects = std::vector<std::function<void()>>;
 
-  void Put(std::string key, std::string value);
-  void Erase(std::string key);
   void Commit();
   void OnDurable();
 

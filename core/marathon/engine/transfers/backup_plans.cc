@@ -1,0 +1,108 @@
+#include "core/marathon/engine/transfers/backup_plans.h"
+
+#include <algorithm>
+
+namespace quorate::marathon {
+namespace {
+
+using SeriesHistory = records::BackupPlan::Series;
+
+constexpr absl::string_view kBackupsKey = "backups:";
+// Each attempt may stop the app, so a period has few of them.
+constexpr int kBackupAttemptsPerPeriod = 4;
+
+}  // namespace
+
+absl::Status BackupPlans::Load(const store::State& stored) {
+  for (const auto& [key, bytes] : store::WithPrefix(stored, kBackupsKey)) {
+    if (!plans_[key.substr(kBackupsKey.size())].ParseFromString(bytes))
+      return absl::DataLossError("cannot load Marathon's record '" + key + "'");
+  }
+  return absl::OkStatus();
+}
+
+const records::BackupPlan& BackupPlans::Of(const std::string& volume) const {
+  const auto it = plans_.find(volume);
+  return it == plans_.end() ? records::BackupPlan::default_instance()
+                            : it->second;
+}
+
+const SeriesHistory& BackupPlans::HistoryOf(const std::string& volume,
+                                            const std::string& series) const {
+  const auto& all = Of(volume).series();
+  const auto it = std::ranges::find(all, series, &SeriesHistory::id);
+  return it == all.end() ? SeriesHistory::default_instance() : *it;
+}
+
+bool BackupPlans::IsDue(const std::string& volume,
+                        const VolumeSeries& series) const {
+  const records::BackupPlan& plan = Of(volume);
+  const int64_t every = plan.settings().every_seconds();
+  if (every == 0 || series.deleted || !series.has_data) return false;
+  const int64_t now = context_.WallSeconds();
+  const int64_t period_began =
+      now - std::max<int64_t>(now - plan.since(), 0) % every;
+  const SeriesHistory& history = HistoryOf(volume, series.id);
+  return history.last_success() < period_began &&
+         now - history.last_failure() >= every / kBackupAttemptsPerPeriod;
+}
+
+bool BackupPlans::IsOverdue(const std::string& volume,
+                            const VolumeSeries& series) const {
+  const records::BackupPlan& plan = Of(volume);
+  const int64_t every = plan.settings().every_seconds();
+  const SeriesHistory& history = HistoryOf(volume, series.id);
+  const int64_t last =
+      history.has_last_success()
+          ? history.last_success()
+          : std::max(plan.since(), EpochSeconds(series.created_at));
+  return every > 0 && !series.deleted &&
+         context_.WallSeconds() - last > every + every / 2;
+}
+
+void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
+  const bool succeeded = backup.state() == records::Transfer::SUCCEEDED;
+  if (!succeeded && !backup.scheduled()) return;
+  records::BackupPlan& plan = plans_[backup.volume()];
+  if (!backup.scheduled()) {
+    if (plan.settings().repository() != backup.settings().repository())
+      plan.clear_series();
+    if (plan.settings().every_seconds() != backup.settings().every_seconds())
+      plan.set_since(backup.started_at());
+    *plan.mutable_settings() = backup.settings();
+  }
+  auto& all = *plan.mutable_series();
+  const auto existing = SeriesOf(context_.engine.state, backup.volume());
+  for (auto it = all.begin(); it != all.end();) {
+    it = std::ranges::count(existing, it->id(), &VolumeSeries::id) > 0
+             ? it + 1
+             : all.erase(it);
+  }
+  const auto known =
+      std::ranges::find(all, backup.series(), &SeriesHistory::id);
+  SeriesHistory& history = known == all.end() ? *all.Add() : *known;
+  history.set_id(backup.series());
+  history.set_last_error(backup.error());
+  if (succeeded) {
+    history.set_last_success(backup.finished_at());
+    history.set_original_layout(backup.original_layout());
+    *history.mutable_backups() = backup.kept_backups();
+  } else {
+    history.set_last_failure(backup.finished_at());
+  }
+  Save(backup.volume());
+}
+
+bool BackupPlans::Unschedule(const std::string& volume) {
+  if (Of(volume).settings().every_seconds() == 0) return false;
+  plans_.at(volume).mutable_settings()->clear_every_seconds();
+  Save(volume);
+  return true;
+}
+
+void BackupPlans::Save(const std::string& volume) {
+  context_.engine.journal.Put(std::string(kBackupsKey) + volume,
+                              plans_.at(volume).SerializeAsString());
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,52 @@
+#include "core/marathon/engine/transfers/inquiry.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/scheduler/call_queue.h"
+#include "core/volume_protocol/inquiry/channel.h"
+
+namespace quorate::marathon {
+
+Inquiry::Inquiry(const TransferContext& context, AgentPtr agent,
+                 volumes::Question question)
+    : context_(context),
+      agent_(std::move(agent)),
+      question_(std::move(question)),
+      heard_at_(context.Now()),
+      next_question_(heard_at_) {
+  question_.set_id(context.engine.random.Uuid());
+}
+
+absl::Status Inquiry::Poll() {
+  const io::Instant now = context_.Now();
+  if (now - heard_at_ > kPatience) {
+    return absl::UnavailableError(
+        absl::StrCat("on ", agent_->hostname, ", ",
+                     refused() ? refusal_
+                               : "the agent does not answer; start it, or "
+                                 "upgrade it if it is older than Marathon"));
+  }
+  if (now < next_question_) return absl::OkStatus();
+  next_question_ = now + kInterval;
+  mesos::v1::scheduler::Call call;
+  call.set_type(call.MESSAGE);
+  auto& message = *call.mutable_message();
+  message.mutable_agent_id()->set_value(agent_->id);
+  message.mutable_executor_id()->set_value(
+      std::string(volumes::kInquiryChannel));
+  message.set_data(question_.SerializeAsString());
+  context_.calls.Send(std::move(call));
+  return absl::OkStatus();
+}
+
+void Inquiry::OnAnswer(const std::string& agent_id,
+                       const volumes::Answer& answer) {
+  if (answer.id() != question_.id() || agent_id != agent_->id) return;
+  refusal_ = answer.error();
+  if (refused()) return;
+  answer_ = answer;
+  heard_at_ = context_.Now();
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,46 @@
+// A question to an agent, which is repeated for as long as it is polled.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_INQUIRY_H_
+#define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_INQUIRY_H_
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/marathon/engine/transfers/transfer_context.h"
+#include "core/volume_protocol/inquiry/inquiry.pb.h"
+
+namespace quorate::marathon {
+
+class Inquiry {
+ public:
+  static constexpr io::Duration kInterval = std::chrono::milliseconds(500);
+  static constexpr io::Duration kPatience = std::chrono::seconds(45);
+
+  Inquiry(const TransferContext& context, AgentPtr agent,
+          volumes::Question question);
+
+  // Fails when there has been no answer without an error for kPatience.
+  absl::Status Poll();
+  // Ignores the answers to other inquiries, and those of other agents.
+  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
+  // The latest answer without an error, or null.
+  const volumes::Answer* answer() const {
+    return answer_ ? &*answer_ : nullptr;
+  }
+  bool refused() const { return !refusal_.empty(); }
+
+ private:
+  const TransferContext& context_;
+  const AgentPtr agent_;
+  volumes::Question question_;
+  std::optional<volumes::Answer> answer_;
+  std::string refusal_;
+  io::Instant heard_at_;
+  io::Instant next_question_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_INQUIRY_H_

@@ -1,0 +1,178 @@
+// A named volume, and those that move with it. The id of a new copy lists one
+// copy of each.
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "core/marathon/engine/named_volumes.h"
+#include "core/marathon/engine/transfers/movable_volume.h"
+#include "core/marathon/engine/volume_placement.h"
+#include "core/marathon/spec/named_mounts.h"
+
+namespace quorate::marathon {
+namespace {
+
+class MovableNamedVolume final : public MovableVolume {
+ public:
+  MovableNamedVolume(const TransferContext& context,
+                     std::vector<std::string> names)
+      : context_(context),
+        state_(context.engine.state),
+        names_(std::move(names)) {}
+
+  AgentPtr AgentOf(const std::string& copy) const override {
+    AgentPtr agent;
+    for (const std::string& id : PartsOf(copy)) {
+      const auto it = state_.volume_copies.find(id);
+      if (it == state_.volume_copies.end() ||
+          it->second.goal == VolumeCopy::Goal::kDestroy)
+        return nullptr;
+      agent = it->second.agent;
+    }
+    return agent;
+  }
+  std::string Role() const override {
+    const VolumeSharers sharers(state_, names_);
+    return sharers.specs().empty() ? context_.engine.options.mesos_role
+                                   : sharers.specs().front()->role;
+  }
+  std::vector<std::string> Names() const override { return names_; }
+  volumes::Question WhereIs(const std::string& copy) const override {
+    volumes::Question question;
+    for (const std::string& id : PartsOf(copy)) question.add_copy_ids(id);
+    return question;
+  }
+
+  absl::StatusOr<std::string> AddCopy(OfferSlot& slot,
+                                      const MatchContext& match,
+                                      bool) override {
+    const AgentPtr& agent = slot.offer.agent();
+    for (const std::string& name : CompanionsOf(state_, names_.front())) {
+      const VolumeCopy& other = *state_.FindVolume(name);
+      if (std::ranges::count(names_, name) == 0 && other.report &&
+          other.agent->id != agent->id) {
+        return absl::FailedPreconditionError(absl::StrCat(
+            "its users also need ", name, " on ", other.agent->hostname));
+      }
+    }
+    const VolumeCopy& source = *state_.FindVolume(names_.front());
+    for (const Workload* user : Workloads()) {
+      if (source.report && agent->id != source.agent->id &&
+          HasPersistentVolumes(*user->active))
+        return absl::FailedPreconditionError(user->id +
+                                             " also has a persistent volume");
+    }
+    if (agent->id != source.agent->id &&
+        !VolumeSharers(state_, names_).Fit(slot.offer, match)) {
+      return absl::FailedPreconditionError(
+          "its users lack room, or their constraints exclude it");
+    }
+    std::vector<std::string> ids;
+    ids.reserve(names_.size());
+    for (const std::string& name : names_)
+      ids.push_back(context_.named.AddCopy(name, agent));
+    return absl::StrJoin(ids, ",");
+  }
+  bool MayExist(const std::string& copy) const override {
+    return std::ranges::all_of(PartsOf(copy), [this](const auto& id) {
+      return state_.volume_copies.at(id).settled();
+    });
+  }
+
+  std::vector<const Instance*> Users() const override {
+    std::vector<const Instance*> users;
+    for (const Workload* workload : Workloads()) {
+      for (const auto& [id, instance] : workload->instances.all())
+        users.push_back(&instance);
+    }
+    return users;
+  }
+  bool IsServing() const override {
+    // Volumes are restored one by one, and their users start after the last.
+    for (const std::string& name : CompanionsOf(state_, names_.front())) {
+      if (state_.FindVolume(name)->agent->id !=
+          state_.FindVolume(names_.front())->agent->id)
+        return true;
+    }
+    return std::ranges::all_of(Workloads(), [](const Workload* each) {
+      return each->instances.Count(Availability::kAvailable) >=
+             each->active->instances;
+    });
+  }
+  bool CoversForAnother() const override { return false; }
+
+  void Hold(const std::string& reason) override {
+    for (const std::string& name : names_) context_.named.Hold(name, reason);
+  }
+  bool SeemsQuiet() const override {
+    return std::ranges::all_of(names_, [this](const auto& name) {
+      return context_.named.IsQuiet(name);
+    });
+  }
+  void Release() override {
+    for (const std::string& name : names_) context_.named.Release(name);
+  }
+  void Switch(const std::string& copy) override {
+    for (const std::string& id : PartsOf(copy)) context_.named.Switch(id);
+  }
+  void Destroy(const std::string& copy) override {
+    for (const absl::string_view id : absl::StrSplit(copy, ','))
+      context_.named.Destroy(std::string(id));
+  }
+  void Retain(const std::string& copy) override {
+    for (const std::string& id : PartsOf(copy)) context_.named.Keep(id);
+  }
+
+ private:
+  // The current copy of the first volume stands for those of all.
+  std::vector<std::string> PartsOf(const std::string& copy) const {
+    std::vector<std::string> current;
+    for (const std::string& name : names_) {
+      const VolumeCopy* found = state_.FindVolume(name);
+      current.push_back(found ? found->id : "");
+    }
+    if (copy == current.front()) return current;
+    return absl::StrSplit(copy, ',');
+  }
+
+  std::vector<const Workload*> Workloads() const {
+    std::vector<const Workload*> found;
+    for (const auto& [id, workload] : state_.workloads) {
+      const RunSpecPtr& spec = workload.active;
+      if (spec && std::ranges::any_of(names_, [&](const auto& name) {
+            return UsesVolume(*spec, name);
+          }))
+        found.push_back(&workload);
+    }
+    return found;
+  }
+
+  const TransferContext& context_;
+  const State& state_;
+  const std::vector<std::string> names_;
+};
+
+}  // namespace
+
+std::set<std::string> CompanionsOf(const State& state,
+                                   const std::string& name) {
+  std::set<std::string> names;
+  const VolumeSharers sharers(state, {name});
+  for (const RunSpecPtr& spec : sharers.specs()) {
+    for (const std::string& other : NamedVolumesOf(*spec)) {
+      if (other != name && state.FindVolume(other)) names.insert(other);
+    }
+  }
+  return names;
+}
+
+std::unique_ptr<MovableVolume> NewMovableNamedVolume(
+    const TransferContext& context, std::vector<std::string> names) {
+  return std::make_unique<MovableNamedVolume>(context, std::move(names));
+}
+
+}  // namespace quorate::marathon

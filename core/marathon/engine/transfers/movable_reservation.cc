@@ -1,0 +1,233 @@
+// The persistent volumes of one instance. Each copy is a reservation.
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/marathon/engine/reservations.h"
+#include "core/marathon/engine/tracker.h"
+#include "core/marathon/engine/transfers/movable_volume.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/tasks/ids.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon {
+namespace {
+
+Matcher MatcherFor(RunSpecPtr spec, const EngineOptions& options) {
+  return Matcher(std::move(spec), {.default_accepted_roles =
+                                       options.default_accepted_resource_roles,
+                                   .reserve_gpu_agents = options.gpu_resources,
+                                   .draining_time = options.draining_time});
+}
+
+absl::Status RejectionsToStatus(const std::string& spec_id,
+                                const Rejections& reasons) {
+  if (reasons.none()) return absl::OkStatus();
+  std::string text;
+  for (size_t i = 0; i < kRejections; ++i) {
+    if (reasons[i])
+      absl::StrAppend(&text, text.empty() ? "" : ", ",
+                      RejectionName(static_cast<Rejection>(i)));
+  }
+  return absl::FailedPreconditionError(absl::StrCat(text, " for ", spec_id));
+}
+
+class MovableReservation final : public MovableVolume {
+ public:
+  MovableReservation(const TransferContext& context, std::string id)
+      : context_(context), id_(std::move(id)) {}
+
+  AgentPtr AgentOf(const std::string& copy) const override {
+    const Reservation* found = Find(copy);
+    return found ? found->agent : nullptr;
+  }
+  std::string Role() const override { return current().role; }
+
+  std::vector<std::string> Names() const override {
+    std::vector<std::string> names;
+    for (const VolumeSpec* volume : Volumes())
+      names.push_back(NameOfVolume(volume));
+    return names;
+  }
+
+  volumes::Question WhereIs(const std::string& copy) const override {
+    volumes::Question question;
+    question.set_role(Role());
+    for (const VolumeSpec* volume : Volumes()) {
+      question.add_persistence_ids(
+          VolumeId(copy, *volume, Find(copy)->volume_ids.get()));
+    }
+    return question;
+  }
+
+  absl::StatusOr<std::string> AddCopy(OfferSlot& slot,
+                                      const MatchContext& match,
+                                      bool original_layout) override {
+    const RunSpec& spec = *current().spec;
+    absl::StatusOr<Allocation> taken = Take(slot.offer, match);
+    if (!taken.ok()) return taken.status();
+    Context& engine = context_.engine;
+    const std::string id = InstanceId(spec.id, engine.random.Uuid());
+    BuildReserve(spec, id,
+                 {.framework_id = engine.state.framework_id,
+                  .principal = engine.options.principal},
+                 *taken, slot.operations());
+    ++slot.launches;  // The reservation is to be offered at once.
+    if (original_layout) {
+      auto created = slot.operations()
+                         ->rbegin()
+                         ->mutable_create()
+                         ->mutable_volumes()
+                         ->begin();
+      for (const VolumeSpec* volume : PersistentVolumesOf(spec)) {
+        (created++)->mutable_disk()->mutable_volume()->set_container_path(
+            NameOfVolume(volume));
+      }
+    }
+    Reservation& copy = engine.state.reservations[id];
+    copy = {.id = id,
+            .spec_id = spec.id,
+            .role = spec.role,
+            .shape = ReservationShape(spec),
+            .agent = slot.offer.agent(),
+            .created_at = current().created_at,
+            .goal = Reservation::Goal::kKeep,
+            .incarnation = 1,
+            .has_data = true,
+            .spec = current().spec,
+            .spare = true,
+            .resized = taken->tasks.empty(),
+            .copy = Reservation::Copy::kIncomplete,
+            .origin = current().series()};
+    engine.journal.Save(copy);
+    return id;
+  }
+  bool MayExist(const std::string&) const override { return true; }
+
+  std::vector<const Instance*> Users() const override {
+    const Instance* user = UserOf(current());
+    if (user == nullptr) return {};
+    return {user};
+  }
+  bool IsServing() const override { return Serves(current()); }
+  bool CoversForAnother() const override {
+    return UserOf(current()) && IsServing() &&
+           !std::ranges::all_of(
+               state().ReservationsOf(current().spec_id),
+               [this](const auto* each) { return Serves(*each); });
+  }
+
+  void Hold(const std::string& reason) override {
+    if (!Mutated(NamedBug("marathon.move_lets_app_restart")))
+      current().hold = reason;
+    if (Instance* user = UserOf(current()))
+      context_.tracker.Decommission(*user);
+  }
+  bool SeemsQuiet() const override { return UserOf(current()) == nullptr; }
+  void Release() override {
+    if (Find(id_) == nullptr) return;
+    current().hold.clear();
+    context_.demand.Revive(Role());
+    if (const Workload* workload = state().FindWorkload(current().spec_id))
+      context_.engine.Touch(*workload);
+  }
+
+  void Switch(const std::string& copy) override {
+    Retention& retention = context_.reservations.retention();
+    Reservation& former = current();
+    Reservation& next = *Find(copy);
+    retention.End(next);
+    next.copy = Reservation::Copy::kCurrent;
+    next.goal = former.goal;
+    next.spec = former.spec;
+    if (former.retained()) retention.Begin(next);
+    next.spare = former.spare;
+    context_.engine.journal.Save(next);
+    former.copy = Reservation::Copy::kReplaced;
+    former.spare = true;
+    former.hold.clear();
+    retention.End(former);
+    retention.Begin(former);
+    id_ = copy;
+  }
+  void Destroy(const std::string& copy) override {
+    context_.reservations.Release(copy, "the copy was not completed");
+  }
+  void Retain(const std::string& copy) override {
+    Reservation* kept = Find(copy);
+    if (kept == nullptr || kept->retained()) return;
+    if (Find(id_) == nullptr) return Destroy(copy);
+    kept->spec = current().spec;
+    context_.reservations.retention().Begin(*kept);
+  }
+
+ private:
+  State& state() const { return context_.engine.state; }
+  Reservation& current() const { return state().reservations.at(id_); }
+  Reservation* Find(const std::string& id) const {
+    const auto it = state().reservations.find(id);
+    return it == state().reservations.end() ||
+                   it->second.goal == Reservation::Goal::kRelease
+               ? nullptr
+               : &it->second;
+  }
+  Instance* UserOf(const Reservation& reservation) const {
+    Workload* workload = state().FindWorkload(reservation.spec_id);
+    return workload ? workload->instances.Find(reservation.id) : nullptr;
+  }
+  bool Serves(const Reservation& reservation) const {
+    const Instance* user = UserOf(reservation);
+    return reservation.goal != Reservation::Goal::kRun ||
+           (user && user->availability() == Availability::kAvailable);
+  }
+  // A deployment may reorder the definition's volumes.
+  std::vector<const VolumeSpec*> Volumes() const {
+    auto all = PersistentVolumesOf(*current().spec);
+    std::ranges::sort(all, {}, NameOfVolume);
+    return all;
+  }
+
+  absl::StatusOr<Allocation> Take(OpenOffer& offer,
+                                  const MatchContext& match) const {
+    const RunSpec& spec = *current().spec;
+    // On the same agent, the rest is reserved when the source has freed it.
+    if (offer.agent()->id == current().agent->id) {
+      const VolumeMatcher disks(spec);
+      if (!disks.Fits(offer, 0))
+        return absl::FailedPreconditionError("InsufficientDisk");
+      return Allocation{.volumes = disks.Take(offer)};
+    }
+    for (const std::string& name : NamedVolumesOf(spec)) {
+      const VolumeCopy* named = state().FindVolume(name);
+      if (named && named->report && named->agent->id != offer.agent()->id)
+        return absl::FailedPreconditionError("the app also needs " + name);
+    }
+    Spread spread;
+    for (const Constraint& constraint : spec.constraints)
+      spread.try_emplace(constraint.field);
+    for (auto& [field, counts] : spread) {
+      for (const Reservation* other : state().ReservationsOf(spec.id)) {
+        const std::string* value = other->agent->Field(field);
+        if (value != nullptr && other->id != id_) ++counts[*value];
+      }
+    }
+    const Matcher matcher = MatcherFor(current().spec, context_.engine.options);
+    RETURN_IF_ERROR(
+        RejectionsToStatus(spec.id, matcher.Check(offer, spread, match)));
+    return matcher.Take(offer);
+  }
+
+  const TransferContext& context_;
+  std::string id_;
+};
+
+}  // namespace
+
+std::unique_ptr<MovableVolume> NewMovableReservation(
+    const TransferContext& context, const std::string& reservation) {
+  return std::make_unique<MovableReservation>(context, reservation);
+}
+
+}  // namespace quorate::marathon

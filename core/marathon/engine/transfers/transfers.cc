@@ -1,0 +1,212 @@
+#include "core/marathon/engine/transfers/transfers.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/scheduler/call_queue.h"
+#include "core/volume_protocol/inquiry/channel.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr io::Duration kTransferTick = std::chrono::milliseconds(250);
+constexpr io::Duration kBackupScheduleTick = std::chrono::seconds(5);
+
+bool IsUnfinished(const records::Transfer& record) {
+  return record.state() <= records::Transfer::RUNNING;
+}
+
+}  // namespace
+
+absl::Status Transfers::Load(const store::State& stored) {
+  for (const auto& [key, bytes] : store::WithPrefix(stored, kTransferKey)) {
+    records::Transfer record;
+    if (!record.ParseFromString(bytes))
+      return absl::DataLossError("cannot load Marathon's record '" + key + "'");
+    records_[record.number()] = record;
+  }
+  return plans_.Load(stored);
+}
+
+void Transfers::Recover() {
+  for (auto& [number, record] : records_) {
+    if (IsUnfinished(record))
+      Finish(record, Transfer::Abandon(context_, record));
+  }
+  StartDueBackups();
+}
+
+const records::Transfer* Transfers::UnfinishedOf(
+    const std::string& series) const {
+  for (const auto& [number, record] : records_) {
+    if (IsUnfinished(record) &&
+        (record.series() == series ||
+         std::ranges::count(record.companions(), series) > 0))
+      return &record;
+  }
+  return nullptr;
+}
+
+const records::Transfer& Transfers::Add(records::Transfer request,
+                                        const VolumeSeries& series) {
+  const uint64_t number = records_.empty() ? 1 : records_.rbegin()->first + 1;
+  records::Transfer& record = records_[number] = std::move(request);
+  const std::string time = FormatTimestamp(context_.engine.clock.WallNow());
+  record.set_id(absl::StrCat(absl::StrReplaceAll(time.substr(0, time.find('.')),
+                                                 {{"-", ""}, {":", ""}}),
+                             "Z-", number));
+  record.set_number(number);
+  if (record.kind() == record.MOVE && IsNamedSeries(series.id)) {
+    const State& state = context_.engine.state;
+    for (const std::string& name : CompanionsOf(state, series.id)) {
+      if (state.FindVolume(name)->agent->id == series.agent->id)
+        record.add_companions(name);
+    }
+  }
+  record.set_series(series.id);
+  record.set_source(series.copy);
+  record.set_from(series.agent->hostname);
+  record.set_started_at(context_.WallSeconds());
+  record.set_step("waiting for other transfers");
+  SaveTransfer(context_, record);
+  AdvanceAfter(io::Duration::zero());
+  return record;
+}
+
+void Transfers::Cancel(const records::Transfer& record) {
+  Finish(records_.at(record.number()),
+         absl::CancelledError("it was cancelled"));
+}
+
+void Transfers::OnOffer(OfferSlot& slot, const MatchContext& match) {
+  for (const auto& [number, transfer] : running_)
+    transfer->OnOffer(slot, match);
+}
+
+bool Transfers::OnEvent(const mesos::v1::scheduler::Event& event) {
+  if (!running_.empty()) AdvanceAfter(io::Duration::zero());
+  if (event.has_update()) {
+    const mesos::v1::TaskStatus& status = event.update().status();
+    const bool own = std::ranges::any_of(running_, [&](const auto& each) {
+      return each.second->OnStatus(status);
+    });
+    if (own) context_.calls.Acknowledge(status);
+    return own;
+  }
+  volumes::Answer answer;
+  if (event.message().executor_id().value() != volumes::kInquiryChannel ||
+      !answer.ParseFromString(event.message().data()))
+    return false;
+  for (const auto& [number, transfer] : running_)
+    transfer->OnAnswer(event.message().agent_id().value(), answer);
+  return true;
+}
+
+void Transfers::AdvanceAfter(io::Duration delay) {
+  advance_ = context_.engine.clock.RunAfter(delay, [this] { Advance(); });
+}
+
+void Transfers::Advance() {
+  std::set<std::string> busy;
+  for (auto& [number, record] : records_) {
+    if (!IsUnfinished(record)) continue;
+    bool is_first = busy.insert(record.volume()).second;
+    for (const std::string& name : record.companions())
+      is_first &= busy.insert(name).second;
+    if (!is_first) continue;
+    // Scheduled backups leave room for what an operator waits for.
+    if (record.state() == record.QUEUED &&
+        running_.size() < (record.scheduled() ? kMaxRunning / 2 : kMaxRunning))
+      Begin(record);
+    if (record.state() != record.RUNNING) continue;
+    const absl::StatusOr<bool> done = running_.at(number)->Advance();
+    if (!done.ok() || *done) Finish(record, done.status());
+  }
+  ForgetOldest();
+  if (!busy.empty()) AdvanceAfter(kTransferTick);
+}
+
+void Transfers::Begin(records::Transfer& record) {
+  const std::string& volume = record.volume();
+  if (std::ranges::count(SeriesOf(context_.engine.state, volume),
+                         record.source(), &VolumeSeries::copy) == 0) {
+    return Finish(record,
+                  absl::NotFoundError("the volume was deleted meanwhile"));
+  }
+  const records::BackupSettings& known = plans_.Of(volume).settings();
+  if (record.scheduled()) *record.mutable_settings() = known;
+  // A known repository that is missing, as on a share that is not mounted, is
+  // an error.
+  record.set_creates_repository(record.kind() == record.BACKUP &&
+                                record.settings().repository() !=
+                                    known.repository());
+  record.set_original_layout(
+      plans_.HistoryOf(volume, record.series()).original_layout());
+  record.set_state(record.RUNNING);
+  running_[record.number()] = std::make_unique<Transfer>(context_, record);
+}
+
+void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
+  if (const auto node = running_.extract(record.number())) node.mapped()->End();
+  record.set_state(status.ok() ? record.SUCCEEDED : record.FAILED);
+  record.set_error(std::string(status.message()));
+  record.set_finished_at(context_.WallSeconds());
+  LOG(INFO) << "transfer " << record.id() << " of " << record.volume()
+            << " has ended: " << absl::CHexEscape(status.ToString());
+  if (record.kind() == record.BACKUP) {
+    plans_.OnBackupEnded(record);
+    if (!record.scheduled())
+      schedule_ = context_.engine.clock.RunAfter(io::Duration::zero(),
+                                                 [this] { StartDueBackups(); });
+  } else if (record.kept_backups_size() == 1) {
+    record.set_backup(record.kept_backups(0));
+  }
+  record.clear_kept_backups();
+  record.clear_settings();
+  SaveTransfer(context_, record);
+}
+
+// Forgets the one that ended first, since its command has seen the result.
+void Transfers::ForgetOldest() {
+  if (records_.size() <= kMaxFinished) return;
+  std::set<std::pair<int64_t, uint64_t>> ended;
+  for (const auto& [number, record] : records_) {
+    if (!IsUnfinished(record)) ended.emplace(record.finished_at(), number);
+  }
+  for (; ended.size() > kMaxFinished; ended.erase(ended.begin())) {
+    context_.engine.journal.Erase(
+        kTransferKey + records_.extract(ended.begin()->second).mapped().id());
+  }
+}
+
+void Transfers::StartDueBackups() {
+  bool any = false;
+  for (const auto& [volume, plan] : plans_.all()) {
+    if (plan.settings().every_seconds() == 0) continue;
+    any = true;
+    if (!context_.calls.subscribed()) break;
+    const auto all = SeriesOf(context_.engine.state, volume);
+    // An empty volume of the same name would push the good backups out.
+    if (all.empty()) plans_.Unschedule(volume);
+    for (const VolumeSeries& series : all) {
+      if (!plans_.IsDue(volume, series) || UnfinishedOf(series.id)) continue;
+      records::Transfer backup;
+      backup.set_kind(backup.BACKUP);
+      backup.set_volume(volume);
+      backup.set_scheduled(true);
+      Add(std::move(backup), series);
+    }
+  }
+  if (any)
+    schedule_ = context_.engine.clock.RunAfter(kBackupScheduleTick,
+                                               [this] { StartDueBackups(); });
+}
+
+}  // namespace quorate::marathon

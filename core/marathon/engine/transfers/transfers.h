@@ -1,0 +1,63 @@
+// Queues and runs the moves, backups and restores of volumes. Those of one app
+// or named volume run one after the other. A new leader resumes none.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/marathon/engine/transfers/backup_plans.h"
+#include "core/marathon/engine/transfers/transfer.h"
+
+namespace quorate::marathon {
+
+class Transfers {
+ public:
+  static constexpr size_t kMaxRunning = 8;
+  static constexpr size_t kMaxFinished = 200;
+
+  explicit Transfers(TransferContext context) : context_(context) {}
+
+  absl::Status Load(const store::State& stored);
+  // Follows the recovery of the reservations.
+  void Recover();
+
+  // By number, and so oldest first.
+  const std::map<uint64_t, records::Transfer>& all() const { return records_; }
+  BackupPlans& plans() { return plans_; }
+  // Null unless the series has a transfer that is queued or runs.
+  const records::Transfer* UnfinishedOf(const std::string& series) const;
+
+  // `request` has its kind, its volume and what the user has chosen.
+  const records::Transfer& Add(records::Transfer request,
+                               const VolumeSeries& series);
+  // `record` is unfinished.
+  void Cancel(const records::Transfer& record);
+
+  void OnOffer(OfferSlot& slot, const MatchContext& match);
+  // True if the event is meant only for a transfer.
+  bool OnEvent(const mesos::v1::scheduler::Event& event);
+
+ private:
+  void AdvanceAfter(io::Duration delay);
+  void Advance();
+  void Begin(records::Transfer& record);
+  void Finish(records::Transfer& record, const absl::Status& status);
+  void ForgetOldest();
+  void StartDueBackups();
+
+  const TransferContext context_;
+  BackupPlans plans_{context_};
+  std::map<uint64_t, records::Transfer> records_;
+  std::map<uint64_t, std::unique_ptr<Transfer>> running_;
+  io::Timer advance_;
+  io::Timer schedule_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_

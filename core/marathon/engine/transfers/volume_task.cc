@@ -1,0 +1,245 @@
+#include "core/marathon/engine/transfers/volume_task.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/auth/secret_name.h"
+#include "core/marathon/engine/status.h"
+#include "core/marathon/engine/transfers/volume_script.h"
+#include "core/marathon/tasks/containers.h"
+#include "core/scheduler/killer.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr io::Duration kVolumeTaskOfferTimeout = std::chrono::minutes(1);
+// In thousandths. The task takes less on an agent that is nearly full.
+constexpr std::pair<const char*, int64_t> kVolumeTaskRequests[] = {
+    {"cpus", 100}, {"mem", 64'000}};
+
+void SetPlainVariable(const std::string& name, const std::string& value,
+                      mesos::v1::TaskInfo& task) {
+  auto& variable =
+      *task.mutable_command()->mutable_environment()->add_variables();
+  variable.set_name(name);
+  variable.set_value(value);
+}
+
+mesos::v1::Secret& AddSecretVariable(const std::string& name,
+                                     mesos::v1::Secret::Type type,
+                                     mesos::v1::TaskInfo& task) {
+  auto& variable =
+      *task.mutable_command()->mutable_environment()->add_variables();
+  variable.set_name(name);
+  variable.set_type(variable.SECRET);
+  variable.mutable_secret()->set_type(type);
+  return *variable.mutable_secret();
+}
+
+void SetResticVariables(const records::Transfer& transfer,
+                        mesos::v1::TaskInfo& task) {
+  const records::BackupSettings& settings = transfer.settings();
+  // Each volume has its own repository, because pruning locks a whole one. No
+  // part of an id begins with '-'.
+  SetPlainVariable(
+      "RESTIC_REPOSITORY",
+      absl::StrCat(absl::StripSuffix(settings.repository(), "/"), "/",
+                   absl::StrReplaceAll(transfer.volume().substr(1),
+                                       {{"_", "_-"}, {"/", "_"}})),
+      task);
+  SetPlainVariable("VOLUME_SERIES", transfer.series(), task);
+  SetPlainVariable("VOLUME_BACKUP",
+                   transfer.has_backup() ? transfer.backup() : transfer.id(),
+                   task);
+  SetPlainVariable("VOLUME_KEEP", absl::StrCat(settings.keep()), task);
+  if (transfer.creates_repository()) SetPlainVariable("VOLUME_INIT", "1", task);
+  std::vector<std::string> secrets(settings.secret_variables().begin(),
+                                   settings.secret_variables().end());
+  if (settings.secret().empty()) {
+    SetPlainVariable("RESTIC_PASSWORD_FILE", settings.password_file(), task);
+  } else {
+    secrets.push_back("VOLUME_PASSWORD=" + settings.secret());
+  }
+  std::string scope;  // The deepest one, which includes those above it.
+  for (const std::string& each : secrets) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(each, '=');
+    AddSecretVariable(parts.first, mesos::v1::Secret::REFERENCE, task)
+        .mutable_reference()
+        ->set_name(parts.second);
+    scope = std::max(scope, std::string(auth::ScopeOfSecret(parts.second)));
+  }
+  if (!scope.empty())
+    SetLabels({{auth::kSecretScopeLabel, "/" + scope}}, task.mutable_labels());
+}
+
+}  // namespace
+
+VolumeTask::VolumeTask(const TransferContext& context,
+                       records::Transfer& transfer, Plan plan)
+    : context_(context),
+      transfer_(transfer),
+      plan_(std::move(plan)),
+      id_(absl::StrCat(kVolumeTaskPrefix, transfer.id(), ".", plan_.action)),
+      progressed_at_(context.Now()) {}
+
+void VolumeTask::Kill() {
+  if (launched() && !ended_) context_.killer.Kill(id_, plan_.agent->id);
+}
+
+bool VolumeTask::TakeResources(OfferSlot& slot, ResourceList* taken) {
+  OpenOffer& offer = slot.offer;
+  if (!plan_.reservation.empty()) {
+    const auto reserved = offer.reserved().find(plan_.reservation);
+    if (reserved == offer.reserved().end()) return false;
+    size_t volumes = 0;
+    for (const mesos::v1::Resource& each : reserved->second) {
+      volumes += each.disk().has_persistence();
+      if (each.disk().has_persistence() || each.name() == "cpus" ||
+          each.name() == "mem")
+        *taken->Add() = each;
+    }
+    if (2 * volumes != plan_.arguments.size()) return false;
+  }
+  const AcceptedRoles roles = {"*", slot.role()};
+  const auto has = [&](const char* name) {
+    return std::ranges::count(*taken, name, &mesos::v1::Resource::name) > 0;
+  };
+  const bool listens = !plan_.key.empty() && plan_.source_address.empty();
+  if (listens && offer.PortCount(roles) == 0) return false;
+  for (const auto& [name, millis] : kVolumeTaskRequests) {
+    if (!has(name) && offer.Millis(name, roles) == 0) return false;
+  }
+  for (const auto& [name, millis] : kVolumeTaskRequests) {
+    if (!has(name))
+      offer.TakeScalar(name, std::min(millis, offer.Millis(name, roles)), roles,
+                       taken);
+  }
+  if (listens)
+    plan_.source_address =
+        absl::StrCat(offer.agent()->ip, ":", offer.TakePort(0, roles, taken));
+  return true;
+}
+
+void VolumeTask::OnOffer(OfferSlot& slot) {
+  mesos::v1::TaskInfo task;
+  if (launched() || slot.offer.agent()->id != plan_.agent->id ||
+      !TakeResources(slot, task.mutable_resources()))
+    return;
+  task.set_name("volume-" + plan_.action);
+  task.mutable_task_id()->set_value(id_);
+  task.mutable_agent_id()->set_value(plan_.agent->id);
+  for (const auto& [name, millis] : kVolumeTaskRequests) {
+    (*task.mutable_limits())[name].set_value(
+        std::numeric_limits<double>::infinity());
+  }
+  mesos::v1::CommandInfo& command = *task.mutable_command();
+  command.set_shell(false);
+  command.set_value("/bin/bash");
+  for (const char* word :
+       {"bash", "-c", R"(eval "$VOLUME_SCRIPT")", "volume_task.sh"})
+    command.add_arguments(word);
+  command.add_arguments(plan_.action);
+  for (const std::string& word : plan_.arguments) command.add_arguments(word);
+  SetPlainVariable("VOLUME_SCRIPT", kVolumeScript, task);
+  if (plan_.key.empty()) {
+    SetResticVariables(transfer_, task);
+  } else {
+    SetPlainVariable("VOLUME_SOURCE", plan_.source_address, task);
+    AddSecretVariable("VOLUME_KEY", mesos::v1::Secret::VALUE, task)
+        .mutable_value()
+        ->set_data(plan_.key);
+  }
+  mesos::v1::Offer::Operation& operation = *slot.operations()->Add();
+  operation.set_type(operation.LAUNCH);
+  *operation.mutable_launch()->add_task_infos() = std::move(task);
+  ++slot.launches;
+  FollowOutput();
+}
+
+void VolumeTask::FollowOutput() {
+  volumes::Question question;
+  question.set_task_id(id_);
+  output_ = std::make_unique<Inquiry>(context_, plan_.agent, question);
+}
+
+bool VolumeTask::OnStatus(const mesos::v1::TaskStatus& status) {
+  if (status.task_id().value() != id_) return false;
+  if (ended_ || ConditionOf(status.state()) < Condition::kUnreachable)
+    return true;
+  ended_ = true;
+  end_ = status;
+  FollowOutput();  // An earlier answer may lack the last lines.
+  return true;
+}
+
+void VolumeTask::OnAnswer(const std::string& agent_id,
+                          const volumes::Answer& answer) {
+  if (!launched()) return;
+  output_->OnAnswer(agent_id, answer);
+  if (output_->answer() && output_->answer()->id() == answer.id())
+    Read(output_->answer()->output());
+}
+
+void VolumeTask::Read(const std::string& output) {
+  const int64_t before = transfer_.bytes_done();
+  transfer_.clear_kept_backups();
+  // The last line may be incomplete.
+  const std::string lines = output.substr(0, output.rfind('\n') + 1);
+  for (absl::string_view line : absl::StrSplit(lines, '\n')) {
+    if (absl::ConsumePrefix(&line, "backup ")) {
+      transfer_.add_kept_backups(std::string(line));
+    } else if (absl::ConsumePrefix(&line, "error ")) {
+      if (error_.empty()) error_ = std::string(line);
+    } else if (absl::ConsumePrefix(&line, "progress ")) {
+      const std::pair<std::string, std::string> words =
+          absl::StrSplit(line, ' ');
+      int64_t done = 0, total = 0;
+      if (!absl::SimpleAtoi(words.first, &done) ||
+          !absl::SimpleAtoi(words.second, &total))
+        continue;
+      transfer_.set_bytes_done(done);
+      transfer_.set_bytes_total(total);
+    }
+  }
+  if (transfer_.bytes_done() != before) progressed_at_ = context_.Now();
+}
+
+absl::StatusOr<bool> VolumeTask::Poll() {
+  if (!launched()) {
+    if (context_.Now() - progressed_at_ < kVolumeTaskOfferTimeout) return false;
+    return absl::UnavailableError(absl::StrCat(
+        plan_.agent->hostname,
+        " offers no room for the task that copies; it needs some free CPU and "
+        "memory, and must not be full or drained (see 'mesos drain')"));
+  }
+  const bool succeeded = end_.state() == mesos::v1::TASK_FINISHED;
+  if (ended_ && !succeeded &&
+      (end_.state() != mesos::v1::TASK_FAILED || output_->answer() ||
+       output_->refused()))
+    return Failure();
+  RETURN_IF_ERROR(output_->Poll());
+  return ended_ && output_->answer() != nullptr;
+}
+
+absl::Status VolumeTask::Failure() const {
+  std::string reason = error_;
+  if (reason.empty()) {
+    reason =
+        end_.message().ends_with("exited with status 28")
+            ? "the target disk is full; free some space, or choose another "
+              "agent"
+            : absl::StrCat("the task ", id_, " is ",
+                           TaskState_Name(end_.state()), ": ", end_.message());
+  }
+  return absl::AbortedError(
+      absl::StrCat("on ", plan_.agent->hostname, ", ", reason));
+}
+
+}  // namespace quorate::marathon
