@@ -104,9 +104,13 @@ Product::Product(World& world, const Plan& plan)
   balancer.authorization = dns.authorization = LoginOf("bridge");
   for (MasterNode* master : cluster.masters()) {
     master->ChangeFlags(ConfigureMaster);
+    master->ChangeFlags([&](master::MasterOptions& flags) {
+      if (plan.at("network") != 0) flags.network.range = "172.20.0.0/16";
+    });
     nodes.push_back(master);
   }
   for (AgentNode* agent : cluster.agents()) {
+    if (plan.at("network") != 0) remote.kernels.try_emplace(agent->name());
     agent->files().capacity = kAgentDiskBytes;
     agent->ChangeFlags([&](agent::AgentOptions& flags) {
       ConfigureAgent(flags);

@@ -50,6 +50,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"replace-token", Kind::kWork, 40, 10},
     {"intrude", Kind::kWork, 40, 10},
     {"greedy-team", Kind::kWork, 0, 10},
+    {"network", Kind::kWork, 0, 30},
     {"cut-master-agents", Kind::kFault, 15, 12},
     {"cut-marathon-agents", Kind::kFault, 15, 12},
     {"cut-marathon-master", Kind::kFault, 15, 12},

@@ -12,8 +12,8 @@ constexpr io::Duration kTickInterval = 250ms;
 
 // The features are set up and repaired in this order.
 constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
-    NewAccess, NewHosts,    NewDiskHog,  NewData,      NewDeployments,
-    NewJobs,   NewCapacity, NewRequests, NewGreedyTeam};
+    NewAccess, NewHosts,    NewDiskHog,  NewData,       NewDeployments,
+    NewJobs,   NewCapacity, NewRequests, NewGreedyTeam, NewNetwork};
 
 class StackSwarm {
  public:
