@@ -6,6 +6,7 @@ import os
 import pathlib
 import subprocess
 
+REMOVE_SCRIPT = "cluster-network/remove.sh"  # In an agent's --runtime_dir.
 _CANDIDATES = ("10.200.0.0/16", "172.23.0.0/16", "100.80.0.0/16")
 _FIRST_PORT = 4799
 
@@ -42,6 +43,6 @@ def master_flags(folder: pathlib.Path) -> tuple[str, ...]:
 
 def remove(runtime_dir: pathlib.Path) -> None:
     """Removes the devices, tables and resolver of an agent that has stopped."""
-    script = runtime_dir / "cluster-network/remove.sh"
+    script = runtime_dir / REMOVE_SCRIPT
     if script.exists():
         subprocess.run(["sh", script], check=True)

@@ -105,7 +105,8 @@ void OverlayMember::Decide(const std::string& id, const std::string& refusal) {
   const auto admission = admissions_.extract(id);
   const Done& done = admission.mapped().done;
   if (!refusal.empty()) return done(absl::FailedPreconditionError(refusal));
-  updater_.Update(done);
+  // Connect waits for the changes that are still under way.
+  updater_.working() ? done(absl::OkStatus()) : updater_.Update(done);
 }
 
 void OverlayMember::Connect(const std::string& id, overlay::LocalTask task,
