@@ -51,6 +51,8 @@ constexpr StackKnob kStackKnobs[] = {
     {"intrude", Kind::kWork, 40, 10},
     {"greedy-team", Kind::kWork, 0, 10},
     {"network", Kind::kWork, 0, 30},
+    {"large-task", Kind::kWork, 0, 20},
+    {"preempt", Kind::kWork, 0, 20},
     {"cut-master-agents", Kind::kFault, 15, 12},
     {"cut-marathon-agents", Kind::kFault, 15, 12},
     {"cut-marathon-master", Kind::kFault, 15, 12},

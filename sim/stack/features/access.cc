@@ -32,7 +32,8 @@ class Access final : public Feature {
   }
 
   void OnStarted(const Instance& instance) override {
-    if (instance.app.starts_with("/pay")) return;
+    if (instance.app.starts_with("/pay") || instance.app.starts_with("pay-"))
+      return;
     // A launch that was on its way has the earlier value.
     const bool is_due =
         stack_.outages.CalmSince(stored_at_) && now() > stored_at_ + 5s;
