@@ -48,6 +48,12 @@ http::Response DeleteNamedVolume(const Call& call);
 http::Response EndVolumeSearch(const Call& call);
 http::Response DisregardVolumes(const Call& call);
 
+// transfers.cc
+http::Response ListTransfers(const Call& call);
+http::Response PostTransfers(const Call& call);
+http::Response CancelTransfers(const Call& call);
+http::Response DeleteBackupSchedule(const Call& call);
+
 // groups.cc
 http::Response GetGroup(const Call& call);
 http::Response PostGroup(const Call& call);

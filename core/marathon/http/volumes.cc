@@ -89,6 +89,13 @@ absl::StatusOr<ReservationList> VolumesToPurge(const Call& call) {
   const std::optional<std::string> id = call.query.Last("instance");
   if (!id) {
     ReservationList kept = state.RetainedOf(call.id);
+    if (state.ReservationsOf(call.id).empty()) {
+      for (const auto& [copy_id, each] : state.reservations) {
+        if (each.spec_id == call.id && each.retained() &&
+            each.copy != Reservation::Copy::kCurrent)
+          kept.push_back(&each);
+      }
+    }
     if (!kept.empty()) return kept;
     if (state.ReservationsOf(call.id).empty()) return NoneKept(call.id);
     return absl::FailedPreconditionError(absl::StrCat(
