@@ -149,6 +149,20 @@ SCENARIO(Room, RoomIsAlsoMadeWithinAQuota) {
   EXPECT_SOON(c.Count("/shop/large") == 1, 90s);
 }
 
+SCENARIO(Room, ATeamsBacklogCostsOthersOneTurnAtMost) {
+  MixedCluster c(world, 1);
+  c.SetQuota("shop", "limits", 3);
+  for (int i = 0; i < 30; ++i)
+    c.AddJob(absl::StrCat("shop-", i), 3, "'command': 'sleep 60'");
+  c.AddJob("small", 1, "'command': 'sleep 1'");
+  world.RunFor(8s);
+  EXPECT_NOW(c.Is("small", "succeeded"));
+  c.SetQuota("shop", "limits", 100);
+  c.AddJob("large", 4, "'command': 'sleep 1'");
+  world.RunFor(150s);
+  EXPECT_NOW(c.Is("large", "succeeded"));
+}
+
 SCENARIO(Room, ARunThatDoesNotEndBlocksNoAgentForLong) {
   MixedCluster c(world, 1);
   c.AddJob("endless", 2, kLongRun);
@@ -164,6 +178,8 @@ SCENARIO(Room, ARunThatDoesNotEndBlocksNoAgentForLong) {
   world.RunFor(2min);
   EXPECT_NOW(c.Is("small", "succeeded") && c.Preemptions("endless") == 0);
   c.ExpectReason("/large", "the jobs in its way have not ended");
+  c.AddJob("endless", 2, kPreemptibleRun);
+  EXPECT_SOON(c.Count("/large") == 1, 15s);
 }
 
 SCENARIO(Room, JobsGiveWayAfterAHostDiesOnceTheyAreMarked) {

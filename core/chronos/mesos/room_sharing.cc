@@ -79,7 +79,7 @@ void RoomSharing::OnAdvice(const wire::RoomAdvice& advice) {
       const Job* job = engine_.table().Find(hold.id());
       if (job == nullptr || job->NextToLaunch() == nullptr) continue;
     }
-    add(agents_, hold.agent_id(), hold.id());
+    if (hold.has_agent_id()) add(agents_, hold.agent_id(), hold.id());
     if (hold.has_role()) add(roles_, hold.role(), hold.id());
   }
   held_until_ = clock_.Now() + wire::kRoomLease;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <numeric>
 
+#include "core/base/mutation.h"
+
 namespace quorate::master {
 namespace {
 
@@ -93,6 +95,11 @@ std::optional<std::vector<size_t>> FewestCovering(
   constexpr int64_t kMaxDepth = 100;
   std::optional<std::vector<size_t>> greedy = GreedyCover(sizes, shortage);
   if (!greedy) return std::nullopt;
+  if (Mutated(NamedBug("room.preempts_too_many")) && !greedy->empty()) {
+    greedy->resize(sizes.size());
+    std::iota(greedy->begin(), greedy->end(), 0);
+    return greedy;
+  }
   CoverSearch search(sizes);
   for (int64_t count = 1; count <= std::min(std::ssize(*greedy), kMaxDepth);
        ++count) {

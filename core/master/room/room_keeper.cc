@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/allocator/quota_book.h"
+#include "core/budget/decoded_size.h"
 #include "core/master/state/events.h"
 #include "core/wire/room/room.h"
 
@@ -82,17 +83,20 @@ void Propose(std::vector<RoomPlan> plans, const Framework& framework,
 }
 
 // What is being done for the waiter, or could be. May be empty.
-std::string DescribeRemedy(const Waiter& waiter, const RoomPlan* held) {
+std::string DescribeRemedy(const Waiter& waiter, const RoomPlan* held,
+                           bool met_outlasting) {
   if (held != nullptr && held->ending.empty()) return "";
   if (held != nullptr && !held->collects) {
     return "preemptible jobs are giving way";
   }
-  if (held == nullptr && waiter.need.outlasting.empty()) return "";
+  if (held == nullptr && !met_outlasting) return "";
   return absl::StrCat(
-      held != nullptr
-          ? absl::StrCat("room is being collected on ",
-                         held->agent->info.hostname(), " as jobs end")
-          : "the jobs in its way have not ended",
+      held != nullptr ? absl::StrCat("room is being collected ",
+                                     held->awaits_quota
+                                         ? "within the quota"
+                                         : "on " + held->agent->info.hostname(),
+                                     " as jobs end")
+                      : "the jobs in its way have not ended",
       waiter.need.may_preempt
           ? "; jobs with 'preemptible' would give way at once"
           : "");
@@ -103,6 +107,9 @@ std::string DescribeRemedy(const Waiter& waiter, const RoomPlan* held) {
 bool RoomKeeper::OnReport(const Framework& framework, const std::string& data) {
   wire::RoomReport report;
   if (data.size() > wire::kMaxRoomReportBytes ||
+      !CheckDecodedSize(data, *report.GetDescriptor(),
+                        8 * wire::kMaxRoomReportBytes)
+           .ok() ||
       !report.ParseFromString(data) ||
       report.requests_size() > wire::kMaxRoomRequests) {
     return false;
@@ -110,6 +117,11 @@ bool RoomKeeper::OnReport(const Framework& framework, const std::string& data) {
   Client& client = clients_[framework.id];
   client.reported_at = context_.clock().Now();
   auto before = std::exchange(client.waiters, {});
+  std::map<std::string, std::string> collecting;  // The role, by id.
+  for (const auto& [id, waiter] : before) {
+    if (waiter.hold && !waiter.hold->is_urgent)
+      collecting[id] = waiter.need.role;
+  }
   const std::vector<std::string> roles = framework.roles();
   std::map<uint64_t, const wire::RoomRequest*> choices;  // By place.
   for (const wire::RoomRequest& request : report.requests()) {
@@ -119,16 +131,19 @@ bool RoomKeeper::OnReport(const Framework& framework, const std::string& data) {
     Waiter& waiter = client.waiters[request.id()];
     Update(request, waiter);
     waiter.framework_id = framework.id;
+    if (waiter.hold) collecting.erase(waiter.id);
     if (request.has_choice()) choices[waiter.place] = &request;
   }
   if (IsBatch(framework)) {
-    BatchTasks& tasks = batch_[framework.id] = {};
+    BatchTasks& tasks = batch_[framework.id];
+    tasks.preemptible.clear();
     tasks.giving_way = {report.giving_way().begin(), report.giving_way().end()};
     for (const std::string& id : report.preemptible()) {
       tasks.preemptible.emplace(id, tasks.preemptible.size());
     }
   }
   Refresh();
+  for (const auto& [id, role] : collecting) Yield(role);
   if (!choices.empty()) {
     const QuotaRoom quotas(context_, offers_);
     for (const auto& [place, request] : choices) {
@@ -191,9 +206,14 @@ void RoomKeeper::OnChoice(Waiter& waiter, const std::string& agent_id,
   }
   waiter.refused = 0;
   if (!Holds(waiter, *plan) ||
+      waiter.hold->awaits_quota != plan->awaits_quota ||
       waiter.hold->is_urgent != waiter.IsUrgent(*plan)) {
-    waiter.hold = {agent_id, waiter.IsUrgent(*plan), next_number_++,
-                   waiter.hold && waiter.hold->pauses_role, now};
+    waiter.hold = {agent_id,
+                   waiter.IsUrgent(*plan),
+                   next_number_++,
+                   waiter.hold && waiter.hold->pauses_role,
+                   now,
+                   plan->awaits_quota};
   }
   waiter.hold->pauses_role |= plan->needs_quota;
   for (const Task* victim : plan->victims) {
@@ -215,7 +235,13 @@ void RoomKeeper::Refresh() {
   BatchFrameworks before = std::exchange(batch_, {});
   for (const auto& [id, framework] : context_.cluster.frameworks()) {
     if (!framework->connected() || !IsBatch(*framework)) continue;
-    batch_[id] = clients_.contains(id) ? std::move(before[id]) : BatchTasks();
+    BatchTasks& tasks = batch_[id] = std::move(before[id]);
+    if (!clients_.contains(id))
+      tasks = {.outlasting = std::move(tasks.outlasting)};
+    std::erase_if(tasks.outlasting,
+                  [&live = framework->tasks](const auto& task) {
+                    return !live.contains(task);
+                  });
   }
   line_.clear();
   for (auto& [framework_id, client] : clients_) {
@@ -254,6 +280,27 @@ void RoomKeeper::Tick() {
   TickSoon();
 }
 
+void RoomKeeper::OnTurnOver(Waiter& waiter, const RoomPlan& plan) {
+  for (const Task* task : plan.ending) {
+    if (!plan.awaits_quota || allocator::TopLevel(task->role) ==
+                                  allocator::TopLevel(waiter.need.role)) {
+      batch_.at(task->framework_id()).outlasting.insert(task->id());
+    }
+  }
+  waiter.place = next_number_++;
+  Yield(waiter.need.role);
+}
+
+void RoomKeeper::Yield(const std::string& role) {
+  std::ranges::sort(line_, {}, &Waiter::place);
+  for (Waiter* waiter : line_) {
+    if (!waiter->hold &&
+        allocator::TopLevel(waiter->need.role) == allocator::TopLevel(role)) {
+      waiter->place = next_number_++;
+    }
+  }
+}
+
 bool RoomKeeper::IsOffered(const Agent& agent) const {
   return agent.connected() && !agent.suspected && !agent.deactivated &&
          !agent.full_disk && offers_.IsWhitelisted(agent);
@@ -288,14 +335,14 @@ size_t RoomKeeper::Survey(Waiter& waiter, const QuotaRoom& quotas) {
   if (held == plans.end()) {
     waiter.hold.reset();
   } else if (waiter.EndTurnIfOver(*held, now)) {
-    waiter.place = next_number_++;
+    OnTurnOver(waiter, *held);
     plans.clear();
   }
   wire::RoomAdvice::Answer& answer = *unsent_[framework.id].add_answers();
   answer.set_id(waiter.id);
   const std::string cause = planner.Explain();
-  const std::string remedy =
-      DescribeRemedy(waiter, waiter.hold ? &*held : nullptr);
+  const std::string remedy = DescribeRemedy(
+      waiter, waiter.hold ? &*held : nullptr, planner.met_outlasting());
   answer.set_explanation(
       absl::StrCat(cause, cause.empty() || remedy.empty() ? "" : "; ", remedy));
   Propose(std::move(plans), framework, waiter, answer);
@@ -320,7 +367,8 @@ void RoomKeeper::SendAdvice(bool polls) {
     for (const Waiter* waiter : line_) {
       if (!waiter->hold) continue;
       wire::RoomAdvice::Hold& hold = *advice.add_holds();
-      hold.set_agent_id(waiter->hold->agent_id);
+      if (!waiter->hold->awaits_quota)
+        hold.set_agent_id(waiter->hold->agent_id);
       if (waiter->framework_id == id) hold.set_id(waiter->id);
       if (!waiter->hold->pauses_role) continue;
       hold.set_role(std::string(allocator::TopLevel(waiter->need.role)));

@@ -39,6 +39,10 @@ class RoomKeeper {
   void Tick();
   // Answers the waiter's request, and returns a measure of the work.
   size_t Survey(Waiter& waiter, const QuotaRoom& quotas);
+  void OnTurnOver(Waiter& waiter, const RoomPlan& plan);
+  // Sends the waiters of that role's family to the end of the line, except
+  // those with a hold. The roles thus take turns, however much each requests.
+  void Yield(const std::string& role);
   bool IsOffered(const Agent& agent) const;
   void SendAdvice(bool polls);
 

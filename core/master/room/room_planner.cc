@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/allocator/quota_book.h"
-#include "core/base/mutation.h"
 
 namespace quorate::master {
 
@@ -52,11 +51,11 @@ std::vector<RoomPlanner::Occupant> RoomPlanner::OccupantsOf(
 }
 
 std::optional<RoomPlan> RoomPlanner::Cover(
-    RoomSize shortage, const std::vector<Occupant>& occupants,
-    RoomPlan plan) const {
+    RoomSize shortage, const std::vector<Occupant>& occupants, RoomPlan plan) {
   if (!shortage.HasPositive()) return plan;
   std::multimap<size_t, const Occupant*> by_position;
   std::vector<const Occupant*> finite;
+  RoomSize outlasting = {};
   const auto planned = std::ssize(plan.ending);
   for (const Occupant& each : occupants) {
     const BatchTasks& tasks = batch_.at(each.task->framework_id());
@@ -65,11 +64,14 @@ std::optional<RoomPlan> RoomPlanner::Cover(
                    each.task) > 0) {
       shortage -= each.size;
     } else if (tasks.giving_way.contains(id)) {
-      if (need_.outlasting.contains(id)) continue;
       shortage -= each.size;
       plan.ending.push_back(each.task);
     } else {
-      if (!need_.outlasting.contains(id)) finite.push_back(&each);
+      if (tasks.outlasting.contains(id)) {
+        outlasting += each.size;
+      } else {
+        finite.push_back(&each);
+      }
       if (need_.may_preempt && !plan.collects &&
           tasks.preemptible.contains(id)) {
         by_position.emplace(tasks.preemptible.at(id), &each);
@@ -79,13 +81,7 @@ std::optional<RoomPlan> RoomPlanner::Cover(
   std::vector<RoomSize> sizes;
   sizes.reserve(by_position.size());
   for (const auto& [position, each] : by_position) sizes.push_back(each->size);
-  RoomSize wanted = shortage;
-  if (Mutated(NamedBug("room.preempts_too_many")) && wanted.HasPositive()) {
-    wanted = {};
-    for (const RoomSize& size : sizes) wanted += size;
-    if ((shortage - wanted).HasPositive()) wanted = shortage;
-  }
-  if (const auto fewest = FewestCovering(sizes, wanted)) {
+  if (const auto fewest = FewestCovering(sizes, shortage)) {
     for (const size_t index : *fewest) {
       const auto& [position, each] = *std::next(by_position.begin(), index);
       plan.victims.push_back(each->task);
@@ -102,8 +98,9 @@ std::optional<RoomPlan> RoomPlanner::Cover(
     shortage -= each->size;
     plan.ending.push_back(each->task);
   }
-  if (shortage.HasPositive()) return std::nullopt;
-  return plan;
+  if (!shortage.HasPositive()) return plan;
+  met_outlasting_ |= !(shortage - outlasting).HasPositive();
+  return std::nullopt;
 }
 
 std::optional<RoomPlan> RoomPlanner::PlanWithinQuota() {
@@ -148,6 +145,7 @@ std::optional<RoomPlan> RoomPlanner::Plan(const Agent& agent,
     if (!plan) break;
     work_ += plan->ending.size();
     plan->agent = &agent;
+    plan->awaits_quota = base->collects;
     plan->room = free;
     for (const Task* task : plan->ending) {
       if (task->agent_id() == agent.id) plan->room += Usable(task->resources);

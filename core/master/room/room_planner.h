@@ -18,6 +18,8 @@ namespace quorate::master {
 struct BatchTasks {
   std::map<std::string, size_t> preemptible;  // With each one's position.
   std::set<std::string> giving_way;
+  // The tasks whose end a hold has awaited in vain. The master records these.
+  std::set<std::string> outlasting;
 };
 // By id, for every connected batch framework.
 using BatchFrameworks = std::map<std::string, BatchTasks>;
@@ -26,8 +28,6 @@ struct RoomNeed {
   std::string role;
   RoomSize size = {};
   bool may_preempt = false;
-  // Batch tasks whose end has been awaited in vain.
-  std::set<std::string> outlasting;
 };
 
 struct RoomPlan {
@@ -36,6 +36,9 @@ struct RoomPlan {
   bool collects = false;
   // Room must also be made within the quota of the role.
   bool needs_quota = false;
+  // That room is still being collected. The agent stays open meanwhile, so that
+  // a team's full quota costs the other teams nothing.
+  bool awaits_quota = false;
   std::vector<const Task*> ending;   // All tasks whose resources it counts on.
   std::vector<const Task*> victims;  // Those of them that must be preempted.
   double cost = 0;  // Orders plans with the same number of victims.
@@ -57,6 +60,8 @@ class RoomPlanner {
   std::string Explain() const;
   // The number of agents and tasks that have been looked at.
   size_t work() const { return work_; }
+  // Whether some plan has failed only because of outlasting tasks.
+  bool met_outlasting() const { return met_outlasting_; }
 
  private:
   struct Occupant {
@@ -70,7 +75,7 @@ class RoomPlanner {
   // Extends `plan` so that it covers `shortage`.
   std::optional<RoomPlan> Cover(RoomSize shortage,
                                 const std::vector<Occupant>& occupants,
-                                RoomPlan plan) const;
+                                RoomPlan plan);
   std::optional<RoomPlan> PlanWithinQuota();
   std::string DescribeHolders() const;
 
@@ -80,6 +85,7 @@ class RoomPlanner {
   const RoomNeed& need_;
   const std::string top_role_;
   size_t work_ = 0;
+  bool met_outlasting_ = false;
   const std::optional<RoomPlan> quota_plan_;
 
   RoomSize largest_ = {};  // The most that any agent has of each resource.

@@ -10,7 +10,6 @@ namespace quorate::master {
 bool Waiter::EndTurnIfOver(const RoomPlan& plan, io::Instant now) {
   constexpr io::Duration kTimeToLaunch = std::chrono::seconds(15);
   constexpr io::Duration kLongestTurn = std::chrono::hours(24);
-  constexpr size_t kMaxOutlasting = 10'000;
   if (!plan.ending.empty()) {
     hold->complete_since.reset();
   } else if (!hold->complete_since) {
@@ -22,8 +21,6 @@ bool Waiter::EndTurnIfOver(const RoomPlan& plan, io::Instant now) {
   } else if (now < hold->since + turn) {
     return false;
   }
-  if (need.outlasting.size() > kMaxOutlasting) need.outlasting.clear();
-  for (const Task* task : plan.ending) need.outlasting.insert(task->id());
   turn = std::min(4 * turn, kLongestTurn);
   collects_from = now + kPatience;
   hold.reset();
@@ -46,13 +43,16 @@ Precedence::Precedence(const Waiter& waiter, const std::vector<Waiter*>& all,
       held_[hold.agent_id] += other->need.size;
     } else {
       if (waiter.place < other->place) continue;
-      held_.try_emplace(hold.agent_id);
-      ++collecting;
-      in_role += same_role;
+      if (!hold.awaits_quota) {
+        held_.try_emplace(hold.agent_id);
+        ++collecting;
+        in_role += same_role;
+      }
     }
     is_paused |= same_role && hold.pauses_role;
   }
-  may_collect_ = now >= waiter.collects_from && !is_paused &&
+  may_pause_role_ = now >= waiter.collects_from && !is_paused;
+  may_collect_ = may_pause_role_ &&
                  collecting < std::max<size_t>(1, agents / 4) &&
                  in_role < std::max<size_t>(1, agents / 8) &&
                  !Mutated(NamedBug("room.never_collected"));
@@ -64,6 +64,7 @@ RoomSize Precedence::Promised(const std::string& agent_id) const {
 }
 
 bool Precedence::Allows(const RoomPlan& plan) const {
+  if (plan.awaits_quota) return may_hold_ && may_pause_role_;
   return may_hold_ && (waiter_.IsUrgent(plan) ||
                        (may_collect_ && !held_.contains(plan.agent->id)));
 }

@@ -28,6 +28,7 @@ struct Waiter {
     uint64_t number = 0;
     bool pauses_role = false;
     io::Instant since;
+    bool awaits_quota = false;  // As in RoomPlan.
     std::optional<io::Instant> complete_since;
   };
 
@@ -71,6 +72,7 @@ class Precedence {
   const Waiter& waiter_;
   std::map<std::string, RoomSize> held_;  // By agent.
   bool may_hold_ = false;
+  bool may_pause_role_ = false;
   bool may_collect_ = false;
 };
 
