@@ -26,15 +26,4 @@ void VolumeRecord::Read(const Field& in) {
 
 void VolumeList::Read(const Field& in) { in.Required("volumes", volumes); }
 
-void VolumeUse::Read(const Field& in) {
-  in.Optional("persistence.id", persistence_id);
-  in.Optional("used_bytes", used_bytes);
-}
-
-void ContainerVolumes::Read(const Field& in) {
-  in.Optional("statistics.disk_statistics", volumes);
-}
-
-void VolumeStatistics::Read(const Field& in) { in.Read(containers); }
-
 }  // namespace quorate::client

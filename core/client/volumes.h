@@ -46,29 +46,6 @@ struct VolumeList {
   void Read(const Field& in);
 };
 
-struct VolumeUse {
-  std::string persistence_id;
-  std::optional<uint64_t> used_bytes;  // Once the agent has measured it.
-
-  void Read(const Field& in);
-};
-
-struct ContainerVolumes {
-  std::vector<VolumeUse> volumes;
-
-  void Read(const Field& in);
-};
-
-// An agent's /monitor/statistics.
-struct VolumeStatistics {
-  static constexpr char kSubject[] = "the agent's statistics";
-  static constexpr bool kMayBeArray = true;
-
-  std::vector<ContainerVolumes> containers;
-
-  void Read(const Field& in);
-};
-
 }  // namespace quorate::client
 
 #endif  // QUORATE_CORE_CLIENT_VOLUMES_H_

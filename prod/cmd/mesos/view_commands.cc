@@ -21,6 +21,7 @@
 #include "core/client/offers.h"
 #include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/cmd/mesos/names.h"
+#include "prod/cmd/mesos/volume_command.h"
 
 namespace quorate::prod {
 namespace {
@@ -161,6 +162,11 @@ void ShowWorkload(Session& session) {
   AppendBlock(
       workload.is_job() ? cli::RunLines(runs) : cli::InstanceLines(tasks),
       lines);
+  if (!workload.is_job() && !session.json()) {
+    const std::vector<std::string> volumes =
+        VolumeLinesOf(session, workload.id);
+    if (!volumes.empty()) AppendBlock(volumes, lines);
+  }
   session.Show(definition, lines);
 }
 

@@ -1,14 +1,19 @@
 #include "prod/cmd/mesos/volume_command.h"
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
-#include "core/client/cluster.h"
+#include "core/client/maintenance.h"
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
 #include "prod/cmd/mesos/deployments.h"
@@ -18,22 +23,47 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kVolumeUsage[] =
-    R"(usage: mesos volume list|show|restore|delete [flags] [APP]
+    R"(usage: mesos volume VERB [flags] [APP|NAME]
 
-The volumes of a deleted app or pod are kept, by default for a week.
+A named volume has a NAME such as /shop/pgdata, and stays until it is deleted.
+The persistent volumes of a deleted APP are kept, by default for a week.
 
-  list [GROUP]      lists the volumes, with their hosts and states
-  show APP          shows each volume of an app or a pod, and how full it is
+  list [GROUP]      lists the volumes, with their hosts, usage and states
+  show APP|NAME     shows a named volume, or each volume of an app or a pod
+  create NAME       creates a named volume on --host; an app creates its own,
+                    but a job does not
   restore APP       creates a deleted app or pod again, with its data
-  delete APP        destroys the kept volumes of a deleted app or pod for good
+  delete APP|NAME   destroys a named volume, or the kept volumes of a deleted
+                    app or pod, for good; with --force, also a named volume of
+                    an app that has no task, which then starts empty
+  allow-empty [APP] after a restore of Marathon, stops waiting for agents that
+                    may have volumes; with APP, lets it start without those
+                    that were found
   move, backup, restore --backup, transfers, backups, cancel, unschedule
                     see 'mesos volume move --help'
 
-Of these flags, delete takes the first two, and restore all but the first.
+delete takes the first three flags, --dry-run and --force.
 
   --instance=ID     destroys the volumes of one instance that has no task; if
                     its app still exists, a new one starts with empty volumes
+  --copy=ID         destroys one copy that a move of a named volume has left
+  --kind=KIND       named or persistent, if the word stands for both
+  --host=HOST       for create: the agent's host name or id
 )";
+
+constexpr io::Duration kVolumePollPause = std::chrono::milliseconds(100);
+constexpr int kMaxUsagePolls = 30;
+
+struct VolumeFlags {
+  std::optional<std::string> instance;
+  std::optional<std::string> copy;
+  std::optional<std::string> kind;
+  std::optional<std::string> host;
+};
+
+std::string NamedVolumePath(const std::string& name) {
+  return "/v2/quorate/named-volumes" + client::IdPath(name);
+}
 
 std::string VolumesPath(const std::string& id) {
   return absl::StrCat("/v2/quorate/volumes",
@@ -47,62 +77,74 @@ std::string VolumeState(const client::VolumeRecord& volume) {
                    volume.agent_gone ? " (its agent is marked as gone)" : ""));
 }
 
+// Waits a few seconds for the agents' measurements.
+absl::StatusOr<client::Answer<client::VolumeList>> MeasureVolumes(
+    Session& session, const std::string& id) {
+  for (int poll = 0;; ++poll) {
+    auto answer = session.AskMarathon<client::VolumeList>(
+        {.target = VolumesPath(id) + (poll == 0 ? "?usage=true" : "")});
+    if (!answer.ok() || poll == kMaxUsagePolls ||
+        std::ranges::none_of(answer->volumes, &client::VolumeRecord::measuring))
+      return answer;
+    session.Sleep(kVolumePollPause);
+  }
+}
+
 client::Answer<client::VolumeList> AskForVolumes(Session& session,
-                                                 const std::string& id) {
-  const auto answer =
-      session.AskMarathon<client::VolumeList>({.target = VolumesPath(id)});
+                                                 const std::string& id,
+                                                 bool measure = true) {
+  const auto answer = measure ? MeasureVolumes(session, id)
+                              : session.AskMarathon<client::VolumeList>(
+                                    {.target = VolumesPath(id)});
   if (absl::IsNotFound(answer.status())) {
     session.Fail("this Marathon does not list volumes; upgrade it");
   }
   return session.Check(answer);
 }
 
+std::string DescribeUse(const client::VolumeRecord& volume) {
+  if (!volume.used_bytes) return volume.measuring ? "measuring" : "unknown";
+  return absl::StrFormat("%.1f MiB",
+                         static_cast<double>(*volume.used_bytes) / (1 << 20));
+}
+
+std::string AppsOfVolume(const client::VolumeRecord& volume) {
+  if (volume.kind != "named") return volume.app_id;
+  return volume.apps.empty() ? "-" : absl::StrJoin(volume.apps, ",");
+}
+
+std::vector<std::string> VolumeTable(const client::VolumeList& list) {
+  cli::Table table({{"APP"},
+                    {"VOLUME"},
+                    {"HOST"},
+                    {"USED", cli::Table::Align::kRight},
+                    {"MIB", cli::Table::Align::kRight},
+                    {"STATE"}});
+  for (const client::VolumeRecord& volume : list.volumes) {
+    table.Add({cli::Printable(AppsOfVolume(volume)),
+               cli::Printable(volume.name), cli::Printable(volume.host),
+               DescribeUse(volume),
+               volume.kind == "named" ? "-" : absl::StrCat(volume.size_mib),
+               VolumeState(volume)});
+  }
+  return table.Lines();
+}
+
 void ListVolumes(Session& session, const std::string& id) {
   const auto answer = AskForVolumes(session, id);
   if (answer.volumes.empty())
     return session.Show(answer.source, {"There are no volumes."});
-  cli::Table table({{"APP"},
-                    {"VOLUME"},
-                    {"HOST"},
-                    {"MIB", cli::Table::Align::kRight},
-                    {"STATE"}});
-  for (const client::VolumeRecord& volume : answer.volumes) {
-    table.Add({cli::Printable(volume.app_id), cli::Printable(volume.name),
-               cli::Printable(volume.host), absl::StrCat(volume.size_mib),
-               VolumeState(volume)});
-  }
-  session.Show(answer.source, table.Lines());
-}
-
-using AgentStatistics =
-    absl::StatusOr<client::Answer<client::VolumeStatistics>>;
-
-AgentStatistics AskForStatistics(Session& session,
-                                 const std::string& agent_id) {
-  if (!session.HasMaster())
-    return absl::NotFoundError("name the masters with --master");
-  return session.AskMaster<client::VolumeStatistics>(
-      {.target =
-           "/ui/agent/containers?agent_id=" + http::PercentEncode(agent_id)});
-}
-
-std::string DescribeUse(const client::VolumeRecord& volume,
-                        const AgentStatistics& statistics) {
-  if (!statistics.ok())
-    return absl::StrCat("unknown: ", statistics.status().message());
-  for (const client::ContainerVolumes& container : statistics->containers) {
-    for (const client::VolumeUse& use : container.volumes) {
-      if (use.persistence_id != volume.persistence_id || !use.used_bytes)
-        continue;
-      return cli::TextOf(static_cast<double>(*use.used_bytes) / (1 << 20)) +
-             " MiB";
-    }
-  }
-  return "not measured yet; the agent needs the isolator disk/du";
+  session.Show(answer.source, VolumeTable(answer));
 }
 
 // Destroying the data is named only after an operator has given up its agent.
 std::string VolumeAdvice(const client::VolumeRecord& volume) {
+  if (volume.state == "replaced" || volume.state == "incomplete")
+    return "a move or a restore has left this copy";
+  if (volume.kind == "named")
+    return volume.state == "unreachable"
+               ? "its users wait until an agent runs with that work directory"
+               : volume.reason;
   if (volume.state == "kept") {
     return absl::StrCat("'mesos volume restore ", volume.app_id,
                         "' brings the app back");
@@ -124,77 +166,161 @@ void ShowVolumes(Session& session, const std::string& id) {
   const auto answer = AskForVolumes(session, id);
   if (answer.volumes.empty()) {
     session.Fail(cli::Printable(id) +
-                 " has no volumes; see 'mesos volume list'");
+                 " has no volumes, and is none; see 'mesos volume list' and "
+                 "'mesos volume create'");
   }
   if (session.json()) return session.Show(answer.source, {});
-  std::map<std::string, AgentStatistics> by_agent;
   const auto print = [&](const auto&... parts) {
     session.Print(cli::Printable(absl::StrCat(parts...)));
   };
   for (const client::VolumeRecord& volume : answer.volumes) {
-    print(volume.app_id, ": volume ", volume.name);
+    const bool named = volume.kind == "named";
+    print(named ? "named" : volume.app_id + ":", " volume ", volume.name);
     print("  state     ", VolumeState(volume));
-    print("  instance  ", volume.instance_id);
     print("  agent     ", volume.host, " ", volume.agent_id);
-    print("  id        ", volume.persistence_id, " in the role ", volume.role);
-    print("  size      ", volume.size_mib, " MiB on a ", volume.disk_type,
-          " disk");
-    if (volume.state == "in-use") {
-      const auto [known, added] = by_agent.try_emplace(volume.agent_id);
-      if (added) known->second = AskForStatistics(session, volume.agent_id);
-      print("  used      ", DescribeUse(volume, known->second));
+    if (named) {
+      print("  apps      ", AppsOfVolume(volume));
+      print("  copy      ", volume.copy_id);
+    } else {
+      print("  instance  ", volume.instance_id);
+      print("  id        ", volume.persistence_id, " in the role ",
+            volume.role);
+      print("  size      ", volume.size_mib, " MiB on a ", volume.disk_type,
+            " disk");
     }
+    print("  used      ", DescribeUse(volume));
     if (const std::string advice = VolumeAdvice(volume); !advice.empty())
       print("  ", advice);
   }
 }
 
+bool MeansNamedVolume(Session& session, const std::string& id,
+                      const VolumeFlags& flags) {
+  if (flags.kind || flags.instance || flags.copy)
+    return flags.kind == "named" || flags.copy;
+  const auto all = AskForVolumes(session, id, /*measure=*/false).volumes;
+  const bool named =
+      std::ranges::count(all, id, &client::VolumeRecord::name) > 0;
+  if (named && std::ranges::count(all, id, &client::VolumeRecord::app_id) > 0) {
+    session.FailUsage(
+        cli::Printable(id) +
+        " is a named volume, and also an app with persistent ones; add --kind");
+  }
+  return named;
+}
+
 void PurgeVolumes(Session& session, const std::string& id,
-                  const std::optional<std::string>& instance, bool dry_run) {
+                  const VolumeFlags& flags, const cli::DeployOptions& options) {
+  const bool named = MeansNamedVolume(session, id, flags);
+  if (flags.kind && *flags.kind != (named ? "named" : "persistent"))
+    session.FailUsage("--kind is named or, without --copy, persistent");
+  if (named ? flags.instance.has_value() : options.force)
+    session.FailUsage(
+        "--instance is for persistent volumes, and --force for named ones");
   const auto answer = session.Check(session.AskMarathon<client::VolumeList>(
       {.method = "DELETE",
        .target = absl::StrCat(
-           VolumesPath(id), "?dryRun=", dry_run ? "true" : "false",
-           instance ? "&instance=" + http::PercentEncode(*instance) : "")}));
+           named ? NamedVolumePath(id) : VolumesPath(id),
+           "?dryRun=", options.dry_run ? "true" : "false",
+           options.force ? "&force=true" : "",
+           flags.copy ? "&copy=" + http::PercentEncode(*flags.copy) : "",
+           flags.instance ? "&instance=" + http::PercentEncode(*flags.instance)
+                          : "")}));
   std::vector<std::string> lines;
   lines.reserve(answer.volumes.size());
   for (const client::VolumeRecord& volume : answer.volumes) {
-    lines.push_back(cli::Printable(
-        absl::StrCat(dry_run ? "would destroy " : "destroying ",
-                     volume.persistence_id, " on ", volume.host)));
+    lines.push_back(cli::Printable(absl::StrCat(
+        options.dry_run ? "would destroy " : "destroying ",
+        named ? volume.name : volume.persistence_id, " on ", volume.host)));
   }
   session.Show(answer.source, lines);
 }
 
+// Marathon gives up on a volume that its agent does not create in time.
+void CreateVolume(Session& session, const std::string& name,
+                  const std::string& host) {
+  const client::AgentDrain agent = session.Check(
+      cli::DecodeAgentReport(session.Master(cli::ReportRequest(host))));
+  if (!agent.connected) session.Fail("that agent is not connected; start it");
+  session.Check(session.Marathon(
+      {.method = "POST",
+       .target = absl::StrCat(NamedVolumePath(name),
+                              "?agentId=", http::PercentEncode(agent.id))}));
+  for (auto left = io::Duration(std::chrono::minutes(1));
+       left > io::Duration::zero(); left -= kVolumePollPause) {
+    const auto answer = AskForVolumes(session, name, /*measure=*/false);
+    const auto volume =
+        std::ranges::find(answer.volumes, name, &client::VolumeRecord::name);
+    if (volume == answer.volumes.end()) break;
+    if (!volume->reason.empty()) session.Fail(cli::Printable(volume->reason));
+    if (volume->state != "creating")
+      return session.Show(answer.source,
+                          {cli::Printable(absl::StrCat("created ", name, " on ",
+                                                       volume->host))});
+    session.Sleep(kVolumePollPause);
+  }
+  session.Fail(
+      "the agent has not created the volume; check that it and the masters run "
+      "this release");
+}
+
+void AllowEmptyVolumes(Session& session, const std::string& id) {
+  const bool all = id == marathon::kRootId;
+  session.Show(session.Check(session.Marathon(
+                   {.method = "DELETE",
+                    .target = "/v2/quorate/volume-search" +
+                              (all ? "" : client::IdPath(id))})),
+               {all ? "Marathon no longer waits for the agents."
+                    : "The app may start on empty volumes."});
+}
+
 }  // namespace
+
+std::vector<std::string> VolumeLinesOf(Session& session,
+                                       const std::string& id) {
+  const auto answer = MeasureVolumes(session, id);
+  // An earlier Marathon does not have the route.
+  if (absl::IsNotFound(answer.status()) ||
+      (answer.ok() && answer->volumes.empty()))
+    return {};
+  return VolumeTable(session.Check(answer));
+}
 
 void RunVolumeCommand(Session& session) {
   if (IsTransferCommand(session.arguments()))
     return RunTransferCommand(session);
-  ChangeFlags flags(session);
-  std::optional<std::string> instance;
-  session.AddFlag(&instance, "instance");
+  ChangeFlags change(session);
+  VolumeFlags flags;
+  session.AddFlag(&flags.instance, "instance");
+  session.AddFlag(&flags.copy, "copy");
+  session.AddFlag(&flags.kind, "kind");
+  session.AddFlag(&flags.host, "host");
   const std::vector<std::string> words =
       session.Parse({ChangeFlags::Usage(kVolumeUsage).c_str(), 1, 2});
-  const cli::DeployOptions& options = flags.options();
+  const cli::DeployOptions& options = change.options();
   const std::string& verb = words.front();
   const bool restores = verb == "restore";
   const bool deletes = verb == "delete";
-  if (!restores && !deletes && verb != "list" && verb != "show") {
-    session.FailUsage("expected list, show, restore or delete");
+  if (((flags.instance || flags.copy || flags.kind) && !deletes) ||
+      ((!options.verify || options.detach || options.wait) && !restores) ||
+      ((options.dry_run || options.force) && !restores && !deletes)) {
+    session.FailUsage(absl::StrCat("one of the flags does not apply to ",
+                                   cli::Printable(verb)));
   }
-  const bool tunes =
-      options.force || !options.verify || options.detach || options.wait;
-  if ((instance && !deletes) || (tunes && !restores) ||
-      (options.dry_run && !restores && !deletes)) {
-    session.FailUsage(
-        absl::StrCat("one of the flags does not apply to ", verb));
-  }
+  if (flags.host.has_value() != (verb == "create"))
+    session.FailUsage("create, and only create, needs --host");
   const std::string id = marathon::ResolveId(words.size() > 1 ? words[1] : "");
   if (verb == "list") return ListVolumes(session, id);
-  if (id == marathon::kRootId) session.FailUsage("APP is missing");
-  if (deletes) return PurgeVolumes(session, id, instance, options.dry_run);
-  if (!restores) return ShowVolumes(session, id);
+  if (verb == "allow-empty" && words.size() == 1)
+    return AllowEmptyVolumes(session, id);
+  // An empty variable in a path must not select other volumes.
+  if (id == marathon::kRootId || absl::StrContains(words[1] + "/", "//"))
+    session.FailUsage("APP or NAME is missing, or has an empty part");
+  if (verb == "allow-empty") return AllowEmptyVolumes(session, id);
+  if (verb == "show") return ShowVolumes(session, id);
+  if (flags.host) return CreateVolume(session, id, *flags.host);
+  if (deletes) return PurgeVolumes(session, id, flags, options);
+  if (!restores) session.FailUsage("there is no verb " + cli::Printable(verb));
   ExitWith(
       session,
       RunDeployment(session, {VolumesPath(id) + "::restore?", "", {id}, "POST"},
