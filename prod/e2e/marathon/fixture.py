@@ -26,22 +26,24 @@ class MarathonTest(unittest.TestCase):
 
     MASTER_FLAGS: tuple[str, ...] = ()
     AGENT_FLAGS: tuple[str, ...] = ()
+    FRAMEWORKS: tuple[str, ...] = ("marathon",)
     cluster: local.LocalCluster
     port: int
 
     @classmethod
     def setUpClass(cls) -> None:
-        base = free_base_port(8)
+        base = free_base_port(9)
         cls.port = base + 7
         cls.cluster = local.LocalCluster(
             tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")),
             RUNFILES / "prod",
             local.Layout(
                 masters=1, base_port=base, marathon_port=cls.port,
+                chronos_port=base + 8,
                 master_flags=("--allocation_interval=50ms", *cls.MASTER_FLAGS),
                 agent_flags=("--executor_reregistration_timeout=15secs",
                              *cls.AGENT_FLAGS)),
-            with_frameworks=("marathon",))
+            with_frameworks=cls.FRAMEWORKS)
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()
         await_true("Marathon has subscribed", lambda: local.get_json(
@@ -51,8 +53,10 @@ class MarathonTest(unittest.TestCase):
         self.call("DELETE", "/v2/groups?force=true", status=200)
         self.await_deployments()
         kept = self.get("/v2/quorate/volumes")["volumes"]
-        for app in {volume["appId"] for volume in kept}:
-            self.call("DELETE", "/v2/quorate/volumes" + app, status=200)
+        for path in {"named-volumes" + each["name"] if each["kind"] == "named"
+                     else "volumes" + each["appId"] for each in kept}:
+            await_true("nothing uses " + path, lambda: self.call(
+                "DELETE", "/v2/quorate/" + path).status == 200)
 
     def call(self, method: str, target: str, body: Any = None,
              status: int | None = None, **headers: str) -> http_client.Response:
