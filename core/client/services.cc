@@ -52,6 +52,7 @@ void ServiceList::Read(const Field& in) {
   in.Optional("marathonIp", marathon_ip);
   in.Optional("master", master);
   in.Optional("agents", agents);
+  in.Optional("servers", servers);
   in.Optional("barrier", barrier);
 }
 

@@ -77,7 +77,8 @@ struct ServiceList {
   std::string framework_name;
   std::string marathon_ip;
   std::string master;
-  std::vector<std::string> agents;  // Each is "ip:port".
+  std::vector<std::string> agents;             // Each is "ip:port".
+  std::map<std::string, std::string> servers;  // IP addresses, by name.
   int64_t barrier = 0;
 
   void Read(const Field& in);

@@ -87,6 +87,9 @@ struct MarathonInfo {
   // The services are no older than this barrier; see marathon::NameServers.
   int64_t barrier = 0;
   std::set<io::Endpoint> agents = {};  // Only together with the instances.
+  // Likewise: the IP addresses of "master0", "master1", ... and of frameworks,
+  // whose names are not validated.
+  std::map<std::string, std::string> servers = {};
   bool operator==(const MarathonInfo&) const = default;
 };
 

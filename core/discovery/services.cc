@@ -155,6 +155,9 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
     const absl::StatusOr<io::Endpoint> agent = io::ParseEndpoint(item);
     if (agent.ok() && IsIpv4Address(agent->ip)) info.agents.insert(*agent);
   }
+  for (const auto& [name, ip] : list->servers) {
+    if (IsIpv4Address(ip)) info.servers[name] = ip;
+  }
   Services services;
   for (const client::ServedApp& app : list->services) {
     Service& service = services[app.id];

@@ -62,6 +62,19 @@ class ZoneBuilder {
     }
   }
 
+  // A framework cannot add its address to a name of the cluster's own.
+  void AddServers(const std::map<std::string, std::string>& servers) {
+    for (const auto& [name, ip] : servers) {
+      const std::string label = ToLabel(name);
+      const bool is_master = name.starts_with("master");
+      if (label.empty() || label == "leader" || label == "slave" ||
+          label == framework_ || (label.starts_with("master") && !is_master))
+        continue;
+      Add(label, "A " + ip);
+      if (is_master) Add("master", "A " + ip);
+    }
+  }
+
   void AddAgents(const std::set<io::Endpoint>& agents) {
     for (const io::Endpoint& agent : agents) {
       Add("slave", "A " + agent.ip);
@@ -177,6 +190,7 @@ Zone BuildZone(const discovery::Services& services,
   ZoneBuilder builder(framework, domain);
   builder.AddLeaders(marathon);
   builder.AddAgents(marathon.agents);
+  builder.AddServers(marathon.servers);
   for (const auto* app : apps) builder.AddApp(app->first, app->second);
   return builder.Take();
 }

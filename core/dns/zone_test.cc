@@ -113,6 +113,22 @@ TEST(Zone, TheLeadersHaveNames) {
   EXPECT_EQ(BuildZone({}, {"!"}, "mesos").problems.size(), 1);
 }
 
+TEST(Zone, AllMastersAndFrameworksHaveNames) {
+  const Zone zone = BuildZone({},
+                              {.framework_name = "marathon",
+                               .master = {"10.0.0.2", 5050},
+                               .servers = {{"master0", "10.0.0.1"},
+                                           {"master1", "10.0.0.2"},
+                                           {"Chronos", "10.0.0.3"},
+                                           {"Master", "10.6.6.6"},
+                                           {"leader", "10.6.6.6"}}},
+                              "mesos");
+  EXPECT_EQ(zone.records.at("master"), (Texts{"A 10.0.0.1", "A 10.0.0.2"}));
+  EXPECT_EQ(zone.records.at("master0"), Texts{"A 10.0.0.1"});
+  EXPECT_EQ(zone.records.at("chronos"), Texts{"A 10.0.0.3"});
+  EXPECT_EQ(zone.records.at("leader"), Texts{"A 10.0.0.2"});
+}
+
 TEST(Zone, EveryNameIsValidWhateverUsersWrite) {
   ServingInstance instance = OnAgent("10.0.0.1");
   instance.ports[0].name = "x A 6.6.6.6\n$INCLUDE " + std::string(70, 'p');

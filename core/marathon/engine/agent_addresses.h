@@ -1,5 +1,6 @@
-// The addresses of the master's agents, which name servers publish. Marathon
-// reads them on their behalf, because they have no credentials for the master.
+// The addresses of the agents, masters and frameworks, which name servers
+// publish. Marathon reads them on their behalf, because they have no
+// credentials for the master.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_AGENT_ADDRESSES_H_
 #define QUORATE_CORE_MARATHON_ENGINE_AGENT_ADDRESSES_H_
@@ -7,6 +8,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "core/http/client.h"
+#include "core/json/value.h"
 #include "io/environment.h"
 
 namespace quorate::marathon {
@@ -33,15 +36,32 @@ class AgentAddresses {
   // Returns "ip:port" for each active agent of the last good answer. Asks
   // `master` again if the pause is over.
   const std::vector<std::string>& Get(const io::Endpoint& master);
+  // The IP addresses of "master0", "master1", ... and of the active frameworks,
+  // by name. Get refreshes them as well.
+  std::map<std::string, std::string> Servers() const;
 
  private:
-  absl::Status Read(const http::Response& response);
+  struct Server {
+    std::string ip;  // Empty until it has been resolved.
+    std::unique_ptr<io::Connector> lookup;
+  };
+  using ServersByName = std::map<std::string, Server>;
+  using Reader = absl::Status (AgentAddresses::*)(const json::Value&);
+
+  void Ask(const std::string& target, Reader read);
+  absl::Status ReadSummary(const json::Value& summary);
+  absl::Status ReadQuorum(const json::Value& quorum);
+  void Locate(const std::map<std::string, std::string>& urls,
+              ServersByName& servers);
 
   io::Environment& environment_;
   const std::function<std::string()> authorization_;
   std::vector<std::string> addresses_;
   io::Instant next_read_ = io::Instant::min();
-  absl::Status last_status_;
+  ServersByName masters_;
+  ServersByName frameworks_;
+  std::map<std::string, absl::Status> last_status_;  // By target.
+  int unanswered_ = 0;
   std::unique_ptr<http::ClientConnection> connection_;  // Only during a read.
 };
 

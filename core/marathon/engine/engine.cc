@@ -280,6 +280,10 @@ const std::vector<std::string>& Engine::GetAgentAddresses() {
   return core_->agent_addresses.Get(core_->master_endpoint);
 }
 
+std::map<std::string, std::string> Engine::ServerAddresses() const {
+  return core_->agent_addresses.Servers();
+}
+
 std::string Engine::master_url() const {
   return master().empty() ? "" : absl::StrCat(core_->url_prefix, master(), "/");
 }

@@ -77,6 +77,7 @@ class Engine {
   const io::Endpoint& master_endpoint() const;
   // See AgentAddresses::Get.
   const std::vector<std::string>& GetAgentAddresses();
+  std::map<std::string, std::string> ServerAddresses() const;
   // As framework_host::Leader::Isolation.
   std::string Isolation() const;
 

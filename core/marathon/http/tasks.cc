@@ -264,6 +264,7 @@ http::Response ListServices(const Call& call) {
       out.Put("master", master.ToString());
     }
     if (with_instances) out.Put("agents", call.engine.GetAgentAddresses());
+    if (with_instances) out.Put("servers", call.engine.ServerAddresses());
     out.PutEach("services", apps,
                 [&](const RunSpecPtr& app, ObjectWriter& item) {
                   WriteService(call.state(), *app, item);

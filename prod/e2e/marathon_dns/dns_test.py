@@ -182,6 +182,8 @@ class DnsTest(fixture.MarathonTest):
         await_true("the agents have names",
                    lambda: endpoints("_slave._tcp.mesos"))
         self.assertEqual(records("slave.mesos"), [HOST])
+        await_true("the masters have names",
+                   lambda: records("master0.mesos") == [HOST])
         for name in ("www.example.com", "pod.marathon.mesos"):
             self.assertEqual(status("-b", STRANGER, name), "REFUSED")
 
