@@ -1,5 +1,6 @@
 """`./dev up --secure`, and the commands that it suggests, as printed."""
 
+import os
 import pathlib
 import re
 import subprocess
@@ -9,6 +10,7 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.packages import tutorial
+from prod.local import http_client
 
 
 class UpTest(unittest.TestCase):
@@ -26,6 +28,29 @@ class UpTest(unittest.TestCase):
             ["bash", "-ec", ". .local/security/admin/variables\n" + script],
             cwd=self.directory, stdout=subprocess.PIPE, text=True,
             timeout=120).stdout
+
+    @unittest.skipIf(os.geteuid() != 0, "the cluster network needs root")
+    def test_two_agents_of_one_machine_share_the_cluster_network(self):
+        self.directory = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory()))
+        port = free_base_port(5)
+        self.addCleanup(self.cluster, "down", "--wipe")
+        self.cluster("up", "--masters=1", "--base-port=%d" % port,
+                     "--marathon-port=%d" % (port + 4), "--chronos-port=0",
+                     "--haproxy-port=0", "--dns-port=0")
+        reached = self.directory / "reached"
+        answer = http_client.request((HOST, port + 4), "PUT", "/v2/apps", [
+            {"id": name, "cmd": command, "networks": [{"name": "/shop"}],
+             "constraints": [["rack", "CLUSTER", rack]]}
+            for name, rack, command in (
+                ("/shop/db", "r1", "busybox nc -ll -p 5432 -e true"),
+                ("/shop/web", "r2", "until bash -c ': </dev/tcp/db/5432'; "
+                 "do sleep 0.2; done; touch %s; sleep 600" % reached))])
+        self.assertLess(answer.status, 300, answer.text)
+        await_true("web reaches db", reached.exists)
+        self.cluster("down")
+        for listing in (["ip", "link"], ["/usr/sbin/nft", "list", "tables"]):
+            self.assertNotIn(b"quorate", subprocess.check_output(listing))
 
     def test_secure_cluster(self):
         self.directory = pathlib.Path(
@@ -73,6 +98,8 @@ class UpTest(unittest.TestCase):
                    lambda: "version 1" in suggested("Deploy web.json"))
         await_true("DNS names the app",
                    lambda: suggested("Find that service").count(".mesos.") == 3)
+        await_true("DNS names Chronos", lambda: self.shell(
+            "dig +short -p %d @127.0.1.53 chronos.mesos" % port) == HOST + "\n")
         # The alert CertificateExpiresSoon needs these names.
         for name, where in (("mesos", "%d/metrics" % port),
                             ("marathon", "%d/metrics/prometheus" % marathon),
