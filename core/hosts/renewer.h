@@ -40,6 +40,7 @@ class Renewer {
 
   // A problem of the last round, which is logged when it changes.
   const absl::Status& problem() const { return problem_; }
+  bool removed() const { return removed_; }
 
  private:
   // The work queue owns it while it reads or writes.

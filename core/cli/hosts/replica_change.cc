@@ -97,11 +97,20 @@ void ReplicaChange::Poll() {
 
 void ReplicaChange::Ask(const io::Endpoint& server, log::AdminRequest request,
                         Handler handler) {
+  std::vector<io::Endpoint> servers = {server};
+  if (request.has_change_members()) {
+    // A leader that removes itself may exit before it answers, and never learn
+    // its successor.
+    for (const std::string& ip : options_.master_ips) {
+      if (ip != server.ip) servers.push_back({ip, log_.port});
+    }
+    client_.reset();
+  }
   if (client_ == nullptr || server != server_) {
     server_ = server;
     client_ = std::make_unique<log_tool::Client>(
         environment_,
-        log_tool::Client::Options{.servers = {server},
+        log_tool::Client::Options{.servers = std::move(servers),
                                   .timeout = kStatusTimeout,
                                   .long_timeout = kChangeTimeout,
                                   .authenticator = log_.authenticator});
@@ -191,6 +200,7 @@ void ReplicaChange::Remove(const log::LogStatusProto& leader) {
 }
 
 void ReplicaChange::OnChanged(const log::AdminReply& reply) {
+  client_.reset();  // It may have moved on to another server.
   const auto code = static_cast<absl::StatusCode>(reply.code());
   settled_ =
       code == absl::StatusCode::kOk || code == absl::StatusCode::kNotFound;

@@ -24,7 +24,7 @@ constexpr char kHostsUsage[] = R"(usage: mesos hosts
        mesos hosts token agent|master [--expires=TIME]
        mesos hosts tokens
        mesos hosts revoke ID|TOKEN
-       mesos hosts renew [--dir=PATH]
+       mesos hosts renew [--dir=PATH] [--until_removed]
 
 Lists the hosts of a cluster that 'mesos init' has founded.
 
@@ -37,6 +37,7 @@ certificate, and stores the current list of masters.
 
   --expires=TIME  how long the token is valid, up to 731days (1days)
   --dir=PATH      the host's files (/etc/mesos-security)
+  --until_removed exit with 3 when the leader says that this host was removed
 )";
 
 void AddPrintable(cli::Table& table, std::vector<std::string> cells) {
@@ -101,7 +102,8 @@ void RevokeJoinToken(Session& session, const std::string& given) {
   session.Show(answer, {"revoked " + id});
 }
 
-[[noreturn]] void RenewForever(Session& session, const std::string& directory) {
+[[noreturn]] void KeepRenewing(Session& session, const std::string& directory,
+                               bool until_removed) {
   if (!directory.starts_with('/'))
     session.FailUsage("--dir must be an absolute path");
   const auto identity = ReadSecretFile(directory + "/" + hosts::kIdentityFile);
@@ -117,7 +119,13 @@ void RevokeJoinToken(Session& session, const std::string& given) {
       {.enabled = true, .ca_file = directory + "/" + hosts::kAuthorityFile}));
   hosts::Renewer renewer(environment, *network, OpenSslPki(), directory,
                          ReplaceFile);
-  while (true) session.loop().RunOnce();
+  while (!until_removed || !renewer.removed()) {
+    session.loop().RunOnce();
+  }
+  session.Fail(
+      "this host was removed from its cluster; clear it with 'mesos leave "
+      "--force'",
+      Session::kFailed);
 }
 
 }  // namespace
@@ -125,19 +133,22 @@ void RevokeJoinToken(Session& session, const std::string& given) {
 void RunHostsCommand(Session& session) {
   std::optional<flags::Duration> expires;
   std::optional<std::string> directory;
+  bool until_removed = false;
+  session.AddFlag(&until_removed, "until_removed");
   session.AddFlag(&expires, "expires");
   session.AddFlag(&directory, "dir");
   const std::vector<std::string> words = session.Parse({kHostsUsage, 0, 2});
   const std::string verb = words.empty() ? "" : words[0];
   if (expires && verb != "token")
     session.FailUsage("only 'token' takes --expires");
-  if (directory && verb != "renew")
-    session.FailUsage("only 'renew' takes --dir");
+  if ((directory || until_removed) && verb != "renew")
+    session.FailUsage("only 'renew' takes --dir and --until_removed");
   if (words.empty()) return ListJoinedHosts(session);
   if (words.size() == 1) {
     if (verb == "tokens") return ListJoinTokens(session);
     if (verb == "renew")
-      RenewForever(session, directory.value_or(hosts::kDefaultDirectory));
+      KeepRenewing(session, directory.value_or(hosts::kDefaultDirectory),
+                   until_removed);
   } else if (!words[1].empty()) {
     if (verb == "token") return CreateJoinToken(session, words[1], expires);
     if (verb == "revoke") return RevokeJoinToken(session, words[1]);

@@ -11,7 +11,6 @@
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
 #include "core/client/hosts.h"
-#include "core/client/volumes.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
@@ -70,28 +69,14 @@ absl::StatusOr<std::vector<JoinedHost>> AskForHosts(Session& session) {
   return list->hosts;
 }
 
-// Marathon also knows the volumes of an agent that the master has lost.
+// Only Marathon knows all volumes, so this waits for it through a failover.
 void RequireNoVolumesOn(Session& session, const JoinedHost& host) {
-  std::vector<client::VolumeRecord> volumes;
+  const absl::Status known = AwaitAvailable(session, [&] {
+    return session.Marathon({.target = "/v2/quorate/volumes"}).status();
+  });
   RequireOk(
-      session,
-      AwaitAvailable(session,
-                     [&] {
-                       const auto list =
-                           session.AskMarathon<client::VolumeList>(
-                               {.target = "/v2/quorate/volumes"});
-                       if (list.ok()) volumes = list->volumes;
-                       return list.status();
-                     }),
+      session, known,
       "\nThe host's volumes are unknown; --leave_volumes goes on regardless.");
-  for (const client::VolumeRecord& volume : volumes) {
-    if (std::ranges::count(host.agent_ids, volume.agent_id) == 0) continue;
-    session.Fail(cli::Printable(absl::StrCat(
-        host.name, " still has the volume ", volume.name,
-        volume.app_id.empty() ? "" : " of ", volume.app_id,
-        "; move or delete it with 'mesos volume', or give it up with "
-        "--leave_volumes")));
-  }
   for (const std::string& id : host.agent_ids) RequireNoVolumes(session, id);
 }
 
@@ -99,7 +84,8 @@ void EmptyHost(Session& session, const JoinedHost& host,
                const LeaveFlags& flags) {
   if (host.connected && flags.dead) {
     session.Fail(host.name +
-                 " is not dead: its agent is connected; omit --dead");
+                 " is not dead: its agent is connected; omit --dead, or wait a "
+                 "minute if the host has only just failed");
   }
   if (!host.connected && !host.agent_ids.empty() && !flags.dead) {
     session.Fail(absl::StrCat(
