@@ -1,0 +1,90 @@
+"""What the tests of moves and backups share."""
+
+import contextlib
+import ctypes
+import os
+import pathlib
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.marathon import fixture
+
+CLONE_NEWNS = 0x20000
+PERSISTENT = {"persistent": {"size": 64}}
+NAMED = {"external": {"name": "rows"}}
+
+
+def writer(**volumes: dict[str, Any]) -> dict[str, Any]:
+    """Writes "+" to data/log when it starts, and "-" when it is stopped."""
+    return fixture.sleeper(
+        "/db/store", role="db",
+        cmd="trap 'printf - >> data/log; exit' TERM; printf + >> data/log; "
+            "sleep 600 & wait",
+        container={"type": "MESOS", "volumes": [
+            {"containerPath": path, "mode": "RW", **source}
+            for path, source in volumes.items()]})
+
+
+class TransferTest(fixture.MarathonTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        if os.geteuid() == 0:
+            if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS):
+                raise OSError(ctypes.get_errno(), "no mount namespace")
+            subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        super().setUpClass()
+
+    @contextlib.contextmanager
+    def small_disk(self, path: pathlib.Path, size: str) -> Iterator[None]:
+        path.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["mount", "-ttmpfs", "-osize=" + size, "small", path],
+                       check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["umount", "--lazy", path], check=True)
+
+    def tearDown(self) -> None:
+        self.deploy("DELETE", "/v2/groups?force=true")
+
+        def purge() -> bool:
+            volumes = self.get("/v2/quorate/volumes")["volumes"]
+            for each in volumes:
+                self.call("DELETE", "/v2/quorate/" + (
+                    "volumes" + each["appId"] if each["kind"] == "persistent"
+                    else "named-volumes" + each["name"]))
+            return not volumes
+
+        await_true("all volumes are purged", purge)
+
+    def command(self, *arguments: str, status: int = fixture.OK) -> str:
+        master = "--master=%s:%d" % (HOST, self.cluster.layout.master_port(0))
+        return self.mesos(*arguments, master, status=status)
+
+    def copies(self, *states: str) -> list[dict[str, Any]]:
+        return [each for each in self.get("/v2/quorate/volumes")["volumes"]
+                if each["state"] in states
+                and each["name"] in ("data", "/db/rows")]
+
+    def current(self) -> dict[str, Any]:
+        (copy,) = self.copies("in-use", "idle", "waiting", "unreachable")
+        return copy
+
+    def directory(self, copy: dict[str, Any] | None = None) -> pathlib.Path:
+        copy = copy or self.current()
+        found: pathlib.Path
+        (found,) = self.cluster.folder.glob("agent*/work/volumes/" + (
+            "roles/db/" + copy["persistenceId"] if copy["kind"] == "persistent"
+            else "named/%s/data" % copy["copyId"]))
+        return found
+
+    def await_log(self, expected: str) -> None:
+        log = self.directory() / "log"
+        await_true("the log is " + expected,
+                   lambda: log.exists() and log.read_text() == expected)
+
+    def start(self, **volumes: dict[str, Any]) -> None:
+        self.deploy("PUT", "/v2/apps/db/store", writer(**volumes))
+        self.await_log("+")
