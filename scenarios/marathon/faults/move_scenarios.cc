@@ -1,0 +1,235 @@
+// Moves of a database that commits a row four times a second. Its volume is a
+// persistent one for even seeds, and a named one for odd seeds.
+
+#include <map>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/marathon.h"
+#include "io/status_macros.h"
+#include "scenarios/marathon/faults/setup.h"
+#include "sim/containers/containers.h"
+#include "sim/containers/script.h"
+#include "sim/provisioning/steps.h"
+#include "sim/volume_tasks/volume_tasks.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using MoveRecord = marathon::records::Transfer;
+
+constexpr const char* kMoveSteps[] = {"finding the volume",
+                                      "choosing an agent",
+                                      "preparing the target",
+                                      "opening the source",
+                                      "copying",
+                                      "stopping its users",
+                                      "copying the last changes and verifying",
+                                      "waiting for its users"};
+
+struct MoveSetup {
+  struct Writer {
+    sim::AgentNode* agent = nullptr;
+    std::string directory;
+  };
+
+  explicit MoveSetup(sim::World& world)
+      : world(world),
+        cluster(world, {.agents = 2, .frameworks = 0}),
+        group(world, cluster,
+              {.name = "Marathon", .store = sim::AnyStore(world)},
+              marathon::NewFactory({})),
+        client(world, cluster.network()) {
+    for (sim::AgentNode* agent : cluster.agents()) Prepare(*agent);
+    sim::AddVolumeTasks({cluster.agents().begin(), cluster.agents().end()});
+    cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+    const std::string app = absl::StrCat(
+        R"({"cmd":"sleep 1000000","cpus":0.1,"mem":32,"role":"db","container":)",
+        R"({"type":"MESOS","volumes":[{"containerPath":"data","mode":"RW",)",
+        named ? R"("external":{"name":"rows"})" : R"("persistent":{"size":1})",
+        "}]}}");
+    EXPECT_NOW(Ask("PUT", "/v2/apps/db/store", app) == 201);
+    CommitRows();
+    AwaitWriter();
+  }
+
+  void Prepare(sim::AgentNode& agent) {
+    agent.ChangeFlags([&](agent::AgentOptions& flags) {
+      sim::AddProvisioningSteps(agent, remote, {}, &flags);
+    });
+    agent.Kill();
+    agent.Restart();
+    auto& host = agent.containers();
+    host.on_command = [this, &agent,
+                       next = host.on_command](const io::ContainerSpec& spec) {
+      if (next) next(spec);
+      if (!writers.empty())
+        world.Fail("acknowledged data is at risk: two databases run");
+      writers[spec.id] = {&agent, spec.directory + "/data"};
+      for (const io::Mount& mount : spec.isolation->mounts) {
+        if (absl::StrContains(mount.source, "/named/"))
+          writers[spec.id].directory = mount.source;
+      }
+    };
+    host.on_command_ended = [this, next = host.on_command_ended](
+                                const std::string& id,
+                                std::optional<int> status) {
+      if (next) next(id, status);
+      writers.erase(id);
+    };
+  }
+
+  absl::Status Commit(const Writer& writer) const {
+    sim::FileSystem& files = writer.agent->files();
+    if (rows == 0) sim::AppendToFile(files, writer.directory + "/rows", "");
+    const auto file = files.Find(writer.directory + "/rows", true);
+    RETURN_IF_ERROR(file.status());
+    if ((*file)->content.size() != rows)
+      return absl::DataLossError("rows are missing");
+    RETURN_IF_ERROR(files.Write(**file, rows, "x"));
+    RETURN_IF_ERROR(files.Sync(**file));
+    return files.SyncDirectory(*files.Find(writer.directory, true).value());
+  }
+
+  void CommitRows() {
+    for (const auto& [id, writer] : writers) {
+      const absl::Status status = Commit(writer);
+      if (!status.ok())
+        world.Fail("acknowledged data is lost: " + status.ToString());
+      ++rows;
+      home = writer.agent;
+    }
+    world.After(250ms, "the database commits", [this] { CommitRows(); });
+  }
+
+  int Ask(const std::string& method, const std::string& target,
+          const std::string& body = "") {
+    return client.Call(group.AwaitLeader().address(), method, target, body)
+        .status;
+  }
+
+  // An empty record while Marathon has no leader.
+  const MoveRecord& Last() {
+    if (group.Leader() == nullptr) return MoveRecord::default_instance();
+    const auto& all = const_cast<marathon::Engine&>(
+                          marathon::EngineOf(*group.Leader()->leader()))
+                          .transfers()
+                          .all();
+    return all.empty() ? MoveRecord::default_instance() : all.rbegin()->second;
+  }
+
+  void MoveUntil(const std::string& step) {
+    EXPECT_NOW(Ask("POST", path, R"({"kind": "move"})") == 200);
+    if (!world.RunUntil([&] { return Last().step() == step; }, 2min))
+      world.Fail(
+          absl::StrCat("a move does not reach '", step, "': ", Last().error()));
+  }
+
+  void AwaitWriter() {
+    world.RunFor(10s);
+    const size_t before = rows;
+    EXPECT_SOON(rows > before + 10, 5min);
+  }
+
+  // The database runs where the record says, and no other task is left.
+  void AwaitEnd() {
+    EXPECT_SOON(Last().has_finished_at(), 15min);
+    const MoveRecord move = Last();
+    cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+    AwaitWriter();
+    REQUIRE_NOW(home != nullptr);
+    EXPECT_NOW(home->name() == (move.switched() ? move.to() : move.from()));
+    EXPECT_SOON(!HasVolumeTasks(), 11min);
+  }
+
+  bool HasVolumeTasks() {
+    // The agent's stand-in is a container too.
+    size_t count = 0;
+    for (sim::AgentNode* agent : cluster.agents()) {
+      for (const io::ContainerInfo& each : agent->containers().Running())
+        count += !absl::StrContains(each.id, "stand-in");
+    }
+    return count > writers.size();
+  }
+
+  sim::AgentNode& Other() {
+    return *cluster.agents()[home == cluster.agents()[0]];
+  }
+
+  sim::World& world;
+  const bool named = world.seed() % 2 == 1;
+  const std::string path =
+      absl::StrCat("/v2/quorate/transfers/db/", named ? "rows" : "store");
+  std::map<std::string, Writer> writers;  // By container id.
+  size_t rows = 0;
+  sim::AgentNode* home = nullptr;
+  sim::Remote remote;
+  sim::Cluster cluster;
+  sim::FrameworkHostGroup group;
+  sim::ApiClient client;
+};
+
+template <typename Victim>
+void CrashAtEveryStep(sim::World& world, const Victim& victim) {
+  MoveSetup s(world);
+  const auto random = world.NewRandom(kScenarioStream);
+  for (const char* step : kMoveSteps) {
+    s.MoveUntil(step);
+    if (world.failure()) return;
+    sim::Node& node = victim(s);
+    if (random->Below(2) == 0)
+      world.RunFor(random->Between(
+          0s, absl::StartsWith(step, "copying") ? 4000ms : 20ms));
+    if (random->Below(2) == 0) {
+      node.Kill();
+    } else {
+      node.LosePower();
+    }
+    world.RunFor(random->Below(4) == 0 ? 100s : 2s);
+    node.Restart();
+    s.AwaitEnd();
+  }
+  s.MoveUntil("copying");
+  s.AwaitEnd();
+  EXPECT_NOW(s.Last().state() == MoveRecord::SUCCEEDED);
+}
+
+SCENARIO(VolumeMoves, MarathonCrashesAtEveryStep) {
+  CrashAtEveryStep(
+      world, [](MoveSetup& s) -> sim::Node& { return s.group.AwaitLeader(); });
+}
+
+SCENARIO(VolumeMoves, TheMasterCrashesAtEveryStep) {
+  CrashAtEveryStep(world, [](MoveSetup& s) -> sim::Node& {
+    return s.cluster.AwaitLeader(60s);
+  });
+}
+
+SCENARIO(VolumeMoves, TheSourceCrashesAtEveryStep) {
+  CrashAtEveryStep(world, [](MoveSetup& s) -> sim::Node& { return *s.home; });
+}
+
+SCENARIO(VolumeMoves, TheTargetCrashesAtEveryStep) {
+  CrashAtEveryStep(world, [](MoveSetup& s) -> sim::Node& { return s.Other(); });
+}
+
+SCENARIO(VolumeMoves, AMoveIsCancelledAtEveryStep) {
+  MoveSetup s(world);
+  for (const char* step : kMoveSteps) {
+    s.MoveUntil(step);
+    const int status = s.Ask("DELETE", s.path);
+    s.AwaitEnd();
+    EXPECT_NOW(status == 200 ? s.Last().state() == MoveRecord::FAILED
+                             : s.Last().switched());
+  }
+  const marathon::State& state =
+      marathon::EngineOf(*s.group.AwaitLeader().leader()).state();
+  EXPECT_SOON(state.reservations.size() + state.volume_copies.size() == 2,
+              10min);
+}
+
+}  // namespace
+
+}  // namespace quorate::scenarios
