@@ -74,6 +74,7 @@ std::string VolumeReason(const State& state, const Workload& workload,
     }
   }
   if (first == nullptr) return VolumeWaitReason(state, workload);
+  if (!first->hold.empty()) return first->hold;
   const std::string places =
       StrCat("their volumes are on ", absl::StrJoin(hosts, ", "));
   if (first->away()) {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/engine/transfers/movable_volume.h"
@@ -120,8 +119,7 @@ class MovableReservation final : public MovableVolume {
   }
 
   void Hold(const std::string& reason) override {
-    if (!Mutated(NamedBug("marathon.move_lets_app_restart")))
-      current().hold = reason;
+    current().hold = reason;
     if (Instance* user = UserOf(current()))
       context_.tracker.Decommission(*user);
   }

@@ -303,6 +303,8 @@ Transfer::Done Transfer::Serve() {
 }
 
 Transfer::Done Transfer::WriteTarget() {
+  if (holds_ && Mutated(NamedBug("marathon.move_skips_last_changes")))
+    return true;
   return RunTask(target_,
                  IsNamedSeries(record_.series()) ? "" : record_.target());
 }
