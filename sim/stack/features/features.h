@@ -18,6 +18,7 @@ std::unique_ptr<Feature> NewDiskHog(Stack& stack);
 std::unique_ptr<Feature> NewGreedyTeam(Stack& stack);
 std::unique_ptr<Feature> NewHosts(Stack& stack);
 std::unique_ptr<Feature> NewJobs(Stack& stack);
+std::unique_ptr<Feature> NewMoves(Stack& stack);
 std::unique_ptr<Feature> NewNetwork(Stack& stack);
 std::unique_ptr<Feature> NewRequests(Stack& stack);
 
