@@ -96,7 +96,8 @@ constexpr char kGuard[] =
     "ct state established,related accept; ct mark & $CHECKED != 0 accept; "
     "ip saddr $SUBNET drop; ip daddr $SUBNET drop; }; }";
 
-// The view answers for a name while its records are being replaced.
+// The view answers for a name while its records are being replaced. With the
+// default infra-host-ttl, a forwarder that was down stays unused for minutes.
 constexpr char kResolver[] = R"(remote-control:
   control-enable: yes
   control-interface: "/proc/self/cwd/control.sock"
@@ -116,6 +117,7 @@ server:
   module-config: "iterator"
   do-not-query-localhost: no
   infra-keep-probing: yes
+  infra-host-ttl: 10
   unblock-lan-zones: yes
   interface: $GATEWAY
   access-control: $SUBNET allow

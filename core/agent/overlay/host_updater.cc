@@ -78,8 +78,9 @@ void HostUpdater::Finish(const absl::Status& status) {
   LOG_IF(INFO, status.ok() && rebuilding_)
       << "the cluster network is up, with the subnet " << config_.subnet_text();
   problem_ = status;
-  timer_ = clock_.RunAfter(status.ok() ? kCheckInterval : kRetryInterval,
-                           [this] { Check(); });
+  timer_ = clock_.RunAfter(
+      status.ok() && !plan_.tasks().empty() ? kCheckInterval : kSlowInterval,
+      [this] { Check(); });
   on_result_();
   for (const io::Job::Done& done : std::exchange(served_, {})) done(status);
   if (calls_.empty() && !waiting_.empty()) return Begin();

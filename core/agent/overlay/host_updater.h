@@ -23,7 +23,8 @@ namespace quorate::agent {
 class HostUpdater {
  public:
   static constexpr io::Duration kCheckInterval = std::chrono::seconds(1);
-  static constexpr io::Duration kRetryInterval = std::chrono::seconds(3);
+  // After a failure, and on a host without tasks on the network.
+  static constexpr io::Duration kSlowInterval = std::chrono::seconds(5);
   static constexpr io::Duration kCallTimeout = std::chrono::minutes(1);
 
   // The references outlive the updater. `on_result` runs after each batch.

@@ -14,6 +14,7 @@
 #include "core/chronos/job/json_field.h"
 #include "core/flags/text.h"
 #include "core/json/value.h"
+#include "core/overlay/names.h"
 #include "core/resources/roles.h"
 #include "core/volume_protocol/name.h"
 
@@ -111,6 +112,18 @@ void ReadVolume(const JsonField& field, Container::Volume& volume) {
   }
 }
 
+void CheckClusterNetworks(const JsonField& field, const Container& container) {
+  std::vector<std::string> names;
+  for (const Container::NetworkInfo& network : container.network_infos()) {
+    names.push_back(network.name());
+    if (overlay::IsClusterNetwork(network.name()) && !network.labels().empty())
+      field.Fail("a job has no names on a cluster network; remove its labels");
+  }
+  if (names.empty()) names.push_back(container.network_name());
+  const absl::Status valid = overlay::CheckNetworks(names);
+  if (!valid.ok()) field.Fail(valid.message());
+}
+
 void ReadNetwork(const JsonField& field, Container::NetworkInfo& network) {
   network.set_name(field["name"].RequiredText());
   network.set_protocol(field["protocol"].Text());
@@ -158,6 +171,7 @@ void ReadContainer(const JsonField& field, JobDefinition& job) {
   for (const JsonField& item : field["networkInfos"].Items()) {
     ReadNetwork(item, *container.add_network_infos());
   }
+  CheckClusterNetworks(field, container);
   if (container.network() == Container::USER &&
       container.network_name().empty() && container.network_infos().empty()) {
     field["network"].Fail("USER needs 'networkName' or 'networkInfos'");

@@ -107,6 +107,12 @@ std::optional<overlay::Service> OverlayServiceOf(const State& state,
 
 }  // namespace
 
+std::pair<int, uint32_t> NetworkPublisher::StateOf(const Instance& instance) {
+  if (!IsOnClusterNetwork(*instance.spec)) return {};
+  return {static_cast<int>(BackendRankOf(instance)),
+          OverlayAddressOf(instance).value_or(0)};
+}
+
 void NetworkPublisher::Flush() {
   // Serialized messages can be merged by concatenation.
   std::string batch;

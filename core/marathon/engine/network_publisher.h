@@ -4,9 +4,11 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_NETWORK_PUBLISHER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_NETWORK_PUBLISHER_H_
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
@@ -18,6 +20,9 @@ class NetworkPublisher {
   // Both arguments outlive the publisher.
   NetworkPublisher(Context& context, CallQueue& calls)
       : context_(context), calls_(calls) {}
+
+  // When this value changes, the instance's workload must be touched.
+  static std::pair<int, uint32_t> StateOf(const Instance& instance);
 
   // The workload may have changed or gone.
   void Touch(const std::string& id) { touched_.insert(id); }

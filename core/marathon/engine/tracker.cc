@@ -9,6 +9,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/engine/failures.h"
+#include "core/marathon/engine/network_publisher.h"
 #include "core/marathon/engine/status.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
@@ -333,8 +334,11 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
   const Availability availability = instance.availability();
   const Condition condition = instance.condition();
   const std::optional<bool> healthy = instance.healthy();
+  const auto published = NetworkPublisher::StateOf(instance);
   workload.instances.Update(instance, change);
-  if (instance.availability() != availability) context_.Touch(workload);
+  if (instance.availability() != availability ||
+      NetworkPublisher::StateOf(instance) != published)
+    context_.Touch(workload);
   if (instance.condition() != condition) {
     context_.Emit({.type = Type::kInstanceChanged}, instance);
   }

@@ -106,6 +106,12 @@ class FaultsTest(unittest.TestCase):
         net.master.restart(cluster_network="172.20.0.0/22")
         await_true("it runs", lambda: net.addresses("/shop/web"))
 
+    def test_a_launch_says_that_the_network_is_off(self):
+        net = NetworkCluster(self.addCleanup, cluster_network=None)
+        net.call("POST", "/v2/apps", net.app("/shop/web", 0, "/shop"))
+        await_true("the launch fails", lambda: "with --cluster_network=" in str(
+            net.call("GET", "/v2/apps/shop/web")["app"].get("lastTaskFailure")))
+
     def test_encryption_can_be_turned_on_under_running_tasks(self):
         net = self.start()
         self.on(1, "nft", BLOCK)

@@ -67,6 +67,12 @@ class NetworkTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.net = net = NetworkCluster(cls.addClassCleanup)
+        folder = net.folder
+        (folder / "upstream.conf").write_text(UNBOUND)
+        upstream = processes.Process("upstream", folder / "upstream")
+        cls.addClassCleanup(upstream.stop, 5)
+        upstream.start([shutil.copy("/usr/sbin/unbound", folder), "-d", "-c",
+                        str(folder / "upstream.conf")])
         checked = {"healthChecks": check(7)}
         net.deploy(
             net.app("/shop/web", 0, "/shop", "/edge", **checked),
@@ -104,12 +110,6 @@ class NetworkTest(unittest.TestCase):
         self.assertEqual(self.web.ask("web").split()[0], self.caller)
 
     def test_other_names_are_forwarded(self):
-        folder = self.net.folder
-        (folder / "upstream.conf").write_text(UNBOUND)
-        upstream = processes.Process("upstream", folder / "upstream")
-        self.addClassCleanup(upstream.stop, 5)
-        upstream.start([shutil.copy("/usr/sbin/unbound", folder), "-d", "-c",
-                        str(folder / "upstream.conf")])
         await_true("it resolves",
                    lambda: self.web.resolve("db.corp.test.") == "192.0.2.81")
 
@@ -151,6 +151,11 @@ class NetworkTest(unittest.TestCase):
             self.addCleanup(registry.stop)
             image = registry.push("busybox", [busybox_layer()])
         net.start_framework("chronos", 4400, "/v1/scheduler/jobs")
+        refused = http_client.request(
+            (net.ip, 4400), "POST", "/v1/scheduler/iso8601", {
+                "name": "bad", "schedule": "R1//P1D", "command": "true",
+                "container": {"image": image, "networkName": "/Shop"}})
+        self.assertIn("a path such as", refused.text)
         answer = http_client.request(
             (net.ip, 4400), "POST", "/v1/scheduler/iso8601", {
                 "name": "job", "schedule": "R1//P1D", "retries": 0,
