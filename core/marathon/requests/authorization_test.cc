@@ -200,7 +200,7 @@ TEST_F(AuthorizationTest, AnAssignedPortIsNotOneThatALabelClaims) {
 
 TEST_F(AuthorizationTest, AServicePortWithoutLabelsBelongsToTheFirstApp) {
   ASSERT_EQ(c_.PostApp(AppWith("'ports': [10001]")), "ok");
-  ASSERT_EQ(c_.PostApp("{'id': '/pay', 'cmd': 'a', 'ports': [10001, 10002]}"),
+  ASSERT_EQ(c_.PostApp("{'id': '/pay', 'cmd': 'id', 'ports': [10001, 10002]}"),
             "ok");
   const auto label = [&](absl::string_view labels) {
     return Verdict(UpdateApp(c_.context(), "/prod/shop/web",

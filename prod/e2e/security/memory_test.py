@@ -93,7 +93,7 @@ class MemoryTest(DaemonTest):
         self.survives_uploads(master, "/api/v1", "/health")
 
     def test_millions_of_empty_tasks(self):
-        master = self.master(wrapper=CAPPED)
+        master = self.master("--v0_drivers", wrapper=CAPPED)
         master.await_log("leading, in epoch")
         for path, field, body in (
                 ("/api/v1/scheduler", "Content-Type: application/x-protobuf",
