@@ -81,20 +81,23 @@ class MembersTest(SecuredClusterTest):
     def deploy(self, user, definition):
         path = self.folder / "definition.json"
         path.write_text(json.dumps(definition))
-        self.mesos(user, "deploy", str(path))
+        self.mesos(user, "deploy", "--detach", str(path))
+        if "id" in definition:
+            prefix = definition["id"][1:].replace("/", "_")
+            await_true(prefix + " runs", lambda: self.task_of(prefix))
 
     def start(self, user, *arguments):
         process = subprocess.Popen(
             [PROGRAMS / "mesos", *arguments], env=self.variables(user),
             text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.addCleanup(process.communicate)
+        self.enterContext(process)
         self.addCleanup(process.kill)
         return process
 
     def task_of(self, prefix):
         tasks = self.ask(self.master, "/tasks", self.admin).json["tasks"]
-        return next(task for task in tasks if task["id"].startswith(prefix)
-                    and task["state"] == "TASK_RUNNING")
+        return next((task for task in tasks if task["id"].startswith(prefix)
+                     and task["state"] == "TASK_RUNNING"), None)
 
     def record_logins(self, port):
         """Serves 404 with an agent's certificate. Returns a growing list."""
@@ -222,11 +225,13 @@ class MembersTest(SecuredClusterTest):
     def test_logs_follow_through_a_restart_of_the_agent(self):
         logs = self.start("admin", "logs", "-f", self.task_of("pay_")["id"])
         self.assertEqual(logs.stdout.readline(), "hello\n")
-        self.cluster.agents[0].stop(0)
+        self.cluster.agents[0].stop(30)
         self.cluster.start_agent(0)
-        await_true("the task has written a mark", lambda: self.start(
-            "admin", "exec", "/pay/web", "sh", "-c",
-            "echo mark >> stderr").wait() == 0)
+        self.cluster.await_agents()
+        await_true("the agent takes tickets", lambda: self.ask(
+            self.master, f"/ui/agent/flags?agent={HOST}:{self.agent}",
+            self.admin).status == 200)
+        self.mesos("bob", "exec", "/pay/web", "sh", "-c", "echo mark >> stderr")
         self.assertIn("mark\n", logs.stdout)
 
     def test_a_framework_of_another_principal_gets_no_login(self):
@@ -251,7 +256,7 @@ class MembersTest(SecuredClusterTest):
              "--master=" + self.layout.url, "--no-switch_user",
              f"--work_dir={self.folder}/curious", "--resources=cpus:1;mem:64",
              f"--runtime_dir={self.folder}/curious-run",
-             *self.cluster.access.flags("agent")], stderr=subprocess.DEVNULL)
+             *self.cluster.access.flags("agent")])
         self.addCleanup(agent.wait)
         self.addCleanup(agent.send_signal, signal.SIGUSR1)
         self.deploy("bob", {"id": "/pay/watched", "cmd": COMMAND, "cpus": 0.1,
@@ -259,7 +264,8 @@ class MembersTest(SecuredClusterTest):
                             "constraints": [["hostname", "IS", "curious"]]})
         for command in (("bob", "logs", "/pay/watched"),
                         ("bob", "exec", "/pay/watched", "true"),
-                        ("admin", "logs", "/pay/watched"), ("admin", "version"),
+                        ("admin", "logs", "/pay/watched"),
+                        ("admin", "version", "--daemons"),
                         ("admin", "export", self.folder / "export")):
             before = len(seen)
             output, _ = self.start(*command).communicate()

@@ -30,7 +30,7 @@ class UpgradeTest(SecuredClusterTest):
                 self.assertIn("hello", done.stdout)
 
     def replace(self, process, programs, start):
-        process.stop(0)
+        process.stop(30)
         self.cluster.bin = programs
         start(0)
         self.cluster.await_leader()

@@ -1,6 +1,7 @@
 #include "sim/checkers/cluster/registry_linearizability.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "core/log/paxos/log.pb.h"
@@ -39,6 +40,7 @@ std::string DeactivationKey(const std::string& agent_id) {
 std::string TokenKey(const std::string& id) { return "token " + id; }
 std::string NetworkKey(const std::string& key) { return "network " + key; }
 std::string SecretKey(const std::string& name) { return "secret " + name; }
+std::string LimitKey(const std::string& id) { return "limit of " + id; }
 
 // Durable facts; anything else is unknown, or was not tried.
 bool IsFact(absl::StatusCode code) {
@@ -262,6 +264,35 @@ absl::StatusCode RegistryModel::Set(const registry::PutSecret& put) {
   return absl::StatusCode::kOk;
 }
 
+absl::StatusCode RegistryModel::Set(const registry::PutReservationLimit& put) {
+  for (const std::string& id : put.forget())
+    Erase(LimitKey(id), Kind::kReservationLimit);
+  const std::string key = LimitKey(put.limit().agent_id());
+  registry::Registry::ReservationLimit old;
+  if (Is(key, Kind::kReservationLimit))
+    old.ParseFromString(known_.at(key).bytes);
+  std::map<std::string, std::map<std::string, std::set<int64_t>>> amounts;
+  for (const auto* roles : {&old.roles(), &put.limit().roles()}) {
+    for (const auto& role : *roles) {
+      for (const auto& each : role.limits())
+        amounts[role.role()][each.resource()].insert(each.thousandths());
+    }
+  }
+  registry::Registry::ReservationLimit largest = put.limit();
+  largest.clear_roles();
+  for (const auto& [name, resources] : amounts) {
+    auto& role = *largest.add_roles();
+    role.set_role(name);
+    for (const auto& [resource, all] : resources) {
+      auto& quantity = *role.add_limits();
+      quantity.set_resource(resource);
+      quantity.set_thousandths(*all.rbegin());
+    }
+  }
+  Put(key, Kind::kReservationLimit, largest.SerializeAsString());
+  return absl::StatusCode::kOk;
+}
+
 absl::StatusCode RegistryModel::Apply(const Operation& operation) {
   switch (operation.kind_case()) {
     case Operation::kUpdateMaster:
@@ -341,6 +372,8 @@ absl::StatusCode RegistryModel::ApplyToAgent(const Operation& operation) {
                  ? Admit(info, operation.update_agent().address())
                  : kUnknown;
     }
+    case Operation::kPutReservationLimit:
+      return Set(operation.put_reservation_limit());
     case Operation::kDeactivateAgent:
       return Deactivate(operation.deactivate_agent());
     case Operation::kMarkAgentDrained:
@@ -401,6 +434,10 @@ uint64_t RegistryModel::DigestOf(const registry::RegistryState& state) {
   }
   for (const auto& entry : proto.network()) {
     digest += Fold(NetworkKey(entry.key()), Kind::kNetwork, entry.value());
+  }
+  for (const auto& limit : proto.reservation_limits()) {
+    digest += Fold(LimitKey(limit.agent_id()), Kind::kReservationLimit,
+                   limit.SerializeAsString());
   }
   for (const auto& secret : proto.secrets()) {
     digest += Fold(SecretKey(secret.name()), Kind::kSecret,

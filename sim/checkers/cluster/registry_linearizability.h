@@ -63,6 +63,7 @@ class RegistryModel {
     kMaintenance,
     kToken,
     kSecret,
+    kReservationLimit,
     kNetwork,
   };
   struct Known {
@@ -94,6 +95,7 @@ class RegistryModel {
   void EraseTokens(
       const std::function<bool(const registry::Registry::Token&)>& matches);
   absl::StatusCode Set(const registry::PutSecret& put);
+  absl::StatusCode Set(const registry::PutReservationLimit& put);
   // Empty if the agent is active.
   registry::Registry::Deactivation DeactivationOf(const std::string& id) const;
   absl::StatusCode ApplyToAgent(const registry::Operation& operation);
