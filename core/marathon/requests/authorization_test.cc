@@ -114,6 +114,15 @@ TEST_F(AuthorizationTest, EachThingThatAnAppAsksForIsBounded) {
   }
 }
 
+TEST_F(AuthorizationTest, ALimitAboveTheRequestNeedsAGrant) {
+  EXPECT_EQ(OfApp("'mem': 32, 'resourceLimits': {'mem': 32, 'cpus': 1}"), "ok");
+  for (const char* limit : {"'mem': 'unlimited'", "'mem': 129", "'cpus': 2"}) {
+    const std::string field = absl::StrCat("'resourceLimits': {", limit, "}");
+    EXPECT_TRUE(Mentions(OfApp(field), "'limits_above_requests'"));
+    EXPECT_TRUE(Mentions(OfPod("", field + ","), "'limits_above_requests'"));
+  }
+}
+
 TEST_F(AuthorizationTest, EachContainerOfAPodIsBounded) {
   EXPECT_EQ(OfPod("", ""), "ok");
   EXPECT_TRUE(Mentions(OfPod("", "'user': 'root',"), "'root'"));

@@ -4,13 +4,17 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <bit>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_join.h"
 #include "core/json/value.h"
+#include "core/master/room/fewest.h"
 #include "core/master/testing/requests.h"
+#include "io/random.h"
 
 namespace quorate::master::testing {
 namespace {
@@ -70,6 +74,38 @@ class WhyTest : public ::testing::Test {
   TestAgent agent_{master_, "10.0.0.2"};
   TestFramework framework_{master_};
 };
+
+TEST(FewestCoveringTest, AgreesWithAnExhaustiveSearch) {
+  io::SeededRandom random(1);
+  const auto draw = [&](uint64_t below) {
+    RoomSize size = {};
+    for (int64_t& amount : size) amount = random.Below(below);
+    return size;
+  };
+  for (int round = 0; round < 200; ++round) {
+    std::vector<RoomSize> sizes(random.Below(10));
+    for (RoomSize& size : sizes) size = draw(8);
+    const RoomSize shortage = draw(20) - draw(4);
+    const auto covers = [&](unsigned subset) {
+      RoomSize left = shortage;
+      for (size_t i = 0; i < sizes.size(); ++i) {
+        if (subset >> i & 1) left -= sizes[i];
+      }
+      return !left.HasPositive();
+    };
+    std::set<size_t> counts;
+    for (unsigned subset = 0; subset < 1U << sizes.size(); ++subset) {
+      if (covers(subset)) counts.insert(std::popcount(subset));
+    }
+    const auto chosen = FewestCovering(sizes, shortage);
+    ASSERT_EQ(chosen.has_value(), !counts.empty());
+    if (!chosen) continue;
+    unsigned subset = 0;
+    for (const size_t i : *chosen) subset |= 1U << i;
+    EXPECT_TRUE(covers(subset));
+    EXPECT_EQ(chosen->size(), *counts.begin());
+  }
+}
 
 TEST_F(WhyTest, TheStateOfTheFrameworkComesFirst) {
   framework_.info.set_failover_timeout(60);
