@@ -109,7 +109,7 @@ def change_ms(net: NetworkCluster, caller: Shell, apps: range,
 
 def compare(what: str, names: tuple[str, str],
             pairs: list[tuple[float, float]]) -> None:
-    base, ours = map(statistics.median, zip(*pairs))
+    base, ours = (statistics.median(pair[i] for pair in pairs) for i in (0, 1))
     print(f"{what}: {names[0]} {base:.1f}, {names[1]} {ours:.1f}, "
           f"ratio {ours / base:.2f}", flush=True)
 

@@ -54,7 +54,6 @@ await() {
 }
 
 has_link() { ip link show dev "$1" >/dev/null 2>&1; }
-addresses() { ip -o -4 address show dev "$device" "$@"; }
 
 remove() {
   [ -e settings ] || return 0
@@ -67,7 +66,7 @@ remove() {
   if has_link "$device"; then
     ip address flush dev "$device" to "$gateway/32"
     # Another agent of this machine may still use the device.
-    [ -n "$(addresses)" ] || ip link delete "$device"
+    [ -n "$(ip -4 address show dev "$device")" ] || ip link delete "$device"
   fi
   nft "add table ip $table; delete table ip $table"
   stop guard

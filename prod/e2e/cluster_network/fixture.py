@@ -148,13 +148,13 @@ class NetworkCluster:
         assert answer.status < 300, answer.text
         return answer.json
 
-    def app(self, name: str, agent: int, *networks: str, cmd: str = ECHO,
+    def app(self, name: str, agent: int, *joined: str, cmd: str = ECHO,
             **fields: Any) -> dict[str, Any]:
         return {
             "id": name, "cpus": 0.1, "mem": 128,
             "cmd": f"echo $$ >{self.folder}/$MESOS_TASK_ID; {cmd}",
             "constraints": [["hostname", "CLUSTER", self.agents[agent].ip]],
-            "networks": [{"name": each} for each in networks], **fields}
+            "networks": [{"name": each} for each in joined], **fields}
 
     def deploying(self) -> bool:
         return bool(self.call("GET", "/v2/deployments"))

@@ -140,7 +140,8 @@ class NetworkTest(unittest.TestCase):
         self.net.call("POST", "/v2/pods", {
             "id": "/shop/pod", "networks": [{"name": "/shop"}], "containers": [{
                 "name": "main", "resources": {"cpus": 0.1, "mem": 64},
-                "exec": {"command": {"shell": "getent hosts web && " + ECHO}}}]})
+                "exec": {
+                    "command": {"shell": "getent hosts web && " + ECHO}}}]})
         await_true("it runs", lambda: not self.net.deploying())
         await_true("it answers", lambda: self.caller in self.web.ask("pod"))
 
@@ -204,7 +205,7 @@ class NetworkTest(unittest.TestCase):
         for agent in self.net.agents:
             agent.pause()
             self.addCleanup(agent.resume)
-            self.assertEqual(agent.host.run(["nft", "flush ruleset"]).stderr, "")
+            agent.host.run(["nft", "flush ruleset"]).check_returncode()
         self.assertEqual(self.web.ask("echo", keep="tcp"), self.answer)
         self.assertEqual(self.stranger.ask(self.server, seconds=0.5),
                          "TimeoutError")
