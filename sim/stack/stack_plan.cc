@@ -50,7 +50,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"set-secret", Kind::kWork, 40, 10},
     {"replace-token", Kind::kWork, 40, 10},
     {"intrude", Kind::kWork, 40, 10},
-    {"greedy-team", Kind::kWork, 0, 10},
+    {"greedy-team", Kind::kWork, 20, 10},
     {"network", Kind::kWork, 0, 30},
     {"large-task", Kind::kWork, 0, 20},
     {"preempt", Kind::kWork, 0, 20},
