@@ -48,9 +48,11 @@ void UseOwnResolver(const std::vector<std::string>& cluster_networks,
 
 std::vector<std::string> FindForwarders(
     io::Disk& disk, const std::vector<DefaultDns>& defaults) {
-  for (const bool docker : {false, true}) {
-    const DefaultDns entry = SelectDefaultDns(defaults, docker, "/");
-    if (!entry.servers.empty()) return entry.servers;
+  for (const char* network : {"/", kHostNetworkEntry}) {
+    for (const bool docker : {false, true}) {
+      const DefaultDns entry = SelectDefaultDns(defaults, docker, network);
+      if (!entry.servers.empty()) return entry.servers;
+    }
   }
   const auto text = ReadIfPresent(disk, "/etc/resolv.conf");
   LOG_IF(WARNING, !text.ok())

@@ -25,7 +25,7 @@ void UseOwnResolver(const std::vector<std::string>& cluster_networks,
                     NameSources& sources);
 
 // The name servers that --default_container_dns has for all named networks, or
-// else the host's. Blocks.
+// else for the host's network, or else the host's own. Blocks.
 std::vector<std::string> FindForwarders(
     io::Disk& disk, const std::vector<DefaultDns>& defaults);
 

@@ -103,6 +103,21 @@ absl::Status CheckRegistry(const std::string& registry) {
       absl::StrCat("'", registry, "' is neither replicated_log nor in_memory"));
 }
 
+void AddHostFlags(MasterFlags* values, flags::FlagSet* flags) {
+  flags
+      ->Add(&values->whitelist, "whitelist",
+            "File with the host names of the agents whose resources are "
+            "offered, one on each line. It is read again every 5 seconds. "
+            "Without it, or with *, all agents are offered.")
+      .FileName();
+  flags
+      ->Add(
+          &values->join_files, "join_files",
+          "Lets hosts join with a token. `mesos init` writes this file, which "
+          "has the authority's key and the files that new hosts get.")
+      .FileName();
+}
+
 void AddNetworkFlags(master::MasterOptions::ClusterNetwork* network,
                      flags::FlagSet* flags) {
   flags
@@ -203,18 +218,7 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
              "some of the masters.");
   flags->Add(&cluster, "cluster",
              "A name for the cluster, shown in /state and the web UI.");
-  flags
-      ->Add(&whitelist, "whitelist",
-            "File with the host names of the agents whose resources are "
-            "offered, one on each line. It is read again every 5 seconds. "
-            "Without it, or with *, all agents are offered.")
-      .FileName();
-  flags
-      ->Add(
-          &join_files, "join_files",
-          "Lets hosts join with a token. `mesos init` writes this file, which "
-          "has the authority's key and the files that new hosts get.")
-      .FileName();
+  AddHostFlags(this, flags);
   AddRegistryTo(flags);
   AddTimingTo(flags);
   AddLimitsTo(flags);
