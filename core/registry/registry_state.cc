@@ -51,6 +51,13 @@ Registry::Agent Admitted(const Message& operation) {
   return agent;
 }
 
+absl::Status DeleteSecret(const std::string& name,
+                          std::map<std::string, Registry::Secret>& secrets) {
+  return secrets.erase(name) > 0
+             ? absl::OkStatus()
+             : absl::NotFoundError("there is no such secret");
+}
+
 }  // namespace
 
 absl::StatusOr<Batch> ParseBatch(absl::string_view entry) {
@@ -124,9 +131,7 @@ absl::Status RegistryState::Apply(const Operation& operation) {
     case Operation::kPutReservationLimit:
       return Put(operation.put_reservation_limit());
     case Operation::kDeleteSecret:
-      return secrets_.erase(operation.delete_secret()) > 0
-                 ? absl::OkStatus()
-                 : absl::NotFoundError("there is no such secret");
+      return DeleteSecret(operation.delete_secret(), secrets_);
     case Operation::KIND_NOT_SET:
       break;
   }
@@ -473,9 +478,8 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
   for (Registry::Gone& agent : *whole.mutable_gone()) {
     *parts.RoomFor(agent.ByteSizeLong()).add_gone() = std::move(agent);
   }
-  for (Registry::Framework& framework : *whole.mutable_frameworks()) {
-    *parts.RoomFor(framework.ByteSizeLong()).add_frameworks() =
-        std::move(framework);
+  for (Registry::Framework& entry : *whole.mutable_frameworks()) {
+    *parts.RoomFor(entry.ByteSizeLong()).add_frameworks() = std::move(entry);
   }
   for (Registry::EndedFramework& ended : *whole.mutable_ended_frameworks()) {
     *parts.RoomFor(ended.ByteSizeLong()).add_ended_frameworks() =

@@ -100,8 +100,10 @@ void AgentProxy::Forward(const io::Endpoint& agent, absl::string_view path,
       return absl::InternalError("it answered with status 404");
     return PlanForAgentResponse(head, headers);
   };
-  const auto on_end = [this, id](const absl::Status& status) {
-    End(id, 502, status.message());
+  // An export would take 502 for a failover, and wait for each dead agent.
+  const int failure = path == "/flags" ? 424 : 502;
+  const auto on_end = [this, id, failure](const absl::Status& status) {
+    End(id, failure, status.message());
   };
   exchange.request.emplace(clock_, network_, agent,
                            http::ClientOptions{.response_timeout = kTimeout},

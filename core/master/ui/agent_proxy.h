@@ -37,7 +37,7 @@ class AgentProxy {
 
   // Sends a GET of `path`, one of kPaths, with the request's parameters `path`,
   // `offset` and `length`. Answers 502 if the agent does not answer properly,
-  // and 503 if kMaxRequests are in progress.
+  // or 424 for /flags, and 503 if kMaxRequests are in progress.
   void Forward(const io::Endpoint& agent, absl::string_view path,
                const http::Request& request, http::Responder responder);
 

@@ -3,6 +3,7 @@
 Each host is a loopback address and a directory.
 """
 import base64
+import hashlib
 import json
 import os
 import signal
@@ -148,6 +149,24 @@ class RenewalTest(DaemonTest):
         opener.open(urllib.request.Request(
             f"https://{leader.ip}:5050/hosts/{host.name}", method="DELETE",
             headers={"Authorization": f"Basic {basic}"}), timeout=30).close()
+
+    def test_login_checks_the_authority_by_its_hash(self):
+        keys = self.found(3600, "master").keys
+        self.eventually("a leader", lambda: self.mesos("agents"))
+        secret = json.loads(self.founder.read("admin/credential.json"))
+        home = {"HOME": str(self.directory / "home")}
+
+        def log_in(digest):
+            return subprocess.run(
+                [PROGRAMS / "mesos", "login", self.founder.ip, "--user=admin",
+                 "--ca_hash=" + digest], input=secret["secret"], text=True,
+                capture_output=True, env=environment(home))
+
+        self.assertIn("another authority", log_in("0" * 64).stderr)
+        digest = hashlib.sha256((keys / "ca.pem").read_bytes()).hexdigest()
+        self.assertEqual(log_in(digest).stderr, "")
+        self.assertIn("mesos login", self.run_program(
+            "mesos", "security", "token", "list", variables=home))
 
     def test_certificates_are_renewed_while_running_and_after_expiry(self):
         first = self.found(LIFETIME, "renew", "master")
