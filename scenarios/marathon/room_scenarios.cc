@@ -131,7 +131,7 @@ SCENARIO(Room, LargeTasksStartAmongSmallOnes) {
   c.AddStreamOfSmallJobs("small", 40);
   c.Put("/large", "'cpus': 3, 'constraints': [['rack', 'IS', 'r1']]");
   c.AddJob("large", 3, "'command': 'sleep 1', 'highPriority': true");
-  world.RunFor(90s);
+  world.RunFor(65s);
   EXPECT_NOW(c.Count("/large") == 1 && c.Is("large", "succeeded"));
 }
 

@@ -117,10 +117,9 @@ bool RoomKeeper::OnReport(const Framework& framework, const std::string& data) {
   Client& client = clients_[framework.id];
   client.reported_at = context_.clock().Now();
   auto before = std::exchange(client.waiters, {});
-  std::map<std::string, std::string> collecting;  // The role, by id.
+  std::map<std::string, RoomNeed> collecting;  // By id.
   for (const auto& [id, waiter] : before) {
-    if (waiter.hold && !waiter.hold->is_urgent)
-      collecting[id] = waiter.need.role;
+    if (waiter.hold && !waiter.hold->is_urgent) collecting[id] = waiter.need;
   }
   const std::vector<std::string> roles = framework.roles();
   std::map<uint64_t, const wire::RoomRequest*> choices;  // By place.
@@ -143,7 +142,7 @@ bool RoomKeeper::OnReport(const Framework& framework, const std::string& data) {
     }
   }
   Refresh();
-  for (const auto& [id, role] : collecting) Yield(role);
+  for (const auto& [id, need] : collecting) Yield(need);
   if (!choices.empty()) {
     const QuotaRoom quotas(context_, offers_);
     for (const auto& [place, request] : choices) {
@@ -288,14 +287,18 @@ void RoomKeeper::OnTurnOver(Waiter& waiter, const RoomPlan& plan) {
     }
   }
   waiter.place = next_number_++;
-  Yield(waiter.need.role);
+  Yield(waiter.need);
 }
 
-void RoomKeeper::Yield(const std::string& role) {
-  std::ranges::sort(line_, {}, &Waiter::place);
-  for (Waiter* waiter : line_) {
-    if (!waiter->hold &&
-        allocator::TopLevel(waiter->need.role) == allocator::TopLevel(role)) {
+void RoomKeeper::Yield(const RoomNeed& served) {
+  std::vector<Waiter*> order = line_;
+  std::ranges::sort(order, {}, [&](const Waiter* waiter) {
+    return std::pair(!(waiter->need.size - served.size).HasPositive(),
+                     waiter->place);
+  });
+  for (Waiter* waiter : order) {
+    if (!waiter->hold && allocator::TopLevel(waiter->need.role) ==
+                             allocator::TopLevel(served.role)) {
       waiter->place = next_number_++;
     }
   }

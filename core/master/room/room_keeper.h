@@ -40,9 +40,11 @@ class RoomKeeper {
   // Answers the waiter's request, and returns a measure of the work.
   size_t Survey(Waiter& waiter, const QuotaRoom& quotas);
   void OnTurnOver(Waiter& waiter, const RoomPlan& plan);
-  // Sends the waiters of that role's family to the end of the line, except
+  // Sends the waiters of a top-level role to the end of the line, except
   // those with a hold. The roles thus take turns, however much each requests.
-  void Yield(const std::string& role);
+  // Those that need more than `served` come first among them, because small
+  // tasks also start without a hold.
+  void Yield(const RoomNeed& served);
   bool IsOffered(const Agent& agent) const;
   void SendAdvice(bool polls);
 

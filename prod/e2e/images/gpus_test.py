@@ -154,7 +154,7 @@ class Gpus(unittest.TestCase):
             self.assertIn(cause, refusal())
         self.assertEqual("ok", self.output(0, "echo ok"))
         (CDI / "gpus.yaml").unlink()
-        node = {"path": "/run/gpus/gpu1"}
+        node = {"path": "/dev/gpu1", "hostPath": "/run/gpus/gpu1"}
         (CDI / "gpus.json").write_text(json.dumps({
             "kind": "example.com/gpu", "devices": [
                 {"name": "1", "containerEdits": {"deviceNodes": [node]}}]}))

@@ -45,13 +45,13 @@ class BatchWork final : public Feature {
   void RunStream(io::Random& random) {
     const io::Instant began = now();
     if (!DeleteAll()) return;
-    for (int i = 0; i < 3 * slots(); ++i) {
+    for (int i = 0; i < 2 * slots(); ++i) {
       AddJob("short",
              absl::Substitute(R"("schedule":"R//PT5S","command":"sleep $0.$1")",
                               6 + random.Below(8), random.Below(1000)));
     }
     stack_.world.RunFor(10s);
-    const bool runs = StartApp(kRunsPerAgent * kDiskOfRun, 90s);
+    const bool runs = StartApp(kRunsPerAgent * kDiskOfRun, 60s);
     if (stack_.AbleSince(began)) {
       if (!runs) return Fail("a large app starves behind small jobs");
       CheckStopped(0);
