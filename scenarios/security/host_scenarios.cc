@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "core/hosts/joiner.h"
+#include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
 #include "sim/hosts/joined_cluster.h"
 #include "sim/hosts/model_tls.h"
@@ -40,8 +41,7 @@ SCENARIO(Hosts, OnlyAValidTokenAdmits) {
   wrong.role = Role::kMaster;
   EXPECT_NOW(IsRefused(c.TryJoin(host, wrong), "is wrong"));
   host.clock().SetWallOffset(-3h);
-  EXPECT_NOW(IsRefused(c.TryJoin(host, token), "seconds behind"));
-  host.clock().Correct();
+  EXPECT_NOW(c.TryJoin(host, token).ok() && c.clock_corrections() > 0);
 
   const hosts::JoinToken revoked = c.NewToken(Role::kAgent);
   const http::Request revoke{
@@ -50,7 +50,7 @@ SCENARIO(Hosts, OnlyAValidTokenAdmits) {
   EXPECT_NOW(c.Ask(revoke, "guest").status == 403);
   EXPECT_NOW(c.Ask(revoke).status == 200);
   EXPECT_NOW(IsRefused(c.TryJoin(host, revoked), "was revoked"));
-  c.PowerOff(25h);
+  c.PowerOff(27h);
   c.AwaitHealthy();
   EXPECT_NOW(IsRefused(c.TryJoin(host, token), "expired at"));
 }
@@ -95,8 +95,8 @@ SCENARIO(Hosts, TheCheckFindsABlockedPort) {
   c.AwaitHealthy();
   const hosts::JoinToken token = c.NewToken(Role::kMaster);
   hosts::Joiner::Checked checked;
-  const absl::Status status =
-      host.Run([&](sim::Process& process, const JoinedHost::Done& done) {
+  const absl::Status status = c.RunWithCorrectClocks(
+      host, [&](sim::Process& process, const JoinedHost::Done& done) {
         auto joiner = std::make_shared<hosts::Joiner>(
             process.clock(), sim::ModelTrust(process), token);
         joiner->Check({5051, 8080}, [&checked, done](const auto& result) {
@@ -117,15 +117,17 @@ SCENARIO(Hosts, ANameBelongsToOneHost) {
   c.AwaitHealthy();
   const hosts::JoinToken token = c.NewToken(Role::kAgent);
   JoinedHost& other = c.NewHost();
-  const auto join_as = [&](const std::string& name, const std::string& ip) {
-    other.identity = c.NewIdentity(name, ip);
-    return c.TryJoin(other, token);
+  const auto join_as = [&](const std::string& name, JoinedHost& caller) {
+    caller.identity = c.NewIdentity(name, caller.ip());
+    return c.TryJoin(caller, token);
   };
-  EXPECT_NOW(IsRefused(join_as(host.name(), other.ip()), "has this name"));
-  EXPECT_NOW(IsRefused(join_as(other.name(), host.ip()), "has this address"));
-  EXPECT_NOW(IsRefused(join_as(host.name(), host.ip()), "is connected"));
-  EXPECT_NOW(IsRefused(join_as("host1", "10.0.2.1"), "is a master"));
   EXPECT_NOW(c.TryJoin(host, token).ok());
+  EXPECT_NOW(IsRefused(join_as(host.name(), other), "has this name"));
+  EXPECT_NOW(IsRefused(join_as(other.name(), host), "has this address"));
+  EXPECT_NOW(IsRefused(join_as(host.name(), host), "is connected"));
+  EXPECT_NOW(IsRefused(join_as("host1", *c.members().front()), "is a master"));
+  other.identity = c.NewIdentity(other.name(), "10.0.2.99");
+  EXPECT_NOW(IsRefused(c.TryJoin(other, token), "calls from 10.0.2.3"));
 
   host.role.reset();
   host.WipeAgent();
@@ -157,6 +159,19 @@ SCENARIO(Hosts, ARemovedHostStaysOut) {
   c.AwaitHealthy();
   c.Join(host, c.NewToken(Role::kAgent));
   c.AwaitHealthy();
+}
+
+// A master that restarts after its removal gets no more of the log from the
+// leader.
+SCENARIO(Hosts, ARemovedMasterIsRefused) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kMaster);
+  c.Remove(host);
+  c.PowerOff(1min);
+  const std::string id = hosts::JoinTokenId(c.NewToken(Role::kAgent).secret);
+  world.RunFor(30s);
+  REQUIRE_NOW(host.master() != nullptr);
+  EXPECT_NOW(!host.master()->registry().join_tokens().contains(id));
 }
 
 // An agent outlives all the masters that it was started with.

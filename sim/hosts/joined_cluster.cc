@@ -39,13 +39,43 @@ JoinedCluster::JoinedCluster(World& world)
        {"master/acls.json", kAcls}},
       hosts::kDefaultLifetime, world.wall_now());
   members_ = {&founder};
+  world.demand_recovery = [this] { Recover(); };
   Repeat("the founder writes its files",
          [&] { return founder.Install(files.value()); });
+  if (world.failure()) return;
   founder.role = Role::kMaster;
   founder.first_masters = {{founder.ip(), hosts::kMasterPort}};
   founder.StartUnits();
   world.AfterEachEvent([this] { CheckRemovedAgents(); });
   AwaitHealthy();
+}
+
+JoinedCluster::~JoinedCluster() {
+  world_.demand_recovery = nullptr;
+  world_.EndScenario();
+}
+
+void JoinedCluster::Recover() {
+  network_.ClearAllFaults();
+  for (const auto& host : hosts_) host->StartUnits();
+  const auto serves = [](JoinedHost* host) {
+    return !host->role || host->registered();
+  };
+  if (!world_.RunUntil([&] { return std::ranges::all_of(members_, serves); },
+                       kHealthBound)) {
+    world_.FailStuck("the agents do not register after healing");
+  }
+}
+
+absl::Status JoinedCluster::RunWithCorrectClocks(
+    JoinedHost& host, const JoinedHost::Command& command) {
+  absl::Status status = host.Run(command);
+  while (absl::IsOutOfRange(status)) {
+    ++clock_corrections_;
+    for (const auto& each : hosts_) each->clock().Correct();
+    status = host.Run(command);
+  }
+  return status;
 }
 
 std::vector<JoinedHost*> JoinedCluster::Masters() const {
@@ -132,8 +162,8 @@ hosts::JoinToken JoinedCluster::NewToken(Role role) {
 absl::StatusOr<hosts::Files> JoinedCluster::TryJoin(
     JoinedHost& host, const hosts::JoinToken& token) {
   hosts::Files files;
-  const absl::Status status =
-      host.Run([&](Process& process, const JoinedHost::Done& done) {
+  const absl::Status status = RunWithCorrectClocks(
+      host, [&](Process& process, const JoinedHost::Done& done) {
         auto joiner = std::make_shared<hosts::Joiner>(
             process.clock(), ModelTrust(process), token);
         joiner->Join(*host.identity, [&files, done](const auto& joined) {
@@ -241,14 +271,6 @@ std::string JoinedCluster::Unhealthy() {
   for (JoinedHost* master : Masters())
     masters.push_back({master->ip(), hosts::kMasterPort});
   std::sort(masters.begin(), masters.end());
-  for (JoinedHost* host : members_) {
-    if (host->CertificateRemaining() < hosts::kDefaultLifetime / 3)
-      return host->name() + " has not renewed its certificate";
-    if (HostFile(*host, hosts::kMastersFile) !=
-        hosts::EndpointsText(masters) + "\n") {
-      return host->name() + " has an outdated list";
-    }
-  }
   const auto list =
       client::DecodeText<client::HostList>(AskBody({.target = "/hosts"}));
   if (!list.ok()) return std::string(list.status().message());
@@ -257,6 +279,12 @@ std::string JoinedCluster::Unhealthy() {
         std::ranges::find(list->hosts, host->name(), &client::JoinedHost::name);
     if (known == list->hosts.end())
       return "the masters have forgotten " + host->name();
+    if (host->CertificateRemaining() < hosts::kDefaultLifetime / 3)
+      return host->name() + " has not renewed its certificate";
+    if (HostFile(*host, hosts::kMastersFile) !=
+        hosts::EndpointsText(masters) + "\n") {
+      return host->name() + " has an outdated list";
+    }
     if (!known->connected || !host->registered())
       return host->name() + " has no registered agent";
   }

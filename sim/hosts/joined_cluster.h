@@ -31,7 +31,7 @@ class JoinedCluster {
 
   // Founds the cluster. `world` outlives it.
   explicit JoinedCluster(World& world);
-  ~JoinedCluster() { world_.EndScenario(); }
+  ~JoinedCluster();
 
   Network& network() { return network_; }
   // In the order in which they have joined.
@@ -46,6 +46,11 @@ class JoinedCluster {
   // One attempt of the host to get its files, which it does not install.
   absl::StatusOr<hosts::Files> TryJoin(JoinedHost& host,
                                        const hosts::JoinToken& token);
+  // Runs `command` on the host. If that names a wrong clock, the operator
+  // corrects all clocks and runs it again.
+  absl::Status RunWithCorrectClocks(JoinedHost& host,
+                                    const JoinedHost::Command& command);
+  int clock_corrections() const { return clock_corrections_; }
   hosts::Identity NewIdentity(std::string name, std::string ip);
 
   void Join(JoinedHost& host, const hosts::JoinToken& token);
@@ -69,6 +74,7 @@ class JoinedCluster {
   void ChangeLog(cli::ReplicaChange::Goal goal, const JoinedHost& host);
   absl::Status CheckListsAreCurrent(const JoinedHost& except);
   std::string Unhealthy();
+  void Recover();
   void CheckRemovedCertificates();
   void CheckRemovedAgents();
 
@@ -84,6 +90,7 @@ class JoinedCluster {
     const Process* agent;  // The one that ran at that time, or null.
   };
   std::vector<Removed> removed_;
+  int clock_corrections_ = 0;
 };
 
 }  // namespace quorate::sim

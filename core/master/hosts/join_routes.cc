@@ -166,6 +166,14 @@ void JoinRoutes::Join(const Request& request, const Value& body,
   const absl::Status valid =
       enrollment.ok() ? enrollment->Check() : enrollment.status();
   if (!valid.ok()) return responder.Send(Response::Text(400, valid.message()));
+  // Every loopback address is this machine's, whichever the caller dials from.
+  if (enrollment->ip != request.peer.ip &&
+      !(enrollment->ip.starts_with("127.") &&
+        request.peer.ip.starts_with("127."))) {
+    return responder.Send(Response::Text(
+        409, absl::StrCat("This host calls from ", request.peer.ip,
+                          ", and can join only with that address")));
+  }
   const hosts::Role role = HostRole(token->master());
   const HostRecord host = table_.RecordFor(*enrollment, token->master());
   if (auto refusal = context_.security->guard().Authorize(

@@ -50,7 +50,8 @@ class Host:
                 f"--runtime_dir={self.keys}.run", f"--launcher_dir={PROGRAMS}",
                 "--registration_backoff_factor=50ms"]
         peers = ",".join(f"{ip}:{PORTS[unit]}" for ip in self.first_masters)
-        flags.append("--log_membership=" + ("join" if "," in peers else "found"))
+        flags.append(
+            "--log_membership=" + ("join" if "," in peers else "found"))
         if unit == "master":
             return "mesos-master", [*flags, f"--ip={self.ip}",
                                     f"--masters={peers}",
@@ -178,7 +179,8 @@ class RenewalTest(DaemonTest):
             self.eventually("a new certificate is served",
                             lambda: host.served_expiry(port) > latest_end)
         self.await_hosts("connected", agent)
-        self.assertEqual((agent.keys / "host.pem").stat().st_mode & 0o777, 0o640)
+        self.assertEqual((agent.keys / "host.pem").stat().st_mode & 0o777,
+                         0o640)
 
         for host in first, second, agent:
             host.stop()
