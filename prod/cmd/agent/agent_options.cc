@@ -156,6 +156,23 @@ void AddExecutorFlags(AgentFlags* values, flags::FlagSet* flags) {
       .Check(CheckPolicy);
 }
 
+void AddMasterFlags(AgentFlags* values, flags::FlagSet* flags) {
+  flags
+      ->Add(&values->master, "master",
+            "Where the masters are: host1:port1,host2:port2,host3:port3; "
+            "host:port of the only one; zk://host1:port1,host2:port2/path; or "
+            "the absolute path of a file with ip:port,..., which is read again "
+            "when it changes.")
+      .ValueName("URL")
+      .Required()
+      .FileAlias("zk")
+      .Redact(election::WithoutPassword)
+      .Check(CheckMaster);
+  flags->Add(
+      &values->zk_session_timeout, "zk_session_timeout",
+      "The ZooKeeper session timeout, after which the leader is unknown.");
+}
+
 void AddDomainFlag(AgentFlags* values, flags::FlagSet* flags) {
   flags
       ->Add(
@@ -205,20 +222,7 @@ flags::Program AgentProgram() {
 void AgentFlags::AddTo(flags::FlagSet* flags) {
   address.AddTo(flags, 5051);
   logging.AddTo(flags);
-  flags
-      ->Add(&master, "master",
-            "Where the masters are: host1:port1,host2:port2,host3:port3; "
-            "host:port of the only one; zk://host1:port1,host2:port2/path; or "
-            "the absolute path of a file with ip:port,..., which is read again "
-            "when it changes.")
-      .ValueName("URL")
-      .Required()
-      .FileAlias("zk")
-      .Redact(election::WithoutPassword)
-      .Check(CheckMaster);
-  flags->Add(
-      &zk_session_timeout, "zk_session_timeout",
-      "The ZooKeeper session timeout, after which the leader is unknown.");
+  AddMasterFlags(this, flags);
   flags
       ->Add(&work_dir, "work_dir",
             "Directory of sandboxes and checkpoints. It must survive restarts.")
