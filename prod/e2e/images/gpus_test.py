@@ -108,7 +108,8 @@ class Gpus(unittest.TestCase):
         agent.kill_agent()
         await_true("no offer is left", lambda: not agent.framework.offers)
         agent.start_agent()
-        for fields in ({"container": image}, {"container": docker(BUSYBOX)}, {}):
+        for container in (image, docker(BUSYBOX), None):
+            fields = {"container": container} if container else {}
             self.assertEqual(SECOND, self.output(1, **fields))
             self.assertEqual("[]", self.output(0, **fields))
         self.assertEqual("TASK_KILLED", agent.kill(first).state)
@@ -123,7 +124,8 @@ class Gpus(unittest.TestCase):
         (CDI / "gpus.yaml").write_text(SPEC)
         agent, script = self.agent, LOOK + "; sleep 600"
         tasks = [
-            agent.task(script, resources=resources(1), container=mesos(BUSYBOX)),
+            agent.task(script, resources=resources(1),
+                       container=mesos(BUSYBOX)),
             agent.task(script, resources=resources(1)),
             agent.task(script, resources=resources(0)),
         ]

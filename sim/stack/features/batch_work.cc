@@ -47,8 +47,8 @@ class BatchWork final : public Feature {
     if (!DeleteAll()) return;
     for (int i = 0; i < 2 * slots(); ++i) {
       AddJob("short",
-             absl::Substitute(R"("schedule":"R//PT5S","command":"sleep $0.$1")",
-                              6 + random.Below(8), random.Below(1000)));
+             absl::Substitute(R"("schedule":"R//PT5S","command":"sleep $0")",
+                              6 + random.Below(8000) / 1000.0));
     }
     stack_.world.RunFor(10s);
     const bool runs = StartApp(kRunsPerAgent * kDiskOfRun, 60s);
