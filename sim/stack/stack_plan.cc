@@ -51,7 +51,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"replace-token", Kind::kWork, 40, 10},
     {"intrude", Kind::kWork, 40, 10},
     {"greedy-team", Kind::kWork, 20, 10},
-    {"network", Kind::kWork, 0, 30},
+    {"network", Kind::kWork, 30, 30},
     {"large-task", Kind::kWork, 0, 20},
     {"preempt", Kind::kWork, 0, 20},
     {"cut-master-agents", Kind::kFault, 15, 12},
