@@ -2,12 +2,14 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
@@ -25,6 +27,16 @@ bool MayNeedResize(const Reservation& reservation, const RunSpec& spec) {
 bool IsIncomplete(const Rejections& reasons) {
   return reasons[static_cast<size_t>(
       Rejection::kNoCorrespondingReservationFound)];
+}
+
+// The source of a move keeps only its volumes. A store from before that move
+// still names it, and has no record of the target.
+bool MayHaveMoved(const State& state, const Reservation& reservation,
+                  const OpenOffer& offer) {
+  return !UnrecordedOf(state, reservation.spec_id).empty() &&
+         std::ranges::all_of(
+             offer.reserved().at(reservation.id),
+             [](const auto& each) { return each.disk().has_persistence(); });
 }
 
 OpenOffer WithResources(const OpenOffer& offer, const ResourceList& resources) {
@@ -50,6 +62,9 @@ Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
     }
     reservation.resized = true;
   }
+  if (MayHaveMoved(context_.state, reservation, offer))
+    return Rejections().set(
+        static_cast<size_t>(Rejection::kNoCorrespondingReservationFound));
   OpenOffer trial = offer;
   ResourceList resized;
   Operations unused;

@@ -75,6 +75,13 @@ std::string VolumeReason(const State& state, const Workload& workload,
   }
   if (first == nullptr) return VolumeWaitReason(state, workload);
   if (!first->hold.empty()) return first->hold;
+  if (const auto later = UnrecordedOf(state, workload.id); !later.empty()) {
+    return StrCat(
+        "the volumes of ", first->id, " are on ", first->agent->hostname,
+        ", but ", state.unrecorded.residents.at(later.front()),
+        " has later ones that the restored backup lacks; if they were moved "
+        "there, delete the former with 'mesos volume delete --instance'");
+  }
   const std::string places =
       StrCat("their volumes are on ", absl::StrJoin(hosts, ", "));
   if (first->away()) {

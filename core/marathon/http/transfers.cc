@@ -242,7 +242,7 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
   }
   for (const VolumeSeries& each : all) {
     const TransferRecord* other = call.engine.transfers().UnfinishedOf(each.id);
-    if (other != nullptr && !other->scheduled()) {
+    if (other != nullptr && !other->scheduled() && !other->switched()) {
       return absl::FailedPreconditionError(absl::StrCat(
           "The transfer ", other->id(),
           " has not ended; wait for it, or run 'mesos volume cancel ", call.id,
@@ -285,8 +285,8 @@ http::Response PostTransfers(const Call& call) {
   Transfers& transfers = call.engine.transfers();
   std::vector<const TransferRecord*> added;
   for (const VolumeSeries& series : *selected) {
-    if (const auto* scheduled = transfers.UnfinishedOf(series.id))
-      transfers.Cancel(*scheduled);
+    if (const auto* superseded = transfers.UnfinishedOf(series.id))
+      transfers.Cancel(*superseded);
     added.push_back(&transfers.Add(request.record, series));
   }
   return TransferList(call, added);

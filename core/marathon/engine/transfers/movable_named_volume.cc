@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/named_volumes.h"
 #include "core/marathon/engine/transfers/movable_volume.h"
 #include "core/marathon/engine/volume_placement.h"
@@ -60,12 +61,6 @@ class MovableNamedVolume final : public MovableVolume {
       }
     }
     const VolumeCopy& source = *state_.FindVolume(names_.front());
-    for (const Workload* user : Workloads()) {
-      if (source.report && agent->id != source.agent->id &&
-          HasPersistentVolumes(*user->active))
-        return absl::FailedPreconditionError(user->id +
-                                             " also has a persistent volume");
-    }
     if (agent->id != source.agent->id &&
         !VolumeSharers(state_, names_).Fit(slot.offer, match)) {
       return absl::FailedPreconditionError(
@@ -118,6 +113,9 @@ class MovableNamedVolume final : public MovableVolume {
   }
   void Switch(const std::string& copy) override {
     for (const std::string& id : PartsOf(copy)) context_.named.Switch(id);
+    // Damaged data may have had its users suspended.
+    for (const Workload* user : Workloads())
+      Resume(context_.engine, context_.engine.state.WorkloadFor(user->id));
   }
   void Destroy(const std::string& copy) override {
     for (const absl::string_view id : absl::StrSplit(copy, ','))

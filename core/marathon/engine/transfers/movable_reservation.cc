@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/tracker.h"
 #include "core/marathon/engine/transfers/movable_volume.h"
-#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/tasks/ids.h"
 #include "io/status_macros.h"
 
@@ -149,6 +149,9 @@ class MovableReservation final : public MovableVolume {
     retention.End(former);
     retention.Begin(former);
     id_ = copy;
+    // Damaged data may have had the app suspended.
+    if (Workload* workload = state().FindWorkload(next.spec_id))
+      Resume(context_.engine, *workload);
   }
   void Destroy(const std::string& copy) override {
     context_.reservations.Release(copy, "the copy was not completed");
@@ -196,11 +199,6 @@ class MovableReservation final : public MovableVolume {
       if (!disks.Fits(offer, 0))
         return absl::FailedPreconditionError("InsufficientDisk");
       return Allocation{.volumes = disks.Take(offer)};
-    }
-    for (const std::string& name : NamedVolumesOf(spec)) {
-      const VolumeCopy* named = state().FindVolume(name);
-      if (named && named->report && named->agent->id != offer.agent()->id)
-        return absl::FailedPreconditionError("the app also needs " + name);
     }
     Spread spread;
     for (const Constraint& constraint : spec.constraints)
