@@ -221,6 +221,30 @@ class TeamsTest(SharedClusterTest):
             done = logs(name)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
 
+    def test_only_an_administrator_chooses_where_backups_go(self):
+        path = "/v2/quorate/transfers" + SHOP.app
+        self.ask("admin", self.master, "PUT", "/secrets/backups/key",
+                 b"of the repository").check()
+        first = {"kind": "backup", "settings": {
+            "repository": str(self.folder / "backups"), "secret": "backups/key",
+            "before": f'test "$(id -un) $KEY" = "{SHOP.user} {SHOP.private}"'}}
+        self.assert_refused("administer", "alice", self.marathon, "POST", path,
+                            first)
+
+        def last():
+            return self.get("alice", self.marathon, path)["transfers"][-1]
+
+        for principal, body in ("admin", first), ("alice", {"kind": "backup"}):
+            self.ask(principal, self.marathon, "POST", path, body).check()
+            await_true("the backup ends", lambda: "finishedAt" in last())
+            self.assertEqual(last()["error"], "")
+        self.assertEqual(
+            self.get("bob", self.marathon, "/v2/quorate/transfers"),
+            {"transfers": [], "backups": []})
+        task = "quorate-volume.%s.seal" % last()["id"]
+        self.assertIn(self.of_task("bob", self.marathon, task, "stdout").status,
+                      (403, 404))
+
     def test_the_master_and_the_agent_show_a_member_nothing(self):
         before = self.work()
         [task] = [each for each in self.get("admin", self.master, "/tasks")[
