@@ -140,7 +140,7 @@ struct MoveSetup {
     cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
     AwaitWriter();
     REQUIRE_NOW(home != nullptr);
-    EXPECT_NOW(home->name() == (move.switched() ? move.to() : move.from()));
+    EXPECT_NOW(home->ip() == (move.switched() ? move.to() : move.from()));
     EXPECT_SOON(!HasVolumeTasks(), 11min);
   }
 

@@ -18,6 +18,7 @@
 #include "scenarios/marathon/faults/setup.h"
 #include "sim/containers/containers.h"
 #include "sim/provisioning/steps.h"
+#include "sim/volume_tasks/volume_tasks.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -325,6 +326,29 @@ SCENARIO(NamedVolumes, ARestoredMarathonLearnsOfALaterSwitch) {
   REQUIRE_NOW(s.Running("/shop/db") && s.engine().state().FindVolume(kRows));
   EXPECT_NOW(absl::StrContains(s.Running("/shop/db")->directory, later));
   EXPECT_NOW(s.engine().state().FindVolume(kRows)->id == later);
+}
+
+SCENARIO(VolumeMoves, ARestoredMarathonDoesNotReturnToTheSource) {
+  NamedSetup s(world);
+  sim::AddVolumeTasks({s.cluster.agents().begin(), s.cluster.agents().end()});
+  s.Deploy(VolumeUser("db", R"("role":"shop",)", R"("persistent":{"size":1})"));
+  REQUIRE_NOW(s.Running("/shop/db"));
+  const sim::AgentNode* first = s.Running("/shop/db")->agent;
+  const std::string source = s.engine().state().reservations.begin()->first;
+  const store::State backup = s.Backup();
+  s.Ask("POST", "/v2/quorate/transfers/shop/db", R"({"kind":"move"})");
+  world.RunFor(1min);
+  REQUIRE_NOW(s.Running("/shop/db"));
+  const sim::AgentNode* second = s.Running("/shop/db")->agent;
+  s.Restore(backup);
+  world.RunFor(5min);
+  EXPECT_NOW(first != second && s.starts.size() == 2 &&
+             s.DbSays("has later ones"));
+  s.Ask("DELETE", "/v2/quorate/volumes/shop/db?instance=" + source);
+  REQUIRE_SOON(s.Running("/shop/db") != nullptr, 1min);
+  EXPECT_NOW(
+      s.Running("/shop/db")->agent == second &&
+      s.engine().state().ReservationsOf("/shop/db").front()->incarnation > 1);
 }
 
 SCENARIO(MarathonVolumes, ADeploymentThatEndsWithoutARollbackKeepsOmittedApps) {

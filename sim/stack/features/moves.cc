@@ -88,7 +88,7 @@ class Moves final : public Feature {
       return Fail("a move fails without a cause: ", started.message(),
                   last_.error);
     for (const Instance* db : stack_.instances.Running(kDb)) {
-      if (db->host->name() != last_.to)
+      if (db->host->ip() != last_.to)
         Fail("the volume has moved to ", last_.to, " without ", db->ToString());
     }
   }
