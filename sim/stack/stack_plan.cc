@@ -40,7 +40,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"stop-app", Kind::kWork, 20, 10},
     {"delete-app", Kind::kWork, 20, 10},
     {"restore-volume", Kind::kWork, 15, 10},
-    {"move-volume", Kind::kWork, 0, 15},
+    {"move-volume", Kind::kWork, 25, 15},
     {"drain", Kind::kWork, 30, 15},
     {"lose-agent", Kind::kWork, 25, 15},
     {"lose-server", Kind::kWork, 15, 10},

@@ -108,6 +108,48 @@ class MovesTest(TransferTest):
         self.assertEqual(self.directory(), source)
         self.await_log("+")
 
+    def test_all_instances_move_and_so_do_those_of_a_deleted_app(self):
+        def agents(state):
+            return {(self.directory(each) / "first").read_text():
+                    each["agentId"] for each in self.copies(state)}
+
+        self.deploy("PUT", "/v2/apps/db/store",
+                    {**writer(data=PERSISTENT), "instances": 2})
+        for each in self.copies("in-use"):
+            (self.directory(each) / "first").write_text(each["instanceId"])
+        before = agents("in-use")
+        self.mesos("volume", "move", "db/store", "--all")
+        self.assertFalse(before.items() & agents("in-use").items())
+        self.mesos("delete", "/db/store")
+        agent = self.copies("kept")[0]["agentId"]
+        self.command("drain", agent, "--move_volumes")
+        self.mesos("volume", "restore", "db/store", "--no-verify")
+        self.command("drain", agent, "--reactivate")
+        self.assertEqual(agents("in-use").keys(), before.keys())
+
+    @unittest.skipUnless(ROOT, "only root can mount a volume")
+    def test_a_pod_gets_its_backup_back_after_a_move(self):
+        self.deploy("POST", "/v2/pods", {
+            "id": "/db/pod", "role": "db",
+            "volumes": [{"name": "data", **PERSISTENT}],
+            "containers": [{
+                "name": name, "resources": {"cpus": 0.1, "mem": 32},
+                "exec": {"command": {"shell": "exec sleep 600"}},
+                "volumeMounts": [{"name": "data", "mountPath": name}]}
+                for name in ("one", "two")]})
+        password = self.cluster.folder / "password"
+        password.write_text("secret")
+        backup = ("volume", "backup", "db/pod", f"--password_file={password}",
+                  f"--repository={self.cluster.folder}/backups",
+                  "--before=printf rows > two/dump")
+        self.assertIn("with --in", self.mesos(*backup, status=FAILED))
+        self.mesos(*backup, "--in=two")
+        self.mesos("volume", "move", "db/pod")
+        (self.directory() / "content/dump").unlink()
+        self.mesos("volume", "restore", "db/pod", "--backup=latest")
+        self.assertEqual((self.directory() / "content/dump").read_text(),
+                         "rows")
+
     def test_mistakes_are_refused(self):
         self.deploy("PUT", "/v2/apps/db/store",
                     {**writer(data=PERSISTENT), "instances": 2})

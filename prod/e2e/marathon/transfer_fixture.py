@@ -5,6 +5,7 @@ import ctypes
 import os
 import pathlib
 import subprocess
+import tempfile
 from collections.abc import Iterator
 from typing import Any
 
@@ -88,3 +89,16 @@ class TransferTest(fixture.MarathonTest):
     def start(self, **volumes: dict[str, Any]) -> None:
         self.deploy("PUT", "/v2/apps/db/store", writer(**volumes))
         self.await_log("+")
+
+
+class BackupTest(TransferTest):
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.cluster.folder))
+        self.repository = self.folder / "repository"
+        (self.folder / "right").write_text("right\n")
+        (self.folder / "wrong").write_text("wrong\n")
+        self.flags = (f"--repository={self.repository}",
+                      f"--password_file={self.folder}/right")
+
+    def backups(self) -> Any:
+        return self.get("/v2/quorate/transfers")["backups"][0]

@@ -179,7 +179,8 @@ void CrashAtEveryStep(sim::World& world, const Victim& victim) {
     s.MoveUntil(step);
     if (world.failure()) return;
     sim::Node& node = victim(s);
-    if (random->Below(2) == 0)
+    const bool later = random->Below(2) == 0;
+    if (later)
       world.RunFor(random->Between(
           0s, absl::StartsWith(step, "copying") ? 4000ms : 20ms));
     if (random->Below(2) == 0) {

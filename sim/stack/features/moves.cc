@@ -99,7 +99,8 @@ class Moves final : public Feature {
                                 product.marathon.Leader()};
     nodes.insert(nodes.end(), product.cluster.agents().begin(),
                  product.cluster.agents().end());
-    if (Node* node = nodes[random.Below(nodes.size())])
+    Node* node = nodes[random.Below(nodes.size())];
+    if (node != nullptr)
       stack_.outages.PowerOff(*node, random.Between(1s, 100s));
   }
 

@@ -44,7 +44,11 @@ void Inquiry::OnAnswer(const std::string& agent_id,
                        const volumes::Answer& answer) {
   if (answer.id() != question_.id() || agent_id != agent_->id) return;
   refusal_ = answer.error();
-  if (refused()) return;
+  if (refused()) {
+    // The question may have overtaken the creation of its volume or task.
+    next_question_ = context_.Now() + kInterval / 10;
+    return;
+  }
   answer_ = answer;
   heard_at_ = context_.Now();
 }

@@ -23,6 +23,8 @@ using TransferRecord = records::Transfer;
 constexpr io::Duration kTransferReviveInterval = std::chrono::seconds(2);
 // A restore prefers the volume's own agent for this long.
 constexpr io::Duration kWaitForOwnAgent = std::chrono::seconds(3);
+// An agent that has another instance of the app is avoided for this long.
+constexpr io::Duration kWaitForSpread = std::chrono::seconds(5);
 constexpr io::Duration kWaitForTarget = std::chrono::seconds(20);
 constexpr io::Duration kWaitForUsers = std::chrono::minutes(10);
 // A restore does not read its source, whose agent may be lost.
@@ -208,6 +210,11 @@ void Transfer::OnOffer(OfferSlot& slot, const MatchContext& match) {
   if (to.empty() ? !moves && !is_own && !Lasts(kWaitForOwnAgent)
                  : to != agent.id && to != agent.hostname)
     return;
+  if (to.empty() && !is_own && !Lasts(kWaitForSpread)) {
+    for (const auto& each : SeriesOf(context_.engine.state, record_.volume())) {
+      if (each.agent->id == agent.id) return;
+    }
+  }
   const auto copy = volume_->AddCopy(slot, match, record_.original_layout());
   if (!copy.ok()) {
     if (unfit_.size() < kMaxUnfitHosts)

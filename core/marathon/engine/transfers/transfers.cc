@@ -16,7 +16,7 @@
 namespace quorate::marathon {
 namespace {
 
-constexpr io::Duration kTransferTick = std::chrono::milliseconds(250);
+constexpr io::Duration kTransferTick = std::chrono::milliseconds(100);
 constexpr io::Duration kBackupScheduleTick = std::chrono::seconds(5);
 
 bool IsUnfinished(const records::Transfer& record) {
