@@ -147,7 +147,7 @@ void VolumeTask::OnOffer(OfferSlot& slot) {
     command.add_arguments(word);
   command.add_arguments(plan_.action);
   for (const std::string& word : plan_.arguments) command.add_arguments(word);
-  SetPlainVariable("VOLUME_SCRIPT", kVolumeScript, task);
+  SetPlainVariable("VOLUME_SCRIPT", VolumeScript(), task);
   if (plan_.key.empty()) {
     SetResticVariables(transfer_, task);
   } else {
