@@ -18,10 +18,24 @@ class LostAgentTest(BackupTest):
     def tearDown(self):
         """The cluster ends with this test."""
 
-    def test_a_backup_is_restored_on_another_agent(self):
+    def test_a_backup_is_restored_after_the_loss_of_all_agents(self):
         self.start(data=self.SOURCE)
         self.mesos("volume", "backup", self.NAME, "--live", *self.flags)
-        source, agent = self.directory(), self.current()["agentId"]
+        agent = self.current()["agentId"]
+        # Only the state of the master and of Marathon is left.
+        for process in self.cluster.processes():
+            process.signal(signal.SIGKILL)
+            await_true("it dies", lambda: not process.running())
+        self.cluster.down()
+        for process in self.cluster.agents:
+            shutil.rmtree(process.folder / "work")
+        self.cluster.up()
+        self.mesos("volume", "restore", self.NAME, "--backup=latest")
+        self.assertNotEqual(self.current()["agentId"], agent)
+        self.await_log("++")
+
+        # The master still knows an agent whose address nobody has taken.
+        agent, source = self.current()["agentId"], self.directory()
         for process in self.cluster.agents:
             if process.folder in source.parents:
                 process.signal(signal.SIGKILL)
@@ -29,7 +43,6 @@ class LostAgentTest(BackupTest):
             each["active"] for each in local.get_json(
                 self.cluster.layout.master_port(0), "/slaves")["slaves"]))
         self.command("drain", agent, "--mark_gone", "--leave_volumes", "--now")
-        shutil.rmtree(source)
         self.mesos("volume", "restore", self.NAME, "--backup=latest")
         self.assertNotEqual(self.current()["agentId"], agent)
         self.await_log("++")
