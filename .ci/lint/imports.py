@@ -10,7 +10,8 @@ CORE_ORDER = (
     "base budget build crypto text",
     "flags http json",
     "api client files metrics web",
-    "discovery hosts launch_spec monitoring overlay resources volume_protocol wire",
+    "discovery hosts launch_spec monitoring overlay resources "
+    "volume_protocol wire",
     "allocator dns election haproxy log",
     "auth registry store",
     "backup rights scheduler v0",
