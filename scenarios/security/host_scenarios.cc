@@ -161,13 +161,14 @@ SCENARIO(Hosts, ARemovedHostStaysOut) {
   c.AwaitHealthy();
 }
 
-// A master that restarts after its removal gets no more of the log from the
-// leader.
+// The leader refuses a new link from a master that was removed.
 SCENARIO(Hosts, ARemovedMasterIsRefused) {
   JoinedCluster c(world);
   JoinedHost& host = c.Add(Role::kMaster);
   c.Remove(host);
-  c.PowerOff(1min);
+  host.LosePower();
+  world.RunFor(1min);
+  host.StartUnits();
   const std::string id = hosts::JoinTokenId(c.NewToken(Role::kAgent).secret);
   world.RunFor(30s);
   REQUIRE_NOW(host.master() != nullptr);

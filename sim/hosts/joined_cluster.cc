@@ -251,8 +251,17 @@ void JoinedCluster::Remove(JoinedHost& host) {
 }
 
 void JoinedCluster::Sleep(io::Duration time) {
-  for (const auto& host : hosts_) host->Suspend();
+  const auto suspend = [this] {
+    for (const auto& host : hosts_) {
+      if (host->up()) host->Suspend();
+    }
+  };
+  suspend();
+  // The end of an extra fault may wake a host, which must not run for months.
+  const uint64_t again =
+      world_.After(std::chrono::minutes(3), "hosts sleep on", suspend);
   world_.RunFor(time);
+  world_.Cancel(again);
   for (const auto& host : hosts_) host->Wake();
 }
 
