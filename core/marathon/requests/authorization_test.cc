@@ -123,6 +123,30 @@ TEST_F(AuthorizationTest, ALimitAboveTheRequestNeedsAGrant) {
   }
 }
 
+TEST_F(AuthorizationTest, ANamedVolumeNeedsThePrivilegeAndItsGroup) {
+  const auto with = [](const char* name) {
+    return absl::StrCat(
+        "'container': {'type': 'MESOS', 'volumes': [{'mode': 'RO', "
+        "'containerPath': 'a', 'external': {'name': '",
+        name, "'}}]}");
+  };
+  EXPECT_TRUE(Mentions(OfApp(with("rows")), "'unsized_volumes'"));
+  const rights::Caller trusted(std::make_shared<const rights::Rules>(
+                                   rights::Rules::Parse(R"({"teams": {"shop": {
+        "groups": ["/prod/shop"], "deploy": ["alice"], "users": ["shop"],
+        "roles": ["*"], "privileges": ["unsized_volumes"]}}})")
+                                       .value()),
+                               "alice");
+  const auto verdict = [&](const char* name) {
+    return Authorize(trusted, c_.catalog(),
+                     CreateApp(c_.context(), Json(AppWith(with(name)))).value(),
+                     "root")
+        .ToString();
+  };
+  EXPECT_EQ(verdict("rows"), "OK");
+  EXPECT_TRUE(Mentions(verdict("/pay/rows"), "for '/pay/rows'"));
+}
+
 TEST_F(AuthorizationTest, EachContainerOfAPodIsBounded) {
   EXPECT_EQ(OfPod("", ""), "ok");
   EXPECT_TRUE(Mentions(OfPod("", "'user': 'root',"), "'root'"));
