@@ -30,6 +30,10 @@ STORE = {"id": "/db/store", "role": "db", "cpus": 0.1, "mem": 32,
          "container": {"type": "MESOS", "volumes": [
              {"containerPath": "data", "mode": "RW",
               "persistent": {"size": 10}}]}}
+PEERS = {"id": "/shop/peer", "instances": 3, "cpus": 0.1, "mem": 32,
+         "networks": [{"name": "/shop"}],
+         "constraints": [["hostname", "UNIQUE"]],
+         "cmd": "echo $HOST > index.html; exec busybox httpd -f -p 80"}
 
 
 def setUpModule():
@@ -79,6 +83,13 @@ class FoundingTest(unittest.TestCase):
         host.power_off()
 
     def power_on(self, host):
+        # The namespace outlives the machine, unlike a real kernel's state.
+        self.network.hosts[host.name].run([
+            "sh", "-ec", "PATH=/usr/sbin:$PATH; nft flush ruleset; "
+            "ip -brief link | grep -Eo '^[^ @]+' | grep -Evx 'lo|eth0' | "
+            "xargs -r -I NAME ip link set NAME group 7; "
+            "ip link delete group 7; ip address flush dev lo scope global"
+        ]).check_returncode()
         self.network.heal()
         host.boot(self.network.hosts[host.name].path)
 
@@ -104,6 +115,10 @@ class FoundingTest(unittest.TestCase):
     def join_command(self, master, role, flags=""):
         return "mesos join " + master.run(
             "mesos hosts token %s %s" % (role, flags)).strip()
+
+    def deploy(self, host, app):
+        host.run("echo %s > app.json; mesos deploy app.json"
+                 % shlex.quote(json.dumps(app)))
 
     def start_requests(self, host):
         eventually(lambda: get(service(host)))
@@ -132,7 +147,12 @@ class FoundingTest(unittest.TestCase):
                 sorted(peer["address"] for peer in json.loads(listed)["peers"]
                        if peer["member"]),
                 sorted("%s:%d" % (address(m), port) for m in masters[1:]))
-        masters[0].run("mesos status")
+        status = masters[0].run("mesos status || [ $? = 3 ]")
+        for part in "masters", "agents", "network", "marathon", "chronos":
+            self.assertRegex(status, r"(?m)^%s +healthy" % part)
+        # Marathon lists the balancer of a host that has left for another hour.
+        for host in masters:
+            self.assertRegex(status, r"reporting: .*%s-external" % host.name)
 
     def assert_instances_on(self, *agents):
         """Three instances answer, and all are on these hosts."""
@@ -173,7 +193,7 @@ class FoundingTest(unittest.TestCase):
             self.timed(host, "TOKEN=%s\n%s" % (token, join))
             self.start_requests(host)
         self.timed(first, spread)
-        self.assert_masters(first, *others)
+        eventually(lambda: self.assert_masters(first, *others))
         self.timed(first, upgrade)
         for host in first, *others:
             self.end_requests(host)
@@ -198,11 +218,12 @@ class FoundingTest(unittest.TestCase):
             masters.append(new)
             self.start_requests(new)
             self.end_requests(old)  # Its clients move to other balancers.
+            self.assertIn("mtu", old.run("ip link show type vxlan"))
             self.timed(old, "mesos leave")
             self.assertEqual(old.run(SETTINGS), "")
             self.assertEqual(
                 old.run("ip link show type vxlan; nft list tables"), "")
-            old.run("! pgrep -f '^busybox httpd|^/usr/s?bin/(mesos|marathon)'")
+            old.run("! pgrep -a 'busybox|^mesos|marathon|unbound|nft'")
             old.power_off()
             eventually(lambda: self.assert_masters(*masters))
         for host in masters:
@@ -219,6 +240,16 @@ class FoundingTest(unittest.TestCase):
         self.assertIn("web/password", masters[0].run("mesos secret list"))
         eventually(lambda: masters[0].run(
             "busybox nslookup -type=a web.marathon.mesos 10.0.0.4"))
+        self.check_the_network_spans(masters)
+
+    def check_the_network_spans(self, agents):
+        caller = {**PEERS, "id": "/shop/caller", "instances": 1,
+                  "cmd": "while sleep 0.2; do curl -s -m 1 peer; done"}
+        for app in PEERS, caller:
+            self.deploy(agents[0], app)
+        eventually(lambda: self.assertLessEqual(
+            set(map(address, agents)),
+            set(agents[0].run("mesos logs /shop/caller").split())))
 
     def test_the_times_of_the_commands(self):
         """Prints them beside the time that the units alone need."""
@@ -234,7 +265,7 @@ class FoundingTest(unittest.TestCase):
         for host in others:
             self.timed(host, self.join_command(first, "master"))
         start_bare(others[-1])
-        self.assert_masters(*masters)
+        eventually(lambda: self.assert_masters(*masters))
 
     def check_refusals_of_init(self, host):
         host.run("ip address add 192.0.2.1/24 dev eth0")
@@ -293,20 +324,24 @@ class FoundingTest(unittest.TestCase):
         self.interrupt(third, join, "[ -e /var/lib/marathon/replicated_log ]")
         self.timed(third, join)
         third.run(join)
+        third.run("mesos leave --force")  # As if it had been reinstalled.
+        self.timed(third, join)
         eventually(lambda: self.assert_masters(first, second, third))
 
-        first.run("echo %s > store.json; mesos deploy store.json"
-                  % shlex.quote(json.dumps(STORE)))
-        self.refused(second, "mesos leave", "/db/store", "--leave_volumes")
+        self.deploy(first, STORE)
+        self.refused(second, "mesos leave", "persistent volume",
+                     "--leave_volumes")
         self.refused(first, "mesos leave host5 --dead", "not dead")
         self.cut_power(second)
         eventually(lambda: self.refused(first, "mesos leave host5 --dead",
-                                        "/db/store"))
+                                        "persistent volume"))
         self.timed(first, "mesos leave host5 --dead --leave_volumes")
         first.run("mesos delete /db/store")
         self.power_on(second)
         self.refused(second, join, "removed")
         eventually(lambda: self.assert_masters(first, third))
+        eventually(lambda: second.run(
+            "! systemctl is-active mesos-master marathon chronos"))
         self.assertNotIn("host5", first.run("mesos hosts"))
         self.assertNotIn("10.0.0.5", first.run("mesos agents"))
         second.run("mesos leave --force; "

@@ -86,7 +86,10 @@ class Machine:
         masked.unlink(missing_ok=True)
         masked.symlink_to("/dev/null")
         (self.root / "usr/sbin/policy-rc.d").unlink(missing_ok=True)
-        self._start(["/sbin/init"], network_namespace)
+        # These settings belong to the machine's own network namespace.
+        self._start(["sh", "-ec", "mount --bind /proc/sys/net /proc/sys/net; "
+                     "mount -o remount,bind,rw /proc/sys/net; exec /sbin/init"],
+                    network_namespace)
         self.run("until [ -S /run/systemd/private ]; do sleep 0.1; done; "
                  "systemctl is-system-running --wait || true")
 
