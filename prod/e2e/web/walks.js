@@ -159,6 +159,34 @@ const walks = {
     await confirm("Destroy");
   },
 
+  async volumes({ marathon, markup }) {
+    await newApp(marathon, "shop/db", "head -c 3145728 /dev/urandom > data/rows; exec sleep 600");
+    const volumes = [{ containerPath: "data", mode: "RW", external: { name: "rows" } }];
+    await fill(
+      "JSON",
+      JSON.stringify({ ...(await draft()), container: { type: "MESOS", volumes } }),
+    );
+    await press("Create");
+    await see(/3(\.\d+)?\sMiB/, card("Volumes"));
+    await confirm("Destroy");
+    await go("Volumes");
+    await see("Idle", row("/shop/rows"));
+    await see("No volume has a backup");
+    // A real move is over too soon, and a backup takes too long to become overdue.
+    const volume = "/shop/rows";
+    const move = { kind: "move", volume, from: "a", to: "b", state: "running", step: "copying" };
+    const json = {
+      transfers: [{ ...move, bytesDone: 2 ** 20, bytesTotal: 2 ** 22, startedAt: new Date() }],
+      backups: [
+        { volume, repository: "/backups", everySeconds: 3600, overdue: true, lastError: markup },
+      ],
+    };
+    await page.route("**/v2/quorate/transfers", (route) => route.fulfill({ json }));
+    await see(/copying: 1.* of 4/, card("Transfers"));
+    await see("Overdue", row(markup));
+    await page.unroute("**/v2/quorate/transfers");
+  },
+
   async logsUsageAndCanary({ marathon }) {
     await newApp(marathon, "release", "echo version one; echo warming up >&2; exec sleep 600");
     const labels = { QUORATE_CANARY_INSTANCES: "1", QUORATE_DEPLOY_MIN_UPTIME_SECONDS: "0" };

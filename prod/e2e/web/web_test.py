@@ -28,6 +28,9 @@ class WebTest(fixture.BrowserTest):
     def test_a_volume_is_listed_and_wiped(self):
         self.walk("residentApp", marathon=self.marathon)
 
+    def test_volumes_are_listed_with_usage_moves_and_backups(self):
+        self.walk("volumes", marathon=self.marathon, markup=MARKUP)
+
     def test_an_app_shows_its_logs_and_usage_and_promotes_a_canary(self):
         self.walk("logsUsageAndCanary", marathon=self.marathon)
 

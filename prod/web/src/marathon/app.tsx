@@ -15,6 +15,7 @@ import { RejectedOffers } from "./offers";
 import { AppUsage } from "./usage";
 import { Versions } from "./versions";
 import { Volumes } from "./volumes";
+import { VolumeUsage } from "./volumes_page";
 
 export function useSummary(id: string) {
   const { data, error } = useLive<{ apps: Summary[] }>(urls.summaries(id), { every: 3000 });
@@ -154,6 +155,7 @@ function Body({ app }: { app: Summary }) {
             <>
               {app.status === "Waiting" && <RejectedOffers id={id} />}
               <Instances kind={kind} id={id} />
+              <VolumeUsage id={id} />
               <Volumes id={id} />
               <LastFailure app={app} />
             </>

@@ -10,6 +10,7 @@ import { AppPage } from "./app";
 import { AppsPage } from "./apps";
 import { DeploymentsPage } from "./deployments";
 import { EditPage, NewAppPage } from "./edit";
+import { VolumesPage } from "./volumes_page";
 import "./marathon.css";
 
 const EVENTS = [
@@ -29,6 +30,7 @@ const EVENTS = [
 function Content() {
   const [section = "apps", id, part] = useRoute().path;
   if (section === "deployments") return <DeploymentsPage />;
+  if (section === "volumes") return <VolumesPage />;
   if (section === "new") return <NewAppPage />;
   if (section !== "apps") return <NotFound />;
   if (id === undefined) return <AppsPage />;
@@ -52,6 +54,7 @@ function App() {
           icon: "deployments",
           count: deployments?.length,
         },
+        { path: "volumes", label: "Volumes", icon: "volumes" },
       ]}
     >
       {info && !info.marathon_config.mesos_leader_ui_url && (

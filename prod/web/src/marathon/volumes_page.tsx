@@ -1,0 +1,214 @@
+import * as format from "../lib/format";
+import { useLive } from "../lib/live";
+import { Empty, Notice, Page, Status, Time, Tone } from "../ui/parts";
+import { Clipped, Column, LocalTable } from "../ui/table";
+import { links } from "./api";
+
+interface Volume {
+  kind: "named" | "persistent";
+  name: string;
+  appId?: string;
+  apps?: string[];
+  host: string;
+  state: string;
+  reason?: string;
+  /** In MiB. A named volume has none. */
+  size?: number;
+  usedBytes?: number;
+  expiresAt?: string;
+}
+
+interface Transfer {
+  kind: string;
+  volume: string;
+  from: string;
+  to: string;
+  state: string;
+  step: string;
+  bytesDone: number;
+  bytesTotal: number;
+  error: string;
+  startedAt: string;
+}
+
+interface Backups {
+  volume: string;
+  repository: string;
+  everySeconds: number;
+  overdue: boolean;
+  lastSuccess?: string;
+  lastError: string;
+  ids: string[];
+}
+
+const TONES: Partial<Record<string, Tone>> = {
+  "in-use": "good",
+  succeeded: "good",
+  "up to date": "good",
+  creating: "busy",
+  closed: "busy",
+  running: "busy",
+  waiting: "warn",
+  overdue: "bad",
+  unreachable: "bad",
+  failed: "bad",
+};
+
+function text<Row>(title: string, value: (row: Row) => string): Column<Row> {
+  return { key: title.toLowerCase(), title, value, cell: (row) => <Clipped text={value(row)} /> };
+}
+
+function time<Row>(title: string, value: (row: Row) => string | undefined): Column<Row> {
+  return {
+    key: title.toLowerCase(),
+    title,
+    width: 9,
+    value,
+    cell: (row) => <Time at={value(row)} />,
+  };
+}
+
+function state<Row>(value: (row: Row) => string): Column<Row> {
+  const cell = (row: Row) => (
+    <Status state={value(row).replace("-", " ")} tone={TONES[value(row)] ?? "idle"} />
+  );
+  return { key: "state", title: "State", width: 9, value, cell };
+}
+
+const appsOf = (row: Volume) => row.apps ?? [row.appId ?? ""];
+
+function usageOf({ usedBytes, size }: Volume): string {
+  const used = usedBytes === undefined ? "–" : format.bytes(usedBytes);
+  return size === undefined ? used : `${used} of ${format.amount("disk", size)}`;
+}
+
+function progressOf(row: Transfer): string {
+  if (row.state !== "running" || row.bytesTotal === 0) return row.error || row.step;
+  return `${row.step}: ${format.bytes(row.bytesDone)} of ${format.bytes(row.bytesTotal)}`;
+}
+
+function healthOf(row: Backups): string {
+  if (row.overdue) return "overdue";
+  if (row.lastError) return "failed";
+  if (!row.lastSuccess) return "waiting";
+  return row.everySeconds > 0 ? "up to date" : "succeeded";
+}
+
+const VOLUMES: Column<Volume>[] = [
+  text("Volume", (row) => row.name),
+  text("Kind", (row) => format.sentence(row.kind)),
+  {
+    key: "apps",
+    title: "Apps",
+    value: (row) => appsOf(row).join(", "),
+    cell: (row) => {
+      const [first, ...others] = appsOf(row);
+      const linked = first && others.length === 0 && row.state !== "kept";
+      return <Clipped text={appsOf(row).join(", ")} href={linked ? links.app(first) : undefined} />;
+    },
+  },
+  text("Agent", (row) => row.host),
+  { key: "usedBytes", title: "Used", width: 11, numeric: true, cell: usageOf },
+  state((row) => row.state),
+  time("Expires", (row) => row.expiresAt),
+];
+
+const TRANSFERS: Column<Transfer>[] = [
+  text("Volume", (row) => row.volume),
+  text("Action", (row) => format.sentence(row.kind)),
+  text("From", (row) => row.from),
+  text("To", (row) => row.to),
+  text("Progress", progressOf),
+  state((row) => row.state),
+  time("Started", (row) => row.startedAt),
+];
+
+const BACKUPS: Column<Backups>[] = [
+  text("Volume", (row) => row.volume),
+  text("Repository", (row) => row.repository),
+  text("Schedule", (row) =>
+    row.everySeconds > 0 ? `Every ${format.duration(row.everySeconds)}` : "None",
+  ),
+  text("Result", (row) => row.lastError || format.plural(row.ids.length, "backup")),
+  state(healthOf),
+  time("Latest", (row) => row.lastSuccess),
+];
+
+const LIVE = { gap: 1000, every: 2000 };
+const MAX_NOTICES = 3;
+
+/** The volumes of an app and their usage, if it has any. */
+export function VolumeUsage({ id }: { id: string }) {
+  const { data } = useLive<{ volumes: Volume[] }>(
+    `v2/quorate/volumes${encodeURI(id)}?usage=true`,
+    LIVE,
+  );
+  if (!data?.volumes.length) return null;
+  return (
+    <LocalTable
+      title="Volumes"
+      titled
+      prefix="usage."
+      columns={VOLUMES}
+      sort="volume"
+      maxRows={6}
+      loaded={{ data: data.volumes }}
+      empty={null}
+    />
+  );
+}
+
+export function VolumesPage() {
+  const { data, error } = useLive<{ volumes: Volume[] }>("v2/quorate/volumes?usage=true", LIVE);
+  const work = useLive<{ transfers: Transfer[]; backups: Backups[] }>("v2/quorate/transfers", LIVE);
+  const failed = data?.volumes.filter((one) => one.state === "failed").slice(0, MAX_NOTICES);
+  return (
+    <Page title="Volumes">
+      {failed?.map((one) => (
+        <Notice key={one.name} tone="bad" title={`${one.name} is unusable on ${one.host}`}>
+          <p>{one.reason}.</p>
+        </Notice>
+      ))}
+      <LocalTable
+        title="Volumes"
+        columns={VOLUMES}
+        sort="volume"
+        maxRows={12}
+        loaded={{ data: data?.volumes, error }}
+        empty={
+          <Empty title="There are no volumes">
+            An app gets one through <code>container.volumes</code>.
+          </Empty>
+        }
+      />
+      <LocalTable
+        title="Transfers"
+        titled
+        prefix="transfers."
+        columns={TRANSFERS}
+        sort="-started"
+        maxRows={6}
+        loaded={{ data: work.data?.transfers, error: work.error }}
+        empty={
+          <Empty title="Nothing has been moved, backed up or restored">
+            <code>mesos volume move</code> takes a volume to another agent.
+          </Empty>
+        }
+      />
+      <LocalTable
+        title="Backups"
+        titled
+        prefix="backups."
+        columns={BACKUPS}
+        sort="volume"
+        maxRows={6}
+        loaded={{ data: work.data?.backups, error: work.error }}
+        empty={
+          <Empty title="No volume has a backup">
+            <code>mesos volume backup</code> takes or schedules one.
+          </Empty>
+        }
+      />
+    </Page>
+  );
+}
