@@ -6,7 +6,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
-#include "core/base/mutation.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
 
@@ -36,8 +35,6 @@ absl::StatusOr<RegistryBackup> RegistryBackup::Decode(absl::string_view bytes) {
 }
 
 absl::Status RegistryBackup::GiveUpAgents(io::WallTime now) {
-  if (Mutated(NamedBug("backup.waits_for_lost_agents")))
-    return absl::OkStatus();
   std::vector<std::string> ids;
   for (const auto& [id, agent] : state.admitted()) ids.push_back(id);
   for (const auto& [id, since] : state.unreachable()) ids.push_back(id);

@@ -16,8 +16,10 @@
 #include "prod/cmd/mesos/deploy_command.h"
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/exec_command.h"
+#include "prod/cmd/mesos/hosts/backup_command.h"
 #include "prod/cmd/mesos/hosts/join_commands.h"
 #include "prod/cmd/mesos/hosts/leave_command.h"
+#include "prod/cmd/mesos/hosts/restore_command.h"
 #include "prod/cmd/mesos/hosts_command.h"
 #include "prod/cmd/mesos/login_command.h"
 #include "prod/cmd/mesos/logs_command.h"
@@ -71,6 +73,8 @@ constexpr Command kCommands[] = {
     {"init", "founds a secured cluster on this host", InitCluster},
     {"join", "adds this host to a cluster", JoinCluster},
     {"leave", "takes this host, or a dead one, out of the cluster", LeaveCluster},
+    {"backup", "saves the masters, Marathon and Chronos in one file", BackUpCluster},
+    {"restore", "makes a new first master from that file", RestoreCluster},
     {"login", "gives this machine a profile for a secured cluster", LogIn},
     {"status", "all servers and their problems on one screen", ShowStatus},
     {"quorum", "the health of each master, with advice", ShowQuorum},

@@ -24,6 +24,8 @@ inline constexpr char kFounderFile[] = "host/founder";
 inline constexpr char kFormedFile[] = "host/formed";
 // The cluster has let this host go; only its own files remain to be removed.
 inline constexpr char kLeavingFile[] = "host/leaving";
+// Identifies the backup until `mesos restore` has finished.
+inline constexpr char kRestoringFile[] = "host/restoring";
 inline constexpr char kAdminLoginFile[] = "admin/credential.json";
 
 std::string KeyPath(absl::string_view name);

@@ -52,26 +52,6 @@ token also promotes an agent. If the command is interrupted, run it again.
   --no-check_kernel go on although tasks cannot have limits or images
 )";
 
-struct NewHostFlags {
-  std::string ip;
-  std::string name;
-  bool check_kernel = true;
-
-  void AddTo(Session& session) {
-    session.AddFlag(&ip, "ip");
-    session.AddFlag(&name, "name");
-    session.AddFlag(&check_kernel, "check_kernel");
-  }
-};
-
-// For a step after the first change to the host.
-void RequireStep(Session& session, const absl::Status& status) {
-  if (status.ok()) return;
-  session.Fail(absl::StrCat(status.message(),
-                            "\nCorrect this and run the command again, or undo "
-                            "it with 'mesos leave'."));
-}
-
 // Fails unless this command can continue what an earlier one has done.
 std::optional<LocalMember> EarlierMember(Session& session,
                                          const NewHostFlags& flags) {
@@ -135,7 +115,7 @@ void AwaitUnit(Session& session, const std::string& unit,
 }
 
 void CreateCluster(Session& session, const NewHostFlags& flags,
-                   const std::string& network) {
+                   const std::string& network, const MakeKeys& make_keys) {
   const hosts::Identity identity = NewIdentity(session, flags);
   HostPlan plan{.role = Role::kMaster, .ip = identity.enrollment.ip};
   HostChecks checks(session, plan.role);
@@ -149,8 +129,7 @@ void CreateCluster(Session& session, const NewHostFlags& flags,
   if (flags.check_kernel) checks.CheckKernel();
   checks.HoldPorts(plan.ip);
   checks.FailOnProblems();
-  hosts::Files files =
-      session.Check(FoundCluster(identity, session.loop().WallNow()));
+  hosts::Files files = make_keys(identity);
   files[kFounderFile] = plan.cluster_network;
   RequireStep(session, InstallKeys(std::move(files)));
 }
@@ -283,6 +262,38 @@ void ShowJoined(Session& session, const std::string& name,
 
 }  // namespace
 
+void RequireStep(Session& session, const absl::Status& status) {
+  if (status.ok()) return;
+  session.Fail(absl::StrCat(status.message(),
+                            "\nCorrect this and run the command again, or undo "
+                            "it with 'mesos leave'."));
+}
+
+LocalMember PrepareFounder(Session& session, const NewHostFlags& flags,
+                           const std::string& network,
+                           const MakeKeys& make_keys) {
+  std::optional<LocalMember> member;
+  while (!(member = EarlierMember(session, flags))) {
+    CreateCluster(session, flags, network, make_keys);
+  }
+  return *member;
+}
+
+void StartFounder(Session& session, const LocalMember& member) {
+  const std::string& ip = member.identity.enrollment.ip;
+  HostPlan plan{Role::kMaster, ip, OtherMasters(member.masters, ip),
+                session.Check(ReadSmallFile(KeyPath(kFounderFile))),
+                !PathExists(KeyPath(kFormedFile))};
+  StartHost(session, plan);
+  OwnCluster cluster(session, member.masters);
+  // The frameworks register only once all three logs exist.
+  AwaitFounder(session, cluster, ip);
+  plan.forms_logs = false;
+  RequireStep(session, InstallKeys({{kFormedFile, ""}}));
+  RequireStep(session, InstallSettings(plan));
+  ShowFounded(session, cluster, member);
+}
+
 void InitCluster(Session& session) {
   NewHostFlags flags;
   std::string network;
@@ -290,33 +301,24 @@ void InitCluster(Session& session) {
   session.AddFlag(&network, "cluster_network");
   session.Parse({kInitUsage});
   const UniqueFd lock = session.Check(LockHost());
-  std::optional<LocalMember> member;
-  while (!(member = EarlierMember(session, flags))) {
-    CreateCluster(session, flags, network);
-  }
+  const LocalMember member = PrepareFounder(
+      session, flags, network, [&](const hosts::Identity& identity) {
+        return session.Check(FoundCluster(identity, session.loop().WallNow()));
+      });
+  if (PathExists(KeyPath(kRestoringFile)))
+    session.Fail("a restore was interrupted; repeat 'mesos restore'");
   if (!PathExists(KeyPath(kFounderFile))) {
     session.Fail(
         "this host has joined a cluster; to found another, first run 'mesos "
         "leave'");
   }
-  const std::string& ip = member->identity.enrollment.ip;
-  HostPlan plan{Role::kMaster, ip, OtherMasters(member->masters, ip),
-                session.Check(ReadSmallFile(KeyPath(kFounderFile))),
-                !PathExists(KeyPath(kFormedFile))};
-  if (!network.empty() &&
-      plan.cluster_network != (network == "none" ? "" : network)) {
+  if (!network.empty() && session.Check(ReadSmallFile(KeyPath(kFounderFile))) !=
+                              (network == "none" ? "" : network)) {
     session.Fail(
         "this host's cluster was founded with another --cluster_network; omit "
         "the flag");
   }
-  StartHost(session, plan);
-  OwnCluster cluster(session, member->masters);
-  // The frameworks register only once all three logs exist.
-  AwaitFounder(session, cluster, ip);
-  plan.forms_logs = false;
-  RequireStep(session, InstallKeys({{kFormedFile, ""}}));
-  RequireStep(session, InstallSettings(plan));
-  ShowFounded(session, cluster, *member);
+  StartFounder(session, member);
 }
 
 void JoinCluster(Session& session) {

@@ -1,0 +1,239 @@
+#include "prod/cmd/mesos/hosts/restore_command.h"
+
+#include <filesystem>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/backup/cluster_backup.h"
+#include "core/backup/registry_backup.h"
+#include "core/store/backup_file.h"
+#include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/backup_command.h"
+#include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/hosts/join_commands.h"
+#include "prod/cmd/mesos/hosts/units.h"
+#include "prod/containers/tools/files.h"
+#include "prod/security/joined_host.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kRestoreUsage[] =
+    R"(usage: mesos restore --agents=lost|alive [flags] FILE
+
+Makes this host the first master of the cluster that 'mesos backup' has saved.
+No old master may run. It never overwrites a cluster. If it is interrupted, run
+it again.
+
+  --agents=lost     all old hosts are gone for good; their apps start elsewhere
+  --agents=alive    some old agents will return, with their tasks and volumes
+
+for a cluster from 'mesos init', which this command starts
+  --ip=ADDRESS, --name=NAME, --no-check_kernel  as for 'mesos init'
+
+for a cluster that was set up by hand
+  --work_dir=PATH   that of this host's master, which must exist
+)";
+
+constexpr uint64_t kMaxBackupBytes = 1 << 30;
+constexpr char kOldSettingsFile[] = "host/old-settings";
+
+struct OpenedBackup {
+  std::string path;
+  bool agents_are_lost = false;
+  std::string hash;
+  backup::Parts parts;
+  backup::RegistryBackup registry;
+};
+
+OpenedBackup OpenBackup(Session& session, const std::string& word,
+                        bool agents_are_lost) {
+  if (word.empty()) session.FailUsage("the name of the file is empty");
+  OpenedBackup opened{std::filesystem::absolute(word).lexically_normal(),
+                      agents_are_lost};
+  io::Disk& disk = session.environment().disk();
+  if (session.Check(disk.Stat(opened.path)).size > kMaxBackupBytes) {
+    session.Fail(word + " is larger than a backup can be (1 GiB)");
+  }
+  const std::string bytes = session.Check(disk.ReadFile(opened.path));
+  opened.hash =
+      absl::StrCat(hosts::HexHash(bytes), agents_are_lost ? " lost" : " alive");
+  opened.parts = session.Check(backup::DecodeCluster(bytes));
+  opened.registry = session.Check(
+      backup::RegistryBackup::Decode(opened.parts[backup::kMastersPart]));
+  return opened;
+}
+
+// The log appears whole or not at all, and belongs to the owner of `work_dir`.
+absl::Status WriteMastersLog(Session& session, OpenedBackup& opened,
+                             const std::string& work_dir) {
+  io::Environment& environment = session.environment();
+  io::Disk& disk = environment.disk();
+  const io::WallTime now = environment.clock().WallNow();
+  if (opened.agents_are_lost)
+    RETURN_IF_ERROR(opened.registry.GiveUpAgents(now));
+  const std::string draft = work_dir + "/replicated_log.draft";
+  if (PathExists(draft)) RETURN_IF_ERROR(disk.RemoveTree(draft));
+  RETURN_IF_ERROR(
+      log_tool::Create(disk, opened.registry.LogContents(), draft,
+                       environment.random(), {},
+                       {.preferred = log_tool::GenerationAt(now, "")})
+          .status());
+  RETURN_IF_ERROR(
+      RunHostTool(session, {"chown", "-R", "--reference=" + work_dir, draft})
+          .status());
+  RETURN_IF_ERROR(disk.Rename(draft, work_dir + "/replicated_log"));
+  return disk.SyncDirectory(work_dir);
+}
+
+void RestoreByHand(Session& session, OpenedBackup& opened,
+                   const std::string& work_dir) {
+  if (!PathExists(work_dir))
+    session.Fail(work_dir + " does not exist; create it for the master's user");
+  if (PathExists(work_dir + "/replicated_log")) {
+    session.Fail(work_dir +
+                 " already has a log; stop all masters, and move the "
+                 "replicated_log of each aside");
+  }
+  const absl::Status written = WriteMastersLog(session, opened, work_dir);
+  if (!written.ok()) session.Fail(written.message());
+  std::vector<std::string> lines = {"restored the masters' registry to " +
+                                    work_dir};
+  for (const auto& [name, bytes] : opened.parts) {
+    if (name == backup::kMastersPart) continue;
+    lines.push_back(
+        absl::StrCat("Before you start ", name,
+                     ", run this with its --work_dir or ZooKeeper: ",
+                     absl::AsciiStrToLower(name), " restore ", opened.path));
+  }
+  session.Show(
+      json::Value(json::Value::Object{{"work_dir", json::Value(work_dir)}}),
+      lines);
+}
+
+// Records this host in place of the lost ones. Old join tokens may have been
+// revoked since the backup.
+absl::Status EnrollFounder(OpenedBackup& opened,
+                           const hosts::Enrollment& founder) {
+  registry::RegistryState& state = opened.registry.state;
+  std::vector<registry::Operation> changes;
+  for (const auto& [id, token] : state.join_tokens())
+    changes.emplace_back().set_revoke_join_token(id);
+  for (const auto& [name, host] : state.hosts()) {
+    if (opened.agents_are_lost || name == founder.name ||
+        host.ip() == founder.ip)
+      changes.emplace_back().set_forget_host(name);
+  }
+  registry::Registry::Host& host = *changes.emplace_back().mutable_put_host();
+  host.set_name(founder.name);
+  host.set_ip(founder.ip);
+  host.set_master(true);
+  host.set_signing_request(founder.signing_request);
+  host.set_verifier(founder.verifier);
+  host.set_password_hash(founder.password_hash);
+  for (const registry::Operation& change : changes)
+    RETURN_IF_ERROR(state.Apply(change));
+  return absl::OkStatus();
+}
+
+// Any log that is there is from an interrupted attempt, and has never served.
+absl::Status WriteAllLogs(Session& session, OpenedBackup& opened,
+                          const hosts::Enrollment& founder) {
+  RETURN_IF_ERROR(EnrollFounder(opened, founder));
+  for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
+    if (service.log.empty()) continue;
+    RETURN_IF_ERROR(MakePrivateDirectory(service.state));
+    const std::string log = service.state + "/replicated_log";
+    if (PathExists(log))
+      RETURN_IF_ERROR(session.environment().disk().RemoveTree(log));
+    RETURN_IF_ERROR(
+        service.port == hosts::kMasterPort
+            ? WriteMastersLog(session, opened, service.state)
+            : RunHostTool(session, {service.unit, "restore", opened.path,
+                                    "--work_dir=" + service.state,
+                                    "--http_address=" + founder.ip})
+                  .status());
+    RETURN_IF_ERROR(RunHostTool(session, {"chown", "-R", service.group + ":",
+                                          service.state})
+                        .status());
+  }
+  return InstallKeys({{kFormedFile, ""}});
+}
+
+void RestoreFounded(Session& session, OpenedBackup& opened,
+                    const NewHostFlags& flags) {
+  store::State keys =
+      session.Check(store::DecodeBackup(kKeysPart, opened.parts[kKeysPart]));
+  const auto shared =
+      session.Check(hosts::SharedFiles::Parse(keys[kSharedFilesKey]));
+  const std::string& network = keys[kClusterNetworkKey];
+  const auto old_keys = [&](const hosts::Identity& identity) {
+    hosts::Files files = session.Check(hosts::FounderFiles(
+        OpenSslPki(), shared.authority, identity, shared.files, shared.lifetime,
+        session.loop().WallNow()));
+    files[kRestoringFile] = opened.hash;
+    files[kOldSettingsFile] = keys[kAddedSettingsKey];
+    return files;
+  };
+  const UniqueFd lock = session.Check(LockHost());
+  const LocalMember member = PrepareFounder(
+      session, flags, network.empty() ? "none" : network, old_keys);
+  const std::string marker = KeyPath(kRestoringFile);
+  if (!PathExists(marker) ||
+      session.Check(ReadSmallFile(marker)) != opened.hash) {
+    session.Fail(
+        "this host already has a cluster, or has begun another restore; use a "
+        "new host, or first run 'mesos leave'");
+  }
+  if (!PathExists(KeyPath(kFormedFile)))
+    RequireStep(session,
+                WriteAllLogs(session, opened, member.identity.enrollment));
+  StartFounder(session, member);
+  RequireStep(session, session.environment().disk().Remove(marker));
+  if (!keys[kAddedSettingsKey].empty()) {
+    session.Note("the old host had more flags, which are not applied; see " +
+                 KeyPath(kOldSettingsFile));
+  }
+  session.Note(opened.agents_are_lost
+                   ? "apps with volumes wait for 'mesos volume restore VOLUME "
+                     "--backup=latest'"
+                   : "repeat 'mesos join' on each surviving agent, and run "
+                     "'mesos leave HOST --dead' for each lost host");
+}
+
+}  // namespace
+
+void RestoreCluster(Session& session) {
+  NewHostFlags flags;
+  std::string agents;
+  std::string work_dir;
+  flags.AddTo(session);
+  session.AddFlag(&agents, "agents");
+  session.AddFlag(&work_dir, "work_dir");
+  const std::string file = session.Parse({kRestoreUsage, 1, 1}).front();
+  if (agents != "lost" && agents != "alive") {
+    session.FailUsage(
+        "add --agents=alive if any old agent may return, and otherwise "
+        "--agents=lost");
+  }
+  OpenedBackup opened = OpenBackup(session, file, agents == "lost");
+  if (opened.parts.contains(kKeysPart)) {
+    if (!work_dir.empty())
+      session.FailUsage("this cluster is from 'mesos init'; omit --work_dir");
+    return RestoreFounded(session, opened, flags);
+  }
+  if (work_dir.empty() || !flags.ip.empty() || !flags.name.empty()) {
+    session.FailUsage(
+        "this cluster was set up by hand; give the master's --work_dir, and "
+        "neither --ip nor --name");
+  }
+  RestoreByHand(session, opened,
+                (std::filesystem::absolute(work_dir) / "")
+                    .lexically_normal()
+                    .parent_path());
+}
+
+}  // namespace quorate::prod

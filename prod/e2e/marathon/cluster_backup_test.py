@@ -1,0 +1,73 @@
+"""`mesos backup` and `mesos restore` on a cluster that was set up by hand."""
+
+import shutil
+import subprocess
+import unittest
+
+from prod.e2e.harness.harness import RUNFILES, await_true
+from prod.e2e.marathon import fixture
+from prod.e2e.marathon.transfer_fixture import PERSISTENT, BackupTest
+from prod.local import cluster as local
+
+
+class ClusterBackupTest(BackupTest):
+    def tearDown(self):
+        """The cluster ends with this test."""
+
+    def refused(self, phrase, *arguments, status=fixture.ERROR):
+        self.assertIn(phrase, self.command(*arguments, status=status))
+
+    def restore(self, file, agents):
+        master, marathon = self.cluster.masters[0], self.cluster.frameworks[0]
+        for process in marathon, master:
+            process.stop(10)
+            shutil.rmtree(process.folder / "work")
+            (process.folder / "work").mkdir()
+        self.assertIn("marathon restore", self.mesos(
+            "restore", file, "--agents=" + agents,
+            f"--work_dir={master.folder}/work"))
+        subprocess.run([RUNFILES / "prod/marathon", "restore", file,
+                        f"--work_dir={marathon.folder}/work"], check=True)
+        self.cluster.up()
+
+    def running_tasks(self):
+        tasks = local.get_json(self.cluster.layout.master_port(0), "/tasks")
+        return {task["id"] for task in tasks["tasks"]
+                if task["state"] == "TASK_RUNNING"}
+
+    def test_the_masters_and_then_all_hosts_are_lost(self):
+        self.start(data=PERSISTENT)
+        self.deploy("PUT", "/v2/apps/web", fixture.sleeper("/web"))
+        self.mesos("volume", "backup", "db/store", "--live", *self.flags)
+        tasks = self.task_ids("web") | self.task_ids("db/store")
+        file = self.cluster.folder / "cluster.backup"
+        self.refused("--no-with_chronos", "backup", file)
+        self.assertFalse(file.exists())
+        self.command("backup", file, "--no-with_chronos")
+        self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+        self.refused("--force", "backup", file, "--no-with_chronos")
+
+        flags = "--agents=lost", "--work_dir=%s/work" % (
+            self.cluster.masters[0].folder)
+        damaged = file.with_name("damaged")
+        damaged.write_bytes(file.read_bytes()[:-20])
+        self.refused("damaged or incomplete", "restore", damaged, *flags)
+        self.refused("already has a log", "restore", file, *flags)
+        self.refused("--agents", "restore", file, status=fixture.USAGE)
+
+        self.restore(file, "alive")
+        self.deploy("PUT", "/v2/apps/later", fixture.sleeper("/later"))
+        self.assertLess(tasks, self.running_tasks())
+
+        self.cluster.down()
+        for process in self.cluster.agents:
+            shutil.rmtree(process.folder / "work")
+        self.restore(file, "lost")
+        await_true("the app runs again", lambda: self.task_ids("web") - tasks)
+        self.assertEqual(self.running_tasks(), self.task_ids("web"))
+        self.mesos("volume", "restore", "db/store", "--backup=latest")
+        self.await_log("++")
+
+
+if __name__ == "__main__":
+    unittest.main()
