@@ -20,7 +20,8 @@ from prod.e2e.packages.support import eventually, get
 
 # The hosts have no Internet, so Debian's packages are there beforehand.
 NEEDED = ("busybox conntrack containernetworking-plugins curl haproxy iptables "
-          "iputils-ping libarchive13 libcurl4 nftables runc tzdata unbound")
+          "iputils-ping libarchive13 libcurl4 nftables runc tzdata unbound "
+          "jq restic rsync stunnel4")
 UNITS = ("mesos-renew mesos-agent mesos-master marathon chronos "
          "marathon-haproxy marathon-dns")
 SETTINGS = "find /etc/{mesos,marathon,chronos}* -type f | sort | xargs -r cksum"
@@ -266,6 +267,47 @@ class FoundingTest(unittest.TestCase):
             self.timed(host, self.join_command(first, "master"))
         start_bare(others[-1])
         eventually(lambda: self.assert_masters(*masters))
+
+    def test_a_backup_is_restored_onto_new_hosts(self):
+        old, new, agent, last = (self.boot(number) for number in (4, 5, 6, 7))
+        old.run("mesos init; echo -n pw | mesos secret set backups/password")
+        self.deploy(old, {"name": "tick", "command": "date",
+                          "schedule": "R//PT1H"})
+        self.deploy(old, {
+            "id": "/shop/db", "cpus": 0.1, "mem": 32,
+            "networks": [{"name": "/shop"}],
+            "cmd": "printf + >> data/n; cat data/n; echo; exec sleep 100000",
+            "container": {"type": "MESOS", "volumes": [
+                {"containerPath": "data", "mode": "RW",
+                 "external": {"name": "rows"}}]}})
+        old.run("mkdir /srv/backups; mesos volume backup /shop/rows --live "
+                "--repository=/srv/backups --secret=backups/password; "
+                "mesos backup cluster; tar -C /srv -cf volumes.tar backups")
+        new.upload([old.root / "root/cluster", old.root / "root/volumes.tar"])
+        self.cut_power(old)
+
+        restore = "mesos restore cluster --agents=lost"
+        self.interrupt(new, restore, "[ -e /var/lib/chronos/replicated_log ]")
+        self.refused(new, "mesos init", "repeat 'mesos restore'")
+        self.timed(new, restore)
+        self.refused(new, restore, "already has a cluster")
+        self.assertIn("tick", new.run("mesos jobs"))
+        self.timed(new, "tar -C /srv -xf volumes.tar; "
+                   "mesos volume restore /shop/rows --backup=latest")
+        eventually(lambda: self.assertIn("++", new.run("mesos logs /shop/db")))
+
+        # Now only the master is lost, and the agent with the volume survives.
+        agent.run(self.join_command(new, "agent"))
+        self.timed(new, "mesos volume move /shop/rows --to=" + address(agent))
+        new.run("mesos backup cluster --force")
+        last.upload([new.root / "root/cluster"])
+        self.cut_power(new)
+        self.timed(last, "mesos restore cluster --agents=alive")
+        self.timed(agent, self.join_command(last, "agent"))
+        self.timed(last, "mesos leave host5 --dead --leave_volumes")
+        self.timed(agent, self.join_command(last, "master"))
+        eventually(lambda: self.assert_masters(last, agent))
+        self.assertIn("+++", last.run("mesos logs /shop/db").split())
 
     def check_refusals_of_init(self, host):
         host.run("ip address add 192.0.2.1/24 dev eth0")
