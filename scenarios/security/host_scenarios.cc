@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "core/hosts/calls.h"
 #include "core/hosts/joiner.h"
 #include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
@@ -173,6 +174,46 @@ SCENARIO(Hosts, ARemovedMasterIsRefused) {
   world.RunFor(30s);
   REQUIRE_NOW(host.master() != nullptr);
   EXPECT_NOW(!host.master()->registry().join_tokens().contains(id));
+}
+
+// A removed master stays out after its replacement has taken its name, and
+// still learns that it must stop.
+SCENARIO(Hosts, ARemovalOutlastsItsName) {
+  JoinedCluster c(world);
+  const hosts::JoinToken early = c.NewToken(Role::kMaster);
+  JoinedHost& old = c.Add(Role::kMaster);
+  c.Remove(old);
+  old.LosePower();
+  JoinedHost& successor = c.NewHost();
+  successor.identity = c.NewIdentity(old.name(), successor.ip());
+  EXPECT_NOW(c.TryJoin(successor, c.NewToken(Role::kAgent)).ok());
+  world.RunFor(1min);
+  old.StartUnits();
+  const std::string id = hosts::JoinTokenId(c.NewToken(Role::kAgent).secret);
+  world.RunFor(30s);
+  REQUIRE_NOW(old.master() != nullptr);
+  EXPECT_NOW(!old.master()->registry().join_tokens().contains(id));
+
+  const absl::Status renewal = old.Run([&](sim::Process& process,
+                                           const JoinedHost::Done& done) {
+    const std::shared_ptr<io::Network> tls =
+        sim::NewModelTls(process, JoinedCluster::kAuthority, /*mutual=*/false);
+    auto channel = sim::MakeWith<std::unique_ptr<client::Channel>>(
+        tls, hosts::NewLeaderChannel(process.clock(), *tls, early.masters));
+    (*channel)->Send(
+        hosts::JsonPost("/join/renew",
+                        {{"name", json::Value(old.name())},
+                         {"password", json::Value(old.identity->Password())}}),
+        client::Channel::Retry::kEachInstance,
+        [done](const client::Origin& from, const auto& response) {
+          done(hosts::BodyOf(from, response).status());
+        });
+    return channel;
+  });
+  EXPECT_NOW(absl::IsPermissionDenied(renewal));
+  old.identity = c.NewIdentity("another", old.ip());
+  EXPECT_NOW(IsRefused(c.TryJoin(old, early), "was removed after"));
+  EXPECT_NOW(c.TryJoin(old, c.NewToken(Role::kMaster)).ok());
 }
 
 // An agent outlives all the masters that it was started with.

@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,6 +16,24 @@ namespace {
 void WarnIfFailed(const absl::Status& outcome) {
   LOG_IF(WARNING, !outcome.ok())
       << "cannot update the hosts yet: " << outcome.message();
+}
+
+// If `host` takes the name of a removed host at another address, that removal
+// must go on record under its address. Returns the record while it is missing.
+std::optional<HostRecord> DisplacedRemoval(const registry::RegistryState& state,
+                                           const HostRecord& host) {
+  const auto former = state.hosts().find(host.name());
+  if (former == state.hosts().end() || former->second.ip() == host.ip())
+    return std::nullopt;
+  HostRecord removal = former->second;
+  removal.set_name(removal.ip());
+  const auto kept = state.hosts().find(removal.name());
+  if (kept != state.hosts().end() &&
+      (!kept->second.has_removed() || kept->second.removed().nanoseconds() >=
+                                          removal.removed().nanoseconds())) {
+    return std::nullopt;
+  }
+  return removal;
 }
 
 }  // namespace
@@ -104,7 +123,11 @@ void HostTable::Admit(const HostRecord& host, const std::string& token_id,
         absl::StrCat("The masters record at most ", kMaxHosts,
                      " hosts; remove some with `mesos leave`")));
   }
-  Put(host, std::move(done));
+  const std::optional<HostRecord> removal = DisplacedRemoval(state(), host);
+  if (!removal) return Put(host, std::move(done));
+  Put(*removal, [this, host, token_id, done](const absl::Status& outcome) {
+    outcome.ok() ? Admit(host, token_id, done) : done(outcome);
+  });
 }
 
 void HostTable::Put(const HostRecord& host, Done done) {

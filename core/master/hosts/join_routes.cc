@@ -204,9 +204,12 @@ void JoinRoutes::Join(const Request& request, const Value& body,
 void JoinRoutes::Renew(const Request& request, const Value& body,
                        Responder responder) {
   const auto& all = context_.registry->state().hosts();
-  const auto found = all.find(std::string(body["name"].AsString()));
-  if (found == all.end() || found->second.password_hash() !=
-                                hosts::HexHash(body["password"].AsString())) {
+  const std::string hash = hosts::HexHash(body["password"].AsString());
+  auto found = all.find(std::string(body["name"].AsString()));
+  // A removed host whose name was reused is on record under its address.
+  if (found == all.end() || found->second.password_hash() != hash)
+    found = all.find(request.peer.ip);
+  if (found == all.end() || found->second.password_hash() != hash) {
     return responder.Send(context_.security->guard().Deny(
         request,
         "The masters do not know this host; run `mesos join` on it again"));
