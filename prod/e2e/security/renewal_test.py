@@ -193,6 +193,25 @@ class RenewalTest(DaemonTest):
         second.start("renew")
         self.await_hosts("connected", agent)
 
+    def test_leave_finds_the_volumes_of_an_agent_that_has_shut_down(self):
+        self.found(3600, "master", "marathon")
+        agent = Host(self, 3, self.token("agent")).start("agent")
+        app = self.write("app.json", json.dumps({
+            "id": "/db/store", "role": "db", "cpus": 0.1, "mem": 32,
+            "cmd": "exec sleep 600",
+            "container": {"type": "MESOS", "volumes": [
+                {"containerPath": "data", "mode": "RW",
+                 "persistent": {"size": 10}}]}}).encode())
+        self.eventually("a deployment", lambda: self.mesos("deploy", app))
+        agent.daemons["agent"].stop(signal.SIGUSR1)
+        self.eventually("the masters forget the agent", lambda: not any(
+            each["agent_ids"] for each in
+            json.loads(self.mesos("hosts", "--json"))["hosts"]))
+        with self.assertRaisesRegex(OSError, "still has the persistent volume"):
+            self.mesos("leave", agent.name)
+        self.assertIn("was removed",
+                      self.mesos("leave", agent.name, "--leave_volumes"))
+
     def test_clients_follow_the_masters_and_a_removed_host_stays_out(self):
         first = self.found(90 * 86400, "renew", "master", "marathon")
         token = self.token("agent")

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
 #include "core/client/hosts.h"
+#include "core/client/volumes.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
@@ -71,13 +73,22 @@ absl::StatusOr<std::vector<JoinedHost>> AskForHosts(Session& session) {
 
 // Only Marathon knows all volumes, so this waits for it through a failover.
 void RequireNoVolumesOn(Session& session, const JoinedHost& host) {
-  const absl::Status known = AwaitAvailable(session, [&] {
-    return session.Marathon({.target = "/v2/quorate/volumes"}).status();
+  std::set<std::string> agents(host.agent_ids.begin(), host.agent_ids.end());
+  const absl::Status known = AwaitAvailable(session, [&]() -> absl::Status {
+    const auto list = session.AskMarathon<client::VolumeList>(
+        {.target = "/v2/quorate/volumes"});
+    RETURN_IF_ERROR(list.status());
+    // The masters forget an agent that has shut down or was away for long.
+    for (const client::VolumeRecord& volume : list->volumes) {
+      if (volume.host == host.ip || volume.host == host.name)
+        agents.insert(volume.agent_id);
+    }
+    return absl::OkStatus();
   });
   RequireOk(
       session, known,
       "\nThe host's volumes are unknown; --leave_volumes goes on regardless.");
-  for (const std::string& id : host.agent_ids) RequireNoVolumes(session, id);
+  for (const std::string& id : agents) RequireNoVolumes(session, id);
 }
 
 void EmptyHost(Session& session, const JoinedHost& host,
