@@ -92,6 +92,21 @@ std::string OwnerOfTask(absl::string_view task_id) {
   return id.is_service() ? id.AppId() : "";
 }
 
+// Marathon's bridge has a name that only Marathon knows, so CNI networks are
+// not checked.
+void AddNetworkDemands(const mesos::v1::ContainerInfo& container,
+                       rights::Demands& demands) {
+  using Docker = mesos::v1::ContainerInfo::DockerInfo;
+  for (const mesos::v1::NetworkInfo& network : container.network_infos()) {
+    if (network.name().starts_with('/'))
+      demands.Add(rights::Resource::kNetwork, network.name());
+  }
+  if (container.network_infos().empty() &&
+      container.docker().network() == Docker::HOST) {
+    demands.Add(rights::Resource::kNetwork, "host");
+  }
+}
+
 void AddDemands(const mesos::v1::ContainerInfo& container,
                 rights::Demands& demands) {
   using rights::Privilege;
@@ -146,6 +161,7 @@ absl::Status TeamAccess::CheckExec(
   demands.Add(rights::Resource::kUser,
               task.user().empty() ? framework.user() : task.user());
   AddDemands(task.container(), demands);
+  AddNetworkDemands(task.container(), demands);
   return rights::Caller(rules_, principal)
       .CheckBounds(OwnerOfTask(id), demands);
 }

@@ -68,6 +68,18 @@ const Framework* FindRequestedTask(const Cluster& cluster,
   return owner;
 }
 
+// The containers of a pod are on the networks of their executor.
+void InheritNetworks(Cluster& cluster, mesos::v1::Task& task) {
+  const Agent* agent = cluster.FindAgent(task.agent_id().value());
+  if (agent == nullptr) return;
+  const auto executors = agent->executors.find(task.framework_id().value());
+  if (executors == agent->executors.end()) return;
+  const auto executor = executors->second.find(task.executor_id().value());
+  if (executor == executors->second.end()) return;
+  task.mutable_container()->mutable_network_infos()->MergeFrom(
+      executor->second.info.container().network_infos());
+}
+
 std::string FlatContainerId(const mesos::v1::ContainerID& id) {
   return id.has_parent()
              ? absl::StrCat(FlatContainerId(id.parent()), ".", id.value())
@@ -95,6 +107,7 @@ void ServeExecTicket(Context& context, const TeamAccess& teams,
                       .container = ContainerOfTask(task)};
   const std::string& agent_id = task.agent_id().value();
   if (teams.Lists(ticket.principal)) {
+    InheritNetworks(context.cluster, task);
     absl::Status allowed =
         framework == nullptr
             ? teams.CheckOwner(ticket.principal, QueryValue(request, "task_id"))

@@ -16,9 +16,11 @@ TEAMS = {
     "eu-shop": {"groups": ["/eu-shop"], "jobs": ["eu-shop-"], "read": ["sam"],
                 "deploy": ["alice", "leaver"], "users": ["nobody", "daemon"],
                 "roles": ["*"], "secrets": ["eu-shop", "common"]},
+    "walled": {"groups": ["/walled"], "deploy": ["erin"], "users": ["daemon"],
+               "roles": ["*"], "networks": ["/walled"]},
     "pay": {"groups": ["/pay"], "deploy": ["bob"], "users": ["daemon"],
             "roles": ["*"], "secrets": ["pay"]}}
-USERS = ("alice", "bob", "sam", "leaver")
+USERS = ("alice", "bob", "sam", "leaver", "erin")
 COMMAND = "while echo hello; do sleep 1; done"
 
 
@@ -179,6 +181,12 @@ class MembersTest(SecuredClusterTest):
                            ("sam", "eu-shop/db")):
             self.assertIn("Not authorized", self.mesos(
                 user, "secret", "set", name, stdin="x", status=1))
+
+    def test_exec_opens_no_network_beyond_the_bounds(self):
+        self.deploy("admin", {"id": "/walled/proxy", "cmd": COMMAND,
+                              "user": "daemon", "cpus": 0.1, "mem": 32})
+        self.assertIn("'host' in \"networks\"", self.mesos(
+            "erin", "exec", "/walled/proxy", "true", status=125))
 
     def test_a_ticket_has_one_purpose(self):
         def ticket(target):
