@@ -422,16 +422,24 @@ class LocalCluster:
         for handle in executors:
             with handle:
                 stopped.append("executor or task, pid %d" % handle.pid)
+        with_network = []
         for agent in self.agents:
             run = agent.folder / "run"
             cgroups.remove(run)
-            network.remove(run)
+            if not network.remove(run):
+                with_network.append(agent.name)
+                continue  # The next attempt needs the runtime directory.
             unmount_below(agent.folder / "work", run.resolve())
             if run.is_symlink():
                 shutil.rmtree(run.resolve(), ignore_errors=True)
                 run.unlink()
         stopped += processes.stop(self.masters, GRACE)
         stopped += processes.stop([self.zookeeper], GRACE)
+        if with_network:
+            raise ClusterError(
+                "the cluster has stopped, but the network of %s remains; "
+                "correct the error above and repeat ./dev down"
+                % ", ".join(with_network))
         return stopped
 
     def shut_agents_down(self):

@@ -1,5 +1,7 @@
 """Tests of the local cluster's layout: what `up` remembers and refuses."""
 
+import contextlib
+import io
 import pathlib
 import signal
 import socket
@@ -7,7 +9,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from prod.local import cluster, frameworks
+from prod.local import cluster, frameworks, network
 
 
 class LayoutTest(unittest.TestCase):
@@ -109,6 +111,35 @@ class LayoutTest(unittest.TestCase):
             with self.assertRaisesRegex(cluster.ClusterError, "--zk-port"):
                 local.up()
             self.assertFalse(any(p.running() for p in local.processes()))
+
+
+class NetworkTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_up_says_why_the_network_is_off(self):
+        unshare = self.folder / "unshare"
+        unshare.write_text("#!/bin/sh\necho Unknown device type >&2; exit 2\n")
+        unshare.chmod(0o755)
+        self.enterContext(mock.patch.dict("os.environ", PATH=str(self.folder)))
+        for user, reason in ((1000, "needs root"), (0, "Unknown device type")):
+            with (mock.patch("os.geteuid", return_value=user),
+                  contextlib.redirect_stdout(io.StringIO()) as printed):
+                self.assertEqual(network.master_flags(self.folder), ())
+            self.assertIn(reason, printed.getvalue())
+
+    def test_down_stops_the_masters_although_the_network_remains(self):
+        local = cluster.LocalCluster(self.folder, None, cluster.Layout())
+        script = local.agents[0].folder / "run" / network.REMOVE_SCRIPT
+        script.parent.mkdir(parents=True)
+        script.write_text("exit 1\n")
+        master = local.masters[0]
+        master.start(["sleep", "60"])
+        self.addCleanup(master.stop, 5)
+        with self.assertRaisesRegex(cluster.ClusterError, "repeat ./dev down"):
+            local.down()
+        self.assertFalse(master.running())
 
 
 class MountsTest(unittest.TestCase):
