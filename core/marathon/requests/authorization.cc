@@ -6,12 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/overlay/names.h"
 #include "core/rights/bounds.h"
 #include "io/status_macros.h"
 
@@ -104,6 +107,25 @@ Demands DemandsOf(const RunSpec& spec, const std::string& default_user) {
     }
     if (!port.exposure.templates.empty()) {
       demands.Add(Privilege::kHaproxyTemplates);
+    }
+  }
+  return demands;
+}
+
+// An alias answers for every task on its network, ahead of the outside's names.
+// On a shared network, it could therefore divert another team's requests.
+Demands SharedAliasDemands(const Caller& caller, const RunSpec& spec) {
+  Demands demands;
+  for (const NetworkSpec& network : spec.networks) {
+    const auto label = network.labels.find(overlay::kAliasesLabel);
+    if (label == network.labels.end() ||
+        !overlay::IsClusterNetwork(network.name) ||
+        caller.May(Right::kDeploy, network.name)) {
+      continue;
+    }
+    for (const absl::string_view alias : absl::StrSplit(
+             label->second, absl::ByAnyChar(", "), absl::SkipEmpty())) {
+      demands.Add(Resource::kHostName, absl::AsciiStrToLower(alias));
     }
   }
   return demands;
@@ -211,6 +233,8 @@ absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
   RETURN_IF_ERROR(
       caller.CheckBounds(id, DemandsOf(*entry.after, default_user)));
   RETURN_IF_ERROR(caller.CheckBounds(id, NewBalancerDemands(entry)));
+  RETURN_IF_ERROR(
+      caller.CheckBounds(id, SharedAliasDemands(caller, *entry.after)));
   if (!entry.before) RETURN_IF_ERROR(CheckNewName(caller, catalog, id));
   for (const std::string& name : NamedVolumesOf(*entry.after))
     RETURN_IF_ERROR(caller.Check(Right::kDeploy, name));

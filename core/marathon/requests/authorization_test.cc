@@ -30,7 +30,7 @@ class AuthorizationTest : public testing::Test {
         "groups": ["/prod/shop"], "deploy": ["alice"], "administer": ["ann"],
         "users": ["shop"], "roles": ["*"], "host_paths": ["/srv/shop"],
         "low_ports": ["53"], "certificates": ["/shop.pem"],
-        "balancer_groups": ["external"],
+        "balancer_groups": ["external"], "networks": ["/edge", "host", "bridge"],
         "secrets": ["shop"], "host_names": ["shop.test"]}}})");
     return {std::make_shared<const rights::Rules>(std::move(rules).value()),
             principal};
@@ -111,6 +111,22 @@ TEST_F(AuthorizationTest, EachThingThatAnAppAsksForIsBounded) {
        "'seccomp'"}};
   for (const auto& [fields, refusal] : kCases) {
     EXPECT_TRUE(Mentions(OfApp(fields), refusal)) << fields;
+  }
+}
+
+TEST_F(AuthorizationTest, NetworksAndAliasesOnSharedOnesAreBounded) {
+  const auto on = [](const char* network, const char* aliases) {
+    return absl::StrCat("'networks': [{'name': '", network,
+                        "', 'labels': {'aliases': '", aliases, "'}}]");
+  };
+  EXPECT_EQ(OfApp(on("/prod/shop", "db, api.bank.test")), "ok");
+  EXPECT_EQ(OfApp(on("/edge", "Shop.test")), "ok");
+  for (const auto& [fields, refusal] :
+       {std::pair(on("/prod", ""), "'/prod' in \"networks\""),
+        {on("/edge", "shop.test, api.bank.test"), "'api.bank.test' in"},
+        {on("/edge/pay", "db"), "'db' in \"host_names\""}}) {
+    EXPECT_TRUE(Mentions(OfApp(fields), refusal));
+    EXPECT_TRUE(Mentions(OfPod(fields + ",", ""), refusal));
   }
 }
 
