@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/networks/name_files.h"
 #include "core/overlay/host_plan.h"
 #include "core/overlay/leases.h"
 #include "core/overlay/names.h"
@@ -128,6 +129,13 @@ TEST(ClusterNames, TheShortNameStaysWithinTheGroup) {
       ElementsAre("db.shop.back.shop", "db.back.shop", "my_sql.back.shop"));
   EXPECT_THAT(NamesOn("/shopping", "/shop/db", ""),
               ElementsAre("db.shop.shopping"));
+}
+
+TEST(ClusterNames, OnlyAddressesBecomeForwarders) {
+  EXPECT_THAT(agent::NameServersOf("nameserver ns.test\nnameserver 127.0.0.53\n"
+                                   "nameserver 192.0.2.1, 192.0.2.2\n"
+                                   "nameserver fe80::1%eth0\n"),
+              ElementsAre("127.0.0.53", "fe80::1%eth0"));
 }
 
 TEST(ClusterNames, BadValuesAreRefused) {

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/agent/docker/values.h"
 #include "core/json/value.h"
 #include "core/overlay/names.h"
 
@@ -72,7 +73,12 @@ void SearchFirst(Words domains, Resolver& resolver) {
 }  // namespace
 
 std::vector<std::string> NameServersOf(absl::string_view resolv_conf) {
-  return ParseResolvConf(resolv_conf, /*keep_loopback=*/true).servers;
+  Words servers = ParseResolvConf(resolv_conf, /*keep_loopback=*/true).servers;
+  // The C library skips a malformed address, but Unbound would not start.
+  std::erase_if(servers, [](const std::string& server) {
+    return !IsIpAddress(server.substr(0, server.find('%')));
+  });
+  return servers;
 }
 
 std::string HostsFile(const NameSources& sources) {
