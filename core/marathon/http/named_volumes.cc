@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/named_volumes.h"
+#include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/engine/volume_survey.h"
 #include "core/marathon/http/handlers.h"
@@ -158,6 +159,11 @@ http::Response DeleteNamedVolume(const Call& call) {
   if (call.query.Flag("dryRun")) return response;
   for (const VolumeCopy* copy : *doomed)
     call.engine.named_volumes().Destroy(copy->id);
+  // An app may get an empty volume of this name at once, whose backups would
+  // push the good ones out.
+  if (call.state().CopiesOf(call.id).empty() &&
+      SeriesOf(call.state(), call.id).empty())
+    call.engine.transfers().plans().Unschedule(call.id);
   return response;
 }
 

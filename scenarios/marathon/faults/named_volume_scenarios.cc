@@ -13,6 +13,7 @@
 #include "core/framework_host/transfer.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/named_volumes.h"
+#include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/marathon.h"
 #include "core/marathon/storage/keys.h"
 #include "scenarios/marathon/faults/setup.h"
@@ -113,6 +114,24 @@ struct NamedSetup {
   bool DbSays(const std::string& text) {
     return absl::StrContains(
         engine().WaitReason(*engine().state().FindWorkload("/shop/db")), text);
+  }
+
+  // Records what a successful `mesos volume backup --every=1days` does.
+  void ScheduleBackups() {
+    marathon::records::Transfer first;
+    first.set_volume(kRows);
+    first.set_series(kRows);
+    first.set_state(first.SUCCEEDED);
+    first.set_started_at(
+        marathon::EpochSeconds(engine().state().FindVolume(kRows)->created_at));
+    first.set_finished_at(first.started_at());
+    first.mutable_settings()->set_every_seconds(24h / 1s);
+    engine().transfers().plans().OnBackupEnded(first);
+    world.RunFor(10s);
+  }
+  bool HasSchedule() {
+    return engine().transfers().plans().Of(kRows).settings().every_seconds() >
+           0;
   }
 
   store::State Backup() {
@@ -326,6 +345,34 @@ SCENARIO(NamedVolumes, ARestoredMarathonLearnsOfALaterSwitch) {
   REQUIRE_NOW(s.Running("/shop/db") && s.engine().state().FindVolume(kRows));
   EXPECT_NOW(absl::StrContains(s.Running("/shop/db")->directory, later));
   EXPECT_NOW(s.engine().state().FindVolume(kRows)->id == later);
+}
+
+SCENARIO(NamedVolumes, AnEmptySuccessorInheritsNoBackupSchedule) {
+  NamedSetup s(world);
+  s.Deploy(VolumeUser("db"));
+  s.ScheduleBackups();
+  s.Deploy(VolumeUser("db", R"("instances":0,)"));
+  EXPECT_NOW(s.HasSchedule());
+  EXPECT_NOW(s.Ask("DELETE", std::string(kRowsPath) + "?force=true").status ==
+             200);
+  s.Deploy(VolumeUser("db"));
+  EXPECT_NOW(s.directories.size() == 2 && !s.HasSchedule());
+}
+
+SCENARIO(VolumeMoves, ARestoredMarathonKeepsTheBackupSchedule) {
+  NamedSetup s(world);
+  sim::AddVolumeTasks({s.cluster.agents().begin(), s.cluster.agents().end()});
+  s.Deploy(VolumeUser("db"));
+  s.ScheduleBackups();
+  const store::State backup = s.Backup();
+  s.Ask("POST", "/v2/quorate/transfers/shop/rows", R"({"kind":"move"})");
+  world.RunFor(1min);
+  REQUIRE_NOW(s.Running("/shop/db") && s.directories.size() == 2);
+  s.Running("/shop/db")->agent->Kill();
+  s.Restore(backup);
+  world.RunFor(1min);
+  EXPECT_NOW(s.engine().state().FindVolume(kRows) == nullptr);
+  EXPECT_NOW(s.HasSchedule());
 }
 
 SCENARIO(VolumeMoves, ARestoredMarathonDoesNotReturnToTheSource) {

@@ -193,8 +193,10 @@ void Transfers::StartDueBackups() {
     any = true;
     if (!context_.calls.subscribed()) break;
     const auto all = SeriesOf(context_.engine.state, volume);
-    // An empty volume of the same name would push the good backups out.
-    if (all.empty()) plans_.Unschedule(volume);
+    // An empty volume of the same name would push the good backups out. A
+    // restored Marathon may know only a former copy for a while.
+    if (all.empty() && context_.engine.state.CopiesOf(volume).empty())
+      plans_.Unschedule(volume);
     for (const VolumeSeries& series : all) {
       if (!plans_.IsDue(volume, series) || UnfinishedOf(series.id)) continue;
       records::Transfer backup;
