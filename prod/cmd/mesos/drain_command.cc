@@ -136,9 +136,16 @@ std::vector<client::VolumeRecord> RecordedVolumes(Session& session,
   if (session.FindMarathon() == nullptr) return {};
   auto volumes = VolumesOnAgent(session, agent_id);
   if (volumes.ok()) return *std::move(volumes);
-  if (absl::IsNotFound(volumes.status()) ||
-      (session.guesses() && client::NobodyListens(volumes.status())))
+  if (absl::IsNotFound(volumes.status())) return {};
+  // Retiring an agent needs only the masters, and deletes nothing on its disk.
+  if (client::NobodyListens(volumes.status()) ||
+      client::IsDenied(volumes.status())) {
+    session.Note(absl::StrCat(
+        "Marathon does not list the agent's volumes, so look into its "
+        "WORK_DIR/volumes before you give up the disk: ",
+        volumes.status().message()));
     return {};
+  }
   session.Fail(
       absl::StrCat("cannot ask Marathon for the agent's volumes; "
                    "--leave_volumes skips that: ",

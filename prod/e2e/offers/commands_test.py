@@ -1,6 +1,7 @@
 """`mesos drain`, `mesos why` and the master's offer flags, on three masters."""
 import http.server
 import json
+import socket
 import subprocess
 import threading
 import unittest
@@ -79,6 +80,14 @@ class Commands(unittest.TestCase):
         self.assertRegex(drain.communicate(timeout=60)[0], "is drained\n$")
         self.assertEqual(0, drain.returncode)
         self.assertIn("is active", self.mesos("drain", AGENT, "--reactivate"))
+
+    def test_an_agent_is_retired_while_marathon_is_down(self):
+        self.start()
+        closed = self.enterContext(socket.socket())
+        closed.bind((HOST, 0))
+        self.assertIn("Marathon does not list the agent's volumes", self.mesos(
+            "drain", AGENT, "--mark_gone", "--now", "--detach",
+            "--marathon=http://%s:%d" % closed.getsockname()))
 
     def test_a_master_that_answered_late_is_asked_after_a_failover(self):
         first, second = servers = [
