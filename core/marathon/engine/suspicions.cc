@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "absl/strings/str_split.h"
+#include "core/base/mutation.h"
 #include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {
@@ -14,6 +15,7 @@ constexpr io::Duration kTimeForSuspectList = std::chrono::seconds(15);
 // A master's default for its pings. Without a failover, a silent agent would be
 // unreachable by then; a new master waits for ten minutes instead.
 constexpr io::Duration kAgentsOverdueAfter = std::chrono::seconds(75);
+constexpr io::Duration kProbation = std::chrono::seconds(1);
 
 bool IsReplacedWhenUnreachable(const RunSpec& spec) {
   return !spec.unreachable.disabled &&
@@ -104,6 +106,18 @@ Suspicions::Assessment Suspicions::Assess(const Instance& instance) const {
   }
   return {.suspicion = Suspicion::kSuspected,
           .inactive = instance.inactive || AllowsSurplus(*instance.spec)};
+}
+
+bool Suspicions::IsOnProbation(const Instance& instance) {
+  if (Mutated(NamedBug("marathon.trusts_returned_instance"))) return false;
+  const auto [entry, is_new] = probations_.try_emplace(instance.id, true);
+  if (!is_new) return entry->second;
+  probation_end_ = clock_.RunAfter(kProbation, [this] {
+    for (auto& [id, lasts] : probations_) lasts = false;
+    reassess_();
+    std::erase_if(probations_, [](const auto& each) { return !each.second; });
+  });
+  return true;
 }
 
 bool Suspicions::IsListed(const Instance& instance) const {

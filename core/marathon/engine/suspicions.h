@@ -50,6 +50,11 @@ class Suspicions {
   Assessment Assess(const Instance& instance) const;
   // True if the instance's agent is on the master's list.
   bool IsListed(const Instance& instance) const;
+  // For an instance that has returned after its replacement became available.
+  // True for about a second from the first call. A rebooted agent makes offers
+  // before it reports that its tasks are gone, and a dead instance must not
+  // displace a live one.
+  bool IsOnProbation(const Instance& instance);
 
  private:
   bool IsSuspected(const Instance& instance) const;
@@ -65,6 +70,9 @@ class Suspicions {
   // For the address of each agent that has been unreachable, the id of the
   // agent that was last seen there.
   std::map<std::pair<std::string, int>, std::string> agent_at_;
+  // By instance id: whether the probation still lasts.
+  std::map<std::string, bool> probations_;
+  io::Timer probation_end_;
   io::Timer list_wait_;
   http::Timeout agents_wait_;
   io::Timer reassessment_;

@@ -63,6 +63,15 @@ std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
   }
 }
 
+// True if the return of an inactive instance can end an available one.
+bool WouldDisplace(const Workload& workload, const Instance& instance) {
+  return workload.active && !instance.decommissioned &&
+         instance.condition() == Condition::kRunning &&
+         workload.instances.Count(Availability::kAvailable) +
+                 workload.instances.Count(Availability::kInactive) >
+             workload.active->instances;
+}
+
 }  // namespace
 
 Tracker::Tracker(Context& context, Killer& killer, io::Network& network)
@@ -366,7 +375,11 @@ void Tracker::Follow(Instance& instance) {
 }
 
 void Tracker::Reassess(Instance& instance) {
-  const Suspicions::Assessment next = suspicions_.Assess(instance);
+  Suspicions::Assessment next = suspicions_.Assess(instance);
+  if (instance.inactive && !next.inactive &&
+      WouldDisplace(context_.state.WorkloadOf(instance), instance)) {
+    next.inactive = suspicions_.IsOnProbation(instance);
+  }
   if (next == Suspicions::Assessment{instance.suspicion, instance.inactive,
                                      instance.address_reused})
     return;

@@ -159,6 +159,26 @@ SCENARIO(SilentHost, APauseOfFiveSecondsReplacesNothing) {
   EXPECT_NOW(s.marathon.truth().started() == 3);
 }
 
+SCENARIO(SilentHost, ItsRebootDoesNotEndTheReplacement) {
+  ServedApp s(world, {.instances = 1}, /*replace_on_suspicion=*/true);
+  for (int round = 0; round < 3; ++round) {
+    REQUIRE_SOON(s.IsRestored(), 30s);
+    const std::string ip = s.Running().begin()->ip;
+    for (sim::AgentNode* agent : s.cluster.agents()) {
+      if (agent->address().ip != ip) continue;
+      agent->LosePower();
+      world.RunFor(25s);
+      sim::MasterNode& leader = s.cluster.AwaitLeader(60s);
+      leader.Kill();
+      leader.Restart();
+      world.RunFor(s.random->Between(15s, 30s));
+      s.original = s.Running();
+      agent->Restart();
+      EXPECT_NOW(s.KeepsServingFor(15s));
+    }
+  }
+}
+
 SCENARIO(SilentHost, AReturningInstanceIsKept) {
   ServedApp s(world, {.instances = 3}, /*replace_on_suspicion=*/true);
   sim::AgentNode* const agent = s.AgentOf(s.app);
