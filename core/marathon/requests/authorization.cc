@@ -40,16 +40,33 @@ void AddLinuxDemands(const std::optional<LinuxSpec>& info, bool parent_is_agent,
   }
 }
 
-void AddLimitDemands(const ResourceSpec& requests, const ResourceLimits& limits,
-                     Demands& demands) {
-  if (limits.cpus > requests.cpus || limits.mem > requests.mem) {
+// How far the limits of an instance exceed its requests. `spec` may be null.
+ResourceLimits ExcessOfLimits(const RunSpec* spec) {
+  double cpus = 0, mem = 0;
+  const auto add = [&](const auto& part) {
+    cpus += std::max(0.0, part.limits.cpus.value_or(0) - part.resources.cpus);
+    mem += std::max(0.0, part.limits.mem.value_or(0) - part.resources.mem);
+  };
+  if (spec != nullptr && spec->app()) add(*spec->app());
+  if (spec != nullptr && spec->pod()) {
+    for (const PodContainer& each : spec->pod()->containers) add(each);
+  }
+  return {.cpus = cpus, .mem = mem};
+}
+
+// A definition keeps its limits, because earlier releases needed no grant.
+Demands NewLimitDemands(const SpecChange& entry) {
+  const ResourceLimits before = ExcessOfLimits(entry.before.get());
+  const ResourceLimits after = ExcessOfLimits(entry.after.get());
+  Demands demands;
+  if (after.cpus > before.cpus || after.mem > before.mem) {
     demands.Add(Privilege::kLimitsAboveRequests);
   }
+  return demands;
 }
 
 void AddAppDemands(const App& app, const std::string& user, Demands& demands) {
   demands.Add(Resource::kUser, user);
-  AddLimitDemands(app.resources, app.limits, demands);
   for (const Artifact& artifact : app.fetch) demands.AddUri(artifact.uri);
   if (!app.executor.empty() && app.executor != "//cmd") {
     demands.Add(Privilege::kCustomExecutors);
@@ -71,7 +88,6 @@ void AddPodDemands(const Pod& pod, const std::string& user, Demands& demands) {
   for (const PodContainer& container : pod.containers) {
     demands.Add(Resource::kUser,
                 container.user.empty() ? user : container.user);
-    AddLimitDemands(container.resources, container.limits, demands);
     for (const Artifact& each : container.artifacts) demands.AddUri(each.uri);
     AddLinuxDemands(container.linux_info, /*parent_is_agent=*/false, demands);
   }
@@ -233,6 +249,7 @@ absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
   RETURN_IF_ERROR(
       caller.CheckBounds(id, DemandsOf(*entry.after, default_user)));
   RETURN_IF_ERROR(caller.CheckBounds(id, NewBalancerDemands(entry)));
+  RETURN_IF_ERROR(caller.CheckBounds(id, NewLimitDemands(entry)));
   RETURN_IF_ERROR(
       caller.CheckBounds(id, SharedAliasDemands(caller, *entry.after)));
   if (!entry.before) RETURN_IF_ERROR(CheckNewName(caller, catalog, id));

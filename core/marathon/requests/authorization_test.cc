@@ -163,6 +163,21 @@ TEST_F(AuthorizationTest, ANamedVolumeNeedsThePrivilegeAndItsGroup) {
   EXPECT_TRUE(Mentions(verdict("/pay/rows"), "for '/pay/rows'"));
 }
 
+TEST_F(AuthorizationTest, AStoredLimitIsKeptButNotRaisedWithoutAGrant) {
+  const auto update = [&](absl::string_view body) {
+    return Verdict(UpdateApp(c_.context(), "/prod/shop/web", Json(body),
+                             UpdateMode::kMerge));
+  };
+  ASSERT_EQ(c_.PostApp(
+                AppWith("'resourceLimits': {'mem': 256, 'cpus': 'unlimited'}")),
+            "ok");
+  EXPECT_EQ(update("{'cmd': 'id'}"), "ok");
+  EXPECT_EQ(update("{'resourceLimits': {'mem': 200}}"), "ok");
+  for (const char* body : {"{'resourceLimits': {'mem': 257}}", "{'mem': 32}"}) {
+    EXPECT_TRUE(Mentions(update(body), "'limits_above_requests'"));
+  }
+}
+
 TEST_F(AuthorizationTest, EachContainerOfAPodIsBounded) {
   EXPECT_EQ(OfPod("", ""), "ok");
   EXPECT_TRUE(Mentions(OfPod("", "'user': 'root',"), "'root'"));
