@@ -364,7 +364,7 @@ SCENARIO(Teams, DefinitionsAndServicePortsHaveShares) {
   c.Insist("admin", PutTeamApp("shop/extra", large));
   c.Insist("bob", PutTeamApp("pay/web", "'instances': 0"));
 
-  // A full share allows restarts, whose versions do not pile up.
+  // A full share allows restarts, whose versions neither pile up nor vanish.
   const auto versions_after_restarts = [&](const std::string& user,
                                            const std::string& path) {
     for (int i = 0; i < 25; ++i) c.Insist(user, {"POST", path + "/restart"});
@@ -372,7 +372,11 @@ SCENARIO(Teams, DefinitionsAndServicePortsHaveShares) {
         .items()
         .size();
   };
-  EXPECT_NOW(versions_after_restarts("alice", "/v2/apps/shop/a0") < 17);
+  const size_t kept = versions_after_restarts("alice", "/v2/apps/shop/a0");
+  EXPECT_NOW(kept == 16 || kept == 17);
+  c.Insist("admin", PutTeamApp("ops/large", large));
+  EXPECT_NOW(versions_after_restarts("admin", "/v2/apps/ops/large") == 26);
+  EXPECT_NOW(versions_after_restarts("alice", "/v2/apps/shop/a0") == kept);
   EXPECT_NOW(versions_after_restarts("bob", "/v2/apps/pay/web") == 26);
   c.group.AwaitLeader().Kill();
   c.Insist("alice", {"GET", "/v2/groups/shop/versions"});

@@ -1,6 +1,7 @@
 #include "core/marathon/engine/definitions.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "core/marathon/engine/failures.h"
@@ -8,17 +9,44 @@
 namespace quorate::marathon {
 namespace {
 
-// While the history is too large, each app or pod keeps an equal number of
-// bytes, and at least the version that a rollback needs.
-size_t VersionsToKeep(const Context& context, const Workload& workload) {
+// The apps and pods of the teams that exceed their part of a history that is
+// too large.
+std::set<std::string> IdsWithFullHistory(const Context& context) {
   const State& state = context.state;
-  const EngineOptions& options = context.options;
-  if (state.sizes.history() <= 2 * options.max_definition_bytes)
-    return options.max_versions;
-  const size_t bytes =
-      options.max_definition_bytes / 2 / state.workloads.size();
-  return std::min(options.max_versions,
-                  std::max<size_t>(2, bytes / state.sizes.OfSpec(workload.id)));
+  const size_t limit = 2 * context.options.max_definition_bytes;
+  if (state.sizes.history() <= limit || !context.options.party_of) return {};
+  struct History {
+    std::set<std::string> ids;
+    size_t bytes = 0;
+  };
+  std::map<budget::Party, History> teams;
+  for (const auto& [id, workload] : state.workloads) {
+    const budget::Party party = context.options.party_of(id);
+    if (party.kind == budget::Party::Kind::kEveryone) return {};
+    if (party.kind != budget::Party::Kind::kTeam) continue;
+    History& history = teams[party];
+    history.ids.insert(id);
+    history.bytes += workload.versions.size() * state.sizes.OfSpec(id);
+  }
+  std::set<std::string> ids;
+  for (auto& [party, history] : teams) {
+    if (history.bytes > limit / party.teams) ids.merge(history.ids);
+  }
+  return ids;
+}
+
+// A full history stops growing but does not shrink: the newest version takes
+// the room of the oldest ones. The version that a rollback needs always stays.
+size_t VersionsInSameRoom(const Workload& workload) {
+  constexpr size_t kSmallEditBytes = 256;
+  const size_t needed = SizeOf(*workload.versions.rbegin()->second);
+  size_t kept = workload.versions.size();
+  size_t freed = kSmallEditBytes;
+  for (auto it = workload.versions.begin(); kept > 2 && freed < needed; ++it) {
+    freed += SizeOf(*it->second);
+    --kept;
+  }
+  return kept;
 }
 
 // The changes also hold the definitions that were deleted.
@@ -40,8 +68,9 @@ void RecordChange(Context& context, const ChangePtr& change, size_t size) {
   }
 }
 
-void DropOldVersions(Context& context, Workload& workload) {
-  const size_t kept = VersionsToKeep(context, workload);
+void DropOldVersions(Context& context, Workload& workload, bool is_full) {
+  size_t kept = context.options.max_versions;
+  if (is_full) kept = std::min(kept, VersionsInSameRoom(workload));
   if (workload.versions.size() <= kept) return;
   std::set<Version> in_use;
   if (workload.active) in_use.insert(workload.active->version);
@@ -83,6 +112,7 @@ void ApplyChange(Context& context, const ChangePtr& change) {
   if (change->specs.empty() && change->groups.empty()) return;
   State& state = context.state;
   state.catalog.Apply(*change);
+  const std::set<std::string> full = IdsWithFullHistory(context);
   size_t size = 0;
   for (const auto& [id, group] : change->groups) {
     state.sizes.SetGroup(id, group.after ? SizeOf(*group.after) : 0);
@@ -100,7 +130,7 @@ void ApplyChange(Context& context, const ChangePtr& change) {
       workload.versions[spec.after->version] = spec.after;
       context.journal.Save(*spec.after);
       state.sizes.SetVersions(id, workload.versions);
-      DropOldVersions(context, workload);
+      DropOldVersions(context, workload, full.contains(id));
     }
     context.Save(workload);
   }
