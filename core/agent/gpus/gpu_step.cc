@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <cmath>
 #include <memory>
 #include <set>
@@ -87,6 +88,23 @@ absl::StatusOr<GpuAssignment> AssignGpus(io::Disk& disk,
   return result;
 }
 
+bool SeesHostDevices(const ContainerConfig& config) {
+  if (!HasImage(config.container)) return true;
+  const auto& docker = config.container.docker();
+  return docker.privileged() ||
+         std::ranges::any_of(docker.parameters(), [](const auto& parameter) {
+           return parameter.key() == "device" ||
+                  parameter.key() == "privileged";
+         });
+}
+
+// Hosts that were set up before GPUs were assigned rely on this fallback.
+void WarnOfUnassignedGpus(const std::string& id, const char* cause) {
+  LOG(WARNING) << "container " << id
+               << " shares the host's GPUs instead of getting its own: "
+               << cause;
+}
+
 void ApplyAssignment(GpuAssignment assignment, Launch& launch) {
   if (!HasImage(launch.config.container)) {
     for (const std::string& path : assignment.hidden) {
@@ -128,11 +146,10 @@ void GpuStep::Prepare(Launch& launch, Done done) {
         "'gpus' must be a whole number up to ", options_.offered)));
   }
   if (!can_mount_) {
-    return done(count == 0
-                    ? absl::OkStatus()
-                    : absl::FailedPreconditionError(
-                          "This agent cannot assign GPUs, because it cannot "
-                          "create mount namespaces; run it as root"));
+    if (count > 0) {
+      WarnOfUnassignedGpus(launch.config.id, "the agent does not run as root");
+    }
+    return done(absl::OkStatus());
   }
   waits_[launch.config.id].deadline = clock_.Now() + kGpuWait;
   TryToAssign(launch, static_cast<size_t>(count), done);
@@ -140,7 +157,7 @@ void GpuStep::Prepare(Launch& launch, Done done) {
 
 void GpuStep::TryToAssign(Launch& launch, size_t count, const Done& done) {
   queue_.Run(
-      [this, id = launch.config.id,
+      [this, id = launch.config.id, sees_host = SeesHostDevices(launch.config),
        count](io::Disk& disk) -> absl::StatusOr<GpuAssignment> {
         absl::StatusOr<std::vector<Gpu>> gpus = ReadGpus(disk, options_.files);
         if (gpus.ok()) {
@@ -149,6 +166,10 @@ void GpuStep::TryToAssign(Launch& launch, size_t count, const Done& done) {
           return gpus.status();
         } else {
           LOG(WARNING) << gpus.status().message();
+        }
+        if (count > 0 && known_.empty() && sees_host) {
+          WarnOfUnassignedGpus(id, "no CDI file describes them");
+          return GpuAssignment();
         }
         return AssignGpus(disk, options_, known_, id, count);
       },

@@ -1,5 +1,6 @@
 #include "core/chronos/job/job_lint.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/chronos/job/job_reader.h"
@@ -17,6 +18,15 @@ std::vector<std::string> LintJob(const JobDefinition& job) {
     add(
         {"a job starts about once a second at most, so a shorter period "
          "produces missed runs; use PT1S or more"});
+  }
+  if (job.gpus() > 0 &&
+      (job.container().image().empty() ||
+       std::ranges::any_of(job.container().parameters(), [](const auto& each) {
+         return each.key() == "device" || each.key() == "privileged";
+       }))) {
+    add(
+        {"on an agent without CDI files, it starts with no GPU of its own; "
+         "check that QUORATE_GPUS is set in its tasks"});
   }
   for (const std::string& uri : job.uris()) add(launch_spec::LintUri(uri));
   for (const Fetch& fetch : job.fetch()) {

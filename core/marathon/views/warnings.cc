@@ -92,6 +92,28 @@ void NoteMissedVolumes(const RunSpec& spec, std::vector<std::string>& notes) {
   }
 }
 
+// An agent without CDI files starts such a task, and refuses others with GPUs.
+void NoteSharedGpus(const RunSpec& spec, std::vector<std::string>& notes) {
+  bool may_share = false;
+  if (const App* app = spec.app()) {
+    const auto& container = app->container;
+    may_share =
+        app->resources.gpus > 0 &&
+        (!container || !container->image || container->privileged ||
+         std::ranges::any_of(container->parameters, [](const auto& each) {
+           return each.first == "device" || each.first == "privileged";
+         }));
+  } else {
+    for (const PodContainer& each : spec.pod()->containers) {
+      may_share |= each.resources.gpus > 0 && !each.image;
+    }
+  }
+  if (!may_share) return;
+  notes.emplace_back(
+      "On an agent without CDI files, it starts with no GPU of its own; check "
+      "that QUORATE_GPUS is set in its tasks.");
+}
+
 // Those of `ids` that have HAPROXY_* labels, and all such definitions that a
 // chain of shared claims leads to from them.
 haproxy::Services WithRivals(const Catalog& catalog, const Change& pending,
@@ -156,6 +178,7 @@ WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
   for (const std::string& id : ids) {
     if (const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(id)) {
       NoteMissedVolumes(*spec, notes[id]);
+      NoteSharedGpus(*spec, notes[id]);
       found.emplace(id, Warnings{.obstacle = ObstacleOf(*spec),
                                  .notes = std::move(notes[id])});
     }

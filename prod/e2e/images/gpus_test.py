@@ -141,9 +141,17 @@ class Gpus(unittest.TestCase):
         self.assertCountEqual([FIRST, SECOND, "[]"],
                               [f.read_text().strip() for f in files])
 
+    def test_without_cdi_files_a_task_uses_the_devices_of_the_host(self):
+        self.assertEqual("gpu0 gpu1 []", self.output(1))
+        container = docker(BUSYBOX)
+        container["docker"]["parameters"] = [
+            {"key": "device", "value": "/dev/zero:/dev/gpu0"}]
+        self.assertEqual("gpu0 []", self.output(1, container=container))
+
     def test_missing_devices_and_bad_files_are_named(self):
         def refusal():
-            return self.agent.refusal("true", resources=self.offered(1))
+            return self.agent.refusal("true", resources=self.offered(1),
+                                      container=mesos(BUSYBOX))
 
         self.assertIn("describe 0 GPUs", refusal())
         for text, cause in (
