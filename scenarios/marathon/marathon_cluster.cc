@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/auth/config.h"
 #include "sim/containers/containers.h"
 
 namespace quorate::scenarios {
@@ -175,6 +176,20 @@ int MarathonCluster::Count(const std::string& id, const std::string& version) {
 
 const std::vector<io::Instant>& MarathonCluster::Starts(const std::string& id) {
   return starts_[id];
+}
+
+void RefuseRole(MarathonCluster& c, const std::string& role) {
+  const auto config = std::make_shared<auth::Config>();
+  config->acls = auth::Source{
+      absl::StrCat(R"({"register_frameworks":[{"principals":{"type":"NONE"},)",
+                   R"("roles":{"values":[")", role, R"("]}}]})")};
+  for (sim::MasterNode* master : c.cluster.masters()) {
+    master->ChangeFlags(
+        [&](master::MasterOptions& flags) { flags.security = config; });
+    master->Kill();
+  }
+  c.cluster.EndDisturbances();
+  c.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
 }
 
 }  // namespace quorate::scenarios

@@ -90,6 +90,9 @@ class MarathonCluster {
   std::map<std::string, std::vector<io::Instant>> starts_;
 };
 
+// Restarts the masters with an ACL that refuses every framework `role`.
+void RefuseRole(MarathonCluster& c, const std::string& role);
+
 }  // namespace quorate::scenarios
 
 #endif  // QUORATE_SCENARIOS_MARATHON_MARATHON_CLUSTER_H_

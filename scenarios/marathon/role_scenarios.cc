@@ -5,27 +5,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/config.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 
 namespace quorate::scenarios {
 namespace {
-
-// Restarts the masters with an ACL that refuses every framework `role`.
-void RefuseRole(MarathonCluster& c, const std::string& role) {
-  const auto config = std::make_shared<auth::Config>();
-  config->acls = auth::Source{
-      absl::StrCat(R"({"register_frameworks":[{"principals":{"type":"NONE"},)",
-                   R"("roles":{"values":[")", role, R"("]}}]})")};
-  for (sim::MasterNode* master : c.cluster.masters()) {
-    master->ChangeFlags(
-        [&](master::MasterOptions& flags) { flags.security = config; });
-    master->Kill();
-  }
-  c.cluster.EndDisturbances();
-  c.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
-}
 
 bool WaitsForRole(MarathonCluster& c, const std::string& role) {
   return absl::StrContains(c.WaitReason("/" + role + "/x"),

@@ -126,6 +126,21 @@ SCENARIO(Room, AQuotaHoldsATeamsJobsAndIsNamed) {
   }
 }
 
+SCENARIO(Room, JobsStillRunWhileTheAclsRefuseTheirTeamsRole) {
+  MixedCluster c(world, 1);
+  c.SetQuota("shop", "limits", 1);
+  RefuseRole(c, "shop");
+  c.AddJob("shop-old", 2, "'command': 'sleep 1'");
+  c.AddJob("shop-named", 2, "'command': 'sleep 1', 'role': 'shop'");
+  world.RunFor(1min);
+  EXPECT_NOW(c.Is("shop-old", "succeeded") && c.Is("shop-named", "queued"));
+  RefuseRole(c, "another");
+  world.RunFor(1min);
+  c.AddJob("shop-new", 2, "'command': 'sleep 1'");
+  world.RunFor(20s);
+  c.ExpectReason("shop-new", "the quota of role 'shop'");
+}
+
 SCENARIO(Room, LargeTasksStartAmongSmallOnes) {
   MixedCluster c(world, 3);
   c.AddStreamOfSmallJobs("small", 40);
@@ -272,6 +287,14 @@ SCENARIO(Room, GpusAreOfferedToAppsAndJobsOrNamedAsMissing) {
   world.RunFor(1min);
   EXPECT_NOW(c.Count("/infer") == 1 && c.Is("train", "running"));
   c.ExpectReason("next", "lacks 2 gpus");
+  for (const http::Response& response :
+       {c.Call("PUT", "/v2/apps/plain",
+               "{'cmd': 'true', 'gpus': 1, 'instances': 0}"),
+        c.AskChronos("/iso8601",
+                     "{'name': 'plain', 'command': 'true', 'gpus': 1}")}) {
+    EXPECT_NOW(absl::StrContains(response.headers.Get("Warning").value_or(""),
+                                 "no GPU of its own"));
+  }
 }
 
 }  // namespace

@@ -64,7 +64,11 @@ Session::Session(io::Environment& environment, const MesosOptions& options,
       engine_(engine),
       host_(host) {
   engine_.table().set_default_role([this](const std::string& job) {
-    return host_.RoleOfJob(job, options_.role);
+    // The ACLs may date from a release that ran all jobs in --mesos_role.
+    const std::string role = host_.RoleOfJob(job, options_.role);
+    return connection_ && connection_->demand.refused().contains(role)
+               ? options_.role
+               : role;
   });
 }
 
@@ -116,13 +120,24 @@ void Session::FlushRoles() {
   connection_->demand.Flush();
   const auto& refused = connection_->demand.refused();
   if (refused.empty()) return;
+  bool roles_changed = false;
   for (const auto& [key, job] : engine_.table().agenda().queue()) {
     if (!refused.contains(job->role)) continue;
+    if (job->definition.role().empty()) {
+      LOG(WARNING) << "job " << job->name()
+                   << " runs outside its team's quota until the master's ACL "
+                      "register_frameworks allows Chronos the role "
+                   << job->role;
+      engine_.table().SaveState(*job);
+      roles_changed = true;
+      continue;
+    }
     job->wait_reason =
         absl::StrCat("the master refuses Chronos the role '", job->role, "' (",
                      refused.at(job->role),
                      "); allow it in the master's ACL register_frameworks");
   }
+  if (roles_changed) host_.Commit(nullptr);
 }
 
 void Session::Start() {
@@ -248,7 +263,9 @@ void Session::UpdateDemand() {
   const Agenda& agenda = engine_.table().agenda();
   scheduler::RoleDemand& demand = connection_->demand;
   for (const std::string& role : std::set(demand.wanted())) {
-    if (!agenda.roles().contains(role)) demand.Set(role, /*wanted=*/false);
+    // A refused role stays wanted, so that it is asked for again.
+    if (!agenda.roles().contains(role) && !demand.refused().contains(role))
+      demand.Set(role, /*wanted=*/false);
   }
   for (const auto& [role, jobs] : agenda.roles()) {
     if (!demand.wanted().contains(role)) demand.Set(role, /*wanted=*/true);
