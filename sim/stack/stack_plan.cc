@@ -25,7 +25,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"half-capacity", Kind::kOption, 30},
     {"dependencies", Kind::kOption, 40},
     {"resize", Kind::kOption, 40},
-    {"named-volume", Kind::kOption, 0},
+    {"named-volume", Kind::kOption, 40},
     {"force", Kind::kOption, 75},
     {"detach", Kind::kOption, 40},
     {"no-verify", Kind::kOption, 30},

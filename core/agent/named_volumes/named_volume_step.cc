@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 
 namespace quorate::agent {
 namespace {
@@ -69,9 +68,7 @@ class NamedVolumeStep final : public LaunchStep {
   void Admit(Launch& launch) {
     std::vector<volumes::Mount> mounts = NamedMountsOf(launch);
     for (const volumes::Mount& mount : mounts) {
-      if (table_.IsLocked(mount) &&
-          !Mutated(NamedBug("agent.ignores_volume_lock")))
-        return;
+      if (table_.IsLocked(mount)) return;
       if (!table_.Resolve(mount).empty()) continue;
       if (mount.wait) return;
       return Finish(

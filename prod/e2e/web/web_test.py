@@ -1,6 +1,7 @@
 """The web UI in Chromium. walks.js holds the steps in the browser."""
 
 import json
+import os
 import signal
 import subprocess
 import unittest
@@ -28,6 +29,7 @@ class WebTest(fixture.BrowserTest):
     def test_a_volume_is_listed_and_wiped(self):
         self.walk("residentApp", marathon=self.marathon)
 
+    @unittest.skipUnless(os.geteuid() == 0, "mounts need root")
     def test_volumes_are_listed_with_usage_moves_and_backups(self):
         self.walk("volumes", marathon=self.marathon, markup=MARKUP)
 
