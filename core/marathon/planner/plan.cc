@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/catalog/dependencies.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
@@ -25,6 +26,8 @@ std::set<std::string> HostClaimsOf(const RunSpec& spec) {
     if (volume.host_path.starts_with('/') && !volume.read_only) {
       claims.insert(volume.host_path);
     }
+    if (IsExclusive(volume))
+      claims.insert("volume " + FullName(spec, *volume.external));
   }
   return claims;
 }

@@ -347,6 +347,19 @@ SCENARIO(NamedVolumes, ARestoredMarathonLearnsOfALaterSwitch) {
   EXPECT_NOW(s.engine().state().FindVolume(kRows)->id == later);
 }
 
+SCENARIO(NamedVolumes, ARenamedAppStopsFirst) {
+  NamedSetup s(world);
+  s.Deploy(VolumeUser("db"));
+  REQUIRE_NOW(s.Running("/shop/db"));
+  auto& host = s.Running("/shop/db")->agent->containers();
+  host.on_command = [&, next = host.on_command](const io::ContainerSpec& spec) {
+    EXPECT_NOW(s.Running("/shop/db") == nullptr);
+    next(spec);
+  };
+  s.Deploy(VolumeUser("renamed"));
+  EXPECT_NOW(s.Running("/shop/renamed") && s.directories.size() == 1);
+}
+
 SCENARIO(NamedVolumes, AnEmptySuccessorInheritsNoBackupSchedule) {
   NamedSetup s(world);
   s.Deploy(VolumeUser("db"));
